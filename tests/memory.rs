@@ -4,7 +4,7 @@
 #[expect(dead_code, reason = "the thread that does it every so often is the daemon's")]
 mod allocator;
 
-use plantao_node_local::local_network::resident_bytes;
+use plantao_node_local::local_cluster::resident_bytes;
 use std::collections::BTreeMap;
 
 fn resident_mib() -> u64 {
@@ -13,12 +13,12 @@ fn resident_mib() -> u64 {
 
 /// Simulates the log's index being dropped after a snapshot: much memory is freed at once, and little is allocated afterwards.
 #[test]
-fn what_was_freed_in_small_pieces_goes_back_to_the_system() {
+fn allocator_returns_small_freed_blocks_to_the_system() {
     let index: BTreeMap<u64, [u8; 48]> = (0..1_000_000).map(|entry| (entry, [1; 48])).collect();
     let held = resident_mib();
     drop(index);
     // The daemon calls it from a thread that has allocated nothing.
-    std::thread::spawn(allocator::give_back).join().expect("it does not panic");
+    std::thread::spawn(allocator::release_free_memory).join().expect("it does not panic");
     let left = resident_mib();
     assert!(held > 48 && left < held / 2, "{held} MiB held, {left} left");
 }

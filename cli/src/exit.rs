@@ -2,7 +2,7 @@
 //!
 //! Scripts must treat a code that is not in the table as a failure.
 
-use plantao_text::{Lang, say};
+use plantao_messages::{Lang, say};
 use std::process::ExitCode;
 
 /// How a command ended.
@@ -89,7 +89,7 @@ impl Exit {
     }
 
     /// Maps an error code (`PLT-nnnn`) to the exit code of a command that fails with it.
-    pub(crate) fn of_code(code: u32) -> Self {
+    pub(crate) fn from_error_code(code: u32) -> Self {
         match code {
             1001..=1003 | 1801..=1803 | 1502 => Self::Denied,
             1102 | 1203 | 1209 | 1210 | 1301 | 1302 | 1501 | 1601..=1607 | 1609 | 1620..=1627 | 1701 | 1703 | 1704 => {
@@ -171,9 +171,9 @@ mod tests {
     #[test]
     fn a_refusal_never_looks_like_success() {
         for code in 0..10_000 {
-            assert_ne!(Exit::of_code(code), Exit::Done, "PLT-{code:04}");
+            assert_ne!(Exit::from_error_code(code), Exit::Done, "PLT-{code:04}");
         }
-        assert_eq!(Exit::of_code(1204), Exit::Busy);
-        assert_eq!(Exit::of_code(1203), Exit::Refused);
+        assert_eq!(Exit::from_error_code(1204), Exit::Busy);
+        assert_eq!(Exit::from_error_code(1203), Exit::Refused);
     }
 }

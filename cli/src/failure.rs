@@ -3,11 +3,11 @@
 //! [`crate::told`] builds a failure's message from its code, and [`crate::exit`] gives the exit code.
 
 use crate::exit::Exit;
-use plantao_client::archive;
-use plantao_client::error::{Answer, Error, Refusal};
-use plantao_client::id::Id;
-use plantao_client::transport::Distrust;
-use plantao_message::{Phrase, Text, code};
+use plantao_client::error::{Error, ErrorStatus, Refusal};
+use plantao_net::archive;
+use plantao_net::id::Id;
+use plantao_net::transport::Distrust;
+use plantao_text::{Phrase, Text, code};
 use std::io;
 use std::path::PathBuf;
 
@@ -40,7 +40,7 @@ pub(crate) enum Failure {
     /// A full-screen command was run without a terminal.
     NeedsTerminal,
     /// A check of the cluster refused the request, and nothing changed.
-    Guard {
+    Refused {
         /// The number in `PLT-nnnn`.
         code: u32,
         why: String,
@@ -48,7 +48,7 @@ pub(crate) enum Failure {
         help: Option<String>,
     },
     /// The object that the command would create exists, with other values.
-    Differs {
+    ExistsWithOtherValues {
         why: String,
         remedy: String,
     },
@@ -79,7 +79,7 @@ pub(crate) enum Failure {
         text: String,
     },
     /// A node reported that the object does not exist.
-    NotThere {
+    NotFoundOnNode {
         why: String,
     },
     /// The text is not a valid, unambiguous time.
@@ -98,7 +98,7 @@ pub(crate) enum Failure {
         why: String,
     },
     /// The request id has expired, so the cluster could not distinguish a retry from a new request.
-    RequestOver {
+    RequestExpired {
         request_id: String,
     },
     /// A file to be sent or imported cannot be read.
@@ -114,11 +114,11 @@ pub(crate) enum Failure {
         source: io::Error,
     },
     /// The file was copied only in part.
-    ImageCutShort {
+    FileTruncated {
         path: PathBuf,
     },
     /// A file that the command names is not in an image format that nodes accept.
-    NoImage {
+    NotAnImage {
         path: PathBuf,
     },
     /// The DICOM headers of these two files of a folder name different patients.
@@ -131,7 +131,7 @@ pub(crate) enum Failure {
         path: PathBuf,
     },
     /// The file was sent completely, but was not durable on two sites before the timeout.
-    NotSafeYet {
+    NotDurableYet {
         /// The step that the file still waits for.
         why: String,
     },
@@ -142,7 +142,7 @@ pub(crate) enum Failure {
     /// A copy of the archive cannot be read or written.
     Archive(archive::Error),
     /// A backup would go to this computer's own disk, at a place where another disk belongs.
-    NoDisk {
+    DiskNotMounted {
         /// Why a disk is expected there.
         why: String,
     },
@@ -151,7 +151,7 @@ pub(crate) enum Failure {
         path: PathBuf,
     },
     /// An import did not begin, so nothing was written.
-    ImportNotBegun {
+    ImportNotStarted {
         /// The number in `PLT-nnnn`.
         code: u32,
         /// The subject of the problem, in the user's language. May be empty.
@@ -160,7 +160,7 @@ pub(crate) enum Failure {
     /// No node that answers has an archive that follows its log.
     NoArchive,
     /// The program that replays a backup copy is missing, or gave no answer.
-    NoReplay(io::Error),
+    ReplayUnavailable(io::Error),
     /// No endpoint answers.
     Connect {
         /// The error of the last attempt.
@@ -179,11 +179,11 @@ pub(crate) enum Failure {
         why: String,
     },
     /// A response that this version cannot read.
-    BadAnswer {
+    BadResponse {
         why: String,
     },
     /// The request timed out, and nobody knows whether it was applied.
-    Unknown {
+    UnknownOutcome {
         request_id: String,
         /// The request may still be applied until this time.
         not_after_ms: i64,
@@ -198,17 +198,17 @@ pub(crate) enum Failure {
         holder: String,
     },
     /// The leader is not the node that `--expect-leader` names.
-    OtherLeader {
+    UnexpectedLeader {
         expected: String,
         actual: String,
     },
     /// The name that was given as confirmation is not the node's name.
-    OtherName {
+    WrongNodeName {
         expected: String,
         actual: String,
     },
     /// The name that was given as confirmation is not the cluster's name.
-    OtherNetwork {
+    WrongClusterName {
         expected: String,
         actual: String,
     },
@@ -225,7 +225,7 @@ pub(crate) enum Failure {
         index: u64,
     },
     /// The hash chain of the audit trail is broken.
-    TrailBroken {
+    AuditTrailBroken {
         /// The first entry that breaks the chain.
         sequence: u64,
     },
@@ -239,23 +239,23 @@ pub(crate) enum Failure {
         list_from_index: u64,
     },
     /// An operation of the CA failed.
-    Authority {
+    CaError {
         /// The CA's error, with its cause.
         why: String,
     },
     /// The recovery key does not unlock the CA.
-    WrongPaper,
+    WrongRecoveryKey,
     /// Certificates must not be changed while a node is down or there is no leader.
-    NotNow {
+    ClusterNotHealthy {
         why: String,
     },
     /// Some nodes did not accept the certificate, roots or revocation list.
-    NotAllNodes {
+    InstallIncomplete {
         /// The first such node, and its error.
         why: String,
     },
     /// A step of a root rotation was requested before the step that it depends on.
-    NotThisStep {
+    RotationStepOutOfOrder {
         why: String,
     },
     /// Member units that do not answer, and for which the operator has not vouched.
@@ -271,11 +271,11 @@ pub(crate) enum Failure {
         id: String,
     },
     /// The wait timed out, and the handover of a computer's passwords is still open.
-    HandoverWaits,
+    HandoverPending,
     /// A manager declined the handover, another operator requested one, or the handover expired after its day.
     HandoverEnded,
     /// The unit has no web app that serves restic. Only the web apps of `nodes` do.
-    NoPage {
+    NoWebApp {
         nodes: Vec<String>,
     },
     /// A repair would let restic delete for no reason.
@@ -285,7 +285,7 @@ pub(crate) enum Failure {
     /// The repository has no snapshot.
     NoBackup,
     /// A node or a copy would be abroad, and the cluster has no legal basis for that country.
-    NoBasis {
+    NoLegalBasis {
         country: String,
     },
     /// The request for a patient's copy names somebody who could not export it.
@@ -301,21 +301,21 @@ pub(crate) enum Failure {
     /// The output cannot be written, e.g. to a full disk.
     Output(io::Error),
     /// An operation of the client library failed with an error that has no variant here.
-    Work {
+    Other {
         /// The error, with its cause.
         why: String,
     },
     /// Ctrl-C.
     Interrupted,
     /// No joining server was confirmed in time.
-    InvitationOver,
+    InvitationExpired,
     /// A certificate, ours or the nodes', is not accepted.
     Distrusted {
         distrust: Distrust,
         why: String,
     },
     /// Our certificate's lease has lapsed, or never began.
-    Unadmitted {
+    LeaseNotActive {
         help: Text,
     },
 }
@@ -336,7 +336,7 @@ impl Failure {
         match self {
             // The pipe's reader has seen all that it wanted.
             Self::OutputClosed => Exit::Done,
-            _ => Exit::of_code(self.code()),
+            _ => Exit::from_error_code(self.code()),
         }
     }
 
@@ -344,8 +344,8 @@ impl Failure {
     pub(crate) fn code(&self) -> u32 {
         match self {
             Self::Rejected(refusal) => refusal.code,
-            Self::Differs { .. } => code::ALREADY_EXISTS,
-            Self::Guard { code, .. } | Self::ImportNotBegun { code, .. } => *code,
+            Self::ExistsWithOtherValues { .. } => code::ALREADY_EXISTS,
+            Self::Refused { code, .. } | Self::ImportNotStarted { code, .. } => *code,
             Self::NeedsReason => code::NEEDS_REASON,
             Self::NeedsTerminal => code::NEEDS_TERMINAL,
             Self::NoContext { .. } => code::NO_CONTEXT,
@@ -356,76 +356,76 @@ impl Failure {
             Self::Declined => code::DECLINED,
             Self::BadId { .. } => code::BAD_ID,
             Self::AmbiguousId { .. } => code::AMBIGUOUS_ID,
-            Self::NotFound { .. } | Self::NotThere { .. } => code::NOT_FOUND,
+            Self::NotFound { .. } | Self::NotFoundOnNode { .. } => code::NOT_FOUND,
             Self::UnknownAuthor { .. } => code::UNKNOWN_AUTHOR,
             Self::BadTime { .. } => code::BAD_TIME,
             Self::BadZone { .. } => code::BAD_ZONE,
             Self::BadValue { .. } => code::BAD_VALUE,
-            Self::RequestOver { .. } => code::REQUEST_OVER,
+            Self::RequestExpired { .. } => code::REQUEST_OVER,
             Self::ReadFile { .. } => code::READ_FILE,
             Self::Connect { .. } => code::NO_CONNECTION,
             Self::Denied { .. } => code::CALL_DENIED,
             Self::Unavailable { .. } => code::CALL_UNAVAILABLE,
             Self::Invalid { .. } => code::CALL_INVALID,
-            Self::BadAnswer { .. } => code::BAD_ANSWER,
-            Self::Unknown { .. } => code::OUTCOME_UNKNOWN,
+            Self::BadResponse { .. } => code::BAD_ANSWER,
+            Self::UnknownOutcome { .. } => code::OUTCOME_UNKNOWN,
             Self::Conflict { .. } => code::SLOT_CONFLICT,
-            Self::OtherLeader { .. } => code::UNEXPECTED_LEADER,
+            Self::UnexpectedLeader { .. } => code::UNEXPECTED_LEADER,
             Self::NoLeader => code::NO_LEADER,
             Self::DigestsDiffer { .. } => code::DIGESTS_DIFFER,
-            Self::TrailBroken { .. } => code::TRAIL_BROKEN,
+            Self::AuditTrailBroken { .. } => code::TRAIL_BROKEN,
             Self::ReadBackDiffers { .. } => code::READ_BACK_DIFFERS,
             Self::Compacted { .. } => code::CHANGES_COMPACTED,
-            Self::Authority { .. } | Self::WrongPaper => code::CA_REFUSES,
+            Self::CaError { .. } | Self::WrongRecoveryKey => code::CA_REFUSES,
             Self::UnknownCode { .. } => code::UNKNOWN_CODE,
             Self::OutputClosed | Self::Output(_) => code::OUTPUT_CLOSED,
-            Self::Work { .. } => code::COMMAND_FAILED,
+            Self::Other { .. } => code::COMMAND_FAILED,
             Self::Interrupted => code::INTERRUPTED,
             Self::WriteFile { .. } => code::WRITE_FILE,
-            Self::NotSafeYet { .. } => code::NOT_SAFE_YET,
+            Self::NotDurableYet { .. } => code::NOT_SAFE_YET,
             Self::ImageDamaged { .. } => code::IMAGE_DAMAGED,
-            Self::ImageCutShort { .. } => code::IMAGE_CUT_SHORT,
+            Self::FileTruncated { .. } => code::IMAGE_CUT_SHORT,
             Self::SeveralPatients { .. } => code::SEVERAL_PATIENTS,
             Self::OtherPatient { .. } => code::OTHER_PATIENT,
-            Self::NoImage { .. } => code::NOT_AN_IMAGE,
+            Self::NotAnImage { .. } => code::NOT_AN_IMAGE,
             Self::MembersUnderWay { .. } => code::MEMBERS_UNDER_WAY,
-            Self::OtherName { .. } => code::OTHER_NAME,
-            Self::OtherNetwork { .. } => code::OTHER_CLUSTER_NAME,
+            Self::WrongNodeName { .. } => code::OTHER_NAME,
+            Self::WrongClusterName { .. } => code::OTHER_CLUSTER_NAME,
             Self::RecoveryUnderWay => code::RECOVERY_UNDER_WAY,
-            Self::InvitationOver => code::INVITATION_OVER,
-            Self::Unadmitted { .. } => code::NOT_ADMITTED,
+            Self::InvitationExpired => code::INVITATION_OVER,
+            Self::LeaseNotActive { .. } => code::NOT_ADMITTED,
             Self::Distrusted { distrust: Distrust::Expired, .. } => code::OWN_CERTIFICATE_EXPIRED,
             Self::Distrusted { distrust: Distrust::Revoked, .. } => code::OWN_CERTIFICATE_REVOKED,
             Self::Distrusted { distrust: Distrust::NodeExpired, .. } => code::NODE_EXPIRED,
             Self::Distrusted { distrust: Distrust::Clock, .. } => code::CLOCKS_DISAGREE,
-            Self::Distrusted { distrust: Distrust::OtherNetwork, .. } => code::CERTIFICATE_OF_OTHER_CLUSTER,
-            Self::NotNow { .. } => code::CLUSTER_UNHEALTHY,
-            Self::NotAllNodes { .. } => code::NOT_ALL_NODES,
-            Self::NotThisStep { .. } => code::CA_ROTATION_NOT_READY,
+            Self::Distrusted { distrust: Distrust::OtherCluster, .. } => code::CERTIFICATE_OF_OTHER_CLUSTER,
+            Self::ClusterNotHealthy { .. } => code::CLUSTER_UNHEALTHY,
+            Self::InstallIncomplete { .. } => code::NOT_ALL_NODES,
+            Self::RotationStepOutOfOrder { .. } => code::CA_ROTATION_NOT_READY,
             Self::Archive(archive::Error::Damaged { .. }) => code::COPY_DAMAGED,
             Self::Archive(archive::Error::Foreign { .. }) => code::COPY_OF_OTHER_CLUSTER,
             Self::Archive(archive::Error::Empty { .. } | archive::Error::WrongFolder { .. }) => code::COPY_EMPTY,
             Self::Archive(archive::Error::InUse { .. }) => code::COPY_IN_USE,
-            Self::Archive(archive::Error::OtherHistory { .. }) => code::OTHER_HISTORY,
+            Self::Archive(archive::Error::OtherTimeline { .. }) => code::OTHER_HISTORY,
             Self::Archive(archive::Error::Rewound { .. }) => code::COPY_NEWER_THAN_NODE,
-            Self::NoReplay(_) => code::NO_REPLAY,
+            Self::ReplayUnavailable(_) => code::NO_REPLAY,
             Self::Archive(archive::Error::NotKept { .. }) => code::COPY_NOT_KEPT,
             Self::Archive(archive::Error::TrialFailed { .. }) => code::TRIAL_FAILED,
             Self::Archive(_) => code::COPY_UNUSABLE,
             Self::NoArchive => code::NO_ARCHIVE,
-            Self::NoDisk { .. } => code::BACKUP_DISK_NOT_MOUNTED,
+            Self::DiskNotMounted { .. } => code::BACKUP_DISK_NOT_MOUNTED,
             Self::NoOutbox { .. } => code::NO_OUTBOX,
             Self::UnitAbsent { .. } => code::UNIT_ABSENT,
             Self::RotationCancelled => code::ROTATION_CANCELLED,
             Self::NoRotation => code::NO_ROTATION,
             Self::OtherRotation { .. } => code::OTHER_ROTATION,
-            Self::HandoverWaits => code::HANDOVER_WAITS,
+            Self::HandoverPending => code::HANDOVER_WAITS,
             Self::HandoverEnded => code::HANDOVER_ENDED,
-            Self::NoPage { .. } => code::NO_WEB_APP,
+            Self::NoWebApp { .. } => code::NO_WEB_APP,
             Self::NoRepairNeeded => code::NO_REPAIR_NEEDED,
             Self::NothingDeleted => code::NOTHING_DELETED,
             Self::NoBackup => code::NO_BACKUP,
-            Self::NoBasis { .. } => code::NO_LEGAL_BASIS,
+            Self::NoLegalBasis { .. } => code::NO_LEGAL_BASIS,
             Self::NoClinician { .. } => code::NO_CLINICIAN,
         }
     }
@@ -433,17 +433,20 @@ impl Failure {
 
 /// Converts the error of a call that changes nothing, or that was never sent.
 ///
-/// An unknown outcome has no time limit here: commands that write add it, see [`Failure::of_write`].
+/// An unknown outcome has no time limit here: commands that write add it, see [`Failure::from_write_error`].
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
-        Self::of_write(error, 0)
+        Self::from_write_error(error, 0)
     }
 }
 
 impl From<archive::Error> for Failure {
     fn from(error: archive::Error) -> Self {
         match error {
-            archive::Error::Node(error) => error.into(),
+            archive::Error::Node(error) => match error.downcast::<plantao_client::Error>() {
+                Ok(error) => (*error).into(),
+                Err(other) => Self::Archive(archive::Error::Node(other)),
+            },
             other => Self::Archive(other),
         }
     }
@@ -451,26 +454,26 @@ impl From<archive::Error> for Failure {
 
 impl Failure {
     /// Converts an error from writing to standard output.
-    pub(crate) fn of_output(error: io::Error) -> Self {
+    pub(crate) fn from_output_error(error: io::Error) -> Self {
         if error.kind() == io::ErrorKind::BrokenPipe { Self::OutputClosed } else { Self::Output(error) }
     }
 
     /// Converts the error of a change of leadership. A refusal by a check keeps its code.
-    pub(crate) fn of_lead(error: Error) -> Self {
+    pub(crate) fn from_leadership_error(error: Error) -> Self {
         match error {
             Error::Unavailable(answer) => match answer.code {
                 Some(code) => {
-                    Self::Guard { code, why: format!("{}: {}", answer.endpoint, answer.text), help: answer.help }
+                    Self::Refused { code, why: format!("{}: {}", answer.endpoint, answer.text), help: answer.help }
                 }
-                None => Self::of_write(Error::Unavailable(answer), 0),
+                None => Self::from_write_error(Error::Unavailable(answer), 0),
             },
-            error => Self::of_write(error, 0),
+            error => Self::from_write_error(error, 0),
         }
     }
 
     /// Converts the error of an admin operation. A refusal keeps its code, and so its exit code.
-    pub(crate) fn of_order(error: Error) -> Self {
-        let numbered = |answer: &Answer| matches!(answer.code, Some(1001..=1999 | 2104 | 2600..=2699));
+    pub(crate) fn from_admin_error(error: Error) -> Self {
+        let numbered = |answer: &ErrorStatus| matches!(answer.code, Some(1001..=1999 | 2104 | 2600..=2699));
         match error {
             Error::Unavailable(answer) | Error::Invalid(answer) | Error::NotFound(answer) if numbered(&answer) => {
                 Self::Rejected(Box::new(Refusal {
@@ -492,8 +495,8 @@ impl Failure {
     }
 
     /// Converts the error of a write that may be applied until `not_after_ms`.
-    pub(crate) fn of_write(error: Error, not_after_ms: i64) -> Self {
-        let why = |answer: &Answer| match &answer.help_text {
+    pub(crate) fn from_write_error(error: Error, not_after_ms: i64) -> Self {
+        let why = |answer: &ErrorStatus| match &answer.help_text {
             Some(help) => format!("{}: {answer}; {help}", answer.endpoint),
             None => format!("{}: {answer}", answer.endpoint),
         };
@@ -501,7 +504,7 @@ impl Failure {
             Error::Refused(refusal) => Self::Rejected(refusal),
             Error::Invalid(answer) => Self::Invalid { why: why(&answer) },
             Error::Denied(answer) => Self::Denied { why: why(&answer) },
-            Error::NotFound(answer) => Self::NotThere { why: why(&answer) },
+            Error::NotFound(answer) => Self::NotFoundOnNode { why: why(&answer) },
             // These refusals have their own remedies: a cut-off node accepts no provisional work, or a disk takes no image.
             Error::Unavailable(answer)
                 if matches!(
@@ -512,21 +515,21 @@ impl Failure {
                     )
                 ) =>
             {
-                Self::of_lead(Error::Unavailable(answer))
+                Self::from_leadership_error(Error::Unavailable(answer))
             }
             // A node's response always has a code, so an error without a code means that no node was reached.
             Error::Unavailable(answer) if answer.code.is_some() => Self::Unavailable { why: why(&answer) },
             Error::Unavailable(answer) => Self::Connect { why: why(&answer) },
             Error::Unknown { request_id, last } => {
-                Self::Unknown { request_id: request_id.to_string(), not_after_ms, why: why(&last) }
+                Self::UnknownOutcome { request_id: request_id.to_string(), not_after_ms, why: why(&last) }
             }
-            Error::Protocol(what) => Self::BadAnswer { why: what.to_owned() },
-            error @ Error::Randomness(_) => Self::Work { why: chain(&error) },
+            Error::Protocol(what) => Self::BadResponse { why: what.to_owned() },
+            error @ Error::Randomness(_) => Self::Other { why: error_chain(&error) },
         }
     }
 }
 
 /// Formats an error and its causes, joined by colons. Each is one clause, and does not repeat its own causes.
-pub(crate) fn chain(error: &(dyn std::error::Error + 'static)) -> String {
-    plantao_message::chain(error).to_string()
+pub(crate) fn error_chain(error: &(dyn std::error::Error + 'static)) -> String {
+    plantao_text::error_chain_text(error).to_string()
 }

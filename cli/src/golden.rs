@@ -2,25 +2,26 @@
 //! `PLANTAO_UPDATE_GOLDEN=1 cargo test -p plantao-cli`, then read the difference.
 #![allow(clippy::unwrap_used, reason = "tests")]
 
-use crate::cmd;
-use crate::examples;
+use crate::backup::{prune, restore_images};
 use crate::failure::Failure;
 use crate::help;
-use crate::names::Subject;
-use crate::output::{Format, Out, Report, Style, told};
-use crate::when::Slot;
-use crate::when::{ZONE_DEFAULT, Zone};
+use crate::help::examples;
+use crate::monitoring::status::samples;
+use crate::monitoring::top;
+use crate::output::{Format, Output, Report, Style, format_failure};
+use crate::session::names::RefusalSubject;
+use crate::time::{FormattedSlot, ZONE_DEFAULT, Zone};
 use clap::Command;
 use plantao_client::error::{Held, Refusal};
-use plantao_client::id::Id;
-use plantao_message::{Phrase, Text, text};
+use plantao_messages::Lang;
+use plantao_messages::alerts::ALERTS;
+use plantao_net::id::Id;
 use plantao_proto::public::v1::{AsOf, Consistency, ResourceKind};
-use plantao_text::Lang;
-use plantao_text::alerts::ALERTS;
+use plantao_text::{Phrase, Text, text};
 use std::path::PathBuf;
 
 /// 21 November 2026, 14:32:07 in São Paulo.
-pub(crate) const MOMENT: i64 = 1_795_282_327_000;
+pub(crate) const SAMPLE_TIME_MS: i64 = 1_795_282_327_000;
 
 /// An id of 16 equal bytes.
 pub(crate) fn id<B: From<Vec<u8>>>(byte: u8) -> B {
@@ -29,14 +30,14 @@ pub(crate) fn id<B: From<Vec<u8>>>(byte: u8) -> B {
 
 /// The zone of the samples.
 pub(crate) fn zone() -> Zone {
-    Zone::named(ZONE_DEFAULT).unwrap()
+    Zone::from_name(ZONE_DEFAULT).unwrap()
 }
 
 /// The log position that the samples reflect.
-pub(crate) fn at() -> AsOf {
+pub(crate) fn sample_as_of() -> AsOf {
     AsOf {
         index: 918_204,
-        time_ms: MOMENT,
+        time_ms: SAMPLE_TIME_MS,
         consistency: Consistency::Linearizable.into(),
         node_id: 1,
         ..AsOf::default()
@@ -49,18 +50,18 @@ thread_local! {
 }
 
 /// Formats an error as a command holds it: already in the language of its process.
-pub(crate) fn local(error: impl std::fmt::Display) -> String {
+pub(crate) fn localized(error: impl std::fmt::Display) -> String {
     LOCAL.get().say(error)
 }
 
 /// The cause of a connection that a stopped node has refused.
-pub(crate) fn refused() -> String {
-    local(Phrase("system-connection-refused"))
+pub(crate) fn connection_refused() -> String {
+    localized(Phrase("system-connection-refused"))
 }
 
 /// The cause of a call that a frozen node has not answered.
 pub(crate) fn timed_out() -> String {
-    local(Phrase("service-no-answer-in-time"))
+    localized(Phrase("service-no-answer-in-time"))
 }
 
 /// Runs `make` as a process of this language would.
@@ -71,7 +72,7 @@ pub(crate) fn in_language<T>(lang: Lang, make: impl FnOnce() -> T) -> T {
     made
 }
 
-fn check(name: &str, actual: &str) {
+fn check_golden_file(name: &str, actual: &str) {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name);
     if std::env::var_os("PLANTAO_UPDATE_GOLDEN").is_some() {
         std::fs::write(&path, actual).unwrap();
@@ -80,12 +81,12 @@ fn check(name: &str, actual: &str) {
     assert_eq!(expected, actual, "{name}: differs from its golden file");
 }
 
-fn out(format: Format, lang: Lang, framed: bool) -> Out {
-    Out { format, lang, style: Style { framed, coloured: false }, quiet: false }
+fn out(format: Format, lang: Lang, framed: bool) -> Output {
+    Output { format, lang, style: Style { framed, coloured: false }, quiet: false }
 }
 
 /// Renders a report in every format, one below the other.
-fn every_format(report: impl Fn(Lang) -> Report) -> String {
+fn render_every_format(report: impl Fn(Lang) -> Report) -> String {
     let mut text = String::new();
     let kinds = [
         ("table, pt-br, terminal", Format::Table, Lang::PtBr, true),
@@ -107,151 +108,171 @@ fn every_format(report: impl Fn(Lang) -> Report) -> String {
 }
 
 #[test]
-fn reports_are_as_in_their_files() {
-    check("status-good.txt", &every_format(cmd::status::samples::good));
-    check("status-attention.txt", &every_format(cmd::status::samples::attention));
-    check("status-link-cut.txt", &every_format(cmd::status::samples::link_cut));
-    check("status-no-quorum.txt", &every_format(cmd::status::samples::no_quorum));
-    check("health.txt", &every_format(cmd::health::samples::list));
-    check("doctor-good.txt", &every_format(cmd::doctor::samples::good));
-    check("doctor-attention.txt", &every_format(cmd::doctor::samples::attention));
-    check("top.txt", &cmd::top::screens());
-    check("events.txt", &cmd::events::samples::lines());
-    check("history.txt", &every_format(cmd::history::samples::some));
-    check("lead-policy.txt", &every_format(cmd::lead::samples::paused));
-    check("failover.txt", &every_format(cmd::failover::samples::elected));
-    check("switchover.txt", &every_format(cmd::switchover::samples::done));
-    check("digest-equal.txt", &every_format(|_| cmd::digest::samples::equal()));
-    check("digest-differ.txt", &every_format(|_| cmd::digest::samples::differ()));
-    check("compliance-321-holds.txt", &every_format(cmd::compliance::samples::holds));
-    check("compliance-321-does-not-hold.txt", &every_format(cmd::compliance::samples::does_not_hold));
-    check("quorum-lost.txt", &every_format(cmd::quorum::samples::lost));
-    check("quorum-recovered.txt", &every_format(cmd::quorum::recover::samples::recovered));
-    check("copies.txt", &every_format(cmd::copies::samples::list));
-    check("agenda-list.txt", &every_format(cmd::agenda::samples::list));
-    check("agenda-list-named.txt", &every_format(cmd::agenda::samples::named));
-    check("agenda-history.txt", &every_format(cmd::agenda::history::samples::some));
-    check("restore-plan.txt", &every_format(cmd::restore::view::samples::plan));
-    check("restore-plan-nothing.txt", &every_format(cmd::restore::view::samples::nothing));
-    check("restore-apply.txt", &every_format(cmd::restore::view::samples::applied));
-    check("archive-status.txt", &every_format(cmd::archive::view::samples::status));
-    check("archive-attach.txt", &every_format(cmd::archive::view::samples::attached));
-    check("archive-forget.txt", &every_format(cmd::archive::view::samples::forgotten));
-    let returned = cmd::archive::restore_images::Returned {
-        chunks: 4_210,
-        bytes: 3_900_000_000,
-        missing: 2,
-        is_loss_accepted: false,
-    };
-    let images = |lang| cmd::archive::restore_images::report(lang, "centro", "/media/backup", returned);
-    check("archive-restore-images.txt", &every_format(images));
-    let amount = |chunks| plantao_client::archive::ChunkAmount { chunks, bytes: chunks << 20 };
+fn reports_match_golden_files() {
+    check_golden_file("status-good.txt", &render_every_format(samples::good));
+    check_golden_file("status-attention.txt", &render_every_format(samples::attention));
+    check_golden_file("status-link-cut.txt", &render_every_format(samples::link_cut));
+    check_golden_file("status-no-quorum.txt", &render_every_format(samples::no_quorum));
+    check_golden_file("health.txt", &render_every_format(crate::monitoring::health::samples::list));
+    check_golden_file("doctor-good.txt", &render_every_format(crate::monitoring::doctor::samples::good));
+    check_golden_file("doctor-attention.txt", &render_every_format(crate::monitoring::doctor::samples::attention));
+    check_golden_file("top.txt", &top::screens());
+    check_golden_file("events.txt", &crate::monitoring::events::samples::lines());
+    check_golden_file("history.txt", &render_every_format(crate::monitoring::history::samples::some));
+    check_golden_file("lead-policy.txt", &render_every_format(crate::cluster::leadership::samples::paused));
+    check_golden_file("failover.txt", &render_every_format(crate::cluster::failover::samples::elected));
+    check_golden_file("switchover.txt", &render_every_format(crate::cluster::switchover::samples::done));
+    check_golden_file("digest-equal.txt", &render_every_format(|_| crate::monitoring::digest::samples::equal()));
+    check_golden_file("digest-differ.txt", &render_every_format(|_| crate::monitoring::digest::samples::differ()));
+    check_golden_file("compliance-321-holds.txt", &render_every_format(crate::backup::compliance::samples::holds));
+    check_golden_file(
+        "compliance-321-does-not-hold.txt",
+        &render_every_format(crate::backup::compliance::samples::does_not_hold),
+    );
+    check_golden_file("quorum-lost.txt", &render_every_format(crate::cluster::quorum::samples::lost));
+    check_golden_file(
+        "quorum-recovered.txt",
+        &render_every_format(crate::cluster::quorum::recover::samples::recovered),
+    );
+    check_golden_file("copies.txt", &render_every_format(crate::backup::copies::samples::list));
+    check_golden_file("agenda-list.txt", &render_every_format(crate::clinic::agenda::samples::list));
+    check_golden_file("agenda-list-named.txt", &render_every_format(crate::clinic::agenda::samples::named));
+    check_golden_file("agenda-history.txt", &render_every_format(crate::clinic::agenda::history::samples::some));
+    check_golden_file("restore-plan.txt", &render_every_format(crate::clinic::undo::view::samples::plan));
+    check_golden_file("restore-plan-nothing.txt", &render_every_format(crate::clinic::undo::view::samples::nothing));
+    check_golden_file("restore-apply.txt", &render_every_format(crate::clinic::undo::view::samples::applied));
+    check_golden_file("archive-status.txt", &render_every_format(crate::backup::view::samples::status));
+    check_golden_file("archive-attach.txt", &render_every_format(crate::backup::view::samples::backup_report));
+    check_golden_file("archive-forget.txt", &render_every_format(crate::backup::view::samples::forget_report));
+    let returned =
+        restore_images::RestoredChunks { chunks: 4_210, bytes: 3_900_000_000, missing: 2, is_loss_accepted: false };
+    let images = |lang| restore_images::report(lang, "centro", "/media/backup", returned);
+    check_golden_file("archive-restore-images.txt", &render_every_format(images));
+    let amount = |chunks| plantao_net::archive::ChunkAmount { chunks, bytes: chunks << 20 };
     let fates =
-        plantao_client::archive::ChunkFates { named: amount(20_480), waiting: amount(12_000), dead: amount(6_100) };
-    check("archive-prune.txt", &every_format(|lang| cmd::archive::prune::report(lang, "/media/backup", fates, false)));
-    check("archive-verify.txt", &every_format(cmd::archive::view::samples::damaged));
-    check("protect-list.txt", &every_format(cmd::protect::samples::list));
-    check("protect-prune.txt", &every_format(cmd::protect::samples::pruning));
-    check("protect-repair.txt", &every_format(cmd::protect::samples::repair));
-    check("protect-undelete.txt", &every_format(cmd::protect::samples::undeleted));
-    check("protect-add.txt", &every_format(cmd::protect::samples::added));
-    check("status-computers.txt", &every_format(cmd::protect::samples::status));
-    check("drill-run.txt", &every_format(cmd::drill::view::samples::late));
-    check("drill-list.txt", &every_format(cmd::drill::view::samples::all));
-    check("drill-list-overdue.txt", &every_format(cmd::drill::view::samples::due));
-    check("drill-report.txt", &every_format(cmd::drill::view::samples::report));
-    check("keys-awaits-manager.txt", &every_format(cmd::keys::view::samples::awaits_manager));
-    check("keys-done.txt", &every_format(cmd::keys::view::samples::done));
-    check("lock-status.txt", &every_format(cmd::lock::samples::status));
-    check("lock-block.txt", &every_format(cmd::lock::samples::block_missed));
-    check("lock-allow.txt", &every_format(cmd::lock::samples::allowed));
-    check("erasure-list.txt", &every_format(cmd::erasure::view::samples::all));
-    check("erasure-report.txt", &every_format(cmd::erasure::view::samples::waiting));
-    check("erasure-save-list.txt", &every_format(cmd::erasure::view::samples::list_saved));
-    check("erasure-load-list.txt", &every_format(cmd::erasure::view::samples::list_doubted));
-    check("erasure-cancel.txt", &every_format(cmd::erasure::view::samples::cancelled));
-    check("retention-expired.txt", &every_format(cmd::retention::samples::over));
-    check("retention-show.txt", &every_format(cmd::retention::samples::one));
-    check("retention-holds.txt", &every_format(cmd::retention::samples::held));
-    for (name, sample) in cmd::privacy::samples::ALL {
-        check(&format!("privacy-{name}.txt"), &every_format(sample));
+        plantao_net::archive::ChunkTotals { named: amount(20_480), waiting: amount(12_000), dead: amount(6_100) };
+    check_golden_file(
+        "archive-prune.txt",
+        &render_every_format(|lang| prune::report(lang, "/media/backup", fates, false)),
+    );
+    check_golden_file("archive-verify.txt", &render_every_format(crate::backup::view::samples::damaged));
+    check_golden_file("protect-list.txt", &render_every_format(crate::backup::computer::samples::list));
+    check_golden_file("protect-prune.txt", &render_every_format(crate::backup::computer::samples::pruning));
+    check_golden_file("protect-repair.txt", &render_every_format(crate::backup::computer::samples::repair));
+    check_golden_file("protect-undelete.txt", &render_every_format(crate::backup::computer::samples::undeleted));
+    check_golden_file("protect-add.txt", &render_every_format(crate::backup::computer::samples::added));
+    check_golden_file("status-computers.txt", &render_every_format(crate::backup::computer::samples::status));
+    check_golden_file("drill-run.txt", &render_every_format(crate::backup::drill::view::samples::late));
+    check_golden_file("drill-list.txt", &render_every_format(crate::backup::drill::view::samples::all));
+    check_golden_file("drill-list-overdue.txt", &render_every_format(crate::backup::drill::view::samples::due));
+    check_golden_file("drill-report.txt", &render_every_format(crate::backup::drill::view::samples::report));
+    check_golden_file(
+        "keys-awaits-manager.txt",
+        &render_every_format(crate::security::keys::view::samples::awaits_manager),
+    );
+    check_golden_file("keys-done.txt", &render_every_format(crate::security::keys::view::samples::done));
+    check_golden_file("lock-status.txt", &render_every_format(crate::security::lock::samples::status));
+    check_golden_file("lock-block.txt", &render_every_format(crate::security::lock::samples::block_missed));
+    check_golden_file("lock-allow.txt", &render_every_format(crate::security::lock::samples::allowed));
+    check_golden_file("erasure-list.txt", &render_every_format(crate::privacy::erasure::view::samples::all));
+    check_golden_file("erasure-report.txt", &render_every_format(crate::privacy::erasure::view::samples::waiting));
+    check_golden_file(
+        "erasure-save-list.txt",
+        &render_every_format(crate::privacy::erasure::view::samples::list_saved),
+    );
+    check_golden_file(
+        "erasure-load-list.txt",
+        &render_every_format(crate::privacy::erasure::view::samples::list_unverified),
+    );
+    check_golden_file("erasure-cancel.txt", &render_every_format(crate::privacy::erasure::view::samples::cancelled));
+    check_golden_file("retention-expired.txt", &render_every_format(crate::privacy::retention::samples::over));
+    check_golden_file("retention-show.txt", &render_every_format(crate::privacy::retention::samples::one));
+    check_golden_file("retention-holds.txt", &render_every_format(crate::privacy::retention::samples::held));
+    for (name, sample) in crate::privacy::samples::ALL {
+        check_golden_file(&format!("privacy-{name}.txt"), &render_every_format(sample));
     }
-    check("patient-get.txt", &every_format(cmd::patient::samples::get));
-    check("patient-find.txt", &every_format(cmd::patient::samples::find));
-    check("image-list.txt", &every_format(cmd::image::samples::list));
-    check("image-show.txt", &every_format(cmd::image::samples::show));
-    check("image-put.txt", &every_format(cmd::image::samples::put));
-    check("image-get.txt", &every_format(cmd::image::samples::get));
-    check("image-verify.txt", &every_format(cmd::image::samples::verify));
-    check("file-list.txt", &every_format(cmd::file::samples::removed));
-    check("file-put.txt", &every_format(cmd::file::samples::put));
-    check("file-get.txt", &every_format(cmd::file::samples::get));
-    check("record-list.txt", &every_format(cmd::record::samples::list));
-    check("record-get.txt", &every_format(cmd::record::samples::get));
-    check("consent-list.txt", &every_format(cmd::consent::samples::list));
-    check("audit-list.txt", &every_format(cmd::audit::samples::list));
-    check("audit-list-named.txt", &every_format(cmd::audit::samples::named));
-    check("audit-verify.txt", &every_format(cmd::audit::samples::verify));
-    check("unit-list.txt", &every_format(cmd::directory::samples::units));
-    check("room-list.txt", &every_format(cmd::directory::samples::rooms));
-    check("pki-list.txt", &every_format(cmd::pki::samples::list));
-    check("pki-push.txt", &every_format(cmd::pki::samples::pushed));
-    check("import.txt", &every_format(cmd::import::samples::some_refused));
-    check("import-conflicting.txt", &every_format(cmd::import::samples::conflicting));
-    check("import-story.txt", &cmd::import::samples::stories());
-    check("import-list.txt", &every_format(cmd::import::samples::listed));
-    check("import-undo.txt", &every_format(cmd::import::samples::undone));
-    check("bench.txt", &every_format(cmd::bench::samples::write));
-    check("bench-image.txt", &every_format(cmd::bench::samples::image_put));
-    check("member-list.txt", &every_format(cmd::member::samples::list));
-    check("member-list-under-way.txt", &every_format(cmd::member::samples::list_under_way));
-    check("member-show.txt", &every_format(cmd::member::samples::show));
-    check("member-diff.txt", &every_format(cmd::member::samples::diff));
-    check("member-diff-nothing.txt", &every_format(cmd::member::samples::diff_of_nothing));
-    check("upgrade-under-way.txt", &every_format(cmd::upgrade::samples::under_way));
-    check("upgrade-can-end.txt", &every_format(cmd::upgrade::samples::can_end));
-    check("upgrade-ended.txt", &every_format(cmd::upgrade::samples::ended));
-    check("upgrade-finalize.txt", &every_format(cmd::upgrade::samples::finalized));
-    check("agenda-list-forecast.txt", &every_format(cmd::agenda::samples::forecast));
-    check("outbox.txt", &every_format(cmd::outbox::samples::nodes));
-    check("outbox-entries.txt", &every_format(cmd::outbox::samples::entries));
-    check("outbox-result.txt", &every_format(cmd::outbox::samples::results));
-    check("outbox-import.txt", &every_format(cmd::outbox::samples::imported));
-    check("pending-list.txt", &every_format(cmd::pending::samples::list));
-    check("pending-show.txt", &every_format(cmd::pending::samples::show));
-    check("explain.txt", &every_format(cmd::explain::samples::slot_taken));
-    check("explain-alert.txt", &every_format(cmd::explain::samples::no_leader));
-    check("runbook.txt", &cmd::runbook::samples::clinic());
-    check("watch.txt", &cmd::watch::samples::lines());
+    check_golden_file("patient-get.txt", &render_every_format(crate::clinic::patient::samples::get));
+    check_golden_file("patient-find.txt", &render_every_format(crate::clinic::patient::samples::find));
+    check_golden_file("image-list.txt", &render_every_format(crate::clinic::image::view::samples::list));
+    check_golden_file("image-show.txt", &render_every_format(crate::clinic::image::view::samples::show));
+    check_golden_file("image-put.txt", &render_every_format(crate::clinic::image::view::samples::put));
+    check_golden_file("image-get.txt", &render_every_format(crate::clinic::image::view::samples::get));
+    check_golden_file("image-verify.txt", &render_every_format(crate::clinic::image::view::samples::verify));
+    check_golden_file("file-list.txt", &render_every_format(crate::clinic::file::view::samples::removed));
+    check_golden_file("file-put.txt", &render_every_format(crate::clinic::file::view::samples::put));
+    check_golden_file("file-get.txt", &render_every_format(crate::clinic::file::view::samples::get));
+    check_golden_file("record-list.txt", &render_every_format(crate::clinic::record::samples::list));
+    check_golden_file("record-get.txt", &render_every_format(crate::clinic::record::samples::get));
+    check_golden_file("consent-list.txt", &render_every_format(crate::clinic::consent::samples::list));
+    check_golden_file("audit-list.txt", &render_every_format(crate::clinic::audit::samples::list));
+    check_golden_file("audit-list-named.txt", &render_every_format(crate::clinic::audit::samples::named));
+    check_golden_file("audit-verify.txt", &render_every_format(crate::clinic::audit::samples::verify));
+    check_golden_file("unit-list.txt", &render_every_format(crate::clinic::directory::samples::units));
+    check_golden_file("room-list.txt", &render_every_format(crate::clinic::directory::samples::rooms));
+    check_golden_file("pki-list.txt", &render_every_format(crate::security::pki::samples::list));
+    check_golden_file("pki-push.txt", &render_every_format(crate::security::pki::samples::pushed));
+    check_golden_file("import.txt", &render_every_format(crate::clinic::import::samples::some_refused));
+    check_golden_file("import-conflicting.txt", &render_every_format(crate::clinic::import::samples::conflicting));
+    check_golden_file("import-story.txt", &crate::clinic::import::samples::explanations());
+    check_golden_file("import-list.txt", &render_every_format(crate::clinic::import::samples::listed));
+    check_golden_file("import-undo.txt", &render_every_format(crate::clinic::import::samples::undone));
+    check_golden_file("bench.txt", &render_every_format(crate::utilities::bench::samples::write));
+    check_golden_file("bench-image.txt", &render_every_format(crate::utilities::bench::samples::image_put));
+    check_golden_file("member-list.txt", &render_every_format(crate::cluster::member::samples::list));
+    check_golden_file(
+        "member-list-under-way.txt",
+        &render_every_format(crate::cluster::member::samples::list_under_way),
+    );
+    check_golden_file("member-show.txt", &render_every_format(crate::cluster::member::samples::show));
+    check_golden_file("member-diff.txt", &render_every_format(crate::cluster::member::samples::diff));
+    check_golden_file(
+        "member-diff-nothing.txt",
+        &render_every_format(crate::cluster::member::samples::diff_of_nothing),
+    );
+    check_golden_file("upgrade-under-way.txt", &render_every_format(crate::cluster::upgrade::samples::under_way));
+    check_golden_file("upgrade-can-end.txt", &render_every_format(crate::cluster::upgrade::samples::can_end));
+    check_golden_file("upgrade-ended.txt", &render_every_format(crate::cluster::upgrade::samples::ended));
+    check_golden_file("upgrade-finalize.txt", &render_every_format(crate::cluster::upgrade::samples::finalized));
+    check_golden_file("agenda-list-forecast.txt", &render_every_format(crate::clinic::agenda::samples::forecast));
+    check_golden_file("outbox.txt", &render_every_format(crate::clinic::outbox::samples::nodes));
+    check_golden_file("outbox-entries.txt", &render_every_format(crate::clinic::outbox::samples::entries));
+    check_golden_file("outbox-result.txt", &render_every_format(crate::clinic::outbox::samples::results));
+    check_golden_file("outbox-import.txt", &render_every_format(crate::clinic::outbox::samples::imported));
+    check_golden_file("pending-list.txt", &render_every_format(crate::clinic::pending::samples::list));
+    check_golden_file("pending-show.txt", &render_every_format(crate::clinic::pending::samples::show));
+    check_golden_file("explain.txt", &render_every_format(crate::utilities::explain::samples::slot_taken));
+    check_golden_file("explain-alert.txt", &render_every_format(crate::utilities::explain::samples::no_leader));
+    check_golden_file("runbook.txt", &crate::utilities::runbook::samples::clinic());
+    check_golden_file("watch.txt", &crate::clinic::watch::samples::lines());
 }
 
 /// No report prints a control character in any format. Such characters can come from patients' names and servers' messages.
 #[test]
-fn no_report_moves_the_cursor() {
+fn no_report_prints_control_characters() {
     for report in [
-        cmd::patient::samples::get,
-        cmd::record::samples::get,
-        cmd::status::samples::attention,
-        cmd::health::samples::list,
-        cmd::doctor::samples::attention,
-        cmd::history::samples::some,
-        cmd::image::samples::list,
-        cmd::image::samples::show,
-        cmd::file::samples::removed,
-        cmd::image::samples::put,
-        cmd::member::samples::show,
-        cmd::upgrade::samples::under_way,
-        cmd::agenda::history::samples::some,
-        cmd::restore::view::samples::plan,
-        cmd::archive::view::samples::status,
-        cmd::retention::samples::held,
-        cmd::outbox::samples::imported,
-        cmd::pending::samples::show,
+        crate::clinic::patient::samples::get,
+        crate::clinic::record::samples::get,
+        samples::attention,
+        crate::monitoring::health::samples::list,
+        crate::monitoring::doctor::samples::attention,
+        crate::monitoring::history::samples::some,
+        crate::clinic::image::view::samples::list,
+        crate::clinic::image::view::samples::show,
+        crate::clinic::file::view::samples::removed,
+        crate::clinic::image::view::samples::put,
+        crate::cluster::member::samples::show,
+        crate::cluster::upgrade::samples::under_way,
+        crate::clinic::agenda::history::samples::some,
+        crate::clinic::undo::view::samples::plan,
+        crate::backup::view::samples::status,
+        crate::privacy::retention::samples::held,
+        crate::clinic::outbox::samples::imported,
+        crate::clinic::pending::samples::show,
     ]
     .into_iter()
-    .chain(cmd::privacy::samples::ALL.map(|(_, sample)| sample))
+    .chain(crate::privacy::samples::ALL.map(|(_, sample)| sample))
     {
-        let text = every_format(report);
+        let text = render_every_format(report);
         let bad = text.chars().find(|c| (c.is_control() && !matches!(c, '\n' | '\t')) || *c == '\u{202e}');
         assert_eq!(bad, None);
     }
@@ -261,33 +282,33 @@ fn no_report_moves_the_cursor() {
 #[test]
 fn json_is_the_same_in_every_language() {
     for report in [
-        cmd::status::samples::attention as fn(Lang) -> Report,
-        cmd::health::samples::list,
-        cmd::doctor::samples::attention,
-        cmd::agenda::samples::list,
-        cmd::record::samples::get,
-        cmd::image::samples::put,
-        cmd::image::samples::verify,
-        cmd::history::samples::some,
-        cmd::switchover::samples::done,
-        cmd::explain::samples::slot_taken,
-        cmd::explain::samples::no_leader,
-        cmd::member::samples::diff,
-        cmd::upgrade::samples::under_way,
-        cmd::restore::view::samples::plan,
-        cmd::restore::view::samples::applied,
-        cmd::keys::view::samples::done,
-        cmd::lock::samples::status,
-        cmd::lock::samples::block_missed,
-        cmd::protect::samples::list,
-        cmd::protect::samples::pruning,
-        cmd::erasure::view::samples::waiting,
-        cmd::outbox::samples::nodes,
-        cmd::outbox::samples::imported,
-        cmd::pending::samples::show,
+        samples::attention as fn(Lang) -> Report,
+        crate::monitoring::health::samples::list,
+        crate::monitoring::doctor::samples::attention,
+        crate::clinic::agenda::samples::list,
+        crate::clinic::record::samples::get,
+        crate::clinic::image::view::samples::put,
+        crate::clinic::image::view::samples::verify,
+        crate::monitoring::history::samples::some,
+        crate::cluster::switchover::samples::done,
+        crate::utilities::explain::samples::slot_taken,
+        crate::utilities::explain::samples::no_leader,
+        crate::cluster::member::samples::diff,
+        crate::cluster::upgrade::samples::under_way,
+        crate::clinic::undo::view::samples::plan,
+        crate::clinic::undo::view::samples::applied,
+        crate::security::keys::view::samples::done,
+        crate::security::lock::samples::status,
+        crate::security::lock::samples::block_missed,
+        crate::backup::computer::samples::list,
+        crate::backup::computer::samples::pruning,
+        crate::privacy::erasure::view::samples::waiting,
+        crate::clinic::outbox::samples::nodes,
+        crate::clinic::outbox::samples::imported,
+        crate::clinic::pending::samples::show,
     ]
     .into_iter()
-    .chain(cmd::privacy::samples::ALL.map(|(_, sample)| sample))
+    .chain(crate::privacy::samples::ALL.map(|(_, sample)| sample))
     {
         for format in [Format::Json, Format::Jsonl] {
             let render = |lang| out(format, lang, false).render(&report(lang));
@@ -298,7 +319,7 @@ fn json_is_the_same_in_every_language() {
 }
 
 #[test]
-fn failures_are_told_as_in_their_file() {
+fn failure_messages_match_golden_file() {
     let id = |byte| Id::from_bytes([byte; 16]);
     let refusal = |code| Refusal {
         text: Text::Literal("the slot is taken\u{1b}[2J".into()),
@@ -313,23 +334,24 @@ fn failures_are_told_as_in_their_file() {
         clock_ms: None,
         is_provisional: false,
     };
-    let unknown = |not_after_ms| Failure::Unknown { request_id: id(88).to_string(), not_after_ms, why: timed_out() };
+    let unknown =
+        |not_after_ms| Failure::UnknownOutcome { request_id: id(88).to_string(), not_after_ms, why: timed_out() };
     let failures = || {
         [
             Failure::NoContext { missing: "--cluster" },
             Failure::NeedsConfirmation { flag: "--yes".into() },
             Failure::Rejected(Box::new(refusal(1204))),
             Failure::Rejected(Box::new(refusal(8999))),
-            unknown(MOMENT - 100 * 365 * 86_400_000),
+            unknown(SAMPLE_TIME_MS - 100 * 365 * 86_400_000),
             unknown(253_402_300_799_000),
-            Failure::Connect { why: format!("127.0.0.1:7101: {}", refused()) },
+            Failure::Connect { why: format!("127.0.0.1:7101: {}", connection_refused()) },
             Failure::AmbiguousId {
                 what: Phrase("patient"),
                 text: "875a\u{1b}".into(),
                 matches: vec![id(1).to_string(), id(2).to_string()],
             },
             Failure::DigestsDiffer { index: 50 },
-            Failure::NoBasis { country: "US".into() },
+            Failure::NoLegalBasis { country: "US".into() },
             Failure::NoClinician { login: "renata".into() },
         ]
     };
@@ -337,23 +359,27 @@ fn failures_are_told_as_in_their_file() {
     for (failure, portuguese) in failures().iter().zip(&in_language(Lang::PtBr, failures)) {
         text.push_str(&format!("== exit {}\n", failure.exit().code()));
         for (failure, lang) in [(portuguese, Lang::PtBr), (failure, Lang::En)] {
-            text.push_str(&crate::escape::lines(&told(failure, lang, &Subject::default())));
+            text.push_str(&crate::output::escape::lines(&format_failure(failure, lang, &RefusalSubject::default())));
             text.push('\n');
         }
         text.push_str(&crate::output::json::failure(failure));
         text.push('\n');
     }
-    check("failures.txt", &text);
+    check_golden_file("failures.txt", &text);
     // The same failure at a terminal, with the names that the caller may read.
-    let slot = Slot { day: "24/11/2026".into(), from: "14:45".into(), to: "15:30".into() };
-    let subject = Subject { name: Some("Sala 1".into()), slot: Some(slot) };
+    let slot = FormattedSlot { day: "24/11/2026".into(), from: "14:45".into(), to: "15:30".into() };
+    let subject = RefusalSubject { name: Some("Sala 1".into()), slot: Some(slot) };
     let taken = Failure::Rejected(Box::new(refusal(1204)));
     let invalid = text!("code-INVALID_VALUE.field", field = "by.cpf", why = Phrase("service-not-valid-cpf"));
     let unread =
         Lang::PtBr.say(format_args!("10.0.0.1:7101: {invalid} (PLT-1401); {}", Phrase("code-INVALID_VALUE.advice")));
-    let told = [told(&taken, Lang::PtBr, &subject), told(&taken, Lang::En, &subject)].into_iter();
-    let told = told.chain([self::told(&Failure::Invalid { why: unread }, Lang::PtBr, &Subject::default())]);
-    check("failures-named.txt", &told.map(|text| crate::escape::lines(&text) + "\n").collect::<String>());
+    let told = [format_failure(&taken, Lang::PtBr, &subject), format_failure(&taken, Lang::En, &subject)].into_iter();
+    let told =
+        told.chain([self::format_failure(&Failure::Invalid { why: unread }, Lang::PtBr, &RefusalSubject::default())]);
+    check_golden_file(
+        "failures-named.txt",
+        &told.map(|text| crate::output::escape::lines(&text) + "\n").collect::<String>(),
+    );
 }
 
 /// Visits every command from the root down, with its path.
@@ -367,21 +393,21 @@ fn walk(command: &Command, path: &mut Vec<String>, visit: &mut dyn FnMut(&Comman
 }
 
 #[test]
-fn help_pages_are_as_in_their_files() {
+fn help_pages_match_golden_files() {
     for (lang, name) in [(Lang::PtBr, "help.pt-br.txt"), (Lang::En, "help.en.txt")] {
-        let pages = help::pages(lang);
+        let pages = help::help_tree(lang);
         let mut text = String::new();
         walk(&pages, &mut Vec::new(), &mut |command, path| {
             let page = command.clone().term_width(100).render_help();
             text.push_str(&format!("== plantao {path}\n{page}\n"));
         });
-        check(name, &text);
+        check_golden_file(name, &text);
     }
 }
 
 /// Otherwise a page without examples, or in the wrong language, would be noticed only by the user who needs it.
 #[test]
-fn every_command_has_examples_and_every_text_its_portuguese() {
+fn every_command_has_examples_and_portuguese_help() {
     let english = <crate::args::Cli as clap::CommandFactory>::command();
     let mut missing = Vec::new();
     walk(&english, &mut Vec::new(), &mut |command, path| {
@@ -402,11 +428,11 @@ fn every_command_has_examples_and_every_text_its_portuguese() {
 }
 
 #[test]
-fn every_example_is_understood() {
+fn every_help_example_parses() {
     for examples in examples::all() {
         for line in examples.lines {
             let words = shell_words(line);
-            let parsed = help::pages(Lang::En).try_get_matches_from(&words);
+            let parsed = help::help_tree(Lang::En).try_get_matches_from(&words);
             assert!(parsed.is_ok(), "{line}\n{}", parsed.unwrap_err());
             assert!(line.starts_with(&format!("plantao {}", examples.path)) || examples.path.is_empty(), "{line}");
         }
@@ -415,7 +441,7 @@ fn every_example_is_understood() {
 
 #[test]
 fn a_narrow_terminal_breaks_no_example() {
-    walk(&help::pages(Lang::En), &mut Vec::new(), &mut |command, path| {
+    walk(&help::help_tree(Lang::En), &mut Vec::new(), &mut |command, path| {
         let page = command.clone().term_width(40).render_help().to_string();
         for line in examples::all().find(|examples| examples.path == path).unwrap().lines {
             assert!(page.contains(line), "{page}");
@@ -433,12 +459,12 @@ pub(crate) fn commands_in(page: &str) -> Vec<String> {
 
 /// An alert's commands must work as written, because nobody can repair them during an incident at night.
 #[test]
-fn every_command_of_an_alert_is_understood() {
+fn every_alert_command_parses() {
     let mut count = 0;
     for alert in ALERTS {
         for page in [Lang::En, Lang::PtBr].map(|lang| alert.page(lang)) {
             for command in commands_in(page) {
-                let parsed = help::pages(Lang::En).try_get_matches_from(shell_words(&command));
+                let parsed = help::help_tree(Lang::En).try_get_matches_from(shell_words(&command));
                 assert!(parsed.is_ok(), "{}: {command}\n{}", alert.name, parsed.unwrap_err());
                 count += 1;
             }
@@ -463,6 +489,6 @@ pub(crate) fn shell_words(line: &str) -> Vec<String> {
 }
 
 #[test]
-fn the_tree_is_consistent() {
+fn command_tree_passes_clap_assertions() {
     <crate::args::Cli as clap::CommandFactory>::command().debug_assert();
 }

@@ -1,7 +1,7 @@
 //! Reads files and standard input with size limits, and prompts the user.
 
 use crate::failure::Failure;
-use plantao_message::{Phrase, text};
+use plantao_text::{Phrase, text};
 use std::fs::File;
 use std::io::{self, BufRead, IsTerminal, Read, Write};
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ pub(crate) const DOCUMENT_BYTES_MAX: u64 = plantao_proto::limits::DOCUMENT_BYTES
 const VALUE_BYTES_MAX: u64 = 4 << 10;
 
 /// Reads a whole file, or standard input for `-`. Refuses input that is longer than `bytes_max`.
-pub(crate) fn file(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Failure> {
+pub(crate) fn read_file(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Failure> {
     let fail = |source| Failure::ReadFile { path: path.to_owned(), source };
     let reader: Box<dyn Read> =
         if path == Path::new("-") { Box::new(io::stdin().lock()) } else { Box::new(File::open(path).map_err(fail)?) };
@@ -28,16 +28,16 @@ pub(crate) fn file(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Failure> {
     Ok(bytes)
 }
 
-/// As [`file`], for a text in any encoding that Notepad writes.
-pub(crate) fn text_file(path: &Path, bytes_max: u64) -> Result<String, Failure> {
-    let bytes = file(path, bytes_max)?;
-    let text = plantao_client::text_file::decode(&bytes);
+/// As [`read_file`], for a text in any encoding that Notepad writes.
+pub(crate) fn read_text_file(path: &Path, bytes_max: u64) -> Result<String, Failure> {
+    let bytes = read_file(path, bytes_max)?;
+    let text = plantao_formats::text_file::decode(&bytes);
     Ok(text.map_or_else(|| String::from_utf8_lossy(&bytes).into_owned(), |text| text.to_string()))
 }
 
 /// Returns a flag's value. `-` reads the first line of standard input instead, which keeps the value out of the shell's history
 /// and the process list.
-pub(crate) fn value(flag: String) -> Result<String, Failure> {
+pub(crate) fn flag_or_stdin(flag: String) -> Result<String, Failure> {
     if flag != "-" {
         return Ok(flag);
     }
@@ -48,16 +48,16 @@ pub(crate) fn value(flag: String) -> Result<String, Failure> {
 }
 
 /// A text from the standard input, of at most `bytes_max` bytes, without the line break at its end.
-pub(crate) fn text(bytes_max: u64) -> Result<String, Failure> {
+pub(crate) fn read_stdin(bytes_max: u64) -> Result<String, Failure> {
     let fail = |what: &str| Failure::BadValue { field: "-", why: what.to_owned() };
     let text =
-        String::from_utf8(file(Path::new("-"), bytes_max)?).map_err(|_| fail(Phrase("cli-not-utf-8").local()))?;
+        String::from_utf8(read_file(Path::new("-"), bytes_max)?).map_err(|_| fail(Phrase("cli-not-utf-8").local()))?;
     Ok(text.trim_end_matches(['\r', '\n']).to_owned())
 }
 
 /// Asks a question on the terminal. Only an explicit yes counts as yes.
-pub(crate) fn ask(question: &str) -> Result<bool, Failure> {
-    Ok(is_yes(&line(question)?))
+pub(crate) fn ask_yes_no(question: &str) -> Result<bool, Failure> {
+    Ok(is_yes(&prompt_line(question)?))
 }
 
 pub(crate) fn is_yes(answer: &str) -> bool {
@@ -65,7 +65,7 @@ pub(crate) fn is_yes(answer: &str) -> bool {
 }
 
 /// A line from the terminal, without blanks around it.
-pub(crate) fn line(question: &str) -> Result<String, Failure> {
+pub(crate) fn prompt_line(question: &str) -> Result<String, Failure> {
     let fail = |source| Failure::ReadFile { path: PathBuf::from("-"), source };
     let mut stderr = io::stderr();
     write!(stderr, "{question} ").and_then(|()| stderr.flush()).map_err(Failure::Output)?;
@@ -75,12 +75,12 @@ pub(crate) fn line(question: &str) -> Result<String, Failure> {
 }
 
 /// Whether there is somebody to ask.
-pub(crate) fn interactive() -> bool {
+pub(crate) fn is_interactive() -> bool {
     io::stdin().is_terminal() && io::stderr().is_terminal()
 }
 
 /// Asks without showing what is typed.
-pub(crate) fn secret(question: &str) -> Result<String, Failure> {
+pub(crate) fn prompt_secret(question: &str) -> Result<String, Failure> {
     rpassword::prompt_password(question).map_err(|source| Failure::ReadFile { path: PathBuf::from("-"), source })
 }
 
@@ -90,12 +90,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_is_taken_up_to_its_bound_and_not_beyond() {
+    fn file_over_the_size_limit_is_refused() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("document");
         std::fs::write(&path, [7; 10]).unwrap();
-        assert_eq!(file(&path, 10).unwrap(), [7; 10]);
-        assert!(matches!(file(&path, 9), Err(Failure::ReadFile { .. })));
-        assert!(matches!(file(&directory.path().join("absent"), 9), Err(Failure::ReadFile { .. })));
+        assert_eq!(read_file(&path, 10).unwrap(), [7; 10]);
+        assert!(matches!(read_file(&path, 9), Err(Failure::ReadFile { .. })));
+        assert!(matches!(read_file(&directory.path().join("absent"), 9), Err(Failure::ReadFile { .. })));
     }
 }

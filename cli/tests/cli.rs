@@ -20,15 +20,15 @@ fn run(home: &Path, arguments: &[&str]) -> Output {
     plantao(home).args(arguments).output().unwrap()
 }
 
-fn code(output: &Output) -> i32 {
+fn exit_code(output: &Output) -> i32 {
     output.status.code().unwrap()
 }
 
-fn out(output: &Output) -> String {
+fn stdout_of(output: &Output) -> String {
     String::from_utf8(output.stdout.clone()).unwrap()
 }
 
-fn err(output: &Output) -> String {
+fn stderr_of(output: &Output) -> String {
     String::from_utf8(output.stderr.clone()).unwrap()
 }
 
@@ -37,19 +37,19 @@ fn json(output: &Output) -> serde_json::Value {
 }
 
 /// Returns an address whose port was free a moment ago, so that nothing listens there.
-fn deaf() -> String {
+fn unused_address() -> String {
     TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string()
 }
 
 /// Creates a CA, an operator's certificate and a context `demo` whose nodes do not answer.
-fn network() -> TempDir {
+fn unreachable_cluster() -> TempDir {
     let home = tempfile::tempdir().unwrap();
     let at = home.path();
-    assert_eq!(code(&run(at, &["pki", "init", "--dir", "ca", "--network", "demo"])), 0);
+    assert_eq!(exit_code(&run(at, &["pki", "init", "--dir", "ca", "--network", "demo"])), 0);
     let issue = ["pki", "issue", "--dir", "ca", "--out", "op", "--name", "op", "--role", "operator"];
     let issued = run(at, &issue);
-    assert_eq!(code(&issued), 0, "{}", err(&issued));
-    let (public, admin) = (deaf(), deaf());
+    assert_eq!(exit_code(&issued), 0, "{}", stderr_of(&issued));
+    let (public, admin) = (unused_address(), unused_address());
     let add = [
         "context",
         "add",
@@ -70,12 +70,12 @@ fn network() -> TempDir {
         "op/op.key",
     ];
     let added = run(at, &add);
-    assert_eq!(code(&added), 0, "{}", err(&added));
+    assert_eq!(exit_code(&added), 0, "{}", stderr_of(&added));
     home
 }
 
 #[test]
-fn a_wrong_command_line_is_exit_2_and_says_nothing_on_the_standard_output() {
+fn usage_error_exits_with_2_and_leaves_stdout_empty() {
     let home = tempfile::tempdir().unwrap();
     let wrong: [&[&str]; 15] = [
         &[],
@@ -96,13 +96,13 @@ fn a_wrong_command_line_is_exit_2_and_says_nothing_on_the_standard_output() {
     ];
     for arguments in wrong {
         let output = run(home.path(), arguments);
-        assert_eq!(code(&output), 2, "{arguments:?}: {}", err(&output));
-        assert_eq!(out(&output), "", "{arguments:?}");
-        assert_ne!(err(&output), "", "{arguments:?}");
+        assert_eq!(exit_code(&output), 2, "{arguments:?}: {}", stderr_of(&output));
+        assert_eq!(stdout_of(&output), "", "{arguments:?}");
+        assert_ne!(stderr_of(&output), "", "{arguments:?}");
     }
-    let portuguese = err(&run(home.path(), &["statsu"]));
+    let portuguese = stderr_of(&run(home.path(), &["statsu"]));
     assert!(portuguese.contains("comando desconhecido: statsu") && portuguese.contains("status"), "{portuguese}");
-    let english = err(&run(home.path(), &["statsu", "--lang", "en"]));
+    let english = stderr_of(&run(home.path(), &["statsu", "--lang", "en"]));
     assert!(english.contains("unrecognized subcommand"), "{english}");
 }
 
@@ -110,11 +110,11 @@ fn a_wrong_command_line_is_exit_2_and_says_nothing_on_the_standard_output() {
 fn help_and_version_go_to_the_standard_output() {
     let home = tempfile::tempdir().unwrap();
     let help = run(home.path(), &["agenda", "book", "--help"]);
-    assert_eq!(code(&help), 0);
-    assert!(out(&help).contains("Exemplos:") && out(&help).contains("Códigos de saída:"));
+    assert_eq!(exit_code(&help), 0);
+    assert!(stdout_of(&help).contains("Exemplos:") && stdout_of(&help).contains("Códigos de saída:"));
     let english = plantao(home.path()).env("PLANTAO_LANG", "en").args(["agenda", "book", "-h"]).output().unwrap();
-    assert!(out(&english).contains("Exit codes:"));
-    assert_eq!(out(&run(home.path(), &["--version"])).trim(), concat!("plantao ", env!("CARGO_PKG_VERSION")));
+    assert!(stdout_of(&english).contains("Exit codes:"));
+    assert_eq!(stdout_of(&run(home.path(), &["--version"])).trim(), concat!("plantao ", env!("CARGO_PKG_VERSION")));
     let version = json(&run(home.path(), &["version", "-o", "json"]));
     assert_eq!(version["version"], env!("CARGO_PKG_VERSION"));
     assert_eq!(version["schema_version"], 1);
@@ -122,7 +122,7 @@ fn help_and_version_go_to_the_standard_output() {
 
 #[test]
 fn the_flag_wins_over_the_environment_which_wins_over_the_context() {
-    let home = network();
+    let home = unreachable_cluster();
     let show = |environment: &[(&str, &str)], flags: &[&str]| {
         let mut command = plantao(home.path());
         command.envs(environment.iter().copied()).args(["context", "show", "-o", "json"]).args(flags);
@@ -131,36 +131,36 @@ fn the_flag_wins_over_the_environment_which_wins_over_the_context() {
     assert_eq!(json(&show(&[], &[]))["context"]["name"], "demo");
     let environment = [("PLANTAO_CONTEXT", "other")];
     let unknown = show(&environment, &[]);
-    assert_eq!(code(&unknown), 2, "the environment names a context that is not there");
-    assert!(err(&unknown).contains("PLT-9002"));
+    assert_eq!(exit_code(&unknown), 2, "the environment names a context that is not there");
+    assert!(stderr_of(&unknown).contains("PLT-9002"));
     assert_eq!(json(&show(&environment, &["--context", "demo"]))["context"]["name"], "demo");
     let elsewhere = plantao(home.path()).env("PLANTAO_CONFIG", "none.toml").args(["patient", "list"]).output().unwrap();
-    assert_eq!(code(&elsewhere), 2);
-    assert!(err(&elsewhere).contains("PLT-9001"), "{}", err(&elsewhere));
+    assert_eq!(exit_code(&elsewhere), 2);
+    assert!(stderr_of(&elsewhere).contains("PLT-9001"), "{}", stderr_of(&elsewhere));
 }
 
 /// Nothing listens at the endpoint, so the error must be about the certificate and not about the connection.
 #[test]
 fn certificate_of_another_cluster_is_refused_before_connecting() {
-    let home = network();
+    let home = unreachable_cluster();
     let made = |arguments: &[&str]| {
         let output = run(home.path(), arguments);
-        assert_eq!(code(&output), 0, "{}", err(&output));
+        assert_eq!(exit_code(&output), 0, "{}", stderr_of(&output));
     };
     made(&["pki", "init", "--dir", "outra", "--network", "outra-rede"]);
     made(&["pki", "issue", "--dir", "outra", "--out", "eu", "--name", "eu", "--role", "operator"]);
     let mine = ["--ca", "eu/ca.crt", "--cert", "eu/eu.crt", "--key", "eu/eu.key"];
     for command in [&["status"][..], &["member", "list"], &["switchover", "--reason", "x", "--yes"]] {
         let output = run(home.path(), &[command, &mine].concat());
-        assert_eq!(code(&output), 12, "{command:?}: {}", err(&output));
-        let said = err(&output);
+        assert_eq!(exit_code(&output), 12, "{command:?}: {}", stderr_of(&output));
+        let said = stderr_of(&output);
         assert!(said.contains("PLT-9045") && said.contains("outra-rede"), "{command:?}: {said}");
     }
 }
 
 #[test]
 fn contexts_are_stored_in_a_private_file() {
-    let home = network();
+    let home = unreachable_cluster();
     let path = home.path().join(".config/plantao/config.toml");
     assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
     let list = json(&run(home.path(), &["context", "list", "-o", "json"]));
@@ -168,18 +168,18 @@ fn contexts_are_stored_in_a_private_file() {
     assert_eq!(list["contexts"][0]["label"], "PRODUÇÃO");
     let again =
         ["context", "add", "demo", "--cluster", "demo", "--endpoint", "h:1", "--ca", "a", "--cert", "b", "--key", "c"];
-    assert_eq!(code(&run(home.path(), &again)), 2, "a context is not replaced by chance");
-    assert_eq!(code(&run(home.path(), &["context", "rm", "demo"])), 0);
-    assert_eq!(code(&run(home.path(), &["context", "use", "demo"])), 2);
+    assert_eq!(exit_code(&run(home.path(), &again)), 2, "a context is not replaced by chance");
+    assert_eq!(exit_code(&run(home.path(), &["context", "rm", "demo"])), 0);
+    assert_eq!(exit_code(&run(home.path(), &["context", "use", "demo"])), 2);
     std::fs::write(&path, "colour = \"red\"\n").unwrap();
     let bad = run(home.path(), &["context", "list"]);
-    assert_eq!(code(&bad), 2);
-    assert!(err(&bad).contains("PLT-9003"), "{}", err(&bad));
+    assert_eq!(exit_code(&bad), 2);
+    assert!(stderr_of(&bad).contains("PLT-9003"), "{}", stderr_of(&bad));
 }
 
 #[test]
 fn unreachable_cluster_makes_every_command_exit_with_12() {
-    let home = network();
+    let home = unreachable_cluster();
     let commands: [&[&str]; 11] = [
         &["status"],
         &["status", "--check", "-o", "json"],
@@ -199,17 +199,17 @@ fn unreachable_cluster_makes_every_command_exit_with_12() {
         // On a stalled machine an attempt can hit its deadline, which is an unknown outcome (exit 124). That does not happen to
         // every one of many attempts, so retry.
         for _ in 0..20 {
-            if code(&output) != 124 {
+            if exit_code(&output) != 124 {
                 break;
             }
             output = once();
         }
-        assert_eq!(code(&output), 12, "{arguments:?}: {}", err(&output));
-        assert_eq!(out(&output), "", "{arguments:?}");
-        assert!(err(&output).contains("PLT-9015"), "{arguments:?}: {}", err(&output));
+        assert_eq!(exit_code(&output), 12, "{arguments:?}: {}", stderr_of(&output));
+        assert_eq!(stdout_of(&output), "", "{arguments:?}");
+        assert!(stderr_of(&output).contains("PLT-9015"), "{arguments:?}: {}", stderr_of(&output));
     }
     let output = plantao(home.path()).args(["unit", "list", "-o", "json", "--timeout", "1"]).output().unwrap();
-    let error: serde_json::Value = serde_json::from_str(err(&output).lines().last().unwrap()).unwrap();
+    let error: serde_json::Value = serde_json::from_str(stderr_of(&output).lines().last().unwrap()).unwrap();
     assert_eq!(error["message_type"], "exit_error");
     assert_eq!(error["exit_code"], 12);
 }
@@ -217,25 +217,29 @@ fn unreachable_cluster_makes_every_command_exit_with_12() {
 /// The cluster could not distinguish a retry of an expired request from a new request, so the CLI does not send it.
 #[test]
 fn expired_request_is_not_sent_again() {
-    let home = network();
+    let home = unreachable_cluster();
     let made_long_ago = "018f0000-0000-7000-8000-000000000000";
     let cancel = ["agenda", "cancel", "consulta-17", "--seen-version", "1", "--request-id", made_long_ago];
     let output = run(home.path(), &cancel);
-    assert_eq!(code(&output), 6, "{}", err(&output));
-    assert!(err(&output).contains("PLT-9013") && err(&output).contains(made_long_ago), "{}", err(&output));
+    assert_eq!(exit_code(&output), 6, "{}", stderr_of(&output));
+    assert!(
+        stderr_of(&output).contains("PLT-9013") && stderr_of(&output).contains(made_long_ago),
+        "{}",
+        stderr_of(&output)
+    );
 }
 
 #[test]
 fn confirmation_without_a_terminal_names_the_missing_flag() {
-    let home = network();
+    let home = unreachable_cluster();
     let output = run(home.path(), &["token", "create"]);
-    assert_eq!(code(&output), 2);
-    assert!(err(&output).contains("PLT-9005") && err(&output).contains("--yes"), "{}", err(&output));
+    assert_eq!(exit_code(&output), 2);
+    assert!(stderr_of(&output).contains("PLT-9005") && stderr_of(&output).contains("--yes"), "{}", stderr_of(&output));
 }
 
 #[test]
 fn ids_and_times_are_checked_before_anything_is_sent() {
-    let home = network();
+    let home = unreachable_cluster();
     std::fs::write(home.path().join("a.jpg"), b"\xff\xd8\xff").unwrap();
     let put = ["--patient", "p", "--consent", "c"];
     let absent = [&["image", "put", "absent"], put.as_slice()].concat();
@@ -253,30 +257,30 @@ fn ids_and_times_are_checked_before_anything_is_sent() {
     ];
     for (arguments, plt) in bad {
         let output = run(home.path(), arguments);
-        assert!(matches!(code(&output), 1 | 2), "{arguments:?}");
-        assert!(err(&output).contains(plt), "{arguments:?}: {}", err(&output));
+        assert!(matches!(exit_code(&output), 1 | 2), "{arguments:?}");
+        assert!(stderr_of(&output).contains(plt), "{arguments:?}: {}", stderr_of(&output));
     }
 }
 
 #[test]
 fn ca_lists_its_certificates_and_refuses_a_second_init() {
-    let home = network();
+    let home = unreachable_cluster();
     let node =
         ["pki", "issue", "--dir", "ca", "--out", "n1", "--node", "1", "--host", "127.0.0.1", "--host", "localhost"];
-    assert_eq!(code(&run(home.path(), &node)), 0);
+    assert_eq!(exit_code(&run(home.path(), &node)), 0);
     let list = json(&run(home.path(), &["pki", "list", "--dir", "ca", "-o", "json"]));
     let identities: Vec<_> = list["certificates"].as_array().unwrap().iter().map(|one| &one["identity"]).collect();
     assert_eq!(identities, ["spiffe://demo/unit/rede/operator/op", "spiffe://demo/node/1"]);
     let key = std::fs::metadata(home.path().join("n1/node-1.key")).unwrap();
     assert_eq!(key.permissions().mode() & 0o777, 0o600);
     let again = run(home.path(), &["pki", "init", "--dir", "ca", "--network", "demo"]);
-    assert_eq!(code(&again), 1);
-    assert!(err(&again).contains("PLT-9028"));
+    assert_eq!(exit_code(&again), 1);
+    assert!(stderr_of(&again).contains("PLT-9028"));
     let early = run(home.path(), &["pki", "renew", "--dir", "ca", "--out", "n1", "node-1"]);
-    assert_eq!((code(&early), out(&early)), (0, String::new()));
-    assert_eq!(code(&run(home.path(), &["pki", "renew", "--dir", "ca", "--out", "n1", "node-1", "--now"])), 0);
+    assert_eq!((exit_code(&early), stdout_of(&early)), (0, String::new()));
+    assert_eq!(exit_code(&run(home.path(), &["pki", "renew", "--dir", "ca", "--out", "n1", "node-1", "--now"])), 0);
     let bad = run(home.path(), &["pki", "issue", "--dir", "ca", "--out", "x", "--name", "Ana Maria", "--role", "dpo"]);
-    assert_eq!(code(&bad), 2);
+    assert_eq!(exit_code(&bad), 2);
 }
 
 #[test]
@@ -284,9 +288,9 @@ fn completion_knows_the_commands() {
     let home = tempfile::tempdir().unwrap();
     for shell in ["bash", "zsh", "fish"] {
         let script = run(home.path(), &["completion", shell]);
-        assert_eq!(code(&script), 0);
+        assert_eq!(exit_code(&script), 0);
         for word in ["switchover", "no-show", "expect-leader", "staleness-max"] {
-            assert!(out(&script).contains(word), "{shell}: {word}");
+            assert!(stdout_of(&script).contains(word), "{shell}: {word}");
         }
     }
 }
@@ -294,11 +298,11 @@ fn completion_knows_the_commands() {
 #[test]
 fn explain_knows_the_codes_in_both_languages() {
     let home = tempfile::tempdir().unwrap();
-    assert!(out(&run(home.path(), &["explain", "PLT-1204"])).contains("o horário está ocupado"));
-    assert!(out(&run(home.path(), &["explain", "1204", "--lang", "en"])).contains("the slot is taken"));
+    assert!(stdout_of(&run(home.path(), &["explain", "PLT-1204"])).contains("o horário está ocupado"));
+    assert!(stdout_of(&run(home.path(), &["explain", "1204", "--lang", "en"])).contains("the slot is taken"));
     let unknown = run(home.path(), &["explain", "PLT-0000\u{1b}[2J"]);
-    assert_eq!(code(&unknown), 2);
-    assert!(!err(&unknown).contains('\u{1b}'), "{:?}", err(&unknown));
+    assert_eq!(exit_code(&unknown), 2);
+    assert!(!stderr_of(&unknown).contains('\u{1b}'), "{:?}", stderr_of(&unknown));
 }
 
 /// `plantao … | head -1` must neither panic nor complain.
@@ -315,10 +319,12 @@ fn a_closed_pipe_is_quiet() {
 
 #[test]
 fn nothing_is_coloured_unless_it_is_asked_for() {
-    let home = network();
-    let list = |flags: &[&str]| out(&plantao(home.path()).args(["context", "list"]).args(flags).output().unwrap());
+    let home = unreachable_cluster();
+    let list =
+        |flags: &[&str]| stdout_of(&plantao(home.path()).args(["context", "list"]).args(flags).output().unwrap());
     assert!(!list(&[]).contains('\u{1b}'));
-    let explain = |flags: &[&str]| out(&plantao(home.path()).args(["explain", "1204"]).args(flags).output().unwrap());
+    let explain =
+        |flags: &[&str]| stdout_of(&plantao(home.path()).args(["explain", "1204"]).args(flags).output().unwrap());
     assert!(!explain(&["--color", "never"]).contains('\u{1b}'));
 }
 
@@ -331,17 +337,17 @@ fn table_columns_are_printed_and_corrected_without_a_cluster() {
         std::fs::write(at.join("colunas.toml"), corrections).unwrap();
         run(at, &["import", "--print-columns", "--columns", "colunas.toml", "pacientes.csv"])
     };
-    let printed = out(&with(""));
+    let printed = stdout_of(&with(""));
     assert!(printed.contains(r#""Zap da família" = "guardar""#), "{printed}");
     let corrected = printed.replace(r#"= "guardar""#, r#"= "telefone""#);
-    assert_eq!(out(&with(&corrected)), corrected);
+    assert_eq!(stdout_of(&with(&corrected)), corrected);
     for (wrong, said) in [
         (corrected.replace("Zap da", "Zap de"), "PLT-9310"),
         (corrected.replace("pacientes.csv", "clientes.csv"), "clientes.csv"),
         ("\ntipo = \"gente\"".to_owned(), "colunas.toml:2"),
     ] {
         let refused = with(&wrong);
-        assert!(code(&refused) == 2 && err(&refused).contains(said), "{}", err(&refused));
+        assert!(exit_code(&refused) == 2 && stderr_of(&refused).contains(said), "{}", stderr_of(&refused));
     }
 }
 
@@ -351,11 +357,11 @@ fn a_folder_that_has_the_name_of_a_subcommand_is_imported() {
     let at = home.path();
     for name in ["list", "undo"] {
         let line = ["import", name, "--print-columns"];
-        assert_eq!(code(&run(at, &line)), 2, "the subcommand has no such option");
+        assert_eq!(exit_code(&run(at, &line)), 2, "the subcommand has no such option");
         std::fs::create_dir(at.join(name)).unwrap();
         std::fs::write(at.join(name).join("pacientes.csv"), "Nome\nAna Souza\n").unwrap();
-        assert!(out(&run(at, &line)).contains("pacientes.csv"));
+        assert!(stdout_of(&run(at, &line)).contains("pacientes.csv"));
     }
     let misplaced = run(at, &["import", "--dry-run", "undo", "--last", "--yes"]);
-    assert!(code(&misplaced) == 2 && err(&misplaced).contains("PLT-9012"), "{}", err(&misplaced));
+    assert!(exit_code(&misplaced) == 2 && stderr_of(&misplaced).contains("PLT-9012"), "{}", stderr_of(&misplaced));
 }

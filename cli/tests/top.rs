@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 use tempfile::TempDir;
 
 /// Longer than a busy machine needs for anything here.
-const PATIENCE: Duration = Duration::from_secs(90);
+const TIMEOUT: Duration = Duration::from_secs(90);
 
 fn plantao(home: &Path) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_plantao"));
@@ -25,7 +25,7 @@ fn plantao(home: &Path) -> Command {
 }
 
 /// A context whose only node does not answer.
-fn network() -> TempDir {
+fn unreachable_cluster() -> TempDir {
     let home = tempfile::tempdir().unwrap();
     let run = |arguments: &[&str]| assert!(plantao(home.path()).args(arguments).output().unwrap().status.success());
     run(&["pki", "init", "--dir", "ca", "--network", "demo"]);
@@ -39,7 +39,7 @@ fn network() -> TempDir {
 }
 
 /// The CLI running in a terminal of 100 columns by 30 rows.
-struct Shown {
+struct TerminalProcess {
     child: Child,
     keys: File,
     terminal: File,
@@ -48,7 +48,7 @@ struct Shown {
     seen: String,
 }
 
-impl Shown {
+impl TerminalProcess {
     fn start(home: &Path) -> Self {
         let master = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
         grantpt(&master).unwrap();
@@ -75,8 +75,8 @@ impl Shown {
     }
 
     /// Reads until the terminal was sent `text`.
-    fn sees(&mut self, text: &str) {
-        let until = Instant::now() + PATIENCE;
+    fn wait_for_text(&mut self, text: &str) {
+        let until = Instant::now() + TIMEOUT;
         while !self.seen.contains(text) {
             let left = until.saturating_duration_since(Instant::now());
             let Ok(bytes) = self.written.recv_timeout(left) else {
@@ -87,8 +87,8 @@ impl Shown {
     }
 
     /// Waits for the exit, and checks that the terminal is as it was before.
-    fn ends(mut self, code: i32) {
-        let until = Instant::now() + PATIENCE;
+    fn assert_exit(mut self, code: i32) {
+        let until = Instant::now() + TIMEOUT;
         let ended = loop {
             match self.child.try_wait().unwrap() {
                 Some(ended) => break ended,
@@ -98,15 +98,15 @@ impl Shown {
         };
         assert_eq!(ended.code(), Some(code), "{:?}", self.seen);
         // Alternate screen off, cursor on.
-        self.sees("\u{1b}[?1049l");
-        self.sees("\u{1b}[?25h");
+        self.wait_for_text("\u{1b}[?1049l");
+        self.wait_for_text("\u{1b}[?25h");
         let after = tcgetattr(&self.terminal).unwrap();
         let modes = |of: &Termios| (of.input_modes, of.output_modes, of.control_modes, of.local_modes);
         assert_eq!(modes(&after), modes(&self.before));
     }
 }
 
-impl Drop for Shown {
+impl Drop for TerminalProcess {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
@@ -115,19 +115,19 @@ impl Drop for Shown {
 
 #[test]
 fn terminal_is_restored_however_top_ends() {
-    let home = network();
-    let quit = |end: &dyn Fn(&mut Shown), code| {
-        let mut shown = Shown::start(home.path());
-        shown.sees("\u{1b}[?1049h");
+    let home = unreachable_cluster();
+    let quit = |end: &dyn Fn(&mut TerminalProcess), code| {
+        let mut shown = TerminalProcess::start(home.path());
+        shown.wait_for_text("\u{1b}[?1049h");
         // No node answers. `top` shows that, and still responds to keys.
-        shown.sees("situation");
-        shown.sees("127.0.0.1");
+        shown.wait_for_text("situation");
+        shown.wait_for_text("127.0.0.1");
         end(&mut shown);
-        shown.ends(code);
+        shown.assert_exit(code);
     };
     quit(&|shown| shown.keys.write_all(b"q").unwrap(), 0);
     quit(&|shown| shown.keys.write_all(b"\x03").unwrap(), 130);
-    let terminate = |shown: &mut Shown| {
+    let terminate = |shown: &mut TerminalProcess| {
         let child = Pid::from_raw(i32::try_from(shown.child.id()).unwrap()).unwrap();
         rustix::process::kill_process(child, Signal::TERM).unwrap();
     };
@@ -136,7 +136,7 @@ fn terminal_is_restored_however_top_ends() {
 
 #[test]
 fn top_without_a_terminal_suggests_an_alternative() {
-    let home = network();
+    let home = unreachable_cluster();
     let output = plantao(home.path()).args(["top", "--lang", "en"]).output().unwrap();
     let said = String::from_utf8(output.stderr).unwrap();
     assert_eq!(output.status.code(), Some(2), "{said}");

@@ -17,13 +17,13 @@ pub(crate) fn limit_resident_memory() {
     let _ = std::thread::Builder::new().name("memory".to_owned()).spawn(|| {
         loop {
             std::thread::sleep(EVERY);
-            give_back();
+            release_free_memory();
         }
     });
 }
 
 /// Returns all free memory to the system. The allocator does that only while it works, and a node that has just made a snapshot may
 /// be idle for hours.
-pub(crate) fn give_back() {
+pub(crate) fn release_free_memory() {
     mimalloc::collect(true);
 }

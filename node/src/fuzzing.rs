@@ -2,17 +2,17 @@
 //! bytes and encodes them again, or returns `None` if they are rejected. No other code calls these functions, and they contain no
 //! logic of their own.
 
-use plantao_domain::audit::ReadNote;
-use plantao_domain::view::Row;
+use plantao_node_clinic::grpc;
 use plantao_node_raft::consensus;
-use plantao_node_services::api;
-use plantao_node_store::chunks::{checks, layout};
-use plantao_node_store::crypto::JournalSeal;
-use plantao_node_store::journal;
-use plantao_node_store::storage::state::{EntryId, meta};
-use plantao_node_store::storage::{
-    self, checkpoint, double, identity as identities, recovery, snapshot, wal, watermark as watermarks,
-};
+use plantao_node_rules::base::view::Row;
+use plantao_node_rules::clinic::audit::ReadNote;
+use plantao_node_store::chunks::directory::{check_times, layout};
+use plantao_node_store::crypto::JournalCipher;
+use plantao_node_store::storage::metadata::{identity as identities, recovery_markers};
+use plantao_node_store::storage::state::{EntryId, checkpoint, meta};
+use plantao_node_store::storage::wal::watermark as watermarks;
+use plantao_node_store::storage::{snapshot, two_slot_file, wal};
+use plantao_node_store::{journal, storage};
 
 pub use plantao_node_store::storage::snapshot::SnapshotId;
 
@@ -23,7 +23,7 @@ pub fn identity(bytes: &[u8]) -> Option<Vec<u8>> {
 
 /// Round-trips the file `recovery` or `superseded`.
 pub fn mark(bytes: &[u8]) -> Option<Vec<u8>> {
-    recovery::reencode(bytes)
+    recovery_markers::reencode(bytes)
 }
 
 /// Round-trips both slots of the file `watermark`.
@@ -33,12 +33,12 @@ pub fn watermark(file: &[u8]) -> [Option<Vec<u8>>; 2] {
 
 /// Round-trips both slots of the file `starts`.
 pub fn starts(file: &[u8]) -> [Option<Vec<u8>>; 2] {
-    double::reencode::<storage::starts::Record>(file)
+    two_slot_file::reencode::<storage::metadata::starts::StartsRecord>(file)
 }
 
 /// Round-trips both slots of the file `peers`.
 pub fn peers(file: &[u8]) -> [Option<Vec<u8>>; 2] {
-    double::reencode::<consensus::peer_memory::Record>(file)
+    two_slot_file::reencode::<consensus::peer_memory::PeersRecord>(file)
 }
 
 /// Round-trips one slot of the file `CHECKPOINT`.
@@ -58,7 +58,7 @@ pub fn log_values(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
 
 /// Encodes one encrypted entry as a run in the log's format.
 pub fn log_run(sealed: &[u8]) -> Vec<u8> {
-    wal::run(sealed)
+    wal::encode_run(sealed)
 }
 
 /// Decodes a snapshot's parts up to the first rejected one, and also returns whether the last part was among them.
@@ -72,13 +72,13 @@ pub fn snapshot_of(rows: &[Row], applied: EntryId) -> (SnapshotId, Vec<Vec<u8>>)
 }
 
 /// Decodes the notes at the start of a segment of the journal of reads, and returns them with their length in bytes.
-pub fn journal_segment(bytes: &[u8], first: u64, seal: JournalSeal) -> (Vec<ReadNote>, usize) {
+pub fn journal_segment(bytes: &[u8], first: u64, seal: JournalCipher) -> (Vec<ReadNote>, usize) {
     journal::segment::reencode(bytes, first, seal)
 }
 
 /// Encodes a note as it is stored in a journal segment.
-pub fn journal_entry(note: &ReadNote, seal: &JournalSeal) -> Vec<u8> {
-    journal::segment::framed(note, seal)
+pub fn journal_entry(note: &ReadNote, seal: &JournalCipher) -> Vec<u8> {
+    journal::segment::encode_record(note, seal)
 }
 
 /// Round-trips the file `incarnation` of a chunk directory.
@@ -88,7 +88,7 @@ pub fn chunk_incarnation(bytes: &[u8]) -> Option<Vec<u8>> {
 
 /// Round-trips the file of a partition's checks.
 pub fn chunk_checks(partition: u8, bytes: &[u8]) -> Option<Vec<u8>> {
-    checks::reencode(partition, bytes)
+    check_times::reencode(partition, bytes)
 }
 
 /// Round-trips the bytes as a peer's append request and as its vote request.
@@ -97,16 +97,16 @@ pub fn peer_calls(bytes: &[u8]) -> [Option<Vec<u8>>; 2] {
 }
 
 /// Decodes a public request of this kind, 0 to 11, and returns its typed texts and its documents.
-pub fn typed(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<Vec<u8>>)> {
-    api::convert::typed(kind, bytes)
+pub fn parse_request_texts(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<Vec<u8>>)> {
+    grpc::convert::parse_request_texts(kind, bytes)
 }
 
 /// Normalises `text` as a CPF, as a telephone number and as a day.
-pub fn normal(text: &str) -> [Option<String>; 3] {
-    api::convert::normal(text)
+pub fn normalize(text: &str) -> [Option<String>; 3] {
+    grpc::convert::normalize(text)
 }
 
 /// Decodes a pagination token. The inner `None` means the first page.
 pub fn page_token(bytes: &[u8]) -> Option<Option<bytes::Bytes>> {
-    api::convert::token(bytes)
+    grpc::convert::round_trip_page_token(bytes)
 }

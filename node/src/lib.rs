@@ -5,9 +5,25 @@
 //! ```
 //! Each crate may use those to its right.
 
-pub mod cmd;
+mod archive;
+pub mod bootstrap;
+pub mod common;
+mod drill;
+pub mod extract;
 #[doc(hidden)]
 pub mod fuzzing;
+pub mod inspect;
+mod key_store;
+mod lock;
+pub mod man_pages;
+mod program;
+pub mod quorum;
+pub mod restore;
+pub mod run;
+pub mod setup;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
+mod unlock;
+
+pub use program::main;

@@ -4,9 +4,9 @@ mod allocator;
 
 /// Planted bugs are only for `chaos-planted`. If a build could turn one on, this expression would not be constant, and the daemon
 /// would not compile (docs/testing.md).
-const _: bool = plantao_domain::planted::planted(plantao_domain::planted::Bug::AckBeforeFlush);
+const _: bool = plantao_node_rules::base::planted::planted(plantao_node_rules::base::planted::Bug::AckBeforeFlush);
 
 fn main() -> std::process::ExitCode {
     allocator::limit_resident_memory();
-    plantao_node::cmd::main()
+    plantao_node::main()
 }

@@ -1,17 +1,16 @@
 //! Runs a whole node inside the test process, and makes its background tasks fail.
 
-use crate::cmd::init::begin;
-use plantao_client::identity::{Identity, Slug};
-use plantao_client::pki::Terms;
-use plantao_client::pki::{Authority, Request};
-use plantao_domain::command::Tag;
-use plantao_domain::upgrade::LEVEL_NEWEST;
-use plantao_domain::{ClusterTime, Command, NodeId, Outcome};
+use crate::bootstrap::init::create_cluster;
+use plantao_net::identity::{Identity, Slug};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, Request};
 use plantao_node_app::app::{App, Platform};
 use plantao_node_app::config::{self, Config, Sources};
 use plantao_node_base::entropy::random;
-use plantao_node_data::requests::propose_as_node;
-use plantao_node_services::tasks::{PanicSwitch, Policy, Task, TaskReport};
+use plantao_node_clinic::pipeline::handle::propose_as_node;
+use plantao_node_ops::tasks::{FailurePolicy, PanicSwitch, Task, TaskReport};
+use plantao_node_rules::command::Tag;
+use plantao_node_rules::ops::upgrade::LEVEL_NEWEST;
+use plantao_node_rules::{ClusterTime, Command, NodeId, Outcome};
 use plantao_node_store::storage::fs::DataDir;
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::OpenOptionsExt;
@@ -29,9 +28,10 @@ fn write_private(path: &Path, bytes: &[u8]) {
 fn config(directory: &Path) -> Config {
     let cluster: Slug = "sozinho".parse().unwrap();
     let now = SystemTime::now();
-    let authority = Authority::create(&cluster, &directory.join("authority"), now).unwrap();
-    let request = Request { identity: Identity::Node { cluster, id: 1 }, names: Vec::new(), terms: Terms::default() };
-    authority.issue(&request, directory, &"node".parse().unwrap(), now).unwrap();
+    let ca = CertificateAuthority::create(&cluster, &directory.join("authority"), now).unwrap();
+    let request =
+        Request { identity: Identity::Node { cluster, id: 1 }, names: Vec::new(), terms: CertificateTerms::default() };
+    ca.issue(&request, directory, &"node".parse().unwrap(), now).unwrap();
     for key in ["storage.key", "root.key"] {
         write_private(&directory.join(key), &random::<32>(&plantao_node_base::entropy::SystemEntropy));
     }
@@ -54,7 +54,7 @@ fn config(directory: &Path) -> Config {
     config::load(&sources).unwrap()
 }
 
-async fn until(what: &str, is_so: impl Fn() -> bool) {
+async fn wait_until(what: &str, is_so: impl Fn() -> bool) {
     for _ in 0..600 {
         if is_so() {
             return;
@@ -65,9 +65,9 @@ async fn until(what: &str, is_so: impl Fn() -> bool) {
 }
 
 /// Starts a node that leads a cluster of one.
-async fn alone(config: &Config, report: TaskReport) -> App {
+async fn start_single_node(config: &Config, report: TaskReport) -> App {
     let app = App::start_with_report(config, &Platform::default(), report).await.unwrap();
-    until("the node does not lead", || app.consensus().leads()).await;
+    wait_until("the node does not lead", || app.consensus().is_leader()).await;
     app
 }
 
@@ -76,14 +76,14 @@ async fn alone(config: &Config, report: TaskReport) -> App {
 async fn the_two_hundred_and_first_node_is_known_like_the_first() {
     let directory = tempfile::tempdir().unwrap();
     let config = config(directory.path());
-    begin(&config, "sozinho", &directory.path().join("recovery.txt"), &Platform::default()).await.unwrap();
-    let app = alone(&config, TaskReport::default()).await;
+    create_cluster(&config, "sozinho", &directory.path().join("recovery.txt"), &Platform::default()).await.unwrap();
+    let app = start_single_node(&config, TaskReport::default()).await;
     let identity = Identity::Node { cluster: "sozinho".parse().unwrap(), id: 1 };
     let operator = app.requests().operator(&"spiffe://sozinho/unit/rede/operator/plantao".parse().unwrap()).unwrap();
     let node = app.requests().nodes().unwrap().remove(0).1.description;
     for n in 2..=201_u64 {
         let token = Tag(*blake3::hash(&n.to_be_bytes()).as_bytes());
-        let not_after = ClusterTime::saturating_from_millis(app.consensus().time().millis() + 60_000);
+        let not_after = ClusterTime::saturating_from_millis(app.consensus().cluster_time().millis() + 60_000);
         let invited = Command::CreateJoinToken { token, not_after, keyed: true, voter: false };
         app.requests().propose_once(operator, invited).await.unwrap();
         let joins = Command::RedeemJoinToken { token, node: node.clone(), level: Some(LEVEL_NEWEST) };
@@ -100,38 +100,38 @@ async fn the_two_hundred_and_first_node_is_known_like_the_first() {
 async fn a_task_that_panics_is_reported_and_restarts_or_stops_the_node() {
     let directory = tempfile::tempdir().unwrap();
     let (config, platform) = (config(directory.path()), Platform::default());
-    begin(&config, "sozinho", &directory.path().join("recovery.txt"), &platform).await.unwrap();
+    create_cluster(&config, "sozinho", &directory.path().join("recovery.txt"), &platform).await.unwrap();
     // Without its slot the node has to ask for the root key, which is a task too.
     for copy in ["root.slot", "root.slot2"] {
         std::fs::remove_file(DataDir::new(&config.node.data_dir).slots().join(copy)).unwrap();
     }
     let switch = PanicSwitch::default();
     let report = switch.report();
-    let app = alone(&config, report.clone()).await;
+    let app = start_single_node(&config, report.clone()).await;
 
     for task in Task::ALL {
-        until(task.name(), || switch.starts(*task) == 1).await;
+        wait_until(task.name(), || switch.starts(*task) == 1).await;
     }
 
     let tasks = |policy| Task::ALL.iter().copied().filter(move |task| task.policy() == policy);
-    for task in tasks(Policy::Restart).chain(tasks(Policy::Report)) {
+    for task in tasks(FailurePolicy::Restart).chain(tasks(FailurePolicy::FailureState)) {
         switch.kill(task);
     }
     let failed = || report.failed_lately().into_iter().map(|(task, _)| task).collect::<BTreeSet<Task>>();
-    let expected: BTreeSet<Task> = tasks(Policy::Restart).chain(tasks(Policy::Report)).collect();
-    until("a failure was not noticed", || failed() == expected).await;
-    for task in tasks(Policy::Restart) {
-        until(task.name(), || switch.starts(task) == 2).await;
+    let expected: BTreeSet<Task> = tasks(FailurePolicy::Restart).chain(tasks(FailurePolicy::FailureState)).collect();
+    wait_until("a failure was not noticed", || failed() == expected).await;
+    for task in tasks(FailurePolicy::Restart) {
+        wait_until(task.name(), || switch.starts(task) == 2).await;
     }
     assert!(timeout(Duration::from_millis(200), app.fatal()).await.is_err(), "the node can go on");
-    let done = app.requests().up_to_date().await;
+    let done = app.requests().catch_up_committed().await;
     assert!(done.is_ok(), "{done:?}");
 
-    for task in tasks(Policy::StopNode) {
+    for task in tasks(FailurePolicy::StopNode) {
         switch.kill(task);
         let stopped = timeout(Duration::from_secs(60), app.fatal()).await.unwrap();
         assert!(stopped.reason.contains("failed"), "{stopped}");
-        until(task.name(), || failed().contains(&task)).await;
+        wait_until(task.name(), || failed().contains(&task)).await;
     }
     app.stop().await;
 }

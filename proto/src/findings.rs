@@ -3,7 +3,7 @@
 use crate::admin::v1::warning::Scope;
 use crate::admin::v1::{CheckVerdict, Urgency, Warning};
 use crate::public::v1;
-use plantao_message::Text;
+use plantao_text::Text;
 
 impl Warning {
     /// Returns what is wrong.
@@ -20,7 +20,7 @@ impl Warning {
 
     /// Returns the name of the node that the sentence calls "this node". Other sentences name their subject themselves.
     #[must_use]
-    pub fn place(&self) -> Option<&str> {
+    pub fn node_name(&self) -> Option<&str> {
         Some(self.subject.as_str()).filter(|name| self.scope() == Scope::Unspecified && !name.is_empty())
     }
 
@@ -46,13 +46,13 @@ impl Warning {
                 if one.id.is_empty() {
                     (one.id, one.node_id, one.subject) = (format!("{}-{node}", one.code), node, name.to_owned());
                 }
-                if node == source || one.scope() == Scope::Anyone || one.is_own_of(node) {
+                if node == source || one.scope() == Scope::Anyone || one.is_reported_by_subject(node) {
                     reported.push((node, one));
                 }
             }
         }
         // A node's report about itself comes first, and then that of the source.
-        reported.sort_by_key(|(node, one)| (!one.is_own_of(*node), *node != source));
+        reported.sort_by_key(|(node, one)| (!one.is_reported_by_subject(*node), *node != source));
         let mut kept: Vec<(u64, Self)> = Vec::new();
         for (node, one) in reported {
             if !kept.iter().any(|(other, known)| *other != node && known.replaces(&one, node)) {
@@ -81,7 +81,7 @@ impl Warning {
         !self.is_task && self.claim == symptom.claim && is_about
     }
 
-    fn is_own_of(&self, node: u64) -> bool {
+    fn is_reported_by_subject(&self, node: u64) -> bool {
         self.scope() == Scope::Unspecified && self.node_id == node
     }
 
@@ -91,8 +91,8 @@ impl Warning {
             return self.id == other.id;
         }
         let is_same_claim = !self.claim.is_empty() && self.claim == other.claim && !self.is_symptom;
-        let is_hearsay = !other.is_own_of(node) && self.is_own_of(other.node_id);
-        self.node_id == other.node_id && (self.id == other.id || (is_hearsay && is_same_claim))
+        let is_indirect = !other.is_reported_by_subject(node) && self.is_reported_by_subject(other.node_id);
+        self.node_id == other.node_id && (self.id == other.id || (is_indirect && is_same_claim))
     }
 }
 
@@ -131,13 +131,13 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_off_node_is_believed_about_itself_and_not_about_the_others() {
+    fn cut_off_node_is_trusted_only_about_itself() {
         let cut_off = vec![symptom("no-leader", 2), symptom("provisional", 2), finding("silent-1", Scope::Leader, 1)];
         assert_eq!(listed([vec![], cut_off, vec![]]), ["no-leader"]);
     }
 
     #[test]
-    fn the_cause_that_a_node_names_replaces_what_the_leader_has_heard() {
+    fn nodes_own_cause_replaces_the_leaders_observation() {
         let heard = || vec![finding("sealed", Scope::Unspecified, 2), symptom("not-current", 3)];
         let own = vec![finding("missed-rotation", Scope::Unspecified, 2)];
         assert_eq!(listed([heard(), own, vec![]]), ["missed-rotation", "not-current"]);

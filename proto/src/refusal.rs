@@ -2,8 +2,8 @@
 //! `docs/reference/errors.md`.
 
 use crate::public::v1;
-use plantao_message::Text;
-use plantao_message::code::advice;
+use plantao_text::Text;
+use plantao_text::code::advice;
 use prost::Message as _;
 use std::fmt::Display;
 use tonic::metadata::MetadataValue;
@@ -24,14 +24,14 @@ pub const TEXT_KEY: &str = "plantao-text-bin";
 pub const HELP_TEXT_KEY: &str = "plantao-help-text-bin";
 
 /// Builds a status with an English message, and with metadata from which a client can render the message in another language.
-pub fn worded_status(grpc: Code, text: impl Display) -> Status {
+pub fn localized_status(grpc: Code, text: impl Display) -> Status {
     let text = Text::of(&text);
     let mut status = Status::new(grpc, text.english());
     insert_text(&mut status, TEXT_KEY, &text);
     status
 }
 
-/// The status of a failed call, with its code and that code's advice. `is_not_done` tells the client that the request certainly had
+/// The status of a failed call, with its code and that code's advice. `had_no_effect` tells the client that the request certainly had
 /// no effect.
 pub fn coded_status(grpc: Code, text: impl Display, code: u32, is_not_done: bool) -> Status {
     error_status(grpc, text, code, advice(code), is_not_done)
@@ -39,7 +39,7 @@ pub fn coded_status(grpc: Code, text: impl Display, code: u32, is_not_done: bool
 
 /// Like [`coded_status`], but with advice for this specific case.
 pub fn error_status(grpc: Code, text: impl Display, code: u32, help: impl Display, is_not_done: bool) -> Status {
-    let (mut status, help) = (worded_status(grpc, text), Text::of(&help));
+    let (mut status, help) = (localized_status(grpc, text), Text::of(&help));
     insert_text(&mut status, HELP_TEXT_KEY, &help);
     let metadata = status.metadata_mut();
     metadata.insert(CODE_KEY, MetadataValue::from(code));
@@ -59,7 +59,7 @@ fn insert_text(status: &mut Status, key: &'static str, text: &Text) {
 }
 
 /// The text under a key of a status's metadata.
-pub fn text_in(status: &Status, key: &str) -> Option<v1::Text> {
+pub fn metadata_text(status: &Status, key: &str) -> Option<v1::Text> {
     decode_text(&status.metadata().get_bin(key)?.to_bytes().ok()?)
 }
 
@@ -76,12 +76,12 @@ pub fn decode_text(bytes: &[u8]) -> Option<v1::Text> {
 impl crate::admin::v1::Drill {
     /// Returns why the drill failed or stopped, for a reader of any language.
     pub fn why(&self) -> Text {
-        received(self.finding_text.as_ref(), &self.finding)
+        received_text(self.finding_text.as_ref(), &self.finding)
     }
 }
 
 /// Returns the translatable text that another program sent, or else its English message. Version 0.4.0 sends only the English.
-pub fn received(text: Option<&v1::Text>, english: impl Into<String>) -> Text {
+pub fn received_text(text: Option<&v1::Text>, english: impl Into<String>) -> Text {
     match text {
         Some(text) => Text::Received { text: Box::new(text.into()), english: english.into() },
         None => Text::Literal(english.into()),

@@ -12,7 +12,7 @@
 
 use crate::refusal::coded_status;
 use bytes::{Buf as _, Bytes};
-use plantao_message::{Phrase, code, text};
+use plantao_text::{Phrase, code, text};
 use prost::Message;
 use std::marker::PhantomData;
 use tonic::codec::{Codec, DecodeBuf, Decoder};
@@ -98,7 +98,7 @@ impl Fault {
 
 impl From<Fault> for Status {
     fn from(fault: Fault) -> Self {
-        coded_status(Code::InvalidArgument, plantao_message::chain(&fault), fault.code(), true)
+        coded_status(Code::InvalidArgument, plantao_text::error_chain_text(&fault), fault.code(), true)
     }
 }
 

@@ -1,5 +1,5 @@
 // What the scenes share: the network that world.json describes, and a client without JavaScript.
-// tests/it/clinic/pages.rs and docs/equipe/screenshots.sh write that file.
+// tests/it/clinic/web_app.rs and docs/equipe/screenshots.sh write that file.
 
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";

@@ -2,7 +2,7 @@
 //! each with its key and line.
 
 use crate::support::world::PROGRAM;
-use plantao_client::pki::Terms;
+use plantao_net::pki::CertificateTerms;
 use plantao_tidy::root;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -49,7 +49,7 @@ fn the_reference_configuration_is_the_one_in_the_repository() {
 }
 
 #[test]
-fn each_fault_is_told_with_its_key_its_line_and_what_would_be_right() {
+fn each_error_names_its_key_line_and_valid_values() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("plantaod.toml");
     let whole = good(directory.path());
@@ -71,37 +71,43 @@ fn each_fault_is_told_with_its_key_its_line_and_what_would_be_right() {
     ] {
         assert!(whole.contains(old), "{what}: {old}");
         let output = check(&whole.replacen(old, new, 1));
-        let said = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert_eq!(output.status.code(), Some(2), "{what}: {said}");
+        let expected_text = String::from_utf8_lossy(&output.stderr).into_owned();
+        assert_eq!(output.status.code(), Some(2), "{what}: {expected_text}");
         for word in words {
-            assert!(said.contains(word), "{what} does not say {word:?}: {said}");
+            assert!(expected_text.contains(word), "{what} does not say {word:?}: {expected_text}");
         }
-        assert!(!said.contains("segredo"), "{what} repeats a secret: {said}");
+        assert!(!expected_text.contains("segredo"), "{what} repeats a secret: {expected_text}");
         let run = daemon(&["run", "--config", file.to_str().unwrap()]);
         assert_eq!(run.status.code(), Some(2), "{what}: run goes further than check-config");
         assert!(!directory.path().join("data").exists(), "{what}: a directory was made");
     }
     let both = whole.replace("\"10s\"", "\"10\"").replace("medium = ", "colour = \"red\"\nmedium = ");
     let output = check(&both);
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(said.contains("node.colour") && said.contains("tls.reload_interval"), "all at once: {said}");
+    let expected_text = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        expected_text.contains("node.colour") && expected_text.contains("tls.reload_interval"),
+        "all at once: {expected_text}"
+    );
     let none = daemon(&["check-config", "--config", directory.path().join("none").to_str().unwrap()]);
     assert_eq!(none.status.code(), Some(2));
 }
 
 #[test]
-fn a_key_that_others_can_read_opens_nothing() {
-    use plantao_client::pki::{Authority, Request};
+fn key_file_readable_by_others_is_refused() {
+    use plantao_net::pki::{CertificateAuthority, Request};
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("plantaod.toml");
     fs::write(&file, good(directory.path())).unwrap();
     let now = std::time::SystemTime::now();
-    let authority = Authority::create(&"rede".parse().unwrap(), &directory.path().join("ca"), now).unwrap();
-    let request =
-        Request { identity: "spiffe://rede/node/1".parse().unwrap(), names: Vec::new(), terms: Terms::default() };
-    authority.issue(&request, directory.path(), &"node".parse().unwrap(), now).unwrap();
+    let ca = CertificateAuthority::create(&"rede".parse().unwrap(), &directory.path().join("ca"), now).unwrap();
+    let request = Request {
+        identity: "spiffe://rede/node/1".parse().unwrap(),
+        names: Vec::new(),
+        terms: CertificateTerms::default(),
+    };
+    ca.issue(&request, directory.path(), &"node".parse().unwrap(), now).unwrap();
     for key in ["storage.key", "root.key"] {
-        plantao_tests::network::write_key(&directory.path().join(key));
+        plantao_tests::cluster::write_key(&directory.path().join(key));
     }
     let (recovery, readable) = (directory.path().join("papel"), directory.path().join("root.key"));
     let init = || {
@@ -116,7 +122,7 @@ fn a_key_that_others_can_read_opens_nothing() {
         fs::set_permissions(path, fs::Permissions::from_mode(0o600)).unwrap();
     }
     let output = init();
-    assert!(output.status.success(), "{}", plantao_tests::network::text(&output));
+    assert!(output.status.success(), "{}", plantao_tests::cluster::text(&output));
     // The recovery key is written once, readable only by its owner, and a second `init` does not overwrite it.
     assert_eq!(fs::metadata(&recovery).unwrap().permissions().mode() & 0o777, 0o600);
     let phrase = fs::read(&recovery).unwrap();

@@ -14,8 +14,11 @@ fn a_node_that_ends_by_itself_ends_the_demo_with_its_reason() {
     let off_site = nodes.find(|pid| std::fs::read_to_string(format!("/proc/{pid}/cmdline")).unwrap().contains("cofre"));
     site.run(OFFICE, &format!("kill -9 {}", off_site.unwrap()));
 
-    let (code, said) = demo.end();
-    assert!(code == 1 && said.contains("cofre parou sozinho") && said.contains("SIGKILL"), "{code}: {said}");
+    let (code, expected_text) = demo.end();
+    assert!(
+        code == 1 && expected_text.contains("cofre parou sozinho") && expected_text.contains("SIGKILL"),
+        "{code}: {expected_text}"
+    );
 }
 
 #[test]
@@ -28,20 +31,20 @@ fn into_a_pipe_the_demo_prints_english_logins_and_commands_that_work() {
     // The demo prints the path of the CLI beside its own program, but a test build gives the CLI another name.
     site.until(OFFICE, r#"eval "$(grep 'export PLANTAO_CONFIG=' demo.txt)" && plantao status"#, 0, "jardins");
 
-    let said = demo.succeed();
+    let expected_text = demo.succeed();
     for words in ["Agenda: https://127.0.0.1:", "Senha: sexta de plantao", "kill -9", "Stopping the nodes"] {
-        assert!(said.contains(words), "no {words}: {said}");
+        assert!(expected_text.contains(words), "no {words}: {expected_text}");
     }
     let is_portuguese = |word: &str| ["e", "em", "o", "os", "um", "para", "com", "não"].contains(&word);
-    assert!(!said.split_whitespace().any(is_portuguese), "{said}");
+    assert!(!expected_text.split_whitespace().any(is_portuguese), "{expected_text}");
 }
 
 #[test]
 #[ignore = "tier long"]
 fn each_button_of_the_control_room_does_to_the_nodes_what_it_says() {
     if plantao_test_needs::has_tools("node chromium playwright-core script curl ps") {
-        let (site, scene) = (Site::new(), plantao_tidy::root().join("tests/browser/control_room.js"));
-        let mut playing = site.spawn(OFFICE, &format!("timeout 900 node '{}'", scene.display()));
+        let (site, scenario) = (Site::new(), plantao_tidy::root().join("tests/browser/control_room.js"));
+        let mut playing = site.spawn(OFFICE, &format!("timeout 900 node '{}'", scenario.display()));
         playing.wait();
         playing.succeed();
     }

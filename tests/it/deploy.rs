@@ -1,8 +1,8 @@
 //! Checks that the deployment files agree: alerts, their pages and the metrics; the dashboard; systemd units; images and
 //! manifests; packages. Standard tools (promtool, systemd-analyze) are used if installed, or the skip is reported.
 
-use crate::support::world::{PROGRAM, TOOL, World};
-use plantao_node_data::metrics;
+use crate::support::world::{CLI, PROGRAM, World};
+use plantao_node_clinic::metrics;
 use plantao_test_needs::has_tools;
 use plantao_tests::wait::until;
 use plantao_tidy::root;
@@ -46,8 +46,8 @@ fn alerts() -> BTreeSet<String> {
 fn assert_succeeds(name: &str, arguments: &[&str], directory: &Path) {
     if has_tools(name) {
         let output = Command::new(name).args(arguments).current_dir(directory).output().unwrap();
-        let told = [output.stdout, output.stderr].concat();
-        assert!(output.status.success(), "{name} {arguments:?}:\n{}", String::from_utf8_lossy(&told));
+        let printed = [output.stdout, output.stderr].concat();
+        assert!(output.status.success(), "{name} {arguments:?}:\n{}", String::from_utf8_lossy(&printed));
     }
 }
 
@@ -62,8 +62,8 @@ fn every_alert_has_a_page_in_both_languages_and_every_page_its_alert() {
     assert_eq!(alerts, pages("docs/operations/alerts"), "rules and docs/operations/alerts");
     assert_eq!(alerts, pages("docs/operations/alertas"), "rules and docs/operations/alertas");
     // The alerts that `plantao explain` knows.
-    let known = BTreeSet::from_iter(plantao_text::alerts::ALERTS.iter().map(|alert| alert.name.to_owned()));
-    assert_eq!(alerts, known, "rules and text/src/alerts.rs");
+    let known = BTreeSet::from_iter(plantao_messages::alerts::ALERTS.iter().map(|alert| alert.name.to_owned()));
+    assert_eq!(alerts, known, "rules and lib/messages/src/alerts.rs");
     let rules = read("deploy/prometheus/rules.yml");
     for alert in &alerts {
         // The alert's page must state its severity and the text of its Prometheus rule.
@@ -78,7 +78,7 @@ fn every_alert_has_a_page_in_both_languages_and_every_page_its_alert() {
 }
 
 #[test]
-fn alerts_and_board_use_metrics_that_exist() {
+fn alerts_and_dashboard_use_existing_metrics() {
     assert_eq!(unknown_metrics("sum(plantao_no_such_thing) + plantao_raft_term"), ["plantao_no_such_thing"]);
     for file in ["deploy/prometheus/rules.yml", "deploy/prometheus/rules_test.yml", "deploy/grafana/plantao.json"] {
         let text = read(file);
@@ -91,7 +91,7 @@ fn alerts_and_board_use_metrics_that_exist() {
 }
 
 #[test]
-fn the_board_is_one() {
+fn dashboard_is_well_formed() {
     let board: serde_json::Value = serde_json::from_str(&read("deploy/grafana/plantao.json")).unwrap();
     let panels = board["panels"].as_array().unwrap();
     let ids: BTreeSet<u64> = panels.iter().map(|panel| panel["id"].as_u64().unwrap()).collect();
@@ -133,10 +133,10 @@ fn the_node_starts_the_backup_service_and_serves_its_socket() {
     assert!(node.contains("\nWants=plantao-backup.service\n"));
     assert!(assets("cli").iter().any(|asset| asset.ends_with("plantao-backup.service")));
     let socket = node.lines().find_map(|line| line.strip_prefix("Environment=PLANTAO_ARCHIVE_SOCKET=")).unwrap();
-    let help = Command::new(TOOL).args(["backup", "auto", "--help"]).output().unwrap();
+    let help = Command::new(CLI).args(["backup", "auto", "--help"]).output().unwrap();
     assert!(String::from_utf8_lossy(&help.stdout).contains(socket));
     let directory = tempfile::tempdir().unwrap();
-    let installed = unit.replace("/usr/bin/plantao ", &format!("{TOOL} "));
+    let installed = unit.replace("/usr/bin/plantao ", &format!("{CLI} "));
     fs::write(directory.path().join("plantao-backup.service"), installed).unwrap();
     assert_succeeds("systemd-analyze", &["verify", "./plantao-backup.service"], directory.path());
 }
@@ -154,7 +154,7 @@ fn systemd_takes_the_nightly_renewal() {
     assert!(unit.contains("\nUser=plantao-authority\n"));
     assert!(read("deploy/sysusers/plantao-authority.conf").contains("\nu plantao-authority "));
     let directory = tempfile::tempdir().unwrap();
-    let installed = unit.replace("/usr/bin/plantao ", &format!("{TOOL} "));
+    let installed = unit.replace("/usr/bin/plantao ", &format!("{CLI} "));
     assert_ne!(unit, installed);
     fs::write(directory.path().join("plantao-renew.service"), installed).unwrap();
     let timer = read("deploy/systemd/plantao-renew.timer");
@@ -296,7 +296,7 @@ fn between(text: &str, from: &str, to: &str) -> String {
 }
 
 #[test]
-fn configurations_in_manifests_are_right() {
+fn configurations_in_manifests_are_valid() {
     let kubernetes = between(&read("deploy/kubernetes/offsite.yaml"), "plantaod.toml: |", "---");
     let compose = between(&read("deploy/compose/up.sh"), "<<END", "END");
     let unit = compose
@@ -340,13 +340,13 @@ fn assets(manifest: &str) -> Vec<PathBuf> {
 
 #[test]
 fn packages_take_files_that_are_there_and_start_nothing() {
-    let (node, tool) = (assets("node"), assets("cli"));
+    let (node, program) = (assets("node"), assets("cli"));
     assert!(node.len() > 5);
     // Only the nightly renewal's files come from the tree. The rest of the CLI's package is built.
     for unit in ["plantao-renew.service", "plantao-renew.timer", "plantao-authority.conf"] {
-        assert!(tool.iter().any(|asset| asset.ends_with(unit)), "{unit} is in no package");
+        assert!(program.iter().any(|asset| asset.ends_with(unit)), "{unit} is in no package");
     }
-    for asset in node.into_iter().chain(tool) {
+    for asset in node.into_iter().chain(program) {
         let (directory, pattern) = (asset.parent().unwrap(), asset.file_name().unwrap().to_str().unwrap());
         let end = pattern.trim_start_matches('*');
         let entries = fs::read_dir(directory).unwrap_or_else(|error| panic!("{}: {error}", directory.display()));
@@ -382,7 +382,7 @@ fn packages_take_files_that_are_there_and_start_nothing() {
 
 /// Some systems give huge pages to every program, and a node uses a third more memory with them.
 pub(crate) fn no_node_takes_huge_pages(world: &World) {
-    for node in world.network.nodes() {
+    for node in world.cluster.nodes() {
         let status = std::fs::read_to_string(format!("/proc/{}/status", node.pid().unwrap())).unwrap();
         assert!(!status.contains("THP_enabled:\t1"), "{}", node.name());
     }
@@ -394,13 +394,13 @@ pub(crate) async fn a_probe_tells_a_node_that_runs_from_one_that_does_not(world:
         let arguments = ["probe", "--config", configuration.to_str().unwrap()];
         Command::new(PROGRAM).env("LC_ALL", "C").args([&arguments[..], more].concat()).output().unwrap()
     };
-    for node in world.network.nodes() {
+    for node in world.cluster.nodes() {
         for more in [[].as_slice(), &["--leader"]] {
             // A leader may be lost for a moment on a machine that is slow enough.
             until("a node that runs is found", || async {
                 let output = probe(node.config(), more);
-                let told = || format!("{} {more:?}: {}", node.name(), String::from_utf8_lossy(&output.stderr));
-                if output.status.success() { Ok(()) } else { Err(told()) }
+                let printed = || format!("{} {more:?}: {}", node.name(), String::from_utf8_lossy(&output.stderr));
+                if output.status.success() { Ok(()) } else { Err(printed()) }
             })
             .await;
         }

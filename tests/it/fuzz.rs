@@ -14,14 +14,14 @@ const TIME_MAX: Duration = Duration::from_secs(3);
 /// The size limit of the whole stored corpus. For more inputs, run the fuzzer again.
 const CORPUS_BYTES_MAX: usize = 2 << 20;
 
-fn kept(target: &Target) -> Vec<(String, Vec<u8>)> {
-    let mut kept: Vec<(String, Vec<u8>)> = std::fs::read_dir(corpus(target.name))
+fn stored_corpus(target: &Target) -> Vec<(String, Vec<u8>)> {
+    let mut stored_corpus: Vec<(String, Vec<u8>)> = std::fs::read_dir(corpus(target.name))
         .unwrap_or_else(|error| panic!("the corpus of {}: {error}", target.name))
         .map(|entry| entry.unwrap())
         .map(|entry| (entry.file_name().into_string().unwrap(), std::fs::read(entry.path()).unwrap()))
         .collect();
-    kept.sort();
-    kept
+    stored_corpus.sort();
+    stored_corpus
 }
 
 /// Whether the target passes on `input`. A failure is added to `broken` with the input's bytes.
@@ -35,16 +35,16 @@ fn holds(target: &Target, name: &str, input: &[u8], broken: &mut Vec<String>) ->
 }
 
 #[test]
-fn every_target_holds_for_what_was_kept_and_for_mutations_of_it() {
+fn every_target_passes_on_its_corpus_and_mutations() {
     let (mut bytes, mut broken) = (0, Vec::new());
     'targets: for target in TARGETS {
-        let kept = kept(target);
-        assert!(!kept.is_empty(), "nothing was kept for {}", target.name);
-        bytes += kept.iter().map(|(_, input)| input.len()).sum::<usize>();
+        let stored_corpus = stored_corpus(target);
+        assert!(!stored_corpus.is_empty(), "nothing was kept for {}", target.name);
+        bytes += stored_corpus.iter().map(|(_, input)| input.len()).sum::<usize>();
         let seeds = (target.seeds)();
         assert!(!seeds.is_empty(), "{} has no seed", target.name);
         let named = seeds.into_iter().enumerate().map(|(n, seed)| (format!("seed {n}"), seed));
-        let inputs: Vec<(String, Vec<u8>)> = kept.into_iter().chain(named).collect();
+        let inputs: Vec<(String, Vec<u8>)> = stored_corpus.into_iter().chain(named).collect();
         for (name, input) in &inputs {
             if !holds(target, name, input, &mut broken) {
                 continue 'targets;

@@ -4,9 +4,9 @@
 
 use crate::cluster::quorum::commands;
 use crate::support::gallery::png;
-use crate::support::world::{TOOL, World};
+use crate::support::world::{CLI, World};
 use plantao_test_needs::{has_python, has_tools, skip};
-use plantao_tests::network::text;
+use plantao_tests::cluster::text;
 use plantao_tests::wait::PATIENCE;
 use plantao_tidy::root;
 use std::collections::BTreeSet;
@@ -58,7 +58,7 @@ fn the_page_shows_every_program_word_for_word_or_links_it() {
 
 #[test]
 fn the_page_lists_every_role_that_a_certificate_can_have() {
-    let golden = fs::read_to_string(root().join("domain/tests/access.golden")).unwrap();
+    let golden = fs::read_to_string(root().join("node/rules/tests/access.golden")).unwrap();
     let roles: BTreeSet<String> =
         golden.lines().skip(1).map(|line| line.split(' ').next().unwrap().to_lowercase()).collect();
     assert!(roles.len() > 5, "{roles:?}");
@@ -68,17 +68,17 @@ fn the_page_lists_every_role_that_a_certificate_can_have() {
 }
 
 /// A working folder as the manual assumes it, and the languages that are installed.
-struct Desk {
+struct ExamplesFolder {
     directory: PathBuf,
     /// The programs that are installed, as the first words of commands.
-    there: Vec<&'static str>,
+    installed: Vec<&'static str>,
     /// Each address as the manual writes it, with its equivalent in this cluster.
     addresses: [(&'static str, String); 4],
 }
 
-impl Desk {
+impl ExamplesFolder {
     fn new(world: &World) -> Self {
-        let directory = world.network.directory().join("integrator");
+        let directory = world.cluster.directory().join("integrator");
         fs::create_dir_all(directory.join("bin")).unwrap();
         for (name, program) in programs() {
             fs::write(directory.join(name), program).unwrap();
@@ -87,30 +87,30 @@ impl Desk {
         // The watch example starts at the beginning of the log, so it need not be running when a change happens.
         fs::write(directory.join("position"), "0 1").unwrap();
         symlink(root().join("proto"), directory.join("proto")).unwrap();
-        symlink(TOOL, directory.join("bin/plantao")).unwrap();
-        symlink(world.network.directory().join("network/authority"), directory.join("autoridade")).unwrap();
+        symlink(CLI, directory.join("bin/plantao")).unwrap();
+        symlink(world.cluster.directory().join("network/authority"), directory.join("autoridade")).unwrap();
         // The test's cluster has the same files as the one that `plantaod demo --dir demo` makes.
-        symlink(world.network.directory().join("network"), directory.join("demo")).unwrap();
-        let mut there = vec!["plantao"];
+        symlink(world.cluster.directory().join("network"), directory.join("demo")).unwrap();
+        let mut installed = vec!["plantao"];
         let searched = env::var_os("PATH").unwrap_or_default();
         match env::split_paths(&searched).find(|path| path.ends_with("node_modules/.bin") && path.join("tsc").exists())
         {
             Some(path) => {
                 symlink(path.parent().unwrap(), directory.join("node_modules")).unwrap();
-                there.extend(["npm", "node"]);
+                installed.extend(["npm", "node"]);
             }
             None => skip("it needs a node_modules/.bin with tsc on PATH"),
         }
-        there.extend(has_python("grpc, grpc_tools").then_some("python3"));
-        there.extend(has_tools("grpcurl").then_some("sh"));
-        let address = |name: &str| world.network.node(name).public();
+        installed.extend(has_python("grpc, grpc_tools").then_some("python3"));
+        installed.extend(has_tools("grpcurl").then_some("sh"));
+        let address = |name: &str| world.cluster.node(name).public();
         let addresses = [
             ("centro.example:7400", address("centro")),
             ("jardins.example:7400", address("jardins")),
             ("$CENTRO", address("centro")),
             ("$JARDINS", address("jardins")),
         ];
-        Self { directory, there, addresses }
+        Self { directory, installed, addresses }
     }
 
     fn shell(&self, command: &str) -> Command {
@@ -130,8 +130,8 @@ impl Desk {
 
     fn run(&self, command: &str, expected: &str) {
         let output = self.shell(command).output().unwrap();
-        let said = text(&output);
-        assert!(output.status.success() && said.contains(expected), "{command}: {said}");
+        let expected_text = text(&output);
+        assert!(output.status.success() && expected_text.contains(expected), "{command}: {expected_text}");
     }
 
     /// Runs a command that never exits, until it has printed a line with each `expected` text, in order.
@@ -150,34 +150,37 @@ impl Desk {
 
 /// Returns the text that a command prints on success.
 fn expected(command: &str) -> &'static str {
-    let said = [(" book.", "booked"), (" image.py ", "read back whole"), (" room.sh ", "confirmed")];
-    said.into_iter().find(|(program, _)| command.contains(program)).map_or("", |(_, said)| said)
+    let expected_text = [(" book.", "booked"), (" image.py ", "read back whole"), (" room.sh ", "confirmed")];
+    expected_text
+        .into_iter()
+        .find(|(program, _)| command.contains(program))
+        .map_or("", |(_, expected_text)| expected_text)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_examples_for_integrators_run_as_written() {
     let mut world = World::start(&[]).await;
-    let desk = Desk::new(&world);
+    let folder = ExamplesFolder::new(&world);
     let mut written = commands(PAGES);
     assert!(written.len() > 8, "{written:?}");
     // What the pages install is on `PATH` already.
     // `clinic::fhir` runs the examples for FHIR.
     written.retain(|command| !command.contains(" -m venv ") && !command.contains(" fhir_book."));
     written.retain(|command| {
-        !command.contains(" install") && desk.there.iter().any(|first| command.split(' ').next() == Some(*first))
+        !command.contains(" install") && folder.installed.iter().any(|first| command.split(' ').next() == Some(*first))
     });
     for command in &written {
         if command.contains(" watch.py ") {
-            desk.follow(command, &["practitioner", "appointment", "image"]).await;
+            folder.follow(command, &["practitioner", "appointment", "image"]).await;
         } else {
-            desk.run(command, expected(command));
+            folder.run(command, expected(command));
         }
     }
-    world.network.kill("centro").await;
+    world.cluster.kill("centro").await;
     for command in written.iter().filter(|command| command.contains(" book.")) {
-        desk.run(command, "booked");
+        folder.run(command, "booked");
     }
     for command in written.iter().filter(|command| command.contains(" watch.py ")) {
-        desk.follow(command, &["appointment"]).await;
+        folder.follow(command, &["appointment"]).await;
     }
 }

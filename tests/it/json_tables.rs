@@ -1,13 +1,13 @@
 //! `docs/reference/json.md` lists the keys of every JSON document that programs read. These tests compare it with the golden
 //! files, the sources, and the output of commands.
 
-use plantao_tests::json_tables::{Tables, holds};
+use plantao_tests::json_tables::{JsonSchema, assert_matches_schema};
 use plantao_tidy::texts;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::process::Command;
 
-const TOOL: &str = env!("CARGO_BIN_EXE_plantao-under-test");
+const CLI: &str = env!("CARGO_BIN_EXE_plantao-under-test");
 
 /// Returns the JSON documents in a golden file of the CLI: those below `== json` and `== jsonl`, and single-line documents.
 fn documents(text: &str) -> Vec<Value> {
@@ -32,14 +32,14 @@ fn kind_of(document: &Value) -> Option<&str> {
 
 #[test]
 fn every_golden_document_is_as_the_schema_says() {
-    let (tables, mut kinds, mut wrong) = (Tables::read(), BTreeSet::new(), Vec::new());
+    let (tables, mut kinds, mut wrong) = (JsonSchema::read(), BTreeSet::new(), Vec::new());
     for (path, text) in texts() {
         if !path.starts_with("cli/tests/golden/") || path.contains("/help.") {
             continue;
         }
         for document in documents(&text) {
             kinds.insert(kind_of(&document).unwrap_or("?").to_owned());
-            wrong.extend(tables.faults(&document).into_iter().map(|fault| format!("{path}: {fault}")));
+            wrong.extend(tables.violations(&document).into_iter().map(|fault| format!("{path}: {fault}")));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
@@ -51,12 +51,12 @@ fn words_of_sources() -> (String, BTreeSet<String>) {
     let ours = |path: &str| {
         let places = [
             "cli/src/",
-            "client/src/import/",
-            "client/intake/src/outline.rs",
-            "client/words/src/meanings.rs",
-            "client/src/bench/",
-            "node/src/cmd/",
-            "node/store/src/storage/recovery.rs",
+            "lib/import/src/",
+            "lib/import/read/src/outline.rs",
+            "lib/import/words/src/meanings.rs",
+            "lib/synthetic/src/bench/",
+            "node/src/common/",
+            "node/store/src/storage/metadata/recovery_markers.rs",
         ];
         places.iter().any(|place| path.starts_with(place)) && path.ends_with(".rs") && !path.contains("samples")
     };
@@ -71,7 +71,7 @@ fn words_of_sources() -> (String, BTreeSet<String>) {
 
 #[test]
 fn every_kind_and_every_key_of_the_schema_is_in_the_sources_and_every_kind_of_the_sources_in_the_schema() {
-    let (tables, (sources, words)) = (Tables::read(), words_of_sources());
+    let (tables, (sources, words)) = (JsonSchema::read(), words_of_sources());
     let kinds: BTreeSet<&str> = tables.kinds().collect();
     let gone: Vec<&&str> = kinds.iter().filter(|kind| !words.contains(**kind)).collect();
     assert!(gone.is_empty(), "no program makes these kinds: {gone:?}");
@@ -92,8 +92,8 @@ fn every_kind_and_every_key_of_the_schema_is_in_the_sources_and_every_kind_of_th
 
 #[test]
 fn every_command_with_a_document_is_in_the_schema() {
-    let tables = Tables::read();
-    let told: BTreeSet<&str> = tables.commands().collect();
+    let tables = JsonSchema::read();
+    let output: BTreeSet<&str> = tables.commands().collect();
     let all = texts();
     let pages = &all["cli/tests/golden/help.en.txt"];
     let commands: Vec<&str> = pages.lines().filter_map(|line| line.strip_prefix("== ")).map(str::trim).collect();
@@ -105,17 +105,17 @@ fn every_command_with_a_document_is_in_the_schema() {
     let leaves = commands.iter().filter(|command| !group(command) || **command == "plantao switchover");
     let missing: Vec<&&str> = leaves
         .filter(|command| !without.contains(*command))
-        .filter(|command| !told.iter().any(|one| one == *command || one.starts_with(&format!("{command} "))))
+        .filter(|command| !output.iter().any(|one| one == *command || one.starts_with(&format!("{command} "))))
         .collect();
     assert!(missing.is_empty(), "{missing:?}");
     let exists = |one: &str| commands.iter().any(|command| one == *command || one.starts_with(&format!("{command} ")));
-    let gone: Vec<&&str> = told.iter().filter(|one| !one.starts_with("plantaod") && !exists(one)).collect();
+    let gone: Vec<&&str> = output.iter().filter(|one| !one.starts_with("plantaod") && !exists(one)).collect();
     assert!(gone.is_empty(), "there are no such commands: {gone:?}");
 }
 
 /// Covers the commands that need no cluster.
 #[test]
-fn what_commands_without_a_network_print_is_as_the_schema_says() {
+fn what_commands_without_a_cluster_print_is_as_the_schema_says() {
     let place = tempfile::tempdir().unwrap();
     let mut seen = BTreeSet::new();
     for line in [
@@ -138,23 +138,23 @@ fn what_commands_without_a_network_print_is_as_the_schema_says() {
         "context list",
         "context rm a",
     ] {
-        let mut tool = Command::new(TOOL);
-        tool.env_clear().env("XDG_CONFIG_HOME", place.path()).args(["-o", "json", "--no-input"]);
-        let output = tool.args(line.replace('@', place.path().to_str().unwrap()).split(' ')).output().unwrap();
-        assert!(output.status.success(), "{line}: {}", plantao_tests::network::text(&output));
+        let mut cli = Command::new(CLI);
+        cli.env_clear().env("XDG_CONFIG_HOME", place.path()).args(["-o", "json", "--no-input"]);
+        let output = cli.args(line.replace('@', place.path().to_str().unwrap()).split(' ')).output().unwrap();
+        assert!(output.status.success(), "{line}: {}", plantao_tests::cluster::text(&output));
         let document: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{line}: {error}"));
-        holds(&document);
+        assert_matches_schema(&document);
         seen.insert(document["kind"].as_str().unwrap().to_owned());
     }
     assert_eq!(seen.len(), 11, "{seen:?}");
     // A failure is a JSON document too, even if the command line cannot be parsed.
     for line in ["-o json status --context c", "explain -o json", "--output=jsonl no-such-command"] {
-        let mut tool = Command::new(TOOL);
-        let output = tool.env_clear().env("XDG_CONFIG_HOME", place.path()).args(line.split(' ')).output();
-        let said = String::from_utf8(output.unwrap().stderr).unwrap();
-        let failure: Value =
-            serde_json::from_str(said.trim_end()).unwrap_or_else(|error| panic!("{line}: {error}: {said}"));
-        holds(&failure);
+        let mut cli = Command::new(CLI);
+        let output = cli.env_clear().env("XDG_CONFIG_HOME", place.path()).args(line.split(' ')).output();
+        let expected_text = String::from_utf8(output.unwrap().stderr).unwrap();
+        let failure: Value = serde_json::from_str(expected_text.trim_end())
+            .unwrap_or_else(|error| panic!("{line}: {error}: {expected_text}"));
+        assert_matches_schema(&failure);
         assert_eq!((&failure["message_type"], &failure["exit_code"]), (&"exit_error".into(), &2.into()), "{line}");
     }
 }

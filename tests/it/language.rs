@@ -1,7 +1,7 @@
 //! Both programs choose their language by `--lang`, then `PLANTAO_LANG`, then the locale, also into a pipe.
 
-use crate::support::world::{PROGRAM, TOOL};
-use plantao_tests::network::text;
+use crate::support::world::{CLI, PROGRAM};
+use plantao_tests::cluster::text;
 use std::process::Command;
 
 /// The environment, the flag, and whether they give Portuguese.
@@ -28,9 +28,9 @@ const CASES: [(&str, &str, bool); 16] = [
 fn help_usage_errors_and_errors_follow_the_flag_then_the_variable_then_the_locale() {
     let empty = tempfile::tempdir().unwrap();
     for (program, line, english, portuguese) in [
-        (TOOL, "--help", "Usage:", "Uso:"),
-        (TOOL, "statsu", "unrecognized subcommand", "comando desconhecido"),
-        (TOOL, "status", "error PLT-", "erro PLT-"),
+        (CLI, "--help", "Usage:", "Uso:"),
+        (CLI, "statsu", "unrecognized subcommand", "comando desconhecido"),
+        (CLI, "status", "error PLT-", "erro PLT-"),
         (PROGRAM, "--help", "Usage:", "Uso:"),
         (PROGRAM, "statsu", "unrecognized subcommand", "comando desconhecido"),
         (PROGRAM, "demo --dir /dev/null/demo", "cannot ", "não foi possível "),
@@ -39,9 +39,13 @@ fn help_usage_errors_and_errors_follow_the_flag_then_the_variable_then_the_local
             let mut command = Command::new(program);
             command.env_clear().env("HOME", empty.path()).args(flag.split_whitespace()).args(line.split(' '));
             command.envs(environment.split_whitespace().filter_map(|setting| setting.split_once('=')));
-            let said = text(&command.output().unwrap());
-            let found = (said.contains(english), said.contains(portuguese));
-            assert_eq!(found, (!is_portuguese, is_portuguese), "{environment} {program} {flag} {line}: {said}");
+            let expected_text = text(&command.output().unwrap());
+            let found = (expected_text.contains(english), expected_text.contains(portuguese));
+            assert_eq!(
+                found,
+                (!is_portuguese, is_portuguese),
+                "{environment} {program} {flag} {line}: {expected_text}"
+            );
         }
     }
 }

@@ -9,6 +9,7 @@
 mod archive;
 mod clinic;
 mod cluster;
+mod computer_backups;
 mod configuration;
 mod contracts;
 mod cut_off;
@@ -23,136 +24,135 @@ mod language;
 mod moving_in;
 mod planted;
 mod privacy;
-mod protect;
 mod public_paths;
 mod reference;
 mod status;
 mod support;
 
-use clinic::{access, agenda, bad_input, import, requests, secrecy, trail, undo, unknown_fields};
+use clinic::{access, agenda, audit_trail, bad_input, import, requests, secrecy, undo, unknown_fields};
 use cluster::{
-    addresses, bench, certificates, clocks, copies, damaged_log, disk_space, doctor, faults, lead, links, machine,
-    members, quorum, starting, survivor, upgrade, wiped,
+    addresses, bench, certificates, clocks, damaged_log, disk_space, doctor, faults, leadership, links, members,
+    quorum, rollbacks, server, starting, survivor, upgrade, wiped,
 };
 use images::{frozen_node, image_faults, image_keeping, image_refusals, proof, storing, upload_steps};
 use support::world::World;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_healthy_network_keeps_its_promises() {
+async fn a_healthy_cluster_keeps_its_promises() {
     let mut world = World::start(&[]).await;
     agenda::a_taken_slot_is_refused_through_every_node(&world).await;
-    agenda::of_many_that_want_one_slot_one_gets_it(&world).await;
+    agenda::exactly_one_concurrent_booking_wins_a_slot(&world).await;
     agenda::an_encaixe_needs_a_right_and_a_reason_and_never_doubles_a_patient(&world).await;
     agenda::a_change_of_an_old_version_is_refused(&world).await;
-    agenda::a_page_shows_the_agenda_of_one_moment(&world).await;
+    agenda::agenda_page_is_a_consistent_snapshot(&world).await;
     requests::a_repeated_request_gets_its_first_answer(&world).await;
-    requests::a_request_has_a_time_of_its_own(&world).await;
-    bad_input::what_has_no_good_form_never_reaches_the_log(&world).await;
-    bad_input::what_the_rules_refuse_changes_nothing_but_the_trail(&world).await;
-    trail::health_and_metrics_tell_what_they_should(&world).await;
+    requests::request_deadline_is_enforced(&world).await;
+    bad_input::malformed_requests_never_reach_the_log(&world).await;
+    bad_input::refused_request_changes_only_the_audit_trail(&world).await;
+    audit_trail::health_and_metrics_report_the_nodes_state(&world).await;
     deploy::a_probe_tells_a_node_that_runs_from_one_that_does_not(&world).await;
     deploy::no_node_takes_huge_pages(&world);
-    bad_input::bytes_that_are_no_message_are_refused(&world).await;
-    unknown_fields::what_a_node_does_not_know_is_refused(&world).await;
+    bad_input::undecodable_messages_are_refused(&world).await;
+    unknown_fields::unknown_fields_are_refused(&world).await;
     unknown_fields::nodes_of_two_versions_understand_each_other(&world).await;
-    trail::another_screen_sees_each_booking_once_and_in_order(&world).await;
-    trail::whoever_reads_a_record_is_in_the_trail(&world).await;
-    trail::all_records_of_a_patient_come_by_authored_time_and_each_is_in_the_trail(&world).await;
+    audit_trail::watcher_sees_each_booking_once_and_in_order(&world).await;
+    audit_trail::record_reads_are_audited(&world).await;
+    audit_trail::all_records_of_a_patient_come_by_authored_time_and_each_is_in_the_audit_trail(&world).await;
     access::every_role_has_the_rights_of_the_table_and_no_other(&world).await;
     access::finance_reads_the_times_of_an_agenda_and_none_of_its_texts(&world).await;
     access::reception_neither_reads_nor_erases_the_diagnosis_in_a_booking(&world).await;
     access::reception_neither_reads_nor_erases_a_clinical_column(&world).await;
-    access::a_certificate_for_another_port_or_network_or_time_gets_nowhere(&world).await;
-    import::the_id_of_a_patient_does_not_tell_the_label(&world).await;
-    import::an_import_gets_into_nobody_elses_chart_and_tells_what_differs(&world).await;
-    secrecy::no_file_log_or_metric_tells_of_a_patient(&mut world).await;
-    world.network.digests_agree().await;
-    trail::nobody_had_to_be_woken(&world);
+    access::certificate_for_another_port_cluster_or_time_is_rejected(&world).await;
+    import::patient_id_does_not_reveal_the_source_label(&world).await;
+    import::import_spares_other_charts_and_reports_differences(&world).await;
+    secrecy::no_file_log_or_metric_leaks_patient_data(&mut world).await;
+    world.cluster.digests_agree().await;
+    audit_trail::no_node_logged_an_error(&world);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_was_changed_by_mistake_comes_back() {
+async fn mistaken_changes_are_undone() {
     let world = World::start(&[]).await;
-    undo::what_one_certificate_did_is_undone_and_nothing_else(&world).await;
-    undo::a_restore_that_makes_no_sense_is_refused(&world).await;
+    undo::undo_reverts_only_one_certificates_changes(&world).await;
+    undo::invalid_undo_is_refused(&world).await;
     undo::a_slot_that_was_given_away_is_a_conflict(&world).await;
-    undo::two_restores_at_once_do_everything_once(&world).await;
-    world.network.digests_agree().await;
+    undo::concurrent_undos_apply_each_change_once(&world).await;
+    world.cluster.digests_agree().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn the_lead_of_a_network_moves() {
+async fn leadership_moves_safely() {
     let mut world = World::start(&[]).await;
-    lead::the_lead_moves_under_load_and_no_write_fails(&world).await;
-    lead::a_plan_for_another_leader_is_refused(&world).await;
-    lead::of_two_operators_with_one_plan_one_moves_the_lead(&world).await;
-    lead::the_tool_moves_the_lead_and_shows_it(&world).await;
-    lead::the_lead_goes_where_operators_want_it(&world).await;
-    lead::a_pause_holds_if_the_leader_freezes_right_after_its_answer(&mut world).await;
-    lead::in_a_pause_nobody_leads_before_an_operator_says_so(&mut world).await;
-    lead::in_a_pause_a_handover_that_fails_ends_with_a_leader(&mut world).await;
-    lead::a_leader_that_dies_is_in_the_history_and_no_leader_is_told(&mut world).await;
-    lead::in_a_pause_a_power_cut_ends_with_a_leader(&mut world).await;
-    lead::the_client_waits_for_an_election_before_it_reports_no_leader(&mut world).await;
+    leadership::switchover_under_load_fails_no_write(&world).await;
+    leadership::a_plan_for_another_leader_is_refused(&world).await;
+    leadership::only_one_of_two_concurrent_switchovers_succeeds(&world).await;
+    leadership::cli_switches_over_and_shows_it(&world).await;
+    leadership::leadership_follows_the_operators_policy(&world).await;
+    leadership::a_pause_holds_if_the_leader_freezes_right_after_its_answer(&mut world).await;
+    leadership::pause_blocks_elections_until_an_operator_acts(&mut world).await;
+    leadership::in_a_pause_a_handover_that_fails_ends_with_a_leader(&mut world).await;
+    leadership::failover_is_recorded_and_a_missing_leader_is_reported(&mut world).await;
+    leadership::in_a_pause_a_power_cut_ends_with_a_leader(&mut world).await;
+    leadership::the_client_waits_for_an_election_before_it_reports_no_leader(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn the_addresses_of_a_network_change() {
+async fn node_addresses_change() {
     let mut world = World::start(&[]).await;
     addresses::a_node_with_a_new_address_is_found_by_itself(&mut world).await;
     addresses::nodes_that_swap_addresses_find_each_other_also_the_leader(&mut world).await;
     addresses::nodes_that_all_move_on_find_each_other(&mut world).await;
-    addresses::a_node_waits_for_what_comes_late(&mut world).await;
+    addresses::node_waits_for_late_start_dependencies(&mut world).await;
     addresses::a_start_as_root_leaves_no_files_that_the_service_cannot_open(&mut world).await;
     addresses::a_new_node_is_refused_with_its_token_unspent(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_network_keeps_images() {
+async fn images_are_stored_and_read() {
     let mut world = World::start(&[]).await;
-    storing::what_was_sent_is_read_back_byte_for_byte_from_each_unit(&world).await;
-    storing::a_screen_gets_a_small_picture(&world).await;
-    storing::each_kind_of_image_is_taken_as_what_it_is_and_as_nothing_else(&world).await;
+    storing::image_is_read_back_unchanged_from_each_unit(&world).await;
+    storing::thumbnail_is_served(&world).await;
+    storing::media_type_must_match_the_content(&world).await;
     storing::an_image_of_several_parts_is_one_image(&world).await;
-    image_refusals::what_is_no_image_is_refused(&world).await;
-    image_refusals::a_consent_that_is_revoked_closes_the_image(&world).await;
-    image_refusals::only_whoever_may_sees_an_image(&world).await;
-    image_refusals::whoever_reads_an_image_is_in_the_trail(&world).await;
+    image_refusals::invalid_upload_is_refused(&world).await;
+    image_refusals::revoked_consent_blocks_the_image(&world).await;
+    image_refusals::only_permitted_roles_read_an_image(&world).await;
+    image_refusals::image_reads_are_audited(&world).await;
     storing::a_bad_copy_is_found_by_its_reader_and_healed(&world).await;
     storing::many_uploads_at_once_end_well(&world).await;
     proof::copies_on_one_disk_are_not_three(&world).await;
     image_faults::an_acknowledged_image_survives_the_node_that_took_it(&mut world).await;
     image_faults::an_upload_goes_on_where_it_was_cut_through_any_node(&mut world).await;
-    world.network.digests_agree().await;
-    trail::nobody_had_to_be_woken(&world);
+    world.cluster.digests_agree().await;
+    audit_trail::no_node_logged_an_error(&world);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_network_proves_its_copies() {
+async fn a_cluster_proves_its_copies() {
     let mut world = World::start(&["chunks.simulated_media=true"]).await;
     bench::a_benchmark_runs_where_every_node_is_on_trial(&world).await;
-    proof::what_holds_is_proven_by_every_node(&mut world).await;
+    proof::every_node_confirms_a_valid_proof(&mut world).await;
     proof::a_file_that_is_gone_is_found_and_named(&mut world).await;
     proof::a_node_that_is_silent_counts_for_nothing(&mut world).await;
-    world.network.digests_agree().await;
-    trail::nobody_had_to_be_woken(&world);
+    world.cluster.digests_agree().await;
+    audit_trail::no_node_logged_an_error(&world);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_network_in_trouble_keeps_images() {
+async fn images_survive_faults() {
     let mut world = World::start(&[]).await;
-    image_faults::a_full_disk_is_told_and_costs_nothing_else(&mut world).await;
+    image_faults::full_disk_is_reported_and_harms_nothing_else(&mut world).await;
     image_faults::a_sender_whose_node_dies_goes_on_by_itself(&mut world).await;
     upload_steps::at_each_step_of_the_commit_the_ingress_may_die(&mut world).await;
     upload_steps::chunks_do_not_wait_for_their_intent(&mut world).await;
     image_faults::on_one_site_nothing_is_acknowledged(&mut world).await;
-    image_faults::a_read_does_not_wait_for_a_node_that_stands_still(&world).await;
+    image_faults::a_read_does_not_wait_for_a_stalled_node(&world).await;
     image_faults::a_fourth_node_takes_the_place_of_one_that_is_away(&mut world).await;
-    world.network.digests_agree().await;
-    trail::nobody_had_to_be_woken(&world);
+    world.cluster.digests_agree().await;
+    audit_trail::no_node_logged_an_error(&world);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -163,32 +163,32 @@ async fn streams_do_not_wait_for_a_frozen_node() {
     frozen_node::an_upload_leaves_its_frozen_node(&world).await;
     frozen_node::a_download_leaves_its_frozen_node(&world).await;
     frozen_node::a_watch_leaves_its_frozen_node(&world).await;
-    world.network.digests_agree().await;
+    world.cluster.digests_agree().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_node_comes_back_as_an_old_copy() {
+async fn rolled_back_node_is_detected() {
     let mut world = World::start(&[]).await;
-    copies::quick_restarts_are_not_refused(&mut world).await;
-    copies::an_old_copy_beside_a_healthy_network_is_refused_and_returns(&mut world).await;
-    copies::a_copy_that_was_taken_while_the_node_ran_is_noticed_too(&mut world).await;
-    copies::an_old_copy_makes_no_majority(&mut world).await;
+    rollbacks::quick_restarts_are_not_refused(&mut world).await;
+    rollbacks::rolled_back_node_is_refused_and_rejoins(&mut world).await;
+    rollbacks::rollback_to_a_live_snapshot_is_detected(&mut world).await;
+    rollbacks::rolled_back_node_forms_no_majority(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn two_machines_run_as_one_node() {
+async fn cloned_node_is_detected() {
     let mut world = World::start(&[]).await;
-    copies::of_two_machines_with_one_identity_the_connected_one_stays(&mut world).await;
-    copies::a_node_with_what_the_others_lost_runs_on_and_says_so(&mut world).await;
+    rollbacks::of_two_servers_with_one_identity_the_connected_one_stays(&mut world).await;
+    rollbacks::node_with_entries_that_the_majority_lost_keeps_running_and_warns(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn nodes_with_many_rows_start() {
     let mut world = World::start(&[]).await;
-    starting::a_program_that_knows_a_starting_node_alone_goes_on_working(&mut world).await;
+    starting::starting_node_forwards_client_requests(&mut world).await;
     starting::a_node_that_dies_while_it_verifies_starts_again(&mut world).await;
     starting::rows_that_are_found_damaged_late_are_rebuilt(&mut world).await;
     starting::a_node_that_starts_without_a_link_has_all_that_it_had(&mut world).await;
@@ -198,94 +198,94 @@ async fn nodes_with_many_rows_start() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_network_runs_out_of_room() {
+async fn cluster_survives_full_disks() {
     let mut world = World::start(&[]).await;
-    disk_space::the_lead_goes_where_there_is_room(&mut world).await;
-    disk_space::without_room_nothing_is_written_and_everything_is_read(&mut world).await;
-    disk_space::a_full_copy_stands_still_and_catches_up(&mut world).await;
+    disk_space::leadership_moves_to_a_node_with_disk_space(&mut world).await;
+    disk_space::full_disks_stop_writes_but_not_reads(&mut world).await;
+    disk_space::follower_with_a_full_disk_pauses_and_catches_up(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_operator_sees_a_network() {
+async fn operator_commands_report_cluster_health() {
     let mut world = World::start(&[]).await;
-    doctor::the_doctor_finds_nothing_bad_in_a_healthy_network(&world).await;
-    doctor::health_and_endpoint_tell_who_works_and_who_leads(&world).await;
-    doctor::the_status_tells_ages_and_whose_view_it_is(&world).await;
-    bench::a_benchmark_writes_nothing_into_a_network_of_patients(&world).await;
-    doctor::a_node_that_is_down_is_found_and_told(&mut world).await;
+    doctor::the_doctor_finds_nothing_bad_in_a_healthy_cluster(&world).await;
+    doctor::health_and_endpoint_report_working_nodes_and_the_leader(&world).await;
+    doctor::status_reports_ages_and_the_answering_node(&world).await;
+    bench::a_benchmark_writes_nothing_into_a_cluster_of_patients(&world).await;
+    doctor::stopped_node_is_detected_and_reported(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_machine_misbehaves() {
+async fn cluster_survives_a_faulty_disk_and_clock() {
     let mut world = World::start(&[]).await;
-    machine::a_disk_that_is_full_or_cannot_be_written_costs_one_node(&mut world).await;
-    machine::a_clock_that_is_an_hour_off_loses_the_lead_and_is_told(&mut world).await;
+    server::a_disk_that_is_full_or_cannot_be_written_costs_one_node(&mut world).await;
+    server::leader_with_a_wrong_clock_steps_down_and_is_reported(&mut world).await;
     clocks::clocks_that_were_hours_ahead_stop_no_write(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn images_keep_themselves() {
+async fn image_copies_are_repaired_and_collected() {
     let mut world = World::start(&image_keeping::SETTINGS).await;
     image_keeping::a_bit_that_flips_in_ten_files_is_found_and_healed(&world).await;
     image_keeping::a_file_that_somebody_removed_comes_back(&world).await;
     image_keeping::a_directory_that_is_lost_while_its_node_runs_is_filled_again(&world).await;
     image_keeping::a_node_that_was_away_and_lost_its_disk_catches_up(&mut world).await;
-    image_keeping::what_no_image_names_is_deleted_and_nothing_else(&world).await;
-    world.network.digests_agree().await;
+    image_keeping::only_unreferenced_chunks_are_deleted(&world).await;
+    world.cluster.digests_agree().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_network_in_trouble_keeps_its_promises() {
+async fn a_cluster_under_faults_keeps_its_promises() {
     let mut world = World::start(&["raft.snapshot_entries=100"]).await;
     faults::with_the_link_between_the_units_cut_both_go_on_through_the_third(&world).await;
-    links::a_cut_link_is_named_by_every_node_and_a_mended_one_by_none(&world).await;
+    links::every_node_reports_a_cut_link_until_it_is_restored(&world).await;
     links::a_node_that_is_down_is_no_cut_link(&mut world).await;
-    faults::a_node_that_is_told_to_stop_hands_over_and_says_so(&mut world).await;
-    faults::the_last_node_of_a_network_waits_for_nobody(&mut world).await;
+    faults::stopping_leader_hands_over_and_logs_it(&mut world).await;
+    faults::last_running_node_stops_without_waiting(&mut world).await;
     faults::a_call_does_not_wait_for_a_frozen_node(&world).await;
-    faults::a_read_is_answered_only_when_it_is_written_down(&mut world).await;
+    faults::read_is_answered_only_after_it_is_journaled(&mut world).await;
     faults::a_watch_goes_on_through_the_loss_of_its_node(&mut world).await;
     faults::new_certificates_are_taken_and_bad_ones_are_not(&world).await;
-    faults::what_was_acknowledged_survives_the_leader_and_a_power_cut_of_all(&mut world).await;
+    faults::acknowledged_writes_survive_failover_and_a_full_power_cut(&mut world).await;
     faults::a_node_that_was_away_catches_up_from_a_snapshot(&mut world).await;
     faults::a_unit_without_its_root_slot_votes_and_serves_no_content(&mut world).await;
-    faults::what_would_endanger_the_others_does_not_start(&mut world).await;
+    faults::unsafe_node_refuses_to_start(&mut world).await;
     faults::a_join_token_lets_one_node_in_once(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_network_that_lost_its_majority_goes_on_by_the_runbook() {
+async fn runbook_recovers_a_lost_quorum() {
     let mut world = World::start(&[]).await;
-    let lost = quorum::two_units_burn_with_what_only_they_had(&mut world).await;
-    quorum::a_script_with_tokens_brings_the_network_back(&mut world, &lost).await;
-    quorum::members_of_the_past_are_refused_and_stop(&mut world).await;
-    world.network.digests_agree().await;
+    let lost = quorum::lose_two_units_with_unreplicated_writes(&mut world).await;
+    quorum::runbook_recovers_the_quorum(&mut world, &lost).await;
+    quorum::members_of_the_old_incarnation_are_refused_and_stop(&mut world).await;
+    world.cluster.digests_agree().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_network_changes_its_certificates() {
+async fn a_cluster_changes_its_certificates() {
     let mut world = World::start(&[]).await;
-    certificates::nodes_renew_where_the_authority_is_kept(&world).await;
-    certificates::a_lost_key_is_worth_nothing_on_any_node(&world).await;
+    certificates::nodes_renew_where_the_ca_is_kept(&world).await;
+    certificates::revoked_certificate_is_refused_by_every_node(&world).await;
     certificates::the_root_is_changed_under_load(&world).await;
-    world.network.digests_agree().await;
-    certificates::expired_certificates_on_all_nodes_stop_the_network_and_lose_nothing(&mut world).await;
-    world.network.digests_agree().await;
+    world.cluster.digests_agree().await;
+    certificates::expired_certificates_on_all_nodes_stop_the_cluster_and_lose_nothing(&mut world).await;
+    world.cluster.digests_agree().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_network_changes_its_members() {
+async fn a_cluster_changes_its_members() {
     let mut world = World::start(&[]).await;
-    upgrade::a_new_network_begins_at_the_newest_level(&world).await;
-    let (load, images) = members::it_grows_to_five_and_the_leader_falls_on_the_way(&mut world).await;
-    members::what_is_not_safe_or_not_what_was_seen_is_refused(&world).await;
-    members::it_shrinks_to_three_and_a_follower_falls_on_the_way(&mut world).await;
+    upgrade::a_new_cluster_begins_at_the_newest_level(&world).await;
+    let (load, images) = members::cluster_grows_to_five_despite_a_leader_crash(&mut world).await;
+    members::unsafe_or_stale_membership_change_is_refused(&world).await;
+    members::cluster_shrinks_to_three_despite_a_follower_crash(&mut world).await;
     members::never_two_leaders_in_a_term(&world);
-    members::who_was_removed_gets_nowhere(&mut world).await;
+    members::removed_node_is_refused_by_all_members(&mut world).await;
     let started = members::a_script_with_tokens_replaces_a_unit_that_burned(&mut world, &load).await;
     members::nothing_was_lost(&world, load, &images, started).await;
 }
@@ -297,23 +297,23 @@ async fn a_node_joins_by_mistake() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_network_is_upgraded_node_by_node() {
-    let mut world = upgrade::a_network_of_the_old_program().await;
-    let load = upgrade::a_load(&world).await;
-    upgrade::before_the_end_every_node_goes_back_and_forth(&mut world).await;
-    upgrade::it_ends_only_when_every_node_answers_and_reads_it(&mut world).await;
+async fn a_cluster_is_upgraded_node_by_node() {
+    let mut world = upgrade::start_at_old_level().await;
+    let load = upgrade::start_load(&world).await;
+    upgrade::every_node_can_downgrade_before_finalization(&mut world).await;
+    upgrade::finalization_needs_every_node_to_support_the_level(&mut world).await;
     upgrade::afterwards_the_old_program_is_refused_and_changes_nothing(&mut world).await;
-    upgrade::who_joins_reads_what_the_network_writes(&mut world).await;
+    upgrade::joining_node_must_support_the_format_level(&mut world).await;
     upgrade::nothing_was_lost(&world, load).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_survivor_is_told_to_go_on() {
+async fn running_survivor_recovers_the_quorum() {
     let mut world = World::start(&[]).await;
-    survivor::while_a_majority_answers_nobody_is_told_to_go_on_alone(&mut world).await;
-    survivor::a_survivor_that_runs_goes_on_with_all_it_has(&mut world).await;
-    survivor::it_is_in_the_trail_and_the_others_are_refused(&mut world).await;
+    survivor::quorum_recovery_is_refused_while_a_majority_answers(&mut world).await;
+    survivor::running_survivor_recovers_with_all_its_data(&mut world).await;
+    survivor::recovery_is_audited_and_old_members_are_refused(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -325,48 +325,48 @@ async fn members_lose_their_disks() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_network_replaces_a_voter_by_itself() {
+async fn a_cluster_replaces_a_voter_by_itself() {
     let mut world = World::start(&["members.replace_silent_after=20s"]).await;
     wiped::a_voter_that_stays_silent_is_replaced_by_itself(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn entries_of_the_log_rot() {
+async fn corrupt_log_entries_are_detected() {
     let mut world = World::start(&[]).await;
-    damaged_log::a_network_goes_on_without_one_log_and_stops_without_two(&mut world).await;
+    damaged_log::cluster_survives_one_damaged_log_and_stops_with_two(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_network_comes_back_from_its_archive() {
-    use archive::{copies, drills, history, restore};
-    let mut clinic = archive::Clinic::start(&["raft.snapshot_entries=100", "archive.interval=15min"]).await;
-    history::each_moment_is_rebuilt_as_the_nodes_and_the_versions_had_it(&clinic).await;
+async fn a_cluster_is_restored_from_its_archive() {
+    use archive::{copies, drills, point_in_time, restore};
+    let mut clinic = archive::BackupFixture::start(&["raft.snapshot_entries=100", "archive.interval=15min"]).await;
+    point_in_time::archive_rebuilds_the_state_at_each_moment(&clinic).await;
     drills::without_a_copy_there_is_no_ransomware_drill(&clinic);
-    copies::the_page_works_as_printed(&clinic);
+    copies::backup_manual_page_works_as_printed(&clinic);
     copies::an_unchanged_run_writes_almost_nothing_and_nothing_in_clear(&clinic);
     copies::only_operators_get_files_and_only_those_of_the_archive(&clinic).await;
     copies::a_full_disk_keeps_what_it_had(&clinic).await;
     archive::bucket::a_bucket_with_object_lock_holds_a_copy(&clinic).await;
-    drills::a_drill_tells_an_old_copy_and_a_damaged_one(&clinic).await;
-    history::without_one_key_exactly_that_patient_is_unreadable(&clinic).await;
-    restore::what_cannot_be_restored_is_refused_and_leaves_nothing(&clinic);
+    drills::a_drill_reports_stale_and_damaged_backups(&clinic).await;
+    point_in_time::without_one_key_exactly_that_patient_is_unreadable(&clinic).await;
+    restore::impossible_restore_is_refused_and_leaves_no_files(&clinic);
     restore::damage_is_replaced_or_listed(&clinic);
     restore::a_restore_that_is_killed_is_repeated(&clinic);
-    restore::everything_burns_and_returns_to_before_the_attack(&mut clinic).await;
-    restore::the_pages_work_without_the_old_authority(&mut clinic).await;
+    restore::lost_cluster_is_restored_to_before_the_attack(&mut clinic).await;
+    restore::restore_runbooks_work_without_the_old_ca(&mut clinic).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn an_archive_meets_trouble() {
-    use archive::{copies, drills, history};
-    let mut clinic = archive::Clinic::start(&["raft.snapshot_entries=100", "archive.interval=1s"]).await;
-    history::a_pause_is_told_and_other_nodes_fill_its_gap(&mut clinic).await;
-    copies::a_node_replaces_a_file_that_rotted(&clinic);
-    copies::verify_says_what_a_restore_would_give(&clinic);
+async fn archive_survives_faults() {
+    use archive::{copies, drills, point_in_time};
+    let mut clinic = archive::BackupFixture::start(&["raft.snapshot_entries=100", "archive.interval=1s"]).await;
+    point_in_time::archive_pause_is_reported_and_peers_fill_its_gap(&mut clinic).await;
+    copies::a_node_replaces_a_corrupt_archive_file(&clinic);
+    copies::verify_reports_what_a_restore_would_give(&clinic);
     copies::a_fat32_disk_is_refused_on_the_first_day(&clinic);
     copies::a_capped_copy_takes_its_time_and_survives_a_pulled_disk(&mut clinic).await;
-    archive::extract::an_extract_is_imported_into_another_network(&mut clinic).await;
+    archive::extract::an_extract_is_imported_into_another_cluster(&mut clinic).await;
     drills::a_month_later_drills_run_by_themselves_and_the_disk_is_missed(&mut clinic).await;
 }

@@ -1,13 +1,13 @@
-//! Generates `docs/reference`, except the page of errors, which `text/tests/errors.rs` writes. Each test fails when its page is
+//! Generates `docs/reference`, except the page of errors, which `lib/messages/tests/errors.rs` writes. Each test fails when its page is
 //! stale. `PLANTAO_UPDATE_GOLDEN=1 cargo test -p plantao-tests --test it reference` rewrites the pages.
 
 use crate::support::world::PROGRAM;
-use plantao_message::Text;
-use plantao_node_data::metrics;
-use plantao_node_services::monitoring::finding::{Kind, Mail, Severity};
-use plantao_node_services::monitoring::todo::table;
-use plantao_tests::json_tables::{SCHEMA, Tables};
-use plantao_text::{Lang, door};
+use plantao_messages::{Lang, gateway};
+use plantao_node_clinic::metrics;
+use plantao_node_ops::health::todo::table;
+use plantao_node_ops::signals::finding::{FindingKind, MailRule, Severity};
+use plantao_tests::json_tables::{JsonSchema, SCHEMA};
+use plantao_text::Text;
 use plantao_tidy::{assert_current, assert_none, root};
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::process::CommandExt as _;
@@ -97,7 +97,7 @@ fn the_page_of_settings_is_current() {
 }
 
 /// Returns the promised keys that the schema lacks. Each line of `promised` has a kind and its keys.
-fn lost_keys(tables: &Tables, promised: &str) -> Vec<String> {
+fn lost_keys(tables: &JsonSchema, promised: &str) -> Vec<String> {
     let mut lost = Vec::new();
     for (kind, keys) in promised.lines().filter_map(|line| line.split_once(": ")) {
         let paths = tables.paths(kind);
@@ -109,7 +109,7 @@ fn lost_keys(tables: &Tables, promised: &str) -> Vec<String> {
 #[test]
 fn the_page_of_json_is_current_and_has_lost_no_key() {
     const KEYS: &str = "tests/json/keys.txt";
-    let tables = Tables::read();
+    let tables = JsonSchema::read();
     assert_eq!(lost_keys(&tables, "exit_error: code gone\ngone: id"), ["exit_error: gone", "gone: id"]);
     // This comes before any file is written, so that regenerating cannot hide a loss.
     assert_none("scripts rely on these keys, which the schema has lost", &lost_keys(&tables, &read(KEYS)));
@@ -155,7 +155,7 @@ A [*claim*](../operations/monitoring.md#claims-and-their-evidence) is a statemen
 fn the_page_of_metrics_is_current() {
     let mut body = format!("{METRICS}{}", table_head(&["name", "kind", "meaning"]));
     body.extend(metrics::ALL.iter().map(|&(name, kind, help)| row(&[&format!("`{name}`"), kind, help])));
-    assert_page("metrics", "Metrics", "`node/data/src/metrics.rs`", &body);
+    assert_page("metrics", "Metrics", "`node/clinic/src/metrics.rs`", &body);
 }
 
 const CHECKS: &str = "\
@@ -165,7 +165,7 @@ The metric `plantao_findings` names a finding by its *kind*.
 `plantao doctor -o json` names it by its check, in the key `id`, and by its *case*.
 ";
 
-fn row_of_kind(kind: &Kind) -> String {
+fn row_of_kind(kind: &FindingKind) -> String {
     let sentences = kind.sentences(&vec![Text::Literal("…".to_owned()); kind.values.len()]);
     let [en, pt] = [Lang::En, Lang::PtBr].map(|lang| sentences.each_ref().map(|text| lang.say(text))).map(with_remedy);
     let severity = match kind.severity {
@@ -175,8 +175,8 @@ fn row_of_kind(kind: &Kind) -> String {
     };
     let is_listed = matches!(kind.severity, Severity::Fault(_) | Severity::Task(_) | Severity::Missing(_));
     let mail = match kind.mail {
-        Mail::Reminded if is_listed && !severity.ends_with("Risk") => "reminder",
-        Mail::Reminded | Mail::NotSent => "",
+        MailRule::Reminded if is_listed && !severity.ends_with("Risk") => "reminder",
+        MailRule::Reminded | MailRule::NotSent => "",
         _ => "yes",
     };
     let case = kind.check.split_once(' ').map(|(_, case)| format!("`{case}`")).unwrap_or_default();
@@ -198,13 +198,13 @@ fn the_page_of_checks_is_current() {
     let mut add = |id: &str, case: &str, severity: &str, [en, pt]: [String; 2]| {
         *checks.entry(id.to_owned()).or_default() += &row(&["", &format!("`{case}`"), "", severity, "", "", &en, &pt]);
     };
-    let lacks = read("text/messages/en/finding.ftl");
+    let lacks = read("lib/messages/en/finding.ftl");
     let lacks = lacks.split_once("finding-staff-lack =").unwrap().1.split_once(".fix").unwrap().0;
     for case in lacks.split(['[', ']']).skip(1).step_by(2).filter(|case| !["unlisted", "unproved"].contains(case)) {
-        add("D38", case, "effect", languages.map(|lang| with_remedy(door::lack(lang, case).into())));
+        add("D38", case, "effect", languages.map(|lang| with_remedy(gateway::problem_and_remedy(lang, case).into())));
     }
     // The CLI makes the checks that only the caller can make, and has their sentences under these ids.
-    for line in read("text/messages/en/health.ftl").lines().filter(|line| line.starts_with("health-d3")) {
+    for line in read("lib/messages/en/health.ftl").lines().filter(|line| line.starts_with("health-d3")) {
         let id = line.split(' ').next().unwrap();
         let values = ["file", "days", "mode", "ms", "count", "all", "why", "name", "other", "versions"];
         let values = Vec::from(values.map(|name| (name.into(), Text::Literal("…".to_owned()))));
@@ -216,7 +216,7 @@ fn the_page_of_checks_is_current() {
     let head = table_head(&["kind", "case", "code", "severity", "claim", "e-mail", "English", "português"]);
     let (others, mut body) = (checks.remove("").unwrap(), CHECKS.to_owned());
     for (id, rows) in checks {
-        let [en, pt] = languages.map(|lang| plantao_text::say!(lang, "health-subject-of", id));
+        let [en, pt] = languages.map(|lang| plantao_messages::say!(lang, "health-subject-of", id));
         body += &format!("\n## {id}: {en} ({pt})\n{head}{rows}");
     }
     body += "\n## Findings without a check\n\n`doctor` lists the faults among these under D40, with their kind as the case.\n";

@@ -15,6 +15,6 @@ pub fn size(quick: usize, full: usize) -> usize {
 
 /// Enforces a time limit, but only in a benchmark. A step in `.ci/steps` must run the calling test as a benchmark.
 #[track_caller]
-pub fn within(what: &str, took: Duration, limit: Duration) {
+pub fn assert_within(what: &str, took: Duration, limit: Duration) {
     assert!(!is_full_size() || took <= limit, "{what} took {took:.1?}, and the limit is {limit:.1?}");
 }

@@ -8,7 +8,7 @@ pub const SCHEMA: &str = include_str!("../json/schema.txt");
 
 /// The schema, parsed.
 #[derive(Debug)]
-pub struct Tables {
+pub struct JsonSchema {
     /// The sections by `kind`. Shared shapes are stored here too, under their names.
     sections: BTreeMap<String, Section>,
     shared: BTreeSet<String>,
@@ -23,7 +23,7 @@ struct Section {
     keys: BTreeMap<String, Vec<String>>,
 }
 
-impl Tables {
+impl JsonSchema {
     /// Parses [`SCHEMA`].
     #[must_use]
     pub fn read() -> Self {
@@ -83,8 +83,8 @@ impl Tables {
 
     /// Returns the ways in which `document` violates the schema, or nothing if it conforms.
     #[must_use]
-    pub fn faults(&self, document: &Value) -> Vec<String> {
-        let mut faults = Vec::new();
+    pub fn violations(&self, document: &Value) -> Vec<String> {
+        let mut violations = Vec::new();
         let Some(mut document) = document.as_object().cloned() else { return vec!["no object".to_owned()] };
         let kind = ["kind", "message_type"].into_iter().find_map(|key| document.get(key)?.as_str()).map(str::to_owned);
         let Some((kind, section)) = kind.and_then(|kind| Some((kind.clone(), self.sections.get(&kind)?))) else {
@@ -92,48 +92,55 @@ impl Tables {
         };
         document.remove("kind");
         if document.remove("schema_version") != Some(1.into()) {
-            faults.push(format!("{kind}: schema_version is not 1"));
+            violations.push(format!("{kind}: schema_version is not 1"));
         }
         plural(section, &mut document);
-        self.object(section, "", &document, &kind, &mut faults);
-        faults
+        self.object(section, "", &document, &kind, &mut violations);
+        violations
     }
 
-    fn object(&self, section: &Section, path: &str, object: &Map<String, Value>, at: &str, faults: &mut Vec<String>) {
+    fn object(
+        &self,
+        section: &Section,
+        path: &str,
+        object: &Map<String, Value>,
+        at: &str,
+        violations: &mut Vec<String>,
+    ) {
         for (key, value) in object {
             let below = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
-            self.value(section, &below, value, &format!("{at}.{key}"), faults);
+            self.value(section, &below, value, &format!("{at}.{key}"), violations);
         }
         for (key, types) in section.children(path) {
             if !object.contains_key(key) && !types.iter().any(|one| one == "absent") {
-                faults.push(format!("{at}: {key} is missing"));
+                violations.push(format!("{at}: {key} is missing"));
             }
         }
     }
 
-    fn value(&self, section: &Section, path: &str, value: &Value, at: &str, faults: &mut Vec<String>) {
+    fn value(&self, section: &Section, path: &str, value: &Value, at: &str, violations: &mut Vec<String>) {
         let Some(types) = section.keys.get(path) else {
-            faults.push(format!("{at} is not described"));
+            violations.push(format!("{at} is not described"));
             return;
         };
         if !types.iter().any(|one| self.is(one, value)) {
-            faults.push(format!("{at} is not {}", types.join(" or ")));
+            violations.push(format!("{at} is not {}", types.join(" or ")));
             return;
         }
         match value {
             Value::Object(object) => match types.iter().find_map(|one| self.shape(one)) {
-                Some(shape) => self.object(shape, "", object, at, faults),
-                None => self.object(section, path, object, at, faults),
+                Some(shape) => self.object(shape, "", object, at, violations),
+                None => self.object(section, path, object, at, violations),
             },
             Value::Array(elements) if types.iter().any(|one| one == "list") => {
                 let path = format!("{path}[]");
                 for element in elements {
                     if section.keys.contains_key(&path) {
-                        self.value(section, &path, element, at, faults);
+                        self.value(section, &path, element, at, violations);
                     } else if let Value::Object(object) = element {
-                        self.object(section, &path, object, at, faults);
+                        self.object(section, &path, object, at, violations);
                     } else {
-                        faults.push(format!("{at} has an element that is no object"));
+                        violations.push(format!("{at} has an element that is no object"));
                     }
                 }
             }
@@ -147,7 +154,7 @@ impl Tables {
 
     fn is(&self, kind: &str, value: &Value) -> bool {
         let hex = |text: &str| text.bytes().all(|c| c.is_ascii_digit() || (b'a'..=b'f').contains(&c));
-        let text = |holds: &dyn Fn(&str) -> bool| value.as_str().is_some_and(holds);
+        let text = |matches_kind: &dyn Fn(&str) -> bool| value.as_str().is_some_and(matches_kind);
         match kind {
             "absent" => false,
             "null" => value.is_null(),
@@ -221,23 +228,25 @@ fn plural(section: &Section, document: &mut Map<String, Value>) {
 ///
 /// # Panics
 /// The document violates the schema.
-pub fn holds(document: &Value) {
-    let faults = Tables::read().faults(document);
-    assert!(faults.is_empty(), "tests/json/schema.txt: {faults:#?}\n{document:#}");
+pub fn assert_matches_schema(document: &Value) {
+    let violations = JsonSchema::read().violations(document);
+    assert!(violations.is_empty(), "tests/json/schema.txt: {violations:#?}\n{document:#}");
 }
 
 /// Returns a command's JSON output, or null if there is none. Checks the output and any failure document against the schema.
 ///
 /// # Panics
 /// The output is not JSON, or violates the schema.
-pub fn told(output: &std::process::Output) -> Value {
+pub fn checked_json(output: &std::process::Output) -> Value {
     let failures = String::from_utf8_lossy(&output.stderr);
     let failures = failures.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-    failures.filter(|failure| failure["message_type"] == "exit_error").for_each(|failure| holds(&failure));
+    failures
+        .filter(|failure| failure["message_type"] == "exit_error")
+        .for_each(|failure| assert_matches_schema(&failure));
     if output.stdout.is_empty() {
         return Value::Null;
     }
     let document = serde_json::from_slice(&output.stdout).unwrap();
-    holds(&document);
+    assert_matches_schema(&document);
     document
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
 /// The crates of the node, lowest first. Each may use those before it.
-const NODE_LAYERS: [&str; 6] = ["node/base", "node/store", "node/raft", "node/data", "node/services", "node/app"];
+const NODE_LAYERS: [&str; 6] = ["node/base", "node/store", "node/raft", "node/clinic", "node/ops", "node/app"];
 
 /// Modules, and the modules that each imports.
 type Imports = BTreeMap<String, BTreeSet<String>>;
@@ -28,33 +28,36 @@ fn allowed_arrows() -> BTreeMap<&'static str, Vec<&'static str>> {
         ("proto", vec![]),
         ("domain", vec![]),
         ("text", vec![]),
-        ("text/message", vec![]),
-        ("text/help", vec!["text"]),
-        ("client/formats", vec![]),
-        ("client/core", vec!["client/formats", "proto"]),
-        ("client/words", vec![]),
-        ("client/intake", vec!["client/formats", "client/words"]),
-        ("client", vec!["client/core", "client/intake", "client/words", "proto", "text"]),
-        ("node/local", vec!["client/core", "proto"]),
-        ("node", [&NODE_LAYERS[..], &["node/local", "client", "domain", "proto", "text", "text/help"]].concat()),
-        ("cli", vec!["client", "proto", "text", "text/help"]),
+        ("lib/text", vec![]),
+        ("lib/messages/help", vec!["text"]),
+        ("lib/formats", vec![]),
+        ("lib/client", vec!["lib/formats", "proto"]),
+        ("lib/import/words", vec![]),
+        ("lib/import/read", vec!["lib/formats", "lib/import/words"]),
+        ("client", vec!["lib/client", "lib/import/read", "lib/import/words", "proto", "text"]),
+        ("node/local", vec!["lib/client", "proto"]),
+        (
+            "node",
+            [&NODE_LAYERS[..], &["node/local", "client", "domain", "proto", "text", "lib/messages/help"]].concat(),
+        ),
+        ("cli", vec!["client", "proto", "text", "lib/messages/help"]),
         ("manual", vec![]),
         ("web", vec!["client", "manual", "proto", "text"]),
         ("chaos/apply", vec!["domain", "node/base", "node/store"]),
-        ("chaos/common", vec!["client/core", "node/local", "proto"]),
-        ("chaos/measure", vec!["chaos/common", "client", "node/data", "node/local", "node/store", "proto"]),
+        ("chaos/common", vec!["lib/client", "node/local", "proto"]),
+        ("chaos/measure", vec!["chaos/common", "client", "node/clinic", "node/local", "node/store", "proto"]),
         ("chaos", [&node[..], &["chaos/common", "chaos/measure", "client", "domain", "proto"]].concat()),
-        ("tests/features", vec!["client/core"]),
+        ("tests/features", vec!["lib/client"]),
         ("tests/needs", vec![]),
         ("tests/tidy", vec![]),
-        ("tests", [&node[..], &["cli", "client", "client/core", "domain", "proto", "text", "web"]].concat()),
+        ("tests", [&node[..], &["cli", "client", "lib/client", "domain", "proto", "text", "web"]].concat()),
     ]);
     for (at, layer) in NODE_LAYERS.into_iter().enumerate() {
         // Never `client`: an edit in the importer must not rebuild the node. `text` embeds pages of the manual.
-        let text = (layer == "node/services").then_some("text");
+        let text = (layer == "node/ops").then_some("text");
         allowed.insert(
             layer,
-            [&NODE_LAYERS[..at], &["client/core", "client/words", "domain", "proto"], text.as_slice()].concat(),
+            [&NODE_LAYERS[..at], &["lib/client", "lib/import/words", "domain", "proto"], text.as_slice()].concat(),
         );
     }
     allowed
@@ -73,7 +76,7 @@ fn arrows_between_crates_are_those_of_the_architecture() {
             for used in names.filter_map(|name| members.get(name)) {
                 let is_for_tests = table == "dev-dependencies" && used.starts_with("tests/");
                 // Every crate may name a message.
-                if !is_for_tests && used != "text/message" && !allowed.contains(&used.as_str()) {
+                if !is_for_tests && used != "lib/text" && !allowed.contains(&used.as_str()) {
                     found.push(format!("{folder} → {used}"));
                 }
             }
@@ -98,14 +101,14 @@ fn testing_one_crate_compiles_no_dependency_again() {
     let mut found = Vec::new();
     // These crates have few dependencies, and should not wait for those of the other crates.
     let apart = [
-        "plantao-client-formats",
-        "plantao-client-intake",
-        "plantao-client-words",
-        "plantao-domain",
+        "plantao-formats",
+        "plantao-import-read",
+        "plantao-import-words",
+        "plantao-node-rules",
         "plantao-manual",
-        "plantao-message",
-        "plantao-proto",
         "plantao-text",
+        "plantao-proto",
+        "plantao-messages",
         "plantao-tidy",
     ];
     for name in members().keys().filter(|name| !apart.contains(&name.as_str())) {
@@ -136,12 +139,12 @@ fn beyond_the_border(code: &str) -> Vec<String> {
     let beyond = |(root, allowed): (&str, &'static str)| {
         names_after(root, code).into_iter().filter(move |name| !allowed.split(' ').any(|it| it == name))
     };
-    [("plantao_domain::", CORE_IMPORTS), ("Command::", CORE_COMMANDS)].into_iter().flat_map(beyond).collect()
+    [("plantao_node_rules::", CORE_IMPORTS), ("Command::", CORE_COMMANDS)].into_iter().flat_map(beyond).collect()
 }
 
 #[test]
 fn the_replication_core_knows_nothing_of_a_clinic() {
-    assert_eq!(beyond_the_border("use plantao_domain::{NodeId, agenda::Slot}; Command::Book"), ["agenda", "Book"]);
+    assert_eq!(beyond_the_border("use plantao_node_rules::{NodeId, agenda::Slot}; Command::Book"), ["agenda", "Book"]);
     let (sources, mut found) = (sources(), Vec::new());
     for folder in CORE {
         let files =

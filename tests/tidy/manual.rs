@@ -68,7 +68,7 @@ fn commands(page: &str) -> Vec<String> {
 }
 
 /// Returns the page's translation, which the link `[text](page)` below the title points to.
-fn twin<'a>(page: &'a str, link: &str) -> Option<&'a str> {
+fn translation<'a>(page: &'a str, link: &str) -> Option<&'a str> {
     page.lines().filter(|line| !line.is_empty()).nth(1)?.strip_prefix(link)?.strip_suffix(')')
 }
 
@@ -83,8 +83,8 @@ fn every_page_for_operators_has_a_twin_with_the_same_commands() {
     for (name, page) in &pages {
         let (there, back) =
             if name.starts_with("operations/") { (TO_PORTUGUESE, TO_ENGLISH) } else { (TO_ENGLISH, TO_PORTUGUESE) };
-        let other = twin(page, there).and_then(|link| pages.get(&resolve(name, link)));
-        let other = other.filter(|other| twin(other, back) == Some(&format!("../{name}")));
+        let other = translation(page, there).and_then(|link| pages.get(&resolve(name, link)));
+        let other = other.filter(|other| translation(other, back) == Some(&format!("../{name}")));
         match other {
             None => found.push(format!("{name}: the line below the title links no twin that links back")),
             Some(other) if commands(other) != commands(page) => {

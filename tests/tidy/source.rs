@@ -24,7 +24,7 @@ fn names_crate(code: &str, name: &str) -> bool {
 }
 
 #[test]
-fn the_reader_of_rust_keeps_code_and_drops_the_rest() {
+fn code_of_strips_comments_and_strings() {
     let text = "use sled::Db; // sled::a\n/* fjall:: /* x */ */ let a = \"rustls::\\\"b\"; r#\"tokio::\"#; '\"'; b'\\n'; x::<'a>";
     let code = code_of(text);
     assert!(names_crate(&code, "sled"), "{code}");
@@ -38,42 +38,37 @@ fn the_reader_of_rust_keeps_code_and_drops_the_rest() {
 
 /// Each third-party crate, with the only places that may name it, as path prefixes (`/name/` matches anywhere in the path).
 const OWNERS: &[(&str, &[&str])] = &[
-    ("sled", &["node/store/src/storage/state_sled.rs"]),
-    ("fjall", &["node/store/src/storage/state_fjall.rs"]),
-    ("raft_log", &["node/store/src/storage/wal.rs", "node/store/src/storage/wal/"]),
+    ("sled", &["node/store/src/storage/state/backends/sled_base/mod.rs"]),
+    ("fjall", &["node/store/src/storage/state/backends/fjall_engine.rs"]),
+    ("raft_log", &["node/store/src/storage/wal/mod.rs", "node/store/src/storage/wal/"]),
     ("openraft", &["node/raft/src/consensus/"]),
     ("aes_gcm", &["node/store/src/crypto/"]),
     (
         "ring",
         &[
             "node/store/src/crypto/aead.rs",
-            "client/core/src/archive/signature.rs",
-            "client/core/src/pki/vault.rs",
+            "lib/net/src/archive/format/signature.rs",
+            "lib/net/src/pki/passphrase.rs",
             "web/src/upload/spool.rs",
-            "web/src/door/pass.rs",
+            "web/src/gateway/token.rs",
             "/transport/",
         ],
     ),
     ("x25519_dalek", &["node/store/src/crypto/"]),
-    ("object_store", &["client/core/src/archive/bucket/"]),
+    ("object_store", &["lib/net/src/archive/bucket/"]),
     (
         "reqwest",
-        &[
-            "client/core/src/archive/bucket/",
-            "/transport/http.rs",
-            "node/services/src/door/acme.rs",
-            "/notices/own_path.rs",
-        ],
+        &["lib/net/src/archive/bucket/", "/transport/http.rs", "node/ops/src/gateway/acme.rs", "/notices/own_path.rs"],
     ),
-    ("instant_acme", &["node/services/src/door/acme.rs"]),
-    ("hickory_resolver", &["node/services/src/door/caa.rs"]),
+    ("instant_acme", &["node/ops/src/gateway/acme.rs"]),
+    ("hickory_resolver", &["node/ops/src/gateway/caa.rs"]),
     ("argon2", &["node/store/src/crypto/"]),
-    ("totp_rs", &["node/store/src/crypto/factors.rs"]),
+    ("totp_rs", &["node/store/src/crypto/login_factors.rs"]),
     ("hkdf", &["node/store/src/crypto/"]),
-    ("lettre", &["node/services/src/monitoring/notices/smtp.rs"]),
+    ("lettre", &["node/ops/src/notices/smtp.rs"]),
     ("rustls", &["/transport/", "/transport.rs"]),
     ("tokio_rustls", &["/transport/", "/transport.rs"]),
-    ("rcgen", &["client/core/src/pki/"]),
+    ("rcgen", &["lib/net/src/pki/"]),
     ("minicbor", &["domain/", "node/"]),
     ("fuser", &["chaos/src/disk/"]),
     ("turmoil", &["chaos/src/sim/"]),
@@ -81,7 +76,7 @@ const OWNERS: &[(&str, &[&str])] = &[
 ];
 
 #[test]
-fn every_foreign_idea_has_one_owner() {
+fn third_party_crates_are_used_only_where_allowed() {
     let mut found = Vec::new();
     for (path, code) in sources() {
         for (name, owners) in OWNERS {
@@ -99,7 +94,7 @@ fn every_foreign_idea_has_one_owner() {
 
 /// Files that may name both a generated message and a type of the rules without converting between them: the composition root,
 /// and code that forwards encrypted envelopes. The list only shrinks: an entry that is no longer needed fails the test too.
-const NAME_BOTH: &[&str] = &["node/raft/src/consensus/forward.rs"];
+const NAME_BOTH: &[&str] = &["node/raft/src/consensus/forward/mod.rs"];
 
 #[test]
 fn only_convert_files_name_both_the_wire_and_the_rules() {
@@ -110,12 +105,12 @@ fn only_convert_files_name_both_the_wire_and_the_rules() {
         .filter(|(path, _)| !path.contains("/tests") && !path.ends_with("_tests.rs"))
         .filter(|(_, code)| {
             names_crate(&code.replace("plantao_proto::refusal", ""), "plantao_proto")
-                && names_crate(code, "plantao_domain")
+                && names_crate(code, "plantao_node_rules")
         })
         .map(|(path, _)| path)
         .collect();
     let allowed: BTreeSet<String> = NAME_BOTH.iter().map(ToString::to_string).collect();
-    assert_eq!(both, allowed, "files that name both plantao_proto and plantao_domain");
+    assert_eq!(both, allowed, "files that name both plantao_proto and plantao_node_rules");
 }
 
 #[test]
@@ -135,7 +130,7 @@ fn the_rules_are_pure() {
     ];
     let modules = ["std::fs", "std::net", "std::env", "std::io", "std::process", "std::time"];
     let mut found = Vec::new();
-    for (path, code) in sources().into_iter().filter(|(path, _)| path.starts_with("domain/src/")) {
+    for (path, code) in sources().into_iter().filter(|(path, _)| path.starts_with("node/rules/src/")) {
         let words = foreign.iter().filter(|word| has_word(&code, word));
         found
             .extend(words.chain(modules.iter().filter(|name| code.contains(**name))).map(|it| format!("{path}: {it}")));
@@ -165,7 +160,7 @@ fn add_a_command_shows_the_code_as_it_is() {
 }
 
 #[test]
-fn nothing_is_left_undone_in_the_code() {
+fn code_has_no_unfinished_markers() {
     // The strings are split, so that this file does not match itself.
     let undone = [concat!("to", "do!("), concat!("unimple", "mented!("), concat!("db", "g!(")];
     let mut found = Vec::new();
@@ -190,7 +185,7 @@ fn nothing_is_left_undone_in_the_code() {
 /// An ignored test must name the gate that runs it, and only `tests/it` may have ignored tests.
 #[test]
 fn a_gate_runs_every_test_that_cargo_leaves_out() {
-    let marks = ["tier long", "step protect", "step upgrade"].map(|gate| format!(" = \"{gate}\"]"));
+    let marks = ["tier long", "step computer-backups", "step upgrade"].map(|gate| format!(" = \"{gate}\"]"));
     let mut found = Vec::new();
     for (path, text) in texts().into_iter().filter(|(path, _)| path.ends_with(".rs")) {
         let reasons = text.lines().filter_map(|line| line.trim().strip_prefix(concat!("#[ig", "nore")));
@@ -220,7 +215,7 @@ fn no_file_names_a_path_of_one_machine() {
 }
 
 #[test]
-fn every_module_says_what_lives_in_it() {
+fn every_module_has_a_doc_comment() {
     let test_file = |path: &str| path.contains("/tests/") || path.ends_with("tests.rs");
     let found: Vec<String> = texts()
         .into_iter()
@@ -329,9 +324,9 @@ fn paths_that_the_documents_name_exist() {
 }
 
 #[test]
-fn every_declared_code_is_given_somewhere() {
+fn every_declared_error_code_is_used() {
     let mut sources = sources();
-    let declared = sources.remove("text/message/src/code.rs").unwrap();
+    let declared = sources.remove("lib/text/src/code.rs").unwrap();
     let code = String::from_iter(sources.into_iter().filter(|(path, _)| !path.contains("test")).map(|(_, code)| code));
     let words = BTreeSet::from_iter(code.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_'));
     let names = Vec::from_iter(declared.lines().filter_map(|line| line.trim().split_once(" = ")).map(|(name, _)| name));

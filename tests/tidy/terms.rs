@@ -1,4 +1,4 @@
-//! Messages, help, the web app and the manual keep to the terms of `text/terms.md`, in both languages.
+//! Messages, help, the web app and the manual keep to the terms of `lib/messages/terms.md`, in both languages.
 
 use plantao_tidy::{assert_none, outside_fences, strings_of, texts};
 
@@ -85,7 +85,7 @@ fn only_prose_counts() {
 fn one_concept_has_one_word() {
     let texts = texts();
     let mut former = Vec::new();
-    for row in texts["text/terms.md"].lines().filter(|line| line.starts_with("| ")).skip(1) {
+    for row in texts["lib/messages/terms.md"].lines().filter(|line| line.starts_with("| ")).skip(1) {
         let (term, words) = row.trim_matches('|').rsplit_once('|').unwrap();
         former.extend(words.split(',').map(|word| (word.trim(), term.trim())).filter(|(word, _)| !word.is_empty()));
     }
@@ -104,5 +104,5 @@ fn one_concept_has_one_word() {
             }
         }
     }
-    assert_none("a word that text/terms.md has replaced", &found);
+    assert_none("a word that lib/messages/terms.md has replaced", &found);
 }

@@ -10,47 +10,24 @@
 //! ```
 //! While this server is locked, `lock` answers all requests instead.
 
-mod banner;
-mod blocked_tasks;
-mod call;
-mod copy_tasks;
-mod desks;
-mod door;
+mod cluster;
+mod common;
 mod fhir;
-mod fields;
-mod gaps;
-mod guard;
-mod handover_tasks;
+mod gateway;
 mod help;
-mod import_tasks;
-mod imports;
+mod import_jobs;
 mod lock;
-mod monitor;
-mod networks;
-mod options;
-mod other_page;
-mod own_address;
 mod pages;
-mod per_person;
-mod privacy_tasks;
-mod problem;
-mod receipts;
 mod restic;
-mod saved_time;
-mod sight;
-mod standing;
-mod transport;
-mod unit_links;
-mod upkeep;
+mod server;
+mod session;
 mod upload;
-mod visit;
-mod when;
 
 pub use plantao_manual::embed as embed_manual;
 
 use clap::Parser as _;
 use lock::Scheme;
-use plantao_client::process::{program, recent_log};
+use plantao_net::system::process::{program, recent_log};
 use std::process::ExitCode;
 use std::sync::Arc;
 use tokio::signal::unix::{SignalKind, signal};
@@ -63,56 +40,56 @@ const EXPORTS_AT_ONCE: usize = 1;
 
 /// The state that all requests share.
 struct App {
-    options: Arc<options::Options>,
-    sight: watch::Receiver<sight::ClusterView>,
-    desks: desks::Desks,
-    door: door::Door,
-    address: own_address::OwnAddress,
-    fhir: fhir::Access,
-    attempts: guard::Attempts,
-    agendas: Semaphore,
-    exports: Arc<Semaphore>,
-    uploads: upload::Limits,
-    imports: imports::Imports,
-    receipts: receipts::Receipts,
-    privacy: privacy_tasks::Cache,
-    handovers: per_person::PerPerson<usize>,
-    copy_requests: per_person::PerPerson<Option<usize>>,
-    held_records: per_person::PerPerson<usize>,
-    blocked: blocked_tasks::Counts,
-    restic: restic::Memory,
+    options: Arc<server::options::Options>,
+    cluster_view: watch::Receiver<cluster::view::ClusterView>,
+    unlocked_sessions: session::unlocked::UnlockedSessions,
+    gateway: gateway::Gateway,
+    address: cluster::own_address::OwnAddress,
+    fhir: fhir::AccessControl,
+    attempts: server::middleware::PasswordAttempts,
+    agenda_permits: Semaphore,
+    export_permits: Arc<Semaphore>,
+    uploads: upload::UploadLimits,
+    imports: import_jobs::ImportJobs,
+    receipts: session::receipts::Receipts,
+    privacy: session::menu::privacy_tasks::PrivacyTaskCache,
+    handovers: session::menu::cache::PerPersonCache<usize>,
+    copy_requests: session::menu::cache::PerPersonCache<Option<usize>>,
+    held_records: session::menu::cache::PerPersonCache<usize>,
+    blocked: session::menu::blocked_bookings::BlockedCountCache,
+    restic: restic::UploadMemory,
     /// A separate limit from `attempts`, so that a backup script with an old password blocks no sign-in at the same computer.
-    restic_attempts: guard::Attempts,
+    restic_attempts: server::middleware::PasswordAttempts,
     /// The root certificate for browsers. `None` if the clinic supplies its own certificate.
     root_pem: Option<String>,
 }
 
 impl App {
     fn new(
-        options: Arc<options::Options>,
-        sight: watch::Receiver<sight::ClusterView>,
+        options: Arc<server::options::Options>,
+        cluster_view: watch::Receiver<cluster::view::ClusterView>,
         root_pem: Option<String>,
     ) -> Arc<Self> {
         Arc::new(Self {
-            desks: desks::Desks::new(options.idle()),
-            door: door::Door::default(),
-            address: own_address::OwnAddress::new(&options, root_pem.as_deref()),
-            fhir: fhir::Access::default(),
-            attempts: guard::Attempts::default(),
-            agendas: Semaphore::new(AGENDAS_AT_ONCE),
-            exports: Arc::new(Semaphore::new(EXPORTS_AT_ONCE)),
-            uploads: upload::Limits::default(),
-            imports: imports::Imports::default(),
-            receipts: receipts::Receipts::default(),
-            privacy: privacy_tasks::Cache::default(),
-            handovers: per_person::PerPerson::default(),
-            copy_requests: per_person::PerPerson::default(),
-            held_records: per_person::PerPerson::default(),
-            blocked: blocked_tasks::Counts::default(),
-            restic: restic::Memory::default(),
-            restic_attempts: guard::Attempts::default(),
+            unlocked_sessions: session::unlocked::UnlockedSessions::new(options.idle_timeout()),
+            gateway: gateway::Gateway::default(),
+            address: cluster::own_address::OwnAddress::new(&options, root_pem.as_deref()),
+            fhir: fhir::AccessControl::default(),
+            attempts: server::middleware::PasswordAttempts::default(),
+            agenda_permits: Semaphore::new(AGENDAS_AT_ONCE),
+            export_permits: Arc::new(Semaphore::new(EXPORTS_AT_ONCE)),
+            uploads: upload::UploadLimits::default(),
+            imports: import_jobs::ImportJobs::default(),
+            receipts: session::receipts::Receipts::default(),
+            privacy: session::menu::privacy_tasks::PrivacyTaskCache::default(),
+            handovers: session::menu::cache::PerPersonCache::default(),
+            copy_requests: session::menu::cache::PerPersonCache::default(),
+            held_records: session::menu::cache::PerPersonCache::default(),
+            blocked: session::menu::blocked_bookings::BlockedCountCache::default(),
+            restic: restic::UploadMemory::default(),
+            restic_attempts: server::middleware::PasswordAttempts::default(),
             root_pem,
-            sight,
+            cluster_view,
             options,
         })
     }
@@ -121,9 +98,9 @@ impl App {
 /// Runs `plantao-web` until a signal ends it.
 /// The program passes [`embed_manual!`], so that an edit of the manual does not recompile this library.
 pub fn main(manual: plantao_manual::Embedded) -> ExitCode {
-    plantao_client::process::program::forbid_dumps();
+    plantao_net::system::process::program::forbid_dumps();
     help::set_files(manual);
-    let options = options::Options::parse();
+    let options = server::options::Options::parse();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
     match runtime.map_err(Into::into).and_then(|runtime| runtime.block_on(serve(options))) {
         Ok(()) => ExitCode::SUCCESS,
@@ -134,72 +111,73 @@ pub fn main(manual: plantao_manual::Embedded) -> ExitCode {
     }
 }
 
-async fn serve(options: options::Options) -> anyhow::Result<()> {
+async fn serve(options: server::options::Options) -> anyhow::Result<()> {
     if options.check {
-        return upkeep::check_start(&options);
+        return cluster::restart::check_start(&options);
     }
-    plantao_client::process::watchdog::start();
-    recent_log::recall(&options.dir);
+    plantao_net::system::process::watchdog::start();
+    recent_log::load(&options.dir);
     let options = Arc::new(options);
-    let lock = lock::Lock::new(Arc::clone(&options));
+    let lock = lock::ServerLock::new(Arc::clone(&options));
     // The certificate needs the cluster time, which the monitor learns. A locked server cannot ask, and uses the saved time.
-    let started = if lock.is_closed() { None } else { Some(monitor::Monitor::start(&options).await?) };
+    let started = if lock.is_locked() { None } else { Some(cluster::monitor::Monitor::start(&options).await?) };
     if started.is_none() {
-        saved_time::recall_without_key(&options);
+        cluster::saved_time::load_while_locked(&options);
     }
-    let certificate = transport::Certificate::open(&options)?;
-    let (plain, secure) = (transport::bind(options.http).await?, transport::bind(options.https).await?);
+    let certificate = server::listener::Certificate::open(&options)?;
+    let (plain, secure) = (server::listener::bind(options.http).await?, server::listener::bind(options.https).await?);
     log(format_args!("ready http={} https={}", options.http, options.https));
     let (root_pem, mut terminate) = (certificate.root_pem(), signal(SignalKind::terminate())?);
     let [plain_routes, secure_routes] =
-        [Scheme::Http, Scheme::Https].map(|scheme| lock.front(scheme, root_pem.clone()));
+        [Scheme::Http, Scheme::Https].map(|scheme| lock.router(scheme, root_pem.clone()));
     let working = async {
-        let (monitor, sight) = match started {
+        let (monitor, cluster_view) = match started {
             Some(started) => started,
             None => {
                 lock.wait_for_key().await;
-                monitor::Monitor::start(&options).await?
+                cluster::monitor::Monitor::start(&options).await?
             }
         };
-        let app = App::new(Arc::clone(&options), sight, root_pem);
+        let app = App::new(Arc::clone(&options), cluster_view, root_pem);
         tokio::select! {
             biased;
-            () = work(&app, monitor, &lock) => {}
-            () = upkeep::report_until_restart(&app) => log(format_args!("restarting")),
+            () = run_tasks(&app, monitor, &lock) => {}
+            () = cluster::restart::report_until_restart(&app) => log(format_args!("restarting")),
         }
         recent_log::save(&options.dir);
-        Err(program::start_anew().into())
+        Err(program::exec_installed().into())
     };
     tokio::select! {
         // Polling in order makes an unlocked server install its routes before it accepts the first connection.
         biased;
         _ = terminate.recv() => Ok(()),
         ended = working => ended,
-        () = transport::serve(&plain, None, &options.networks, plain_routes) => Ok(()),
-        () = transport::serve(&secure, Some(certificate), &options.networks, secure_routes) => Ok(()),
+        () = server::listener::serve(&plain, None, &options.networks, plain_routes) => Ok(()),
+        () = server::listener::serve(&secure, Some(certificate), &options.networks, secure_routes) => Ok(()),
     }
 }
 
 /// Runs all tasks that need the web app's private key. Never returns.
-async fn work(app: &Arc<App>, monitor: monitor::Monitor, lock: &Arc<lock::Lock>) {
+async fn run_tasks(app: &Arc<App>, monitor: cluster::monitor::Monitor, lock: &Arc<lock::ServerLock>) {
     /// Discards all import jobs when dropped, so that no upload remains when the process ends.
-    struct Imports<'a>(&'a imports::Imports);
-    impl Drop for Imports<'_> {
+    struct DiscardImportsOnDrop<'a>(&'a import_jobs::ImportJobs);
+    impl Drop for DiscardImportsOnDrop<'_> {
         fn drop(&mut self) {
             self.0.discard_all();
         }
     }
-    let imports = Imports(&app.imports);
-    let plain = guard::plain(pages::public().merge(lock.card_routes(Scheme::Http)), app);
-    let secure =
-        door::local::routes(app, lock.card_routes(Scheme::Https)).merge(restic::routes(app)).merge(fhir::routes(app));
+    let imports = DiscardImportsOnDrop(&app.imports);
+    let plain = server::middleware::http_router(pages::public().merge(lock.unlock_code_routes(Scheme::Http)), app);
+    let secure = gateway::service_worker::routes(app, lock.unlock_code_routes(Scheme::Https))
+        .merge(restic::routes(app))
+        .merge(fhir::routes(app));
     tokio::join!(
-        lock.hand_over(app.sight.clone(), plain, secure),
-        other_page::follow(monitor.sight(), &app.options),
+        lock.install_routers(app.cluster_view.clone(), plain, secure),
+        cluster::other_web_app::follow(monitor.cluster_view(), &app.options),
         monitor.run(),
         imports.0.sweep(),
-        restic::offer(app),
-        door::follow(app),
+        restic::announce(app),
+        gateway::run(app),
         app.address.follow(app),
     );
 }
@@ -207,7 +185,10 @@ async fn work(app: &Arc<App>, monitor: monitor::Monitor, lock: &Arc<lock::Lock>)
 /// Writes a line to the log. Requests are never logged, because their URLs contain names and invitation tokens.
 fn log(line: std::fmt::Arguments<'_>) {
     use std::io::Write as _;
-    recent_log::push(&format!("{} {line}", plantao_client::time::format_rfc3339(when::now_ms()).unwrap_or_default()));
+    recent_log::push(&format!(
+        "{} {line}",
+        plantao_net::time::format_rfc3339(common::time::now_ms()).unwrap_or_default()
+    ));
     // Errors are ignored, because a full log must not take the web app down.
     // A single write keeps the lines of two programs on one terminal from interleaving.
     let _ = std::io::stderr().write_all(format!("{line}\n").as_bytes());

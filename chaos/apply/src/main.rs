@@ -5,15 +5,16 @@
 mod visits;
 
 use anyhow::ensure;
-use plantao_domain::upgrade::LEVEL_NEWEST;
-use plantao_domain::{LogId, Outcome, Overlay, codec, digest};
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_store::crypto::{StorageKey, StorageSeal};
-use plantao_node_store::storage::checkpoint::Owner;
-use plantao_node_store::storage::level::Levels;
-use plantao_node_store::storage::rebuild;
-use plantao_node_store::storage::snapshot::Snapshots;
-use plantao_node_store::storage::state::{Batch, EngineKind, EntryId, StateStore};
+use plantao_node_rules::base::{codec, digest};
+use plantao_node_rules::ops::upgrade::LEVEL_NEWEST;
+use plantao_node_rules::{LogId, Outcome, Overlay};
+use plantao_node_store::crypto::{StorageCipher, StorageKey};
+use plantao_node_store::storage::metadata::level::FormatLevels;
+use plantao_node_store::storage::open_state;
+use plantao_node_store::storage::snapshot::SnapshotStore;
+use plantao_node_store::storage::state::checkpoint::StateOwner;
+use plantao_node_store::storage::state::{EngineKind, EntryId, StateBatch, StateStore};
 use std::path::Path;
 use std::sync::Arc;
 use visits::{CLUSTER, NODE};
@@ -33,13 +34,15 @@ fn main() -> anyhow::Result<()> {
 }
 
 fn open(directory: &Path) -> anyhow::Result<Arc<dyn StateStore>> {
-    let levels = Arc::new(Levels::unmarked(LEVEL_NEWEST));
+    let levels = Arc::new(FormatLevels::unmarked(LEVEL_NEWEST));
     levels.mark_reached(LEVEL_NEWEST)?;
-    let seal = StorageSeal::new(StorageKey::generate(&SystemEntropy), CLUSTER, NODE, &SystemEntropy);
-    let (seal, owner) = (Arc::new(seal.with_levels(levels)), Owner { cluster: CLUSTER, incarnation: 1, node: NODE });
-    let snapshots = Snapshots::open(&directory.join("snapshots"), seal.clone())?;
-    let options = rebuild::Options { dir: directory.join("state"), owner, engine: EngineKind::Fjall, seal };
-    Ok(rebuild::open(&options, &snapshots)?.store)
+    let seal = StorageCipher::new(StorageKey::generate(&SystemEntropy), CLUSTER, NODE, &SystemEntropy);
+    let (seal, owner) =
+        (Arc::new(seal.with_levels(levels)), StateOwner { cluster: CLUSTER, incarnation: 1, node: NODE });
+    let snapshots = SnapshotStore::open(&directory.join("snapshots"), seal.clone())?;
+    let options =
+        open_state::StateOptions { dir: directory.join("state"), owner, engine: EngineKind::Fjall, cipher: seal };
+    Ok(open_state::open(&options, &snapshots)?.store)
 }
 
 #[inline(never)]
@@ -49,13 +52,13 @@ fn apply_log(store: &dyn StateStore, log: &[Vec<u8>]) -> anyhow::Result<()> {
         let mut rows = Overlay::new(store);
         for entry in group {
             at.index += 1;
-            let done = plantao_domain::apply(&rows, at, &codec::decode_envelope(entry)?)?;
+            let done = plantao_node_rules::apply(&rows, at, &codec::decode_envelope(entry)?)?;
             ensure!(matches!(done.outcome, Outcome::Confirmed { changed: true, .. }), "{at:?}: {:?}", done.outcome);
             chain = digest::chain(&chain, at, entry, &codec::encode_outcome(&done.outcome));
             rows.write(done.changes);
         }
         let applied = EntryId { term: at.term, node: NODE.0, index: at.index };
-        store.apply(Batch { changes: rows.into_changes(), applied, chain, ..Batch::default() })?;
+        store.apply(StateBatch { changes: rows.into_changes(), applied, chain, ..StateBatch::default() })?;
     }
     store.checkpoint()?;
     Ok(())

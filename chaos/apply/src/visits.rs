@@ -1,18 +1,18 @@
 //! Builds the Raft log of a clinic whose agenda columns interleave their visits. The log's bytes are the same in every run.
 
-use plantao_domain::agenda::{Overlap, Slot};
-use plantao_domain::audit::{Object, ReadNote};
-use plantao_domain::cluster::NodeDescription;
-use plantao_domain::command::{AppointmentState, Tag};
-use plantao_domain::rows::WrappedKey;
-use plantao_domain::upgrade::LEVEL_NEWEST;
-use plantao_domain::*;
+use plantao_node_rules::clinic::agenda::{Overlap, Slot};
+use plantao_node_rules::clinic::audit::{Object, ReadNote};
+use plantao_node_rules::cluster::NodeDescription;
+use plantao_node_rules::command::{AppointmentState, Tag};
+use plantao_node_rules::ops::upgrade::LEVEL_NEWEST;
+use plantao_node_rules::rows::WrappedKey;
+use plantao_node_rules::*;
 
 pub(crate) const CLUSTER: ClusterId = ClusterId::from_bytes([1; 16]);
 pub(crate) const NODE: NodeId = NodeId(1);
 const UNIT: UnitId = UnitId::from_bytes([2; 16]);
 
-const DESKS: usize = 20;
+const COLUMNS: usize = 20;
 const PATIENTS: usize = 400;
 const VISITS: usize = 2_000;
 /// Matches the reads per visit of `chaos scale --only aged`.
@@ -23,13 +23,13 @@ const ENTRY_EVERY_MS: i64 = 200;
 const SLOT_MS: i64 = 30 * 60 * 1_000;
 
 pub(crate) fn log() -> Vec<Vec<u8>> {
-    let mut log = Log::default();
+    let mut log = LogBuilder::default();
     log.create_cluster();
-    let desks = [(); DESKS].map(|()| log.open_desk());
+    let columns = [(); COLUMNS].map(|()| log.register_column());
     let patients = [(); PATIENTS].map(|()| log.register_patient());
-    for (round, patients) in (0..).zip(patients.chunks(DESKS).cycle().take(VISITS / DESKS)) {
+    for (round, patients) in (0..).zip(patients.chunks(COLUMNS).cycle().take(VISITS / COLUMNS)) {
         let [start, end] = [round, round + 1].map(|nth| ClusterTime::saturating_from_millis(START_MS + nth * SLOT_MS));
-        let mut visits = Vec::from_iter(desks.into_iter().zip(patients).map(|((practitioner, room), patient)| {
+        let mut visits = Vec::from_iter(columns.into_iter().zip(patients).map(|((practitioner, room), patient)| {
             log.visit(*patient, Slot { unit: UNIT, practitioner, room, interval: Interval { start, end } }).into_iter()
         }));
         while let Some(steps) = visits.iter_mut().map(Iterator::next).collect::<Option<Vec<_>>>() {
@@ -40,44 +40,48 @@ pub(crate) fn log() -> Vec<Vec<u8>> {
 }
 
 #[derive(Default)]
-struct Log {
+struct LogBuilder {
     entries: Vec<Vec<u8>>,
     ids: u64,
     reads: u64,
 }
 
-impl Log {
+impl LogBuilder {
     fn create_cluster(&mut self) {
         let [name, site, country, medium, peer_address] =
             ["centro", "sp", "BR", "ssd", "centro:7402"].map(String::from);
         let create = Command::CreateCluster {
             cluster_id: CLUSTER,
             name: "clinica".into(),
-            recovery_slot: sealed(32),
-            epoch_key: sealed(32),
+            recovery_slot: fake_ciphertext(32),
+            epoch_key: fake_ciphertext(32),
             search_key: self.key(),
             tag_key: self.key(),
             first_node: NodeDescription { name, site, country, medium, peer_address, keyed: true, voter: true },
             level: Some(LEVEL_NEWEST),
         };
         self.append(Role::Node, create);
-        let unit = Command::RegisterUnit { unit: UNIT, slug: "centro".into(), key: self.key(), content: sealed(256) };
+        let unit =
+            Command::RegisterUnit { unit: UNIT, slug: "centro".into(), key: self.key(), content: fake_ciphertext(256) };
         self.append(Role::Manager, unit);
     }
 
-    fn open_desk(&mut self) -> (PractitionerId, RoomId) {
+    fn register_column(&mut self) -> (PractitionerId, RoomId) {
         let (practitioner, room) = (PractitionerId::from_bytes(self.id()), RoomId::from_bytes(self.id()));
-        self.append(Role::Manager, Command::RegisterPractitioner { practitioner, unit: UNIT, content: sealed(256) });
-        self.append(Role::Manager, Command::RegisterRoom { room, unit: UNIT, content: sealed(256) });
+        self.append(
+            Role::Manager,
+            Command::RegisterPractitioner { practitioner, unit: UNIT, content: fake_ciphertext(256) },
+        );
+        self.append(Role::Manager, Command::RegisterRoom { room, unit: UNIT, content: fake_ciphertext(256) });
         (practitioner, room)
     }
 
     fn register_patient(&mut self) -> PatientId {
         let (patient, key) = (PatientId::from_bytes(self.id()), self.key());
-        let tokens = vec![Tag(digest::of_bytes(patient.as_bytes()))];
+        let tokens = vec![Tag(base::digest::of_bytes(patient.as_bytes()))];
         self.append(
             Role::Reception,
-            Command::RegisterPatient { patient, unit: UNIT, key, tokens, content: sealed(256) },
+            Command::RegisterPatient { patient, unit: UNIT, key, tokens, content: fake_ciphertext(256) },
         );
         patient
     }
@@ -96,13 +100,13 @@ impl Log {
         [
             (
                 Role::Reception,
-                Command::Book { appointment, patient, slot, overlap, content: sealed(256), tokens: None },
+                Command::Book { appointment, patient, slot, overlap, content: fake_ciphertext(256), tokens: None },
             ),
             (Role::Reception, change(1, AppointmentState::Arrived)),
             (Role::Node, Command::NoteReads { node: NODE, journal: JournalId::from_bytes([3; 16]), reads }),
             (
                 Role::Clinician,
-                Command::AddRecord { record, patient, unit: UNIT, kind, authored_at, content: sealed(768) },
+                Command::AddRecord { record, patient, unit: UNIT, kind, authored_at, content: fake_ciphertext(768) },
             ),
             (Role::Clinician, change(2, AppointmentState::Closed)),
         ]
@@ -124,7 +128,7 @@ impl Log {
             proposed_at: self.now(),
             command,
         };
-        self.entries.push(codec::encode_envelope(&envelope));
+        self.entries.push(base::codec::encode_envelope(&envelope));
     }
 
     fn now(&self) -> ClusterTime {
@@ -139,15 +143,15 @@ impl Log {
     }
 
     fn key(&mut self) -> WrappedKey {
-        WrappedKey { key_id: KeyId::from_bytes(self.id()), epoch: 1, frame: sealed(32) }
+        WrappedKey { key_id: KeyId::from_bytes(self.id()), epoch: 1, frame: fake_ciphertext(32) }
     }
 }
 
 fn actor(role: Role) -> Actor {
-    Actor { id: ActorId::from_bytes([4; 16]), role, unit: (role == Role::Clinician).then_some(UNIT), through: None }
+    Actor { id: ActorId::from_bytes([4; 16]), role, unit: (role == Role::Clinician).then_some(UNIT), via_program: None }
 }
 
 /// Returns a fake ciphertext. The rules never decrypt a frame, so only its length matters.
-fn sealed(plaintext_bytes: usize) -> Sealed {
-    Sealed(vec![7; plaintext_bytes + plantao_node_store::crypto::seal::OVERHEAD_BYTES])
+fn fake_ciphertext(plaintext_bytes: usize) -> Sealed {
+    Sealed(vec![7; plaintext_bytes + plantao_node_store::crypto::frame::OVERHEAD_BYTES])
 }

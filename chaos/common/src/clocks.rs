@@ -14,7 +14,7 @@ pub fn library() -> Option<&'static Path> {
 
 /// Returns a command prefix that makes a program read its clock offset from `file`. The monotonic clock is not faked, so timers
 /// run as on a server whose wall clock is wrong.
-pub fn words(library: &Path, file: &Path) -> Vec<String> {
+pub fn command_prefix(library: &Path, file: &Path) -> Vec<String> {
     let set = |name: &str, value: &str| format!("{name}={value}");
     [
         "env".to_owned(),
@@ -29,7 +29,7 @@ pub fn words(library: &Path, file: &Path) -> Vec<String> {
 }
 
 /// Writes a clock offset to `file`. A running program sees the change within a second.
-pub fn set(file: &Path, offset_ms: i64) -> anyhow::Result<()> {
+pub fn set_offset(file: &Path, offset_ms: i64) -> anyhow::Result<()> {
     let sign = if offset_ms < 0 { '-' } else { '+' };
     let (seconds, millis) = (offset_ms.unsigned_abs() / 1_000, offset_ms.unsigned_abs() % 1_000);
     let temporary = file.with_extension("new");

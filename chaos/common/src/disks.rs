@@ -1,8 +1,8 @@
-//! Disks that can lose unsynced writes. Each disk is a `chaos-disk` process, controlled by the line protocol in `disk/steer.rs`.
+//! Disks that can lose unsynced writes. Each disk is a `chaos-disk` process, controlled by the line protocol in `disk/control.rs`.
 //! Callers decide which fault to inject and when.
 
-use crate::ground::find_program;
-use crate::wires::SetupError;
+use crate::command::find_program;
+use crate::virtual_network::SetupError;
 use anyhow::{Context, bail};
 use std::collections::BTreeMap;
 use std::fs::DirBuilder;
@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 const END_MAX: Duration = Duration::from_secs(20);
 
 /// Returns the missing prerequisite for mounting a lossy disk on this machine, if any.
-pub fn lacks() -> Option<&'static str> {
+pub fn missing_prerequisite() -> Option<&'static str> {
     if !rustix::process::geteuid().is_root() {
         Some("root, to mount disks that lose what was not synced")
     } else if !Path::new("/dev/fuse").exists() {
@@ -34,8 +34,8 @@ pub fn lacks() -> Option<&'static str> {
 pub struct LossyDisk {
     at: PathBuf,
     child: Child,
-    orders: Option<ChildStdin>,
-    answers: BufReader<ChildStdout>,
+    commands: Option<ChildStdin>,
+    responses: BufReader<ChildStdout>,
 }
 
 impl LossyDisk {
@@ -49,30 +49,32 @@ impl LossyDisk {
         // A separate process group keeps Ctrl-C away from the disk, which must outlive the nodes that use it.
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).process_group(0);
         let mut child = command.spawn().with_context(|| format!("cannot start {}", program.display()))?;
-        let orders = child.stdin.take();
-        let answers = BufReader::new(child.stdout.take().context("a disk without answers")?);
-        let mut disk = Self { at: at.to_owned(), child, orders, answers };
-        match disk.answer()?.as_str() {
+        let commands = child.stdin.take();
+        let responses = BufReader::new(child.stdout.take().context("a disk without answers")?);
+        let mut disk = Self { at: at.to_owned(), child, commands, responses };
+        match disk.read_response()?.as_str() {
             "ready" => Ok(disk),
-            said => Err(SetupError::Refused { command: "chaos-disk".to_owned(), said: said.to_owned() }.into()),
+            response => {
+                Err(SetupError::Refused { command: "chaos-disk".to_owned(), stderr: response.to_owned() }.into())
+            }
         }
     }
 
     /// Sends one command line to the disk, and returns the `name=number` pairs of the response.
-    pub fn order(&mut self, line: &str) -> anyhow::Result<BTreeMap<String, u64>> {
-        let orders = self.orders.as_mut().context("a disk that takes no orders")?;
-        writeln!(orders, "{line}").and_then(|()| orders.flush()).context("a disk that takes no orders")?;
-        let said = self.answer()?;
-        let Some(told) = said.strip_prefix("ok") else {
-            bail!("{line:?} to the disk at {}: {said}", self.at.display())
+    pub fn send_command(&mut self, line: &str) -> anyhow::Result<BTreeMap<String, u64>> {
+        let commands = self.commands.as_mut().context("a disk that takes no orders")?;
+        writeln!(commands, "{line}").and_then(|()| commands.flush()).context("a disk that takes no orders")?;
+        let response = self.read_response()?;
+        let Some(counters) = response.strip_prefix("ok") else {
+            bail!("{line:?} to the disk at {}: {response}", self.at.display())
         };
-        let words = told.split_ascii_whitespace().filter_map(|word| word.split_once('='));
+        let words = counters.split_ascii_whitespace().filter_map(|word| word.split_once('='));
         words.map(|(name, number)| Ok((name.to_owned(), number.parse()?))).collect()
     }
 
-    fn answer(&mut self) -> anyhow::Result<String> {
+    fn read_response(&mut self) -> anyhow::Result<String> {
         let mut line = String::new();
-        self.answers.read_line(&mut line).context("a disk that does not answer")?;
+        self.responses.read_line(&mut line).context("a disk that does not answer")?;
         Ok(line.trim_end().to_owned())
     }
 }
@@ -80,7 +82,7 @@ impl LossyDisk {
 impl Drop for LossyDisk {
     fn drop(&mut self) {
         // `chaos-disk` exits when its standard input closes.
-        self.orders = None;
+        self.commands = None;
         let until = Instant::now() + END_MAX;
         while matches!(self.child.try_wait(), Ok(None)) {
             if Instant::now() > until {

@@ -1,11 +1,11 @@
 //! What the checks and the measurements of `chaos` share: common options and figures, seeds, network namespaces, disks, and the
 //! checks after a run.
 
-pub mod aftermath;
+pub mod booking_client;
 pub mod clocks;
-pub mod desk;
+pub mod command;
 pub mod disks;
-pub mod ground;
+pub mod final_checks;
 pub mod operator;
 pub mod seed;
-pub mod wires;
+pub mod virtual_network;

@@ -2,7 +2,7 @@
 //! node's resident memory from the operating system.
 
 use anyhow::{Context, bail};
-use plantao_node_local::local_network::{LocalNetwork, Node};
+use plantao_node_local::local_cluster::{LocalCluster, Node};
 use procfs_core::FromRead as _;
 use procfs_core::process::{Io, Status};
 use std::ffi::OsStr;
@@ -12,11 +12,11 @@ use std::time::{Duration, Instant};
 use tokio::process::Command;
 
 /// The CLI, configured with the contexts of one cluster.
-pub struct Operator {
+pub struct OperatorCli {
     program: PathBuf,
     contexts: PathBuf,
     /// A command prefix that runs the CLI on another simulated server, such as `ip netns exec NAME`.
-    words: Vec<String>,
+    prefix: Vec<String>,
 }
 
 /// The result of one CLI command.
@@ -28,21 +28,21 @@ pub struct CliOutput {
     pub stderr: String,
 }
 
-impl Operator {
-    /// Returns the CLI for a cluster that [`LocalNetwork::create`] made.
-    pub fn of(network: &LocalNetwork, program: &Path) -> Self {
-        Self { program: program.to_owned(), contexts: network.contexts_file(), words: Vec::new() }
+impl OperatorCli {
+    /// Returns the CLI for a cluster that [`LocalCluster::create`] made.
+    pub fn of(cluster: &LocalCluster, program: &Path) -> Self {
+        Self { program: program.to_owned(), contexts: cluster.contexts_file(), prefix: Vec::new() }
     }
 
-    /// Makes the CLI run behind the command prefix `words`.
+    /// Makes the CLI run behind the command prefix `prefix`.
     #[must_use]
-    pub fn through(self, words: Vec<String>) -> Self {
-        Self { words, ..self }
+    pub fn with_prefix(self, prefix: Vec<String>) -> Self {
+        Self { prefix, ..self }
     }
 
     /// Runs one command to its end.
     pub async fn run<A: AsRef<OsStr>>(&self, arguments: &[A]) -> anyhow::Result<CliOutput> {
-        let mut process = command(&self.words, &self.program);
+        let mut process = command(&self.prefix, &self.program);
         // The caller's own `PLANTAO_` variables are not meant for the test cluster.
         for (name, _) in
             std::env::vars_os().filter(|(name, _)| name.to_str().is_some_and(|it| it.starts_with("PLANTAO_")))
@@ -62,7 +62,7 @@ impl Operator {
     }
 
     /// Runs one command, and fails unless its exit code is 0.
-    pub async fn done<A: AsRef<OsStr>>(&self, arguments: &[A]) -> anyhow::Result<CliOutput> {
+    pub async fn run_ok<A: AsRef<OsStr>>(&self, arguments: &[A]) -> anyhow::Result<CliOutput> {
         let output = self.run(arguments).await?;
         if output.code != Some(0) {
             let command: Vec<_> = arguments.iter().map(|word| word.as_ref().to_string_lossy()).collect();
@@ -72,9 +72,9 @@ impl Operator {
     }
 }
 
-/// Builds a command that runs `program` behind the command prefix `words`.
-pub fn command(words: &[String], program: &Path) -> Command {
-    let Some((first, rest)) = words.split_first() else { return Command::new(program) };
+/// Builds a command that runs `program` behind the command prefix `prefix`.
+pub fn command(prefix: &[String], program: &Path) -> Command {
+    let Some((first, rest)) = prefix.split_first() else { return Command::new(program) };
     let mut command = Command::new(first);
     command.args(rest).arg(program);
     command

@@ -1,6 +1,6 @@
 //! Seeded random numbers: a seed gives the same numbers on every machine and in every version. Do not use them for keys.
 
-use plantao_client_core::Id;
+use plantao_client::Id;
 use std::time::Duration;
 
 /// SplitMix64 (Steele, Lea, Flood 2014): one word of state, and every seed is a good one.
@@ -9,25 +9,25 @@ pub struct SeededRng(u64);
 
 impl SeededRng {
     /// Returns the generator for stream `stream` of a seed. The streams of a seed are independent.
-    pub fn of(seed: u64, stream: u64) -> Self {
+    pub fn new(seed: u64, stream: u64) -> Self {
         let mut rng = Self(seed);
-        let mixed = rng.word() ^ stream.wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        let mixed = rng.next_u64() ^ stream.wrapping_mul(0x9e37_79b9_7f4a_7c15);
         Self(mixed)
     }
 
     /// Returns 64 random bits.
-    pub fn word(&mut self) -> u64 {
+    pub fn next_u64(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut word = self.0;
-        word = (word ^ word >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        word = (word ^ word >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        word ^ word >> 31
+        let mut next_u64 = self.0;
+        next_u64 = (next_u64 ^ next_u64 >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        next_u64 = (next_u64 ^ next_u64 >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
+        next_u64 ^ next_u64 >> 31
     }
 
     /// Returns a number in `0..below`, or 0 if `below` is 0.
     pub fn below(&mut self, below: u64) -> u64 {
         // The modulo bias is 2^-50 for the small bounds that callers use.
-        self.word().checked_rem(below).unwrap_or(0)
+        self.next_u64().checked_rem(below).unwrap_or(0)
     }
 
     /// Picks a random element; returns `None` if `all` is empty.
@@ -50,8 +50,8 @@ impl SeededRng {
     /// Returns a random id, which is never all zeros.
     pub fn id(&mut self) -> Id {
         let mut bytes = [0; 16];
-        bytes[..8].copy_from_slice(&self.word().to_be_bytes());
-        bytes[8..].copy_from_slice(&(self.word() | 1).to_be_bytes());
+        bytes[..8].copy_from_slice(&self.next_u64().to_be_bytes());
+        bytes[8..].copy_from_slice(&(self.next_u64() | 1).to_be_bytes());
         Id::from_bytes(bytes)
     }
 }
@@ -64,15 +64,15 @@ mod tests {
     #[test]
     fn seed_output_is_stable_and_streams_differ() {
         let mut rng = SeededRng(0);
-        assert_eq!([rng.word(), rng.word()], [0xe220_a839_7b1d_cdaf, 0x6e78_9e6a_a1b9_65f4]);
-        let first = |seed, stream| SeededRng::of(seed, stream).word();
+        assert_eq!([rng.next_u64(), rng.next_u64()], [0xe220_a839_7b1d_cdaf, 0x6e78_9e6a_a1b9_65f4]);
+        let first = |seed, stream| SeededRng::new(seed, stream).next_u64();
         assert_eq!(first(7, 1), first(7, 1));
         assert!(first(7, 1) != first(7, 2) && first(7, 1) != first(8, 1));
     }
 
     #[test]
     fn random_numbers_stay_within_their_bounds() {
-        let mut rng = SeededRng::of(1, 1);
+        let mut rng = SeededRng::new(1, 1);
         let (least, most) = (Duration::from_millis(5), Duration::from_millis(7));
         let mut seen = std::collections::BTreeSet::new();
         for _ in 0..200 {

@@ -7,13 +7,16 @@
 //! for each kind and number of programs:   etcd, ours, etcd, ours, …   medians of the rates, CPU of the three servers
 //! ```
 
-use crate::etcd::{BenchOperation, Etcd};
-use crate::turns::{
-    self, CONNECTIONS, ClientTarget, RunResult, SystemMedians, WARMUP, processor_seconds, ratio, side, word,
+use crate::alternation;
+use crate::alternation::{
+    CONNECTIONS, ClientTarget, RunResult, SystemMedians, WARMUP, kind_label, medians, processor_seconds, ratio,
 };
-use plantao_chaos_common::ground::{CommandRun, CommonOptions, Workspace, exit, pass_or_fail, say, until_signal};
-use plantao_client::bench::{BenchKind, BenchOptions};
-use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use crate::etcd::{BenchOperation, Etcd};
+use plantao_chaos_common::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal,
+};
+use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
+use plantao_synthetic::bench::{BenchKind, BenchOptions};
 use serde::Serialize;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -77,19 +80,21 @@ pub fn run(arguments: &Compare) -> CommandRun<'_> {
 }
 
 async fn measure(arguments: &Compare, workspace: &Workspace) -> anyhow::Result<ExitCode> {
-    let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(workspace.program.clone(), cluster, arguments.timers);
-    let mut network = LocalNetwork::create(&workspace.directory, &options).await?;
-    let etcd = Etcd::start(&arguments.etcd, &workspace.directory.join("etcd"), &network).await?;
+    let cluster_name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
+    let options = ClusterOptions::clinic(workspace.program.clone(), cluster_name, arguments.timers);
+    let mut cluster = LocalCluster::create(&workspace.directory, &options).await?;
+    let etcd = Etcd::start(&arguments.etcd, &workspace.directory.join("etcd"), &cluster).await?;
     etcd.fill().await?;
     let theirs = etcd.processes();
     let duration = Duration::from_secs(arguments.seconds);
-    say(&format!(
+    print_line(&format!(
         "three nodes each, mutual TLS, fsync, {} runs of {} s in turn, medians",
         arguments.runs, arguments.seconds
     ));
-    say("                                 etcd                                plantao");
-    say("kind   clients at           ops/s  p50 ms  p99 ms  CPU s/1000     ops/s  p50 ms  p99 ms  CPU s/1000   ratio");
+    print_line("                                 etcd                                plantao");
+    print_line(
+        "kind   clients at           ops/s  p50 ms  p99 ms  CPU s/1000     ops/s  p50 ms  p99 ms  CPU s/1000   ratio",
+    );
     let (mut rows, mut held) = (Vec::new(), true);
     for (kind, deed) in [
         (BenchKind::Write, BenchOperation::Put),
@@ -110,13 +115,13 @@ async fn measure(arguments: &Compare, workspace: &Workspace) -> anyhow::Result<E
                     errors: answers.errors,
                     server_seconds: processor_seconds(&theirs)? - before,
                 });
-                let (turn, left) = turns::ours(&network, place, kind, programs, duration).await?;
+                let (turn, left) = alternation::run_plantao_turn(&cluster, place, kind, programs, duration).await?;
                 behind = behind.max(left);
                 of_ours.push(turn);
             }
-            let (etcd, plantao) = (side(&of_etcd, duration), side(&of_ours, duration));
+            let (etcd, plantao) = (medians(&of_etcd, duration), medians(&of_ours, duration));
             let row = Row { kind, clients, place, etcd, plantao, rate_ratio: ratio(&plantao, &etcd), behind };
-            say(&line(&row));
+            print_line(&format_row(&row));
             held &= row.keeps_up();
             rows.push(row);
         }
@@ -129,10 +134,10 @@ async fn measure(arguments: &Compare, workspace: &Workspace) -> anyhow::Result<E
         rows,
         held,
     })?;
-    say(&format!("every node kept up: {}", pass_or_fail(held)));
+    print_line(&format!("every node kept up: {}", pass_or_fail(held)));
     drop(etcd);
-    network.stop_all().await?;
-    Ok(exit(held))
+    cluster.stop_all().await?;
+    Ok(exit_code(held))
 }
 
 impl Row {
@@ -150,14 +155,14 @@ fn places(clients: &[u16]) -> Vec<(u16, ClientTarget)> {
     clients.iter().flat_map(of).collect()
 }
 
-fn line(row: &Row) -> String {
+fn format_row(row: &Row) -> String {
     let side = |side: &SystemMedians| {
         format!(
             "{:>8.0} {:>7.2} {:>7.2} {:>11.2}",
             side.ops_per_second, side.p50_ms, side.p99_ms, side.server_cpu_seconds_per_1000
         )
     };
-    let kind = word(row.kind);
+    let kind = kind_label(row.kind);
     let failed = row.etcd.errors + row.plantao.errors;
     let failed = if failed == 0 { String::new() } else { format!("   {failed} errors") };
     let behind = if row.keeps_up() { String::new() } else { format!("   {} entries behind", row.behind) };

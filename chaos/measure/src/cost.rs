@@ -3,25 +3,27 @@
 
 use anyhow::{Context as _, ensure};
 use futures_util::future::try_join_all;
-use plantao_chaos_common::desk::BookingClient;
-use plantao_chaos_common::ground::{CommandRun, CommonOptions, Workspace, exit, pass_or_fail, say, until_signal};
+use plantao_chaos_common::booking_client::BookingClient;
+use plantao_chaos_common::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal,
+};
 use plantao_chaos_common::operator::{command, resident_peak};
 use plantao_client::ConnectOptions;
-use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 const GROWTH_PERCENT_MAX: u64 = 10;
-const APPLYING: &str = "chaos_apply::apply_log";
+const APPLY_FUNCTION: &str = "chaos_apply::apply_log";
 /// The task that serves one RPC, from its headers to its response. Raft and the connection run in other tasks.
-const ANSWERING: &str = "<hyper::proto::h2::server::H2Stream<*> as core::future::future::Future>::poll";
+const RPC_FUNCTION: &str = "<hyper::proto::h2::server::H2Stream<*> as core::future::future::Future>::poll";
 const CALLS: u64 = 400;
 const NOTE_BYTES: usize = 700;
 /// The clients together write enough to fill the caches of the log and the storage engine.
-const DESKS: usize = 8;
-const VISITS_OF_DESK: usize = 150;
+const CLIENTS: usize = 8;
+const VISITS_PER_CLIENT: usize = 150;
 const REPORT_BYTES: usize = 30_000;
 
 /// The options of `chaos cost`.
@@ -42,22 +44,22 @@ async fn measure(arguments: &Cost, workspace: &Workspace) -> anyhow::Result<Exit
     fs::create_dir_all(&workspace.directory)?;
     let figures = BTreeMap::from([
         ("instructions_of_entry", instructions_per_entry(workspace).await?),
-        ("instructions_of_call", Box::pin(of_call(workspace)).await?),
+        ("instructions_of_call", Box::pin(instructions_per_call(workspace)).await?),
         ("peak_mebibytes", Box::pin(peak_bytes(workspace)).await? >> 20),
     ]);
-    figures.iter().for_each(|(name, value)| say(&format!("{name}: {value}")));
-    let held = arguments.against.as_deref().map_or(Ok(true), |path| holds(&figures, path))?;
+    figures.iter().for_each(|(name, value)| print_line(&format!("{name}: {value}")));
+    let held = arguments.against.as_deref().map_or(Ok(true), |path| is_within_budget(&figures, path))?;
     arguments.common.write(&figures)?;
-    Ok(exit(held))
+    Ok(exit_code(held))
 }
 
-fn holds(figures: &BTreeMap<&str, u64>, path: &Path) -> anyhow::Result<bool> {
+fn is_within_budget(figures: &BTreeMap<&str, u64>, path: &Path) -> anyhow::Result<bool> {
     let text = fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
     let (recorded, mut held) = (serde_json::from_slice::<BTreeMap<String, u64>>(&text)?, true);
     for (name, value) in figures {
         let before = recorded.get(*name).with_context(|| format!("{} lacks {name}", path.display()))?;
         let is_within = value * 100 < before * (100 + GROWTH_PERCENT_MAX);
-        say(&format!("{name} has grown by less than a tenth from {before}: {}", pass_or_fail(is_within)));
+        print_line(&format!("{name} has grown by less than a tenth from {before}: {}", pass_or_fail(is_within)));
         held &= is_within;
     }
     Ok(held)
@@ -66,48 +68,48 @@ fn holds(figures: &BTreeMap<&str, u64>, path: &Path) -> anyhow::Result<bool> {
 async fn instructions_per_entry(workspace: &Workspace) -> anyhow::Result<u64> {
     let profile = workspace.directory.join("entry.callgrind");
     let output =
-        command(&callgrind(APPLYING, &profile), &workspace.program.with_file_name("chaos-apply")).output().await;
+        command(&callgrind(APPLY_FUNCTION, &profile), &workspace.program.with_file_name("chaos-apply")).output().await;
     let output = output.context("cannot start valgrind; install it")?;
     ensure!(output.status.success(), "chaos-apply failed: {}", String::from_utf8_lossy(&output.stderr));
     let entries: u64 = String::from_utf8(output.stdout)?.split(' ').next().unwrap_or_default().parse()?;
     Ok(instructions(&profile)? / entries)
 }
 
-async fn of_call(workspace: &Workspace) -> anyhow::Result<u64> {
+async fn instructions_per_call(workspace: &Workspace) -> anyhow::Result<u64> {
     let profile = workspace.directory.join("call.callgrind");
-    let mut network = one_node(workspace, "calls", callgrind(ANSWERING, &profile)).await?;
-    let desk = BookingClient::open(network.connect(&ConnectOptions::default())?).await?;
+    let mut cluster = one_node(workspace, "calls", callgrind(RPC_FUNCTION, &profile)).await?;
+    let booking_client = BookingClient::open(cluster.connect(&ConnectOptions::default())?).await?;
     for _ in 0..CALLS / 2 {
-        desk.book().await?;
-        desk.add_record(NOTE_BYTES).await?;
+        booking_client.book().await?;
+        booking_client.add_record(NOTE_BYTES).await?;
     }
-    network.stop_all().await?;
+    cluster.stop_all().await?;
     Ok(instructions(&profile)? / CALLS)
 }
 
 async fn peak_bytes(workspace: &Workspace) -> anyhow::Result<u64> {
     // Pins the node to one CPU: the CPU count sets the number of threads, and each thread has its own heap.
     let one_processor = ["taskset", "--cpu-list", &rustix::thread::sched_getcpu().to_string()].map(String::from);
-    let network = one_node(workspace, "memory", one_processor.into()).await?;
+    let cluster = one_node(workspace, "memory", one_processor.into()).await?;
     let work = async |_| {
-        let desk = BookingClient::open(network.connect(&ConnectOptions::default())?).await?;
-        for _ in 0..VISITS_OF_DESK {
-            desk.visit(0, REPORT_BYTES).await?;
+        let booking_client = BookingClient::open(cluster.connect(&ConnectOptions::default())?).await?;
+        for _ in 0..VISITS_PER_CLIENT {
+            booking_client.visit(0, REPORT_BYTES).await?;
         }
         anyhow::Ok(())
     };
-    try_join_all((0..DESKS).map(work)).await?;
-    resident_peak(&network.nodes()[0])
+    try_join_all((0..CLIENTS).map(work)).await?;
+    resident_peak(&cluster.nodes()[0])
 }
 
-async fn one_node(workspace: &Workspace, name: &str, launcher: Vec<String>) -> anyhow::Result<LocalNetwork> {
-    let mut options = NetworkOptions::clinic(workspace.program.clone(), name.parse()?, Timers::Wan);
+async fn one_node(workspace: &Workspace, name: &str, launcher: Vec<String>) -> anyhow::Result<LocalCluster> {
+    let mut options = ClusterOptions::clinic(workspace.program.clone(), name.parse()?, Timers::Wan);
     options.nodes.truncate(1);
-    let mut network = LocalNetwork::create(&workspace.directory.join(name), &options).await?;
-    network.stop_all().await?;
-    network.start_through(0, launcher)?;
-    network.start(0).await?;
-    Ok(network)
+    let mut cluster = LocalCluster::create(&workspace.directory.join(name), &options).await?;
+    cluster.stop_all().await?;
+    cluster.set_wrapper(0, launcher)?;
+    cluster.start(0).await?;
+    Ok(cluster)
 }
 
 /// Returns the command prefix that counts a program's instructions inside `function`.

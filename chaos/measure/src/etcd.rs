@@ -3,15 +3,15 @@
 
 mod wire;
 
-use crate::turns::ClientTarget;
+use crate::alternation::ClientTarget;
 use anyhow::{Context, bail};
 use bytes::Bytes;
 use http::uri::PathAndQuery;
-use plantao_chaos_common::ground::{micros, percentile};
-use plantao_client::transport::{
+use plantao_chaos_common::command::{micros, percentile};
+use plantao_net::transport::{
     ChannelOptions, ClientTls, Credentials, CredentialsPaths, ExpectedServer, Target, TlsVersions, channel,
 };
-use plantao_node_local::local_network::{LocalNetwork, Node};
+use plantao_node_local::local_cluster::{LocalCluster, Node};
 use rustix::process::{Pid, Signal, kill_process};
 use std::io;
 use std::net::{Ipv4Addr, TcpListener};
@@ -87,9 +87,9 @@ fn free_port() -> io::Result<u16> {
 
 impl Etcd {
     /// Starts one member for each node of `network`, with that node's certificate, in `directory`.
-    pub(crate) async fn start(program: &Path, directory: &Path, network: &LocalNetwork) -> anyhow::Result<Self> {
+    pub(crate) async fn start(program: &Path, directory: &Path, cluster: &LocalCluster) -> anyhow::Result<Self> {
         let (servers, context) =
-            (Vec::from_iter(network.nodes().iter().map(Node::tls_dir)), network.context("sistema"));
+            (Vec::from_iter(cluster.nodes().iter().map(Node::tls_dir)), cluster.context("sistema"));
         let client = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
         let credentials = Credentials::load(&client, SystemTime::now()).context("the client's certificate")?;
         let tls = ClientTls::new(Arc::new(credentials), TlsVersions::default());

@@ -5,13 +5,13 @@
 
 use crate::etcd::{Etcd, NoEtcd};
 use anyhow::Context;
-use plantao_chaos_common::aftermath::FinalChecks;
-use plantao_chaos_common::ground::{
-    CommandRun, CommonOptions, Workspace, exit, median_and_worst, millis, pass_or_fail, say, until_signal,
+use plantao_chaos_common::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, millis, pass_or_fail, print_line, until_signal,
 };
+use plantao_chaos_common::final_checks::FinalChecks;
 use plantao_client::ConnectOptions;
-use plantao_node_local::local_network::load::{Load, LoadOptions};
-use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use plantao_node_local::local_cluster::load::{Load, LoadOptions};
+use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use rustix::process::{Pid, Signal, kill_process};
 use serde::Serialize;
 use std::path::PathBuf;
@@ -19,7 +19,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// Acknowledged writes between two faults: a second of the load.
-const FLOWING: usize = 200;
+const WRITES_BETWEEN_FAULTS: usize = 200;
 const CHECKED_EVERY: Duration = Duration::from_millis(20);
 /// A voter suspects a leader only after it has heard that leader for two seconds, and campaigns only once in that time.
 const SETTLING: Duration = Duration::from_millis(2_500);
@@ -82,10 +82,10 @@ pub fn run(arguments: &Failover) -> CommandRun<'_> {
 
 async fn measure(arguments: &Failover, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(workspace.program.clone(), cluster, arguments.timers);
-    let mut network = LocalNetwork::create(&workspace.directory, &options).await?;
-    let cluster = network.connect(&ConnectOptions::default())?;
-    let mut etcd = match Etcd::start(&arguments.etcd, &workspace.directory.join("etcd"), &network).await {
+    let options = ClusterOptions::clinic(workspace.program.clone(), cluster, arguments.timers);
+    let mut local_cluster = LocalCluster::create(&workspace.directory, &options).await?;
+    let cluster = local_cluster.connect(&ConnectOptions::default())?;
+    let mut etcd = match Etcd::start(&arguments.etcd, &workspace.directory.join("etcd"), &local_cluster).await {
         Err(error) if error.is::<NoEtcd>() => None,
         started => Some(started?),
     };
@@ -93,20 +93,20 @@ async fn measure(arguments: &Failover, workspace: &Workspace) -> anyhow::Result<
     let load = Load::start(&cluster, &LoadOptions { every: CHECKED_EVERY, ..LoadOptions::default() }).await?;
     let signal = if arguments.freeze { Signal::STOP } else { Signal::KILL };
     let (fault, median_max) = if arguments.freeze { ("freeze", FROZEN_MEDIAN_MAX) } else { ("kill -9", MEDIAN_MAX) };
-    say(&format!("{} times {fault} of the leader, {} timers", arguments.times, arguments.timers.as_str()));
-    say(" nth  killed    took over  writes failed    restart       etcd");
+    print_line(&format!("{} times {fault} of the leader, {} timers", arguments.times, arguments.timers.as_str()));
+    print_line(" nth  killed    took over  writes failed    restart       etcd");
     let (mut rounds, mut theirs) = (Vec::new(), Vec::new());
     for nth in 1..=arguments.times {
         tokio::time::sleep(SETTLING).await;
         // A client sticks to the node that answered last, so with a frozen node it would measure its own timeout. New clients
         // start out spread over both units.
         let fresh = Load::start(&cluster, &LoadOptions::default()).await?;
-        let round = round(&mut network, &fresh, arguments.freeze).await?;
+        let round = round(&mut local_cluster, &fresh, arguments.freeze).await?;
         fresh.stop().await?;
         if let Some(etcd) = &mut etcd {
             theirs.push(millis(etcd.interrupt(signal, LoadOptions::default().every).await?));
         }
-        say(&format!(
+        print_line(&format!(
             "{nth:>4}  {:<8}  {:<9}  {:>10} ms  {:>6} ms  {:>6} ms",
             round.killed,
             round.took_over,
@@ -117,13 +117,13 @@ async fn measure(arguments: &Failover, workspace: &Workspace) -> anyhow::Result<
         rounds.push(round);
     }
     let (stage, ledger) = load.stop().await?;
-    let aftermath = FinalChecks::of(&network, &cluster, &stage, ledger).await?;
+    let aftermath = FinalChecks::of(&local_cluster, &cluster, &stage, ledger).await?;
     let (median_ms, worst_ms) = median_and_worst(rounds.iter().map(|round| round.writes_failed_ms));
     let median_max_ms = millis(median_max);
     let figures = Figures {
         schema_version: 1,
         timers: arguments.timers.as_str(),
-        held: median_ms <= median_max_ms && aftermath.holds(),
+        held: median_ms <= median_max_ms && aftermath.passed(),
         rounds,
         median_ms,
         worst_ms,
@@ -131,46 +131,46 @@ async fn measure(arguments: &Failover, workspace: &Workspace) -> anyhow::Result<
         etcd_median_ms: etcd.map(|_| median_and_worst(theirs.into_iter()).0),
         aftermath,
     };
-    conclude(&figures);
+    print_summary(&figures);
     arguments.common.write(&figures)?;
-    network.stop_all().await?;
-    Ok(exit(figures.held))
+    local_cluster.stop_all().await?;
+    Ok(exit_code(figures.held))
 }
 
 /// Runs one round: kills or freezes the leader under load, waits for writes to resume, restarts the node and lets it catch up.
-async fn round(network: &mut LocalNetwork, load: &Load, freeze: bool) -> anyhow::Result<Round> {
-    load.acknowledged_after(Instant::now(), FLOWING).await?;
-    let leader = network.leader().await?;
+async fn round(cluster: &mut LocalCluster, load: &Load, freeze: bool) -> anyhow::Result<Round> {
+    load.acknowledged_after(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
+    let leader = cluster.leader().await?;
     let killed_at = Instant::now();
     if freeze {
-        let pid = network.nodes()[leader].pid().and_then(|pid| Pid::from_raw(pid.cast_signed()));
+        let pid = cluster.nodes()[leader].pid().and_then(|pid| Pid::from_raw(pid.cast_signed()));
         kill_process(pid.context("the leader does not run")?, Signal::STOP)?;
-        load.acknowledged_after(killed_at, FLOWING).await?;
+        load.acknowledged_after(killed_at, WRITES_BETWEEN_FAULTS).await?;
     }
-    network.kill(leader).await?;
-    load.acknowledged_after(killed_at, FLOWING).await?;
+    cluster.kill(leader).await?;
+    load.acknowledged_after(killed_at, WRITES_BETWEEN_FAULTS).await?;
     let gap = load.ledger().interruption(killed_at).context("no writes around the kill")?;
-    let next = network.leader().await?;
-    let restart = network.start(leader).await?;
-    network.settle().await?;
+    let next = cluster.leader().await?;
+    let restart = cluster.start(leader).await?;
+    cluster.settle().await?;
     Ok(Round {
-        killed: network.nodes()[leader].name().to_owned(),
-        took_over: network.nodes()[next].name().to_owned(),
+        killed: cluster.nodes()[leader].name().to_owned(),
+        took_over: cluster.nodes()[next].name().to_owned(),
         writes_failed_ms: millis(gap.length()),
         restart_ms: millis(restart),
     })
 }
 
-fn conclude(figures: &Figures) {
-    say(&format!(
+fn print_summary(figures: &Figures) {
+    print_line(&format!(
         "median {} ms (at most {}: {}), worst {} ms",
         figures.median_ms,
         figures.median_max_ms,
         pass_or_fail(figures.median_ms <= figures.median_max_ms),
         figures.worst_ms
     ));
-    say(&figures.etcd_median_ms.map_or("etcd is not installed, so nothing was compared".to_owned(), |theirs| {
+    print_line(&figures.etcd_median_ms.map_or("etcd is not installed, so nothing was compared".to_owned(), |theirs| {
         format!("etcd's median {theirs} ms; ours is {:.2} of that", figures.median_ms as f64 / theirs as f64)
     }));
-    figures.aftermath.say();
+    figures.aftermath.print();
 }

@@ -10,17 +10,17 @@
 //! ```
 
 use anyhow::{Context, bail, ensure};
-use plantao_chaos_common::ground::{
-    CommandRun, CommonOptions, Workspace, exit, millis, pass_or_fail, say, until_signal,
+use plantao_chaos_common::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
 };
 use plantao_chaos_common::seed::SeededRng;
-use plantao_client::bench::Gallery;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, ConnectOptions, Id};
-use plantao_node_local::local_network::checks::look_for;
-use plantao_node_local::local_network::load::{Ledger, Load, LoadOptions, Stage, Work};
-use plantao_node_local::local_network::{Error, LocalNetwork, NetworkOptions, Timers};
+use plantao_node_local::local_cluster::checks::check_acknowledged;
+use plantao_node_local::local_cluster::load::{Load, LoadFixture, LoadOptions, WriteLedger, WriteMix};
+use plantao_node_local::local_cluster::{ClusterOptions, Error, LocalCluster, Timers};
 use plantao_proto::public::v1;
+use plantao_synthetic::bench::ImageGenerator;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -36,7 +36,7 @@ const IMAGES: usize = 4;
 const IMAGE_BYTES: usize = 1_300_000;
 /// How long a node may take to repair its copy of an image.
 const HEALED_MAX: Duration = Duration::from_secs(120);
-const LOOK_PAUSE: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The options of `chaos flips`.
 #[derive(Debug, clap::Args)]
@@ -56,7 +56,7 @@ pub struct Flips {
 
 /// Counts the outcomes of the flips in one kind of file.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
-struct Verdicts {
+struct FlipCounts {
     flips: u64,
     /// The node refused to start or reported damage, and gave a reason.
     told: u64,
@@ -74,9 +74,9 @@ struct Figures {
     schema_version: u32,
     seed: u64,
     /// Outcomes judged by `plantaod verify`, by kind of file.
-    stopped: BTreeMap<String, Verdicts>,
+    stopped: BTreeMap<String, FlipCounts>,
     /// Outcomes judged by the running cluster, by kind of file.
-    running: BTreeMap<String, Verdicts>,
+    running: BTreeMap<String, FlipCounts>,
     /// Every distinct refusal message, without paths and numbers.
     refusals: BTreeSet<String>,
     /// Descriptions of the flips that caused silent damage or a panic.
@@ -93,80 +93,80 @@ pub fn run(arguments: &Flips) -> CommandRun<'_> {
 }
 
 /// A cluster whose disks hold every kind of file, and the writes that it acknowledged.
-struct Clinic {
-    network: LocalNetwork,
-    cluster: Cluster,
-    stage: Stage,
-    ledger: Ledger,
+struct PopulatedCluster {
+    cluster: LocalCluster,
+    client: Cluster,
+    stage: LoadFixture,
+    ledger: WriteLedger,
     images: Vec<Id>,
 }
 
-async fn make(workspace: &Workspace) -> anyhow::Result<Clinic> {
+async fn make(workspace: &Workspace) -> anyhow::Result<PopulatedCluster> {
     let name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let mut options = NetworkOptions::clinic(workspace.program.clone(), name, Timers::Lan);
+    let mut options = ClusterOptions::clinic(workspace.program.clone(), name, Timers::Lan);
     // Makes nodes take small snapshots early, and scrub every copy during the run.
     options.settings = ["raft.snapshot_entries=300", "chunks.scrub_interval=5s", "chunks.simulated_media=true"]
         .map(ToOwned::to_owned)
         .to_vec();
-    let network = LocalNetwork::create(&workspace.directory, &options).await?;
-    let cluster = network.connect(&ConnectOptions::default())?;
-    let load = LoadOptions { work: Work::Ordinary, every: Duration::from_millis(4), in_flight_max: 64 };
-    let load = Load::start(&cluster, &load).await?;
+    let cluster = LocalCluster::create(&workspace.directory, &options).await?;
+    let client = cluster.connect(&ConnectOptions::default())?;
+    let load = LoadOptions { work: WriteMix::Ordinary, every: Duration::from_millis(4), in_flight_max: 64 };
+    let load = Load::start(&client, &load).await?;
     load.acknowledged_after(Instant::now(), WRITES).await?;
     let (stage, ledger) = load.stop().await?;
     ensure!(ledger.failed == 0, "writes failed without any fault: {:?}", ledger.first_failure);
     let patient = *stage.patients().first().context("a stage without patients")?;
-    let gallery = Gallery::prepare(&cluster, stage.unit(), patient, IMAGE_BYTES).await?;
+    let gallery = ImageGenerator::prepare(&client, stage.unit(), patient, IMAGE_BYTES).await?;
     let mut images = Vec::new();
     for _ in 0..IMAGES {
-        images.push(gallery.put(&cluster).await?);
+        images.push(gallery.put(&client).await?);
     }
     // Reads fill the nodes' read journals.
-    for node in network.nodes().iter().filter(|node| node.spec().keyed) {
-        let only = cluster.only(&node.public()).context("a unit is not among the endpoints")?;
-        ensure!(look_for(&only, &stage, &ledger).await?.holds(), "a write is lost without any fault");
+    for node in cluster.nodes().iter().filter(|node| node.spec().keyed) {
+        let only = client.only(&node.public()).context("a unit is not among the endpoints")?;
+        ensure!(check_acknowledged(&only, &stage, &ledger).await?.passed(), "a write is lost without any fault");
     }
-    Ok(Clinic { network, cluster, stage, ledger, images })
+    Ok(PopulatedCluster { cluster, client, stage, ledger, images })
 }
 
 async fn measure(arguments: &Flips, workspace: &Workspace) -> anyhow::Result<ExitCode> {
-    let begun = Instant::now();
-    let mut clinic = make(workspace).await?;
-    let before = digests(&clinic.network).await?;
-    clinic.whole(&before).await?;
-    clinic.network.kill_all().await?;
+    let started = Instant::now();
+    let mut populated = make(workspace).await?;
+    let before = digests(&populated.cluster).await?;
+    populated.check_intact(&before).await?;
+    populated.cluster.kill_all().await?;
     let kept = workspace.directory.with_extension("kept");
     copy(&workspace.directory.join("nodes"), &kept.join("nodes"))?;
-    say(&format!(
+    print_line(&format!(
         "a network of {} nodes, {} writes, {} images, killed and kept",
         3,
-        clinic.ledger.acknowledged.len(),
+        populated.ledger.acknowledged.len(),
         IMAGES
     ));
 
-    let mut rng = SeededRng::of(arguments.seed, 31);
+    let mut rng = SeededRng::new(arguments.seed, 31);
     let mut figures = Figures { schema_version: 1, seed: arguments.seed, ..Figures::default() };
     let mut untouched = BTreeMap::new();
-    for at in 0..clinic.network.nodes().len() {
-        let said = verify(&clinic, workspace, at).await?;
-        let VerifyVerdict::Whole(report) = said else { bail!("a directory that nobody touched: {said:?}") };
+    for at in 0..populated.cluster.nodes().len() {
+        let output = verify(&populated, workspace, at).await?;
+        let VerifyVerdict::Intact(report) = output else { bail!("a directory that nobody touched: {output:?}") };
         untouched.insert(at, report);
-        restore(&clinic, &kept, at)?;
+        restore(&populated, &kept, at)?;
     }
     for nth in 0..arguments.count {
         let at = usize::try_from(rng.below(3))?;
-        let Some(flip) = draw(&mut rng, clinic.network.nodes()[at].data_dir())? else {
+        let Some(flip) = draw_flip(&mut rng, populated.cluster.nodes()[at].data_dir())? else {
             bail!("a directory without files")
         };
         flip.make()?;
         let verdicts = figures.stopped.entry(flip.kind.to_owned()).or_default();
         verdicts.flips += 1;
-        match verify(&clinic, workspace, at).await? {
-            VerifyVerdict::Whole(report) if report == untouched[&at] => verdicts.same += 1,
+        match verify(&populated, workspace, at).await? {
+            VerifyVerdict::Intact(report) if report == untouched[&at] => verdicts.same += 1,
             // The damage was truncated like a tail torn by a crash, and reported.
-            VerifyVerdict::Whole(report) if report.contains("as a crash leaves them") => verdicts.told += 1,
-            VerifyVerdict::Whole(report) if is_older(&report, &untouched[&at]) => verdicts.older += 1,
-            VerifyVerdict::Whole(report) => {
+            VerifyVerdict::Intact(report) if report.contains("as a crash leaves them") => verdicts.told += 1,
+            VerifyVerdict::Intact(report) if is_older(&report, &untouched[&at]) => verdicts.older += 1,
+            VerifyVerdict::Intact(report) => {
                 verdicts.silent += 1;
                 figures.bad.push(format!("flip {nth}, {flip:?}: {report} and not {}", untouched[&at]));
             }
@@ -179,70 +179,71 @@ async fn measure(arguments: &Flips, workspace: &Workspace) -> anyhow::Result<Exi
                 figures.bad.push(format!("flip {nth}, {flip:?}: {text}"));
             }
         }
-        restore(&clinic, &kept, at)?;
+        restore(&populated, &kept, at)?;
         if nth % 200 == 199 {
-            say(&format!("{} flips in stopped directories", nth + 1));
+            print_line(&format!("{} flips in stopped directories", nth + 1));
         }
     }
     if arguments.network_every > 0 {
-        clinic.network.start_all().await?;
+        populated.cluster.start_all().await?;
         for nth in 0..arguments.count.div_ceil(arguments.network_every) {
-            flip_on_running_cluster(&mut clinic, &mut rng, nth, &mut figures, workspace).await?;
+            flip_on_running_cluster(&mut populated, &mut rng, nth, &mut figures, workspace).await?;
         }
-        clinic.network.stop_all().await?;
+        populated.cluster.stop_all().await?;
     }
-    figures.took_ms = millis(begun.elapsed());
+    figures.took_ms = millis(started.elapsed());
     let all = || figures.stopped.values().chain(figures.running.values());
     figures.held = all().all(|verdicts| verdicts.silent + verdicts.panics == 0);
-    conclude(&figures);
+    print_summary(&figures);
     arguments.common.write(&figures)?;
-    Ok(exit(figures.held))
+    Ok(exit_code(figures.held))
 }
 
 /// Kills one node of the running cluster, flips one bit on its disk, restarts it and records the outcome.
 async fn flip_on_running_cluster(
-    clinic: &mut Clinic,
+    populated: &mut PopulatedCluster,
     rng: &mut SeededRng,
     nth: u64,
     figures: &mut Figures,
     workspace: &Workspace,
 ) -> anyhow::Result<()> {
     let at = usize::try_from(rng.below(3))?;
-    clinic.network.kill(at).await?;
-    let (data, log) = (clinic.network.nodes()[at].data_dir().to_owned(), clinic.network.nodes()[at].log().to_owned());
+    populated.cluster.kill(at).await?;
+    let (data, log) =
+        (populated.cluster.nodes()[at].data_dir().to_owned(), populated.cluster.nodes()[at].log().to_owned());
     let aside = workspace.directory.with_extension("aside");
     copy(&data, &aside)?;
-    let told_before = fs::read_to_string(&log)?.len();
-    let Some(flip) = draw(rng, &data)? else { bail!("a directory without files") };
+    let log_offset = fs::read_to_string(&log)?.len();
+    let Some(flip) = draw_flip(rng, &data)? else { bail!("a directory without files") };
     flip.make()?;
-    let started = clinic.network.start(at).await;
+    let started = populated.cluster.start(at).await;
     let refused = match started {
         Ok(_) => None,
-        Err(Error::Ended { tail, .. }) => Some(tail),
+        Err(Error::Exited { tail, .. }) => Some(tail),
         Err(other) => return Err(other.into()),
     };
     if refused.is_some() {
         // A node that refused to start sent nothing to its peers, so its directory from before the flip is still current.
         fs::remove_dir_all(&data)?;
         copy(&aside, &data)?;
-        clinic.network.start(at).await?;
+        populated.cluster.start(at).await?;
     }
     fs::remove_dir_all(&aside)?;
-    clinic.network.settle().await?;
-    let digests = digests(&clinic.network).await?;
-    let whole = clinic.whole(&digests).await;
-    let said = fs::read_to_string(&log)?.split_off(told_before);
+    populated.cluster.settle().await?;
+    let digests = digests(&populated.cluster).await?;
+    let intact = populated.check_intact(&digests).await;
+    let output = fs::read_to_string(&log)?.split_off(log_offset);
     let verdicts = figures.running.entry(flip.kind.to_owned()).or_default();
     verdicts.flips += 1;
-    if said.contains("panicked") {
+    if output.contains("panicked") {
         verdicts.panics += 1;
         figures.bad.push(format!("running flip {nth}, {flip:?}: a panic"));
-    } else if let Err(error) = whole {
+    } else if let Err(error) = intact {
         verdicts.silent += 1;
         figures.bad.push(format!("running flip {nth}, {flip:?}: {error:#}"));
     } else if let Some(tail) = refused {
         verdicts.told += 1;
-        figures.refusals.insert(shortened(
+        figures.refusals.insert(normalize_message(
             tail.lines()
                 .filter(|line| line.contains("plantaod:") || line.contains("because"))
                 .collect::<Vec<_>>()
@@ -252,35 +253,35 @@ async fn flip_on_running_cluster(
     } else {
         verdicts.same += 1;
     }
-    say(&format!("running flip {nth}: {} of node {}", flip.kind, at + 1));
+    print_line(&format!("running flip {nth}: {} of node {}", flip.kind, at + 1));
     Ok(())
 }
 
-async fn digests(network: &LocalNetwork) -> anyhow::Result<Vec<(u64, Vec<u8>, Vec<u8>)>> {
-    network.settle().await?;
-    Ok(network.digests().await?.into_iter().map(|of| (of.rows, of.content, of.chain)).collect())
+async fn digests(cluster: &LocalCluster) -> anyhow::Result<Vec<(u64, Vec<u8>, Vec<u8>)>> {
+    cluster.settle().await?;
+    Ok(cluster.digests().await?.into_iter().map(|of| (of.rows, of.content, of.chain)).collect())
 }
 
-impl Clinic {
+impl PopulatedCluster {
     /// Checks that all nodes have the same rows, every unit has every write, and every node has a good copy of every image.
-    async fn whole(&self, digests: &[(u64, Vec<u8>, Vec<u8>)]) -> anyhow::Result<()> {
+    async fn check_intact(&self, digests: &[(u64, Vec<u8>, Vec<u8>)]) -> anyhow::Result<()> {
         ensure!(digests.len() == 3 && digests.windows(2).all(|pair| pair[0] == pair[1]), "the nodes' rows differ");
-        for node in self.network.nodes().iter().filter(|node| node.spec().keyed) {
-            let only = self.cluster.only(&node.public()).context("a unit is not among the endpoints")?;
-            let found = look_for(&only, &self.stage, &self.ledger).await?;
-            ensure!(found.holds(), "through {}: {found:?}", node.name());
+        for node in self.cluster.nodes().iter().filter(|node| node.spec().keyed) {
+            let only = self.client.only(&node.public()).context("a unit is not among the endpoints")?;
+            let found = check_acknowledged(&only, &self.stage, &self.ledger).await?;
+            ensure!(found.passed(), "through {}: {found:?}", node.name());
         }
         let deadline = Instant::now() + HEALED_MAX;
         for image in &self.images {
             loop {
                 let request = v1::VerifyImageRequest { read: Some(LINEARIZABLE), image_id: image.to_wire() };
-                let answer = self.cluster.verify_image(request).await?;
+                let answer = self.client.verify_image(request).await?;
                 let placed = || answer.copies.iter().filter(|copy| copy.placed);
                 if placed().count() == 3 && placed().all(|copy| copy.chunks > 0 && copy.good == copy.chunks) {
                     break;
                 }
                 ensure!(Instant::now() < deadline, "an image has no three good copies: {:?}", answer.copies);
-                tokio::time::sleep(LOOK_PAUSE).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         }
         Ok(())
@@ -289,14 +290,14 @@ impl Clinic {
 
 /// The position of a bit to flip.
 #[derive(Debug)]
-struct Flip {
+struct BitFlip {
     kind: &'static str,
     path: PathBuf,
     byte: u64,
     bit: u32,
 }
 
-impl Flip {
+impl BitFlip {
     fn make(&self) -> anyhow::Result<()> {
         let told = || format!("cannot change {}", self.path.display());
         let file = fs::OpenOptions::new().read(true).write(true).open(&self.path).with_context(told)?;
@@ -331,7 +332,7 @@ fn kind(place: &Path) -> Option<&'static str> {
 }
 
 /// Picks a random kind of file, then a file of that kind, then a bit in that file.
-fn draw(rng: &mut SeededRng, data: &Path) -> anyhow::Result<Option<Flip>> {
+fn draw_flip(rng: &mut SeededRng, data: &Path) -> anyhow::Result<Option<BitFlip>> {
     let mut kinds: BTreeMap<&'static str, Vec<(PathBuf, u64)>> = BTreeMap::new();
     for path in files(data)? {
         let length = fs::metadata(&path)?.len();
@@ -347,7 +348,7 @@ fn draw(rng: &mut SeededRng, data: &Path) -> anyhow::Result<Option<Flip>> {
     let used = bytes.iter().rposition(|byte| *byte != 0).map_or(length, |last| last as u64 + 1);
     let within = if rng.percent(80) { used } else { length };
     let byte = rng.below(within);
-    Ok(Some(Flip { kind, path, byte, bit: u32::try_from(rng.below(8))? }))
+    Ok(Some(BitFlip { kind, path, byte, bit: u32::try_from(rng.below(8))? }))
 }
 
 fn files(directory: &Path) -> anyhow::Result<Vec<PathBuf>> {
@@ -379,10 +380,10 @@ fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn restore(clinic: &Clinic, kept: &Path, at: usize) -> anyhow::Result<()> {
-    let node = &clinic.network.nodes()[at];
+fn restore(populated: &PopulatedCluster, kept: &Path, at: usize) -> anyhow::Result<()> {
+    let node = &populated.cluster.nodes()[at];
     fs::remove_dir_all(node.data_dir())?;
-    let below = node.data_dir().strip_prefix(clinic.network.directory())?;
+    let below = node.data_dir().strip_prefix(populated.cluster.directory())?;
     copy(&kept.join(below), node.data_dir())
 }
 
@@ -390,15 +391,15 @@ fn restore(clinic: &Clinic, kept: &Path, at: usize) -> anyhow::Result<()> {
 #[derive(Debug)]
 enum VerifyVerdict {
     /// No damage was found. Holds the report.
-    Whole(String),
+    Intact(String),
     /// Damage was found. Holds its description.
     Damage(String),
     /// `verify` panicked or died from a signal.
     Panic(String),
 }
 
-async fn verify(clinic: &Clinic, workspace: &Workspace, at: usize) -> anyhow::Result<VerifyVerdict> {
-    let node = &clinic.network.nodes()[at];
+async fn verify(populated: &PopulatedCluster, workspace: &Workspace, at: usize) -> anyhow::Result<VerifyVerdict> {
+    let node = &populated.cluster.nodes()[at];
     let mut command = tokio::process::Command::new(&workspace.program);
     command.arg("verify").arg("-o").arg("json").arg("--config").arg(node.config()).kill_on_drop(true);
     let output = tokio::time::timeout(HEALED_MAX, command.output()).await.context("verify does not end")??;
@@ -406,42 +407,42 @@ async fn verify(clinic: &Clinic, workspace: &Workspace, at: usize) -> anyhow::Re
     Ok(match output.status.code() {
         // A panic inside a storage engine is not counted here: `verify` catches it, sets the state aside and reports damage.
         None | Some(101) => VerifyVerdict::Panic(error.into_owned()),
-        Some(0) => VerifyVerdict::Whole(out.into_owned()),
+        Some(0) => VerifyVerdict::Intact(out.into_owned()),
         Some(9) => {
             let report: serde_json::Value = serde_json::from_str(&out).context("a report that is no JSON")?;
             let checks = report["checks"].as_array().cloned().unwrap_or_default();
             let bad = checks.iter().filter(|check| check["ok"] == false);
             let bad: Vec<_> = bad.filter_map(|check| check["found"].as_str()).collect();
             ensure!(!bad.is_empty() && bad.iter().all(|text| !text.is_empty()), "damage that is not named: {out}");
-            VerifyVerdict::Damage(shortened(&bad.join("; ")))
+            VerifyVerdict::Damage(normalize_message(&bad.join("; ")))
         }
         _ if error.trim().is_empty() => bail!("verify ended with {} and said nothing", output.status),
-        _ => VerifyVerdict::Damage(shortened(&error)),
+        _ => VerifyVerdict::Damage(normalize_message(&error)),
     })
 }
 
 /// Returns how many log entries the rows lag behind in `report`, and the report without its finding about the rows.
-fn lacking(report: &str) -> Option<(u64, serde_json::Value)> {
+fn split_row_lag(report: &str) -> Option<(u64, serde_json::Value)> {
     let mut report: serde_json::Value = serde_json::from_str(report).ok()?;
     let rows = report["checks"].as_array_mut()?.iter_mut().find(|check| check["part"] == "state")?;
     let found = rows["found"].take();
-    let lacking = match found.as_str()?.split_once("; the log has ") {
+    let lag = match found.as_str()?.split_once("; the log has ") {
         Some((_, rest)) => rest.split_once(' ')?.0.parse().ok()?,
         None => 0,
     };
-    Some((lacking, report))
+    Some((lag, report))
 }
 
 /// Whether the reports differ only in that the rows lag further behind the log.
 fn is_older(report: &str, untouched: &str) -> bool {
-    match (lacking(report), lacking(untouched)) {
+    match (split_row_lag(report), split_row_lag(untouched)) {
         (Some((more, rest)), Some((less, rest_of_untouched))) => more > less && rest == rest_of_untouched,
         _ => false,
     }
 }
 
 /// Masks the paths and numbers in a message, which differ from flip to flip.
-fn shortened(text: &str) -> String {
+fn normalize_message(text: &str) -> String {
     let word = |word: &str| match word {
         word if word.contains('/') && word.len() > 8 => "PATH".to_owned(),
         word => word.chars().map(|c| if c.is_ascii_digit() { '0' } else { c }).collect(),
@@ -451,21 +452,21 @@ fn shortened(text: &str) -> String {
     words.join(" ")
 }
 
-fn conclude(figures: &Figures) {
+fn print_summary(figures: &Figures) {
     for (where_, verdicts) in [("stopped", &figures.stopped), ("running", &figures.running)] {
         for (kind, of) in verdicts {
-            let Verdicts { flips, told, same, older, silent, panics } = of;
-            say(&format!(
+            let FlipCounts { flips, told, same, older, silent, panics } = of;
+            print_line(&format!(
                 "{where_:<8} {kind:<18} {flips:>5} flips {told:>5} told {same:>5} as before {older:>3} older {silent:>3} silent \
                  {panics:>3} panics"
             ));
         }
     }
     for bad in &figures.bad {
-        say(bad);
+        print_line(bad);
     }
     let count = figures.stopped.values().chain(figures.running.values()).map(|of| of.flips).sum::<u64>();
-    say(&format!(
+    print_line(&format!(
         "{count} flips in {} s, none silent and no panic: {}",
         figures.took_ms / 1_000,
         pass_or_fail(figures.held)
@@ -502,6 +503,6 @@ mod tests {
             ("chunk checks", "chunk", "chunk incarnation")
         );
         assert_eq!(of("slots/root.slot2"), "key slot");
-        assert_eq!(shortened("entries 5 of 17 in /a/long/path  are lost"), "entries 0 of 00 in PATH are lost");
+        assert_eq!(normalize_message("entries 5 of 17 in /a/long/path  are lost"), "entries 0 of 00 in PATH are lost");
     }
 }

@@ -8,15 +8,19 @@
 //! The small cluster is not empty, because a new cluster has no stored responses to expire and no tables to compact. Later every
 //! write pays for both, whatever the amount of data. A snapshot reads everything and is rare, so it is measured separately.
 
-use crate::starts::{self, Starts};
-use crate::turns::{self, ClientTarget, RunResult, SystemMedians, ratio, side, word};
+use crate::alternation::{ClientTarget, RunResult, SystemMedians, kind_label, medians, ratio};
+use crate::restarts::RestartReport;
+use crate::{alternation, restarts};
 use anyhow::Context;
-use plantao_chaos_common::ground::{CommandRun, CommonOptions, Workspace, exit, pass_or_fail, say, until_signal};
+use plantao_chaos_common::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal,
+};
 use plantao_chaos_common::operator::resident_peak;
 use plantao_client::ConnectOptions;
-use plantao_client::bench::{self, BenchKind, BenchOptions, BenchReport};
-use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use plantao_node_store::storage::fs::DataDir;
+use plantao_synthetic::bench;
+use plantao_synthetic::bench::{BenchKind, BenchOptions, BenchReport};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fs;
@@ -110,7 +114,7 @@ struct Figures {
     /// The memory of each node of the large cluster.
     memory: BTreeMap<String, Memory>,
     memory_goal_bytes: u64,
-    starts: Starts,
+    starts: RestartReport,
     held: bool,
 }
 
@@ -120,7 +124,7 @@ struct StartFigures {
     schema_version: u32,
     records: u64,
     bookings: u64,
-    starts: Starts,
+    starts: RestartReport,
     held: bool,
 }
 
@@ -136,52 +140,52 @@ pub fn run(arguments: &Growth) -> CommandRun<'_> {
 
 async fn measure_starts(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     fs::create_dir_all(&workspace.directory)?;
-    let mut large = network(workspace, "large").await?;
+    let mut large = create_cluster(workspace, "large").await?;
     let records = fill(&large, BenchKind::Write, arguments.records).await?;
     let bookings = fill(&large, BenchKind::Book, arguments.bookings).await?;
-    let starts = starts::measure(&mut large).await?;
+    let starts = restarts::measure(&mut large).await?;
     arguments.common.write(&StartFigures { schema_version: 2, records, bookings, starts, held: starts.held })?;
     large.stop_all().await?;
-    Ok(exit(starts.held))
+    Ok(exit_code(starts.held))
 }
 
 async fn measure(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     fs::create_dir_all(&workspace.directory)?;
-    let mut small = network(workspace, "small").await?;
-    let mut large = network(workspace, "large").await?;
+    let mut small = create_cluster(workspace, "small").await?;
+    let mut large = create_cluster(workspace, "large").await?;
     fill(&small, BenchKind::Write, arguments.records / SMALL_SHARE).await?;
     fill(&small, BenchKind::Book, arguments.bookings / SMALL_SHARE).await?;
     let records = fill(&large, BenchKind::Write, arguments.records).await?;
     let bookings = fill(&large, BenchKind::Book, arguments.bookings).await?;
     // The memory used for filling at full speed is reported separately, so the nodes get time to release it.
-    quiet([&small, &large]).await?;
+    wait_for_no_snapshot([&small, &large]).await?;
     sleep(REST).await;
-    say(&format!(
+    print_line(&format!(
         "{records} records, {bookings} bookings, and a tenth of them; {} programs, {} turns of {} s each, medians",
         arguments.clients, arguments.runs, arguments.seconds
     ));
-    say("           small                           large");
-    say("kind       ops/s   p99 ms  CPU s/1000      ops/s   p99 ms  CPU s/1000   ratio");
+    print_line("           small                           large");
+    print_line("kind       ops/s   p99 ms  CPU s/1000      ops/s   p99 ms  CPU s/1000   ratio");
     let filled = peaks(&large)?;
     let rows = compare(arguments, [&small, &large]).await?;
-    rows.iter().for_each(|row| say(&line(row)));
+    rows.iter().for_each(|row| print_line(&format_row(row)));
     let measured = peaks(&large)?;
     let during_snapshot = during_snapshot(arguments, &large, &rows[0].large).await?;
     match &during_snapshot {
-        Some(DuringSnapshot { write, p99_ratio }) => say(&format!(
+        Some(DuringSnapshot { write, p99_ratio }) => print_line(&format!(
             "writes while a snapshot is made: {:.0} ops/s, p99 {:.2} ms, {p99_ratio:.2} times the usual",
             write.ops_per_second, write.p99_ms
         )),
-        None => say("no snapshot took as long as a turn"),
+        None => print_line("no snapshot took as long as a turn"),
     }
     let memory = memory(&measured, &[filled, peaks(&large)?]);
     for (node, Memory { most, ever }) in &memory {
-        say(&format!("{node:<10} at most {:>4} MiB meanwhile, {:>4} MiB ever", most >> 20, ever >> 20));
+        print_line(&format!("{node:<10} at most {:>4} MiB meanwhile, {:>4} MiB ever", most >> 20, ever >> 20));
     }
     let is_fast = rows.iter().all(|row| row.rate_ratio >= RATE_MIN && row.large.errors == 0);
     let is_even = during_snapshot.as_ref().is_none_or(|it| it.p99_ratio <= SNAPSHOT_P99_MAX);
     let is_small = memory.values().all(|memory| memory.most <= MEMORY_MAX);
-    say(&format!(
+    print_line(&format!(
         "at least {RATE_MIN} of the small network's rates: {}; p99 during a snapshot at most {SNAPSHOT_P99_MAX} times the usual: {}; at most {} MiB meanwhile: {}",
         pass_or_fail(is_fast),
         pass_or_fail(is_even),
@@ -189,7 +193,7 @@ async fn measure(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<Ex
         pass_or_fail(is_small)
     ));
     small.stop_all().await?;
-    let starts = starts::measure(&mut large).await?;
+    let starts = restarts::measure(&mut large).await?;
     let held = is_fast && is_even && is_small && starts.held;
     let (clients, memory_goal_bytes) = (arguments.clients, MEMORY_MAX);
     arguments.common.write(&Figures {
@@ -205,47 +209,47 @@ async fn measure(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<Ex
         held,
     })?;
     large.stop_all().await?;
-    Ok(exit(held))
+    Ok(exit_code(held))
 }
 
-async fn network(workspace: &Workspace, name: &str) -> anyhow::Result<LocalNetwork> {
-    let cluster = name.parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(workspace.program.clone(), cluster, Timers::Lan);
-    Ok(LocalNetwork::create(&workspace.directory.join(name), &options).await?)
+async fn create_cluster(workspace: &Workspace, name: &str) -> anyhow::Result<LocalCluster> {
+    let cluster_name = name.parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
+    let options = ClusterOptions::clinic(workspace.program.clone(), cluster_name, Timers::Lan);
+    Ok(LocalCluster::create(&workspace.directory.join(name), &options).await?)
 }
 
 /// Runs operations of `kind` until at least `count` succeeded, and returns their number.
-async fn fill(network: &LocalNetwork, kind: BenchKind, count: u64) -> anyhow::Result<u64> {
+async fn fill(create_cluster: &LocalCluster, kind: BenchKind, count: u64) -> anyhow::Result<u64> {
     let mut held = 0;
     while held < count {
         let seconds = ((count - held) / FILL_RATE).clamp(1, FILL_SECONDS_MAX);
-        let report = work(network, kind, seconds).await?;
+        let report = work(create_cluster, kind, seconds).await?;
         held += report.ops;
-        say(&format!("{}: {held:>9} of {count}, {:>6.0} a second", word(kind), report.ops_per_second));
+        print_line(&format!("{}: {held:>9} of {count}, {:>6.0} a second", kind_label(kind), report.ops_per_second));
     }
-    network.settle().await?;
+    create_cluster.settle().await?;
     Ok(held)
 }
 
 /// Runs operations of `kind` at full speed for `seconds`.
-async fn work(network: &LocalNetwork, kind: BenchKind, seconds: u64) -> anyhow::Result<BenchReport> {
+async fn work(create_cluster: &LocalCluster, kind: BenchKind, seconds: u64) -> anyhow::Result<BenchReport> {
     let duration = Duration::from_secs(seconds);
     let options = BenchOptions { clients: FILLERS, duration, warmup: Duration::ZERO, ..BenchOptions::new(kind) };
-    Ok(bench::run(&network.connect(&ConnectOptions::default())?, &options).await?)
+    Ok(bench::run(&create_cluster.connect(&ConnectOptions::default())?, &options).await?)
 }
 
 /// Whether any node is writing a snapshot.
-fn makes_snapshot(network: &LocalNetwork) -> bool {
-    network.nodes().iter().any(|node| {
+fn makes_snapshot(create_cluster: &LocalCluster) -> bool {
+    create_cluster.nodes().iter().any(|node| {
         let files = fs::read_dir(DataDir::new(node.data_dir()).snapshots()).into_iter().flatten().flatten();
         files.into_iter().any(|file| file.file_name().to_string_lossy().contains(".building"))
     })
 }
 
 /// Waits until no node is writing a snapshot.
-async fn quiet(networks: [&LocalNetwork; 2]) -> anyhow::Result<()> {
+async fn wait_for_no_snapshot(clusters: [&LocalCluster; 2]) -> anyhow::Result<()> {
     let ended = async {
-        while networks.into_iter().any(makes_snapshot) {
+        while clusters.into_iter().any(makes_snapshot) {
             sleep(Duration::from_millis(200)).await;
         }
     };
@@ -255,7 +259,7 @@ async fn quiet(networks: [&LocalNetwork; 2]) -> anyhow::Result<()> {
 /// Writes until a snapshot starts, then repeats the write benchmark while the snapshot lasts.
 async fn during_snapshot(
     arguments: &Growth,
-    large: &LocalNetwork,
+    large: &LocalCluster,
     usual: &SystemMedians,
 ) -> anyhow::Result<Option<DuringSnapshot>> {
     let mut written = 0;
@@ -265,16 +269,17 @@ async fn during_snapshot(
     let (duration, clients) = (Duration::from_secs(arguments.seconds), usize::from(arguments.clients));
     let mut taken = Vec::new();
     while makes_snapshot(large) && taken.len() < usize::from(arguments.runs) {
-        let (turn, _) = turns::ours(large, ClientTarget::All, BenchKind::Write, clients, duration).await?;
+        let (turn, _) =
+            alternation::run_plantao_turn(large, ClientTarget::All, BenchKind::Write, clients, duration).await?;
         taken.push(turn);
     }
-    let write = side(&taken, duration);
+    let write = medians(&taken, duration);
     Ok((!taken.is_empty()).then(|| DuringSnapshot { write, p99_ratio: write.p99_ms / usual.p99_ms }))
 }
 
 /// Returns each node's peak resident bytes since the previous call.
-fn peaks(network: &LocalNetwork) -> anyhow::Result<BTreeMap<String, u64>> {
-    let nodes = network.nodes().iter().map(|node| {
+fn peaks(create_cluster: &LocalCluster) -> anyhow::Result<BTreeMap<String, u64>> {
+    let nodes = create_cluster.nodes().iter().map(|node| {
         let peak = resident_peak(node)?;
         let pid = node.pid().context("a node does not run")?;
         fs::write(format!("/proc/{pid}/clear_refs"), "5").context("the peak cannot be set back")?;
@@ -293,29 +298,30 @@ fn memory(measured: &BTreeMap<String, u64>, others: &[BTreeMap<String, u64>]) ->
 }
 
 /// Each round runs every kind of operation, so that drift affects all kinds alike. The cluster that goes first alternates.
-async fn compare(arguments: &Growth, networks: [&LocalNetwork; 2]) -> anyhow::Result<Vec<Row>> {
+async fn compare(arguments: &Growth, clusters: [&LocalCluster; 2]) -> anyhow::Result<Vec<Row>> {
     let duration = Duration::from_secs(arguments.seconds);
     let clients = usize::from(arguments.clients);
     let mut taken = KINDS.map(|_| [Vec::new(), Vec::new()]);
     for round in 0..usize::from(arguments.runs) {
         for (kind, taken) in KINDS.into_iter().zip(&mut taken) {
             for at in [round % 2, (round + 1) % 2] {
-                quiet(networks).await?;
-                let (turn, _) = turns::ours(networks[at], ClientTarget::All, kind, clients, duration).await?;
+                wait_for_no_snapshot(clusters).await?;
+                let (turn, _) =
+                    alternation::run_plantao_turn(clusters[at], ClientTarget::All, kind, clients, duration).await?;
                 taken[at].push(turn);
             }
         }
     }
     let row = |(kind, [small, large]): (BenchKind, [Vec<RunResult>; 2])| {
-        let (small, large) = (side(&small, duration), side(&large, duration));
+        let (small, large) = (medians(&small, duration), medians(&large, duration));
         Row { kind, small, large, rate_ratio: ratio(&large, &small) }
     };
     Ok(KINDS.into_iter().zip(taken).map(row).collect())
 }
 
-fn line(row: &Row) -> String {
+fn format_row(row: &Row) -> String {
     let side = |side: &SystemMedians| {
         format!("{:>8.0} {:>8.2} {:>11.2}", side.ops_per_second, side.p99_ms, side.server_cpu_seconds_per_1000)
     };
-    format!("{:<6}  {}   {} {:>7.2}", word(row.kind), side(&row.small), side(&row.large), row.rate_ratio)
+    format!("{:<6}  {}   {} {:>7.2}", kind_label(row.kind), side(&row.small), side(&row.large), row.rate_ratio)
 }

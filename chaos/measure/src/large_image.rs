@@ -2,15 +2,16 @@
 //! each node's peak resident memory.
 
 use anyhow::{Context, bail};
-use plantao_chaos_common::ground::{
-    CommandRun, CommonOptions, Workspace, bytes, exit, find_program, millis, pass_or_fail, say, until_signal,
+use plantao_chaos_common::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, find_program, millis, parse_bytes, pass_or_fail, print_line,
+    until_signal,
 };
-use plantao_chaos_common::operator::{Operator, resident_peak};
-use plantao_client::bench::Gallery;
+use plantao_chaos_common::operator::{OperatorCli, resident_peak};
 use plantao_client::images::{FileSource, ImageSource, digest};
 use plantao_client::{ConnectOptions, Id};
-use plantao_node_local::local_network::load::{Stage, Work};
-use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use plantao_node_local::local_cluster::load::{LoadFixture, WriteMix};
+use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
+use plantao_synthetic::bench::ImageGenerator;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -24,14 +25,14 @@ use std::time::Duration;
 const MEMORY_MAX: u64 = 256 << 20;
 /// The test image is generated in pieces of this size.
 const PIECE: usize = 1 << 20;
-/// The smallest image size of a `Gallery`. The gallery is created only for its consent.
+/// The smallest image size of a `ImageGenerator`. The gallery is created only for its consent.
 const SMALL: usize = 140;
 
 /// The options of `chaos large-image`.
 #[derive(Debug, clap::Args)]
 pub struct LargeImage {
     /// Bytes of the image, as 2GiB; the disk needs five times as much.
-    #[arg(long, default_value = "2GiB", value_parser = bytes)]
+    #[arg(long, default_value = "2GiB", value_parser = parse_bytes)]
     bytes: u64,
     /// `plantao`; default: the one beside this program.
     #[arg(long, value_name = "FILE")]
@@ -69,27 +70,27 @@ pub fn run(arguments: &LargeImage) -> CommandRun<'_> {
 async fn measure(arguments: &LargeImage, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let program = find_program(arguments.cli.as_deref(), "plantao", "--cli")?;
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
-    let mut network = LocalNetwork::create(&workspace.directory, &options).await?;
-    let cluster = network.connect(&ConnectOptions::default())?;
-    let stage = Stage::prepare(&cluster, Work::Ordinary).await?;
+    let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
+    let mut local_cluster = LocalCluster::create(&workspace.directory, &options).await?;
+    let cluster = local_cluster.connect(&ConnectOptions::default())?;
+    let stage = LoadFixture::prepare(&cluster, WriteMix::Ordinary).await?;
     let patient = *stage.patients().first().context("a stage without patients")?;
-    let consent = Gallery::prepare(&cluster, stage.unit(), patient, SMALL).await?.consent();
-    let before = peaks(&network)?;
+    let consent = ImageGenerator::prepare(&cluster, stage.unit(), patient, SMALL).await?.consent();
+    let before = peaks(&local_cluster)?;
 
     let (sent, received) = (workspace.directory.join("sent.dcm"), workspace.directory.join("received"));
-    make(&sent, arguments.bytes).with_context(|| format!("cannot make {}", sent.display()))?;
+    write_test_image(&sent, arguments.bytes).with_context(|| format!("cannot make {}", sent.display()))?;
     std::fs::create_dir(&received)?;
-    let operator = Operator::of(&network, &program);
+    let operator = OperatorCli::of(&local_cluster, &program);
     let id = Id::random()?.to_string();
     let (patient, consent) = (patient.to_string(), consent.to_string());
     let path = |path: &Path| path.to_str().map(ToOwned::to_owned).context("a path that is not UTF-8");
     let put = ["image", "put", &path(&sent)?, "--patient", &patient, "--consent", &consent, "--id", &id];
-    let put = operator.done(&put).await?;
-    let get = operator.done(&["image", "get", &id, "--out", &path(&received)?]).await?;
+    let put = operator.run_ok(&put).await?;
+    let get = operator.run_ok(&["image", "get", &id, "--out", &path(&received)?]).await?;
     let found = std::fs::read_dir(&received)?.next().context("nothing was written")??.path();
     let same_sha256 = sha256(&sent).await? == sha256(&found).await?;
-    let after = peaks(&network)?;
+    let after = peaks(&local_cluster)?;
 
     let rate = |took: Duration| arguments.bytes as f64 / took.as_secs_f64() / 1e6;
     let figures = Figures {
@@ -105,18 +106,18 @@ async fn measure(arguments: &LargeImage, workspace: &Workspace) -> anyhow::Resul
         resident_peak_bytes: after,
         memory_goal_bytes: MEMORY_MAX,
     };
-    conclude(&figures);
+    print_summary(&figures);
     arguments.common.write(&figures)?;
-    network.stop_all().await?;
-    Ok(exit(figures.held))
+    local_cluster.stop_all().await?;
+    Ok(exit_code(figures.held))
 }
 
-fn peaks(network: &LocalNetwork) -> anyhow::Result<BTreeMap<String, u64>> {
-    network.nodes().iter().map(|node| Ok((node.name().to_owned(), resident_peak(node)?))).collect()
+fn peaks(cluster: &LocalCluster) -> anyhow::Result<BTreeMap<String, u64>> {
+    cluster.nodes().iter().map(|node| Ok((node.name().to_owned(), resident_peak(node)?))).collect()
 }
 
 /// Writes a file with a DICOM header and pseudo-random, incompressible content.
-fn make(path: &Path, bytes: u64) -> anyhow::Result<()> {
+fn write_test_image(path: &Path, bytes: u64) -> anyhow::Result<()> {
     let mut file = File::create_new(path)?;
     let mut state = u64::from_le_bytes(Id::random()?.as_bytes()[..8].try_into()?) | 1;
     let mut left = bytes;
@@ -144,8 +145,8 @@ async fn sha256(path: &Path) -> anyhow::Result<[u8; 32]> {
     Ok(digest(&source).await?)
 }
 
-fn conclude(figures: &Figures) {
-    say(&format!(
+fn print_summary(figures: &Figures) {
+    print_line(&format!(
         "put of {} bytes: {:.1} s, {:.0} MB/s; get: {:.1} s, {:.0} MB/s",
         figures.image_bytes,
         figures.put_ms as f64 / 1e3,
@@ -153,11 +154,11 @@ fn conclude(figures: &Figures) {
         figures.get_ms as f64 / 1e3,
         figures.get_mb_per_second
     ));
-    say(&format!("the same SHA-256: {}", pass_or_fail(figures.same_sha256)));
+    print_line(&format!("the same SHA-256: {}", pass_or_fail(figures.same_sha256)));
     for (node, peak) in &figures.resident_peak_bytes {
         let before = figures.resident_before_bytes.get(node).copied().unwrap_or(0) >> 20;
         let holds = pass_or_fail(*peak <= figures.memory_goal_bytes);
-        say(&format!(
+        print_line(&format!(
             "{node}: {} MiB resident at most, {before} before (at most {}: {holds})",
             peak >> 20,
             MEMORY_MAX >> 20

@@ -3,21 +3,21 @@
 //! The test build does not optimise this crate. Each `run` returns a boxed future, so that its code is compiled here and not in
 //! the optimised crate that awaits it. Take figures from a release build.
 
+mod alternation;
+mod cgroup;
 pub mod compare;
 pub mod cost;
 pub mod etcd;
 pub mod failover;
 pub mod flips;
-mod group;
 pub mod growth;
 pub mod large_image;
 pub mod many_chunks;
 pub mod nine;
 pub mod overload;
 pub mod power;
+mod restarts;
 pub mod scale;
 pub mod scarce;
-mod starts;
 pub mod straggler;
 pub mod thin_line;
-mod turns;

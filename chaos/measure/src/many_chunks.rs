@@ -3,15 +3,15 @@
 //! cluster is kept, and a later run adds only the missing chunks.
 
 use anyhow::{Context, bail};
-use plantao_chaos_common::ground::{
-    CommandRun, CommonOptions, Workspace, bytes, exit, find_program, median_and_worst, millis, pass_or_fail, say,
-    until_signal,
+use plantao_chaos_common::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, find_program, median_and_worst, millis, parse_bytes, pass_or_fail,
+    print_line, until_signal,
 };
-use plantao_chaos_common::operator::{Operator, read_bytes, resident_peak};
-use plantao_client::bench::Gallery;
+use plantao_chaos_common::operator::{OperatorCli, read_bytes, resident_peak};
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_node_local::local_network::load::{Stage, Work};
-use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use plantao_node_local::local_cluster::load::{LoadFixture, WriteMix};
+use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
+use plantao_synthetic::bench::ImageGenerator;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -32,14 +32,14 @@ const PROOFS: usize = 3;
 const SCRUB_TIME: Duration = Duration::from_secs(20);
 /// After a start, a node also reads to compare its expected chunks with its stored ones. The scrub rate is measured again until
 /// that ends, at most this many times.
-const SCRUB_LOOKS: usize = 6;
+const SCRUB_SAMPLES_MAX: usize = 6;
 /// The factor by which reads may exceed the scrub budget. It covers a node's other reads and one second of saved-up budget.
 const SCRUB_TOLERANCE: f64 = 1.15;
 /// How long copies may take to be everywhere once all images are acknowledged.
 const COPIES_MAX: Duration = Duration::from_secs(900);
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Progress is printed after this many images.
-const TELL_EVERY: u64 = 10_000;
+const PROGRESS_EVERY: u64 = 10_000;
 
 /// The options of `chaos many-chunks`.
 #[derive(Debug, clap::Args)]
@@ -48,13 +48,13 @@ pub struct ManyChunks {
     #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
     chunks: u64,
     /// Bytes of each, as 64KiB; at most a chunk.
-    #[arg(long, default_value = "16KiB", value_parser = bytes)]
+    #[arg(long, default_value = "16KiB", value_parser = parse_bytes)]
     bytes: u64,
     /// Programs that store at once.
     #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u32).range(1..=1_024))]
     clients: u32,
     /// Budget of the scrub in bytes a second, as 4MiB.
-    #[arg(long, default_value = "4MiB", value_parser = bytes)]
+    #[arg(long, default_value = "4MiB", value_parser = parse_bytes)]
     scrub_rate: u64,
     /// `plantao`; default: the one beside this program.
     #[arg(long, value_name = "FILE")]
@@ -113,19 +113,19 @@ pub fn run(arguments: &ManyChunks) -> CommandRun<'_> {
 async fn measure(arguments: &ManyChunks, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let program = find_program(arguments.cli.as_deref(), "plantao", "--cli")?;
     let simulated = || "chunks.simulated_media=true".to_owned();
-    let mut network = if LocalNetwork::exists(&workspace.directory) {
-        let mut network = LocalNetwork::open(&workspace.directory, workspace.program.clone(), vec![simulated()])?;
-        network.start_all().await?;
-        network.settle().await?;
-        network
+    let mut local_cluster = if LocalCluster::exists(&workspace.directory) {
+        let mut local_cluster = LocalCluster::open(&workspace.directory, workspace.program.clone(), vec![simulated()])?;
+        local_cluster.start_all().await?;
+        local_cluster.settle().await?;
+        local_cluster
     } else {
         let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-        let options = NetworkOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
-        let options = NetworkOptions { settings: vec![simulated()], ..options };
-        LocalNetwork::create(&workspace.directory, &options).await?
+        let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
+        let options = ClusterOptions { settings: vec![simulated()], ..options };
+        LocalCluster::create(&workspace.directory, &options).await?
     };
     let connections = usize::try_from(arguments.clients)?.div_ceil(8);
-    let cluster = network.connect(&ConnectOptions { connections, ..ConnectOptions::default() })?;
+    let cluster = local_cluster.connect(&ConnectOptions { connections, ..ConnectOptions::default() })?;
     let (there, _) = copies(&cluster).await?;
     let lacking = arguments.chunks.saturating_sub(there);
     let started = Instant::now();
@@ -140,41 +140,41 @@ async fn measure(arguments: &ManyChunks, workspace: &Workspace) -> anyhow::Resul
         if Instant::now() > deadline {
             bail!("{backlog} copies are still missing after {} s", COPIES_MAX.as_secs());
         }
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         backlog = copies(&cluster).await?.1;
     }
     let copying = copying.elapsed();
     let held = copies(&cluster).await?.0;
-    say(&format!(
+    print_line(&format!(
         "{held} chunks on every node; {lacking} stored in {:.1} s, copied {:.1} s later",
         storing.as_secs_f64(),
         copying.as_secs_f64()
     ));
-    let while_storing: Vec<u64> = network.nodes().iter().map(resident_peak).collect::<anyhow::Result<_>>()?;
+    let while_storing: Vec<u64> = local_cluster.nodes().iter().map(resident_peak).collect::<anyhow::Result<_>>()?;
     // After the restart a scrubbed copy is due again at once, so that the scrub always has work.
     let rate = format!("chunks.scrub_rate={} B", arguments.scrub_rate);
-    network.stop_all().await?;
-    network.set(vec![simulated(), rate, "chunks.scrub_interval=1s".to_owned()]);
-    let starts = network.start_all().await?;
-    network.settle().await?;
-    let (scrub, calm_after) = scrub(&network, arguments.scrub_rate).await?;
-    say(&format!("reads are those of the scrub alone {} s after the start", calm_after.as_secs()));
-    let operator = Operator::of(&network, &program);
+    local_cluster.stop_all().await?;
+    local_cluster.set_settings(vec![simulated(), rate, "chunks.scrub_interval=1s".to_owned()]);
+    let starts = local_cluster.start_all().await?;
+    local_cluster.settle().await?;
+    let (scrub, calm_after) = scrub(&local_cluster, arguments.scrub_rate).await?;
+    print_line(&format!("reads are those of the scrub alone {} s after the start", calm_after.as_secs()));
+    let operator = OperatorCli::of(&local_cluster, &program);
     let (mut status_ms, mut proof_ms, mut proof_codes) = (Vec::new(), Vec::new(), Vec::new());
     for _ in 0..STATUSES {
-        status_ms.push(millis(operator.done(&["-o", "json", "status"]).await?.took));
+        status_ms.push(millis(operator.run_ok(&["-o", "json", "status"]).await?.took));
     }
     for _ in 0..PROOFS {
         let output = operator.run(&["compliance", "321"]).await?;
         if proof_ms.is_empty() {
-            say(output.stdout.trim_end());
-            say(output.stderr.trim_end());
+            print_line(output.stdout.trim_end());
+            print_line(output.stderr.trim_end());
         }
         proof_ms.push(millis(output.took));
         proof_codes.push(output.code);
     }
     let mut nodes = BTreeMap::new();
-    let of_nodes = network.nodes().iter().zip(scrub).zip(while_storing).zip(starts);
+    let of_nodes = local_cluster.nodes().iter().zip(scrub).zip(while_storing).zip(starts);
     for (((node, scrub_bytes_per_second), while_storing), start) in of_nodes {
         let figures = NodeFigures {
             chunks: held,
@@ -203,15 +203,15 @@ async fn measure(arguments: &ManyChunks, workspace: &Workspace) -> anyhow::Resul
         nodes,
         held: false,
     };
-    figures.held = conclude(&figures);
+    figures.held = print_summary(&figures);
     arguments.common.write(&figures)?;
-    network.stop_all().await?;
-    Ok(exit(figures.held))
+    local_cluster.stop_all().await?;
+    Ok(exit_code(figures.held))
 }
 
 /// Asks a unit for the smallest number of chunks that any node should hold, and for the missing receipts summed over all nodes.
-async fn copies(cluster: &Cluster) -> anyhow::Result<(u64, u64)> {
-    let status = cluster.admin_nodes().first().context("no admin plane")?.get_status().await?;
+async fn copies(client: &Cluster) -> anyhow::Result<(u64, u64)> {
+    let status = client.admin_nodes().first().context("no admin plane")?.get_status().await?;
     let images = status.images.as_ref().context("a unit knows nothing of images")?;
     let expected = images.nodes.iter().map(|node| node.expected_chunks).min().unwrap_or(0);
     Ok((expected, images.nodes.iter().map(|node| node.backlog_chunks).sum()))
@@ -219,11 +219,11 @@ async fn copies(cluster: &Cluster) -> anyhow::Result<(u64, u64)> {
 
 /// Uploads `count` images through both units, as clients do.
 async fn store(cluster: &Cluster, arguments: &ManyChunks, count: u64) -> anyhow::Result<()> {
-    let stage = Stage::prepare(cluster, Work::Ordinary).await?;
+    let stage = LoadFixture::prepare(cluster, WriteMix::Ordinary).await?;
     let size = usize::try_from(arguments.bytes)?;
     let mut galleries = Vec::new();
     for patient in stage.patients() {
-        galleries.push(Gallery::prepare(cluster, stage.unit(), *patient, size).await?);
+        galleries.push(ImageGenerator::prepare(cluster, stage.unit(), *patient, size).await?);
     }
     let (galleries, next, started) = (Arc::new(galleries), Arc::new(AtomicU64::new(0)), Instant::now());
     let mut clients = JoinSet::new();
@@ -238,9 +238,9 @@ async fn store(cluster: &Cluster, arguments: &ManyChunks, count: u64) -> anyhow:
                     return Ok(());
                 }
                 gallery.put(&cluster).await?;
-                if (at + 1).is_multiple_of(TELL_EVERY) {
+                if (at + 1).is_multiple_of(PROGRESS_EVERY) {
                     let per_second = (at + 1) as f64 / started.elapsed().as_secs_f64();
-                    say(&format!("{} of {count} images, {per_second:.0} a second", at + 1));
+                    print_line(&format!("{} of {count} images, {per_second:.0} a second", at + 1));
                 }
             }
         });
@@ -253,33 +253,33 @@ async fn store(cluster: &Cluster, arguments: &ManyChunks, count: u64) -> anyhow:
 }
 
 /// Returns each idle node's read rate in bytes per second, and the time until the extra reads after a start had ended.
-async fn scrub(network: &LocalNetwork, budget: u64) -> anyhow::Result<(Vec<u64>, Duration)> {
-    let read = || network.nodes().iter().map(read_bytes).collect::<anyhow::Result<Vec<u64>>>();
+async fn scrub(cluster: &LocalCluster, budget: u64) -> anyhow::Result<(Vec<u64>, Duration)> {
+    let read = || cluster.nodes().iter().map(read_bytes).collect::<anyhow::Result<Vec<u64>>>();
     let mut rates = Vec::new();
-    let begun = Instant::now();
-    for _ in 0..SCRUB_LOOKS {
+    let began = Instant::now();
+    for _ in 0..SCRUB_SAMPLES_MAX {
         let (before, started) = (read()?, Instant::now());
         tokio::time::sleep(SCRUB_TIME).await;
         let (after, took) = (read()?, started.elapsed());
         let rate = |(after, before): (u64, u64)| (after.saturating_sub(before) as f64 / took.as_secs_f64()) as u64;
         rates = after.into_iter().zip(before).map(rate).collect();
-        if rates.iter().all(|rate| within(*rate, budget)) {
-            return Ok((rates, started.duration_since(begun)));
+        if rates.iter().all(|rate| is_within_budget(*rate, budget)) {
+            return Ok((rates, started.duration_since(began)));
         }
     }
-    Ok((rates, begun.elapsed()))
+    Ok((rates, began.elapsed()))
 }
 
 /// Whether the scrub is reading, and stays within its budget.
-fn within(rate: u64, budget: u64) -> bool {
+fn is_within_budget(rate: u64, budget: u64) -> bool {
     rate > 0 && (rate as f64) < budget as f64 * SCRUB_TOLERANCE
 }
 
-fn conclude(figures: &Figures) -> bool {
+fn print_summary(figures: &Figures) -> bool {
     let mut held = true;
     let mut goal = |line: String, holds: bool| {
         held &= holds;
-        say(&format!("{line}: {}", pass_or_fail(holds)));
+        print_line(&format!("{line}: {}", pass_or_fail(holds)));
     };
     let (median, worst) = median_and_worst(figures.status_ms.iter().copied());
     let line = format!("plantao status: median {median} ms, worst {worst} ms (below {})", figures.status_goal_ms);
@@ -295,12 +295,15 @@ fn conclude(figures: &Figures) -> bool {
     for (name, node) in &figures.nodes {
         let (rate, budget) = (node.scrub_bytes_per_second, figures.scrub_budget);
         let line = format!("{name}: scrub reads {rate} bytes a second of {budget}");
-        goal(line, within(rate, budget));
+        goal(line, is_within_budget(rate, budget));
         let (peak, most, storing) =
             (node.resident_peak_bytes, figures.memory_goal_bytes, node.resident_storing_bytes >> 20);
         let line = format!("{name}: at most {} MiB resident since its start (at most {})", peak >> 20, most >> 20);
         goal(line, peak <= most);
-        say(&format!("{name}: ready {} ms after its start; {storing} MiB resident while storing", node.start_ms));
+        print_line(&format!(
+            "{name}: ready {} ms after its start; {storing} MiB resident while storing",
+            node.start_ms
+        ));
     }
     held
 }

@@ -9,14 +9,14 @@
 //! the root key is checked for all acknowledged writes.
 
 use anyhow::{Context, bail, ensure};
-use plantao_chaos_common::ground::{
-    CommandRun, CommonOptions, Workspace, exit, find_program, millis, pass_or_fail, say, until_signal,
+use plantao_chaos_common::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, find_program, millis, pass_or_fail, print_line, until_signal,
 };
-use plantao_chaos_common::operator::Operator;
+use plantao_chaos_common::operator::OperatorCli;
 use plantao_client::{AdminNode, Cluster, ConnectOptions};
-use plantao_node_local::local_network::checks::{AcknowledgedReport, OverlapReport, look_for, overlaps};
-use plantao_node_local::local_network::load::{Ledger, Load, LoadOptions, Stage, Work};
-use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, NodeSpec, Timers};
+use plantao_node_local::local_cluster::checks::{AcknowledgedReport, OverlapReport, check_acknowledged, find_overlaps};
+use plantao_node_local::local_cluster::load::{Load, LoadFixture, LoadOptions, WriteLedger, WriteMix};
+use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, NodeSpec, Timers};
 use plantao_proto::admin::v1::{self as admin, MemberChange};
 use serde::Serialize;
 use serde_json::Value;
@@ -36,9 +36,9 @@ const STEP_MAX: Duration = Duration::from_secs(300);
 /// The leader is killed in six joins and in two changes of voters.
 const LEADER_KILLS: usize = 8;
 /// The polling interval, for the leader and for retries.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Acknowledged writes before and after each step.
-const FLOWING: usize = 20;
+const WRITES_BETWEEN_FAULTS: usize = 20;
 
 /// The options of `chaos nine`.
 #[derive(Debug, clap::Args)]
@@ -58,7 +58,7 @@ pub struct Nine {
 
 /// One membership change, and the node that was killed during it.
 #[derive(Debug, Serialize)]
-struct Step {
+struct MembershipStep {
     what: String,
     killed: String,
     killed_led: bool,
@@ -80,7 +80,7 @@ struct NodeChecks {
 struct Figures {
     schema_version: u32,
     timers: &'static str,
-    steps: Vec<Step>,
+    steps: Vec<MembershipStep>,
     at_nine: NodeChecks,
     at_three: NodeChecks,
     acknowledged: u64,
@@ -104,24 +104,24 @@ pub fn run(arguments: &Nine) -> CommandRun<'_> {
 }
 
 async fn measure(arguments: &Nine, workspace: &Workspace) -> anyhow::Result<ExitCode> {
-    let tool = find_program(arguments.tool.as_deref(), "plantao", "--tool")?;
-    let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(workspace.program.clone(), cluster, arguments.timers);
-    let network = LocalNetwork::create(&workspace.directory, &options).await?;
+    let cli = find_program(arguments.tool.as_deref(), "plantao", "--tool")?;
+    let cluster_name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
+    let options = ClusterOptions::clinic(workspace.program.clone(), cluster_name, arguments.timers);
+    let cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let every = Duration::from_millis(arguments.every);
-    let options = LoadOptions { work: Work::Contended, every, in_flight_max: 512 };
-    let load = Load::start(&network.connect(&ConnectOptions::default())?, &options).await?;
-    let operator = Operator::of(&network, &tool);
-    let leaders = Leaders::watch(&network)?;
-    let mut growing = ResizeRun { network, load, operator, leaders, gone: BTreeSet::new(), steps: Vec::new() };
-    say("step                                  killed     led  took      no write for");
+    let options = LoadOptions { work: WriteMix::Contended, every, in_flight_max: 512 };
+    let load = Load::start(&cluster.connect(&ConnectOptions::default())?, &options).await?;
+    let operator = OperatorCli::of(&cluster, &cli);
+    let leaders = LeaderPoller::watch(&cluster)?;
+    let mut growing = ResizeRun { cluster, load, operator, leaders, gone: BTreeSet::new(), steps: Vec::new() };
+    print_line("step                                  killed     led  took      no write for");
     let at_nine = growing.grow().await?;
     growing.shrink().await?;
-    let ResizeRun { network, load, leaders, steps, .. } = growing;
+    let ResizeRun { cluster, load, leaders, steps, .. } = growing;
     let (stage, ledger) = load.stop().await?;
-    let at_three = found(&network, &stage, &ledger, VOTERS_FIRST).await?;
-    let overlaps = overlaps(&network.connect(&ConnectOptions::default())?).await?;
-    let terms = leaders.end(&network)?;
+    let at_three = found(&cluster, &stage, &ledger, VOTERS_FIRST).await?;
+    let overlaps = find_overlaps(&cluster.connect(&ConnectOptions::default())?).await?;
+    let terms = leaders.end(&cluster)?;
     let two: Vec<u64> = terms.iter().filter(|(_, nodes)| nodes.len() > 1).map(|(term, _)| *term).collect();
     let figures = Figures {
         schema_version: 1,
@@ -130,7 +130,7 @@ async fn measure(arguments: &Nine, workspace: &Workspace) -> anyhow::Result<Exit
             && at_three.holds()
             && ledger.undecided.is_empty()
             && ledger.failed == 0
-            && overlaps.holds()
+            && overlaps.passed()
             && two.is_empty()
             && terms.len() > 1,
         steps,
@@ -145,19 +145,19 @@ async fn measure(arguments: &Nine, workspace: &Workspace) -> anyhow::Result<Exit
         terms: terms.len(),
         terms_with_two_leaders: two,
     };
-    conclude(&figures);
+    print_summary(&figures);
     arguments.common.write(&figures)?;
-    Ok(exit(figures.held))
+    Ok(exit_code(figures.held))
 }
 
 struct ResizeRun {
-    network: LocalNetwork,
+    cluster: LocalCluster,
     load: Load,
-    operator: Operator,
-    leaders: Leaders,
+    operator: OperatorCli,
+    leaders: LeaderPoller,
     /// The positions of removed nodes, which are not restarted.
     gone: BTreeSet<usize>,
-    steps: Vec<Step>,
+    steps: Vec<MembershipStep>,
 }
 
 impl ResizeRun {
@@ -169,10 +169,10 @@ impl ResizeRun {
             NAMES[VOTERS_FIRST..VOTERS_MOST].iter().map(|name| (*name, admin::Standing::Voter)).collect();
         self.change("two get votes", &votes, true, (NAMES.len(), VOTERS_MOST)).await?;
         // Pauses the load and lets requests in flight finish, so that only replication goes on during the check.
-        self.load.rest(true);
-        let ledger = quiet(&self.load).await?;
-        let found = found(&self.network, self.load.stage(), &ledger, VOTERS_MOST).await?;
-        self.load.rest(false);
+        self.load.set_paused(true);
+        let ledger = wait_for_idle_load(&self.load).await?;
+        let found = found(&self.cluster, self.load.stage(), &ledger, VOTERS_MOST).await?;
+        self.load.set_paused(false);
         Ok(found)
     }
 
@@ -186,21 +186,21 @@ impl ResizeRun {
 
     /// Adds a node with `plantao member add` and `plantaod join`, and kills the leader while the node is admitted.
     async fn join(&mut self, name: &str) -> anyhow::Result<()> {
-        let begun = self.begin().await?;
+        let started = self.begin().await?;
         let spec = NodeSpec { voter: false, prefer_leader: false, ..NodeSpec::unit(name) };
-        let at = self.network.place(spec)?;
+        let at = self.cluster.prepare_on_loopback(spec)?;
         let token = self.run_with_retries(&["member", "add", "--yes", "-o", "json"]).await?;
         let token: Value = serde_json::from_str(&token)?;
         let token = token["join_token"]["token"].as_str().context("`member add` printed no token")?.to_owned();
-        self.network.join(at, &token).await?;
+        self.cluster.join(at, &token).await?;
         // The node has an id and is registered in the log, but no leader replicates to it yet.
         let (killed, led) = self.kill(true).await?;
-        self.network.start(at).await?;
-        self.network.publish()?;
-        self.leaders.look_at(&self.network)?;
+        self.cluster.start(at).await?;
+        self.cluster.write_node_list()?;
+        self.leaders.update_nodes(&self.cluster)?;
         let voters = VOTERS_FIRST;
         self.until_members(at + 1, voters).await?;
-        self.end(begun, format!("{name} joins"), killed, led).await
+        self.end(started, format!("{name} joins"), killed, led).await
     }
 
     /// Requests a membership change through the admin API, and kills a node before the change completes.
@@ -211,9 +211,9 @@ impl ResizeRun {
         leader_dies: bool,
         (members, voters): (usize, usize),
     ) -> anyhow::Result<()> {
-        let begun = self.begin().await?;
+        let started = self.begin().await?;
         let change = |(name, to): &(&str, admin::Standing)| {
-            let node = self.network.nodes().iter().find(|node| node.name() == *name).context("no such node")?;
+            let node = self.cluster.nodes().iter().find(|node| node.name() == *name).context("no such node")?;
             Ok(MemberChange { node_id: node.id(), to: (*to).into() })
         };
         let request = admin::ChangeMembersRequest {
@@ -231,49 +231,49 @@ impl ResizeRun {
             match answer {
                 Ok(_) => break,
                 Err(error) if Instant::now() > deadline => return Err(error.context(what.to_owned())),
-                Err(_) => tokio::time::sleep(LOOK).await,
+                Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
             }
         }
         let (killed, led) = self.kill(leader_dies).await?;
         self.until_members(members, voters).await?;
         for (name, to) in changes {
             if *to == admin::Standing::Removed {
-                let at = self.network.nodes().iter().position(|node| node.name() == *name).context("no such node")?;
-                self.network.kill(at).await?;
+                let at = self.cluster.nodes().iter().position(|node| node.name() == *name).context("no such node")?;
+                self.cluster.kill(at).await?;
                 self.gone.insert(at);
             }
         }
-        self.end(begun, what.to_owned(), killed, led).await
+        self.end(started, what.to_owned(), killed, led).await
     }
 
     /// Waits until writes succeed, and returns the step's start time.
     async fn begin(&self) -> anyhow::Result<Instant> {
-        self.load.acknowledged_after(Instant::now(), FLOWING).await?;
+        self.load.acknowledged_after(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
         Ok(Instant::now())
     }
 
     /// Waits until writes succeed again, restarts the killed node, and records the step.
-    async fn end(&mut self, begun: Instant, what: String, killed: usize, killed_led: bool) -> anyhow::Result<()> {
-        let took_ms = millis(begun.elapsed());
-        self.load.acknowledged_after(Instant::now(), FLOWING).await?;
-        let gap = self.load.ledger().interruption(begun).context("no writes around the step")?;
+    async fn end(&mut self, started: Instant, what: String, killed: usize, killed_led: bool) -> anyhow::Result<()> {
+        let took_ms = millis(started.elapsed());
+        self.load.acknowledged_after(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
+        let gap = self.load.ledger().interruption(started).context("no writes around the step")?;
         if !self.gone.contains(&killed) {
-            self.network.start(killed).await?;
+            self.cluster.start(killed).await?;
         }
-        let killed = self.network.nodes()[killed].name().to_owned();
+        let killed = self.cluster.nodes()[killed].name().to_owned();
         let writes_failed_ms = millis(gap.length());
         let led = if killed_led { "yes" } else { "no" };
-        say(&format!("{what:<36}  {killed:<9}  {led:<3}  {took_ms:>6} ms  {writes_failed_ms:>6} ms"));
-        self.steps.push(Step { what, killed, killed_led, took_ms, writes_failed_ms });
+        print_line(&format!("{what:<36}  {killed:<9}  {led:<3}  {took_ms:>6} ms  {writes_failed_ms:>6} ms"));
+        self.steps.push(MembershipStep { what, killed, killed_led, took_ms, writes_failed_ms });
         Ok(())
     }
 
     /// Kills the leader if `leads`, and otherwise a follower among the first three voters.
     async fn kill(&mut self, leads: bool) -> anyhow::Result<(usize, bool)> {
-        let leader = self.network.leader().await?;
-        let follows = (0..VOTERS_FIRST).find(|at| *at != leader && self.network.nodes()[*at].pid().is_some());
+        let leader = self.cluster.leader().await?;
+        let follows = (0..VOTERS_FIRST).find(|at| *at != leader && self.cluster.nodes()[*at].pid().is_some());
         let at = if leads { leader } else { follows.context("no follower runs")? };
-        self.network.kill(at).await?;
+        self.cluster.kill(at).await?;
         Ok((at, leads))
     }
 
@@ -281,18 +281,18 @@ impl ResizeRun {
     async fn run_with_retries(&self, arguments: &[&str]) -> anyhow::Result<String> {
         let deadline = Instant::now() + STEP_MAX;
         loop {
-            let told = self.operator.run(arguments).await?;
-            match told.code {
-                Some(0) => return Ok(told.stdout),
+            let output = self.operator.run(arguments).await?;
+            match output.code {
+                Some(0) => return Ok(output.stdout),
                 // These exit codes mean no leader, unknown outcome, and timeout.
-                Some(5 | 12 | 124) if Instant::now() < deadline => tokio::time::sleep(LOOK).await,
-                code => bail!("`plantao {}` ended with {code:?}: {}", arguments.join(" "), told.stderr),
+                Some(5 | 12 | 124) if Instant::now() < deadline => tokio::time::sleep(POLL_INTERVAL).await,
+                code => bail!("`plantao {}` ended with {code:?}: {}", arguments.join(" "), output.stderr),
             }
         }
     }
 
     fn admins(&self) -> anyhow::Result<Cluster> {
-        Ok(self.network.connect(&ConnectOptions::default())?)
+        Ok(self.cluster.connect(&ConnectOptions::default())?)
     }
 
     /// Waits until the leader reports `members` members, `voters` voters and no pending membership step.
@@ -302,26 +302,26 @@ impl ResizeRun {
         loop {
             let mut last = "nobody leads".to_owned();
             if let Some((leader, _)) = admins.leader().await
-                && let Ok(told) = leader.get_members().await
-                && told.leader_id == told.node_id
+                && let Ok(output) = leader.get_members().await
+                && output.leader_id == output.node_id
             {
-                let count = |which: fn(&&admin::NodeStanding) -> bool| told.nodes.iter().filter(which).count();
+                let count = |which: fn(&&admin::NodeStanding) -> bool| output.nodes.iter().filter(which).count();
                 let now = (count(|node| node.member), count(|node| node.voter));
-                if now == (members, voters) && told.steps.is_empty() {
+                if now == (members, voters) && output.steps.is_empty() {
                     return Ok(());
                 }
-                last = format!("{} members, {} voters, {} steps left", now.0, now.1, told.steps.len());
+                last = format!("{} members, {} voters, {} steps left", now.0, now.1, output.steps.len());
             }
             if Instant::now() > deadline {
                 bail!("{last}, and {members} members and {voters} voters were waited for");
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 }
 
 /// Waits until no write has completed for two seconds, which means that none is in flight.
-async fn quiet(load: &Load) -> anyhow::Result<Ledger> {
+async fn wait_for_idle_load(load: &Load) -> anyhow::Result<WriteLedger> {
     let mut seen = usize::MAX;
     for _ in 0..600 {
         tokio::time::sleep(Duration::from_secs(2)).await;
@@ -335,15 +335,20 @@ async fn quiet(load: &Load) -> anyhow::Result<Ledger> {
     bail!("writes are answered though none begins")
 }
 
-async fn found(network: &LocalNetwork, stage: &Stage, ledger: &Ledger, voters: usize) -> anyhow::Result<NodeChecks> {
-    let cluster = network.connect(&ConnectOptions::default())?;
+async fn found(
+    cluster: &LocalCluster,
+    stage: &LoadFixture,
+    ledger: &WriteLedger,
+    voters: usize,
+) -> anyhow::Result<NodeChecks> {
+    let client = cluster.connect(&ConnectOptions::default())?;
     let mut acknowledged = BTreeMap::new();
-    let running: Vec<_> = network.nodes().iter().filter(|node| node.pid().is_some()).collect();
+    let running: Vec<_> = cluster.nodes().iter().filter(|node| node.pid().is_some()).collect();
     for node in running.iter().filter(|node| node.spec().keyed) {
-        let only = cluster.only(&node.public()).context("a unit is not among the endpoints")?;
-        acknowledged.insert(node.name().to_owned(), look_for(&only, stage, ledger).await?);
+        let only = client.only(&node.public()).context("a unit is not among the endpoints")?;
+        acknowledged.insert(node.name().to_owned(), check_acknowledged(&only, stage, ledger).await?);
     }
-    let digests = network.digests().await?;
+    let digests = cluster.digests().await?;
     let digests_equal = digests.len() == running.len()
         && digests.windows(2).all(|pair| (&pair[0].content, &pair[0].chain) == (&pair[1].content, &pair[1].chain));
     Ok(NodeChecks { nodes: running.len(), voters, acknowledged, digests_equal })
@@ -351,31 +356,33 @@ async fn found(network: &LocalNetwork, stage: &Stage, ledger: &Ledger, voters: u
 
 impl NodeChecks {
     fn holds(&self) -> bool {
-        self.digests_equal && !self.acknowledged.is_empty() && self.acknowledged.values().all(AcknowledgedReport::holds)
+        self.digests_equal
+            && !self.acknowledged.is_empty()
+            && self.acknowledged.values().all(AcknowledgedReport::passed)
     }
 }
 
 type Terms = BTreeMap<u64, BTreeSet<u64>>;
 
 /// Polls all nodes, and records the leaders seen in each term.
-struct Leaders {
+struct LeaderPoller {
     nodes: Arc<Mutex<Vec<AdminNode>>>,
     seen: Arc<Mutex<Terms>>,
-    looking: JoinHandle<()>,
+    task: JoinHandle<()>,
 }
 
-impl Drop for Leaders {
+impl Drop for LeaderPoller {
     fn drop(&mut self) {
-        self.looking.abort();
+        self.task.abort();
     }
 }
 
-impl Leaders {
-    fn watch(network: &LocalNetwork) -> anyhow::Result<Self> {
+impl LeaderPoller {
+    fn watch(cluster: &LocalCluster) -> anyhow::Result<Self> {
         let nodes: Arc<Mutex<Vec<AdminNode>>> = Arc::default();
         let seen: Arc<Mutex<Terms>> = Arc::default();
         let (asked, noted) = (Arc::clone(&nodes), Arc::clone(&seen));
-        let looking = tokio::spawn(async move {
+        let task = tokio::spawn(async move {
             loop {
                 let now = asked.lock().unwrap_or_else(PoisonError::into_inner).clone();
                 let statuses = futures_util::future::join_all(now.iter().map(AdminNode::get_status)).await;
@@ -383,49 +390,49 @@ impl Leaders {
                     let mut noted = noted.lock().unwrap_or_else(PoisonError::into_inner);
                     noted.entry(status.term).or_default().insert(status.node_id);
                 }
-                tokio::time::sleep(LOOK).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         });
-        let leaders = Self { nodes, seen, looking };
-        leaders.look_at(network)?;
+        let leaders = Self { nodes, seen, task };
+        leaders.update_nodes(cluster)?;
         Ok(leaders)
     }
 
     /// Updates the polled nodes to the cluster's current nodes.
-    fn look_at(&self, network: &LocalNetwork) -> anyhow::Result<()> {
-        let now = network.connect(&ConnectOptions::default())?.admin_nodes().to_vec();
+    fn update_nodes(&self, cluster: &LocalCluster) -> anyhow::Result<()> {
+        let now = cluster.connect(&ConnectOptions::default())?.admin_nodes().to_vec();
         *self.nodes.lock().unwrap_or_else(PoisonError::into_inner) = now;
         Ok(())
     }
 
     /// Returns the leaders by term, from the polling and from the nodes' own logs.
-    fn end(&self, network: &LocalNetwork) -> anyhow::Result<Terms> {
-        let mut told = 0;
+    fn end(&self, cluster: &LocalCluster) -> anyhow::Result<Terms> {
+        let mut output = 0;
         let mut terms = self.seen.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        for node in network.nodes() {
+        for node in cluster.nodes() {
             let log = std::fs::read_to_string(node.log())
                 .with_context(|| format!("cannot read what {} logged", node.name()))?;
-            for term in log.lines().filter_map(term_led) {
-                told += 1;
+            for term in log.lines().filter_map(parse_leader_term) {
+                output += 1;
                 terms.entry(term).or_default().insert(node.id());
             }
         }
         // The logs must show every killed leader, plus the final leader.
-        ensure!(told > LEADER_KILLS, "the logs tell of {told} leaders only: they are not what is read here");
+        ensure!(output > LEADER_KILLS, "the logs tell of {output} leaders only: they are not what is read here");
         Ok(terms)
     }
 }
 
 /// Returns the term from a log line in which a node reports that it became leader.
-fn term_led(line: &str) -> Option<u64> {
+fn parse_leader_term(line: &str) -> Option<u64> {
     let line: Value = serde_json::from_str(line).ok()?;
     (line["message"] == "this node leads").then(|| line["term"].as_u64()).flatten()
 }
 
-fn conclude(figures: &Figures) {
+fn print_summary(figures: &Figures) {
     for found in [&figures.at_nine, &figures.at_three] {
         let of = |pick: fn(&AcknowledgedReport) -> u64| found.acknowledged.values().map(pick).sum::<u64>();
-        say(&format!(
+        print_line(&format!(
             "{} nodes, {} voters: {} acknowledged writes looked for on {} of them, {} lost, {} different, {} unexpected; copies equal: {}",
             found.nodes,
             found.voters,
@@ -439,16 +446,16 @@ fn conclude(figures: &Figures) {
     }
     let first = figures.first_failure.as_deref().map(|first| format!(", first: {first}")).unwrap_or_default();
     let (acknowledged, refused) = (figures.acknowledged, figures.refused);
-    say(&format!(
+    print_line(&format!(
         "writes: {acknowledged} acknowledged, {refused} refused, undecided {}, failed {}{first}",
         figures.undecided, figures.failed
     ));
-    say(&format!(
+    print_line(&format!(
         "nobody booked twice in {} bookings: {}",
         figures.overlaps.appointments,
-        pass_or_fail(figures.overlaps.holds())
+        pass_or_fail(figures.overlaps.passed())
     ));
-    say(&format!(
+    print_line(&format!(
         "never two leaders in one of {} terms: {}",
         figures.terms,
         pass_or_fail(figures.terms_with_two_leaders.is_empty())
@@ -463,8 +470,8 @@ mod tests {
     fn term_is_parsed_only_from_the_leader_log_line() {
         let line =
             |message: &str| format!(r#"{{"level":"INFO","message":"{message}","term":7,"from":1,"cause":"Silence"}}"#);
-        assert_eq!(term_led(&line("this node leads")), Some(7));
-        assert_eq!(term_led(&line("a switchover was begun")), None);
-        assert_eq!(term_led("this node leads term=7"), None);
+        assert_eq!(parse_leader_term(&line("this node leads")), Some(7));
+        assert_eq!(parse_leader_term(&line("a switchover was begun")), None);
+        assert_eq!(parse_leader_term("this node leads term=7"), None);
     }
 }

@@ -9,18 +9,19 @@
 mod hostile;
 
 use anyhow::Context;
-use hostile::Door;
-use plantao_chaos_common::aftermath::FinalChecks;
-use plantao_chaos_common::ground::{
-    CommandRun, CommonOptions, Workspace, exit, millis, pass_or_fail, say, until_signal,
+use hostile::TargetNode;
+use plantao_chaos_common::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
 };
-use plantao_client::bench::{self, BenchKind, BenchOptions, Gallery};
+use plantao_chaos_common::final_checks::FinalChecks;
 use plantao_client::services::LOCAL;
-use plantao_client::transport::{ClientConnection, ClientTls, Credentials, CredentialsPaths, TlsVersions};
 use plantao_client::{Cluster, ConnectOptions, Id};
-use plantao_node_local::local_network::load::{Load, LoadOptions};
-use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use plantao_net::transport::{ClientConnection, ClientTls, Credentials, CredentialsPaths, TlsVersions};
+use plantao_node_local::local_cluster::load::{Load, LoadOptions};
+use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use plantao_proto::public::v1;
+use plantao_synthetic::bench;
+use plantao_synthetic::bench::{BenchKind, BenchOptions, ImageGenerator};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -35,7 +36,7 @@ use tokio::task::JoinSet;
 const PROGRAMS: usize = 2_560;
 const SILENT: usize = 10_000;
 /// A silent or idle client reconnects this long after the node closed its connection.
-const SILENT_AGAIN: Duration = Duration::from_secs(5);
+const RECONNECT_DELAY: Duration = Duration::from_secs(5);
 const IDLE: usize = 2_000;
 /// The number of concurrent TLS handshakes of idle clients.
 const IDLE_AT_ONCE: usize = 64;
@@ -53,9 +54,9 @@ const CONNECTIONS: usize = 16;
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 /// The same limit as in `chaos run`.
 const MEMORY_MAX: u64 = 512 << 20;
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Acknowledged writes between two phases.
-const FLOWING: usize = 200;
+const WRITES_BETWEEN_FAULTS: usize = 200;
 
 /// The options of the command.
 #[derive(Debug, clap::Args)]
@@ -135,77 +136,79 @@ pub fn run(arguments: &Overload) -> CommandRun<'_> {
 
 async fn measure(arguments: &Overload, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
-    let mut network = LocalNetwork::create(&workspace.directory, &options).await?;
-    let cluster = network.connect(&ConnectOptions::default())?;
+    let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
+    let mut local_cluster = LocalCluster::create(&workspace.directory, &options).await?;
+    let cluster = local_cluster.connect(&ConnectOptions::default())?;
     let load = Load::start(&cluster, &LoadOptions::default()).await?;
     let stage = load.stage();
     let patient = *stage.patients().first().context("a stage without patients")?;
-    let image = Gallery::prepare(&cluster, stage.unit(), patient, IMAGE_BYTES).await?.put(&cluster).await?;
-    say(&format!("phases of {} s, wan timers; all of it comes to the leader's public port", arguments.seconds));
-    say("on top of the ordinary load                         made  turned away  acknowledged  longest silence  MiB");
+    let image = ImageGenerator::prepare(&cluster, stage.unit(), patient, IMAGE_BYTES).await?.put(&cluster).await?;
+    print_line(&format!("phases of {} s, wan timers; all of it comes to the leader's public port", arguments.seconds));
+    print_line(
+        "on top of the ordinary load                         made  turned away  acknowledged  longest silence  MiB",
+    );
     let mut phases = Vec::new();
     for burden in OverloadKind::ALL {
-        let phase = phase(&network, &load, burden, image, Duration::from_secs(arguments.seconds)).await?;
-        say(&line(&phase));
+        let phase = phase(&local_cluster, &load, burden, image, Duration::from_secs(arguments.seconds)).await?;
+        print_line(&format_phase(&phase));
         phases.push(phase);
     }
     let (stage, ledger) = load.stop().await?;
-    let aftermath = FinalChecks::of(&network, &cluster, &stage, ledger).await?;
+    let aftermath = FinalChecks::of(&local_cluster, &cluster, &stage, ledger).await?;
     let figures = Figures {
         schema_version: 1,
         seconds: arguments.seconds,
-        held: phases.iter().all(|phase| phase.held) && aftermath.holds(),
+        held: phases.iter().all(|phase| phase.held) && aftermath.passed(),
         phases,
         memory_max_bytes: MEMORY_MAX,
         aftermath,
     };
-    figures.aftermath.say();
-    say(&format!("it led on, writes went on, within {} MiB: {}", MEMORY_MAX >> 20, pass_or_fail(figures.held)));
+    figures.aftermath.print();
+    print_line(&format!("it led on, writes went on, within {} MiB: {}", MEMORY_MAX >> 20, pass_or_fail(figures.held)));
     arguments.common.write(&figures)?;
-    network.stop_all().await?;
-    Ok(exit(figures.held))
+    local_cluster.stop_all().await?;
+    Ok(exit_code(figures.held))
 }
 
 /// The leader's position and its term.
-struct Lead {
+struct Leadership {
     at: usize,
     term: u64,
 }
 
-async fn lead(network: &LocalNetwork, cluster: &Cluster) -> anyhow::Result<Lead> {
-    let at = network.leader().await?;
-    let admin = cluster.admin_nodes().get(at).context("a node without an admin plane")?;
-    Ok(Lead { at, term: admin.get_status().await?.term })
+async fn leadership(cluster: &LocalCluster, client: &Cluster) -> anyhow::Result<Leadership> {
+    let at = cluster.leader().await?;
+    let admin = client.admin_nodes().get(at).context("a node without an admin plane")?;
+    Ok(Leadership { at, term: admin.get_status().await?.term })
 }
 
 async fn phase(
-    network: &LocalNetwork,
+    cluster: &LocalCluster,
     load: &Load,
     burden: OverloadKind,
     image: Id,
     length: Duration,
 ) -> anyhow::Result<Phase> {
-    load.acknowledged_after(Instant::now(), FLOWING).await?;
-    let cluster = network.connect(&ConnectOptions::default())?;
-    let before = lead(network, &cluster).await?;
+    load.acknowledged_after(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
+    let client = cluster.connect(&ConnectOptions::default())?;
+    let before = leadership(cluster, &client).await?;
     let began = Instant::now();
     let mut resident_bytes = BTreeMap::new();
-    let mut looks = tokio::time::interval(LOOK_EVERY);
-    let mut pressing = Box::pin(apply_overload(network, before.at, burden, image, began + length));
+    let mut looks = tokio::time::interval(POLL_INTERVAL);
+    let mut pressing = Box::pin(apply_overload(cluster, before.at, burden, image, began + length));
     let pressed = loop {
         tokio::select! {
             pressed = &mut pressing => break pressed?,
-            _ = looks.tick() => most(network, &mut resident_bytes),
+            _ = looks.tick() => update_peak_memory(cluster, &mut resident_bytes),
         }
     };
     let ended = Instant::now();
-    load.acknowledged_after(ended, FLOWING).await?;
-    let elections = lead(network, &cluster).await?.term.saturating_sub(before.term);
+    load.acknowledged_after(ended, WRITES_BETWEEN_FAULTS).await?;
+    let elections = leadership(cluster, &client).await?.term.saturating_sub(before.term);
     let ledger = load.ledger();
     let silence = ledger.interruption(began).context("no writes around the phase")?.length();
     let acknowledged = ledger.acknowledged.iter().filter(|done| done.at > began && done.at <= ended).count() as u64;
-    let all_run = resident_bytes.len() == network.nodes().len() && resident_bytes.values().all(|bytes| *bytes > 0);
+    let all_run = resident_bytes.len() == cluster.nodes().len() && resident_bytes.values().all(|bytes| *bytes > 0);
     Ok(Phase {
         burden,
         made: pressed.made,
@@ -223,11 +226,11 @@ async fn phase(
 }
 
 /// Updates each node's peak memory in `seen`. A node that is not running gets 0.
-fn most(network: &LocalNetwork, seen: &mut BTreeMap<String, u64>) {
-    for node in network.nodes() {
+fn update_peak_memory(cluster: &LocalCluster, seen: &mut BTreeMap<String, u64>) {
+    for node in cluster.nodes() {
         let now = node.resident_bytes().unwrap_or(0);
-        let most = seen.entry(node.name().to_owned()).or_insert(now);
-        *most = if now == 0 { 0 } else { (*most).max(now) };
+        let peak = seen.entry(node.name().to_owned()).or_insert(now);
+        *peak = if now == 0 { 0 } else { (*peak).max(now) };
     }
 }
 
@@ -254,7 +257,7 @@ impl Counts {
 
 /// Applies `burden` to the leader until `until`.
 async fn apply_overload(
-    network: &LocalNetwork,
+    cluster: &LocalCluster,
     leader: usize,
     burden: OverloadKind,
     image: Id,
@@ -266,13 +269,13 @@ async fn apply_overload(
         return Ok(OverloadCounts::default());
     }
     if burden == OverloadKind::Programs {
-        return programs(network, leader, length).await;
+        return programs(cluster, leader, length).await;
     }
-    let context = network.context("sistema");
+    let context = cluster.context("sistema");
     let paths = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
     let credentials = Arc::new(Credentials::load(&paths, SystemTime::now())?);
-    let address = network.nodes().get(leader).context("no leader")?.public();
-    let door = Door { tls: ClientTls::new(credentials, TlsVersions::Only13), address };
+    let address = cluster.nodes().get(leader).context("no leader")?.public();
+    let target = TargetNode { tls: ClientTls::new(credentials, TlsVersions::Only13), address };
     let counts = Arc::new(Counts::default());
     let mut callers = JoinSet::new();
     let gates = Arc::new(tokio::sync::Semaphore::new(IDLE_AT_ONCE));
@@ -283,14 +286,14 @@ async fn apply_overload(
         _ => ABUSIVE_CLIENTS,
     };
     for _ in 0..callers_of {
-        let (door, counts, gates) = (door.clone(), Arc::clone(&counts), Arc::clone(&gates));
+        let (target, counts, gates) = (target.clone(), Arc::clone(&counts), Arc::clone(&gates));
         callers.spawn(async move {
             match burden {
-                OverloadKind::Silent => silent(&door, &counts).await,
-                OverloadKind::Idle => idle(&door, &counts, &gates).await,
-                OverloadKind::SlowReaders => slow_reader(&door, &counts, image).await,
-                OverloadKind::Resets => resets(&door, &counts).await,
-                _ => empty_frames(&door, &counts).await,
+                OverloadKind::Silent => silent(&target, &counts).await,
+                OverloadKind::Idle => idle(&target, &counts, &gates).await,
+                OverloadKind::SlowReaders => slow_reader(&target, &counts, image).await,
+                OverloadKind::Resets => resets(&target, &counts).await,
+                _ => empty_frames(&target, &counts).await,
             }
         });
     }
@@ -303,7 +306,7 @@ async fn apply_overload(
     })
 }
 
-async fn programs(network: &LocalNetwork, leader: usize, duration: Duration) -> anyhow::Result<OverloadCounts> {
+async fn programs(cluster: &LocalCluster, leader: usize, duration: Duration) -> anyhow::Result<OverloadCounts> {
     let options = BenchOptions {
         clients: PROGRAMS,
         duration,
@@ -312,31 +315,31 @@ async fn programs(network: &LocalNetwork, leader: usize, duration: Duration) -> 
         ..BenchOptions::new(BenchKind::Write)
     };
     let connect = ConnectOptions { connections: options.connections_per_endpoint(1), ..ConnectOptions::default() };
-    let cluster = network.connect(&connect)?;
-    let address = network.nodes().get(leader).context("no leader")?.public();
-    let report = bench::run(&cluster.only(&address).unwrap_or(cluster), &options).await?;
+    let client = cluster.connect(&connect)?;
+    let address = cluster.nodes().get(leader).context("no leader")?.public();
+    let report = bench::run(&client.only(&address).unwrap_or(client), &options).await?;
     Ok(OverloadCounts { made: report.ops, turned_away: report.errors })
 }
 
 /// Connects, sends nothing, and reconnects after the node closes the connection.
-async fn silent(door: &Door, counts: &Counts) {
+async fn silent(target: &TargetNode, counts: &Counts) {
     loop {
-        if let Ok(mut stream) = TcpStream::connect(&door.address).await {
+        if let Ok(mut stream) = TcpStream::connect(&target.address).await {
             counts.note(true, 1);
             let mut nothing = [0];
             while stream.read(&mut nothing).await.is_ok_and(|read| read > 0) {}
         }
         counts.note(false, 1);
-        tokio::time::sleep(SILENT_AGAIN).await;
+        tokio::time::sleep(RECONNECT_DELAY).await;
     }
 }
 
 /// Completes the TLS handshake with a valid certificate, and sends no request.
-async fn idle(door: &Door, counts: &Counts, gates: &tokio::sync::Semaphore) {
+async fn idle(target: &TargetNode, counts: &Counts, gates: &tokio::sync::Semaphore) {
     loop {
         let opened = {
             let _gate = gates.acquire().await;
-            door.open().await
+            target.open().await
         };
         if let Ok(mut connection) = opened {
             counts.note(true, 1);
@@ -344,17 +347,17 @@ async fn idle(door: &Door, counts: &Counts, gates: &tokio::sync::Semaphore) {
             while connection.read(&mut answers).await.is_ok_and(|read| read > 0) {}
         }
         counts.note(false, 1);
-        tokio::time::sleep(SILENT_AGAIN).await;
+        tokio::time::sleep(RECONNECT_DELAY).await;
     }
 }
 
 /// Requests a large image many times, and never reads the responses.
-async fn slow_reader(door: &Door, counts: &Counts, image: Id) {
+async fn slow_reader(target: &TargetNode, counts: &Counts, image: Id) {
     let asked = async {
-        let mut speaker = door.speak_only().await?;
+        let mut writer = target.open_http2_write_only().await?;
         let request = v1::ReadImageRequest { read: Some(LOCAL), image_id: image.to_wire(), ..Default::default() };
-        speaker.ask(&request, READS).await?;
-        Ok::<_, hostile::Fault>(speaker)
+        writer.send_requests(&request, READS).await?;
+        Ok::<_, hostile::ConnectionError>(writer)
     };
     let asked = asked.await;
     counts.note(asked.is_ok(), u64::from(READS));
@@ -363,30 +366,33 @@ async fn slow_reader(door: &Door, counts: &Counts, image: Id) {
 }
 
 /// Opens a connection. On failure it counts a rejection, pauses briefly and returns `None`.
-async fn speaker(door: &Door, counts: &Counts) -> Option<hostile::FrameWriter<tokio::io::WriteHalf<ClientConnection>>> {
-    let speaker = door.speak().await.ok();
-    if speaker.is_none() {
+async fn connect_writer(
+    target: &TargetNode,
+    counts: &Counts,
+) -> Option<hostile::FrameWriter<tokio::io::WriteHalf<ClientConnection>>> {
+    let writer = target.open_http2().await.ok();
+    if writer.is_none() {
         counts.note(false, 1);
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
-    speaker
+    writer
 }
 
-async fn resets(door: &Door, counts: &Counts) {
+async fn resets(target: &TargetNode, counts: &Counts) {
     loop {
-        let Some(mut speaker) = speaker(door, counts).await else { continue };
-        while speaker.reset(RESETS_AT_ONCE).await.is_ok() {
+        let Some(mut writer) = connect_writer(target, counts).await else { continue };
+        while writer.reset(RESETS_AT_ONCE).await.is_ok() {
             counts.note(true, u64::from(RESETS_AT_ONCE));
         }
         counts.note(false, 1);
     }
 }
 
-async fn empty_frames(door: &Door, counts: &Counts) {
+async fn empty_frames(target: &TargetNode, counts: &Counts) {
     loop {
-        let Some(mut speaker) = speaker(door, counts).await else { continue };
-        if let Ok(stream) = speaker.begin_empty() {
-            while speaker.empty(stream, EMPTY_AT_ONCE).await.is_ok() {
+        let Some(mut writer) = connect_writer(target, counts).await else { continue };
+        if let Ok(stream) = writer.begin_empty() {
+            while writer.empty(stream, EMPTY_AT_ONCE).await.is_ok() {
                 counts.note(true, u64::from(EMPTY_AT_ONCE));
             }
         }
@@ -394,8 +400,8 @@ async fn empty_frames(door: &Door, counts: &Counts) {
     }
 }
 
-fn line(phase: &Phase) -> String {
-    let most = phase.resident_bytes.values().copied().max().unwrap_or(0) >> 20;
+fn format_phase(phase: &Phase) -> String {
+    let peak = phase.resident_bytes.values().copied().max().unwrap_or(0) >> 20;
     let elections = match phase.elections {
         0 => String::new(),
         count => format!("  {count} elections"),
@@ -407,7 +413,7 @@ fn line(phase: &Phase) -> String {
         phase.turned_away,
         phase.acknowledged,
         phase.silence_ms,
-        most,
+        peak,
         if phase.held { "" } else { "  FAILED" }
     )
 }

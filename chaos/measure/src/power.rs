@@ -5,18 +5,19 @@
 //! With `--lie`, every disk fakes its syncs. That run must fail, which shows that the checks detect lost writes.
 
 use anyhow::Context;
-use plantao_chaos_common::aftermath::{self, FinalChecks};
-use plantao_chaos_common::disks::{LossyDisk, lacks};
-use plantao_chaos_common::ground::{
-    CommandRun, CommonOptions, Workspace, exit, median_and_worst, millis, say, until_signal,
+use plantao_chaos_common::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, millis, print_line, until_signal,
 };
+use plantao_chaos_common::disks::{LossyDisk, missing_prerequisite};
+use plantao_chaos_common::final_checks;
+use plantao_chaos_common::final_checks::FinalChecks;
 use plantao_chaos_common::seed::SeededRng;
-use plantao_chaos_common::wires::SetupError;
+use plantao_chaos_common::virtual_network::SetupError;
 use plantao_client::ConnectOptions;
-use plantao_node_data::archive::{Loss, Secret, Sources, replay, scratch_state};
-use plantao_node_local::local_network::load::{Load, LoadOptions, Work};
-use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
-use plantao_node_store::crypto::RecoveryPhrase;
+use plantao_node_local::local_cluster::load::{Load, LoadOptions, WriteMix};
+use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
+use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LossPolicy, replay, scratch_state};
+use plantao_node_store::crypto::RecoveryKey;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fs;
@@ -25,13 +26,13 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// The minimum number of acknowledged writes between two cuts.
-const FLOWING: usize = 40;
+const WRITES_BETWEEN_FAULTS: usize = 40;
 /// The limit of a random extra delay before a cut, so that cuts hit any point of the work.
-const LONGER_MAX: Duration = Duration::from_millis(600);
+const CUT_DELAY_MAX: Duration = Duration::from_millis(600);
 /// All acknowledged writes are checked after this many cuts.
-const LOOK_EVERY: u32 = 25;
+const CHECK_EVERY: u32 = 25;
 /// Progress is printed after this many cuts.
-const SAY_EVERY: u32 = 10;
+const PROGRESS_EVERY: u32 = 10;
 /// A node logs this text when its rows did not survive.
 const SET_ASIDE: &str = "the state was set aside";
 
@@ -95,36 +96,36 @@ pub fn run(arguments: &Power) -> CommandRun<'_> {
 }
 
 /// Fields drop in declaration order, so the nodes stop before their disks are unmounted.
-struct Clinic {
-    network: LocalNetwork,
+struct LossyDiskCluster {
+    cluster: LocalCluster,
     disks: Vec<LossyDisk>,
 }
 
-impl Clinic {
+impl LossyDiskCluster {
     async fn make(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Self> {
-        if let Some(lack) = lacks() {
+        if let Some(lack) = missing_prerequisite() {
             return Err(
-                SetupError::Refused { command: "chaos power".to_owned(), said: format!("it needs {lack}") }.into()
+                SetupError::Refused { command: "chaos power".to_owned(), stderr: format!("it needs {lack}") }.into()
             );
         }
         let name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-        let mut options = NetworkOptions::clinic(workspace.program.clone(), name, arguments.timers);
+        let mut options = ClusterOptions::clinic(workspace.program.clone(), name, arguments.timers);
         // Makes snapshots and archive runs small and frequent, so that cuts interrupt them too.
         options.settings = vec!["raft.snapshot_entries=700".to_owned(), "archive.interval=1s".to_owned()];
-        let network = LocalNetwork::begin(&workspace.directory, &options)?;
-        let mut clinic = Self { network, disks: Vec::new() };
+        let cluster = LocalCluster::begin(&workspace.directory, &options)?;
+        let mut testbed = Self { cluster, disks: Vec::new() };
         for spec in options.nodes {
-            let at = clinic.network.place(spec)?;
-            let data = clinic.network.nodes()[at].data_dir().to_owned();
+            let at = testbed.cluster.prepare_on_loopback(spec)?;
+            let data = testbed.cluster.nodes()[at].data_dir().to_owned();
             let mut disk = LossyDisk::mount(&data, arguments.seed.wrapping_mul(31).wrapping_add(at as u64))?;
-            disk.order(&format!("sync-ms 0 {}", arguments.sync_ms))?;
-            clinic.disks.push(disk);
-            clinic.network.admit(at).await?;
-            clinic.network.start(at).await?;
-            clinic.network.settle().await?;
+            disk.send_command(&format!("sync-ms 0 {}", arguments.sync_ms))?;
+            testbed.disks.push(disk);
+            testbed.cluster.admit(at).await?;
+            testbed.cluster.start(at).await?;
+            testbed.cluster.settle().await?;
         }
-        clinic.network.publish()?;
-        Ok(clinic)
+        testbed.cluster.write_node_list()?;
+        Ok(testbed)
     }
 
     /// Kills every process, then makes every disk lose power.
@@ -134,7 +135,7 @@ impl Clinic {
         rng: &mut SeededRng,
         unsynced: &mut BTreeMap<String, u64>,
     ) -> anyhow::Result<()> {
-        self.network.kill_all().await?;
+        self.cluster.kill_all().await?;
         for disk in &mut self.disks {
             let keep = match rng.below(3) {
                 _ if arguments.lie => "nothing",
@@ -143,16 +144,16 @@ impl Clinic {
                 _ if arguments.holes => "holes",
                 _ => "any",
             };
-            for (name, count) in disk.order(&format!("lose-power {keep}"))? {
+            for (name, count) in disk.send_command(&format!("lose-power {keep}"))? {
                 *unsynced.entry(name).or_default() += count;
             }
-            disk.order("heal")?;
+            disk.send_command("heal")?;
         }
         Ok(())
     }
 
     fn set_aside(&self) -> anyhow::Result<BTreeMap<String, u64>> {
-        let nodes = self.network.nodes().iter();
+        let nodes = self.cluster.nodes().iter();
         let counted = nodes.map(|node| {
             let log = fs::read(node.log()).with_context(|| format!("cannot read {}", node.log().display()))?;
             let count = String::from_utf8_lossy(&log).lines().filter(|line| line.contains(SET_ASIDE)).count();
@@ -163,31 +164,31 @@ impl Clinic {
 }
 
 async fn measure(arguments: &Power, workspace: &Workspace) -> anyhow::Result<ExitCode> {
-    let begun = Instant::now();
-    let mut clinic = Clinic::make(arguments, workspace).await?;
-    let cluster = clinic.network.connect(&ConnectOptions::default())?;
+    let began = Instant::now();
+    let mut testbed = LossyDiskCluster::make(arguments, workspace).await?;
+    let client = testbed.cluster.connect(&ConnectOptions::default())?;
     let load =
-        LoadOptions { work: Work::Contended, every: Duration::from_millis(arguments.every_ms), in_flight_max: 64 };
-    let load = Load::start(&cluster, &load).await?;
+        LoadOptions { work: WriteMix::Contended, every: Duration::from_millis(arguments.every_ms), in_flight_max: 64 };
+    let load = Load::start(&client, &load).await?;
     let (seed, lie) = (arguments.seed, arguments.lie);
-    say(&format!(
+    print_line(&format!(
         "{} times no power on any node, {} timers, seed {seed}{}",
         arguments.times,
         arguments.timers.as_str(),
         if lie { ", disks that lie" } else { "" }
     ));
     let mut figures = Figures { schema_version: 1, seed, lie, ..Figures::default() };
-    let mut rng = SeededRng::of(seed, 0x00_90_3e_12);
+    let mut rng = SeededRng::new(seed, 0x00_90_3e_12);
     let (mut restarts, mut firsts) = (Vec::new(), Vec::new());
     for nth in 1..=arguments.times {
         if lie {
-            clinic.disks.iter_mut().try_for_each(|disk| disk.order("lie").map(drop))?;
+            testbed.disks.iter_mut().try_for_each(|disk| disk.send_command("lie").map(drop))?;
         }
-        load.acknowledged_after(Instant::now(), FLOWING).await?;
-        tokio::time::sleep(rng.between(Duration::ZERO, LONGER_MAX)).await;
-        clinic.cut(arguments, &mut rng, &mut figures.unsynced).await?;
+        load.acknowledged_after(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
+        tokio::time::sleep(rng.between(Duration::ZERO, CUT_DELAY_MAX)).await;
+        testbed.cut(arguments, &mut rng, &mut figures.unsynced).await?;
         figures.cuts += 1;
-        match clinic.network.start_all().await {
+        match testbed.cluster.start_all().await {
             Ok(took) => restarts.extend(took.into_iter().max().map(millis)),
             Err(error) => {
                 figures.not_started = Some(error.to_string());
@@ -197,21 +198,21 @@ async fn measure(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Exi
         let started = Instant::now();
         load.acknowledged_after(started, 1).await?;
         firsts.push(millis(started.elapsed()));
-        if nth % SAY_EVERY == 0 {
-            let (ledger, seconds) = (load.ledger(), begun.elapsed().as_secs());
+        if nth % PROGRESS_EVERY == 0 {
+            let (ledger, seconds) = (load.ledger(), began.elapsed().as_secs());
             let (restart, first) = (restarts.last().unwrap_or(&0), firsts.last().unwrap_or(&0));
             let acknowledged = ledger.acknowledged.len();
-            say(&format!(
+            print_line(&format!(
                 "{nth:>4}  {acknowledged} acknowledged, ready in {restart} ms, writes {first} ms later, {seconds} s"
             ));
         }
-        if (lie || nth % LOOK_EVERY == 0) && nth != arguments.times {
+        if (lie || nth % CHECK_EVERY == 0) && nth != arguments.times {
             let ledger = load.ledger();
-            load.rest(true);
-            let found = aftermath::acknowledged(&clinic.network, &cluster, load.stage(), &ledger).await?;
-            load.rest(false);
+            load.set_paused(true);
+            let found = final_checks::acknowledged(&testbed.cluster, &client, load.stage(), &ledger).await?;
+            load.set_paused(false);
             if found.values().any(|report| report.missing + report.different > 0) {
-                say(&format!("{nth:>4}  writes are lost: no further cut"));
+                print_line(&format!("{nth:>4}  writes are lost: no further cut"));
                 break;
             }
         }
@@ -220,29 +221,34 @@ async fn measure(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Exi
         (median_and_worst(restarts.into_iter()), median_and_worst(firsts.into_iter()));
     if figures.not_started.is_none() {
         let (stage, ledger) = load.stop().await?;
-        figures.aftermath = FinalChecks::of(&clinic.network, &cluster, &stage, ledger).await?;
-        let index = clinic.network.digests().await?.iter().map(|one| one.applied_index).min().unwrap_or(0);
-        clinic.network.stop_all().await?;
-        for node in clinic.network.nodes() {
-            let (data, paper) = (node.data_dir().to_owned(), clinic.network.recovery_file());
+        figures.aftermath = FinalChecks::of(&testbed.cluster, &client, &stage, ledger).await?;
+        let index = testbed.cluster.digests().await?.iter().map(|one| one.applied_index).min().unwrap_or(0);
+        testbed.cluster.stop_all().await?;
+        for node in testbed.cluster.nodes() {
+            let (data, recovery_key) = (node.data_dir().to_owned(), testbed.cluster.recovery_file());
             let scratch = workspace.directory.join(format!("replay-{}", node.name()));
-            let replayed = tokio::task::spawn_blocking(move || replay_archive(&data, &paper, &scratch, index)).await?;
+            let replayed =
+                tokio::task::spawn_blocking(move || replay_archive(&data, &recovery_key, &scratch, index)).await?;
             figures.archive_faults.extend(replayed.err().map(|error| format!("{}: {error:#}", node.name())));
         }
     }
-    figures.set_aside = clinic.set_aside()?;
-    figures.took_ms = millis(begun.elapsed());
-    figures.held = figures.not_started.is_none() && figures.aftermath.holds() && figures.archive_faults.is_empty();
-    conclude(&figures);
+    figures.set_aside = testbed.set_aside()?;
+    figures.took_ms = millis(began.elapsed());
+    figures.held = figures.not_started.is_none() && figures.aftermath.passed() && figures.archive_faults.is_empty();
+    print_summary(&figures);
     arguments.common.write(&figures)?;
-    Ok(exit(figures.held))
+    Ok(exit_code(figures.held))
 }
 
 /// Replays a node's archive, and compares the rows with the digest that the node recorded at each archive run. Blocks.
-fn replay_archive(data: &Path, paper: &Path, scratch: &Path, index: u64) -> anyhow::Result<()> {
-    let secret = Secret::Paper(RecoveryPhrase::parse(fs::read_to_string(paper)?.trim())?);
-    let sources =
-        Sources::open(tokio::runtime::Handle::current(), &[data.display().to_string()], secret, Loss::Refuse)?;
+fn replay_archive(data: &Path, recovery_key: &Path, scratch: &Path, index: u64) -> anyhow::Result<()> {
+    let secret = ArchiveSecret::RecoveryKey(RecoveryKey::parse(fs::read_to_string(recovery_key)?.trim())?);
+    let sources = ArchiveSources::open(
+        tokio::runtime::Handle::current(),
+        &[data.display().to_string()],
+        secret,
+        LossPolicy::Refuse,
+    )?;
     let state = scratch_state(scratch, sources.cluster()).map_err(anyhow::Error::from_boxed)?;
     let replayed = replay(&sources, None, &*state, &|_| ())?;
     sources.check_loss()?;
@@ -253,24 +259,29 @@ fn replay_archive(data: &Path, paper: &Path, scratch: &Path, index: u64) -> anyh
     Ok(())
 }
 
-fn conclude(figures: &Figures) {
+fn print_summary(figures: &Figures) {
     let unsynced: Vec<String> = figures.unsynced.iter().map(|(name, count)| format!("{name} {count}")).collect();
-    say(&format!("{} cuts in {} s; unsynced changes: {}", figures.cuts, figures.took_ms / 1_000, unsynced.join(", ")));
+    print_line(&format!(
+        "{} cuts in {} s; unsynced changes: {}",
+        figures.cuts,
+        figures.took_ms / 1_000,
+        unsynced.join(", ")
+    ));
     let ((restart, restart_worst), (first, first_worst)) = (figures.restart_ms, figures.first_write_ms);
-    say(&format!(
+    print_line(&format!(
         "all ready after {restart} ms in the median, {restart_worst} ms at worst; the first write {first} ms and {first_worst} \
          ms later"
     ));
     let aside: Vec<String> = figures.set_aside.iter().map(|(node, count)| format!("{node} {count}")).collect();
-    say(&format!("starts that did not trust their own rows: {}", aside.join(", ")));
+    print_line(&format!("starts that did not trust their own rows: {}", aside.join(", ")));
     if let Some(why) = &figures.not_started {
-        say(&format!("a node did not start after a cut: FAILED: {why}"));
+        print_line(&format!("a node did not start after a cut: FAILED: {why}"));
         return;
     }
-    figures.aftermath.say();
-    say(&format!("archives that do not rebuild the rows: {}", figures.archive_faults.len()));
-    figures.archive_faults.iter().for_each(|fault| say(fault));
+    figures.aftermath.print();
+    print_line(&format!("archives that do not rebuild the rows: {}", figures.archive_faults.len()));
+    figures.archive_faults.iter().for_each(|fault| print_line(fault));
     if !figures.held {
-        say("VIOLATION");
+        print_line("VIOLATION");
     }
 }

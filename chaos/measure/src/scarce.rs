@@ -6,18 +6,19 @@
 //! writes flow ─► nothing left for one node, and callers that want more of it ─► given back ─► started again if it ended
 //! ```
 
-pub use crate::group::NoGroups;
+pub use crate::cgroup::CgroupsUnavailable;
 
-use crate::group::Group;
+use crate::cgroup::Cgroup;
 use anyhow::Context;
-use plantao_chaos_common::aftermath::FinalChecks;
-use plantao_chaos_common::ground::{
-    CommandRun, CommonOptions, Workspace, exit, millis, pass_or_fail, say, until_signal,
+use plantao_chaos_common::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
 };
+use plantao_chaos_common::final_checks::FinalChecks;
 use plantao_client::ConnectOptions;
-use plantao_client::bench::{self, BenchKind, BenchOptions};
-use plantao_node_local::local_network::load::{Load, LoadOptions};
-use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Node, Timers};
+use plantao_node_local::local_cluster::load::{Load, LoadOptions};
+use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Timers};
+use plantao_synthetic::bench;
+use plantao_synthetic::bench::{BenchKind, BenchOptions};
 use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 use serde::Serialize;
 use std::fs;
@@ -38,9 +39,9 @@ const CALLERS: usize = 256;
 const PROGRAMS: usize = 128;
 /// The longest allowed pause in writes, whichever node is starved: one failover together with a node's restart.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Acknowledged writes between two phases.
-const FLOWING: usize = 200;
+const WRITES_BETWEEN_FAULTS: usize = 200;
 
 /// The options of the command.
 #[derive(Debug, clap::Args)]
@@ -112,71 +113,72 @@ pub fn run(arguments: &Scarce) -> CommandRun<'_> {
 
 async fn measure(arguments: &Scarce, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     // Fails early, before a cluster is created, if control groups are unavailable.
-    drop((Group::for_threads()?, Group::for_memory("scarce")?));
+    drop((Cgroup::for_threads()?, Cgroup::for_memory("scarce")?));
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
-    let mut network = LocalNetwork::create(&workspace.directory, &options).await?;
-    let cluster = network.connect(&ConnectOptions::default())?;
+    let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
+    let mut local_cluster = LocalCluster::create(&workspace.directory, &options).await?;
+    let cluster = local_cluster.connect(&ConnectOptions::default())?;
     let load = Load::start(&cluster, &LoadOptions::default()).await?;
-    say(&format!("phases of {} s, wan timers", arguments.seconds));
-    say("nothing left of   node       role      acknowledged  longest silence  the node");
+    print_line(&format!("phases of {} s, wan timers", arguments.seconds));
+    print_line("nothing left of   node       role      acknowledged  longest silence  the node");
     let mut phases = Vec::new();
     for shortage in Shortage::ALL {
         for leads in [true, false] {
-            let phase = phase(&mut network, &load, shortage, leads, Duration::from_secs(arguments.seconds)).await?;
-            say(&line(&phase));
+            let phase =
+                phase(&mut local_cluster, &load, shortage, leads, Duration::from_secs(arguments.seconds)).await?;
+            print_line(&format_phase(&phase));
             phases.push(phase);
         }
     }
     let (stage, ledger) = load.stop().await?;
-    let aftermath = FinalChecks::of(&network, &cluster, &stage, ledger).await?;
+    let aftermath = FinalChecks::of(&local_cluster, &cluster, &stage, ledger).await?;
     let figures = Figures {
         schema_version: 1,
         seconds: arguments.seconds,
-        held: phases.iter().all(|phase| phase.held) && aftermath.holds(),
+        held: phases.iter().all(|phase| phase.held) && aftermath.passed(),
         phases,
         aftermath,
     };
-    figures.aftermath.say();
-    say(&format!("the others went on, and it came back by itself: {}", pass_or_fail(figures.held)));
+    figures.aftermath.print();
+    print_line(&format!("the others went on, and it came back by itself: {}", pass_or_fail(figures.held)));
     arguments.common.write(&figures)?;
-    network.stop_all().await?;
-    Ok(exit(figures.held))
+    local_cluster.stop_all().await?;
+    Ok(exit_code(figures.held))
 }
 
 async fn phase(
-    network: &mut LocalNetwork,
+    cluster: &mut LocalCluster,
     load: &Load,
     shortage: Shortage,
     leads: bool,
     length: Duration,
 ) -> anyhow::Result<Phase> {
-    load.acknowledged_after(Instant::now(), FLOWING).await?;
-    let leader = network.leader().await?;
-    let units = network.nodes().iter().enumerate().filter(|(_, node)| node.spec().keyed);
+    load.acknowledged_after(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
+    let leader = cluster.leader().await?;
+    let units = cluster.nodes().iter().enumerate().filter(|(_, node)| node.spec().keyed);
     let other = units.map(|(at, _)| at).find(|at| *at != leader).context("a network of one unit")?;
     let at = if leads { leader } else { other };
-    let node = &network.nodes()[at];
+    let node = &cluster.nodes()[at];
     let (name, pid, log) = (node.name().to_owned(), pid_of(node)?, node.log().to_owned());
-    let told_before = fs::metadata(&log)?.len();
+    let log_offset = fs::metadata(&log)?.len();
     let began = Instant::now();
     let squeeze = ResourceLimit::begin(shortage, pid)?;
-    let mut wanting = start_load(network, node)?;
+    let mut wanting = start_load(cluster, node)?;
     let mut fallen = Vec::new();
     while began.elapsed() < length {
-        tokio::time::sleep(LOOK_EVERY).await;
-        fallen.extend(network.fallen());
+        tokio::time::sleep(POLL_INTERVAL).await;
+        fallen.extend(cluster.crashed_nodes());
     }
     wanting.shutdown().await;
     squeeze.end()?;
-    fallen.extend(network.fallen());
+    fallen.extend(cluster.crashed_nodes());
     let ended = fallen.contains(&at);
     let others_ended = fallen.iter().filter(|it| **it != at).count();
-    let said = if ended { last_error_line(&log, told_before)? } else { None };
-    let restart_ms = if ended { Some(millis(network.start(at).await?)) } else { None };
+    let said = if ended { last_error_line(&log, log_offset)? } else { None };
+    let restart_ms = if ended { Some(millis(cluster.start(at).await?)) } else { None };
     let over = Instant::now();
-    load.acknowledged_after(over, FLOWING).await?;
-    network.settle().await?;
+    load.acknowledged_after(over, WRITES_BETWEEN_FAULTS).await?;
+    cluster.settle().await?;
     let ledger = load.ledger();
     let silence = ledger.interruption(began).context("no writes around the phase")?.length();
     let acknowledged = ledger.acknowledged.iter().filter(|done| done.at > began && done.at <= over).count() as u64;
@@ -195,7 +197,7 @@ async fn phase(
 }
 
 /// Starts clients that load the node, so that it needs more resources.
-fn start_load(network: &LocalNetwork, node: &Node) -> anyhow::Result<JoinSet<()>> {
+fn start_load(cluster: &LocalCluster, node: &Node) -> anyhow::Result<JoinSet<()>> {
     let mut wanting = JoinSet::new();
     for _ in 0..CALLERS {
         let address = node.public();
@@ -205,12 +207,12 @@ fn start_load(network: &LocalNetwork, node: &Node) -> anyhow::Result<JoinSet<()>
                     let mut nothing = [0];
                     while stream.read(&mut nothing).await.is_ok_and(|read| read > 0) {}
                 }
-                tokio::time::sleep(LOOK_EVERY).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         });
     }
-    let cluster = network.connect(&ConnectOptions::default())?;
-    let cluster = cluster.only(&node.public()).context("the node is none that programs call")?;
+    let client = cluster.connect(&ConnectOptions::default())?;
+    let client = client.only(&node.public()).context("the node is none that programs call")?;
     let options = BenchOptions {
         clients: PROGRAMS,
         duration: Duration::from_secs(600),
@@ -219,7 +221,7 @@ fn start_load(network: &LocalNetwork, node: &Node) -> anyhow::Result<JoinSet<()>
     };
     wanting.spawn(async move {
         // The benchmark runs until it fails or the phase ends.
-        let _ = bench::run(&cluster, &options).await;
+        let _ = bench::run(&client, &options).await;
     });
     Ok(wanting)
 }
@@ -228,7 +230,10 @@ fn start_load(network: &LocalNetwork, node: &Node) -> anyhow::Result<JoinSet<()>
 fn last_error_line(log: &Path, after: u64) -> anyhow::Result<Option<String>> {
     let text = fs::read_to_string(log)?;
     let new = usize::try_from(after).ok().and_then(|after| text.get(after..)).unwrap_or(&text);
-    Ok(new.lines().rfind(|line| line.contains("plantaod:") || line.contains("ERROR")).map(ToOwned::to_owned))
+    Ok(new
+        .lines()
+        .rfind(|format_phase| format_phase.contains("plantaod:") || format_phase.contains("ERROR"))
+        .map(ToOwned::to_owned))
 }
 
 fn pid_of(node: &Node) -> anyhow::Result<u32> {
@@ -238,7 +243,7 @@ fn pid_of(node: &Node) -> anyhow::Result<u32> {
 /// A resource limit on a node, in force until `end` lifts it.
 enum ResourceLimit {
     Descriptors { pid: Pid, before: Rlimit },
-    Group(Group),
+    Group(Cgroup),
 }
 
 impl ResourceLimit {
@@ -253,8 +258,8 @@ impl ResourceLimit {
             return Ok(Self::Descriptors { pid: number, before });
         }
         let group =
-            if matches!(shortage, Shortage::Memory) { Group::for_memory("scarce") } else { Group::for_threads() }?;
-        group.take(pid)?;
+            if matches!(shortage, Shortage::Memory) { Cgroup::for_memory("scarce") } else { Cgroup::for_threads() }?;
+        group.add_process(pid)?;
         let threads = entries("task")?.saturating_add(THREADS_LEFT);
         group.limit(if shortage == Shortage::Threads { threads } else { MEMORY_LEFT })?;
         Ok(Self::Group(group))
@@ -272,7 +277,7 @@ impl ResourceLimit {
     }
 }
 
-fn line(phase: &Phase) -> String {
+fn format_phase(phase: &Phase) -> String {
     let ended = match phase.restart_ms {
         Some(restart_ms) => {
             let why = phase.said.as_deref().unwrap_or("without a word");

@@ -6,12 +6,13 @@
 //! ```
 
 use anyhow::Context;
-use plantao_chaos_common::ground::{
-    CommandRun, CommonOptions, Workspace, exit, millis, pass_or_fail, say, until_signal,
+use plantao_chaos_common::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
 };
 use plantao_client::ConnectOptions;
-use plantao_client::bench::{self, BenchKind, BenchOptions};
-use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Node, Timers};
+use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Timers};
+use plantao_synthetic::bench;
+use plantao_synthetic::bench::{BenchKind, BenchOptions};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fs;
@@ -27,7 +28,7 @@ const RUN: Duration = Duration::from_secs(10);
 /// A node has caught up when it lags by at most this many entries.
 const CAUGHT_UP: u64 = 100;
 const CATCH_UP_MAX: Duration = Duration::from_secs(1_800);
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// A node may use `DISK_FACTOR_MAX` the smallest size of rows plus snapshot on any node, plus `DISK_SLACK_BYTES` for the log between two
 /// snapshots and for data that the engine has not compacted yet.
 const DISK_FACTOR_MAX: u64 = 2;
@@ -45,13 +46,13 @@ pub struct Straggler {
 
 /// The disk usage of a node, in bytes.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
-struct Disk {
+struct DiskUsage {
     log: u64,
     state: u64,
     snapshots: u64,
 }
 
-impl Disk {
+impl DiskUsage {
     fn of(node: &Node) -> Self {
         let bytes = |name: &str| bytes_below(&node.data_dir().join(name));
         Self { log: bytes("log"), state: bytes("state"), snapshots: bytes("snapshots") }
@@ -78,8 +79,8 @@ struct Figures {
     /// The entries committed under the ordinary load while the node caught up.
     writes_meanwhile: u64,
     /// Each node's disk usage when the off-site node restarts; the next field has the usage after it caught up.
-    disk_before: BTreeMap<String, Disk>,
-    disk_after: BTreeMap<String, Disk>,
+    disk_before: BTreeMap<String, DiskUsage>,
+    disk_after: BTreeMap<String, DiskUsage>,
     digests_equal: bool,
     held: bool,
 }
@@ -93,57 +94,60 @@ pub fn run(arguments: &Straggler) -> CommandRun<'_> {
 
 async fn measure(arguments: &Straggler, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = NetworkOptions::clinic(workspace.program.clone(), name, Timers::Wan);
-    let mut network = LocalNetwork::create(&workspace.directory, &options).await?;
+    let options = ClusterOptions::clinic(workspace.program.clone(), name, Timers::Wan);
+    let mut cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let away =
-        network.nodes().iter().position(|node| !node.spec().keyed).context("a network without an off-site node")?;
-    let begun_at = committed(&network).await?;
-    network.stop(away).await?;
-    say(&format!("{} is away while {PROGRAMS} programs write", network.nodes()[away].name()));
+        cluster.nodes().iter().position(|node| !node.spec().keyed).context("a network without an off-site node")?;
+    let begun_at = committed(&cluster).await?;
+    cluster.stop(away).await?;
+    print_line(&format!("{} is away while {PROGRAMS} programs write", cluster.nodes()[away].name()));
     let began = Instant::now();
     let mut behind = 0;
     while behind < arguments.entries {
         let run = BenchOptions { duration: RUN, warmup: Duration::ZERO, ..options_of(PROGRAMS) };
-        let report = bench::run(&network.connect(&ConnectOptions::default())?, &run).await?;
-        behind = committed(&network).await?.saturating_sub(begun_at);
-        say(&format!("{behind:>9} of {} entries, {:>6.0} writes a second", arguments.entries, report.ops_per_second));
+        let report = bench::run(&cluster.connect(&ConnectOptions::default())?, &run).await?;
+        behind = committed(&cluster).await?.saturating_sub(begun_at);
+        print_line(&format!(
+            "{behind:>9} of {} entries, {:>6.0} writes a second",
+            arguments.entries, report.ops_per_second
+        ));
     }
     let writes_per_second = behind as f64 / began.elapsed().as_secs_f64();
-    let disk_before = disks(&network);
-    say_disks("it comes back", &disk_before);
-    let start_ms = millis(network.start(away).await?);
+    let disk_before = disks(&cluster);
+    print_disks("it comes back", &disk_before);
+    let start_ms = millis(cluster.start(away).await?);
     let returned = Instant::now();
-    let cluster = network.connect(&ConnectOptions::default())?;
+    let client = cluster.connect(&ConnectOptions::default())?;
     let later = BenchOptions { duration: CATCH_UP_MAX, warmup: Duration::ZERO, ..options_of(PROGRAMS_LATER) };
-    let ordinary = tokio::spawn(async move { bench::run(&cluster, &later).await });
-    let written_before = committed(&network).await?;
-    let name = network.nodes()[away].name().to_owned();
+    let ordinary = tokio::spawn(async move { bench::run(&client, &later).await });
+    let written_before = committed(&cluster).await?;
+    let name = cluster.nodes()[away].name().to_owned();
     let mut told = Instant::now();
     loop {
-        tokio::time::sleep(LOOK_EVERY).await;
-        let left = network.behind().await?.get(&name).copied();
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let left = cluster.lags().await?.get(&name).copied();
         if left.is_some_and(|left| left <= CAUGHT_UP) {
             break;
         }
         anyhow::ensure!(returned.elapsed() < CATCH_UP_MAX, "it has not caught up within {CATCH_UP_MAX:?}");
-        anyhow::ensure!(network.fallen().is_empty(), "a node ended by itself");
+        anyhow::ensure!(cluster.crashed_nodes().is_empty(), "a node ended by itself");
         if told.elapsed() > RUN {
             told = Instant::now();
-            say(&format!("{:>9} entries behind", left.unwrap_or(behind)));
+            print_line(&format!("{:>9} entries behind", left.unwrap_or(behind)));
         }
     }
     let catch_up_ms = millis(returned.elapsed());
-    let writes_meanwhile = committed(&network).await?.saturating_sub(written_before);
+    let writes_meanwhile = committed(&cluster).await?.saturating_sub(written_before);
     ordinary.abort();
-    network.settle().await?;
-    let digests = network.digests().await?;
+    cluster.settle().await?;
+    let digests = cluster.digests().await?;
     let digests_equal =
         digests.windows(2).all(|pair| pair[0].content == pair[1].content && pair[0].chain == pair[1].chain);
-    let disk_after = disks(&network);
-    say_disks("it has caught up", &disk_after);
+    let disk_after = disks(&cluster);
+    print_disks("it has caught up", &disk_after);
     // All nodes hold the same rows, in two different engines, so the smallest size is the baseline.
     let live = disk_after.values().map(|disk| disk.state + disk.snapshots).min().unwrap_or(0);
-    let is_bounded = |disks: &BTreeMap<String, Disk>| disks.values().all(|disk| disk.is_bounded(live));
+    let is_bounded = |disks: &BTreeMap<String, DiskUsage>| disks.values().all(|disk| disk.is_bounded(live));
     let figures = Figures {
         schema_version: 1,
         behind,
@@ -156,7 +160,7 @@ async fn measure(arguments: &Straggler, workspace: &Workspace) -> anyhow::Result
         disk_before,
         disk_after,
     };
-    say(&format!(
+    print_line(&format!(
         "{} entries behind, ready in {} ms, caught up after {:.1} s, {} entries committed meanwhile; copies equal: {}; disks: {}",
         figures.behind,
         figures.start_ms,
@@ -166,23 +170,23 @@ async fn measure(arguments: &Straggler, workspace: &Workspace) -> anyhow::Result
         pass_or_fail(figures.held)
     ));
     arguments.common.write(&figures)?;
-    network.stop_all().await?;
-    Ok(exit(figures.held))
+    cluster.stop_all().await?;
+    Ok(exit_code(figures.held))
 }
 
 fn options_of(clients: usize) -> BenchOptions {
     BenchOptions { clients, ..BenchOptions::new(BenchKind::Write) }
 }
 
-async fn committed(network: &LocalNetwork) -> anyhow::Result<u64> {
-    let leader = network.leader().await?;
-    let cluster = network.connect(&ConnectOptions::default())?;
-    let admin = cluster.admin_nodes().get(leader).context("a node without an admin plane")?;
+async fn committed(cluster: &LocalCluster) -> anyhow::Result<u64> {
+    let leader = cluster.leader().await?;
+    let client = cluster.connect(&ConnectOptions::default())?;
+    let admin = client.admin_nodes().get(leader).context("a node without an admin plane")?;
     Ok(admin.get_status().await?.committed_index)
 }
 
-fn disks(network: &LocalNetwork) -> BTreeMap<String, Disk> {
-    network.nodes().iter().map(|node| (node.name().to_owned(), Disk::of(node))).collect()
+fn disks(cluster: &LocalCluster) -> BTreeMap<String, DiskUsage> {
+    cluster.nodes().iter().map(|node| (node.name().to_owned(), DiskUsage::of(node))).collect()
 }
 
 /// Returns the total size of the files below `directory`. Files that vanish during the walk count as 0.
@@ -196,9 +200,9 @@ fn bytes_below(directory: &Path) -> u64 {
     sizes.sum()
 }
 
-fn say_disks(when: &str, disks: &BTreeMap<String, Disk>) {
-    say(&format!("{when:<20} MiB of log, rows, snapshots"));
+fn print_disks(when: &str, disks: &BTreeMap<String, DiskUsage>) {
+    print_line(&format!("{when:<20} MiB of log, rows, snapshots"));
     for (node, disk) in disks {
-        say(&format!("  {node:<18} {:>6} {:>6} {:>6}", disk.log >> 20, disk.state >> 20, disk.snapshots >> 20));
+        print_line(&format!("  {node:<18} {:>6} {:>6} {:>6}", disk.log >> 20, disk.state >> 20, disk.snapshots >> 20));
     }
 }

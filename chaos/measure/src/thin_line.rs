@@ -11,15 +11,17 @@
 //! ```
 
 use anyhow::{Context, bail};
-use plantao_chaos_common::ground::{
-    CommandRun, CommonOptions, Workspace, bytes, exit, median_and_worst, micros, millis, pass_or_fail, percentile, say,
-    until_signal,
+use plantao_chaos_common::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, micros, millis, parse_bytes, pass_or_fail,
+    percentile, print_line, until_signal,
 };
-use plantao_chaos_common::wires::{Line, VirtualNetwork};
-use plantao_client::bench::Gallery;
+use plantao_chaos_common::virtual_network::{LinkShape, VirtualNetwork};
 use plantao_client::{AdminNode, Cluster, ConnectOptions};
-use plantao_node_local::local_network::load::{Acknowledged, Ledger, Load, LoadOptions, Object, Stage, Work};
-use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
+use plantao_node_local::local_cluster::load::{
+    AcknowledgedWrite, Load, LoadFixture, LoadOptions, ObjectKind, WriteLedger, WriteMix,
+};
+use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
+use plantao_synthetic::bench::ImageGenerator;
 use serde::Serialize;
 use std::fs::OpenOptions;
 use std::io::Write;
@@ -41,7 +43,7 @@ const TURN: Duration = Duration::from_millis(500);
 /// The pause between turns, long enough for the response to a turn's last write to arrive.
 const TURN_GAP: Duration = Duration::from_millis(50);
 /// The interval of polling the off-site node, which is also the resolution of each measured lag.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Goal: the backlog raises the p99 latency by less than this percentage.
 const CHANGE_MAX_PERCENT: f64 = 10.0;
 /// Goal: an acknowledged write reaches the off-site node within this time.
@@ -67,7 +69,7 @@ pub struct ThinLine {
     #[arg(long, default_value = "1 Mbit/s")]
     bulk: String,
     /// Bytes of images that wait during every run with a backlog, as 200MB.
-    #[arg(long, default_value = "200MB", value_parser = bytes)]
+    #[arg(long, default_value = "200MB", value_parser = parse_bytes)]
     backlog: u64,
     /// Pairs of runs.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..=100))]
@@ -84,7 +86,7 @@ pub struct ThinLine {
 
 /// The results of one run on one cluster.
 #[derive(Debug, Serialize)]
-struct Run {
+struct RunResult {
     pair: u32,
     with_backlog: bool,
     /// The number of bookings after the warm-up.
@@ -113,7 +115,7 @@ struct Figures {
     backlog: u64,
     writes_per_second: u32,
     seconds: u64,
-    runs: Vec<Run>,
+    runs: Vec<RunResult>,
     /// The median of the runs' p99 latencies without a backlog; the next field has the median with a backlog.
     p99_without_us: u64,
     p99_with_us: u64,
@@ -129,10 +131,10 @@ struct Figures {
 }
 
 /// A cluster and its virtual network. The cluster drops first, because its processes run in the namespaces of `VirtualNetwork`.
-struct Site {
-    network: LocalNetwork,
-    cluster: Cluster,
-    _wires: VirtualNetwork,
+struct ShapedCluster {
+    cluster: LocalCluster,
+    client: Cluster,
+    _virtual_network: VirtualNetwork,
 }
 
 pub fn run(arguments: &ThinLine) -> CommandRun<'_> {
@@ -143,17 +145,20 @@ pub fn run(arguments: &ThinLine) -> CommandRun<'_> {
 }
 
 async fn measure(arguments: &ThinLine, workspace: &Workspace) -> anyhow::Result<ExitCode> {
-    let mut without = Site::make(arguments, workspace, 0, "without").await?;
-    let mut with = Site::make(arguments, workspace, 1, "with").await?;
+    let mut without = ShapedCluster::make(arguments, workspace, 0, "without").await?;
+    let mut with = ShapedCluster::make(arguments, workspace, 1, "with").await?;
     // Adds the most that the link can transfer during all runs, so that the last run still has the full backlog.
     let whole = (WARM_UP + Duration::from_secs(arguments.seconds)) * 4 * arguments.pairs;
     let stored = with.fill(arguments.backlog + whole.as_secs() * 125_000).await?;
-    say(&format!("{stored} images of {IMAGE_BYTES} bytes are on both units and wait for a line of {}", arguments.rate));
+    print_line(&format!(
+        "{stored} images of {IMAGE_BYTES} bytes are on both units and wait for a line of {}",
+        arguments.rate
+    ));
     with.wait_for_image_transfer().await?;
-    say("pair  backlog  bookings      p50      p99      max   off-site has it after      waiting");
+    print_line("pair  backlog  bookings      p50      p99      max   off-site has it after      waiting");
     let mut runs = Vec::new();
     for pair in 1..=arguments.pairs {
-        let (a, b) = (Running::start(&without, arguments).await?, Running::start(&with, arguments).await?);
+        let (a, b) = (ActiveLoad::start(&without, arguments).await?, ActiveLoad::start(&with, arguments).await?);
         alternate_load(&a.load, &b.load, WARM_UP).await;
         let begin = Instant::now();
         alternate_load(&a.load, &b.load, Duration::from_secs(arguments.seconds)).await;
@@ -164,11 +169,11 @@ async fn measure(arguments: &ThinLine, workspace: &Workspace) -> anyhow::Result<
         }
     }
     let figures = Figures::of(arguments, runs);
-    conclude(&figures);
+    print_summary(&figures);
     arguments.common.write(&figures)?;
-    with.network.stop_all().await?;
-    without.network.stop_all().await?;
-    Ok(exit(figures.held))
+    with.cluster.stop_all().await?;
+    without.cluster.stop_all().await?;
+    Ok(exit_code(figures.held))
 }
 
 /// Alternates the load between the two clusters until each has had it for `each`.
@@ -177,46 +182,49 @@ async fn alternate_load(a: &Load, b: &Load, each: Duration) {
     for turn in 0..turns {
         let order = if turn % 2 == 0 { [a, b] } else { [b, a] };
         for load in order {
-            load.rest(false);
+            load.set_paused(false);
             tokio::time::sleep(TURN).await;
-            load.rest(true);
+            load.set_paused(true);
             tokio::time::sleep(TURN_GAP).await;
         }
     }
 }
 
-impl Site {
+impl ShapedCluster {
     async fn make(arguments: &ThinLine, workspace: &Workspace, nth: u8, name: &str) -> anyhow::Result<Self> {
-        let line =
-            Line { rate: arguments.rate.clone(), burst: arguments.burst.clone(), latency: arguments.latency.clone() };
+        let line = LinkShape {
+            rate: arguments.rate.clone(),
+            burst: arguments.burst.clone(),
+            latency: arguments.latency.clone(),
+        };
         let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-        let options = NetworkOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
-        let wires = VirtualNetwork::create(nth, 3, Some(&line))?;
-        let mut network = LocalNetwork::begin(&workspace.directory.join(name), &options)?;
+        let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
+        let virtual_network = VirtualNetwork::create(nth, 3, Some(&line))?;
+        let mut local_cluster = LocalCluster::begin(&workspace.directory.join(name), &options)?;
         for (at, spec) in options.nodes.into_iter().enumerate() {
-            network.prepare(spec, wires.endpoints(at))?;
-            network.start_through(at, wires.words(at))?;
+            local_cluster.prepare(spec, virtual_network.endpoints(at))?;
+            local_cluster.set_wrapper(at, virtual_network.command_prefix(at))?;
             // The nodes at both ends of the slow link need its bandwidth cap.
             let whom = if at == OFF_SITE { "*" } else { "cofre" };
             let caps = format!("\n[links]\nbulk = \"{whom} = else {}\"\n", arguments.bulk);
-            let config = network.nodes()[at].config();
+            let config = local_cluster.nodes()[at].config();
             let written =
                 OpenOptions::new().append(true).open(config).and_then(|mut file| file.write_all(caps.as_bytes()));
             written.with_context(|| format!("cannot write {}", config.display()))?;
-            network.admit(at).await?;
-            network.start(at).await?;
-            network.settle().await?;
+            local_cluster.admit(at).await?;
+            local_cluster.start(at).await?;
+            local_cluster.settle().await?;
         }
-        let cluster = network.connect(&ConnectOptions::default())?;
-        Ok(Self { network, cluster, _wires: wires })
+        let cluster = local_cluster.connect(&ConnectOptions::default())?;
+        Ok(Self { cluster: local_cluster, client: cluster, _virtual_network: virtual_network })
     }
 
     /// Stores images that total at least `bytes`, and returns their number.
     async fn fill(&self, bytes: u64) -> anyhow::Result<u64> {
-        let stage = Stage::prepare(&self.cluster, Work::Ordinary).await?;
+        let stage = LoadFixture::prepare(&self.client, WriteMix::Ordinary).await?;
         let patient = *stage.patients().first().context("a stage without patients")?;
         let size = usize::try_from(IMAGE_BYTES)?;
-        let gallery = Arc::new(Gallery::prepare(&self.cluster, stage.unit(), patient, size).await?);
+        let gallery = Arc::new(ImageGenerator::prepare(&self.client, stage.unit(), patient, size).await?);
         let count = bytes.div_ceil(IMAGE_BYTES);
         let mut storing = JoinSet::new();
         for nth in 0..count {
@@ -224,8 +232,8 @@ impl Site {
                 storing.join_next().await.context("nothing was being stored")???;
             }
             let endpoint = usize::try_from(nth % 2)?;
-            let (cluster, gallery) = (self.cluster.spread(endpoint), Arc::clone(&gallery));
-            storing.spawn(async move { gallery.put(&cluster).await.map(drop) });
+            let (client, gallery) = (self.client.spread(endpoint), Arc::clone(&gallery));
+            storing.spawn(async move { gallery.put(&client).await.map(drop) });
         }
         while let Some(stored) = storing.join_next().await {
             stored??;
@@ -240,7 +248,7 @@ impl Site {
             if Instant::now() > deadline {
                 bail!("no image reached the off-site node within {} s", BULK_WAIT_MAX.as_secs());
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }
@@ -248,7 +256,7 @@ impl Site {
     /// Asks a unit for the bytes of images for which the off-site node has no receipt.
     async fn backlog(&self) -> anyhow::Result<u64> {
         let status = self.admin(0)?.get_status().await?;
-        let off_site = self.network.nodes()[OFF_SITE].id();
+        let off_site = self.cluster.nodes()[OFF_SITE].id();
         let copies =
             status.images.as_ref().and_then(|images| images.nodes.iter().find(|node| node.node_id == off_site));
         Ok(copies.context("a unit knows nothing of the off-site node's copies")?.backlog_bytes)
@@ -259,48 +267,48 @@ impl Site {
     }
 
     fn admin(&self, at: usize) -> anyhow::Result<&AdminNode> {
-        self.cluster.admin_nodes().get(at).context("a node without an admin plane")
+        self.client.admin_nodes().get(at).context("a node without an admin plane")
     }
 }
 
 /// A load on one cluster, and the progress that its off-site node reports during the load.
-struct Running<'a> {
-    site: &'a Site,
+struct ActiveLoad<'a> {
+    site: &'a ShapedCluster,
     load: Load,
-    applied: Applied,
+    applied: AppliedIndexPoller,
     backlog_before: u64,
     term: u64,
 }
 
-impl<'a> Running<'a> {
+impl<'a> ActiveLoad<'a> {
     /// Starts the load in the paused state.
-    async fn start(site: &'a Site, arguments: &ThinLine) -> anyhow::Result<Self> {
+    async fn start(site: &'a ShapedCluster, arguments: &ThinLine) -> anyhow::Result<Self> {
         let options = LoadOptions {
-            work: Work::Ordinary,
+            work: WriteMix::Ordinary,
             every: Duration::from_secs(1) / arguments.writes,
             ..LoadOptions::default()
         };
         let (backlog_before, term) = (site.backlog().await?, site.term().await?);
-        let applied = Applied::watch(site.admin(OFF_SITE)?.clone());
-        let load = Load::start(&site.cluster, &options).await?;
-        load.rest(true);
+        let applied = AppliedIndexPoller::watch(site.admin(OFF_SITE)?.clone());
+        let load = Load::start(&site.client, &options).await?;
+        load.set_paused(true);
         Ok(Self { site, load, applied, backlog_before, term })
     }
 
     /// Stops the load and waits for the off-site node. Only writes sent from `begin` on are measured.
-    async fn end(self, pair: u32, with_backlog: bool, begin: Instant) -> anyhow::Result<Run> {
+    async fn end(self, pair: u32, with_backlog: bool, begin: Instant) -> anyhow::Result<RunResult> {
         let (_, ledger) = self.load.stop().await?;
         let last = ledger.acknowledged.iter().map(|write| write.index).max().context("nothing was acknowledged")?;
         self.applied.reach(last).await;
         let (backlog_after, term) = (self.site.backlog().await?, self.site.term().await?);
         let seen = self.applied.stop();
-        let counted: Vec<&Acknowledged> = ledger.acknowledged.iter().filter(|write| write.sent >= begin).collect();
-        let bookings = counted.iter().filter(|write| write.object == Object::Booking);
+        let counted: Vec<&AcknowledgedWrite> = ledger.acknowledged.iter().filter(|write| write.sent >= begin).collect();
+        let bookings = counted.iter().filter(|write| write.object == ObjectKind::Booking);
         let mut times: Vec<u64> = bookings.map(|write| micros(write.at.duration_since(write.sent))).collect();
         times.sort_unstable();
         let lags = counted.iter().map(|write| millis(lag(&seen, write.index, write.at)));
         let (lag_median_ms, lag_max_ms) = median_and_worst(lags);
-        Ok(Run {
+        Ok(RunResult {
             pair,
             with_backlog,
             bookings: times.len(),
@@ -318,7 +326,7 @@ impl<'a> Running<'a> {
     }
 }
 
-fn failed(ledger: &Ledger) -> u64 {
+fn failed(ledger: &WriteLedger) -> u64 {
     ledger.failed + ledger.refused + ledger.undecided.len() as u64
 }
 
@@ -326,23 +334,23 @@ fn failed(ledger: &Ledger) -> u64 {
 type AppliedSamples = Vec<(Instant, u64)>;
 
 /// Polls the off-site node for its applied index.
-struct Applied {
+struct AppliedIndexPoller {
     seen: Arc<Mutex<AppliedSamples>>,
-    asking: JoinHandle<()>,
+    task: JoinHandle<()>,
 }
 
-impl Drop for Applied {
+impl Drop for AppliedIndexPoller {
     fn drop(&mut self) {
-        self.asking.abort();
+        self.task.abort();
     }
 }
 
-impl Applied {
+impl AppliedIndexPoller {
     fn watch(node: AdminNode) -> Self {
         let seen: Arc<Mutex<AppliedSamples>> = Arc::default();
         let into = Arc::clone(&seen);
-        let asking = tokio::spawn(async move {
-            let mut ticks = tokio::time::interval(LOOK_EVERY);
+        let task = tokio::spawn(async move {
+            let mut ticks = tokio::time::interval(POLL_INTERVAL);
             ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
             loop {
                 ticks.tick().await;
@@ -355,7 +363,7 @@ impl Applied {
                 }
             }
         });
-        Self { seen, asking }
+        Self { seen, task }
     }
 
     /// Waits until the node has applied `index`, for at most `LAG_WAIT_MAX`.
@@ -366,7 +374,7 @@ impl Applied {
             if reached >= Some(index) {
                 return;
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -382,7 +390,7 @@ fn lag(seen: &AppliedSamples, index: u64, acknowledged: Instant) -> Duration {
 }
 
 impl Figures {
-    fn of(arguments: &ThinLine, runs: Vec<Run>) -> Self {
+    fn of(arguments: &ThinLine, runs: Vec<RunResult>) -> Self {
         let p99 = |with: bool| {
             let of: Vec<u64> = runs.iter().filter(|run| run.with_backlog == with).map(|run| run.p99_us).collect();
             (median_and_worst(of.iter().copied()), of.iter().copied().min().unwrap_or(0))
@@ -426,9 +434,9 @@ fn ms(us: u64) -> f64 {
     us as f64 / 1_000.0
 }
 
-fn show(run: &Run) {
+fn show(run: &RunResult) {
     let moved = run.terms.0 != run.terms.1;
-    say(&format!(
+    print_line(&format!(
         "{:>4}  {:<7}  {:>8}  {:>7.2}  {:>7.2}  {:>7.2}  {:>7} ms, worst {:>6} ms  {:>8.1} MB{}{}",
         run.pair,
         if run.with_backlog { "with" } else { "without" },
@@ -444,8 +452,8 @@ fn show(run: &Run) {
     ));
 }
 
-fn conclude(figures: &Figures) {
-    say(&format!(
+fn print_summary(figures: &Figures) {
+    print_line(&format!(
         "p99 of bookings, median of the runs: {:.2} ms without, {:.2} ms with a backlog: {:+.1} % (below {:.0} %: {})",
         ms(figures.p99_without_us),
         ms(figures.p99_with_us),
@@ -459,14 +467,14 @@ fn conclude(figures: &Figures) {
     } else {
         ""
     };
-    say(&format!("spread of the runs without: {spread:.1} %{hint}"));
-    say(&format!(
+    print_line(&format!("spread of the runs without: {spread:.1} %{hint}"));
+    print_line(&format!(
         "acknowledged writes on the off-site node, with a backlog: after {} ms at the latest (at most {}: {})",
         figures.lag_max_ms,
         figures.lag_goal_ms,
         pass_or_fail(figures.lag_max_ms <= figures.lag_goal_ms)
     ));
-    say(&format!("images waited in each of these runs, and some left: {}", pass_or_fail(figures.waited)));
+    print_line(&format!("images waited in each of these runs, and some left: {}", pass_or_fail(figures.waited)));
 }
 
 #[cfg(test)]

@@ -3,11 +3,11 @@
 //!
 //! A provisional call is checked once [`super::provisional::settle`] has resolved it. Until then its object is undecided.
 
-use super::Findings;
-use super::linear::{self, Specification, TimedCall, Verdict};
-use crate::history::{Booking, Call, Operation, Outcome};
-use crate::model::{OneDay, OneRecord, double_booking, refusal};
+use super::linearizability::{SearchResult, Specification, TimedCall};
+use super::{Findings, linearizability};
 use crate::workload::day_of;
+use crate::workload::history::{Booking, Call, Operation, Outcome};
+use crate::workload::model::{AgendaDayModel, RecordModel, double_booking, refusal};
 use plantao_client::Id;
 use plantao_proto::provisional::is_provisional;
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 const STEPS_MAX: usize = 50_000;
 
 /// Healthy nodes' clocks may differ by some seconds, so a request with a shorter lifetime may be expired on arrival.
-const LIFE_MS_MIN: i64 = 8_000;
+const LIFETIME_MS_MIN: i64 = 8_000;
 
 type TimedOutcome = TimedCall<(Operation, Outcome)>;
 
@@ -64,10 +64,10 @@ pub(crate) fn check(calls: &[Call], findings: &mut Findings) {
         }
     }
     for (record, calls) in &records {
-        judge(&OneRecord, calls, || format!("record {record}"), findings);
+        check_object(&RecordModel, calls, || format!("record {record}"), findings);
     }
     for (day, calls) in &agendas {
-        judge(&OneDay, calls, || format!("bookings of day {day}"), findings);
+        check_object(&AgendaDayModel, calls, || format!("bookings of day {day}"), findings);
     }
 }
 
@@ -98,7 +98,7 @@ fn waits_for_its_slot(booking: &Booking, index: u64, calls: &[Call]) -> bool {
         let waits = match call.outcome {
             Outcome::Delivered { index: delivered, .. } => delivered > index,
             Outcome::Provisional { .. } | Outcome::WithoutEffect => true,
-            Outcome::Unknown => call.opts_in,
+            Outcome::Unknown => call.accepts_provisional,
             _ => false,
         };
         waits && (*appointment, *slot) == (booking.id, booking.slot)
@@ -110,7 +110,7 @@ fn waits_for_its_slot(booking: &Booking, index: u64, calls: &[Call]) -> bool {
 fn is_irrelevant_to_linearizability(call: &Call) -> bool {
     match (&call.operation, &call.outcome) {
         (_, Outcome::Forecast(_) | Outcome::WithoutEffect) => true,
-        (Operation::AddRecord { .. }, Outcome::Refused { code: refusal::UNKNOWN, .. }) => call.opts_in,
+        (Operation::AddRecord { .. }, Outcome::Refused { code: refusal::UNKNOWN, .. }) => call.accepts_provisional,
         _ => false,
     }
 }
@@ -130,10 +130,13 @@ fn time_of_delivery(calls: &[Call], delivered: &Call, index: u64) -> (u64, Optio
 }
 
 /// Checks that no timely write is refused as expired after healing. A clock that was wrong once must have no lasting effect.
-pub(crate) fn fresh(calls: &[Call], healed_ns: u64, findings: &mut Findings) {
+pub(crate) fn check_no_false_expiry(calls: &[Call], healed_ns: u64, findings: &mut Findings) {
     let in_time = |call: &&Call| {
         let took = call.returned_ns.map(|returned| returned.saturating_sub(call.invoked_ns));
-        let half = call.life.filter(|life| life.for_ms >= LIFE_MS_MIN).map(|life| life.for_ms.unsigned_abs() * 500_000);
+        let half = call
+            .deadline
+            .filter(|life| life.lifetime_ms >= LIFETIME_MS_MIN)
+            .map(|life| life.lifetime_ms.unsigned_abs() * 500_000);
         !call.again && call.invoked_ns > healed_ns && took.zip(half).is_some_and(|(took, half)| took < half)
     };
     let is_late = |call: &&Call| matches!(call.outcome, Outcome::Refused { code: refusal::EXPIRED, .. });
@@ -150,24 +153,24 @@ fn days_of_bookings(calls: &[Call]) -> BTreeMap<Id, i64> {
     booked.collect()
 }
 
-fn judge<S>(specification: &S, calls: &[TimedOutcome], object: impl Fn() -> String, findings: &mut Findings)
+fn check_object<S>(specification: &S, calls: &[TimedOutcome], object: impl Fn() -> String, findings: &mut Findings)
 where
     S: Specification<Action = (Operation, Outcome)>,
 {
     if calls.iter().any(|call| matches!(call.action.1, Outcome::Provisional { .. })) {
         return findings.undecided.push(object());
     }
-    match linear::check(specification, calls, STEPS_MAX) {
-        Verdict::Linearizable => {
+    match linearizability::check(specification, calls, STEPS_MAX) {
+        SearchResult::Linearizable => {
             findings.linearizable += 1;
             findings.ordered_calls += calls.len() as u64;
         }
-        Verdict::Undecided => findings.undecided.push(object()),
-        Verdict::Not { stuck } => {
+        SearchResult::Undecided => findings.undecided.push(object()),
+        SearchResult::NotLinearizable { stuck } => {
             let call = calls.get(stuck).map(|call| {
                 let (operation, outcome) = &call.action;
-                let told = serde_json::to_string(&(operation, outcome)).unwrap_or_default();
-                format!("at {} ns: {told}", call.invoked_ns)
+                let json = serde_json::to_string(&(operation, outcome)).unwrap_or_default();
+                format!("at {} ns: {json}", call.invoked_ns)
             });
             let call = call.unwrap_or_default();
             findings.add("linearizable", format!("{} ({} calls); no order has {call}", object(), calls.len()));
@@ -178,8 +181,8 @@ where
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::tests::{call, id};
-    use crate::history::{AsOf, Slot, Stage};
+    use crate::workload::history::tests::{call, id};
+    use crate::workload::history::{AsOf, BookingState, Slot};
 
     fn found(calls: &[Call]) -> (u64, u64) {
         let mut findings = Findings::default();
@@ -214,7 +217,7 @@ mod tests {
             call(from, Some(from + 1), operation, Outcome::Confirmed { version: 1, changed: true, index: from })
         };
         assert_eq!(found(&[book(1, 1), book(2, 1)]), (0, 1));
-        let booking = |n| Booking { id: id(n), patient: id(n), slot: slot(n), stage: Stage::Booked, version: 1 };
+        let booking = |n| Booking { id: id(n), patient: id(n), slot: slot(n), stage: BookingState::Booked, version: 1 };
         let list = Operation::ListAgenda { unit: id(1), from_ms: 0, to_ms: 100, local: true };
         let shown = Outcome::Agenda { bookings: [booking(1), booking(2)].to_vec(), as_of: AsOf { index: 1, node: 1 } };
         assert_eq!(found(&[book(1, 1), call(5, Some(6), list, shown)]), (1, 1));
@@ -224,7 +227,8 @@ mod tests {
     fn forecast_may_overlap_a_confirmed_booking_but_not_two_waiting_ones() {
         let slot = Slot { unit: id(1), practitioner: id(1), room: id(1), start_ms: 10, end_ms: 20 };
         let book = |n, outcome| call(1, Some(2), Operation::Book { appointment: id(n), patient: id(n), slot }, outcome);
-        let booking = |n| Booking { id: id(n), patient: id(n), slot, stage: Stage::Booked, version: (1 << 31) + 1 };
+        let booking =
+            |n| Booking { id: id(n), patient: id(n), slot, stage: BookingState::Booked, version: (1 << 31) + 1 };
         let shown = Outcome::Agenda { bookings: [booking(1), booking(2)].to_vec(), as_of: AsOf { index: 5, node: 1 } };
         let shown = Outcome::Forecast(Box::new(shown));
         let beside = |other| double_booking_in(&shown, &[book(1, Outcome::WithoutEffect), book(2, other)]).is_some();

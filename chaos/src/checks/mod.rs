@@ -1,22 +1,22 @@
 //! The invariants that every run must satisfy, with real processes or in the simulation. The checks use only the responses that
 //! clients got and the cluster's final state; none knows how a fault was injected.
 
-pub(crate) mod end;
-mod histories;
+pub(crate) mod final_state;
+pub(crate) mod histories;
 pub(crate) mod images;
-pub(crate) mod linear;
-pub(crate) mod needles;
-pub(crate) mod oracle;
+pub(crate) mod linearizability;
 pub(crate) mod outboxes;
+pub(crate) mod plaintext;
 pub(crate) mod provisional;
+pub(crate) mod replay;
 pub(crate) mod watch;
 
-pub(crate) use histories::{check as histories, fresh};
+pub(crate) use histories::{check as histories, check_no_false_expiry};
 
 use serde::Serialize;
 
 /// The number of violations that are reported in detail. The first violations show what is wrong.
-const TOLD_MAX: usize = 64;
+const REPORTED_MAX: usize = 64;
 
 /// A period in which a node's disk acknowledged syncs that a power cut then undid. Data that only this node had is lost, namely
 /// journaled reads that had not reached the audit trail (docs/decisions/storage.md promises nothing for such disks).
@@ -72,20 +72,20 @@ pub(crate) struct Findings {
     /// The bytes of files that were searched for leaked plaintext.
     pub(crate) searched_bytes: u64,
     /// Counts of the run's provisional work.
-    pub(crate) provisional: provisional::Tally,
+    pub(crate) provisional: provisional::ProvisionalCounts,
 }
 
 impl Findings {
     /// Records a violation.
     pub(crate) fn add(&mut self, check: &'static str, what: impl Into<String>) {
         self.count += 1;
-        if self.violations.len() < TOLD_MAX || !self.has(check) {
+        if self.violations.len() < REPORTED_MAX || !self.has_violation(check) {
             self.violations.push(Violation { check, what: what.into() });
         }
     }
 
     /// Whether `check` has found a violation.
-    pub(crate) fn has(&self, check: &str) -> bool {
+    pub(crate) fn has_violation(&self, check: &str) -> bool {
         self.violations.iter().any(|violation| violation.check == check)
     }
 

@@ -3,8 +3,8 @@
 
 use super::Findings;
 use super::provisional::{OutboxBreak, may_be_lost};
-use crate::history::{Call, Operation, OutboxResult, Outcome, Recorder};
-use crate::workload::{ImageLedger, OutboxFile, node_of_clerk, number};
+use crate::workload::history::{Call, Operation, OutboxResult, Outcome, Recorder};
+use crate::workload::{ImageLedger, OutboxFile, document_number, node_of_clerk};
 use anyhow::Context;
 use futures_util::future::join_all;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
@@ -18,24 +18,24 @@ use tokio::time::Instant;
 
 /// The outboxes count as stuck if they do not shrink for this long.
 const STUCK_AFTER: Duration = Duration::from_secs(30);
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The most request ids that one `GetResults` call accepts.
 const RESULTS_MAX: usize = 500;
 const READS_AT_ONCE: usize = 10;
 
 /// Clients of a healed cluster, after all clerks have stopped.
-pub(crate) struct Outboxes<'a> {
+pub(crate) struct OutboxCheck<'a> {
     pub(crate) operator: &'a Cluster,
-    pub(crate) programs: &'a Cluster,
+    pub(crate) client: &'a Cluster,
     pub(crate) breaks: &'a [OutboxBreak],
 }
 
-impl Outboxes<'_> {
+impl OutboxCheck<'_> {
     /// Records the final result of each call in the history, and marks the delivered files as acknowledged at `now_ns`.
     ///
     /// # Errors
     /// The cluster does not respond.
-    pub(crate) async fn close(
+    pub(crate) async fn collect_results(
         &self,
         recorder: &Recorder,
         image_ledger: &ImageLedger,
@@ -43,12 +43,13 @@ impl Outboxes<'_> {
         findings: &mut Findings,
     ) -> anyhow::Result<()> {
         self.wait_until_empty(findings).await;
-        let of_clerks = recorder.calls().into_iter().filter(|call| call.opts_in).filter_map(|call| call.request);
-        let of_files = image_ledger.kept().into_iter().map(|kept| provisional_request_id(kept.image));
+        let of_clerks =
+            recorder.calls().into_iter().filter(|call| call.accepts_provisional).filter_map(|call| call.request);
+        let of_files = image_ledger.outbox_files().into_iter().map(|kept| provisional_request_id(kept.image));
         let requests: Vec<Id> = of_clerks.chain(of_files).collect();
-        let fates = self.fates(&requests, findings).await.context("cannot get the results")?;
-        recorder.close(&fates);
-        self.check_files(image_ledger, &fates, now_ns(), findings);
+        let results = self.fetch_results(&requests, findings).await.context("cannot get the results")?;
+        recorder.record_outbox_results(&results);
+        self.check_files(image_ledger, &results, now_ns(), findings);
         let calls = recorder.calls();
         self.check_items(&calls, findings).await.context("cannot list the pending items")?;
         self.check_notes(&calls, findings).await;
@@ -60,7 +61,7 @@ impl Outboxes<'_> {
         loop {
             let answers = join_all(self.operator.admin_nodes().iter().map(|node| node.outbox())).await;
             let waiting: Vec<Option<u32>> =
-                answers.iter().map(|told| told.as_ref().ok().map(|it| it.requests + it.files)).collect();
+                answers.iter().map(|response| response.as_ref().ok().map(|it| it.requests + it.files)).collect();
             match waiting.iter().copied().sum::<Option<u32>>() {
                 Some(0) => return,
                 Some(all) if all < least => (least, since) = (all, Instant::now()),
@@ -70,18 +71,22 @@ impl Outboxes<'_> {
                 }
                 _ => {}
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    async fn fates(&self, requests: &[Id], findings: &mut Findings) -> anyhow::Result<BTreeMap<Id, OutboxResult>> {
-        let mut fates = BTreeMap::new();
+    async fn fetch_results(
+        &self,
+        requests: &[Id],
+        findings: &mut Findings,
+    ) -> anyhow::Result<BTreeMap<Id, OutboxResult>> {
+        let mut results = BTreeMap::new();
         for some in requests.chunks(RESULTS_MAX) {
             let request_ids = some.iter().map(|request| request.to_wire()).collect();
-            let told =
-                self.programs.get_results(v1::GetResultsRequest { read: Some(LINEARIZABLE), request_ids }).await?;
-            for (request, result) in some.iter().zip(told.results) {
-                let fate = match result.state() {
+            let response =
+                self.client.get_results(v1::GetResultsRequest { read: Some(LINEARIZABLE), request_ids }).await?;
+            for (request, result) in some.iter().zip(response.results) {
+                let outbox_result = match result.state() {
                     v1::ResultState::Unspecified => continue,
                     v1::ResultState::Confirmed => OutboxResult::Confirmed { version: result.version },
                     v1::ResultState::Pending => {
@@ -93,27 +98,27 @@ impl Outboxes<'_> {
                         continue;
                     }
                 };
-                fates.insert(*request, fate);
+                results.insert(*request, outbox_result);
             }
         }
-        Ok(fates)
+        Ok(results)
     }
 
     /// No consent ends in this workload, so nothing can refuse a file.
     fn check_files(
         &self,
         image_ledger: &ImageLedger,
-        fates: &BTreeMap<Id, OutboxResult>,
+        results: &BTreeMap<Id, OutboxResult>,
         now_ns: u64,
         findings: &mut Findings,
     ) {
-        for OutboxFile { image, client, begun_ns, answered_ns } in image_ledger.kept() {
+        for OutboxFile { image, client, started_ns, answered_ns } in image_ledger.outbox_files() {
             findings.provisional.files += 1;
-            match fates.get(&provisional_request_id(image)) {
+            match results.get(&provisional_request_id(image)) {
                 Some(OutboxResult::Confirmed { .. }) => image_ledger.acknowledged(image, now_ns),
                 Some(held) => findings.add("pending", format!("file {image} is {held:?}")),
                 None => {
-                    findings.require(may_be_lost(self.breaks, client, begun_ns, answered_ns), "outbox lost", || {
+                    findings.require(may_be_lost(self.breaks, client, started_ns, answered_ns), "outbox lost", || {
                         format!("file {image}, kept at {answered_ns} ns, has no result")
                     })
                 }
@@ -124,7 +129,7 @@ impl Outboxes<'_> {
     /// Checks that the open pending items hold exactly the pending requests, each with its content.
     async fn check_items(&self, calls: &[Call], findings: &mut Findings) -> anyhow::Result<()> {
         let request = v1::ListPendingRequest { read: Some(LINEARIZABLE), content: true, ..Default::default() };
-        let items: Vec<v1::Pending> = self.programs.pending(request).try_collect().await?;
+        let items: Vec<v1::Pending> = self.client.pending(request).try_collect().await?;
         let mut steps = BTreeMap::new();
         for item in items {
             let id = Id::from_wire(&item.id)?;
@@ -132,14 +137,16 @@ impl Outboxes<'_> {
             findings.require(is_explained, "outbox lost", || format!("node {} reports lost work", item.node_id));
             for step in item.content.into_iter().flat_map(|content| content.steps) {
                 let request = Id::from_wire(&step.request_id)?;
-                let is_first = steps.insert(request, (id, number(&step.document))).is_none();
+                let is_first = steps.insert(request, (id, document_number(&step.document))).is_none();
                 findings.require(is_first, "once", || format!("request {request} is held twice"));
             }
         }
         for call in calls {
             let Some(request) = call.request else { continue };
             let expected = match call.fate {
-                Some(OutboxResult::Pending { item, .. }) => Some((item, note(&call.operation).map(|(_, value)| value))),
+                Some(OutboxResult::Pending { item, .. }) => {
+                    Some((item, written_note(&call.operation).map(|(_, value)| value)))
+                }
                 _ => None,
             };
             let found = steps.get(&request).copied();
@@ -152,19 +159,19 @@ impl Outboxes<'_> {
 
     /// Reads each confirmed note, at the version that it created, through the node after the one that accepted it.
     async fn check_notes(&self, calls: &[Call], findings: &mut Findings) {
-        let addresses = self.programs.addresses();
+        let addresses = self.client.addresses();
         let notes = calls.iter().filter_map(|call| {
             let (Outcome::Provisional { changed: true, .. }, Some(OutboxResult::Confirmed { version })) =
                 (&call.outcome, call.fate)
             else {
                 return None;
             };
-            let other = self.programs.only(addresses.get(node_of_clerk(call.client) % addresses.len())?)?;
-            Some((other, note(&call.operation)?, version))
+            let other = self.client.only(addresses.get(node_of_clerk(call.client) % addresses.len())?)?;
+            Some((other, written_note(&call.operation)?, version))
         });
         let reads = notes.map(|(other, (record, value), version)| async move {
             let request = v1::GetRecordRequest { read: Some(LINEARIZABLE), record_id: record.to_wire(), version };
-            match other.get_record(request).await.map(|told| number(&told.document)) {
+            match other.get_record(request).await.map(|response| document_number(&response.document)) {
                 Ok(Some(shown)) if shown == value => None,
                 shown => {
                     Some(format!("version {version} of record {record} is {shown:?} on another node, not {value}"))
@@ -177,7 +184,7 @@ impl Outboxes<'_> {
 }
 
 /// Returns the record that a request writes, and the number in its document.
-const fn note(operation: &Operation) -> Option<(Id, u64)> {
+const fn written_note(operation: &Operation) -> Option<(Id, u64)> {
     match *operation {
         Operation::AddRecord { record, value, .. } | Operation::AmendRecord { record, value, .. } => {
             Some((record, value))

@@ -7,13 +7,13 @@
 //! provisional    none                 the directory with its outbox was put back
 //! unknown        any or none          the same, but it may never have entered an outbox
 //! ```
-//! [`settle`] rewrites such calls as ordinary ones, so that the model and the rules judge them like all others.
+//! [`resolve_calls`] rewrites such calls as ordinary ones, so that the model and the rules judge them like all others.
 //! [`super::outboxes`] fetches the results from the cluster.
 
 use super::Findings;
-use super::oracle::{Entry, Replay};
-use crate::history::{Call, Operation, OutboxResult, Outcome};
-use crate::model::{is_about_the_request, refusal};
+use super::replay::{AuditedRequest, Replay};
+use crate::workload::history::{Call, Operation, OutboxResult, Outcome};
+use crate::workload::model::{is_request_level_refusal, refusal};
 use plantao_client::Id;
 use plantao_proto::provisional::is_provisional;
 use serde::Serialize;
@@ -29,14 +29,14 @@ pub(crate) struct OutboxBreak {
     /// The clerk's client number.
     pub(crate) client: u32,
     pub(crate) at_ns: u64,
-    pub(crate) cause: Cause,
+    pub(crate) cause: BreakCause,
 }
 
 /// The event on a clerk's node that caused a break.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Cause {
+pub(crate) enum BreakCause {
     /// The node's directory was rolled back to a copy. The work that the node accepted since `copied_ns` is lost.
-    PutBack { copied_ns: u64 },
+    RolledBack { copied_ns: u64 },
     /// An operator set the node's directory aside. Once a node knows that it was rolled back, new writes bypass its outbox.
     SetAside { old_since_ns: u64 },
     /// The node got another address, so the clerk may reach a different node.
@@ -46,7 +46,7 @@ pub(crate) enum Cause {
 /// Whether work that a clerk sent between `from_ns` and `to_ns` may be lost to a rollback.
 pub(super) fn may_be_lost(breaks: &[OutboxBreak], client: u32, from_ns: u64, to_ns: u64) -> bool {
     let mut since = breaks.iter().filter(|it| it.client == client && from_ns <= it.at_ns);
-    since.any(|it| matches!(it.cause, Cause::PutBack { copied_ns } if copied_ns <= to_ns))
+    since.any(|it| matches!(it.cause, BreakCause::RolledBack { copied_ns } if copied_ns <= to_ns))
 }
 
 /// Whether a call may take effect before an earlier one of the same clerk.
@@ -54,14 +54,14 @@ fn may_overtake(breaks: &[OutboxBreak], earlier: &Call, later: &Call) -> bool {
     let answered_ns = later.returned_ns.unwrap_or(u64::MAX);
     let mut since = breaks.iter().filter(|it| it.client == later.client && earlier.invoked_ns <= it.at_ns);
     since.any(|it| match (it.cause, &later.outcome) {
-        (Cause::SetAside { old_since_ns }, Outcome::Confirmed { .. }) => old_since_ns <= answered_ns,
+        (BreakCause::SetAside { old_since_ns }, Outcome::Confirmed { .. }) => old_since_ns <= answered_ns,
         _ => it.at_ns <= answered_ns,
     })
 }
 
 /// Counts of the provisional work in a run.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
-pub(crate) struct Tally {
+pub(crate) struct ProvisionalCounts {
     /// Requests with a provisional response. The next three fields count their final results.
     pub(crate) requests: u64,
     pub(crate) confirmed: u64,
@@ -76,7 +76,7 @@ pub(crate) struct Tally {
     pub(crate) imported: u64,
 }
 
-impl AddAssign for Tally {
+impl AddAssign for ProvisionalCounts {
     fn add_assign(&mut self, other: Self) {
         self.requests += other.requests;
         self.confirmed += other.confirmed;
@@ -90,16 +90,16 @@ impl AddAssign for Tally {
 
 /// Returns the calls with real versions in place of provisional ones, and the audit trail's outcomes in place of provisional
 /// responses. A provisional version stays if its request was not confirmed, so the rules refuse any request that builds on it.
-pub(crate) fn settle(calls: &[Call], trail: &[Entry]) -> Vec<Call> {
-    let mut decisions: BTreeMap<Id, &Entry> = BTreeMap::new();
-    for entry in trail.iter().filter(|entry| !is_about_the_request(entry.refusal)) {
+pub(crate) fn resolve_calls(calls: &[Call], audit_trail: &[AuditedRequest]) -> Vec<Call> {
+    let mut decisions: BTreeMap<Id, &AuditedRequest> = BTreeMap::new();
+    for entry in audit_trail.iter().filter(|entry| !is_request_level_refusal(entry.refusal)) {
         decisions.entry(entry.request).or_insert(entry);
     }
     // The result of the request that created each provisional version, by clerk, object and version. A replaced node reuses
     // versions, so the latest request counts.
     let mut makers: BTreeMap<(u32, Option<Id>, u32), Option<OutboxResult>> = BTreeMap::new();
     let mut settled = calls.to_vec();
-    for call in settled.iter_mut().filter(|call| call.opts_in) {
+    for call in settled.iter_mut().filter(|call| call.accepts_provisional) {
         let (client, object) = (call.client, call.operation.object());
         let decision = call.request.and_then(|request| decisions.get(&request).copied());
         if !is_stale_outside_an_outbox(call, decision)
@@ -122,7 +122,7 @@ pub(crate) fn settle(calls: &[Call], trail: &[Entry]) -> Vec<Call> {
         if was_in_outbox {
             call.returned_ns = None;
             call.outcome = match decision {
-                Some(&Entry { refusal: 0, version, index, .. }) => Outcome::Delivered { version, index },
+                Some(&AuditedRequest { refusal: 0, version, index, .. }) => Outcome::Delivered { version, index },
                 _ => Outcome::WithoutEffect,
             };
         }
@@ -132,13 +132,13 @@ pub(crate) fn settle(calls: &[Call], trail: &[Entry]) -> Vec<Call> {
 
 /// Whether a request was refused as stale without passing through an outbox. A node need not remember a provisional version for
 /// ever, so it may refuse a later request that names that version.
-fn is_stale_outside_an_outbox(call: &Call, decision: Option<&Entry>) -> bool {
-    let is_told = matches!(call.outcome, Outcome::Refused { code: refusal::STALE_VERSION, .. });
+fn is_stale_outside_an_outbox(call: &Call, decision: Option<&AuditedRequest>) -> bool {
+    let was_refused = matches!(call.outcome, Outcome::Refused { code: refusal::STALE_VERSION, .. });
     let is_decided = decision.is_some_and(|entry| entry.refusal == refusal::STALE_VERSION && !entry.is_delivery);
-    is_decided || is_told && decision.is_none()
+    is_decided || was_refused && decision.is_none()
 }
 
-/// Checks the result of each request against the log. `settled` is what [`settle`] made of `calls`.
+/// Checks the result of each request against the log. `settled` is what [`resolve_calls`] made of `calls`.
 pub(crate) fn check(
     calls: &[Call],
     settled: &[Call],
@@ -147,14 +147,14 @@ pub(crate) fn check(
     findings: &mut Findings,
 ) {
     for (call, settled) in calls.iter().zip(settled) {
-        if !call.opts_in {
+        if !call.accepts_provisional {
             findings.require(!shows_provisional_work(call), "opt in", || format!("{call:?} did not opt in"));
         } else if let Some(request) = call.request {
             count(call, replay, request, &mut findings.provisional);
-            if let Err((check, why)) = judge(call, &settled.operation, request, replay, breaks) {
+            if let Err((check, why)) = check_result(call, &settled.operation, request, replay, breaks) {
                 let Call { operation, outcome, fate, invoked_ns, .. } = call;
-                let told = serde_json::to_string(&(operation, outcome, fate)).unwrap_or_default();
-                findings.add(check, format!("request {request} at {invoked_ns} ns {why}: {told}"));
+                let json = serde_json::to_string(&(operation, outcome, fate)).unwrap_or_default();
+                findings.add(check, format!("request {request} at {invoked_ns} ns {why}: {json}"));
             }
         }
     }
@@ -169,7 +169,7 @@ fn shows_provisional_work(call: &Call) -> bool {
     }
 }
 
-fn count(call: &Call, replay: &Replay, request: Id, tally: &mut Tally) {
+fn count(call: &Call, replay: &Replay, request: Id, tally: &mut ProvisionalCounts) {
     if !matches!(call.outcome, Outcome::Provisional { .. }) {
         return;
     }
@@ -183,7 +183,7 @@ fn count(call: &Call, replay: &Replay, request: Id, tally: &mut Tally) {
 }
 
 /// Checks one request's result; an error names the check and the reason. `requested` is the operation with real versions.
-fn judge(
+fn check_result(
     call: &Call,
     requested: &Operation,
     request: Id,
@@ -209,7 +209,7 @@ fn judge(
             // If the object already had the requested state, the result names the version after the seen one, whichever version
             // had that state.
             let versions = if has_effect { version..=version } else { version.saturating_sub(1)..=u32::MAX };
-            let is_granted = replay.grants(requested, &versions);
+            let is_granted = replay.has_requested_state(requested, &versions);
             if is_granted {
                 Ok(())
             } else {
@@ -239,7 +239,7 @@ fn has_reason(requested: &Operation, code: u32, refusal: Option<u32>) -> bool {
 /// provisional.
 fn check_order(calls: &[Call], replay: &Replay, breaks: &[OutboxBreak], findings: &mut Findings) {
     let mut last: BTreeMap<u32, (&Call, (u64, usize))> = BTreeMap::new();
-    for call in calls.iter().filter(|call| call.opts_in) {
+    for call in calls.iter().filter(|call| call.accepts_provisional) {
         let has_its_place = matches!(
             (&call.operation, &call.outcome),
             (_, Outcome::Provisional { .. }) | (Operation::Book { .. }, Outcome::Confirmed { .. })

@@ -13,11 +13,11 @@ use std::time::Duration;
 /// How long the watching client may lag once all faults are healed.
 const BEHIND_MAX: Duration = Duration::from_secs(30);
 /// The pause before a watch is retried, and between checks of its progress.
-const AGAIN: Duration = Duration::from_millis(500);
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
 /// A change, in the form common to watch events and the audit trail.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Change {
+pub(crate) struct WatchedChange {
     pub(crate) index: u64,
     pub(crate) action: String,
     pub(crate) object: Vec<u8>,
@@ -25,52 +25,52 @@ pub(crate) struct Change {
 }
 
 /// Whether the workload changes objects of this kind during the faults.
-pub(crate) fn is_followed(object_kind: &str) -> bool {
+pub(crate) fn is_watched(object_kind: &str) -> bool {
     matches!(object_kind, "appointment" | "record")
 }
 
 /// The changes that one watching client has received. Clones share the list.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct WatchedChanges(Arc<Mutex<Vec<Change>>>);
+pub(crate) struct WatchedChanges(Arc<Mutex<Vec<WatchedChange>>>);
 
 impl WatchedChanges {
-    fn with<T>(&self, look: impl FnOnce(&mut Vec<Change>) -> T) -> T {
+    fn with<T>(&self, look: impl FnOnce(&mut Vec<WatchedChange>) -> T) -> T {
         look(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Watches for ever. If the watch fails permanently, it restarts from the first index, as a real client must.
-    pub(crate) async fn follow(&self, cluster: &Cluster) {
+    pub(crate) async fn follow(&self, client: &Cluster) {
         loop {
             self.with(Vec::clear);
-            let mut events = pin!(cluster.watch(v1::WatchRequest { from_index: 1, ..Default::default() }));
+            let mut events = pin!(client.watch(v1::WatchRequest { from_index: 1, ..Default::default() }));
             while let Some(Ok(event)) = events.next().await {
                 let WatchEvent::Change(change) = event else { continue };
-                if is_followed(&change.object_kind) {
+                if is_watched(&change.object_kind) {
                     let v1::Change { index, action, object_id, version, .. } = change;
-                    self.with(|seen| seen.push(Change { index, action, object: object_id.to_vec(), version }));
+                    self.with(|seen| seen.push(WatchedChange { index, action, object: object_id.to_vec(), version }));
                 }
             }
-            tokio::time::sleep(AGAIN).await;
+            tokio::time::sleep(RETRY_PAUSE).await;
         }
     }
 
     /// Waits until the watch has reached the last change in `expected`, then compares the two lists.
-    pub(crate) async fn compare(&self, expected: &[Change], findings: &mut Findings) {
+    pub(crate) async fn compare(&self, expected: &[WatchedChange], findings: &mut Findings) {
         let last = expected.last().map_or(0, |change| change.index);
         let behind = async {
             while self.with(|seen| seen.last().is_none_or(|change| change.index < last)) {
-                tokio::time::sleep(AGAIN).await;
+                tokio::time::sleep(RETRY_PAUSE).await;
             }
         };
         let reached = expected.is_empty() || tokio::time::timeout(BEHIND_MAX, behind).await.is_ok();
         findings
             .require(reached, "watch", || format!("a screen has not seen the change at {last} {BEHIND_MAX:?} later"));
-        self.with(|seen| differ(expected, seen, findings));
+        self.with(|seen| compare_changes(expected, seen, findings));
     }
 }
 
 /// Compares the lists in order. Extra changes in `seen` are allowed: they may have come after the audit trail was read.
-fn differ(expected: &[Change], seen: &[Change], findings: &mut Findings) {
+fn compare_changes(expected: &[WatchedChange], seen: &[WatchedChange], findings: &mut Findings) {
     findings.watched += seen.len() as u64;
     let first = expected.iter().zip(seen).find(|(expected, seen)| expected != seen);
     findings.require(first.is_none(), "watch", || {
@@ -86,11 +86,11 @@ mod tests {
 
     #[test]
     fn missing_duplicate_or_reordered_change_is_detected() {
-        let change = |index: u64| Change { index, action: "create".to_owned(), object: vec![1], version: 1 };
+        let change = |index: u64| WatchedChange { index, action: "create".to_owned(), object: vec![1], version: 1 };
         let all = [1, 2, 3].map(change);
         let found = |seen: &[u64]| {
             let mut findings = Findings::default();
-            differ(&all, &seen.iter().copied().map(change).collect::<Vec<_>>(), &mut findings);
+            compare_changes(&all, &seen.iter().copied().map(change).collect::<Vec<_>>(), &mut findings);
             findings.count
         };
         assert_eq!((found(&[1, 2, 3]), found(&[1, 2, 3, 4])), (0, 0));

@@ -3,27 +3,27 @@
 //!
 //! ```text
 //! plantaod ── calls ──► mount.rs ──► Disk: faults.rs, then store.rs (names) ─► content.rs (bytes)
-//! harness ─── lines ──► steer.rs ──►        │ synced
+//! harness ─── lines ──► control.rs ►        │ synced
 //!                                           ▼
 //!                                   objects, plain files: what a power cut leaves
 //! ```
 
+pub(crate) mod command_line;
 mod content;
+mod control;
 mod faults;
 mod mount;
-pub(crate) mod program;
-mod steer;
 mod store;
 
 #[cfg(test)]
 mod tests;
 
-use faults::{Call, Faults, Verdict};
+use faults::{CallEffect, CallKind, DiskFaults};
 use rustix::io::Errno;
 use std::path::{Path, PathBuf};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
-use store::Store;
+use store::FileTree;
 
 /// The unsynced changes that survive a power cut.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -31,7 +31,7 @@ pub(crate) enum SurvivalPolicy {
     /// No unsynced change survives.
     Nothing,
     /// Each file keeps a prefix of its changes, and the next change is torn. A prefix of all directory changes survives.
-    First,
+    Prefix,
     /// Each file keeps random overwritten sectors and a prefix of the appended data, possibly followed by zeros. Each directory
     /// keeps a prefix of its changes.
     Any,
@@ -55,32 +55,32 @@ pub(crate) struct PowerCutReport {
 /// One simulated disk: its files and its active faults.
 #[derive(Debug)]
 pub(crate) struct Disk {
-    state: Mutex<State>,
+    state: Mutex<DiskState>,
     /// Notified when the faults change, so that stalled calls can resume.
     healed: Condvar,
     objects: PathBuf,
 }
 
 #[derive(Debug)]
-struct State {
-    store: Store,
-    faults: Faults,
+struct DiskState {
+    store: FileTree,
+    faults: DiskFaults,
 }
 
 impl Disk {
     /// Creates an empty disk backed by the directory `objects`, which must exist and be empty.
     pub(crate) fn new(objects: &Path, seed: u64) -> Self {
-        let state = State { store: Store::new(objects.to_owned(), seed), faults: Faults::default() };
+        let state = DiskState { store: FileTree::new(objects.to_owned(), seed), faults: DiskFaults::default() };
         Self { state: Mutex::new(state), healed: Condvar::new(), objects: objects.to_owned() }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, DiskState> {
         // Poisoning is ignored: a panic ends the disk's process, so nobody sees a half-done change.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Applies the active faults to a call: delays it, fails it, or returns the locked state and a verdict.
-    fn admit(&self, call: Call, size: u64) -> Result<(MutexGuard<'_, State>, Verdict), Errno> {
+    fn admit(&self, call: CallKind, size: u64) -> Result<(MutexGuard<'_, DiskState>, CallEffect), Errno> {
         let mut state = self.state();
         if let Some(most) = state.faults.stall(call) {
             let until = Instant::now() + most;
@@ -100,55 +100,55 @@ impl Disk {
             std::thread::sleep(Duration::from_millis(delay));
             state = self.state();
         }
-        let verdict = state.faults.judge(call, size)?;
+        let verdict = state.faults.apply_to_call(call, size)?;
         Ok((state, verdict))
     }
 
     /// Reads from an open file.
     fn read(&self, handle: u64, at: u64, count: u64) -> Result<Vec<u8>, Errno> {
-        let (mut state, verdict) = self.admit(Call::Read, 0)?;
+        let (mut state, verdict) = self.admit(CallKind::Read, 0)?;
         let mut bytes = state.store.read(handle, at, count)?;
-        if verdict == Verdict::Spoil {
-            state.store.spoil(&mut bytes);
+        if verdict == CallEffect::CorruptRead {
+            state.store.corrupt_buffer(&mut bytes);
         }
         Ok(bytes)
     }
 
     fn write(&self, handle: u64, at: u64, bytes: &[u8]) -> Result<(), Errno> {
-        let (mut state, _) = self.admit(Call::Write, bytes.len() as u64)?;
+        let (mut state, _) = self.admit(CallKind::Write, bytes.len() as u64)?;
         state.store.write(handle, at, bytes)
     }
 
     fn sync(&self, handle: u64) -> Result<(), Errno> {
-        match self.admit(Call::Sync, 0) {
-            Ok((_, Verdict::Lie)) => Ok(()),
+        match self.admit(CallKind::Sync, 0) {
+            Ok((_, CallEffect::FakeSync)) => Ok(()),
             Ok((mut state, _)) => state.store.sync(handle),
             Err(error) => {
                 // As in real operating systems, a failed sync drops the unsynced changes, and the next sync reports success.
-                self.state().store.give_up(handle);
+                self.state().store.drop_unsynced(handle);
                 Err(error)
             }
         }
     }
 
     fn sync_directory(&self, directory: u64) -> Result<(), Errno> {
-        let (mut state, verdict) = self.admit(Call::Sync, 0)?;
-        if verdict != Verdict::Lie {
+        let (mut state, verdict) = self.admit(CallKind::Sync, 0)?;
+        if verdict != CallEffect::FakeSync {
             state.store.sync_directory(directory);
         }
         Ok(())
     }
 
     /// Runs a call that changes metadata: names, lengths or permissions.
-    fn change<T>(&self, change: impl FnOnce(&mut Store) -> Result<T, Errno>) -> Result<T, Errno> {
-        let (mut state, _) = self.admit(Call::Name, 0)?;
+    fn change_metadata<T>(&self, change: impl FnOnce(&mut FileTree) -> Result<T, Errno>) -> Result<T, Errno> {
+        let (mut state, _) = self.admit(CallKind::ChangeMetadata, 0)?;
         change(&mut state.store)
     }
 
     /// Runs a call that only reads metadata.
-    fn look<T>(&self, look: impl FnOnce(&mut Store) -> Result<T, Errno>) -> Result<T, Errno> {
-        let (mut state, _) = self.admit(Call::Look, 0)?;
-        look(&mut state.store)
+    fn read_metadata<T>(&self, read: impl FnOnce(&mut FileTree) -> Result<T, Errno>) -> Result<T, Errno> {
+        let (mut state, _) = self.admit(CallKind::ReadMetadata, 0)?;
+        read(&mut state.store)
     }
 
     /// Never stalls or fails, because the kernel itself closes files.
@@ -157,16 +157,16 @@ impl Disk {
     }
 
     /// Changes the faults, and wakes stalled calls so that they check again.
-    fn set<T>(&self, change: impl FnOnce(&mut Faults) -> T) -> T {
-        let told = change(&mut self.state().faults);
+    fn set_faults<T>(&self, change: impl FnOnce(&mut DiskFaults) -> T) -> T {
+        let result = change(&mut self.state().faults);
         self.healed.notify_all();
-        told
+        result
     }
 }
 
 impl Disk {
     /// Returns the disk's files, once nothing uses the disk.
-    fn into_store(self) -> Store {
+    fn into_store(self) -> FileTree {
         self.state.into_inner().unwrap_or_else(PoisonError::into_inner).store
     }
 }

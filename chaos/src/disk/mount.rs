@@ -18,24 +18,24 @@ const TTL: Duration = Duration::ZERO;
 const BLOCK: u32 = 4_096;
 
 /// The FUSE file system of one disk.
-pub(super) struct Mounted(pub(super) Arc<Disk>);
+pub(super) struct FuseDisk(pub(super) Arc<Disk>);
 
 fn code(error: rustix::io::Errno) -> Errno {
     Errno::from_i32(error.raw_os_error())
 }
 
-fn attributes(about: Attributes) -> FileAttr {
+fn attributes(stat: Attributes) -> FileAttr {
     FileAttr {
-        ino: INodeNo(about.inode),
-        size: about.length,
-        blocks: about.length.div_ceil(512),
-        atime: about.changed,
-        mtime: about.changed,
-        ctime: about.changed,
-        crtime: about.changed,
-        kind: if about.is_directory { FileType::Directory } else { FileType::RegularFile },
-        perm: u16::try_from(about.mode & 0o7777).unwrap_or(0o700),
-        nlink: if about.is_directory { 2 } else { 1 },
+        ino: INodeNo(stat.inode),
+        size: stat.length,
+        blocks: stat.length.div_ceil(512),
+        atime: stat.changed,
+        mtime: stat.changed,
+        ctime: stat.changed,
+        crtime: stat.changed,
+        kind: if stat.is_directory { FileType::Directory } else { FileType::RegularFile },
+        perm: u16::try_from(stat.mode & 0o7777).unwrap_or(0o700),
+        nlink: if stat.is_directory { 2 } else { 1 },
         uid: rustix::process::geteuid().as_raw(),
         gid: rustix::process::getegid().as_raw(),
         rdev: 0,
@@ -44,46 +44,46 @@ fn attributes(about: Attributes) -> FileAttr {
     }
 }
 
-impl Mounted {
+impl FuseDisk {
     fn entry(reply: ReplyEntry, found: Result<Attributes, rustix::io::Errno>) {
         match found {
-            Ok(about) => reply.entry(&TTL, &attributes(about), Generation(0)),
+            Ok(stat) => reply.entry(&TTL, &attributes(stat), Generation(0)),
             Err(error) => reply.error(code(error)),
         }
     }
 
-    fn done(reply: ReplyEmpty, done: Result<(), rustix::io::Errno>) {
-        match done {
+    fn reply_empty(reply: ReplyEmpty, result: Result<(), rustix::io::Errno>) {
+        match result {
             Ok(()) => reply.ok(),
             Err(error) => reply.error(code(error)),
         }
     }
 }
 
-impl Filesystem for Mounted {
+impl Filesystem for FuseDisk {
     fn lookup(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEntry) {
-        Self::entry(reply, self.0.look(|store| store.find(parent.0, name)));
+        Self::entry(reply, self.0.read_metadata(|store| store.find(parent.0, name)));
     }
 
     fn getattr(&self, _: &Request, inode: INodeNo, _: Option<FileHandle>, reply: ReplyAttr) {
-        match self.0.look(|store| store.about(inode.0)) {
-            Ok(about) => reply.attr(&TTL, &attributes(about)),
+        match self.0.read_metadata(|store| store.attributes(inode.0)) {
+            Ok(stat) => reply.attr(&TTL, &attributes(stat)),
             Err(error) => reply.error(code(error)),
         }
     }
 
     fn setattr(&self, _: &Request, inode: INodeNo, changes: SetAttr, _: Option<FileHandle>, _: bool, reply: ReplyAttr) {
-        let changed = self.0.change(|store| {
+        let changed = self.0.change_metadata(|store| {
             if let Some(size) = changes.size {
                 store.resize(inode.0, size)?;
             }
             if let Some(mode) = changes.mode {
                 store.set_mode(inode.0, mode.bits().into())?;
             }
-            store.about(inode.0)
+            store.attributes(inode.0)
         });
         match changed {
-            Ok(about) => reply.attr(&TTL, &attributes(about)),
+            Ok(stat) => reply.attr(&TTL, &attributes(stat)),
             Err(error) => reply.error(code(error)),
         }
     }
@@ -99,15 +99,18 @@ impl Filesystem for Mounted {
         _: &[SecurityContext<'_>],
         reply: ReplyEntry,
     ) {
-        Self::entry(reply, self.0.change(|store| store.create(parent.0, name, (mode - umask).bits().into(), true)));
+        Self::entry(
+            reply,
+            self.0.change_metadata(|store| store.create(parent.0, name, (mode - umask).bits().into(), true)),
+        );
     }
 
     fn unlink(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEmpty) {
-        Self::done(reply, self.0.change(|store| store.remove(parent.0, name, false)));
+        Self::reply_empty(reply, self.0.change_metadata(|store| store.remove(parent.0, name, false)));
     }
 
     fn rmdir(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEmpty) {
-        Self::done(reply, self.0.change(|store| store.remove(parent.0, name, true)));
+        Self::reply_empty(reply, self.0.change_metadata(|store| store.remove(parent.0, name, true)));
     }
 
     fn rename(
@@ -125,16 +128,17 @@ impl Filesystem for Mounted {
             return reply.error(Errno::EINVAL);
         }
         let may_replace = flags.is_empty();
-        let renamed = self.0.change(|store| store.rename((parent.0, name), (new_parent.0, new_name), may_replace));
-        Self::done(reply, renamed);
+        let renamed =
+            self.0.change_metadata(|store| store.rename((parent.0, name), (new_parent.0, new_name), may_replace));
+        Self::reply_empty(reply, renamed);
     }
 
     fn link(&self, _: &Request, inode: INodeNo, parent: INodeNo, name: &OsStr, reply: ReplyEntry) {
-        Self::entry(reply, self.0.change(|store| store.link(inode.0, parent.0, name)));
+        Self::entry(reply, self.0.change_metadata(|store| store.link(inode.0, parent.0, name)));
     }
 
     fn open(&self, _: &Request, inode: INodeNo, _: OpenFlags, _: bool, reply: ReplyOpen) {
-        match self.0.look(|store| store.open(inode.0)) {
+        match self.0.read_metadata(|store| store.open(inode.0)) {
             Ok(handle) => reply.opened(FileHandle(handle), FopenFlags::FOPEN_DIRECT_IO),
             Err(error) => reply.error(code(error)),
         }
@@ -153,14 +157,14 @@ impl Filesystem for Mounted {
         _: &[SecurityContext<'_>],
         reply: ReplyCreate,
     ) {
-        let created = self.0.change(|store| {
-            let about = store.create(parent.0, name, (mode - umask).bits().into(), false)?;
-            Ok((about, store.open(about.inode)?))
+        let created = self.0.change_metadata(|store| {
+            let stat = store.create(parent.0, name, (mode - umask).bits().into(), false)?;
+            Ok((stat, store.open(stat.inode)?))
         });
         match created {
-            Ok((about, handle)) => {
+            Ok((stat, handle)) => {
                 let (handle, flags) = (FileHandle(handle), FopenFlags::FOPEN_DIRECT_IO);
-                reply.created(&TTL, &attributes(about), Generation(0), handle, flags);
+                reply.created(&TTL, &attributes(stat), Generation(0), handle, flags);
             }
             Err(error) => reply.error(code(error)),
         }
@@ -220,11 +224,11 @@ impl Filesystem for Mounted {
     }
 
     fn fsync(&self, _: &Request, _: INodeNo, handle: FileHandle, _: bool, reply: ReplyEmpty) {
-        Self::done(reply, self.0.sync(handle.0));
+        Self::reply_empty(reply, self.0.sync(handle.0));
     }
 
     fn readdir(&self, _: &Request, inode: INodeNo, _: FileHandle, offset: u64, mut reply: ReplyDirectory) {
-        let listed = match self.0.look(|store| store.list(inode.0)) {
+        let listed = match self.0.read_metadata(|store| store.list(inode.0)) {
             Ok(listed) => listed,
             Err(error) => return reply.error(code(error)),
         };
@@ -245,14 +249,14 @@ impl Filesystem for Mounted {
     }
 
     fn fsyncdir(&self, _: &Request, inode: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
-        Self::done(reply, self.0.sync_directory(inode.0));
+        Self::reply_empty(reply, self.0.sync_directory(inode.0));
     }
 
     fn statfs(&self, _: &Request, _: INodeNo, reply: ReplyStatfs) {
         let Ok(below) = rustix::fs::statvfs(&self.0.objects) else { return reply.error(Errno::EIO) };
         let block = u64::from(BLOCK);
         let (all, mut free) = (below.f_blocks * below.f_frsize / block, below.f_bavail * below.f_frsize / block);
-        if let Some(room) = self.0.set(|faults| faults.room) {
+        if let Some(room) = self.0.set_faults(|faults| faults.free_bytes) {
             free = room / block;
         }
         reply.statfs(all, free, free, below.f_files, below.f_ffree, BLOCK, 255, BLOCK);
@@ -270,7 +274,9 @@ impl Filesystem for Mounted {
     ) {
         let Some(end) = offset.checked_add(length) else { return reply.error(Errno::EFBIG) };
         match mode {
-            _ if mode.is_empty() => Self::done(reply, self.0.change(|store| store.allocate(handle.0, end))),
+            _ if mode.is_empty() => {
+                Self::reply_empty(reply, self.0.change_metadata(|store| store.allocate(handle.0, end)))
+            }
             FallocateFlags::FALLOC_FL_KEEP_SIZE => reply.ok(),
             _ => reply.error(Errno::EOPNOTSUPP),
         }

@@ -7,7 +7,7 @@
 //! ```
 //! A change to two directories survives in both or in neither. No change survives without its directory's older changes.
 
-use super::content::Content;
+use super::content::FileContent;
 use super::{PowerCutReport, SurvivalPolicy};
 use plantao_chaos_common::seed::SeededRng;
 use rustix::io::Errno;
@@ -25,11 +25,11 @@ pub(super) type DirectoryEntry = (u64, bool, OsString);
 
 /// The files and directories of one disk.
 #[derive(Debug)]
-pub(super) struct Store {
+pub(super) struct FileTree {
     objects: PathBuf,
     inodes: BTreeMap<u64, Inode>,
     /// The unsynced directory changes, in order.
-    waiting: Vec<Change>,
+    unsynced: Vec<DirectoryChange>,
     /// The inode of each open file, by handle. A power cut invalidates all handles.
     open: BTreeMap<u64, u64>,
     /// The next inode or handle number. Numbers are never reused.
@@ -46,8 +46,8 @@ struct Inode {
 
 #[derive(Debug)]
 enum Body {
-    File(Content),
-    Directory { live: Names, kept: Names },
+    File(FileContent),
+    Directory { live: Names, durable: Names },
 }
 
 type Names = BTreeMap<OsString, u64>;
@@ -64,13 +64,13 @@ pub(super) struct Attributes {
 
 /// A change to directory entries.
 #[derive(Clone, Debug)]
-enum Change {
+enum DirectoryChange {
     Set { directory: u64, name: OsString, inode: u64 },
     Remove { directory: u64, name: OsString },
     Move { from: u64, name: OsString, to: u64, new_name: OsString, inode: u64 },
 }
 
-impl Change {
+impl DirectoryChange {
     fn directories(&self) -> [u64; 2] {
         match self {
             Self::Set { directory, .. } | Self::Remove { directory, .. } => [*directory; 2],
@@ -86,17 +86,17 @@ impl Change {
     }
 }
 
-impl Store {
+impl FileTree {
     /// Creates an empty store that keeps its backing files in `objects`, which must exist and be empty.
     pub(super) fn new(objects: PathBuf, seed: u64) -> Self {
-        let body = Body::Directory { live: Names::new(), kept: Names::new() };
+        let body = Body::Directory { live: Names::new(), durable: Names::new() };
         let root = Inode { mode: 0o700, changed: SystemTime::now(), body };
         let inodes = BTreeMap::from([(ROOT, root)]);
-        let rng = SeededRng::of(seed, 0x00d1_5c00);
-        Self { objects, inodes, waiting: Vec::new(), open: BTreeMap::new(), next: ROOT + 1, rng }
+        let rng = SeededRng::new(seed, 0x00d1_5c00);
+        Self { objects, inodes, unsynced: Vec::new(), open: BTreeMap::new(), next: ROOT + 1, rng }
     }
 
-    fn number(&mut self) -> u64 {
+    fn next_number(&mut self) -> u64 {
         self.next += 1;
         self.next - 1
     }
@@ -112,7 +112,7 @@ impl Store {
         }
     }
 
-    fn content(&mut self, inode: u64) -> Result<&mut Content, Errno> {
+    fn content(&mut self, inode: u64) -> Result<&mut FileContent, Errno> {
         let found = self.inodes.get_mut(&inode).ok_or(Errno::NOENT)?;
         match &mut found.body {
             Body::File(content) => {
@@ -123,17 +123,17 @@ impl Store {
         }
     }
 
-    fn opened(&self, handle: u64) -> Result<u64, Errno> {
+    fn inode_of_handle(&self, handle: u64) -> Result<u64, Errno> {
         // An unknown handle was opened before a power cut.
         self.open.get(&handle).copied().ok_or(Errno::IO)
     }
 
     /// Looks up `name` in `directory`.
     pub(super) fn find(&self, directory: u64, name: &OsStr) -> Result<Attributes, Errno> {
-        self.about(*self.names(directory)?.get(name).ok_or(Errno::NOENT)?)
+        self.attributes(*self.names(directory)?.get(name).ok_or(Errno::NOENT)?)
     }
 
-    pub(super) fn about(&self, inode: u64) -> Result<Attributes, Errno> {
+    pub(super) fn attributes(&self, inode: u64) -> Result<Attributes, Errno> {
         let found = self.inode(inode)?;
         let (is_directory, length) = match &found.body {
             Body::File(content) => (false, content.length()),
@@ -144,7 +144,7 @@ impl Store {
 
     pub(super) fn list(&self, directory: u64) -> Result<Vec<DirectoryEntry>, Errno> {
         let names = self.names(directory)?.iter();
-        names.map(|(name, inode)| Ok((*inode, self.about(*inode)?.is_directory, name.clone()))).collect()
+        names.map(|(name, inode)| Ok((*inode, self.attributes(*inode)?.is_directory, name.clone()))).collect()
     }
 
     /// Permission changes are durable at once, because no fault targets them.
@@ -154,27 +154,27 @@ impl Store {
     }
 
     /// Makes a directory change visible to programs. The change is not durable until a sync.
-    fn change(&mut self, change: Change) {
+    fn change(&mut self, change: DirectoryChange) {
         self.apply(&change, false);
-        self.waiting.push(change);
+        self.unsynced.push(change);
     }
 
-    fn apply(&mut self, change: &Change, for_good: bool) {
+    fn apply(&mut self, change: &DirectoryChange, is_durable: bool) {
         let mut with = |directory: u64, apply: &dyn Fn(&mut Names)| {
-            if let Some(Inode { body: Body::Directory { live, kept }, .. }) = self.inodes.get_mut(&directory) {
-                apply(if for_good { kept } else { live });
+            if let Some(Inode { body: Body::Directory { live, durable }, .. }) = self.inodes.get_mut(&directory) {
+                apply(if is_durable { durable } else { live });
             }
         };
         match change {
-            Change::Set { directory, name, inode } => {
+            DirectoryChange::Set { directory, name, inode } => {
                 with(*directory, &|names| {
                     names.insert(name.clone(), *inode);
                 });
             }
-            Change::Remove { directory, name } => with(*directory, &|names| {
+            DirectoryChange::Remove { directory, name } => with(*directory, &|names| {
                 names.remove(name);
             }),
-            Change::Move { from, name, to, new_name, inode } => {
+            DirectoryChange::Move { from, name, to, new_name, inode } => {
                 with(*from, &|names| {
                     names.remove(name);
                 });
@@ -196,35 +196,35 @@ impl Store {
         if self.names(directory)?.contains_key(name) {
             return Err(Errno::EXIST);
         }
-        let inode = self.number();
+        let inode = self.next_number();
         let body = if is_directory {
-            Body::Directory { live: Names::new(), kept: Names::new() }
+            Body::Directory { live: Names::new(), durable: Names::new() }
         } else {
-            Body::File(Content::create(self.objects.join(inode.to_string()))?)
+            Body::File(FileContent::create(self.objects.join(inode.to_string()))?)
         };
         self.inodes.insert(inode, Inode { mode: mode & 0o7777, changed: SystemTime::now(), body });
-        self.change(Change::Set { directory, name: name.to_owned(), inode });
-        self.about(inode)
+        self.change(DirectoryChange::Set { directory, name: name.to_owned(), inode });
+        self.attributes(inode)
     }
 
     /// Creates a hard link to a file.
     pub(super) fn link(&mut self, inode: u64, directory: u64, name: &OsStr) -> Result<Attributes, Errno> {
-        if self.about(inode)?.is_directory {
+        if self.attributes(inode)?.is_directory {
             return Err(Errno::PERM);
         }
         if self.names(directory)?.contains_key(name) {
             return Err(Errno::EXIST);
         }
-        self.change(Change::Set { directory, name: name.to_owned(), inode });
-        self.about(inode)
+        self.change(DirectoryChange::Set { directory, name: name.to_owned(), inode });
+        self.attributes(inode)
     }
 
     /// Unlinks a file or removes an empty directory.
     pub(super) fn remove(&mut self, directory: u64, name: &OsStr, is_directory: bool) -> Result<(), Errno> {
         let found = self.find(directory, name)?;
         self.is_replaceable(found, is_directory)?;
-        self.change(Change::Remove { directory, name: name.to_owned() });
-        self.sweep();
+        self.change(DirectoryChange::Remove { directory, name: name.to_owned() });
+        self.delete_unreferenced();
         Ok(())
     }
 
@@ -253,28 +253,28 @@ impl Store {
             Err(error) => return Err(error),
         }
         let (name, new_name) = (name.to_owned(), new_name.to_owned());
-        self.change(Change::Move { from, name, to, new_name, inode: moved.inode });
-        self.sweep();
+        self.change(DirectoryChange::Move { from, name, to, new_name, inode: moved.inode });
+        self.delete_unreferenced();
         Ok(())
     }
 
     pub(super) fn open(&mut self, inode: u64) -> Result<u64, Errno> {
-        if self.about(inode)?.is_directory {
+        if self.attributes(inode)?.is_directory {
             return Err(Errno::ISDIR);
         }
-        let handle = self.number();
+        let handle = self.next_number();
         self.open.insert(handle, inode);
         Ok(handle)
     }
 
     pub(super) fn close(&mut self, handle: u64) {
         if self.open.remove(&handle).is_some() {
-            self.sweep();
+            self.delete_unreferenced();
         }
     }
 
     pub(super) fn read(&self, handle: u64, at: u64, count: u64) -> Result<Vec<u8>, Errno> {
-        let inode = self.opened(handle)?;
+        let inode = self.inode_of_handle(handle)?;
         match &self.inode(inode)?.body {
             Body::File(content) => content.read(at, count),
             Body::Directory { .. } => Err(Errno::ISDIR),
@@ -282,7 +282,7 @@ impl Store {
     }
 
     pub(super) fn write(&mut self, handle: u64, at: u64, bytes: &[u8]) -> Result<(), Errno> {
-        let inode = self.opened(handle)?;
+        let inode = self.inode_of_handle(handle)?;
         self.content(inode)?.write(at, bytes)
     }
 
@@ -292,21 +292,21 @@ impl Store {
 
     /// Extends the file to at least `end` bytes.
     pub(super) fn allocate(&mut self, handle: u64, end: u64) -> Result<(), Errno> {
-        let inode = self.opened(handle)?;
+        let inode = self.inode_of_handle(handle)?;
         let content = self.content(inode)?;
         content.resize(end.max(content.length()))
     }
 
     /// Makes a file's bytes survive a power cut. The file's name may still be lost.
     pub(super) fn sync(&mut self, handle: u64) -> Result<(), Errno> {
-        let inode = self.opened(handle)?;
+        let inode = self.inode_of_handle(handle)?;
         self.content(inode)?.sync()
     }
 
     /// Models a failed sync: the file's unsynced changes are never written.
-    pub(super) fn give_up(&mut self, handle: u64) {
-        if let Ok(content) = self.opened(handle).and_then(|inode| self.content(inode)) {
-            content.give_up();
+    pub(super) fn drop_unsynced(&mut self, handle: u64) {
+        if let Ok(content) = self.inode_of_handle(handle).and_then(|inode| self.content(inode)) {
+            content.drop_unsynced();
         }
     }
 
@@ -314,7 +314,7 @@ impl Store {
     pub(super) fn sync_directory(&mut self, directory: u64) {
         let mut touched = BTreeSet::from([directory]);
         let mut chosen = Vec::new();
-        for (at, change) in self.waiting.iter().enumerate().rev() {
+        for (at, change) in self.unsynced.iter().enumerate().rev() {
             if change.directories().iter().any(|directory| touched.contains(directory)) {
                 touched.extend(change.directories());
                 chosen.push(at);
@@ -323,20 +323,20 @@ impl Store {
         // A move pulls in only the older changes of its other directory. That directory's newer changes stay unsynced.
         chosen.reverse();
         for at in &chosen {
-            let change = self.waiting[*at].clone();
+            let change = self.unsynced[*at].clone();
             self.apply(&change, true);
         }
         let mut at = 0;
-        self.waiting.retain(|_| {
+        self.unsynced.retain(|_| {
             at += 1;
             chosen.binary_search(&(at - 1)).is_err()
         });
-        self.sweep();
+        self.delete_unreferenced();
     }
 
     /// Makes all changes so far survive a power cut.
     pub(super) fn sync_all(&mut self) -> Result<(), Errno> {
-        for change in std::mem::take(&mut self.waiting) {
+        for change in std::mem::take(&mut self.unsynced) {
             self.apply(&change, true);
         }
         for inode in self.inodes.values_mut() {
@@ -344,12 +344,12 @@ impl Store {
                 content.sync()?;
             }
         }
-        self.sweep();
+        self.delete_unreferenced();
         Ok(())
     }
 
     /// Returns the number of files with unsynced changes, the number of unsynced directory changes, and the unsynced bytes.
-    pub(super) fn waiting(&self) -> (usize, usize, u64) {
+    pub(super) fn unsynced(&self) -> (usize, usize, u64) {
         let files = || {
             self.inodes.values().filter_map(|inode| match &inode.body {
                 Body::File(content) => Some(content),
@@ -357,39 +357,39 @@ impl Store {
             })
         };
         let unsynced = files().filter(|content| !content.is_synced()).count();
-        (unsynced, self.waiting.len(), files().map(Content::waiting_bytes).sum())
+        (unsynced, self.unsynced.len(), files().map(FileContent::unsynced_bytes).sum())
     }
 
     /// Discards the unsynced changes, except those that `keep` lets survive, and closes all open files.
-    pub(super) fn lose_power(&mut self, keep: SurvivalPolicy) -> Result<PowerCutReport, Errno> {
+    pub(super) fn lose_power(&mut self, policy: SurvivalPolicy) -> Result<PowerCutReport, Errno> {
         let mut cut = PowerCutReport::default();
         self.open.clear();
-        for change in self.names_that_survive(keep, &mut cut) {
+        for change in self.names_that_survive(policy, &mut cut) {
             self.apply(&change, true);
         }
         let rng = &mut self.rng;
         for inode in self.inodes.values_mut() {
             match &mut inode.body {
-                Body::File(content) => content.lose_power(keep, rng, &mut cut)?,
-                Body::Directory { live, kept } => live.clone_from(kept),
+                Body::File(content) => content.lose_power(policy, rng, &mut cut)?,
+                Body::Directory { live, durable } => live.clone_from(durable),
             }
         }
-        self.sweep();
+        self.delete_unreferenced();
         Ok(cut)
     }
 
-    fn names_that_survive(&mut self, keep: SurvivalPolicy, cut: &mut PowerCutReport) -> Vec<Change> {
-        let mut waiting = std::mem::take(&mut self.waiting);
-        let all = waiting.len() as u64;
-        match keep {
-            SurvivalPolicy::Nothing => waiting.clear(),
-            SurvivalPolicy::First => {
+    fn names_that_survive(&mut self, policy: SurvivalPolicy, cut: &mut PowerCutReport) -> Vec<DirectoryChange> {
+        let mut unsynced = std::mem::take(&mut self.unsynced);
+        let all = unsynced.len() as u64;
+        match policy {
+            SurvivalPolicy::Nothing => unsynced.clear(),
+            SurvivalPolicy::Prefix => {
                 let count = self.rng.below(all + 1);
-                waiting.truncate(usize::try_from(count).unwrap_or(0));
+                unsynced.truncate(usize::try_from(count).unwrap_or(0));
             }
             SurvivalPolicy::Any | SurvivalPolicy::Holes => {
                 let mut ended: BTreeSet<u64> = BTreeSet::new();
-                waiting.retain(|change| {
+                unsynced.retain(|change| {
                     let directories = change.directories();
                     let is_kept = !directories.iter().any(|at| ended.contains(at)) && self.rng.percent(70);
                     if !is_kept {
@@ -399,18 +399,18 @@ impl Store {
                 });
             }
         }
-        cut.names_kept = waiting.len() as u64;
+        cut.names_kept = unsynced.len() as u64;
         cut.names_lost = all - cut.names_kept;
-        waiting
+        unsynced
     }
 
     /// Deletes the files that no name, unsynced change or open handle refers to.
-    fn sweep(&mut self) {
+    fn delete_unreferenced(&mut self) {
         let mut needed: BTreeSet<u64> = self.open.values().copied().collect();
-        needed.extend(self.waiting.iter().filter_map(Change::inode));
+        needed.extend(self.unsynced.iter().filter_map(DirectoryChange::inode));
         for inode in self.inodes.values() {
-            if let Body::Directory { live, kept } = &inode.body {
-                needed.extend(live.values().chain(kept.values()));
+            if let Body::Directory { live, durable } = &inode.body {
+                needed.extend(live.values().chain(durable.values()));
             }
         }
         self.inodes.retain(|inode, found| match &found.body {
@@ -423,13 +423,13 @@ impl Store {
     }
 
     /// Flips one bit in a random, fully synced file. Returns `false` if there is no such file with content.
-    pub(super) fn flip(&mut self) -> Result<bool, Errno> {
+    pub(super) fn flip_bit(&mut self) -> Result<bool, Errno> {
         let cold = self.inodes.iter().filter(|(_, inode)| matches!(&inode.body, Body::File(it) if it.is_synced()));
         let cold: Vec<u64> = cold.map(|(inode, _)| *inode).collect();
         for _ in 0..cold.len() {
             let Some(inode) = self.rng.one_of(&cold) else { return Ok(false) };
             if let Some(Inode { body: Body::File(content), .. }) = self.inodes.get(inode)
-                && content.flip(&mut self.rng)?
+                && content.flip_bit(&mut self.rng)?
             {
                 return Ok(true);
             }
@@ -438,7 +438,7 @@ impl Store {
     }
 
     /// Flips one bit in a read buffer. The stored data stays intact.
-    pub(super) fn spoil(&mut self, bytes: &mut [u8]) {
+    pub(super) fn corrupt_buffer(&mut self, bytes: &mut [u8]) {
         let at = self.rng.below(bytes.len() as u64);
         if let Some(byte) = usize::try_from(at).ok().and_then(|at| bytes.get_mut(at)) {
             *byte ^= 1 << self.rng.below(8);

@@ -2,23 +2,24 @@
 
 #![allow(clippy::unwrap_used)]
 
-use super::mount::Mounted;
+use super::mount::FuseDisk;
 use super::store::ROOT;
 use super::{Disk, PowerCutReport, SurvivalPolicy};
 use plantao_chaos_common::seed::SeededRng;
-use plantao_domain::audit::Object;
-use plantao_domain::{Actor, ActorId, ClusterId, ClusterTime, JournalId, NodeId, Role};
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_store::crypto::{JournalSeal, StorageKey, StorageSeal};
-use plantao_node_store::journal::{self, Journal, NoteError};
-use plantao_node_store::storage::checkpoint::Owner;
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::{Actor, ActorId, ClusterId, ClusterTime, JournalId, NodeId, Role};
+use plantao_node_store::crypto::{JournalCipher, StorageCipher, StorageKey};
+use plantao_node_store::journal::{self, Journal, JournalWriteError};
 use plantao_node_store::storage::fs::DataDir;
-use plantao_node_store::storage::rebuild::{self, Options, Start};
-use plantao_node_store::storage::row_seal::{OpenError, RowSeal};
-use plantao_node_store::storage::snapshot::Snapshots;
-use plantao_node_store::storage::state::{Batch, EngineKind, EntryId, StateStore};
-use plantao_node_store::storage::wal::{self, Ballot, LogEntry, Wal, WalError, WalOptions};
-use plantao_node_store::storage::watermark::LogIdentity;
+use plantao_node_store::storage::open_state::{StateOptions, StateOrigin};
+use plantao_node_store::storage::snapshot::SnapshotStore;
+use plantao_node_store::storage::state::checkpoint::StateOwner;
+use plantao_node_store::storage::state::row_cipher::{RowCipher, RowDecryptError};
+use plantao_node_store::storage::state::{EngineKind, EntryId, StateBatch, StateStore};
+use plantao_node_store::storage::wal::watermark::LogIdentity;
+use plantao_node_store::storage::wal::{LogEntry, StoredVote, Wal, WalError, WalOptions};
+use plantao_node_store::storage::{open_state, wal};
 use rustix::io::Errno;
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -30,7 +31,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 const ALL: [SurvivalPolicy; 4] =
-    [SurvivalPolicy::Nothing, SurvivalPolicy::First, SurvivalPolicy::Any, SurvivalPolicy::Holes];
+    [SurvivalPolicy::Nothing, SurvivalPolicy::Prefix, SurvivalPolicy::Any, SurvivalPolicy::Holes];
 
 /// Returns an empty disk and the directory of its backing files.
 fn disk(seed: u64) -> (Disk, tempfile::TempDir) {
@@ -40,22 +41,22 @@ fn disk(seed: u64) -> (Disk, tempfile::TempDir) {
 
 impl Disk {
     fn make(&self, directory: u64, name: &str) -> u64 {
-        self.change(|store| store.create(directory, OsStr::new(name), 0o600, false)).unwrap().inode
+        self.change_metadata(|store| store.create(directory, OsStr::new(name), 0o600, false)).unwrap().inode
     }
 
     fn make_directory(&self, directory: u64, name: &str) -> u64 {
-        self.change(|store| store.create(directory, OsStr::new(name), 0o700, true)).unwrap().inode
+        self.change_metadata(|store| store.create(directory, OsStr::new(name), 0o700, true)).unwrap().inode
     }
 
     fn open_at(&self, directory: u64, name: &str) -> Result<u64, Errno> {
-        self.look(|store| {
+        self.read_metadata(|store| {
             let found = store.find(directory, OsStr::new(name))?;
             store.open(found.inode)
         })
     }
 
     /// Reads a whole file.
-    fn all_of(&self, directory: u64, name: &str) -> Result<Vec<u8>, Errno> {
+    fn read_all(&self, directory: u64, name: &str) -> Result<Vec<u8>, Errno> {
         let handle = self.open_at(directory, name)?;
         let bytes = self.read(handle, 0, 1 << 30);
         self.close(handle);
@@ -77,7 +78,8 @@ impl Disk {
     }
 
     fn rename(&self, from: (u64, &str), to: (u64, &str)) {
-        self.change(|store| store.rename((from.0, OsStr::new(from.1)), (to.0, OsStr::new(to.1)), true)).unwrap();
+        self.change_metadata(|store| store.rename((from.0, OsStr::new(from.1)), (to.0, OsStr::new(to.1)), true))
+            .unwrap();
     }
 
     fn cut(&self, keep: SurvivalPolicy) -> PowerCutReport {
@@ -92,15 +94,15 @@ fn file_data_and_names_need_separate_syncs() {
     let bytes_only = disk.put(ROOT, "bytes only", b"bytes");
     disk.sync(bytes_only).unwrap();
     disk.cut(SurvivalPolicy::Nothing);
-    assert_eq!(disk.all_of(ROOT, "both").unwrap(), b"both");
-    assert_eq!(disk.all_of(ROOT, "bytes only"), Err(Errno::NOENT));
+    assert_eq!(disk.read_all(ROOT, "both").unwrap(), b"both");
+    assert_eq!(disk.read_all(ROOT, "bytes only"), Err(Errno::NOENT));
     assert_eq!(disk.read(bytes_only, 0, 9), Err(Errno::IO), "what was open before is not afterwards");
 
     disk.put(ROOT, "name only", b"bytes");
     disk.sync_directory(ROOT).unwrap();
-    assert_eq!(disk.all_of(ROOT, "name only").unwrap(), b"bytes");
+    assert_eq!(disk.read_all(ROOT, "name only").unwrap(), b"bytes");
     let cut = disk.cut(SurvivalPolicy::Nothing);
-    assert_eq!((disk.all_of(ROOT, "name only").unwrap().len(), cut.lost), (0, 1));
+    assert_eq!((disk.read_all(ROOT, "name only").unwrap().len(), cut.lost), (0, 1));
     // The backing directory holds exactly the surviving files.
     let mut left: Vec<Vec<u8>> =
         fs::read_dir(objects.path()).unwrap().map(|entry| fs::read(entry.unwrap().path()).unwrap()).collect();
@@ -118,10 +120,10 @@ fn unsynced_rename_may_be_undone_but_is_atomic() {
             let handle = disk.put(ROOT, "next", b"new");
             disk.sync(handle).unwrap();
             disk.rename((ROOT, "next"), (ROOT, "now"));
-            assert_eq!(disk.all_of(ROOT, "now").unwrap(), b"new");
+            assert_eq!(disk.read_all(ROOT, "now").unwrap(), b"new");
             disk.cut(keep);
-            let now = disk.all_of(ROOT, "now").unwrap();
-            let next = disk.all_of(ROOT, "next").is_ok();
+            let now = disk.read_all(ROOT, "now").unwrap();
+            let next = disk.read_all(ROOT, "next").is_ok();
             assert!((now == b"old") || (now == b"new" && !next), "seed {seed} {keep:?}: {now:?} {next}");
             *seen.entry((keep == SurvivalPolicy::Nothing, now)).or_insert(0) += 1;
         }
@@ -135,7 +137,10 @@ fn unsynced_rename_may_be_undone_but_is_atomic() {
     disk.rename((ROOT, "next"), (ROOT, "now"));
     disk.sync_directory(ROOT).unwrap();
     disk.cut(SurvivalPolicy::Nothing);
-    assert_eq!((disk.all_of(ROOT, "now").unwrap(), disk.all_of(ROOT, "next")), (b"new".to_vec(), Err(Errno::NOENT)));
+    assert_eq!(
+        (disk.read_all(ROOT, "now").unwrap(), disk.read_all(ROOT, "next")),
+        (b"new".to_vec(), Err(Errno::NOENT))
+    );
 }
 
 // No real file system loses a file that moves between two directories, so the model must not either.
@@ -155,13 +160,13 @@ fn moved_file_survives_in_one_directory_whatever_is_synced() {
                 _ => {}
             }
             disk.cut(keep);
-            let places = [left, right].map(|at| disk.all_of(at, "file").ok());
+            let places = [left, right].map(|at| disk.read_all(at, "file").ok());
             let there = places.iter().flatten().count();
             assert_eq!(there, 1, "seed {seed}, {keep:?}");
             if seed % 3 < 2 {
                 assert!(places[1].is_some(), "seed {seed}: it was synced");
                 // The older changes of both directories survive together with the move.
-                assert_eq!(disk.look(|store| store.find(right, OsStr::new("other"))).unwrap().inode, other);
+                assert_eq!(disk.read_metadata(|store| store.find(right, OsStr::new("other"))).unwrap().inode, other);
             }
         }
     }
@@ -179,10 +184,10 @@ fn writes_tear_at_sector_boundaries_and_prefixes_keep_their_order() {
         }
         // The unsynced writes partly overwrite existing bytes and partly append.
         disk.write(handle, 0, &[9; 700]).unwrap();
-        let keep = [SurvivalPolicy::First, SurvivalPolicy::Any, SurvivalPolicy::Holes][seed as usize % 3];
+        let keep = [SurvivalPolicy::Prefix, SurvivalPolicy::Any, SurvivalPolicy::Holes][seed as usize % 3];
         let cut = disk.cut(keep);
-        assert_eq!(cut.kept + cut.torn + cut.lost, if keep == SurvivalPolicy::First { 5 + cut.torn } else { 5 });
-        let left = disk.all_of(ROOT, "log").unwrap();
+        assert_eq!(cut.kept + cut.torn + cut.lost, if keep == SurvivalPolicy::Prefix { 5 + cut.torn } else { 5 });
+        let left = disk.read_all(ROOT, "log").unwrap();
         assert!(
             left[..700].iter().all(|byte| [1, 9].contains(byte)),
             "seed {seed}: what was synced, or is there again"
@@ -191,7 +196,7 @@ fn writes_tear_at_sector_boundaries_and_prefixes_keep_their_order() {
         let zeros_from = left.iter().position(|byte| *byte == 0).unwrap_or(left.len());
         for (at, byte) in left.iter().enumerate().skip(700) {
             let written = 2 + ((at - 700) / 3_000) as u8;
-            assert!(*byte == written || (*byte == 0 && keep != SurvivalPolicy::First), "seed {seed}: {byte} at {at}");
+            assert!(*byte == written || (*byte == 0 && keep != SurvivalPolicy::Prefix), "seed {seed}: {byte} at {at}");
             // Appended data survives as a prefix followed by zeros, except with `SurvivalPolicy::Holes`.
             assert!(keep == SurvivalPolicy::Holes || at < zeros_from || *byte == 0, "seed {seed}: {at}");
             // Each sector of a write survives entirely or not at all.
@@ -199,7 +204,7 @@ fn writes_tear_at_sector_boundaries_and_prefixes_keep_their_order() {
                 assert_eq!(left[at - 1] == 0, *byte == 0, "seed {seed}: {at}");
             }
         }
-        if keep == SurvivalPolicy::First {
+        if keep == SurvivalPolicy::Prefix {
             assert!((left.len() - 700).is_multiple_of(3_000) || left.len().is_multiple_of(512), "{}", left.len());
         }
         torn += cut.torn;
@@ -220,10 +225,10 @@ fn failed_sync_drops_unsynced_writes_and_the_next_sync_succeeds() {
     assert_eq!(disk.sync(handle), Err(Errno::IO));
     disk.write(handle, 6, b"three").unwrap();
     disk.sync(handle).unwrap();
-    assert_eq!(disk.all_of(ROOT, "log").unwrap(), b"onetwothree");
+    assert_eq!(disk.read_all(ROOT, "log").unwrap(), b"onetwothree");
     for keep in ALL {
         disk.cut(keep);
-        assert_eq!(disk.all_of(ROOT, "log").unwrap(), b"one\0\0\0three");
+        assert_eq!(disk.read_all(ROOT, "log").unwrap(), b"one\0\0\0three");
     }
 }
 
@@ -236,11 +241,11 @@ fn injected_disk_fault_fails_only_the_nth_call_of_its_kind() {
     disk.sync(handle).unwrap();
     assert_eq!(disk.write(handle, 0, b"b"), Err(Errno::IO));
     disk.write(handle, 0, b"c").unwrap();
-    assert_eq!(disk.all_of(ROOT, "file").unwrap(), b"c2345");
+    assert_eq!(disk.read_all(ROOT, "file").unwrap(), b"c2345");
     disk.execute("fail read 1");
     assert_eq!((disk.read(handle, 0, 9), disk.read(handle, 0, 1)), (Err(Errno::IO), Ok(b"c".to_vec())));
     disk.execute("fail name 1");
-    assert_eq!(disk.change(|store| store.resize(1, 0)), Err(Errno::IO));
+    assert_eq!(disk.change_metadata(|store| store.resize(1, 0)), Err(Errno::IO));
     assert_eq!(disk.execute("heal"), "ok met=3");
     assert!(
         ["fail", "fail sleep 1", "lose-power all", "stall 1", "room x", ""]
@@ -255,14 +260,14 @@ fn faked_sync_succeeds_and_loses_data_at_the_power_cut() {
     disk.put_durably(ROOT, "before", b"honest");
     disk.execute("lie");
     disk.put_durably(ROOT, "after", b"lied");
-    assert_eq!(disk.all_of(ROOT, "after").unwrap(), b"lied");
+    assert_eq!(disk.read_all(ROOT, "after").unwrap(), b"lied");
     disk.cut(SurvivalPolicy::Nothing);
-    assert_eq!(disk.all_of(ROOT, "before").unwrap(), b"honest");
-    assert_eq!(disk.all_of(ROOT, "after"), Err(Errno::NOENT));
+    assert_eq!(disk.read_all(ROOT, "before").unwrap(), b"honest");
+    assert_eq!(disk.read_all(ROOT, "after"), Err(Errno::NOENT));
     disk.execute("heal");
     disk.put_durably(ROOT, "after", b"kept");
     disk.cut(SurvivalPolicy::Nothing);
-    assert_eq!(disk.all_of(ROOT, "after").unwrap(), b"kept");
+    assert_eq!(disk.read_all(ROOT, "after").unwrap(), b"kept");
 }
 
 #[test]
@@ -272,13 +277,13 @@ fn full_and_read_only_disks_refuse_changes() {
     disk.execute("room 4");
     disk.write(handle, 5, b"6789").unwrap();
     assert_eq!(disk.write(handle, 9, b"0"), Err(Errno::NOSPC));
-    assert_eq!(disk.change(|store| store.create(ROOT, OsStr::new("x"), 0, false)), Err(Errno::NOSPC));
+    assert_eq!(disk.change_metadata(|store| store.create(ROOT, OsStr::new("x"), 0, false)), Err(Errno::NOSPC));
     disk.sync(handle).unwrap();
     disk.execute("heal");
     disk.execute("read-only");
     assert_eq!(disk.write(handle, 0, b"x"), Err(Errno::ROFS));
-    assert_eq!(disk.change(|store| store.remove(ROOT, OsStr::new("file"), false)), Err(Errno::ROFS));
-    assert_eq!(disk.all_of(ROOT, "file").unwrap(), b"123456789");
+    assert_eq!(disk.change_metadata(|store| store.remove(ROOT, OsStr::new("file"), false)), Err(Errno::ROFS));
+    assert_eq!(disk.read_all(ROOT, "file").unwrap(), b"123456789");
     assert_eq!(disk.execute("heal"), "ok met=2");
 }
 
@@ -288,7 +293,7 @@ fn spoil_corrupts_one_read_and_flip_corrupts_the_file() {
     disk.put_durably(ROOT, "file", &[0; 100]);
     let ones = |bytes: &[u8]| bytes.iter().map(|byte| byte.count_ones()).sum::<u32>();
     disk.execute("spoil 2");
-    let read = |_| ones(&disk.all_of(ROOT, "file").unwrap());
+    let read = |_| ones(&disk.read_all(ROOT, "file").unwrap());
     assert_eq!([0, 1, 2].map(read), [0, 1, 0]);
     assert_eq!(disk.execute("flip"), "ok flipped=1");
     assert_eq!([0, 1, 2].map(read), [1, 1, 1]);
@@ -321,7 +326,7 @@ fn unlinked_file_lives_until_closed_and_then_its_backing_file_is_deleted() {
     let count = || fs::read_dir(objects.path()).unwrap().count();
     disk.put_durably(ROOT, "file", b"bytes");
     let handle = disk.open_at(ROOT, "file").unwrap();
-    disk.change(|store| store.remove(ROOT, OsStr::new("file"), false)).unwrap();
+    disk.change_metadata(|store| store.remove(ROOT, OsStr::new("file"), false)).unwrap();
     assert_eq!(disk.read(handle, 0, 9).unwrap(), b"bytes");
     disk.close(handle);
     assert_eq!(count(), 1, "a power cut may still undo it");
@@ -330,7 +335,7 @@ fn unlinked_file_lives_until_closed_and_then_its_backing_file_is_deleted() {
 }
 
 /// Returns the contents of a directory tree, by path.
-fn plain(at: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
+fn read_tree(at: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
     fn walk(at: &Path, root: &Path, into: &mut BTreeMap<PathBuf, Option<Vec<u8>>>) {
         for entry in fs::read_dir(at).unwrap() {
             let path = entry.unwrap().path();
@@ -349,7 +354,7 @@ fn plain(at: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
 }
 
 /// Makes one random change in `at`. The same generator state makes the same change in any directory.
-fn shake(at: &Path, rng: &mut SeededRng) {
+fn change_randomly(at: &Path, rng: &mut SeededRng) {
     let names = ["a", "b", "c", "d/a", "d/b", "e/a", "e/b"];
     let path = at.join(rng.one_of(&names).unwrap());
     let place = rng.below(9_000);
@@ -392,7 +397,7 @@ fn mount(places: &Path, seed: u64) -> Option<(Arc<Disk>, PathBuf, fuser::Backgro
     let [at, objects] = ["mounted", "objects"].map(|name| places.join(name));
     [&at, &objects].iter().for_each(|path| fs::create_dir(path).unwrap());
     let disk = Arc::new(Disk::new(&objects, seed));
-    match fuser::Session::new(Mounted(Arc::clone(&disk)), &at, &fuser::Config::default()) {
+    match fuser::Session::new(FuseDisk(Arc::clone(&disk)), &at, &fuser::Config::default()) {
         Ok(session) => Some((disk, at, session.spawn().unwrap())),
         Err(error) if rustix::process::geteuid().is_root() && Path::new("/dev/fuse").exists() => panic!("{error}"),
         Err(error) => {
@@ -410,22 +415,22 @@ fn mounted_disk_behaves_like_a_plain_directory_until_a_power_cut() {
     fs::create_dir(&plain_at).unwrap();
     let Some((disk, at, serving)) = mount(places.path(), 1) else { return };
 
-    let mut rng = SeededRng::of(1, 33);
+    let mut rng = SeededRng::new(1, 33);
     for round in 0..6 {
         for _ in 0..120 {
             let mut same = rng.clone();
-            shake(&plain_at, &mut rng);
-            shake(&at, &mut same);
+            change_randomly(&plain_at, &mut rng);
+            change_randomly(&at, &mut same);
         }
-        let before = plain(&plain_at);
-        assert_eq!(plain(&at), before, "round {round}");
+        let before = read_tree(&plain_at);
+        assert_eq!(read_tree(&at), before, "round {round}");
         sync_everything(&at);
         for _ in 0..20 {
-            shake(&at, &mut rng);
+            change_randomly(&at, &mut rng);
         }
-        assert_ne!(plain(&at), before, "round {round}");
+        assert_ne!(read_tree(&at), before, "round {round}");
         disk.cut(SurvivalPolicy::Nothing);
-        assert_eq!(plain(&at), before, "round {round}: a power cut leaves what was synced");
+        assert_eq!(read_tree(&at), before, "round {round}: a power cut leaves what was synced");
     }
 
     // Errors reach the program unchanged, and append mode works.
@@ -451,7 +456,7 @@ fn mounted_disk_behaves_like_a_plain_directory_until_a_power_cut() {
     assert!((&file).write_all(b"x").is_err() && (&other).read_to_end(&mut read).is_err());
     drop((file, other));
     unmount(serving);
-    assert_eq!(plain(&at), BTreeMap::new());
+    assert_eq!(read_tree(&at), BTreeMap::new());
 }
 
 #[test]
@@ -459,23 +464,23 @@ fn disk_contents_are_exported_to_a_plain_directory_at_the_end() {
     let ((disk, _objects), left) = (disk(2), tempfile::tempdir().unwrap());
     disk.put(ROOT, "left", b"bytes");
     disk.into_store().export(left.path()).unwrap();
-    assert_eq!(plain(left.path()), BTreeMap::from([(PathBuf::from("left"), Some(b"bytes".to_vec()))]));
+    assert_eq!(read_tree(left.path()), BTreeMap::from([(PathBuf::from("left"), Some(b"bytes".to_vec()))]));
 }
 
 /// A fake cipher that only prefixes each row with its key. These tests check durability, not confidentiality.
 struct PlainSeal;
 
-impl RowSeal for PlainSeal {
+impl RowCipher for PlainSeal {
     fn checksum_key(&self) -> [u8; 16] {
         [0; 16]
     }
 
-    fn seal(&self, row_key: &[u8], plaintext: &[u8]) -> Vec<u8> {
+    fn encrypt(&self, row_key: &[u8], plaintext: &[u8]) -> Vec<u8> {
         [row_key, plaintext].concat()
     }
 
-    fn open(&self, row_key: &[u8], sealed: &[u8]) -> Result<Vec<u8>, OpenError> {
-        sealed.strip_prefix(row_key).map(<[u8]>::to_vec).ok_or(OpenError)
+    fn decrypt(&self, row_key: &[u8], sealed: &[u8]) -> Result<Vec<u8>, RowDecryptError> {
+        sealed.strip_prefix(row_key).map(<[u8]>::to_vec).ok_or(RowDecryptError)
     }
 }
 
@@ -484,27 +489,27 @@ impl RowSeal for PlainSeal {
 #[test]
 fn checkpointed_rows_survive_a_power_cut_in_both_engines() {
     for (engine, keeps) in [
-        (EngineKind::Fjall, &[SurvivalPolicy::Nothing, SurvivalPolicy::First]),
+        (EngineKind::Fjall, &[SurvivalPolicy::Nothing, SurvivalPolicy::Prefix]),
         // Sled's unsynced in-place writes may be torn, and then sled may fail to open. The log restores the rows in that case.
         (EngineKind::Sled, &[SurvivalPolicy::Nothing, SurvivalPolicy::Nothing]),
     ] {
         for (seed, keep) in (0..12).zip(keeps.iter().cycle()) {
             let places = tempfile::tempdir().unwrap();
             let Some((disk, at, serving)) = mount(places.path(), seed) else { return };
-            let owner = Owner { cluster: ClusterId::from_bytes([9; 16]), incarnation: 1, node: NodeId(3) };
-            let options = Options { dir: at.join("state"), owner, engine, seal: Arc::new(PlainSeal) };
+            let owner = StateOwner { cluster: ClusterId::from_bytes([9; 16]), incarnation: 1, node: NodeId(3) };
+            let options = StateOptions { dir: at.join("state"), owner, engine, cipher: Arc::new(PlainSeal) };
             let open = || {
-                let snapshots = Snapshots::open(&at.join("snapshots"), Arc::new(PlainSeal)).unwrap();
-                rebuild::open(&options, &snapshots).unwrap()
+                let snapshots = SnapshotStore::open(&at.join("snapshots"), Arc::new(PlainSeal)).unwrap();
+                open_state::open(&options, &snapshots).unwrap()
             };
             let apply = |store: &dyn StateStore, index: u64| {
                 let key = [&[0x10], index.to_be_bytes().as_slice()].concat();
                 let applied = EntryId { term: 1, node: 1, index };
                 let (changes, membership) = (BTreeMap::from([(key, Some(vec![7; 900]))]), Some(b"members".to_vec()));
-                store.apply(Batch { changes, applied, membership, chain: [1; 32], last_time: 1 }).unwrap();
+                store.apply(StateBatch { changes, applied, membership, chain: [1; 32], last_time: 1 }).unwrap();
             };
             let opened = open();
-            assert_eq!(opened.start, Start::Created);
+            assert_eq!(opened.origin, StateOrigin::Created);
             // Some seeds apply no batch before the checkpoint: a newly created node must survive too.
             let durable = if seed % 4 < 2 { 0 } else { 40 };
             (1..=durable).for_each(|index| apply(&*opened.store, index));
@@ -513,7 +518,7 @@ fn checkpointed_rows_survive_a_power_cut_in_both_engines() {
             disk.cut(*keep);
             drop(opened);
             let opened = open();
-            assert_eq!(opened.start, Start::Verified, "{engine:?}, seed {seed}, {keep:?}");
+            assert_eq!(opened.origin, StateOrigin::Verified, "{engine:?}, seed {seed}, {keep:?}");
             assert!(opened.store.count() >= durable);
             drop(opened);
             unmount(serving);
@@ -521,9 +526,9 @@ fn checkpointed_rows_survive_a_power_cut_in_both_engines() {
     }
 }
 
-fn storage_seal() -> Arc<StorageSeal> {
+fn storage_seal() -> Arc<StorageCipher> {
     let key = StorageKey::generate(&SystemEntropy);
-    Arc::new(StorageSeal::new(key, ClusterId::from_bytes([9; 16]), NodeId(3), &SystemEntropy))
+    Arc::new(StorageCipher::new(key, ClusterId::from_bytes([9; 16]), NodeId(3), &SystemEntropy))
 }
 
 async fn append(log: &Wal, index: u64) -> Result<(), WalError> {
@@ -557,7 +562,7 @@ async fn log_persists_data_of_a_failed_sync_before_appending_more() {
             append(&log, index).await.unwrap();
         }
         assert_eq!(disk.execute("fail sync 1"), "ok");
-        let vote = Ballot { term: 3, node: 1, committed: false };
+        let vote = StoredVote { term: 3, node: 1, committed: false };
         assert!(log.save_vote(vote).await.is_err());
         drop(log);
         let log = open();
@@ -579,33 +584,33 @@ async fn journal_persists_data_of_a_failed_sync_before_appending_more() {
     let seal = storage_seal();
     let open = || {
         let seal = seal.clone();
-        Journal::open(journal::Options {
+        Journal::open(journal::JournalOptions {
             directory: at.join("journal"),
             bytes_max: 1 << 30,
             fresh_id: JournalId::from_bytes([4; 16]),
-            seal: Box::new(move |id| JournalSeal::new(seal, id)),
+            cipher: Box::new(move |id| JournalCipher::new(seal, id)),
         })
         .unwrap()
     };
     let read = || journal::ReadEvent {
-        actor: Actor { id: ActorId::from_bytes([1; 16]), role: Role::Clinician, unit: None, through: None },
+        actor: Actor { id: ActorId::from_bytes([1; 16]), role: Role::Clinician, unit: None, via_program: None },
         at: ClusterTime::from_millis(1_000).unwrap(),
         object: Object::Many,
         patient: None,
         shown: Some(1),
     };
     let journal = open();
-    journal.note(read()).await.unwrap();
+    journal.record_read(read()).await.unwrap();
     assert_eq!(disk.execute("fail sync 1"), "ok");
-    assert_eq!(journal.note(read()).await, Err(NoteError::Broken));
+    assert_eq!(journal.record_read(read()).await, Err(JournalWriteError::Broken));
     drop(journal);
     let journal = open();
     assert_eq!(journal.backlog().borrow().written, 2, "it is read from memory");
-    journal.note(read()).await.unwrap();
+    journal.record_read(read()).await.unwrap();
     disk.cut(SurvivalPolicy::Nothing);
     drop(journal);
     let journal = open();
-    assert_eq!(journal.after(0, 10).unwrap().len(), 3);
+    assert_eq!(journal.entries_after(0, 10).unwrap().len(), 3);
     drop(journal);
     unmount(serving);
 }

@@ -3,21 +3,21 @@
 //! Each unit's namespace is its own NAT: it gives outgoing connections random ports, and drops packets of unknown connections.
 //! Addresses do not change, so the rules of other faults still work. Clients reach every node, as if inside its unit.
 
-use super::site::Site;
-use crate::faults::Fault;
+use super::testbed::Testbed;
+use crate::faults::schedule::Fault;
 use anyhow::Context;
-use plantao_chaos_common::wires::VirtualNetwork;
+use plantao_chaos_common::virtual_network::VirtualNetwork;
 use plantao_proto::admin::v1::Link;
 use std::time::{Duration, Instant};
 
 /// The position of the off-site node.
-pub(crate) const HUB: usize = 2;
+pub(crate) const RELAY_NODE: usize = 2;
 /// Timeout for the nodes to establish their reverse and relayed connections.
 const SETTLED_MAX: Duration = Duration::from_secs(60);
 
 /// The set of nodes that accept incoming connections.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, clap::ValueEnum)]
-pub(crate) enum Layout {
+pub(crate) enum NetworkLayout {
     /// Every node accepts connections.
     #[default]
     Direct,
@@ -25,24 +25,24 @@ pub(crate) enum Layout {
     Nat,
 }
 
-impl Site {
+impl Testbed {
     /// Moves both units and the spare server behind NAT, and waits until the units reach each other again.
     pub(crate) async fn move_behind_nat(&mut self) -> anyhow::Result<()> {
-        let computers = self.network.nodes().len() + 1;
-        let wires = self.wires()?;
-        for at in (0..computers).filter(|at| *at != HUB) {
-            wires.filter(at, &rules(wires, at, computers))?;
+        let hosts = self.cluster.nodes().len() + 1;
+        let virtual_network = self.virtual_network()?;
+        for at in (0..hosts).filter(|at| *at != RELAY_NODE) {
+            virtual_network.set_filter_rules(at, &rules(virtual_network, at, hosts))?;
         }
         self.flush_nat()?;
-        self.network.join_through(HUB);
-        let (cluster, until) =
-            (self.network.connect(&super::driver::short_timeout_options())?, Instant::now() + SETTLED_MAX);
-        let hub = cluster.admin_nodes().get(HUB).context("no off-site node")?;
+        self.cluster.join_through(RELAY_NODE);
+        let (client, until) =
+            (self.cluster.connect(&super::injector::short_timeout_options())?, Instant::now() + SETTLED_MAX);
+        let relay = client.admin_nodes().get(RELAY_NODE).context("no off-site node")?;
         let is_settled = |links: &[Link]| {
             let count = |fits: fn(&&Link) -> bool| links.iter().filter(|link| link.reachable).filter(fits).count();
             (count(|link| link.reverse), count(|link| link.relay_node_id != 0)) == (2, 2)
         };
-        while !hub.get_status().await.is_ok_and(|status| is_settled(&status.links)) {
+        while !relay.get_status().await.is_ok_and(|status| is_settled(&status.links)) {
             anyhow::ensure!(Instant::now() < until, "behind NAT, the units do not find each other");
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
@@ -51,19 +51,19 @@ impl Site {
 
     /// Both NATs forget every connection.
     pub(super) fn flush_nat(&self) -> anyhow::Result<()> {
-        let wires = self.wires()?;
-        Ok((0..HUB).try_for_each(|at| wires.forget_connections(at))?)
+        let virtual_network = self.virtual_network()?;
+        Ok((0..RELAY_NODE).try_for_each(|at| virtual_network.forget_connections(at))?)
     }
 }
 
 /// Whether the fault permanently removes the only reachable node. No software could reconnect the units after that.
-pub(super) fn ends_the_hub(fault: &Fault, nodes: &[usize]) -> bool {
-    fault.must_run_alone() && !matches!(fault, Fault::Clone(_)) && nodes.contains(&HUB)
+pub(super) fn removes_the_relay(fault: &Fault, nodes: &[usize]) -> bool {
+    fault.must_run_alone() && !matches!(fault, Fault::Clone(_)) && nodes.contains(&RELAY_NODE)
 }
 
-fn rules(wires: &VirtualNetwork, at: usize, computers: usize) -> String {
+fn rules(virtual_network: &VirtualNetwork, at: usize, hosts: usize) -> String {
     let others: Vec<String> =
-        (0..computers).filter(|other| *other != at).map(|other| wires.address(other).to_string()).collect();
+        (0..hosts).filter(|other| *other != at).map(|other| virtual_network.address(other).to_string()).collect();
     let others = others.join(", ");
     format!(
         "table ip provider {{

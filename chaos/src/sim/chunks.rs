@@ -1,10 +1,10 @@
 //! Simulates power cuts for a node's chunks and outbox, which are real files: unsynced data may be lost. Also checks the
 //! invariants that must hold once an image is visible.
 
-use super::cluster::Cluster;
+use super::cluster::SimCluster;
 use crate::checks::Findings;
-use plantao_domain::rows::{self, ImageRow, PartOf};
-use plantao_domain::{ChunkId, ImageId, View};
+use plantao_node_rules::rows::{ImageRow, PartId};
+use plantao_node_rules::{ChunkId, ImageId, View, rows};
 use plantao_node_store::chunks::FileObserver;
 use rand::RngExt;
 use rand::rngs::StdRng;
@@ -24,19 +24,19 @@ struct UnsyncedParts {
 }
 
 #[derive(Debug, Default)]
-struct Files {
-    loose: BTreeMap<PathBuf, UnsyncedParts>,
+struct TrackedFiles {
+    unsynced: BTreeMap<PathBuf, UnsyncedParts>,
     /// Files that survive a power cut.
     durable: BTreeSet<PathBuf>,
     /// Names of durable files that bit rot or a rollback destroyed. They still count as copies, because the node had given
     /// receipts for them, and an image may be committed with those receipts a moment later.
-    taken: BTreeSet<OsString>,
+    destroyed: BTreeSet<OsString>,
 }
 
-impl Files {
-    fn settle(&mut self, path: &Path) {
-        if self.loose.get(path).is_some_and(|loose| *loose == UnsyncedParts::default()) {
-            self.loose.remove(path);
+impl TrackedFiles {
+    fn mark_if_durable(&mut self, path: &Path) {
+        if self.unsynced.get(path).is_some_and(|unsynced| *unsynced == UnsyncedParts::default()) {
+            self.unsynced.remove(path);
             self.durable.insert(path.to_owned());
         }
     }
@@ -44,7 +44,7 @@ impl Files {
 
 /// Sets a file's modification time to the simulated time. The kernel uses the real clock, which is decades ahead, so no chunk
 /// would ever be old enough to count as an orphan. Ignores a file that no longer exists.
-fn date(path: &Path) {
+fn set_simulated_mtime(path: &Path) {
     if let Ok(file) = fs::OpenOptions::new().write(true).open(path) {
         let _ = file.set_modified(SystemTime::now());
     }
@@ -52,55 +52,55 @@ fn date(path: &Path) {
 
 /// Tracks which files of one node are durable. The value survives the node's restarts.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ChunkDisk(Arc<Mutex<Files>>);
+pub(crate) struct ChunkDisk(Arc<Mutex<TrackedFiles>>);
 
 impl FileObserver for ChunkDisk {
     fn created(&self, path: &Path) {
-        self.lock().loose.insert(path.to_owned(), UnsyncedParts { bytes: true, name: true });
+        self.lock().unsynced.insert(path.to_owned(), UnsyncedParts { bytes: true, name: true });
     }
 
     fn file_synced(&self, path: &Path) {
         let mut files = self.lock();
-        if let Some(loose) = files.loose.get_mut(path) {
-            loose.bytes = false;
+        if let Some(unsynced) = files.unsynced.get_mut(path) {
+            unsynced.bytes = false;
         }
-        files.settle(path);
+        files.mark_if_durable(path);
     }
 
     fn renamed(&self, from: &Path, to: &Path) {
         let mut files = self.lock();
-        let loose = files.loose.remove(from).unwrap_or_default();
+        let unsynced = files.unsynced.remove(from).unwrap_or_default();
         files.durable.remove(from);
         files.durable.remove(to);
-        files.loose.insert(to.to_owned(), UnsyncedParts { name: true, ..loose });
-        date(to);
+        files.unsynced.insert(to.to_owned(), UnsyncedParts { name: true, ..unsynced });
+        set_simulated_mtime(to);
     }
 
     fn directory_synced(&self, path: &Path) {
         let mut files = self.lock();
-        let within: Vec<PathBuf> = files.loose.keys().filter(|file| file.parent() == Some(path)).cloned().collect();
+        let within: Vec<PathBuf> = files.unsynced.keys().filter(|file| file.parent() == Some(path)).cloned().collect();
         for file in within {
-            if let Some(loose) = files.loose.get_mut(&file) {
-                loose.name = false;
+            if let Some(unsynced) = files.unsynced.get_mut(&file) {
+                unsynced.name = false;
             }
-            files.settle(&file);
+            files.mark_if_durable(&file);
         }
     }
 }
 
 impl ChunkDisk {
-    fn lock(&self) -> MutexGuard<'_, Files> {
+    fn lock(&self) -> MutexGuard<'_, TrackedFiles> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Simulates a power cut: a file with an unsynced name may vanish, and a file with unsynced bytes is truncated at random.
     pub(crate) fn lose_power(&self, random: &mut StdRng) -> io::Result<()> {
-        for (path, loose) in std::mem::take(&mut self.lock().loose) {
+        for (path, unsynced) in std::mem::take(&mut self.lock().unsynced) {
             // The node has moved or deleted the file since.
             let Ok(metadata) = fs::symlink_metadata(&path) else { continue };
-            if loose.name && random.random_bool(0.5) {
+            if unsynced.name && random.random_bool(0.5) {
                 fs::remove_file(&path)?;
-            } else if loose.bytes {
+            } else if unsynced.bytes {
                 fs::OpenOptions::new().write(true).open(&path)?.set_len(random.random_range(0..=metadata.len()))?;
             }
         }
@@ -108,18 +108,18 @@ impl ChunkDisk {
     }
 
     /// Records that the directory was rolled back to a copy with these files, which all count as durable.
-    pub(crate) fn put_back(&self, files: BTreeSet<PathBuf>) {
+    pub(crate) fn roll_back(&self, files: BTreeSet<PathBuf>) {
         let mut all = self.lock();
         let before = std::mem::replace(&mut all.durable, files);
-        all.taken.extend(before.iter().filter_map(|path| path.file_name()).map(ToOwned::to_owned));
-        all.loose.clear();
+        all.destroyed.extend(before.iter().filter_map(|path| path.file_name()).map(ToOwned::to_owned));
+        all.unsynced.clear();
     }
 
     /// Records that these files are corrupt. The node sets them aside when it reads them.
-    pub(crate) fn rotted(&self, files: &[PathBuf]) {
-        let Files { durable, taken, .. } = &mut *self.lock();
+    pub(crate) fn record_corrupt(&self, files: &[PathBuf]) {
+        let TrackedFiles { durable, destroyed, .. } = &mut *self.lock();
         let names = files.iter().filter(|path| durable.contains(*path)).filter_map(|path| path.file_name());
-        taken.extend(names.map(ToOwned::to_owned));
+        destroyed.extend(names.map(ToOwned::to_owned));
     }
 
     /// Whether the file with this name is durable, or was durable until an injected fault destroyed it.
@@ -127,20 +127,20 @@ impl ChunkDisk {
         let files = self.lock();
         // The observer is not notified of deletions, so check that the file exists.
         files.durable.iter().any(|path| path.file_name().is_some_and(|it| it == name) && path.exists())
-            || files.taken.contains(OsStr::new(name))
+            || files.destroyed.contains(OsStr::new(name))
     }
 
     /// The names of the durable files that the node has deleted.
     fn deleted(&self) -> Vec<String> {
         let files = self.lock();
         let names = files.durable.iter().filter(|path| !path.exists()).filter_map(|path| path.file_name());
-        names.filter(|name| !files.taken.contains(*name)).map(|name| name.to_string_lossy().into_owned()).collect()
+        names.filter(|name| !files.destroyed.contains(*name)).map(|name| name.to_string_lossy().into_owned()).collect()
     }
 }
 
 /// Checks that an image is visible only once it is durable on two sites, and that no node deletes a copy it was committed with.
 #[derive(Default)]
-pub(crate) struct TwoSites {
+pub(crate) struct TwoSitesCheck {
     seen: BTreeSet<ImageId>,
     /// The node id and chunk name of each receipt that an image had when it first became visible.
     receipts: BTreeSet<(u64, String)>,
@@ -154,9 +154,9 @@ pub(super) fn chunks_of(view: &dyn View, image: &ImageRow) -> BTreeSet<ChunkId> 
     parts.iter().flat_map(|(_, part)| part.chunks.iter().map(|entry| entry.chunk)).collect()
 }
 
-impl TwoSites {
+impl TwoSitesCheck {
     /// Checks the images that appeared since the last call, and the chunks that nodes have deleted.
-    pub(crate) fn look(&mut self, cluster: &Cluster, findings: &mut Findings) {
+    pub(crate) fn check(&mut self, cluster: &SimCluster, findings: &mut Findings) {
         for (id, node) in cluster.running.borrow().iter() {
             let view = node.view();
             // An unreadable row stops the node, and another check reports that.
@@ -170,16 +170,16 @@ impl TwoSites {
                 findings.require(!chunks.is_empty(), "two sites", || format!("n{id}: image {image} has no chunk"));
                 for chunk in chunks {
                     let name = chunk.to_string();
-                    let sites = cluster.machines.values().filter(|machine| machine.chunks.holds(&name)).count();
+                    let sites = cluster.servers.values().filter(|server| server.chunks.holds(&name)).count();
                     findings.require(sites >= SITES_MIN, "two sites", || {
                         format!("n{id} shows image {image}, of which a chunk is durable on {sites} sites")
                     });
                 }
             }
         }
-        for (id, machine) in cluster.machines.iter() {
-            for name in machine.chunks.deleted() {
-                let has_receipt = self.receipts.remove(&(machine.number(), name.clone()));
+        for (id, server) in cluster.servers.iter() {
+            for name in server.chunks.deleted() {
+                let has_receipt = self.receipts.remove(&(server.node_id(), name.clone()));
                 findings.require(!has_receipt, "receipts", || {
                     format!("n{id} has deleted chunk {name}, which an image needs")
                 });
@@ -189,7 +189,7 @@ impl TwoSites {
 
     fn note_receipts(&mut self, view: &dyn View, image: &ImageRow) {
         for (part, row) in rows::parts(view, image.upload, None, usize::MAX).unwrap_or_default() {
-            let receipts = rows::receipts(view, PartOf { upload: image.upload, part }).unwrap_or_default();
+            let receipts = rows::receipts(view, PartId { upload: image.upload, part }).unwrap_or_default();
             // A receipt from an earlier deletion epoch guarantees nothing.
             for (node, _) in receipts.into_iter().filter(|(_, receipt)| receipt.gc_epoch >= row.epoch) {
                 self.receipts.extend(row.chunks.iter().map(|entry| (node.0, entry.chunk.to_string())));

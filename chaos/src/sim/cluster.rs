@@ -3,32 +3,31 @@
 
 use super::chunks::ChunkDisk;
 use super::engine::EngineDisk;
-use super::line::Line;
+use super::link::Uplink;
 use super::log::LogDisk;
 use super::members::SILENCE_MAX;
 use super::sockets::{self, BlackholedLinks};
 use crate::checks::FakedSyncPeriod;
 use crate::checks::provisional::OutboxBreak;
-use crate::printed::Reinit;
-use crate::rot;
-use crate::workload::Clinic;
+use crate::faults::bit_rot;
+use crate::faults::reinit_command::ReinitCommand;
+use crate::workload::WorkloadClinic;
 use anyhow::Context;
 use plantao_chaos_common::seed::SeededRng;
-use plantao_client::identity::{Identity, Kind, Scope, Slug};
-use plantao_client::pki::Terms;
-use plantao_client::pki::{Authority, Request};
-use plantao_client::transport::{ClientTls, Credentials, CredentialsPaths, Network, TlsVersions};
 use plantao_client::{Cluster as Way, ConnectOptions};
-use plantao_domain::{View, rows};
+use plantao_net::identity::{Identity, Kind, Scope, Slug};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, Request};
+use plantao_net::transport::{ClientTls, Credentials, CredentialsPaths, Network, TlsVersions};
 use plantao_node_app::app::{App, Platform, Storage, Store};
 use plantao_node_app::config::{self, Config, Sources};
 use plantao_node_base::clock::{Clock, SystemClock};
 use plantao_node_base::entropy::{SystemEntropy, random};
-use plantao_node_raft::consensus::status::Status;
+use plantao_node_raft::consensus::status::RaftStatus;
 use plantao_node_raft::consensus::{Consensus, Suspension};
+use plantao_node_rules::{View, rows};
 use plantao_node_store::chunks::FileObserver;
-use plantao_node_store::storage::log::ForeignLog;
-use plantao_node_store::storage::state::{OpenEngine, StateStore};
+use plantao_node_store::storage::log::ExternalLog;
+use plantao_node_store::storage::state::{EngineOpener, StateStore};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use std::cell::{Cell, RefCell};
@@ -65,34 +64,34 @@ fn chunks(pace: u32) -> String {
 pub(crate) const SPARE: u64 = 0;
 
 /// The delay before a failed start is retried, as by the service manager.
-const WATCHED_EVERY: Duration = Duration::from_secs(5);
+const RESTART_DELAY: Duration = Duration::from_secs(5);
 /// Simulated time begins in 1970, and certificates are dated back by an hour, which must not be before it.
 pub(super) fn issued_at() -> SystemTime {
     SystemTime::UNIX_EPOCH + Duration::from_secs(60 * 60)
 }
 
 /// A node's disks and clock, which exist whether or not the node runs.
-pub(crate) struct Machine {
+pub(crate) struct SimServer {
     pub(crate) log: LogDisk,
     pub(crate) engine: EngineDisk,
     pub(crate) chunks: ChunkDisk,
     /// The node id. It equals the server's id at first, and changes when the node rejoins as a new member.
-    number: AtomicU64,
+    node_id: AtomicU64,
     /// How far the node's clock is ahead.
     skew_ms: Arc<AtomicI64>,
     /// Counts the node's starts, so that each start gets different random flush times.
     starts: AtomicU64,
     seed: u64,
-    stalls: f64,
+    stall_probability: f64,
 }
 
-impl Store for Machine {
-    fn log(&self) -> Arc<dyn ForeignLog> {
+impl Store for SimServer {
+    fn log(&self) -> Arc<dyn ExternalLog> {
         let start = self.starts.fetch_add(1, Ordering::Relaxed);
-        self.log.open(self.seed ^ start << 48, self.stalls)
+        self.log.open(self.seed ^ start << 48, self.stall_probability)
     }
 
-    fn engines(&self) -> OpenEngine {
+    fn engines(&self) -> EngineOpener {
         self.engine.engines()
     }
 
@@ -101,42 +100,42 @@ impl Store for Machine {
     }
 }
 
-impl Machine {
+impl SimServer {
     /// How often the node's log was opened.
     pub(super) fn starts(&self) -> u64 {
         self.starts.load(Ordering::Relaxed)
     }
 
     /// Creates a server with empty disks.
-    pub(super) fn new(id: u64, options: &Options) -> Self {
+    pub(super) fn new(id: u64, options: &SimOptions) -> Self {
         Self {
             log: LogDisk::default(),
             engine: EngineDisk::default(),
             chunks: ChunkDisk::default(),
-            number: AtomicU64::new(id),
+            node_id: AtomicU64::new(id),
             skew_ms: Arc::default(),
             starts: AtomicU64::new(0),
             seed: options.seed.wrapping_mul(1_000).wrapping_add(id),
             // One disk of each seed is slow, so that a node is often a few entries behind when something happens.
-            stalls: if id == 1 + options.seed / 4 % options.nodes { 0.4 } else { 0.05 },
+            stall_probability: if id == 1 + options.seed / 4 % options.nodes { 0.4 } else { 0.05 },
         }
     }
 
-    pub(crate) fn number(&self) -> u64 {
-        self.number.load(Ordering::Relaxed)
+    pub(crate) fn node_id(&self) -> u64 {
+        self.node_id.load(Ordering::Relaxed)
     }
 
-    pub(super) fn has_number(&self, number: u64) {
-        self.number.store(number, Ordering::Relaxed);
+    pub(super) fn set_node_id(&self, node_id: u64) {
+        self.node_id.store(node_id, Ordering::Relaxed);
     }
 
-    pub(super) fn platform(&self, machine: &Arc<Self>, network: Network) -> Platform {
+    pub(super) fn platform(&self, server: &Arc<Self>, network: Network) -> Platform {
         Platform {
             clock: Arc::new(SkewedClock(Arc::clone(&self.skew_ms))),
             entropy: Arc::new(SystemEntropy),
             network,
-            storage: Storage::Foreign(machine.clone()),
-            thumbnailer: plantao_node_store::chunks::thumbnail::Thumbnailer::none(),
+            storage: Storage::Foreign(server.clone()),
+            thumbnailer: plantao_node_store::chunks::thumbnail::Thumbnailer::disabled(),
             is_trial: true,
         }
     }
@@ -157,15 +156,15 @@ impl Machine {
 struct SkewedClock(Arc<AtomicI64>);
 
 impl Clock for SkewedClock {
-    fn now(&self) -> plantao_domain::ClusterTime {
+    fn now(&self) -> plantao_node_rules::ClusterTime {
         let millis = SystemClock.now().millis().saturating_add(self.0.load(Ordering::Relaxed));
-        plantao_domain::ClusterTime::saturating_from_millis(millis)
+        plantao_node_rules::ClusterTime::saturating_from_millis(millis)
     }
 }
 
 /// A running node, as the harness sees it from outside the simulation.
 #[derive(Clone)]
-pub(crate) struct Running {
+pub(crate) struct RunningNode {
     consensus: Consensus,
     state: Arc<dyn StateStore>,
     /// The runtime of the node's host for this start.
@@ -174,10 +173,10 @@ pub(crate) struct Running {
     since: Duration,
 }
 
-impl Running {
+impl RunningNode {
     /// The status for callers outside all hosts, where no time passes. A cut-off leader still leads until it learns of a
     /// successor.
-    pub(crate) fn status(&self) -> Status {
+    pub(crate) fn status(&self) -> RaftStatus {
         debug_assert!(Handle::try_current().is_err(), "the time of another host says nothing here");
         self.consensus.status()
     }
@@ -185,7 +184,7 @@ impl Running {
     /// The status by the node's own clock, in which a leader needs recent contact with a majority. Any host may call this. Each
     /// start of a host begins a new clock, so by another host's clock a restarted leader would seem to have had no contact for
     /// minutes.
-    pub(super) fn status_now(&self) -> Status {
+    pub(super) fn status_now(&self) -> RaftStatus {
         let _own_time = self.runtime.enter();
         self.consensus.status()
     }
@@ -194,11 +193,11 @@ impl Running {
     pub(super) fn reports_divergence(&self) -> bool {
         let _own_time = self.runtime.enter();
         self.consensus.rollback_detector().suspension() == Some(Suspension::Outvoted)
-            || !self.consensus.chains().undecided_peers().is_empty()
+            || !self.consensus.digest_comparer().undecided_peers().is_empty()
     }
 
     /// The timestamp of the last applied entry, since 1970.
-    pub(super) fn last_stamp(&self) -> Duration {
+    pub(super) fn last_timestamp(&self) -> Duration {
         Duration::from_millis(self.consensus.progress().time.millis().try_into().unwrap_or(0))
     }
 
@@ -219,7 +218,7 @@ impl Running {
     }
 }
 
-type AllRunning = Rc<RefCell<BTreeMap<u64, Running>>>;
+type AllRunning = Rc<RefCell<BTreeMap<u64, RunningNode>>>;
 
 /// A guard that lists a node as running until this start ends, for whatever reason.
 struct RunningGuard {
@@ -228,7 +227,7 @@ struct RunningGuard {
 }
 
 impl RunningGuard {
-    fn new(running: &AllRunning, id: u64, node: Running) -> Self {
+    fn new(running: &AllRunning, id: u64, node: RunningNode) -> Self {
         running.borrow_mut().insert(id, node);
         Self { running: Rc::clone(running), id }
     }
@@ -242,7 +241,7 @@ impl Drop for RunningGuard {
 
 /// The parameters of a simulation.
 #[derive(Clone, Debug)]
-pub(crate) struct Options {
+pub(crate) struct SimOptions {
     pub(crate) seed: u64,
     pub(crate) nodes: u64,
     /// The number of nodes that join at the start. The profile `members` starts the others when it needs them.
@@ -258,7 +257,7 @@ pub(crate) struct Options {
     pub(crate) directory: PathBuf,
 }
 
-impl Options {
+impl SimOptions {
     /// Whether a cut link ignores connection attempts instead of refusing them. The simulator allows only 16,384 refusals per
     /// host.
     const fn cuts_are_silent(&self) -> bool {
@@ -280,38 +279,38 @@ impl Options {
 pub(super) enum HostProcess {
     Node(u64),
     /// A clone of a node that runs on another host.
-    Twin,
+    NodeClone,
 }
 
 /// The disks and the configuration directory of a node's clone.
-pub(super) struct Twin {
-    pub(super) machine: Arc<Machine>,
+pub(super) struct NodeClone {
+    pub(super) server: Arc<SimServer>,
     pub(super) directory: PathBuf,
 }
 
 /// The hosts of one simulation.
 #[derive(Clone)]
-pub(crate) struct Cluster {
-    pub(crate) options: Options,
-    pub(crate) machines: Rc<BTreeMap<u64, Arc<Machine>>>,
+pub(crate) struct SimCluster {
+    pub(crate) options: SimOptions,
+    pub(crate) servers: Rc<BTreeMap<u64, Arc<SimServer>>>,
     pub(crate) running: AllRunning,
     /// Nodes that stopped by themselves, with the reason.
     pub(crate) stopped: Rc<RefCell<Vec<(u64, String)>>>,
     /// Nodes whose disks were replaced since the last tick. The invariant checks must forget what they knew about these disks.
-    pub(crate) renewed: Rc<RefCell<BTreeSet<u64>>>,
+    pub(crate) replaced_disks: Rc<RefCell<BTreeSet<u64>>>,
     /// Nodes that report being rolled back, with the command that each asks the operator to run.
-    pub(crate) refused: Rc<RefCell<BTreeMap<u64, Reinit>>>,
+    pub(crate) rolled_back: Rc<RefCell<BTreeMap<u64, ReinitCommand>>>,
     /// The periods that rollbacks erased. Records of reads from these periods may be missing from the audit trail.
     pub(crate) faked_syncs: Rc<RefCell<Vec<FakedSyncPeriod>>>,
     /// The events that separated a clerk from its outbox.
     pub(crate) breaks: Rc<RefCell<Vec<OutboxBreak>>>,
-    pub(super) tenants: Rc<RefCell<BTreeMap<u64, HostProcess>>>,
-    pub(super) twin: Rc<RefCell<Option<Twin>>>,
+    pub(super) host_processes: Rc<RefCell<BTreeMap<u64, HostProcess>>>,
+    pub(super) node_clone: Rc<RefCell<Option<NodeClone>>>,
     /// The IP address of each host.
     pub(super) addresses: Rc<BTreeMap<u64, IpAddr>>,
-    silent: BlackholedLinks,
-    pub(super) lines: Rc<BTreeMap<u64, Line>>,
-    pub(super) authority: Rc<Authority>,
+    blackholed: BlackholedLinks,
+    pub(super) links: Rc<BTreeMap<u64, Uplink>>,
+    pub(super) ca: Rc<CertificateAuthority>,
     pub(super) name: Slug,
     /// The number of nodes that have joined. They join one after another, so a node's id equals its host's id.
     pub(super) joined: Rc<Cell<u64>>,
@@ -326,7 +325,7 @@ pub(crate) fn host(id: u64) -> String {
     format!("n{id}")
 }
 
-pub(crate) fn simulation(options: &Options, tick: Duration) -> Sim<'static> {
+pub(crate) fn simulation(options: &SimOptions, tick: Duration) -> Sim<'static> {
     turmoil::Builder::new()
         // Each phase of a run has its own limit.
         .simulation_duration(Duration::MAX)
@@ -339,28 +338,30 @@ pub(crate) fn simulation(options: &Options, tick: Duration) -> Sim<'static> {
         .build()
 }
 
-impl Cluster {
+impl SimCluster {
     /// Creates all files and registers the hosts. The nodes form the cluster once the simulation runs.
-    pub(crate) fn start(sim: &mut Sim<'static>, options: &Options) -> anyhow::Result<Self> {
+    pub(crate) fn start(sim: &mut Sim<'static>, options: &SimOptions) -> anyhow::Result<Self> {
         let name: Slug = "simulado".parse()?;
-        let authority = Authority::create(&name, &options.directory.join("authority"), issued_at())?;
+        let ca = CertificateAuthority::create(&name, &options.directory.join("authority"), issued_at())?;
         let ids = 1..=options.nodes;
         let hosts = ids.clone().chain(options.has_spare.then_some(SPARE));
         let cluster = Self {
             options: options.clone(),
-            machines: Rc::new(ids.clone().map(|id| (id, Arc::new(Machine::new(id, options)))).collect()),
+            servers: Rc::new(ids.clone().map(|id| (id, Arc::new(SimServer::new(id, options)))).collect()),
             running: Rc::default(),
             stopped: Rc::default(),
-            renewed: Rc::default(),
-            refused: Rc::default(),
+            replaced_disks: Rc::default(),
+            rolled_back: Rc::default(),
             faked_syncs: Rc::default(),
             breaks: Rc::default(),
-            tenants: Rc::new(RefCell::new((1..=options.founders).map(|id| (id, HostProcess::Node(id))).collect())),
-            twin: Rc::default(),
+            host_processes: Rc::new(RefCell::new(
+                (1..=options.founders).map(|id| (id, HostProcess::Node(id))).collect(),
+            )),
+            node_clone: Rc::default(),
             addresses: Rc::new(hosts.clone().map(|id| (id, sim.lookup(host(id)))).collect()),
-            silent: BlackholedLinks::default(),
-            lines: Rc::new(hosts.clone().map(|id| (id, Line::default())).collect()),
-            authority: Rc::new(authority),
+            blackholed: BlackholedLinks::default(),
+            links: Rc::new(hosts.clone().map(|id| (id, Uplink::default())).collect()),
+            ca: Rc::new(ca),
             name,
             joined: Rc::default(),
             token: Rc::default(),
@@ -368,7 +369,7 @@ impl Cluster {
         };
         for kind in [Kind::Integration, Kind::Operator, Kind::Auditor, Kind::Web] {
             let file: Slug = kind.as_str().parse()?;
-            let (unit, name) = (Scope::Network, file.clone());
+            let (unit, name) = (Scope::Cluster, file.clone());
             cluster.issue(Identity::Unit { cluster: cluster.name.clone(), unit, kind, name }, "identities", &file)?;
         }
         for id in ids {
@@ -386,8 +387,8 @@ impl Cluster {
     }
 
     pub(super) fn issue(&self, identity: Identity, into: &str, file: &Slug) -> anyhow::Result<()> {
-        let request = Request { identity, names: Vec::new(), terms: Terms::default() };
-        self.authority.issue(&request, &self.options.directory.join(into), file, issued_at())?;
+        let request = Request { identity, names: Vec::new(), terms: CertificateTerms::default() };
+        self.ca.issue(&request, &self.options.directory.join(into), file, issued_at())?;
         Ok(())
     }
 
@@ -401,22 +402,22 @@ impl Cluster {
     }
 
     /// The host on which this machine's node runs.
-    pub(super) fn place(&self, id: u64) -> u64 {
-        let tenants = self.tenants.borrow();
-        tenants.iter().find(|(_, tenant)| **tenant == HostProcess::Node(id)).map_or(id, |(place, _)| *place)
+    pub(super) fn host_id(&self, id: u64) -> u64 {
+        let host_processes = self.host_processes.borrow();
+        host_processes.iter().find(|(_, tenant)| **tenant == HostProcess::Node(id)).map_or(id, |(host_id, _)| *host_id)
     }
 
     /// The server whose node currently has this node id, if any.
-    pub(crate) fn machine_of(&self, number: u64) -> Option<u64> {
-        self.machines.iter().find(|(_, machine)| machine.number() == number).map(|(id, _)| *id)
+    pub(crate) fn server_of(&self, node_id: u64) -> Option<u64> {
+        self.servers.iter().find(|(_, server)| server.node_id() == node_id).map(|(id, _)| *id)
     }
 
     pub(super) fn address(&self, id: u64, port: u16) -> String {
         format!("{}:{port}", self.addresses[&id])
     }
 
-    fn network_at(&self, place: u64) -> Network {
-        sockets::network_of(self.addresses[&place], self.silent.clone(), self.lines[&place].clone())
+    fn network_at(&self, host_id: u64) -> Network {
+        sockets::network_of(self.addresses[&host_id], self.blackholed.clone(), self.links[&host_id].clone())
     }
 
     fn write_keys(&self, id: u64) -> anyhow::Result<()> {
@@ -428,12 +429,12 @@ impl Cluster {
         Ok(())
     }
 
-    /// Writes a node's configuration, with the host `place` as its peer address.
-    pub(super) fn configure(&self, id: u64, place: u64) -> io::Result<()> {
+    /// Writes a node's configuration, with the host `host_id` as its peer address.
+    pub(super) fn configure(&self, id: u64, host_id: u64) -> io::Result<()> {
         let directory = self.directory(id);
         let at = |file: &str| directory.join(file).display().to_string();
         let any = Ipv4Addr::UNSPECIFIED;
-        let (clinic, site) = (Clinic::of(self.options.seed), self.site(id));
+        let (clinic, site) = (WorkloadClinic::of(self.options.seed), self.site(id));
         let silence_ms = if self.options.founders < self.options.nodes { SILENCE_MAX.as_millis() } else { 0 };
         let text = format!(
             "[node]\ndata_dir = {:?}\nname = \"n{id}\"\nsite = \"{site}\"\ncountry = \"BR\"\nmedium = \"ssd\"\n\
@@ -443,7 +444,7 @@ impl Cluster {
              [members]\nreplace_silent_after = \"{silence_ms}ms\"\n\
              [privacy]\nminute = \"{}ms\"\n[outbox]\nunit = {:?}\nafter = \"1s\"\n[chunks]\n{}[raft]\ntimers = {:?}\nsnapshot_entries = {}\n",
             at("data"),
-            self.address(place, PEER),
+            self.address(host_id, PEER),
             at("node.crt"),
             at("node.key"),
             at("ca.crt"),
@@ -467,36 +468,36 @@ impl Cluster {
     }
 
     /// Runs the node or clone that is assigned to this host, until it stops.
-    async fn run(self, place: u64) -> anyhow::Result<()> {
-        let tenant = self.tenants.borrow().get(&place).copied();
+    async fn run(self, host_id: u64) -> anyhow::Result<()> {
+        let tenant = self.host_processes.borrow().get(&host_id).copied();
         match tenant {
-            Some(HostProcess::Node(id)) => self.run_node(id, place).await,
-            Some(HostProcess::Twin) => self.run_twin(place).await,
+            Some(HostProcess::Node(id)) => self.run_node(id, host_id).await,
+            Some(HostProcess::NodeClone) => self.run_clone(host_id).await,
             None => Ok(()),
         }
     }
 
-    async fn run_node(&self, id: u64, place: u64) -> anyhow::Result<()> {
-        let machine = &self.machines[&id];
-        let platform = machine.platform(machine, self.network_at(place));
+    async fn run_node(&self, id: u64, host_id: u64) -> anyhow::Result<()> {
+        let server = &self.servers[&id];
+        let platform = server.platform(server, self.network_at(host_id));
         let config = Self::config(&self.directory(id))?;
         if self.joined.get() < id {
             self.join(id, &config, &platform).await?;
         } else if !config.node.data_dir.exists() {
-            self.join_anew(id, &config, &platform).await?;
+            self.rejoin(id, &config, &platform).await?;
         }
         let app = loop {
             match App::start(&config, &platform).await {
                 Ok(app) => break app,
                 // No certificate is valid for a clock that is years off. Retry, as the service manager would.
-                Err(_) if machine.skew_ms.load(Ordering::Relaxed) != 0 => tokio::time::sleep(WATCHED_EVERY).await,
+                Err(_) if server.skew_ms.load(Ordering::Relaxed) != 0 => tokio::time::sleep(RESTART_DELAY).await,
                 Err(error) => {
                     self.stopped.borrow_mut().push((id, format!("it does not start: {error:#}")));
                     return Ok(());
                 }
             }
         };
-        let running = Running {
+        let running = RunningNode {
             consensus: app.consensus().clone(),
             state: Arc::clone(app.state()),
             runtime: Handle::current(),
@@ -510,10 +511,14 @@ impl Cluster {
     }
 
     /// Runs a clone of a node. The cluster may reject the clone at any time, so its exit is not a violation.
-    async fn run_twin(&self, place: u64) -> anyhow::Result<()> {
-        let twin = self.twin.borrow().as_ref().map(|twin| (Arc::clone(&twin.machine), twin.directory.clone()));
-        let (machine, directory) = twin.context("nobody made a copy")?;
-        let platform = machine.platform(&machine, self.network_at(place));
+    async fn run_clone(&self, host_id: u64) -> anyhow::Result<()> {
+        let node_clone = self
+            .node_clone
+            .borrow()
+            .as_ref()
+            .map(|node_clone| (Arc::clone(&node_clone.server), node_clone.directory.clone()));
+        let (server, directory) = node_clone.context("nobody made a copy")?;
+        let platform = server.platform(&server, self.network_at(host_id));
         if let Ok(app) = App::start(&Self::config(&directory)?, &platform).await {
             let _ = app.fatal().await;
         }
@@ -526,22 +531,24 @@ impl Cluster {
         let running = self.running.borrow();
         running.values().any(|node| {
             let status = node.status_now();
-            let number = self.machines[&id].number();
-            status.leads() && !status.changing && status.member(number).is_some_and(|member| member.voter || !votes)
+            let node_id = self.servers[&id].node_id();
+            status.is_leader()
+                && !status.is_membership_changing
+                && status.member(node_id).is_some_and(|member| member.voter || !votes)
         })
     }
 
     /// Whether every node has its intended role, and there is no other member.
-    pub(crate) fn is_whole(&self) -> bool {
+    pub(crate) fn is_fully_formed(&self) -> bool {
         let running = self.running.borrow();
-        let leaders = running.values().map(Running::status_now).filter(Status::leads);
+        let leaders = running.values().map(RunningNode::status_now).filter(RaftStatus::is_leader);
         let members = leaders.max_by_key(|status| status.term).map_or(0, |status| status.members.len());
         drop(running);
         u64::try_from(members) == Ok(self.options.nodes) && (1..=self.options.nodes).all(|id| self.is_settled(id))
     }
 
     /// Creates a client for all nodes; `nth` selects the node that it tries first. Must be called on a simulated host.
-    pub(crate) fn way(&self, kind: Kind, nth: u64) -> anyhow::Result<Way> {
+    pub(crate) fn client(&self, kind: Kind, nth: u64) -> anyhow::Result<Way> {
         let directory = self.options.directory.join("identities");
         let paths = CredentialsPaths {
             certificate: directory.join(format!("{}.crt", kind.as_str())),
@@ -550,20 +557,20 @@ impl Cluster {
         };
         let credentials = Credentials::load(&paths, SystemTime::now())?;
         let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13).with_network(sockets::network());
-        let hosts = || self.machines.keys();
+        let hosts = || self.servers.keys();
         let at = |port| -> Vec<String> { hosts().map(|id| self.address(*id, port)).collect() };
-        let way = Way::with_tls(&tls, &at(PUBLIC), &tls, &at(ADMIN), &options())?;
-        Ok(way.spread(usize::try_from(nth).unwrap_or(0)))
+        let client = Way::with_tls(&tls, &at(PUBLIC), &tls, &at(ADMIN), &options())?;
+        Ok(client.spread(usize::try_from(nth).unwrap_or(0)))
     }
 
     /// The server whose node leads the highest term, even if it is cut off. Must be called outside all hosts.
     pub(crate) fn leader(&self) -> Option<u64> {
-        self.leader_by(Running::status)
+        self.leader_by(RunningNode::status)
     }
 
     /// The server whose node leads and is in contact with a majority.
     pub(super) fn leader_now(&self) -> Option<u64> {
-        self.leader_by(Running::status_now)
+        self.leader_by(RunningNode::status_now)
     }
 
     /// The time at which the leader's process started.
@@ -572,61 +579,63 @@ impl Cluster {
         self.leader_now().and_then(|id| running.get(&id)).map(|node| node.since)
     }
 
-    fn leader_by(&self, status: impl Fn(&Running) -> Status) -> Option<u64> {
+    fn leader_by(&self, status: impl Fn(&RunningNode) -> RaftStatus) -> Option<u64> {
         let running = self.running.borrow();
-        let leaders = running.iter().map(|(id, node)| (*id, status(node))).filter(|(_, status)| status.leads());
+        let leaders = running.iter().map(|(id, node)| (*id, status(node))).filter(|(_, status)| status.is_leader());
         leaders.max_by_key(|(_, status)| status.term).map(|(id, _)| id)
     }
 
     /// The number of deletion epochs so far. Each command that marks chunks for deletion begins one.
     pub(crate) fn gc_epochs(&self) -> u64 {
-        let epoch = |node: &Running| rows::images_head(node.view()).map_or(0, |head| head.epoch);
+        let epoch = |node: &RunningNode| rows::images_head(node.view()).map_or(0, |head| head.epoch);
         self.running.borrow().values().map(epoch).max().unwrap_or(0)
     }
 
     /// Drops all traffic from the first node of each pair to the second.
     pub(crate) fn cut(&self, sim: &Sim<'static>, links: &BTreeSet<(u64, u64)>) {
-        let links: Vec<(u64, u64)> = links.iter().map(|(from, to)| (self.place(*from), self.place(*to))).collect();
+        let links: Vec<(u64, u64)> = links.iter().map(|(from, to)| (self.host_id(*from), self.host_id(*to))).collect();
         for (from, to) in &links {
             sim.partition_oneway(host(*from), host(*to));
         }
         if self.options.cuts_are_silent() {
-            self.silent.set(links.iter().map(|(from, to)| (self.addresses[from], self.addresses[to])).collect());
+            self.blackholed.set(links.iter().map(|(from, to)| (self.addresses[from], self.addresses[to])).collect());
         }
     }
 
     /// Holds back the messages between two nodes, in both directions, until the links are reset.
     pub(crate) fn hold(&self, sim: &Sim<'static>, one: u64, other: u64) {
-        sim.hold(host(self.place(one)), host(self.place(other)));
+        sim.hold(host(self.host_id(one)), host(self.host_id(other)));
     }
 
     /// Cuts a node's power.
     pub(crate) fn crash(&self, sim: &mut Sim<'static>, id: u64, random: &mut StdRng) {
-        sim.crash(host(self.place(id)));
-        self.machines[&id].lose_power(random);
+        sim.crash(host(self.host_id(id)));
+        self.servers[&id].lose_power(random);
     }
 
-    pub(super) fn data(&self, id: u64) -> PathBuf {
+    pub(super) fn data_dir(&self, id: u64) -> PathBuf {
         self.directory(id).join("data")
     }
 
     pub(crate) fn chunk_directory(&self, id: u64) -> PathBuf {
-        self.data(id).join("chunks")
+        self.data_dir(id).join("chunks")
     }
 
     /// Flips a bit in one of a node's chunks that has a good copy on another node. Returns `false` if there is none.
-    pub(crate) fn rot(&self, id: u64, rng: &mut SeededRng) -> bool {
+    pub(crate) fn flip_chunk_bit(&self, id: u64, rng: &mut SeededRng) -> bool {
         let others: Vec<PathBuf> =
-            self.machines.keys().filter(|it| **it != id).map(|it| self.chunk_directory(*it)).collect();
+            self.servers.keys().filter(|it| **it != id).map(|it| self.chunk_directory(*it)).collect();
         let directory = self.chunk_directory(id);
-        let is_flipped = rot::flip(&directory, &others, rng).expect("a chunk file is whole or not there");
-        self.machines[&id].chunks.rotted(&rot::rotten(&directory).expect("the directory was just read"));
+        let is_flipped = bit_rot::flip_bit(&directory, &others, rng).expect("a chunk file is whole or not there");
+        self.servers[&id]
+            .chunks
+            .record_corrupt(&bit_rot::corrupt_chunks(&directory).expect("the directory was just read"));
         is_flipped
     }
 
     /// Restarts a node.
-    pub(crate) fn bounce(&self, sim: &mut Sim<'static>, id: u64) {
-        sim.bounce(host(self.place(id)));
+    pub(crate) fn restart(&self, sim: &mut Sim<'static>, id: u64) {
+        sim.bounce(host(self.host_id(id)));
     }
 
     /// Returns an independent random generator for this seed and stream.

@@ -1,9 +1,9 @@
 //! A simulated storage engine with rows in memory. A power cut keeps the synced rows and a random prefix of the later batches.
 //! Encryption, counters, digests, CHECKPOINT and rebuilding are the product's real code, above this engine.
 
-use plantao_domain::view::Order;
-use plantao_node_store::storage::state::OpenEngine;
-use plantao_node_store::storage::state::engine::{Engine, EngineError, RawBatch, RawView, Visit};
+use plantao_node_rules::base::view::Order;
+use plantao_node_store::storage::state::EngineOpener;
+use plantao_node_store::storage::state::engine::{Engine, EngineError, RawBatch, RawView, RowVisitor};
 use rand::RngExt;
 use rand::rngs::StdRng;
 use std::collections::BTreeMap;
@@ -21,7 +21,7 @@ struct Contents {
     rows: Arc<Rows>,
     synced: Arc<Rows>,
     /// The batches written since the last sync.
-    since: Vec<RawBatch>,
+    unsynced: Vec<RawBatch>,
 }
 
 #[derive(Debug, Default)]
@@ -62,17 +62,17 @@ impl EngineDisk {
     pub(crate) fn lose_power(&self, random: &mut StdRng) {
         for shared in self.directories().values() {
             let mut contents = lock(shared);
-            let reached = random.random_range(0..=contents.since.len());
+            let reached = random.random_range(0..=contents.unsynced.len());
             let mut rows = (*contents.synced).clone();
-            contents.since.iter().take(reached).for_each(|batch| write(&mut rows, batch));
+            contents.unsynced.iter().take(reached).for_each(|batch| write(&mut rows, batch));
             contents.rows = Arc::new(rows);
             contents.synced = Arc::clone(&contents.rows);
-            contents.since.clear();
+            contents.unsynced.clear();
         }
     }
 
     /// Returns the synced rows of each engine, by the engine's path within `data`.
-    pub(crate) fn copied(&self, data: &Path) -> BTreeMap<PathBuf, Arc<Rows>> {
+    pub(crate) fn synced_rows(&self, data: &Path) -> BTreeMap<PathBuf, Arc<Rows>> {
         let within = |path: &Path| path.strip_prefix(data).ok().map(Path::to_owned);
         let directories = self.directories();
         directories
@@ -82,23 +82,23 @@ impl EngineDisk {
     }
 
     /// Replaces all engines with these, at their paths within `data`.
-    pub(crate) fn put_back(&self, data: &Path, engines: &BTreeMap<PathBuf, Arc<Rows>>) {
-        let of = |rows: &Arc<Rows>| Contents { rows: Arc::clone(rows), synced: Arc::clone(rows), since: Vec::new() };
+    pub(crate) fn roll_back(&self, data: &Path, engines: &BTreeMap<PathBuf, Arc<Rows>>) {
+        let of = |rows: &Arc<Rows>| Contents { rows: Arc::clone(rows), synced: Arc::clone(rows), unsynced: Vec::new() };
         let engines = engines.iter().map(|(place, rows)| (data.join(place), Arc::new(Mutex::new(of(rows)))));
         *self.directories() = engines.collect();
     }
 
     /// Calls `look` with every stored key and value.
-    pub(crate) fn contents(&self, mut look: impl FnMut(&[u8])) {
+    pub(crate) fn contents(&self, mut visit: impl FnMut(&[u8])) {
         for shared in self.directories().values() {
             lock(shared).rows.iter().for_each(|(key, value)| {
-                look(key);
-                look(value);
+                visit(key);
+                visit(value);
             });
         }
     }
 
-    pub(crate) fn engines(&self) -> OpenEngine {
+    pub(crate) fn engines(&self) -> EngineOpener {
         let disk = self.clone();
         Arc::new(move |_, directory| Ok(Box::new(disk.open(directory)?) as Box<dyn Engine>))
     }
@@ -129,12 +129,12 @@ impl RawView for View {
         Ok(self.0.get(key).cloned())
     }
 
-    fn range(&self, from: &[u8], to: &[u8], order: Order, visit: Visit<'_>) -> Result<(), EngineError> {
+    fn range(&self, from: &[u8], to: &[u8], order: Order, visit: RowVisitor<'_>) -> Result<(), EngineError> {
         let range = self.0.range(from.to_vec()..to.to_vec());
         let mut see = |(key, value): (&Vec<u8>, &Vec<u8>)| visit(key, value);
         match order {
-            Order::Ascending => drop(range.map(&mut see).take_while(|go_on| *go_on).count()),
-            Order::Descending => drop(range.rev().map(&mut see).take_while(|go_on| *go_on).count()),
+            Order::Ascending => drop(range.map(&mut see).take_while(|proceed| *proceed).count()),
+            Order::Descending => drop(range.rev().map(&mut see).take_while(|proceed| *proceed).count()),
         }
         Ok(())
     }
@@ -151,7 +151,7 @@ impl RawView for SimulatedEngine {
         self.view().get(key)
     }
 
-    fn range(&self, from: &[u8], to: &[u8], order: Order, visit: Visit<'_>) -> Result<(), EngineError> {
+    fn range(&self, from: &[u8], to: &[u8], order: Order, visit: RowVisitor<'_>) -> Result<(), EngineError> {
         self.view().range(from, to, order, visit)
     }
 }
@@ -160,14 +160,14 @@ impl Engine for SimulatedEngine {
     fn write(&self, batch: RawBatch) -> Result<(), EngineError> {
         let mut contents = lock(&self.contents);
         write(Arc::make_mut(&mut contents.rows), &batch);
-        contents.since.push(batch);
+        contents.unsynced.push(batch);
         Ok(())
     }
 
     fn sync(&self) -> Result<(), EngineError> {
         let mut contents = lock(&self.contents);
         contents.synced = Arc::clone(&contents.rows);
-        contents.since.clear();
+        contents.unsynced.clear();
         self.disk.syncs.fetch_add(1, Ordering::Relaxed);
         Ok(())
     }

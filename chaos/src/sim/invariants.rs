@@ -1,26 +1,26 @@
 //! Invariants on the nodes' internal state, checked after every tick. A history shows that data was lost; these checks show when.
 
-use super::cluster::Cluster;
-use super::log::Contents;
+use super::cluster::SimCluster;
+use super::log::LogDiskState;
 use crate::checks::Findings;
-use crate::checks::needles::Needle;
-use crate::workload::NEEDLE;
-use plantao_node_raft::consensus::status::{Role, Status};
+use crate::checks::plaintext::Needle;
+use crate::workload::PLAINTEXT_MARKER;
+use plantao_node_raft::consensus::status::{RaftRole, RaftStatus};
 use plantao_node_store::storage::wal::{EntryId, LogEntry};
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hasher};
 use std::sync::LazyLock;
 
-static PLAINTEXT: LazyLock<Needle> = LazyLock::new(|| Needle::of(NEEDLE));
+static PLAINTEXT: LazyLock<Needle> = LazyLock::new(|| Needle::new(PLAINTEXT_MARKER));
 
 /// A committed entry's id and the hash of its payload.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-struct Committed {
+struct CommittedEntry {
     id: EntryId,
     content: u64,
 }
 
-impl Committed {
+impl CommittedEntry {
     fn of(entry: &LogEntry) -> Self {
         let mut hasher = DefaultHasher::new();
         hasher.write(&entry.payload);
@@ -32,14 +32,14 @@ impl Committed {
 #[derive(Default)]
 pub(crate) struct Invariants {
     /// The entry that was committed at each index.
-    committed: BTreeMap<u64, Committed>,
+    committed: BTreeMap<u64, CommittedEntry>,
     /// For each node, the highest index that was compared with `committed`. A restart resets it.
     compared: BTreeMap<u64, u64>,
     /// For each disk, the index up to which it durably holds the committed entries. The disk must never lose them.
-    kept: BTreeMap<u64, u64>,
+    durable_up_to: BTreeMap<u64, u64>,
     /// The digests of the rows and of the responses at each index.
     digests: BTreeMap<u64, ([u8; 32], [u8; 32])>,
-    last: BTreeMap<u64, Status>,
+    last: BTreeMap<u64, RaftStatus>,
     /// The index of each node's checkpoint and the number of its engine's syncs, at the last tick.
     checkpoints: BTreeMap<u64, (u64, u64)>,
     /// How often each server had started at the last tick.
@@ -48,12 +48,12 @@ pub(crate) struct Invariants {
     /// higher node id is the later one.
     leaders: BTreeSet<(u64, u64)>,
     votes: BTreeMap<u64, (u64, u64)>,
-    told: BTreeSet<String>,
+    reported: BTreeSet<String>,
 }
 
 impl Invariants {
     /// The status of every running node at the last tick.
-    pub(crate) const fn nodes(&self) -> &BTreeMap<u64, Status> {
+    pub(crate) const fn nodes(&self) -> &BTreeMap<u64, RaftStatus> {
         &self.last
     }
 
@@ -67,16 +67,16 @@ impl Invariants {
         self.committed.last_key_value().map_or(0, |(index, _)| *index)
     }
 
-    pub(crate) fn tick(&mut self, cluster: &Cluster, findings: &mut Findings) {
-        for id in std::mem::take(&mut *cluster.renewed.borrow_mut()) {
+    pub(crate) fn tick(&mut self, cluster: &SimCluster, findings: &mut Findings) {
+        for id in std::mem::take(&mut *cluster.replaced_disks.borrow_mut()) {
             self.votes.remove(&id);
-            self.kept.remove(&id);
+            self.durable_up_to.remove(&id);
             self.compared.remove(&id);
             self.last.remove(&id);
         }
         // A relocated node crashes and restarts between two ticks, so only its start counter shows the restart.
-        for (id, machine) in cluster.machines.iter() {
-            if self.starts.insert(*id, machine.starts()) != Some(machine.starts()) {
+        for (id, server) in cluster.servers.iter() {
+            if self.starts.insert(*id, server.starts()) != Some(server.starts()) {
                 self.compared.remove(id);
                 self.last.remove(id);
             }
@@ -84,20 +84,25 @@ impl Invariants {
         let running = cluster.running.borrow();
         self.last.retain(|id, _| running.contains_key(id));
         self.compared.retain(|id, _| running.contains_key(id));
-        let statuses: BTreeMap<u64, Status> = running.iter().map(|(id, node)| (*id, node.status())).collect();
+        let statuses: BTreeMap<u64, RaftStatus> = running.iter().map(|(id, node)| (*id, node.status())).collect();
         // Record all leaders first, because a leader that a newer one has superseded is exempt from leader completeness.
-        for status in statuses.values().filter(|status| status.role == Role::Leader) {
+        for status in statuses.values().filter(|status| status.role == RaftRole::Leader) {
             if self.leaders.insert((status.term, status.node)) {
-                self.durable_votes(cluster, status, findings);
+                self.check_durable_votes(cluster, status, findings);
             }
         }
         for (id, status) in statuses {
-            self.leader_has_all(cluster, &status, findings);
+            self.check_leader_completeness(cluster, &status, findings);
             self.check_monotonic(id, &status, findings);
-            self.durable_majority(cluster, &status, findings);
-            self.saved_commit(cluster, id, &status, findings);
-            self.logs_match(cluster, &status, findings);
-            self.checkpoint_is_synced(id, running[&id].checkpointed(), cluster.machines[&id].engine.syncs(), findings);
+            self.check_durable_majority(cluster, &status, findings);
+            self.check_saved_commit(cluster, id, &status, findings);
+            self.check_log_matching(cluster, &status, findings);
+            self.check_checkpoint_synced(
+                id,
+                running[&id].checkpointed(),
+                cluster.servers[&id].engine.syncs(),
+                findings,
+            );
             let (index, digests) = running[&id].digests();
             let agreed = *self.digests.entry(index).or_insert(digests);
             self.require(agreed == digests, "digest", findings, || {
@@ -109,12 +114,12 @@ impl Invariants {
             });
             self.last.insert(id, status);
         }
-        for (&id, machine) in cluster.machines.iter() {
-            let log = machine.log.lock();
+        for (&id, server) in cluster.servers.iter() {
+            let log = server.log.lock();
             let vote = log.durable.vote.map_or((0, 0), |vote| (vote.term, vote.node));
             let before = self.votes.insert(id, vote).unwrap_or_default();
             self.require(vote >= before, "vote", findings, || format!("n{id} voted {before:?} and then {vote:?}"));
-            self.disk_keeps(id, &log, findings);
+            self.check_disk_keeps_committed(id, &log, findings);
         }
         for (id, reason) in cluster.stopped.borrow_mut().drain(..) {
             self.require(false, "stopped", findings, || format!("n{id} stopped by itself: {reason}"));
@@ -122,18 +127,18 @@ impl Invariants {
     }
 
     /// Checks leader completeness: the newest leader's log holds every entry that was committed before.
-    fn leader_has_all(&mut self, cluster: &Cluster, status: &Status, findings: &mut Findings) {
+    fn check_leader_completeness(&mut self, cluster: &SimCluster, status: &RaftStatus, findings: &mut Findings) {
         let (node, term) = (status.node, status.term);
-        if status.role != Role::Leader || self.leaders.last().is_some_and(|newest| *newest > (term, node)) {
+        if status.role != RaftRole::Leader || self.leaders.last().is_some_and(|newest| *newest > (term, node)) {
             return;
         }
-        let Some(id) = cluster.machine_of(node) else { return };
-        let log = cluster.machines[&id].log.lock();
-        let led_before = self.last.get(&id).is_some_and(|last| last.role == Role::Leader && last.term == term);
+        let Some(id) = cluster.server_of(node) else { return };
+        let log = cluster.servers[&id].log.lock();
+        let led_before = self.last.get(&id).is_some_and(|last| last.role == RaftRole::Leader && last.term == term);
         // Check all committed entries when the node becomes leader, and afterwards only the newest.
         let count = if led_before { 1 } else { usize::MAX };
         let before: Vec<EntryId> = self.committed.values().rev().map(|entry| entry.id).take(count).collect();
-        let missing = before.into_iter().find(|id| !log.image.holds(*id));
+        let missing = before.into_iter().find(|id| !log.visible.holds(*id));
         drop(log);
         self.require(missing.is_none(), "leader completeness", findings, || {
             format!("n{node} leads term {term} without {missing:?}, which is committed")
@@ -141,26 +146,34 @@ impl Invariants {
     }
 
     /// Checks that a new leader's votes are on the disks of a majority, because a forgotten vote could be cast twice.
-    fn durable_votes(&mut self, cluster: &Cluster, status: &Status, findings: &mut Findings) {
+    fn check_durable_votes(&mut self, cluster: &SimCluster, status: &RaftStatus, findings: &mut Findings) {
         let (node, term) = (status.node, status.term);
         let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
         let voted = |id: &&u64| {
-            let vote = cluster.machine_of(**id).and_then(|id| cluster.machines[&id].log.lock().durable.vote);
+            let vote = cluster.server_of(**id).and_then(|id| cluster.servers[&id].log.lock().durable.vote);
             vote.is_some_and(|vote| (vote.term, vote.node) >= (term, node))
         };
         let count = voters.iter().filter(voted).count();
         // During a membership change, the votes came from a different set of voters. A sole voter has no rival, and acknowledges
         // nothing before the entries after its vote are on its own disk.
         let is_alone = voters.len() == 1;
-        self.require(status.changing || is_alone || 2 * count > voters.len(), "durable votes", findings, || {
-            format!("n{node} leads term {term}, and its votes are on the disks of {count} of {} voters", voters.len())
-        });
+        self.require(
+            status.is_membership_changing || is_alone || 2 * count > voters.len(),
+            "durable votes",
+            findings,
+            || {
+                format!(
+                    "n{node} leads term {term}, and its votes are on the disks of {count} of {} voters",
+                    voters.len()
+                )
+            },
+        );
     }
 
-    fn check_monotonic(&mut self, id: u64, status: &Status, findings: &mut Findings) {
+    fn check_monotonic(&mut self, id: u64, status: &RaftStatus, findings: &mut Findings) {
         let Some(last) = self.last.get(&id) else { return };
         // The commit index is left out: a node learns it anew from each leader, including itself.
-        let figures = |status: &Status| [status.term, status.applied_index, status.purged_index];
+        let figures = |status: &RaftStatus| [status.term, status.applied_index, status.purged_index];
         let (before, now) = (figures(last), figures(status));
         let holds = before.iter().zip(&now).all(|(before, now)| before <= now);
         self.require(holds, "monotone", findings, || {
@@ -169,20 +182,20 @@ impl Invariants {
     }
 
     /// Checks that the entry at a leader's commit index is durable on a majority of the voters.
-    fn durable_majority(&mut self, cluster: &Cluster, status: &Status, findings: &mut Findings) {
-        let Some(id) = cluster.machine_of(status.node) else { return };
+    fn check_durable_majority(&mut self, cluster: &SimCluster, status: &RaftStatus, findings: &mut Findings) {
+        let Some(id) = cluster.server_of(status.node) else { return };
         let index = status.committed_index;
         let known = self.last.get(&id).map_or(0, |last| last.committed_index);
         // A membership change needs two majorities, so the check waits for a tick after the change.
-        if status.role != Role::Leader || status.changing || index <= known {
+        if status.role != RaftRole::Leader || status.is_membership_changing || index <= known {
             return;
         }
-        let log = cluster.machines[&id].log.lock();
-        let Some(entry) = log.image.entries.get(&index).map(|entry| entry.id) else { return };
+        let log = cluster.servers[&id].log.lock();
+        let Some(entry) = log.visible.entries.get(&index).map(|entry| entry.id) else { return };
         drop(log);
         let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
         let holds = |number: &&u64| {
-            cluster.machine_of(**number).is_some_and(|id| cluster.machines[&id].log.lock().has_kept(entry))
+            cluster.server_of(**number).is_some_and(|id| cluster.servers[&id].log.lock().was_durable(entry))
         };
         let held = voters.iter().filter(holds).count();
         self.require(2 * held > voters.len(), "durable majority", findings, || {
@@ -192,30 +205,30 @@ impl Invariants {
 
     /// At startup a node applies its log up to the saved commit index without asking its peers. The status may be older than that
     /// index, so this check requires only what holds for any set of voters: the entry is on two disks.
-    fn saved_commit(&mut self, cluster: &Cluster, id: u64, status: &Status, findings: &mut Findings) {
-        let Some(entry) = cluster.machines[&id].log.lock().image.committed else { return };
+    fn check_saved_commit(&mut self, cluster: &SimCluster, id: u64, status: &RaftStatus, findings: &mut Findings) {
+        let Some(entry) = cluster.servers[&id].log.lock().visible.committed else { return };
         let voters = status.members.iter().filter(|member| member.voter).count();
-        let held = cluster.machines.values().filter(|machine| machine.log.lock().has_kept(entry)).count();
-        self.require(held >= 2 || voters <= 1 || status.changing, "saved commit", findings, || {
+        let held = cluster.servers.values().filter(|server| server.log.lock().was_durable(entry)).count();
+        self.require(held >= 2 || voters <= 1 || status.is_membership_changing, "saved commit", findings, || {
             format!("n{id} noted {entry} as committed, which is on {held} disks")
         });
     }
 
     /// Checks that all nodes hold the same committed entry at each index, and that the entry contains no plaintext.
-    fn logs_match(&mut self, cluster: &Cluster, status: &Status, findings: &mut Findings) {
+    fn check_log_matching(&mut self, cluster: &SimCluster, status: &RaftStatus, findings: &mut Findings) {
         // A follower's commit index may lie beyond the part of its log that matches the leader's, but its applied index cannot.
-        let upto = if status.role == Role::Leader { status.committed_index } else { status.applied_index };
-        let Some(id) = cluster.machine_of(status.node) else { return };
+        let upto = if status.role == RaftRole::Leader { status.committed_index } else { status.applied_index };
+        let Some(id) = cluster.server_of(status.node) else { return };
         let from = self.compared.get(&id).map_or(0, |compared| compared + 1);
         if from > upto {
             return;
         }
         let mut differing = None;
-        for (&index, entry) in cluster.machines[&id].log.lock().image.entries.range(from..=upto) {
+        for (&index, entry) in cluster.servers[&id].log.lock().visible.entries.range(from..=upto) {
             // The search at the end of the run sees only the entries that were not purged.
-            let is_open = !self.committed.contains_key(&index) && PLAINTEXT.is_in(&entry.payload);
-            findings.require(!is_open, "plaintext", || format!("n{id}: in entry {index} of the log"));
-            let entry = Committed::of(entry);
+            let has_plaintext = !self.committed.contains_key(&index) && PLAINTEXT.is_in(&entry.payload);
+            findings.require(!has_plaintext, "plaintext", || format!("n{id}: in entry {index} of the log"));
+            let entry = CommittedEntry::of(entry);
             let agreed = *self.committed.entry(index).or_insert(entry);
             if agreed != entry {
                 differing = Some((agreed.id, entry.id));
@@ -228,7 +241,7 @@ impl Invariants {
     }
 
     /// A checkpoint lets Raft purge the log, so the rows must be synced before it advances. The simulation does both in one tick.
-    fn checkpoint_is_synced(&mut self, id: u64, index: u64, syncs: u64, findings: &mut Findings) {
+    fn check_checkpoint_synced(&mut self, id: u64, index: u64, syncs: u64, findings: &mut Findings) {
         let before = self.checkpoints.insert(id, (index, syncs)).filter(|_| self.last.contains_key(&id));
         let is_unsynced =
             before.is_some_and(|(index_before, syncs_before)| index > index_before && syncs == syncs_before);
@@ -238,8 +251,8 @@ impl Invariants {
     }
 
     /// Checks that a disk keeps each durable committed entry until the entry is purged, across all power cuts and restarts.
-    fn disk_keeps(&mut self, id: u64, log: &Contents, findings: &mut Findings) {
-        let mut upto = self.kept.get(&id).copied();
+    fn check_disk_keeps_committed(&mut self, id: u64, log: &LogDiskState, findings: &mut Findings) {
+        let mut upto = self.durable_up_to.get(&id).copied();
         let held = upto.and_then(|upto| self.committed.get(&upto));
         let lost = held.filter(|entry| !log.durable.holds(entry.id)).map(|entry| entry.id);
         self.require(lost.is_none(), "disk", findings, || format!("n{id} has lost {lost:?}, which is committed"));
@@ -249,7 +262,7 @@ impl Invariants {
                 // Before Raft installs a snapshot over such a log, it truncates all entries that this node does not know to be
                 // committed.
                 if log.durable.entries.contains_key(index) {
-                    self.kept.remove(&id);
+                    self.durable_up_to.remove(&id);
                     return;
                 }
                 break;
@@ -257,7 +270,7 @@ impl Invariants {
             upto = Some(*index);
         }
         if let Some(upto) = upto {
-            self.kept.insert(id, upto);
+            self.durable_up_to.insert(id, upto);
         }
     }
 
@@ -265,7 +278,7 @@ impl Invariants {
     fn require(&mut self, holds: bool, check: &'static str, findings: &mut Findings, what: impl FnOnce() -> String) {
         if !holds {
             let what = what();
-            if self.told.insert(what.clone()) {
+            if self.reported.insert(what.clone()) {
                 findings.add(check, what);
             }
         }

@@ -6,8 +6,8 @@
 //! power cut:  durable + a random first part of pending; the rest never was
 //! ```
 
-use plantao_node_store::storage::log::{ForeignLog, Synced};
-use plantao_node_store::storage::wal::{Ballot, EntryId, LogEntry, WalError, WalState};
+use plantao_node_store::storage::log::{ExternalLog, SyncCallback};
+use plantao_node_store::storage::wal::{EntryId, LogEntry, StoredVote, WalError, WalState};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use std::collections::{BTreeMap, VecDeque};
@@ -18,14 +18,14 @@ use tokio::sync::mpsc;
 
 /// The contents of a log at one moment.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Image {
-    pub(crate) vote: Option<Ballot>,
+pub(crate) struct LogContents {
+    pub(crate) vote: Option<StoredVote>,
     pub(crate) entries: BTreeMap<u64, LogEntry>,
     pub(crate) purged: Option<EntryId>,
     pub(crate) committed: Option<EntryId>,
 }
 
-impl Image {
+impl LogContents {
     fn last(&self) -> Option<EntryId> {
         self.entries.last_key_value().map(|(_, entry)| entry.id).max(self.purged)
     }
@@ -40,15 +40,15 @@ impl Image {
             || self.entries.get(&id.index).is_some_and(|entry| entry.id == id)
     }
 
-    fn write(&mut self, operation: &Operation) {
+    fn write(&mut self, operation: &LogOperation) {
         match operation {
-            Operation::Append(entries) => {
+            LogOperation::Append(entries) => {
                 self.entries.extend(entries.iter().map(|entry| (entry.id.index, entry.clone())));
             }
-            Operation::Vote(ballot) => self.vote = Some(*ballot),
-            Operation::Committed(id) => self.committed = self.committed.max(Some(*id)),
-            Operation::Truncate(keep) => drop(self.entries.split_off(&keep.map_or(0, |id| id.index + 1))),
-            Operation::Purge(upto) => {
+            LogOperation::Vote(ballot) => self.vote = Some(*ballot),
+            LogOperation::Committed(id) => self.committed = self.committed.max(Some(*id)),
+            LogOperation::Truncate(keep) => drop(self.entries.split_off(&keep.map_or(0, |id| id.index + 1))),
+            LogOperation::Purge(upto) => {
                 self.entries = self.entries.split_off(&(upto.index + 1));
                 self.purged = self.purged.max(Some(*upto));
             }
@@ -57,62 +57,62 @@ impl Image {
 }
 
 #[derive(Clone, Debug)]
-enum Operation {
+enum LogOperation {
     Append(Vec<LogEntry>),
-    Vote(Ballot),
+    Vote(StoredVote),
     Committed(EntryId),
     Truncate(Option<EntryId>),
     Purge(EntryId),
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Contents {
+pub(crate) struct LogDiskState {
     /// The contents that readers see, including unflushed writes.
-    pub(crate) image: Image,
+    pub(crate) visible: LogContents,
     /// The contents that certainly survive a power cut.
-    pub(crate) durable: Image,
+    pub(crate) durable: LogContents,
     /// The durable contents before each of the last two replacements: a rolled-back directory is set aside moments later.
-    before: [Image; 2],
+    before: [LogContents; 2],
     /// Unflushed operations with sequence numbers. A log that closes during a flush leaves some, which the disk's next flush
     /// writes.
-    pending: VecDeque<(u64, Operation)>,
+    pending: VecDeque<(u64, LogOperation)>,
     submitted: u64,
 }
 
-impl Contents {
+impl LogDiskState {
     /// Whether the entry is durable, or was durable before a rollback. The leader may commit an entry a moment after the node
     /// that acknowledged it was rolled back.
-    pub(crate) fn has_kept(&self, id: EntryId) -> bool {
-        self.durable.holds(id) || self.before.iter().any(|image| image.holds(id))
+    pub(crate) fn was_durable(&self, id: EntryId) -> bool {
+        self.durable.holds(id) || self.before.iter().any(|visible| visible.holds(id))
     }
 }
 
 /// One node's log disk, which survives the node's restarts.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct LogDisk(Arc<Mutex<Contents>>);
+pub(crate) struct LogDisk(Arc<Mutex<LogDiskState>>);
 
 impl LogDisk {
-    pub(crate) fn lock(&self) -> MutexGuard<'_, Contents> {
+    pub(crate) fn lock(&self) -> MutexGuard<'_, LogDiskState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Calls `look` with the payload of every entry in the log.
-    pub(crate) fn contents(&self, mut look: impl FnMut(&[u8])) {
-        self.lock().image.entries.values().for_each(|entry| look(&entry.payload));
+    pub(crate) fn contents(&self, mut visit: impl FnMut(&[u8])) {
+        self.lock().visible.entries.values().for_each(|entry| visit(&entry.payload));
     }
 
     /// Returns the contents that would certainly survive a power cut.
-    pub(crate) fn copied(&self) -> Image {
+    pub(crate) fn durable_contents(&self) -> LogContents {
         self.lock().durable.clone()
     }
 
-    /// Replaces the disk's contents with `image`. No log may be open on the disk.
-    pub(crate) fn put_back(&self, image: &Image) {
+    /// Replaces the disk's contents with `visible`. No log may be open on the disk.
+    pub(crate) fn roll_back(&self, visible: &LogContents) {
         let mut contents = self.lock();
         contents.pending.clear();
         contents.before.swap(0, 1);
-        contents.before[0] = std::mem::replace(&mut contents.durable, image.clone());
-        contents.image = image.clone();
+        contents.before[0] = std::mem::replace(&mut contents.durable, visible.clone());
+        contents.visible = visible.clone();
     }
 
     /// Simulates a power cut: a random prefix of the unflushed operations survives, and may end in the middle of an append.
@@ -123,18 +123,18 @@ impl LogDisk {
         for (nth, (_, operation)) in pending.into_iter().enumerate() {
             match operation {
                 operation if nth < reached => contents.durable.write(&operation),
-                Operation::Append(mut entries) if nth == reached => {
+                LogOperation::Append(mut entries) if nth == reached => {
                     entries.truncate(random.random_range(0..=entries.len()));
-                    contents.durable.write(&Operation::Append(entries));
+                    contents.durable.write(&LogOperation::Append(entries));
                 }
                 _ => break,
             }
         }
-        contents.image = contents.durable.clone();
+        contents.visible = contents.durable.clone();
     }
 
     /// Opens the log, and spawns its flush task on the current host's runtime. `stalls` is the probability that a flush stalls.
-    pub(crate) fn open(&self, seed: u64, stalls: f64) -> Arc<dyn ForeignLog> {
+    pub(crate) fn open(&self, seed: u64, stalls: f64) -> Arc<dyn ExternalLog> {
         let (queue, callbacks) = mpsc::unbounded_channel();
         tokio::spawn(flush(self.clone(), StdRng::seed_from_u64(seed), stalls, callbacks));
         Arc::new(SimulatedLog { disk: self.clone(), queue })
@@ -143,13 +143,13 @@ impl LogDisk {
 
 struct SimulatedLog {
     disk: LogDisk,
-    queue: mpsc::UnboundedSender<(u64, Option<Synced>)>,
+    queue: mpsc::UnboundedSender<(u64, Option<SyncCallback>)>,
 }
 
 impl SimulatedLog {
-    fn submit(&self, operation: Operation, synced: Option<Synced>) -> Result<(), WalError> {
+    fn submit(&self, operation: LogOperation, synced: Option<SyncCallback>) -> Result<(), WalError> {
         let mut contents = self.disk.lock();
-        contents.image.write(&operation);
+        contents.visible.write(&operation);
         contents.submitted += 1;
         let number = contents.submitted;
         contents.pending.push_back((number, operation));
@@ -163,7 +163,7 @@ async fn flush(
     disk: LogDisk,
     mut random: StdRng,
     stalls: f64,
-    mut callbacks: mpsc::UnboundedReceiver<(u64, Option<Synced>)>,
+    mut callbacks: mpsc::UnboundedReceiver<(u64, Option<SyncCallback>)>,
 ) {
     while let Some(first) = callbacks.recv().await {
         let mut group = vec![first];
@@ -189,9 +189,9 @@ async fn flush(
     }
 }
 
-impl ForeignLog for SimulatedLog {
+impl ExternalLog for SimulatedLog {
     fn state(&self) -> WalState {
-        self.disk.lock().image.state()
+        self.disk.lock().visible.state()
     }
 
     fn read(&self, range: Range<u64>, bytes_max: Option<usize>) -> Result<Vec<LogEntry>, WalError> {
@@ -199,7 +199,7 @@ impl ForeignLog for SimulatedLog {
             return Ok(Vec::new());
         }
         let (mut bytes, mut found) = (0, Vec::new());
-        for entry in self.disk.lock().image.entries.range(range).map(|(_, entry)| entry) {
+        for entry in self.disk.lock().visible.entries.range(range).map(|(_, entry)| entry) {
             bytes += entry.payload.len();
             if bytes > bytes_max.unwrap_or(usize::MAX) && !found.is_empty() {
                 break;
@@ -209,7 +209,7 @@ impl ForeignLog for SimulatedLog {
         Ok(found)
     }
 
-    fn append(&self, entries: Vec<LogEntry>, synced: Synced) -> Result<(), WalError> {
+    fn append(&self, entries: Vec<LogEntry>, synced: SyncCallback) -> Result<(), WalError> {
         let mut last = self.state().last;
         for LogEntry { id, .. } in &entries {
             let expected = last.map_or(id.index, |last| last.index + 1);
@@ -218,26 +218,26 @@ impl ForeignLog for SimulatedLog {
             }
             last = Some(*id);
         }
-        self.submit(Operation::Append(entries), Some(synced))
+        self.submit(LogOperation::Append(entries), Some(synced))
     }
 
-    fn save_vote(&self, ballot: Ballot, synced: Synced) -> Result<(), WalError> {
+    fn save_vote(&self, ballot: StoredVote, synced: SyncCallback) -> Result<(), WalError> {
         if Some(ballot) < self.state().vote {
             return Err(WalError::VoteGoesBack);
         }
-        self.submit(Operation::Vote(ballot), Some(synced))
+        self.submit(LogOperation::Vote(ballot), Some(synced))
     }
 
     fn save_committed(&self, committed: EntryId) {
         // This fails only if the flush task is gone, which means that the node has stopped.
-        let _ = self.submit(Operation::Committed(committed), None);
+        let _ = self.submit(LogOperation::Committed(committed), None);
     }
 
     fn truncate_after(&self, keep: Option<EntryId>) {
-        let _ = self.submit(Operation::Truncate(keep), None);
+        let _ = self.submit(LogOperation::Truncate(keep), None);
     }
 
     fn purge(&self, upto: EntryId) {
-        let _ = self.submit(Operation::Purge(upto), None);
+        let _ = self.submit(LogOperation::Purge(upto), None);
     }
 }

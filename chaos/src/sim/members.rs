@@ -6,20 +6,20 @@
 //! ```
 
 use super::chunks::{SITES_MIN, chunks_of};
-use super::cluster::{Cluster, HostProcess, Options, Running, host, simulation};
+use super::cluster::{HostProcess, RunningNode, SimCluster, SimOptions, host, simulation};
 use super::run::SimulatedWorld;
 use crate::checks::Findings;
-use crate::history::Recorder;
-use crate::rot;
-use crate::workload::{Clinic, ImageLedger, Photographer, ReadResult, look_at};
+use crate::faults::bit_rot;
+use crate::workload::history::Recorder;
+use crate::workload::{ImageClient, ImageLedger, ReadResult, WorkloadClinic, look_at};
 use anyhow::{Context as _, anyhow, ensure};
 use futures_util::future::LocalBoxFuture;
-use plantao_chaos_common::desk::BookingClient;
+use plantao_chaos_common::booking_client::BookingClient;
 use plantao_chaos_common::seed::SeededRng;
-use plantao_client::identity::Kind;
 use plantao_client::{AdminNode, Error};
-use plantao_domain::layout::{self, DesiredRole};
-use plantao_domain::rows;
+use plantao_net::identity::Kind;
+use plantao_node_rules::layout::DesiredRole;
+use plantao_node_rules::{layout, rows};
 use plantao_proto::admin::v1 as admin;
 use rand::rngs::StdRng;
 use serde_json::{Value, json};
@@ -38,12 +38,12 @@ pub(super) const STEP_SECONDS: u64 = 10;
 pub(super) const SILENCE_MAX: Duration = Duration::from_secs(8);
 
 const TICK: Duration = Duration::from_millis(10);
-const AGAIN: Duration = Duration::from_millis(500);
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
 /// Timeout for a membership change, which may copy several megabytes of images over a slow link.
 const SETTLING_MAX: Duration = Duration::from_secs(300);
 const THIN_BITS_PER_SECOND: u64 = 2_000_000;
 const FAST_BITS_PER_SECOND: u64 = 1_000_000_000;
-const PHOTOGRAPHING: Duration = Duration::from_secs(2);
+const UPLOAD_TIME: Duration = Duration::from_secs(2);
 /// The manual promises that a node with other data is suspended within this time.
 const NOTICED_WITHIN: Duration = Duration::from_secs(10);
 /// A rollback is repeated until the same node wins the same term as before, because only then do the ids of the entries agree.
@@ -55,12 +55,12 @@ type OperatorTasks = Rc<RefCell<VecDeque<LocalBoxFuture<'static, ()>>>>;
 
 struct Scenario {
     sim: Sim<'static>,
-    cluster: Cluster,
+    cluster: SimCluster,
     /// A queue of tasks that the operator's host runs one after another.
     tasks: OperatorTasks,
     rng: SeededRng,
     random: StdRng,
-    clinic: Arc<Clinic>,
+    clinic: Arc<WorkloadClinic>,
     image_ledger: ImageLedger,
     /// The hosts whose nodes have joined and were not removed. A node's id equals its host's id.
     members: BTreeSet<u64>,
@@ -69,9 +69,9 @@ struct Scenario {
 }
 
 /// Runs a seed, and returns its report.
-pub(super) fn run(options: &Options) -> anyhow::Result<Value> {
+pub(super) fn run(options: &SimOptions) -> anyhow::Result<Value> {
     let mut sim = simulation(options, TICK);
-    let (cluster, tasks) = (Cluster::start(&mut sim, options)?, OperatorTasks::default());
+    let (cluster, tasks) = (SimCluster::start(&mut sim, options)?, OperatorTasks::default());
     let waiting = Rc::clone(&tasks);
     sim.client("desk", async move {
         loop {
@@ -79,25 +79,25 @@ pub(super) fn run(options: &Options) -> anyhow::Result<Value> {
             next.unwrap_or_else(|| Box::pin(sleep(TICK))).await;
         }
     });
-    let mut story = Scenario {
+    let mut scenario = Scenario {
         sim,
         tasks,
-        rng: SeededRng::of(options.seed, STREAM),
+        rng: SeededRng::new(options.seed, STREAM),
         random: cluster.random(7),
-        clinic: Arc::new(Clinic::of(options.seed)),
+        clinic: Arc::new(WorkloadClinic::of(options.seed)),
         image_ledger: ImageLedger::default(),
         members: (1..=options.founders).collect(),
         steps: BTreeMap::new(),
         findings: Findings::default(),
         cluster,
     };
-    let why = story.tell().err().map(|error| format!("{error:#}"));
-    let verdict = match (&why, story.findings.count) {
+    let why = scenario.run().err().map(|error| format!("{error:#}"));
+    let verdict = match (&why, scenario.findings.count) {
         (_, 1..) => "violation",
         (Some(_), 0) => "harness-failure",
         (None, 0) => "pass",
     };
-    let Scenario { sim, steps, findings, .. } = story;
+    let Scenario { sim, steps, findings, .. } = scenario;
     Ok(json!({
         "schema_version": 1, "world": "sim", "profile": "members", "seed": options.seed, "nodes": options.founders,
         "simulated_seconds": sim.elapsed().as_secs(), "faults": steps, "findings": findings, "verdict": verdict, "why": why,
@@ -106,21 +106,21 @@ pub(super) fn run(options: &Options) -> anyhow::Result<Value> {
 }
 
 impl Scenario {
-    fn tell(&mut self) -> anyhow::Result<()> {
+    fn run(&mut self) -> anyhow::Result<()> {
         self.settle()?;
         let (world, clinic) = (SimulatedWorld(self.cluster.clone()), Arc::clone(&self.clinic));
-        self.at_desk(async move {
+        self.run_as_operator(async move {
             clinic.prepare(&world, &Recorder::default()).await?;
-            Photographer::prepare(&world, &clinic).await
+            ImageClient::prepare(&world, &clinic).await
         })??;
         for spare in self.cluster.options.founders + 1..=self.cluster.options.nodes {
-            self.photograph(spare)?;
+            self.store_images(spare)?;
             let rate = if self.rng.percent(60) { THIN_BITS_PER_SECOND } else { FAST_BITS_PER_SECOND };
-            self.cluster.lines.values().for_each(|line| line.limit(rate));
+            self.cluster.links.values().for_each(|link| link.limit(rate));
             let step = self.step()?;
             *self.steps.entry(step).or_default() += 1;
             self.check_copies()?;
-            self.cluster.lines.values().for_each(|line| line.limit(FAST_BITS_PER_SECOND));
+            self.cluster.links.values().for_each(|link| link.limit(FAST_BITS_PER_SECOND));
             self.check_readable()?;
             self.check_votes()?;
             self.check_agreement(&BTreeSet::new())?;
@@ -137,15 +137,15 @@ impl Scenario {
             0..=2 if voters.len() >= 3 && members.len() > voters.len() => {
                 let voter = *self.rng.one_of(&voters).context("no voter")?;
                 self.cluster.crash(&mut self.sim, voter, &mut self.random);
-                self.pass(SILENCE_MAX * 2)?;
-                self.cluster.bounce(&mut self.sim, voter);
+                self.advance(SILENCE_MAX * 2)?;
+                self.cluster.restart(&mut self.sim, voter);
                 "outage"
             }
             0..=2 => {
                 // Half of the new servers share the site of an existing server.
                 let site = self.rng.percent(50).then(|| self.cluster.site(node));
                 let request = admin::CreateJoinTokenRequest { keyed: true, voter: voters.len() < 3, lifetime_ms: 0 };
-                let made = self.order(move |leader| Box::pin(leader.create_join_token(request)))?;
+                let made = self.request_from_leader(move |leader| Box::pin(leader.create_join_token(request)))?;
                 self.join(made.token, site)?;
                 "add"
             }
@@ -160,14 +160,15 @@ impl Scenario {
                     allow_fewer_voters: true,
                     ..Default::default()
                 };
-                self.order(move |leader| Box::pin(leader.change_members(request.clone())))?;
+                self.request_from_leader(move |leader| Box::pin(leader.change_members(request.clone())))?;
                 self.members.remove(&node);
                 "remove"
             }
             _ => {
                 let request =
                     admin::PlanReplacementRequest { node_id: node, reason: "caos".to_owned(), lifetime_ms: 0 };
-                let made = self.order(move |leader| Box::pin(leader.plan_replacement(request.clone())))?;
+                let made =
+                    self.request_from_leader(move |leader| Box::pin(leader.plan_replacement(request.clone())))?;
                 self.join(made.token, Some(self.cluster.site(node)))?;
                 self.members.remove(&node);
                 "replace"
@@ -185,7 +186,7 @@ impl Scenario {
         self.cluster.sites.borrow_mut().extend(site.map(|site| (id, site)));
         self.cluster.configure(id, id)?;
         self.cluster.token.replace(Some(token));
-        self.cluster.tenants.borrow_mut().insert(id, HostProcess::Node(id));
+        self.cluster.host_processes.borrow_mut().insert(id, HostProcess::Node(id));
         self.sim.bounce(host(id));
         self.members.insert(id);
         Ok(())
@@ -203,13 +204,13 @@ impl Scenario {
         self.stop(&self.members.clone());
         let mut copies = self.copy(&majority)?;
         let first = self.start_and_write(&majority)?;
-        others.iter().for_each(|id| self.cluster.bounce(&mut self.sim, *id));
-        self.write()?;
+        others.iter().for_each(|id| self.cluster.restart(&mut self.sim, *id));
+        self.write_once()?;
         self.check_agreement(&BTreeSet::new())?;
         for _ in 0..ROLLBACKS_MAX {
             self.stop(&self.members.clone());
             for (id, copy) in majority.iter().zip(&copies) {
-                self.cluster.put_back(&self.sim, *id, copy)?;
+                self.cluster.roll_back(&self.sim, *id, copy)?;
             }
             copies = self.copy(&majority)?;
             if self.start_and_write(&majority)? == first {
@@ -219,11 +220,11 @@ impl Scenario {
         }
         // The rolled-back nodes end behind the others, or ahead of them.
         for _ in 0..self.rng.below(4) {
-            self.write()?;
+            self.write_once()?;
         }
-        others.iter().for_each(|id| self.cluster.bounce(&mut self.sim, *id));
-        self.pass(NOTICED_WITHIN)?;
-        self.write()?;
+        others.iter().for_each(|id| self.cluster.restart(&mut self.sim, *id));
+        self.advance(NOTICED_WITHIN)?;
+        self.write_once()?;
         self.check_agreement(&others)
     }
 
@@ -231,38 +232,38 @@ impl Scenario {
         nodes.iter().for_each(|id| self.cluster.crash(&mut self.sim, *id, &mut self.random));
     }
 
-    fn copy(&self, nodes: &[u64]) -> std::io::Result<Vec<super::copies::Copy>> {
+    fn copy(&self, nodes: &[u64]) -> std::io::Result<Vec<super::server_faults::ServerSnapshot>> {
         nodes.iter().map(|id| self.cluster.copy(&self.sim, *id)).collect()
     }
 
     /// Starts these nodes, writes through them, and returns the leader and its term.
     fn start_and_write(&mut self, nodes: &[u64]) -> anyhow::Result<(u64, u64)> {
         for id in nodes {
-            self.cluster.bounce(&mut self.sim, *id);
+            self.cluster.restart(&mut self.sim, *id);
             // With this delay, the node that starts first usually wins the election.
-            self.pass(AGAIN * 4)?;
+            self.advance(RETRY_PAUSE * 4)?;
         }
-        self.write()?;
+        self.write_once()?;
         let status = self.leader()?.status_now();
         Ok((status.node, status.term))
     }
 
-    fn write(&mut self) -> anyhow::Result<()> {
+    fn write_once(&mut self) -> anyhow::Result<()> {
         let cluster = self.cluster.clone();
-        self.at_desk(async move { BookingClient::open(cluster.way(Kind::Integration, 0)?).await.map(drop) })?
+        self.run_as_operator(async move { BookingClient::open(cluster.client(Kind::Integration, 0)?).await.map(drop) })?
     }
 
-    fn photograph(&mut self, number: u64) -> anyhow::Result<()> {
+    fn store_images(&mut self, number: u64) -> anyhow::Result<()> {
         let (world, clinic, image_ledger) =
             (SimulatedWorld(self.cluster.clone()), Arc::clone(&self.clinic), self.image_ledger.clone());
         // Avoid multiples of three, which make an image client leave its uploads unfinished.
         let number = u32::try_from(number * 3 + 1)?;
-        self.at_desk(async move {
+        self.run_as_operator(async move {
             let stop = Arc::new(AtomicBool::new(false));
             let work =
-                Photographer::new(&world, number, world.0.options.seed, &clinic, &image_ledger).run(Arc::clone(&stop));
+                ImageClient::new(&world, number, world.0.options.seed, &clinic, &image_ledger).run(Arc::clone(&stop));
             tokio::join!(work, async {
-                sleep(PHOTOGRAPHING).await;
+                sleep(UPLOAD_TIME).await;
                 stop.store(true, Ordering::Relaxed);
             });
         })
@@ -272,7 +273,7 @@ impl Scenario {
     fn check_copies(&mut self) -> anyhow::Result<()> {
         let mut sites_of = BTreeMap::<String, BTreeSet<String>>::new();
         for id in &self.members {
-            for file in rot::chunk_files(&self.cluster.chunk_directory(*id))? {
+            for file in bit_rot::chunk_files(&self.cluster.chunk_directory(*id))? {
                 let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
                 sites_of.entry(name).or_default().insert(self.cluster.site(*id));
             }
@@ -285,7 +286,7 @@ impl Scenario {
         }
         let leader = self.leader()?;
         for (image, row) in rows::images(leader.view(), None, usize::MAX)? {
-            let sites = |chunk: &plantao_domain::ChunkId| sites_of.get(&chunk.to_string()).map_or(0, BTreeSet::len);
+            let sites = |chunk: &plantao_node_rules::ChunkId| sites_of.get(&chunk.to_string()).map_or(0, BTreeSet::len);
             let least = chunks_of(leader.view(), &row).iter().map(sites).min().unwrap_or(0);
             self.findings.require(least >= wanted, "readable", || format!("image {image} is left on {least} sites"));
         }
@@ -296,12 +297,12 @@ impl Scenario {
         let (cluster, mut stored) = (self.cluster.clone(), self.image_ledger.stored());
         stored.retain(|_, stored| stored.acknowledged_ns.is_some());
         self.findings.images_kept = stored.len() as u64;
-        let unread = self.at_desk(async move {
-            let (programs, mut unread) = (cluster.way(Kind::Integration, 0)?, Vec::new());
+        let unread = self.run_as_operator(async move {
+            let (programs, mut unread) = (cluster.client(Kind::Integration, 0)?, Vec::new());
             for (image, stored) in stored {
                 let bytes = stored.bytes(cluster.options.seed);
-                let sight = look_at(&programs, image, &bytes, 0..bytes.len()).await;
-                unread.extend((sight != ReadResult::Right).then(|| format!("image {image} is {sight:?}")));
+                let result = look_at(&programs, image, &bytes, 0..bytes.len()).await;
+                unread.extend((result != ReadResult::Intact).then(|| format!("image {image} is {result:?}")));
             }
             anyhow::Ok(unread)
         })??;
@@ -311,7 +312,7 @@ impl Scenario {
 
     /// Checks that no site keeps a majority of the votes if a learner at another site could take one of them.
     fn check_votes(&mut self) -> anyhow::Result<()> {
-        self.pass(AGAIN * 6)?;
+        self.advance(RETRY_PAUSE * 6)?;
         self.settle()?;
         let (voters, site) = (self.voters(), |id: &u64| self.cluster.site(*id));
         let votes = |of: &u64| voters.iter().filter(|voter| site(voter) == site(of)).count();
@@ -325,10 +326,10 @@ impl Scenario {
 
     /// Checks that only nodes in `forked` are suspended, and that all nodes that still serve converge on the same data.
     fn check_agreement(&mut self, forked: &BTreeSet<u64>) -> anyhow::Result<()> {
-        let agree = |story: &Self| {
-            let running = story.cluster.running.borrow();
+        let agree = |scenario: &Self| {
+            let running = scenario.cluster.running.borrow();
             let serving = running.values().filter(|node| !node.reports_divergence());
-            running.len() == story.members.len() && BTreeSet::from_iter(serving.map(Running::digests)).len() == 1
+            running.len() == scenario.members.len() && BTreeSet::from_iter(serving.map(RunningNode::digests)).len() == 1
         };
         let agrees = self.until(NOTICED_WITHIN * 3, agree)?;
         self.findings.require(agrees, "forked", || "nodes that serve hold different data".to_owned());
@@ -340,16 +341,20 @@ impl Scenario {
 
     /// Waits until the applied state and Raft agree on the members and their roles, and every member has caught up.
     fn settle(&mut self) -> anyhow::Result<()> {
-        let is_settled = |story: &Self| {
-            let Ok(leader) = story.leader() else { return false };
-            let (status, mut standings) = (leader.status_now(), layout::standings(leader.view()).unwrap_or_default());
-            standings.retain(|_, workspace| *workspace != DesiredRole::Removed);
-            let is_so = |(id, workspace): (&plantao_domain::NodeId, &DesiredRole)| {
+        let is_settled = |scenario: &Self| {
+            let Ok(leader) = scenario.leader() else { return false };
+            let (status, mut standings) =
+                (leader.status_now(), layout::effective_roles(leader.view()).unwrap_or_default());
+            standings.retain(|_, role| *role != DesiredRole::Removed);
+            let is_so = |(id, role): (&plantao_node_rules::NodeId, &DesiredRole)| {
                 let is_voter = status.member(id.0).map(|member| member.voter);
-                is_voter == Some(*workspace == DesiredRole::Voter) && status.lag(id.0) == Some(0)
+                is_voter == Some(*role == DesiredRole::Voter) && status.lag(id.0) == Some(0)
             };
             let ids = BTreeSet::from_iter(standings.keys().map(|id| id.0));
-            ids == story.members && status.members.len() == ids.len() && !status.changing && standings.iter().all(is_so)
+            ids == scenario.members
+                && status.members.len() == ids.len()
+                && !status.is_membership_changing
+                && standings.iter().all(is_so)
         };
         let has_settled = self.until(SETTLING_MAX, is_settled)?;
         self.findings.require(has_settled, "members", || format!("the members do not settle in {SETTLING_MAX:?}"));
@@ -357,7 +362,7 @@ impl Scenario {
         Ok(())
     }
 
-    fn leader(&self) -> anyhow::Result<Running> {
+    fn leader(&self) -> anyhow::Result<RunningNode> {
         let id = self.cluster.leader_now().context("nobody leads")?;
         Ok(self.cluster.running.borrow()[&id].clone())
     }
@@ -368,33 +373,33 @@ impl Scenario {
     }
 
     /// Retries an operator's request until a leader accepts it.
-    fn order<T: 'static>(
+    fn request_from_leader<T: 'static>(
         &mut self,
         call: impl Fn(&AdminNode) -> LocalBoxFuture<'_, Result<T, Error>> + 'static,
     ) -> anyhow::Result<T> {
         let cluster = self.cluster.clone();
-        self.at_desk(async move {
-            let operator = cluster.way(Kind::Operator, 0)?;
+        self.run_as_operator(async move {
+            let operator = cluster.client(Kind::Operator, 0)?;
             loop {
                 if let Some((leader, _)) = operator.leader().await
                     && let Ok(answer) = call(&leader).await
                 {
                     return Ok(answer);
                 }
-                sleep(AGAIN).await;
+                sleep(RETRY_PAUSE).await;
             }
         })?
     }
 
-    fn at_desk<T: 'static>(&mut self, errand: impl Future<Output = T> + 'static) -> anyhow::Result<T> {
+    fn run_as_operator<T: 'static>(&mut self, task: impl Future<Output = T> + 'static) -> anyhow::Result<T> {
         let result = Rc::new(RefCell::new(None));
         let done = Rc::clone(&result);
-        self.tasks.borrow_mut().push_back(Box::pin(async move { drop(done.replace(Some(errand.await))) }));
+        self.tasks.borrow_mut().push_back(Box::pin(async move { drop(done.replace(Some(task.await))) }));
         self.until(SETTLING_MAX, |_| result.borrow().is_some())?;
         result.take().context("the operator's work does not end")
     }
 
-    fn pass(&mut self, time: Duration) -> anyhow::Result<()> {
+    fn advance(&mut self, time: Duration) -> anyhow::Result<()> {
         self.until(time, |_| false).map(drop)
     }
 

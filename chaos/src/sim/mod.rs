@@ -5,27 +5,27 @@
 //!  programs ── client, mutual TLS ──► [ node: api, requests, sealing, consensus, state ] ── mutual TLS ──► other nodes
 //!                                          │ log: log.rs        │ rows: engine.rs      sockets: sockets.rs
 //!                                          └ flushed later, lost at a power cut ┘   files of chunks and outbox: chunks.rs
-//!  each tick: faults.rs does what is due, invariants.rs looks into every node, trace.rs takes it down
+//!  each tick: injector.rs does what is due, invariants.rs looks into every node, trace.rs takes it down
 //! ```
 //! docs/testing.md lists which parts of the product run in the simulation.
 
 mod chunks;
 pub(crate) mod cluster;
-mod copies;
+mod cluster_time;
+pub(crate) mod command_line;
 mod engine;
-mod faults;
+mod injector;
 mod invariants;
-mod line;
+mod link;
 mod log;
 mod members;
 mod operator;
 mod outboxes;
 mod privacy;
-pub(crate) mod program;
 pub(crate) mod run;
+mod server_faults;
 mod sockets;
-mod time;
 mod trace;
 mod uplink;
 
-pub(crate) use faults::KINDS;
+pub(crate) use injector::KINDS;

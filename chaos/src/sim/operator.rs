@@ -1,18 +1,19 @@
 //! Plays the operator: forms a cluster with `init`, tokens and `join`, runs the repair that a rolled-back node asks for, and
 //! transfers leadership at a bad moment.
 
-use super::cluster::{Cluster, PEER, host};
+use super::cluster::{PEER, SimCluster, host};
 use crate::checks::Findings;
-use crate::printed::Reinit;
+use crate::faults::reinit_command::ReinitCommand;
 use anyhow::Context;
 use futures_util::future::join_all;
 use plantao_client::Cluster as Way;
-use plantao_client::identity::{Identity, Kind, Slug};
-use plantao_client::transport::CredentialsPaths;
-use plantao_domain::rows;
-use plantao_node::cmd::{init, join};
+use plantao_net::identity::{Identity, Kind, Slug};
+use plantao_net::transport::CredentialsPaths;
+use plantao_node::bootstrap::init;
+use plantao_node::setup::join;
 use plantao_node_app::app::Platform;
 use plantao_node_app::config::Config;
+use plantao_node_rules::rows;
 use plantao_proto::admin::v1 as admin;
 use plantao_proto::admin::v1::set_lead_policy_request::Change;
 use std::cell::{Cell, RefCell};
@@ -23,9 +24,9 @@ use std::rc::Rc;
 use std::time::{Duration, SystemTime};
 
 /// The delay between retries.
-const AGAIN: Duration = Duration::from_millis(500);
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
 /// How often to check whether a leadership transfer is announced. This is shorter than the latency of any message.
-const LOOK_EVERY: Duration = Duration::from_millis(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
 /// Timeout of the status request to each node.
 const STATUS_MAX: Duration = Duration::from_secs(1);
 /// How long automatic leader changes are paused: longer than any run with faults.
@@ -33,9 +34,9 @@ const PAUSE: Duration = Duration::from_secs(60 * 60);
 /// After a failed leadership transfer, the cluster must have a leader again within this time.
 const LEADERLESS_MAX: Duration = Duration::from_secs(10);
 /// A leader that hears from no peer believes in its leadership for at most this long.
-const LEAD_CLAIMED_MAX: Duration = Duration::from_secs(3);
+const STALE_LEADERSHIP_MAX: Duration = Duration::from_secs(3);
 /// The number of attempts to pause or resume automatic leader changes.
-const POLICY_MAX: u32 = 60;
+const POLICY_ATTEMPTS_MAX: u32 = 60;
 
 /// A task for the operator that needs requests to the cluster.
 #[derive(Clone, Debug)]
@@ -61,8 +62,8 @@ struct QueueState {
 }
 
 impl OperatorQueue {
-    pub(crate) fn ask(&self, errand: OperatorTask) {
-        self.0.borrow_mut().tasks.push_back(errand);
+    pub(crate) fn push(&self, task: OperatorTask) {
+        self.0.borrow_mut().tasks.push_back(task);
     }
 
     /// Sets whether the operator reads the nodes' warnings.
@@ -71,23 +72,23 @@ impl OperatorQueue {
     }
 
     /// Whether a node may have to rejoin as a new member.
-    pub(super) fn is_mending(&self) -> bool {
+    pub(super) fn is_repairing(&self) -> bool {
         self.0.borrow().is_watching
     }
 
     /// Whether no task is queued or running.
-    pub(crate) fn is_clear(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         let waiting = self.0.borrow();
         waiting.tasks.is_empty() && !waiting.is_busy
     }
 
     /// Runs the queued tasks. Must be called on a simulated host.
-    pub(super) async fn work(&self, cluster: &Cluster, operator: &Way, findings: &RefCell<Findings>) {
+    pub(super) async fn work(&self, cluster: &SimCluster, operator: &Way, findings: &RefCell<Findings>) {
         if self.0.borrow().is_watching {
             cluster.read_warnings(operator, findings).await;
         }
-        while let Some(errand) = self.next() {
-            match errand {
+        while let Some(task) = self.next() {
+            match task {
                 // The cluster refuses a switchover while it has no leader or no suitable successor. That is not a violation.
                 OperatorTask::Switchover => {
                     let _ = Box::pin(operator.transfer_leadership(admin::TransferLeadershipRequest::default())).await;
@@ -115,9 +116,9 @@ impl OperatorQueue {
     }
 }
 
-impl Cluster {
+impl SimCluster {
     /// The file to which `init` writes the first recovery key.
-    pub(super) fn paper_file(&self) -> PathBuf {
+    pub(super) fn recovery_key_file(&self) -> PathBuf {
         self.options.directory.join("recovery.txt")
     }
 
@@ -126,22 +127,24 @@ impl Cluster {
         if id == 1 {
             let cluster = self.name.clone();
             self.issue(Identity::Node { cluster, id }, &host(id), &"node".parse()?)?;
-            init::begin(config, self.name.as_str(), &self.paper_file(), platform).await.context("init")?;
+            init::create_cluster(config, self.name.as_str(), &self.recovery_key_file(), platform)
+                .await
+                .context("init")?;
         } else if id > self.options.founders {
             let (token, leader) = self.token.take().zip(self.leader_now()).context("no token, or no leader")?;
             self.join_with_token(id, token, leader, config, platform).await?;
         } else {
             while self.joined.get() + 1 < id || !self.is_settled(id - 1) {
-                tokio::time::sleep(AGAIN).await;
+                tokio::time::sleep(RETRY_PAUSE).await;
             }
-            let operator = self.way(Kind::Operator, id)?;
+            let operator = self.client(Kind::Operator, id)?;
             let admin = operator.admin_nodes().first().context("no node to ask")?.clone();
             let token = loop {
                 let request =
                     admin::CreateJoinTokenRequest { keyed: true, voter: id <= self.options.voters(), lifetime_ms: 0 };
                 match admin.create_join_token(request).await {
                     Ok(answer) => break answer.token,
-                    Err(_) => tokio::time::sleep(AGAIN).await,
+                    Err(_) => tokio::time::sleep(RETRY_PAUSE).await,
                 }
             };
             let number = self.join_with_token(id, token, 1, config, platform).await?;
@@ -155,13 +158,13 @@ impl Cluster {
     async fn read_warnings(&self, operator: &Way, findings: &RefCell<Findings>) {
         let asked = operator.admin_nodes().iter().map(|admin| tokio::time::timeout(STATUS_MAX, admin.get_status()));
         for status in join_all(asked).await.into_iter().flatten().flatten() {
-            let Some(reinit) = Reinit::asked_by(&status) else { continue };
+            let Some(reinit) = ReinitCommand::from_status(&status) else { continue };
             // Ignore a response from before the node rejoined.
-            let id = self.machine_of(status.node_id).filter(|id| self.running.borrow().contains_key(id));
+            let id = self.server_of(status.node_id).filter(|id| self.running.borrow().contains_key(id));
             if let Some(id) = id
-                && self.refused.borrow_mut().insert(id, reinit).is_none()
+                && self.rolled_back.borrow_mut().insert(id, reinit).is_none()
             {
-                let is_old = self.faked_syncs.borrow().iter().any(|lie| lie.node == status.node_id);
+                let is_old = self.faked_syncs.borrow().iter().any(|period| period.node == status.node_id);
                 let what = || format!("n{id} takes its directory for an old copy, and it is none");
                 findings.borrow_mut().require(is_old, "refused", what);
             }
@@ -170,9 +173,9 @@ impl Cluster {
 
     /// Follows the command that a rolled-back node printed, then runs `join`. The node keeps its name, gets a new id, and
     /// replaces its former membership.
-    pub(super) async fn join_anew(&self, id: u64, config: &Config, platform: &Platform) -> anyhow::Result<()> {
-        let (node_id, operator) = (self.machines[&id].number(), self.way(Kind::Operator, id)?);
-        let reason = self.refused.borrow().get(&id).context("a directory is gone")?.reason.clone();
+    pub(super) async fn rejoin(&self, id: u64, config: &Config, platform: &Platform) -> anyhow::Result<()> {
+        let (node_id, operator) = (self.servers[&id].node_id(), self.client(Kind::Operator, id)?);
+        let reason = self.rolled_back.borrow().get(&id).context("a directory is gone")?.reason.clone();
         let token = 'asked: loop {
             // Only the leader accepts a request to plan a replacement.
             for admin in operator.admin_nodes() {
@@ -181,7 +184,7 @@ impl Cluster {
                     break 'asked answer.token;
                 }
             }
-            tokio::time::sleep(AGAIN).await;
+            tokio::time::sleep(RETRY_PAUSE).await;
         };
         let directory = self.directory(id);
         for file in ["new.crt", "new.key", "node.crt", "node.key"] {
@@ -194,12 +197,12 @@ impl Cluster {
         let peer = loop {
             match self.leader_now() {
                 Some(leader) => break leader,
-                None => tokio::time::sleep(AGAIN).await,
+                None => tokio::time::sleep(RETRY_PAUSE).await,
             }
         };
         let number = self.join_with_token(id, token, peer, config, platform).await?;
-        self.machines[&id].has_number(number);
-        self.refused.borrow_mut().remove(&id);
+        self.servers[&id].set_node_id(number);
+        self.rolled_back.borrow_mut().remove(&id);
         Ok(())
     }
 
@@ -220,7 +223,7 @@ impl Cluster {
             key: directory.join("new.key"),
             roots: directory.join("ca.crt"),
         };
-        let ticket = join::Ticket { paths, peer: self.address(self.place(peer), PEER), token, phrase: None };
+        let ticket = join::JoinInputs { paths, peer: self.address(self.host_id(peer), PEER), token, phrase: None };
         let joined = join::join(config, ticket, platform).await.context("join")?;
         let id_of = joined.identity.node.0;
         self.issue(Identity::Node { cluster, id: id_of }, &host(id), &"node".parse()?)?;
@@ -236,14 +239,14 @@ impl Cluster {
             return true;
         }
         // Give every node time to learn of the pause.
-        tokio::time::sleep(AGAIN * 4).await;
+        tokio::time::sleep(RETRY_PAUSE * 4).await;
         let mut leads = true;
         if let Some(leader) = self.leader_now() {
             let voters = (1..=self.options.voters()).filter(|id| *id != leader);
             let target = voters.max().unwrap_or(leader);
-            let others = || self.machines.keys().filter(|id| **id != target).map(|id| host(self.place(*id)));
-            let stalled = host(self.place(target));
-            let to_node_id = self.machines[&target].number();
+            let others = || self.servers.keys().filter(|id| **id != target).map(|id| host(self.host_id(*id)));
+            let stalled = host(self.host_id(target));
+            let to_node_id = self.servers[&target].node_id();
             let request = admin::TransferLeadershipRequest { to_node_id, ..Default::default() };
             let is_over = Cell::new(false);
             let transfer = async {
@@ -255,14 +258,14 @@ impl Cluster {
                     if is_over.get() {
                         return;
                     }
-                    tokio::time::sleep(LOOK_EVERY).await;
+                    tokio::time::sleep(POLL_INTERVAL).await;
                 }
                 others().for_each(|other| turmoil::hold(stalled.as_str(), other));
                 tokio::time::sleep(stall).await;
                 others().for_each(|other| turmoil::release(stalled.as_str(), other));
             };
             Box::pin(async { tokio::join!(transfer, stall) }).await;
-            leads = self.somebody_leads().await;
+            leads = self.wait_for_leader().await;
         }
         set_policy(operator, Change::Resume(admin::Nothing {})).await;
         leads
@@ -275,11 +278,11 @@ impl Cluster {
         announced.is_some_and(|handover| handover.to.0 == to)
     }
 
-    async fn somebody_leads(&self) -> bool {
+    async fn wait_for_leader(&self) -> bool {
         let led = async {
-            tokio::time::sleep(LEAD_CLAIMED_MAX).await;
+            tokio::time::sleep(STALE_LEADERSHIP_MAX).await;
             while self.leader_now().is_none() {
-                tokio::time::sleep(AGAIN / 5).await;
+                tokio::time::sleep(RETRY_PAUSE / 5).await;
             }
         };
         tokio::time::timeout(LEADERLESS_MAX, led).await.is_ok()
@@ -288,14 +291,14 @@ impl Cluster {
 
 /// Changes the leadership policy, with retries. Returns `false` if no node accepted the change.
 async fn set_policy(operator: &Way, change: Change) -> bool {
-    for _ in 0..POLICY_MAX {
+    for _ in 0..POLICY_ATTEMPTS_MAX {
         for admin in operator.admin_nodes() {
             let request = admin::SetLeadPolicyRequest { change: Some(change), reason: "caos".to_owned() };
             if admin.set_lead_policy(request).await.is_ok() {
                 return true;
             }
         }
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(RETRY_PAUSE).await;
     }
     false
 }

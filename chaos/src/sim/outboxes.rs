@@ -1,15 +1,15 @@
 //! Imports the outboxes of directories that were set aside, as an operator would, and checks that no outbox holds plaintext.
 
-use super::cluster::Cluster;
+use super::cluster::SimCluster;
 use crate::checks::Findings;
-use crate::checks::needles::{Needle, search};
-use crate::checks::provisional::{Cause, OutboxBreak};
-use crate::history::Recorder;
-use crate::workload::{NEEDLE, clerk_at};
+use crate::checks::plaintext::{Needle, search};
+use crate::checks::provisional::{BreakCause, OutboxBreak};
+use crate::workload::history::Recorder;
+use crate::workload::{PLAINTEXT_MARKER, clerk_at};
 use anyhow::{Context, bail};
-use plantao_chaos_common::ground::nanos;
+use plantao_chaos_common::command::nanos;
 use plantao_client::{AdminNode, Cluster as Way};
-use plantao_domain::{RequestId, rows};
+use plantao_node_rules::{RequestId, rows};
 use plantao_proto::admin::v1::{ImportOutboxRequest, ImportResult};
 use std::cell::RefCell;
 use std::fs;
@@ -25,23 +25,24 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// No file of the workload has more chunks.
 const PARTS_MAX: u32 = 4;
 
-impl Cluster {
+impl SimCluster {
     /// Records that a node's clerk was separated from its outbox.
-    pub(super) fn record_outbox_break(&self, id: u64, at: Duration, cause: Cause) {
+    pub(super) fn record_outbox_break(&self, id: u64, at: Duration, cause: BreakCause) {
         self.breaks.borrow_mut().push(OutboxBreak { client: clerk_at(id), at_ns: nanos(at), cause });
     }
 
     /// Whether the leader has decided a request for which this node's clerk still waits. Must be called outside all hosts.
     pub(super) fn is_answer_on_its_way(&self, id: u64, recorder: &Recorder) -> bool {
-        let Some((leader, request)) = self.leader().zip(recorder.open_request(clerk_at(id))) else { return false };
+        let Some((leader, request)) = self.leader().zip(recorder.request_in_flight(clerk_at(id))) else { return false };
         let request = RequestId::from_bytes(*request.as_bytes());
         rows::outcome(self.running.borrow()[&leader].view(), request).is_ok_and(|outcome| outcome.is_some())
     }
 
     /// Searches the outboxes for plaintext. This must happen during the run, because outboxes are empty at its end.
     pub(super) fn search_outboxes(&self, findings: &mut Findings) -> io::Result<()> {
-        let needle = Needle::of(NEEDLE);
-        for outbox in self.machines.keys().map(|id| self.data(*id).join(DIRECTORY)).filter(|outbox| outbox.exists()) {
+        let needle = Needle::new(PLAINTEXT_MARKER);
+        for outbox in self.servers.keys().map(|id| self.data_dir(*id).join(DIRECTORY)).filter(|outbox| outbox.exists())
+        {
             let (found, bytes) = search(&outbox, &needle)?;
             findings.searched_bytes += bytes;
             found.iter().for_each(|file| findings.add("plaintext", file.display().to_string()));

@@ -1,29 +1,32 @@
 //! One simulated run: the cluster forms, clients work under faults, all faults are healed, and the final checks run.
 
-use super::chunks::TwoSites;
-use super::cluster::{Cluster, Options, simulation};
-use super::faults::Injector;
+use super::chunks::TwoSitesCheck;
+use super::cluster::{SimCluster, SimOptions, simulation};
+use super::cluster_time::ClusterTimeCheck;
+use super::injector::Injector;
 use super::invariants::Invariants;
 use super::operator::OperatorQueue;
-use super::privacy::{KeyWatch, Privacy, Tally};
-use super::time::SteadyTime;
+use super::privacy::{KeyCheck, PrivacyCounts, PrivacyWorkload};
 use super::trace::Trace;
-use crate::checks::end::{self, FinalCheck};
-use crate::checks::needles::{Needle, search};
-use crate::checks::outboxes::Outboxes;
+use crate::checks;
+use crate::checks::final_state::FinalCheck;
+use crate::checks::outboxes::OutboxCheck;
+use crate::checks::plaintext::{Needle, search};
 use crate::checks::watch::WatchedChanges;
-use crate::checks::{self, Findings};
-use crate::faults::{self, Profile, schedule};
-use crate::history::{Call, Outcome, Recorder};
-use crate::report::{counted, write};
-use crate::rot;
+use crate::checks::{Findings, final_state};
+use crate::faults::schedule::{FaultProfile, schedule};
+use crate::faults::{bit_rot, schedule};
 use crate::run::RunTimeline;
-use crate::workload::{Clerk, Clinic, ImageLedger, NEEDLE, Photographer, Program, WorkloadShape, World, clerk_at};
+use crate::run::report::{count_faults, write};
+use crate::workload::history::{Call, Outcome, Recorder};
+use crate::workload::{
+    Clerk, ImageClient, ImageLedger, PLAINTEXT_MARKER, WorkloadClient, WorkloadClinic, WorkloadShape, World, clerk_at,
+};
 use anyhow::Context;
 use futures_util::future::{join_all, select};
-use plantao_chaos_common::ground::nanos;
+use plantao_chaos_common::command::nanos;
 use plantao_client::Cluster as Way;
-use plantao_client::identity::Kind;
+use plantao_net::identity::Kind;
 use serde::Serialize;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -41,12 +44,12 @@ const TICK_NODES_MAX: u64 = 10;
 /// Ticks are this many times longer in slow-paced runs. A tick is then still a fifth of the shortest heartbeat interval.
 const TICK_SLOW: u32 = 4;
 /// Timeout for forming the cluster and registering a clinic. Nodes join one by one, so each node adds `JOINING_MAX`.
-const MAKING_MAX: Duration = Duration::from_secs(180);
+const FORMATION_TIME_MAX: Duration = Duration::from_secs(180);
 const JOINING_MAX: Duration = Duration::from_secs(20);
 /// All replicas must converge within this time after the last write.
-const EQUAL_MAX: Duration = Duration::from_secs(20);
+const CONVERGENCE_TIME_MAX: Duration = Duration::from_secs(20);
 /// How often the slower checks run: images, outboxes, keys and cluster time.
-const LOOKS_EVERY: Duration = Duration::from_millis(500);
+const SLOW_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Within this time after the last fault, every node must have scrubbed its chunks and repaired the corrupt ones.
 const SCRUBBED_MAX: Duration = Duration::from_secs(90);
 /// Minimum confirmed writes per second in the second half of the healing phase. The clients start about ten per second.
@@ -54,28 +57,28 @@ const CONFIRMED_MIN: u64 = 3;
 /// Every node must catch up within this time after the last fault, however long it was away.
 const BEHIND_MAX: Duration = Duration::from_secs(60);
 /// A node that rejoins must be a voter again within this time after the healing phase.
-const WHOLE_MAX: Duration = Duration::from_secs(60);
+const REJOIN_TIME_MAX: Duration = Duration::from_secs(60);
 /// Timeout for the clients to finish. A call in flight may last until its write or read deadline.
-const ENDING_MAX: Duration = Duration::from_secs(180);
+const SHUTDOWN_TIME_MAX: Duration = Duration::from_secs(180);
 
 /// The number of nodes with a clerk. With three, two clerks serve the same unit.
 const CLERKS: u64 = 3;
 
 /// The number of clients that store images. Every third seed adds a careless one, which stores as much as the other two. This
 /// happens only with LAN latency, because the final check reads every image from every node.
-const fn photographers(options: &Options) -> u32 {
+const fn photographers(options: &SimOptions) -> u32 {
     if options.all_careless || (options.lan && options.seed.is_multiple_of(3)) { 3 } else { 2 }
 }
 
 /// The result of a run, printed as one line of JSON.
 #[derive(Debug, Serialize)]
-pub(crate) struct Report {
+pub(crate) struct SimReport {
     schema_version: u32,
     world: &'static str,
     pub(crate) seed: u64,
     nodes: u64,
     timers: &'static str,
-    profile: Profile,
+    profile: FaultProfile,
     /// The simulated seconds with faults, and (below) of the whole run.
     fault_seconds: u64,
     simulated_seconds: u64,
@@ -88,7 +91,7 @@ pub(crate) struct Report {
     /// How often unreferenced chunks were marked for deletion.
     burials: u64,
     #[serde(flatten)]
-    privacy: Tally,
+    privacy: PrivacyCounts,
     faults: BTreeMap<&'static str, u64>,
     findings: Findings,
     /// A hash of the run, which must be equal for equal seeds.
@@ -100,10 +103,10 @@ pub(crate) struct Report {
 
 /// The parameters of a run.
 #[derive(Clone, Debug)]
-pub(crate) struct Plan {
-    pub(crate) options: Options,
-    pub(crate) profile: Profile,
-    pub(crate) kinds: Vec<faults::Kind>,
+pub(crate) struct SimPlan {
+    pub(crate) options: SimOptions,
+    pub(crate) profile: FaultProfile,
+    pub(crate) kinds: Vec<schedule::FaultKind>,
     /// The duration of the phase with faults.
     pub(crate) faults: Duration,
     pub(crate) trace: Option<PathBuf>,
@@ -117,7 +120,7 @@ pub(crate) struct Plan {
 
 /// The simulation as the workload's clients see it.
 #[derive(Clone)]
-pub(super) struct SimulatedWorld(pub(super) Cluster);
+pub(super) struct SimulatedWorld(pub(super) SimCluster);
 
 impl World for SimulatedWorld {
     fn now_ns(&self) -> u64 {
@@ -130,19 +133,19 @@ impl World for SimulatedWorld {
     }
 
     fn cluster(&self, number: u32) -> Way {
-        self.0.way(Kind::Integration, u64::from(number)).expect("the identity was issued when the hosts were made")
+        self.0.client(Kind::Integration, u64::from(number)).expect("the identity was issued when the hosts were made")
     }
 }
 
-struct Run {
+struct SimRun {
     sim: Sim<'static>,
-    cluster: Cluster,
+    cluster: SimCluster,
     recorder: Recorder,
     ready: Rc<Cell<bool>>,
     /// Set once the last fault has ended.
     is_healed: Rc<Cell<bool>>,
     stop: Arc<AtomicBool>,
-    desk: OperatorQueue,
+    operator_queue: OperatorQueue,
     /// The findings of the operator's host, including the final comparison with the cluster.
     end: Rc<RefCell<Findings>>,
     /// The history with the final outcomes of provisional calls; `None` if the run did not get that far.
@@ -154,25 +157,25 @@ struct Run {
     ended_ns: u64,
     caught_up: Option<Duration>,
     invariants: Invariants,
-    two_sites: TwoSites,
-    steady_time: SteadyTime,
-    keys: KeyWatch,
+    two_sites: TwoSitesCheck,
+    steady_time: ClusterTimeCheck,
+    keys: KeyCheck,
     image_ledger: ImageLedger,
     trace: Trace,
     findings: Findings,
 }
 
 /// Runs a seed.
-pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
+pub(crate) fn run(plan: &SimPlan) -> anyhow::Result<SimReport> {
     let mut sim = simulation(&plan.options, tick(&plan.options));
-    let cluster = Cluster::start(&mut sim, &plan.options)?;
-    let mut run = Run {
+    let cluster = SimCluster::start(&mut sim, &plan.options)?;
+    let mut run = SimRun {
         sim,
         recorder: Recorder::default(),
         ready: Rc::default(),
         is_healed: Rc::default(),
         stop: Arc::default(),
-        desk: OperatorQueue::default(),
+        operator_queue: OperatorQueue::default(),
         end: Rc::default(),
         settled: Rc::default(),
         until: plan.until.clone(),
@@ -181,26 +184,26 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
         ended_ns: 0,
         caught_up: None,
         invariants: Invariants::default(),
-        two_sites: TwoSites::default(),
-        steady_time: SteadyTime::default(),
-        keys: KeyWatch::default(),
+        two_sites: TwoSitesCheck::default(),
+        steady_time: ClusterTimeCheck::default(),
+        keys: KeyCheck::default(),
         image_ledger: ImageLedger::default(),
         trace: Trace::new(plan.trace.as_deref())?,
         findings: Findings::default(),
         cluster,
     };
-    run.people(plan.options.seed);
+    run.spawn_clients(plan.options.seed);
     let planned = schedule(plan.options.seed, plan.profile, &plan.kinds, nodes_of(&plan.options), plan.faults);
-    let mut faults = Injector::new(&run.cluster, planned, run.desk.clone(), run.recorder.clone());
+    let mut faults = Injector::new(&run.cluster, planned, run.operator_queue.clone(), run.recorder.clone());
     let failure = run.drive(plan, &mut faults).err().map(|error| format!("{error:#}"));
     let calls = run.recorder.calls();
     checks::histories(run.settled.take().as_ref().unwrap_or(&calls), &mut run.findings);
     if run.healed_ns > 0 {
-        checks::fresh(&calls, run.healed_ns, &mut run.findings);
+        checks::check_no_false_expiry(&calls, run.healed_ns, &mut run.findings);
     }
     merge_findings(&mut run.findings, run.end.take());
-    run.plaintext(&plan.options.directory)?;
-    run.set_aside(&plan.options.directory)?;
+    run.check_no_plaintext(&plan.options.directory)?;
+    run.check_no_state_set_aside(&plan.options.directory)?;
     run.trace.history(&calls);
     let (begun, confirmed) = run.recorder.progress();
     let verdict = match (&failure, run.findings.count) {
@@ -208,7 +211,7 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
         (Some(_), 0) => "harness-failure",
         (None, 0) => "pass",
     };
-    let report = Report {
+    let report = SimReport {
         schema_version: 1,
         world: "sim",
         seed: plan.options.seed,
@@ -224,14 +227,14 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
         caught_up_ms: run.caught_up.and_then(|after| u64::try_from(after.as_millis()).ok()),
         burials: run.cluster.gc_epochs(),
         privacy: run.keys.tally(),
-        faults: counted(&faults.spans),
+        faults: count_faults(&faults.spans),
         findings: run.findings,
         trace: format!("{:016x}", run.trace.hash()),
         verdict,
         why: failure,
     };
     if let Some(directory) = &plan.out {
-        let Run { began_ns, healed_ns, .. } = run;
+        let SimRun { began_ns, healed_ns, .. } = run;
         let ended_ns = if run.ended_ns > 0 { run.ended_ns } else { nanos(run.sim.elapsed()) };
         let timeline = RunTimeline { calls, spans: faults.spans, began_ns, healed_ns, ended_ns };
         write(directory, plan.options.seed, &report, &timeline)?;
@@ -239,7 +242,7 @@ pub(crate) fn run(plan: &Plan) -> anyhow::Result<Report> {
     Ok(report)
 }
 
-fn tick(options: &Options) -> Duration {
+fn tick(options: &SimOptions) -> Duration {
     if options.pace > 1 {
         TICK * TICK_SLOW
     } else if options.nodes > TICK_NODES_MAX {
@@ -251,9 +254,9 @@ fn tick(options: &Options) -> Duration {
 
 /// Merges the findings of the final checks into `findings`.
 fn merge_findings(findings: &mut Findings, end: Findings) {
-    let told = end.violations.len() as u64;
+    let reported = end.violations.len() as u64;
     end.violations.into_iter().for_each(|violation| findings.add(violation.check, violation.what));
-    findings.count += end.count - told;
+    findings.count += end.count - reported;
     findings.replayed += end.replayed;
     findings.reads_found += end.reads_found;
     findings.compared += end.compared;
@@ -269,45 +272,45 @@ async fn until(flag: &Cell<bool>) {
     }
 }
 
-fn nodes_of(options: &Options) -> usize {
+fn nodes_of(options: &SimOptions) -> usize {
     usize::try_from(options.nodes).unwrap_or(0)
 }
 
-impl Run {
+impl SimRun {
     /// Registers the hosts of the clients, and the host that prepares the clinic, plays the operator and runs the final checks.
-    fn people(&mut self, seed: u64) {
+    fn spawn_clients(&mut self, seed: u64) {
         let pace = self.cluster.options.pace;
         let shape = WorkloadShape::of(5).slower(pace);
-        let clinic = Arc::new(Clinic::of(seed));
+        let clinic = Arc::new(WorkloadClinic::of(seed));
         let inside = SimulatedWorld(self.cluster.clone());
-        let (ready, stop, desk, recorder) =
-            (Rc::clone(&self.ready), Arc::clone(&self.stop), self.desk.clone(), self.recorder.clone());
-        let (world, furniture) = (inside.clone(), Arc::clone(&clinic));
-        let (screen, is_over) = (WatchedChanges::default(), Rc::new(Cell::new(false)));
-        let (seen, over) = (screen.clone(), Rc::clone(&is_over));
+        let (ready, stop, operator_queue, recorder) =
+            (Rc::clone(&self.ready), Arc::clone(&self.stop), self.operator_queue.clone(), self.recorder.clone());
+        let (world, operator_clinic) = (inside.clone(), Arc::clone(&clinic));
+        let (watcher, is_over) = (WatchedChanges::default(), Rc::new(Cell::new(false)));
+        let (seen, over) = (watcher.clone(), Rc::clone(&is_over));
         let (ended, end, day) = (Rc::new(Cell::new(0)), Rc::clone(&self.end), shape.day);
         let (programs, all_ended, life) =
-            (shape.programs + photographers(&self.cluster.options) + 1, Rc::clone(&ended), shape.write_life);
+            (shape.programs + photographers(&self.cluster.options) + 1, Rc::clone(&ended), shape.write_lifetime);
         let settled = Rc::clone(&self.settled);
         let (image_ledger, holders) = (self.image_ledger.clone(), nodes_of(&self.cluster.options));
         let (keys, is_healed) = (self.keys.clone(), Rc::clone(&self.is_healed));
         self.sim.client("desk", async move {
-            while !world.0.is_whole() {
+            while !world.0.is_fully_formed() {
                 tokio::time::sleep(Duration::from_millis(200)).await;
             }
-            Box::pin(furniture.prepare(&world, &recorder)).await?;
-            Box::pin(Photographer::prepare(&world, &furniture)).await?;
-            let mut privacy = Box::pin(Privacy::prepare(&world.0, furniture.units()[0], keys)).await?;
+            Box::pin(operator_clinic.prepare(&world, &recorder)).await?;
+            Box::pin(ImageClient::prepare(&world, &operator_clinic)).await?;
+            let mut privacy = Box::pin(PrivacyWorkload::prepare(&world.0, operator_clinic.units()[0], keys)).await?;
             ready.set(true);
-            let operator = world.0.way(Kind::Operator, 0)?;
+            let operator = world.0.client(Kind::Operator, 0)?;
             let tasks = async {
                 while !stop.load(Ordering::Relaxed) {
-                    Box::pin(desk.work(&world.0, &operator, &end)).await;
+                    Box::pin(operator_queue.work(&world.0, &operator, &end)).await;
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
             };
             // No rotation or erasure begins after the last fault, so that their waiting periods end during the healing phase.
-            let work = select(Box::pin(privacy.work(&desk, &end)), Box::pin(until(&is_healed)));
+            let work = select(Box::pin(privacy.work(&operator_queue, &end)), Box::pin(until(&is_healed)));
             tokio::join!(tasks, async { drop(work.await) });
             while all_ended.get() < programs {
                 tokio::time::sleep(Duration::from_millis(100)).await;
@@ -316,35 +319,38 @@ impl Run {
                 // Let all writes with unknown outcome expire, so that none is applied after the audit trail is read.
                 tokio::time::sleep(life + Duration::from_secs(1)).await;
             }
-            let (auditor, programs) = (world.0.way(Kind::Auditor, 0)?, world.0.way(Kind::Integration, 0)?);
+            let (auditor, programs) = (world.0.client(Kind::Auditor, 0)?, world.0.client(Kind::Integration, 0)?);
             let (breaks, mut found) = (world.0.breaks.borrow().clone(), Findings::default());
-            let outboxes = Outboxes { operator: &operator, programs: &programs, breaks: &breaks };
-            let closed = Box::pin(outboxes.close(&recorder, &image_ledger, || world.now_ns(), &mut found)).await;
+            let outboxes = OutboxCheck { operator: &operator, client: &programs, breaks: &breaks };
+            let closed =
+                Box::pin(outboxes.collect_results(&recorder, &image_ledger, || world.now_ns(), &mut found)).await;
             merge_findings(&mut end.borrow_mut(), found);
             closed.map_err(|error| format!("{error:#}"))?;
             Box::pin(privacy.finish(&end)).await.map_err(|error| format!("{error:#}"))?;
             let calls = recorder.calls();
             let names = (1..).map(super::cluster::host);
             let nodes = names.zip(programs.addresses()).map(|(name, at)| (name, at.to_owned())).collect();
-            let whole = Clinic::whole(day, world.now_ns());
-            let (clinic, calls) = (&*furniture, &calls[..]);
-            let (screen, faked_syncs) = (seen, world.0.faked_syncs.borrow().clone());
+            let booking_period = WorkloadClinic::booking_period(day, world.now_ns());
+            let (clinic, calls) = (&*operator_clinic, &calls[..]);
+            let (watcher, faked_syncs) = (seen, world.0.faked_syncs.borrow().clone());
             let at_end = FinalCheck {
                 auditor,
-                programs,
+                client: programs,
                 nodes,
                 clinic,
                 calls,
                 seed,
                 image_ledger,
-                holders,
-                screen,
-                whole,
+                holder_count: holders,
+                watcher,
+                booking_period,
                 faked_syncs,
                 breaks,
             };
             let mut found = Findings::default();
-            let compared = Box::pin(end::compare(&at_end, &mut found)).await.map_err(|error| format!("{error:#}"))?;
+            let compared = Box::pin(final_state::check_final_state(&at_end, &mut found))
+                .await
+                .map_err(|error| format!("{error:#}"))?;
             settled.replace(Some(compared));
             merge_findings(&mut end.borrow_mut(), found);
             over.set(true);
@@ -353,9 +359,9 @@ impl Run {
         let (world, ready) = (inside.clone(), Rc::clone(&self.ready));
         self.sim.client("screen", async move {
             until(&ready).await;
-            let cluster = world.0.way(Kind::Integration, 1)?;
+            let cluster = world.0.client(Kind::Integration, 1)?;
             tokio::select! {
-                () = screen.follow(&cluster) => {}
+                () = watcher.follow(&cluster) => {}
                 () = until(&is_over) => {}
             }
             Ok(())
@@ -366,7 +372,7 @@ impl Run {
             let (ready, stop, ended) = (Rc::clone(&self.ready), Arc::clone(&self.stop), Rc::clone(&ended));
             self.sim.client(format!("p{number}"), async move {
                 until(&ready).await;
-                Box::pin(Program::new(&world, number, seed, &shape, &clinic, &recorder).run(stop)).await;
+                Box::pin(WorkloadClient::new(&world, number, seed, &shape, &clinic, &recorder).run(stop)).await;
                 ended.set(ended.get() + 1);
                 Ok(())
             });
@@ -376,7 +382,7 @@ impl Run {
             let (ready, stop, ended) = (Rc::clone(&self.ready), Arc::clone(&self.stop), Rc::clone(&ended));
             self.sim.client(format!("f{number}"), async move {
                 until(&ready).await;
-                let mut photographer = Photographer::new(&world, number, seed, &clinic, &image_ledger).slower(pace);
+                let mut photographer = ImageClient::new(&world, number, seed, &clinic, &image_ledger).slower(pace);
                 if world.0.options.all_careless {
                     photographer = photographer.careless();
                 }
@@ -385,12 +391,12 @@ impl Run {
                 Ok(())
             });
         }
-        self.clerks(shape, clinic, ended);
+        self.spawn_clerks(shape, clinic, ended);
     }
 
     /// Starts all clerks on one host, because each host costs time at every tick. They count as one client in `ended`.
-    fn clerks(&mut self, shape: WorkloadShape, clinic: Arc<Clinic>, ended: Rc<Cell<u32>>) {
-        let Options { seed, pace, .. } = self.cluster.options;
+    fn spawn_clerks(&mut self, shape: WorkloadShape, clinic: Arc<WorkloadClinic>, ended: Rc<Cell<u32>>) {
+        let SimOptions { seed, pace, .. } = self.cluster.options;
         let (world, recorder, image_ledger) =
             (SimulatedWorld(self.cluster.clone()), self.recorder.clone(), self.image_ledger.clone());
         let (ready, stop) = (Rc::clone(&self.ready), Arc::clone(&self.stop));
@@ -398,7 +404,7 @@ impl Run {
             until(&ready).await;
             let mut clerks = Vec::new();
             for node in 1..=CLERKS {
-                let program = Program::new(&world, clerk_at(node), seed, &shape, &clinic, &recorder);
+                let program = WorkloadClient::new(&world, clerk_at(node), seed, &shape, &clinic, &recorder);
                 let clerk = Clerk::new(program, seed, &image_ledger).ok_or("a clerk has no node")?;
                 clerks.push(Box::pin(clerk.run(pace, Arc::clone(&stop))));
             }
@@ -420,20 +426,21 @@ impl Run {
             }
         };
         self.invariants.tick(&self.cluster, &mut self.findings);
-        if self.sim.elapsed().as_millis().is_multiple_of((LOOKS_EVERY * self.cluster.options.pace).as_millis()) {
-            self.two_sites.look(&self.cluster, &mut self.findings);
+        if self.sim.elapsed().as_millis().is_multiple_of((SLOW_CHECK_INTERVAL * self.cluster.options.pace).as_millis())
+        {
+            self.two_sites.check(&self.cluster, &mut self.findings);
             self.cluster.search_outboxes(&mut self.findings).context("an outbox cannot be read")?;
-            self.keys.look(&self.cluster, &mut self.findings).context("the keys cannot be read")?;
-            self.steady_time.look(&self.cluster, self.sim.elapsed(), &mut self.findings);
+            self.keys.check(&self.cluster, &mut self.findings).context("the keys cannot be read")?;
+            self.steady_time.check(&self.cluster, self.sim.elapsed(), &mut self.findings);
         }
         self.trace.tick(self.sim.elapsed(), self.invariants.nodes()).context("the trace cannot be written")?;
-        let is_found = self.until.as_ref().is_some_and(|check| self.findings.has(check));
+        let is_found = self.until.as_ref().is_some_and(|check| self.findings.has_violation(check));
         anyhow::ensure!(!is_found, "the check that was waited for has found a violation");
         Ok(ended)
     }
 
-    fn drive(&mut self, plan: &Plan, faults: &mut Injector) -> anyhow::Result<()> {
-        let making_max = MAKING_MAX + JOINING_MAX * u32::try_from(plan.options.nodes).unwrap_or(u32::MAX);
+    fn drive(&mut self, plan: &SimPlan, faults: &mut Injector) -> anyhow::Result<()> {
+        let making_max = FORMATION_TIME_MAX + JOINING_MAX * u32::try_from(plan.options.nodes).unwrap_or(u32::MAX);
         while !self.ready.get() {
             self.step()?;
             if self.sim.elapsed() > making_max {
@@ -453,14 +460,14 @@ impl Run {
         self.is_healed.set(true);
         let (healed, committed) = (self.sim.elapsed(), self.invariants.committed_index());
         while self.sim.elapsed() < healed + plan.healing || !faults.is_done() {
-            faults.mend(&mut self.sim);
+            faults.repair(&mut self.sim);
             self.step()?;
-            let whole_max = WHOLE_MAX * self.cluster.options.pace;
+            let whole_max = REJOIN_TIME_MAX * self.cluster.options.pace;
             if self.sim.elapsed() > healed + plan.healing + whole_max {
                 self.findings.add("members", format!("{whole_max:?} after healing not every node is what it is to be"));
                 break;
             }
-            if self.caught_up.is_none() && self.all_have(committed) {
+            if self.caught_up.is_none() && self.all_have_applied(committed) {
                 self.caught_up = Some(self.sim.elapsed() - healed);
             }
         }
@@ -477,7 +484,7 @@ impl Run {
             format!("{confirmed} writes were confirmed in the second half of {:?} without faults", plan.healing)
         });
         self.stop.store(true, Ordering::Relaxed);
-        let (stopped, ending_max) = (self.sim.elapsed(), ENDING_MAX * plan.options.pace);
+        let (stopped, ending_max) = (self.sim.elapsed(), SHUTDOWN_TIME_MAX * plan.options.pace);
         while !self.step()? {
             if self.sim.elapsed() > stopped + ending_max {
                 self.findings.add("liveness", format!("a program has no answer {ending_max:?} after the last fault"));
@@ -485,23 +492,25 @@ impl Run {
             }
         }
         self.ended_ns = nanos(self.sim.elapsed());
-        self.copies_agree()?;
-        self.chunks_are_good()
+        self.check_convergence()?;
+        self.check_chunks_repaired()
     }
 
     /// Whether every node has applied the entry at `index`.
-    fn all_have(&self, index: u64) -> bool {
+    fn all_have_applied(&self, index: u64) -> bool {
         let running = self.cluster.running.borrow();
         running.len() == nodes_of(&self.cluster.options) && running.values().all(|node| node.digests().0 >= index)
     }
 
     /// Checks that every node finds and replaces its corrupt chunks in time.
-    fn chunks_are_good(&mut self) -> anyhow::Result<()> {
+    fn check_chunks_repaired(&mut self) -> anyhow::Result<()> {
         let (since, scrubbed_max) = (self.sim.elapsed(), SCRUBBED_MAX * self.cluster.options.pace);
         loop {
             let mut bad = Vec::new();
-            for id in self.cluster.machines.keys() {
-                bad.extend(rot::rotten(&self.cluster.chunk_directory(*id)).context("chunks cannot be read")?);
+            for id in self.cluster.servers.keys() {
+                bad.extend(
+                    bit_rot::corrupt_chunks(&self.cluster.chunk_directory(*id)).context("chunks cannot be read")?,
+                );
             }
             if bad.is_empty() {
                 return Ok(());
@@ -519,20 +528,20 @@ impl Run {
     }
 
     /// Checks that no file, log entry or row contains the clients' plaintext.
-    fn plaintext(&mut self, directory: &Path) -> anyhow::Result<()> {
-        let needle = Needle::of(NEEDLE);
+    fn check_no_plaintext(&mut self, directory: &Path) -> anyhow::Result<()> {
+        let needle = Needle::new(PLAINTEXT_MARKER);
         let (found, mut bytes) = search(directory, &needle)?;
         for file in found {
             self.findings.add("plaintext", file.display().to_string());
         }
-        for (id, machine) in self.cluster.machines.iter() {
+        for (id, server) in self.cluster.servers.iter() {
             let (mut in_log, mut in_rows) = (0_u64, 0_u64);
-            let mut look = |found: &mut u64, block: &[u8]| {
+            let mut check = |found: &mut u64, block: &[u8]| {
                 bytes += block.len() as u64;
                 *found += u64::from(needle.is_in(block));
             };
-            machine.log.contents(|payload| look(&mut in_log, payload));
-            machine.engine.contents(|row| look(&mut in_rows, row));
+            server.log.contents(|payload| check(&mut in_log, payload));
+            server.engine.contents(|row| check(&mut in_rows, row));
             self.findings.require(in_log + in_rows == 0, "plaintext", || {
                 format!("n{id}: in {in_log} entries of the log and {in_rows} rows")
             });
@@ -542,8 +551,8 @@ impl Run {
     }
 
     /// Checks that no node has set its state aside as corrupt: no power cut may lose durable rows or break their digests.
-    fn set_aside(&mut self, directory: &Path) -> anyhow::Result<()> {
-        for id in self.cluster.machines.keys() {
+    fn check_no_state_set_aside(&mut self, directory: &Path) -> anyhow::Result<()> {
+        for id in self.cluster.servers.keys() {
             let state = directory.join(super::cluster::host(*id)).join("data").join("state");
             for entry in fs::read_dir(&state).into_iter().flatten() {
                 let name = entry?.file_name();
@@ -555,19 +564,20 @@ impl Run {
     }
 
     /// Checks that all nodes converge on the same rows.
-    fn copies_agree(&mut self) -> anyhow::Result<()> {
+    fn check_convergence(&mut self) -> anyhow::Result<()> {
         let since = self.sim.elapsed();
         loop {
             let running = self.cluster.running.borrow();
-            let digests: Vec<_> = running.values().map(super::cluster::Running::digests).collect();
+            let digests: Vec<_> = running.values().map(super::cluster::RunningNode::digests).collect();
             drop(running);
             let agree = digests.windows(2).all(|pair| pair[0] == pair[1]);
             if agree && u64::try_from(digests.len()).unwrap_or(0) == self.cluster.options.nodes {
                 return Ok(());
             }
-            if self.sim.elapsed() > since + EQUAL_MAX {
+            if self.sim.elapsed() > since + CONVERGENCE_TIME_MAX {
                 let at: Vec<u64> = digests.iter().map(|(index, _)| *index).collect();
-                self.findings.add("copies", format!("{EQUAL_MAX:?} after the last write the nodes are at {at:?}"));
+                self.findings
+                    .add("copies", format!("{CONVERGENCE_TIME_MAX:?} after the last write the nodes are at {at:?}"));
                 return Ok(());
             }
             self.step()?;

@@ -1,7 +1,7 @@
 //! Implements the product's socket traits on the simulated network. TLS and all layers above it are the product's real code.
 
-use super::line::{Line, Sender};
-use plantao_client::transport::{Later, Network, Port, Socket, Sockets};
+use super::link::{Sender, Uplink};
+use plantao_net::transport::{BoxedFuture, Network, Port, Socket, SocketProvider};
 use std::collections::BTreeSet;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -13,7 +13,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use turmoil::net::{TcpListener, TcpStream};
 
 /// The delay between attempts to connect over a silent link, as an operating system retries an unanswered call.
-const DIALLED_EVERY: Duration = Duration::from_secs(1);
+const CONNECT_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The cut links on which a connection attempt gets no response. On other cut links the simulator refuses the attempt at once,
 /// like a router that knows of the outage. Clones share the same set.
@@ -34,48 +34,48 @@ impl BlackholedLinks {
 
 /// The simulated network for clients. Must be used on a simulated host.
 pub(crate) fn network() -> Network {
-    network_of(IpAddr::V4(Ipv4Addr::UNSPECIFIED), BlackholedLinks::default(), Line::default())
+    network_of(IpAddr::V4(Ipv4Addr::UNSPECIFIED), BlackholedLinks::default(), Uplink::default())
 }
 
 /// The simulated network for the node at the address `own`.
-pub(crate) fn network_of(own: IpAddr, silent: BlackholedLinks, line: Line) -> Network {
-    Network::Foreign(Arc::new(Simulated { own, silent, line }))
+pub(crate) fn network_of(own: IpAddr, blackholed: BlackholedLinks, link: Uplink) -> Network {
+    Network::Foreign(Arc::new(SimSockets { own, blackholed, link }))
 }
 
-struct Simulated {
+struct SimSockets {
     own: IpAddr,
-    silent: BlackholedLinks,
-    line: Line,
+    blackholed: BlackholedLinks,
+    link: Uplink,
 }
 
-impl Sockets for Simulated {
-    fn connect<'a>(&'a self, address: &'a str) -> Later<'a, io::Result<Box<dyn Socket>>> {
+impl SocketProvider for SimSockets {
+    fn connect<'a>(&'a self, address: &'a str) -> BoxedFuture<'a, io::Result<Box<dyn Socket>>> {
         Box::pin(async move {
-            while self.silent.has(self.own, address) {
-                tokio::time::sleep(DIALLED_EVERY).await;
+            while self.blackholed.has(self.own, address) {
+                tokio::time::sleep(CONNECT_RETRY_INTERVAL).await;
             }
             let stream = TcpStream::connect(address).await?;
-            Ok(Box::new(Connection(stream, self.line.sender())) as Box<dyn Socket>)
+            Ok(Box::new(Connection(stream, self.link.sender())) as Box<dyn Socket>)
         })
     }
 
-    fn listen(&self, address: SocketAddr) -> Later<'_, io::Result<Box<dyn Port>>> {
+    fn listen(&self, address: SocketAddr) -> BoxedFuture<'_, io::Result<Box<dyn Port>>> {
         Box::pin(async move {
             // A host has one address, and the simulator can bind only to the wildcard address.
             let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, address.port())).await?;
-            Ok(Box::new(OpenPort(listener, self.line.clone())) as Box<dyn Port>)
+            Ok(Box::new(OpenPort(listener, self.link.clone())) as Box<dyn Port>)
         })
     }
 }
 
-struct OpenPort(TcpListener, Line);
+struct OpenPort(TcpListener, Uplink);
 
 impl Port for OpenPort {
     fn local_addr(&self) -> io::Result<SocketAddr> {
         self.0.local_addr()
     }
 
-    fn accept(&self) -> Later<'_, io::Result<(Box<dyn Socket>, SocketAddr)>> {
+    fn accept(&self) -> BoxedFuture<'_, io::Result<(Box<dyn Socket>, SocketAddr)>> {
         Box::pin(async move {
             let (stream, from) = self.0.accept().await?;
             Ok((Box::new(Connection(stream, self.1.sender())) as Box<dyn Socket>, from))
@@ -99,9 +99,9 @@ impl AsyncRead for Connection {
 
 impl AsyncWrite for Connection {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
-        let bytes = ready!(self.1.poll_room(cx, buf.len()));
+        let bytes = ready!(self.1.poll_capacity(cx, buf.len()));
         let sent = ready!(Pin::new(&mut self.0).poll_write(cx, &buf[..bytes]))?;
-        self.1.note(sent);
+        self.1.record_sent(sent);
         Poll::Ready(Ok(sent))
     }
 

@@ -1,8 +1,8 @@
 //! A running hash of the nodes' Raft status and the clients' calls. Equal seeds must give equal hashes, or the simulation is not
 //! deterministic.
 
-use crate::history::Call;
-use plantao_node_raft::consensus::status::Status;
+use crate::workload::history::Call;
+use plantao_node_raft::consensus::status::RaftStatus;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
@@ -22,7 +22,7 @@ impl Trace {
     }
 
     /// Adds every node's status after a tick to the trace.
-    pub(crate) fn tick(&mut self, at: Duration, nodes: &BTreeMap<u64, Status>) -> io::Result<()> {
+    pub(crate) fn tick(&mut self, at: Duration, nodes: &BTreeMap<u64, RaftStatus>) -> io::Result<()> {
         for (&id, status) in nodes {
             let words = [
                 u64::try_from(at.as_millis()).unwrap_or(u64::MAX),

@@ -4,11 +4,11 @@
 //! the cluster forms ─► every link is limited ─► count idle traffic ─► count traffic while one client adds records
 //! ```
 
-use super::cluster::{Cluster, Options, simulation};
+use super::cluster::{SimCluster, SimOptions, simulation};
 use anyhow::{Context as _, anyhow};
-use plantao_chaos_common::desk::BookingClient;
-use plantao_chaos_common::ground::{median_and_worst, millis};
-use plantao_client::identity::Kind;
+use plantao_chaos_common::booking_client::BookingClient;
+use plantao_chaos_common::command::{median_and_worst, millis};
+use plantao_net::identity::Kind;
 use serde::Serialize;
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -20,7 +20,7 @@ const TICK: Duration = Duration::from_millis(10);
 const JOINING_MAX: Duration = Duration::from_secs(30);
 /// The wait before measuring, until the traffic from the last node's start has died down.
 const WARM_UP_TIME: Duration = Duration::from_secs(6);
-const COUNTED: Duration = Duration::from_secs(8);
+const MEASURED_TIME: Duration = Duration::from_secs(8);
 /// The combined write rate of fifty busy units.
 const WRITE_EVERY: Duration = Duration::from_millis(500);
 const DOCUMENT_BYTES: usize = 500;
@@ -40,9 +40,9 @@ pub(super) struct Figures {
     is_same_leader: bool,
 }
 
-pub(super) fn run(options: &Options, line_kbit: u64) -> anyhow::Result<Figures> {
+pub(super) fn run(options: &SimOptions, line_kbit: u64) -> anyhow::Result<Figures> {
     let mut sim = simulation(options, TICK);
-    let (cluster, figures) = (Cluster::start(&mut sim, options)?, Rc::new(RefCell::new(None)));
+    let (cluster, figures) = (SimCluster::start(&mut sim, options)?, Rc::new(RefCell::new(None)));
     let measured = Rc::clone(&figures);
     sim.client("desk", async move {
         measured.replace(Some(Box::pin(measure(&cluster, line_kbit)).await));
@@ -52,39 +52,39 @@ pub(super) fn run(options: &Options, line_kbit: u64) -> anyhow::Result<Figures> 
     figures.take().context("the measurement did not end")?
 }
 
-async fn measure(cluster: &Cluster, line_kbit: u64) -> anyhow::Result<Figures> {
+async fn measure(cluster: &SimCluster, line_kbit: u64) -> anyhow::Result<Figures> {
     let nodes = cluster.options.nodes;
     let joining = async {
-        while !cluster.is_whole() {
+        while !cluster.is_fully_formed() {
             sleep(Duration::from_secs(1)).await;
         }
     };
     timeout(JOINING_MAX * u32::try_from(nodes)?, joining).await.context("the network does not make itself")?;
     let leader = cluster.leader_now().context("nobody leads")?;
     // Connect through another node, so that the leader sends nothing to the client.
-    let desk = BookingClient::open(cluster.way(Kind::Integration, leader)?).await?;
-    cluster.lines.values().for_each(|line| line.limit(line_kbit * 1_000));
+    let booking_client = BookingClient::open(cluster.client(Kind::Integration, leader)?).await?;
+    cluster.links.values().for_each(|link| link.limit(line_kbit * 1_000));
     sleep(WARM_UP_TIME).await;
 
-    let line = &cluster.lines[&leader];
+    let link = &cluster.links[&leader];
     let kbit = |bytes: u64, time: Duration| bytes * 8 / millis(time);
-    let before = line.sent_bytes();
-    sleep(COUNTED).await;
-    let idle = line.sent_bytes() - before;
+    let before = link.sent_bytes();
+    sleep(MEASURED_TIME).await;
+    let idle = link.sent_bytes() - before;
 
     let (began, mut turns, mut times) = (Instant::now(), interval(WRITE_EVERY), Vec::new());
-    while began.elapsed() < COUNTED {
+    while began.elapsed() < MEASURED_TIME {
         let sent = turns.tick().await;
-        desk.add_record(DOCUMENT_BYTES).await?;
+        booking_client.add_record(DOCUMENT_BYTES).await?;
         times.push(millis(sent.elapsed()));
     }
-    let (busy, time) = (line.sent_bytes() - before - idle, began.elapsed());
-    let of_writes = busy.saturating_sub(idle * millis(time) / millis(COUNTED));
+    let (busy, time) = (link.sent_bytes() - before - idle, began.elapsed());
+    let of_writes = busy.saturating_sub(idle * millis(time) / millis(MEASURED_TIME));
     let (write_median_ms, write_worst_ms) = median_and_worst(times.iter().copied());
     Ok(Figures {
         nodes,
         line_kbit,
-        idle_kbit: kbit(idle, COUNTED),
+        idle_kbit: kbit(idle, MEASURED_TIME),
         busy_kbit: kbit(busy, time),
         bytes_per_write_and_node: of_writes / times.len() as u64 / (nodes - 1),
         write_median_ms,

@@ -7,8 +7,8 @@
 //! - It retries soon, and its requests expire soon. So a request whose response was lost enters the outbox, and the cluster has
 //!   forgotten the response when the link returns.
 
-use super::{Clinic, ImageLedger, Photographer, Program, World, day_of, requests};
-use crate::history::{Booking, Operation, Outcome, Stage, WriteDeadline};
+use super::{ImageClient, ImageLedger, WorkloadClient, WorkloadClinic, World, day_of, requests};
+use crate::workload::history::{Booking, BookingState, Operation, Outcome, WriteDeadline};
 use plantao_client::Id;
 use plantao_client::retry::RetryPolicy;
 use plantao_proto::provisional::is_provisional;
@@ -21,7 +21,7 @@ use std::time::Duration;
 /// A clerk's client number is this plus the number of its node.
 const NUMBERS_FROM: u32 = 1_000;
 /// Longer than a node needs to notice a cut, and shorter than most cuts.
-const WRITE_LIFE_MS: i64 = 2_500;
+const WRITE_LIFETIME_MS: i64 = 2_500;
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(700);
 /// Ordinary responses test little that other clients do not cover, so a clerk takes a long pause after each.
 const PAUSE: [Duration; 2] = [Duration::from_millis(200), Duration::from_millis(600)];
@@ -45,40 +45,40 @@ pub(crate) fn node_of_clerk(number: u32) -> usize {
 
 /// A client that uses one node and accepts provisional work.
 pub(crate) struct Clerk<W> {
-    program: Program<W>,
-    photographer: Photographer<W>,
+    program: WorkloadClient<W>,
+    photographer: ImageClient<W>,
     /// The position of the clerk's unit.
     home: usize,
     /// The number of provisional responses since the cluster last decided one of the clerk's requests.
     waiting: u32,
     /// The ids of the new patients that the clerk has registered, and of the first notes that it has sent.
-    welcomed: BTreeSet<Id>,
+    registered: BTreeSet<Id>,
 }
 
 impl<W: World> Clerk<W> {
     /// Makes a clerk from a client whose number comes from [`clerk_at`]. Returns `None` if the cluster has no such node.
-    pub(crate) fn new(mut program: Program<W>, seed: u64, image_ledger: &ImageLedger) -> Option<Self> {
+    pub(crate) fn new(mut program: WorkloadClient<W>, seed: u64, image_ledger: &ImageLedger) -> Option<Self> {
         let node = node_of_clerk(program.number);
         let all = program.world.cluster(program.number);
         let own = all.only(all.addresses().get(node.checked_sub(1)?)?)?;
         let policy =
             RetryPolicy { attempt_timeout: ATTEMPT_TIMEOUT, read_deadline: ATTEMPT_TIMEOUT, ..own.policy().clone() };
         program.cluster = own.with_policy(policy).accepting_provisional();
-        let photographer = Photographer::new(&program.world, program.number, seed, &program.clinic, image_ledger);
+        let photographer = ImageClient::new(&program.world, program.number, seed, &program.clinic, image_ledger);
         let photographer = photographer.through(own.accepting_provisional());
         let home = program.clinic.home_of(node);
-        Some(Self { program, photographer, home, waiting: 0, welcomed: BTreeSet::new() })
+        Some(Self { program, photographer, home, waiting: 0, registered: BTreeSet::new() })
     }
 
     /// Runs until `stop` is set, and finishes the call in flight. Pauses are multiplied by `pace`.
     pub(crate) async fn run(mut self, pace: u32, stop: Arc<AtomicBool>) {
         while !stop.load(Ordering::Relaxed) {
-            self.turn();
+            self.advance_period();
             if self.waiting > 0 && self.program.rng.percent(4) {
                 let unit = self.unit();
                 Box::pin(self.photographer.store_once(self.program.number, unit)).await;
             }
-            let operation = self.choose();
+            let operation = self.choose_operation();
             if !self.call(&operation).await {
                 return;
             }
@@ -96,30 +96,30 @@ impl<W: World> Clerk<W> {
     }
 
     /// A cut outlasts an agenda day, so a clerk remembers its bookings for longer than other clients do.
-    fn turn(&mut self) {
+    fn advance_period(&mut self) {
         let mut bookings = std::mem::take(&mut self.program.bookings);
-        self.program.turn();
+        self.program.advance_period();
         bookings.retain(|_, booking| day_of_booking(booking) + DAYS_BACK >= self.program.day);
         self.program.bookings = bookings;
     }
 
-    fn choose(&mut self) -> Operation {
+    fn choose_operation(&mut self) -> Operation {
         // A connected clerk also registers the other unit's new patients, to conflict with that unit's clerk during a cut.
         let units = self.program.clinic.units();
         let in_turn = usize::try_from(self.program.day + u64::from(self.program.number)).unwrap_or(0) % units.len();
         let nth = if self.waiting > 0 { self.home } else { in_turn };
-        let (unit, (patient, note)) = (units[nth], self.program.clinic.newcomer(self.program.day, nth));
-        if !self.welcomed.contains(&patient) {
+        let (unit, (patient, note)) = (units[nth], self.program.clinic.new_patient(self.program.day, nth));
+        if !self.registered.contains(&patient) {
             return Operation::RegisterPatient { patient, unit };
         }
-        if self.welcomed.insert(note) {
-            return Operation::AddRecord { record: note, patient, unit, value: self.program.value() };
+        if self.registered.insert(note) {
+            return Operation::AddRecord { record: note, patient, unit, value: self.program.next_value() };
         }
         match self.program.rng.below(100) {
             0..15 => self.amend_or_read(note),
             15..25 => {
                 let record = self.program.rng.id();
-                Operation::AddRecord { record, patient, unit, value: self.program.value() }
+                Operation::AddRecord { record, patient, unit, value: self.program.next_value() }
             }
             25..40 => {
                 let record = self.hot_record();
@@ -130,7 +130,7 @@ impl<W: World> Clerk<W> {
             65..78 => self.change_or_book(),
             78..91 => self.move_or_book(),
             _ => {
-                let (from_ms, to_ms) = Clinic::day(self.program.day);
+                let (from_ms, to_ms) = WorkloadClinic::day(self.program.day);
                 Operation::ListAgenda { unit: self.unit(), from_ms, to_ms, local: self.program.rng.percent(30) }
             }
         }
@@ -148,26 +148,26 @@ impl<W: World> Clerk<W> {
 
     fn amend_or_read(&mut self, record: Id) -> Operation {
         match self.program.records.get(&record).copied() {
-            Some(seen) => Operation::AmendRecord { record, seen, value: self.program.value() },
+            Some(seen) => Operation::AmendRecord { record, seen, value: self.program.next_value() },
             None => Operation::ReadRecord { record, local: false },
         }
     }
 
     fn book(&mut self) -> Operation {
         let unit = self.unit();
-        let Program { clinic, rng, day, .. } = &mut self.program;
+        let WorkloadClient { clinic, rng, day, .. } = &mut self.program;
         let (patient, slot) = (clinic.patient(rng), clinic.slot_in(unit, *day, rng));
         Operation::Book { appointment: rng.id(), patient, slot }
     }
 
     fn change_or_book(&mut self) -> Operation {
-        let Some(Booking { id, version, .. }) = self.program.known() else { return self.book() };
-        let to = if self.program.rng.percent(50) { Stage::Arrived } else { Stage::Cancelled };
+        let Some(Booking { id, version, .. }) = self.program.pick_known_booking() else { return self.book() };
+        let to = if self.program.rng.percent(50) { BookingState::Arrived } else { BookingState::Cancelled };
         Operation::Change { appointment: id, seen: version, to }
     }
 
     fn move_or_book(&mut self) -> Operation {
-        let Some(booking) = self.program.known() else { return self.book() };
+        let Some(booking) = self.program.pick_known_booking() else { return self.book() };
         let unit = self.unit();
         let slot = self.program.clinic.slot_in(unit, day_of_booking(&booking), &mut self.program.rng);
         Operation::Move { appointment: booking.id, seen: booking.version, slot }
@@ -175,9 +175,10 @@ impl<W: World> Clerk<W> {
 
     /// Makes a call and learns from its response. Returns `false` if the history is full.
     async fn call(&mut self, operation: &Operation) -> bool {
-        let not_after_ms = self.program.world.unix_ms().saturating_add(WRITE_LIFE_MS);
+        let not_after_ms = self.program.world.unix_ms().saturating_add(WRITE_LIFETIME_MS);
         let header = v1::RequestHeader { request_id: self.program.rng.id().to_wire(), not_after_ms };
-        let sent = (!operation.is_read()).then_some((&header, WriteDeadline { not_after_ms, for_ms: WRITE_LIFE_MS }));
+        let sent =
+            (!operation.is_read()).then_some((&header, WriteDeadline { not_after_ms, lifetime_ms: WRITE_LIFETIME_MS }));
         let Some(begun) = self.program.begin(operation, sent, false) else { return false };
         let outcome = match sent {
             Some(_) => Box::pin(requests::write(&self.program.cluster, operation, &header)).await,
@@ -197,10 +198,10 @@ impl<W: World> Clerk<W> {
         if let Operation::RegisterPatient { patient, .. } = operation
             && matches!(outcome, Outcome::Provisional { .. } | Outcome::Confirmed { .. })
         {
-            self.welcomed.insert(*patient);
+            self.registered.insert(*patient);
         }
-        if let Some(lesson) = as_ordinary_outcome(outcome) {
-            self.program.learn(operation, &lesson);
+        if let Some(ordinary) = as_ordinary_outcome(outcome) {
+            self.program.learn(operation, &ordinary);
         }
     }
 }

@@ -2,8 +2,8 @@
 //! eight 15-minute slots. All ids follow from the seed, so clients need not share them.
 
 use super::{World, requests};
-use crate::history::{Call, Operation, Outcome, Recorder, Slot, WriteDeadline};
-use plantao_chaos_common::ground::nanos;
+use crate::workload::history::{Call, Operation, Outcome, Recorder, Slot, WriteDeadline};
+use plantao_chaos_common::command::nanos;
 use plantao_chaos_common::seed::SeededRng;
 use plantao_client::Id;
 use plantao_proto::public::v1;
@@ -11,7 +11,7 @@ use std::time::Duration;
 
 /// A marker in every name and document, which must never appear on a disk or in a log. It has only letters and digits, so that
 /// every field accepts it.
-pub(crate) const NEEDLE: &str = "AGULHA0do0caos05e1f";
+pub(crate) const PLAINTEXT_MARKER: &str = "AGULHA0do0caos05e1f";
 
 /// 2100-01-01T00:00:00Z, later than any booking in a clinic's data.
 pub(crate) const AGENDA_START_MS: i64 = 4_102_444_800_000;
@@ -25,13 +25,13 @@ const AFTERNOON_MS: i64 = 24 * QUARTER_MS;
 
 /// Random streams of the seed, distinct from the clients' streams.
 const CLINIC_IDS_STREAM: u64 = 1 << 32;
-const HOT: u64 = 1 << 33;
-const NEWCOMERS: u64 = 1 << 37;
+const HOT_RECORDS_STREAM: u64 = 1 << 33;
+const NEW_PATIENTS_STREAM: u64 = 1 << 37;
 
 /// The client number used for preparation. The workload's clients start at 1.
 const PREPARING: u32 = 0;
 /// The lifetime of a registration, which is long because the cluster has only just formed.
-const REGISTRATION_LIFE: Duration = Duration::from_secs(60);
+const REGISTRATION_LIFETIME: Duration = Duration::from_secs(60);
 
 /// The number of the agenda day that contains this time, counted from 0.
 pub(crate) fn day_of(at_ms: i64) -> i64 {
@@ -48,7 +48,7 @@ pub(crate) struct NotPrepared {
 
 /// The ids of the clinic's units, professionals, rooms, patients and consents.
 #[derive(Clone, Debug)]
-pub(crate) struct Clinic {
+pub(crate) struct WorkloadClinic {
     seed: u64,
     units: Vec<Id>,
     practitioners: Vec<Id>,
@@ -59,13 +59,13 @@ pub(crate) struct Clinic {
     consents: Vec<Id>,
 }
 
-impl Clinic {
+impl WorkloadClinic {
     /// The number of records that all clients contend for in each epoch.
     pub(crate) const HOT_RECORDS: u64 = 4;
 
     /// Derives the clinic's ids from a seed.
     pub(crate) fn of(seed: u64) -> Self {
-        let mut rng = SeededRng::of(seed, CLINIC_IDS_STREAM);
+        let mut rng = SeededRng::new(seed, CLINIC_IDS_STREAM);
         let mut ids = |count: usize| (0..count).map(|_| rng.id()).collect::<Vec<_>>();
         let units = ids(2);
         let rooms = ids(4).into_iter().enumerate().map(|(nth, room)| (room, units[nth % 2])).collect();
@@ -75,19 +75,19 @@ impl Clinic {
 
     /// Registers the units, professionals, rooms and patients, and records these calls in the history.
     pub(crate) async fn prepare(&self, world: &impl World, recorder: &Recorder) -> Result<(), NotPrepared> {
-        let mut rng = SeededRng::of(self.seed, CLINIC_IDS_STREAM + 1);
+        let mut rng = SeededRng::new(self.seed, CLINIC_IDS_STREAM + 1);
         let cluster = world.cluster(PREPARING);
         for operation in self.registrations() {
-            let life_ms = i64::try_from(REGISTRATION_LIFE.as_millis()).unwrap_or(0);
+            let life_ms = i64::try_from(REGISTRATION_LIFETIME.as_millis()).unwrap_or(0);
             let request = rng.id();
             let not_after_ms = world.unix_ms().saturating_add(life_ms);
             let header = v1::RequestHeader { request_id: request.to_wire(), not_after_ms };
             let begun = recorder.begin(Call {
                 client: PREPARING,
                 request: Some(request),
-                life: Some(WriteDeadline { not_after_ms, for_ms: life_ms }),
+                deadline: Some(WriteDeadline { not_after_ms, lifetime_ms: life_ms }),
                 again: false,
-                opts_in: false,
+                accepts_provisional: false,
                 operation: operation.clone(),
                 invoked_ns: world.now_ns(),
                 returned_ns: None,
@@ -136,14 +136,14 @@ impl Clinic {
     }
 
     /// Returns the ids of the day's new patient in unit `nth`, and of the first note about that patient.
-    pub(super) fn newcomer(&self, day: u64, nth: usize) -> (Id, Id) {
-        let mut rng = SeededRng::of(self.seed, NEWCOMERS + day * self.units.len() as u64 + nth as u64);
+    pub(super) fn new_patient(&self, day: u64, nth: usize) -> (Id, Id) {
+        let mut rng = SeededRng::new(self.seed, NEW_PATIENTS_STREAM + day * self.units.len() as u64 + nth as u64);
         (rng.id(), rng.id())
     }
 
     /// The `nth` record of an epoch, with its patient and unit.
     pub(super) fn hot_record(&self, epoch: u64, nth: u64) -> (Id, Id, Id) {
-        let record = SeededRng::of(self.seed, HOT + epoch * Self::HOT_RECORDS + nth).id();
+        let record = SeededRng::new(self.seed, HOT_RECORDS_STREAM + epoch * Self::HOT_RECORDS + nth).id();
         let at = usize::try_from(nth).unwrap_or(0);
         (record, self.patients[at % self.patients.len()], self.units[at % self.units.len()])
     }
@@ -192,7 +192,7 @@ impl Clinic {
     }
 
     /// Returns the range of all days in which clients can have booked by `now_ns`.
-    pub(crate) fn whole(day: Duration, now_ns: u64) -> (i64, i64) {
+    pub(crate) fn booking_period(day: Duration, now_ns: u64) -> (i64, i64) {
         let days = now_ns / nanos(day).max(1) + 1;
         (AGENDA_START_MS, Self::day(days).0)
     }
@@ -204,12 +204,12 @@ mod tests {
 
     #[test]
     fn a_seed_makes_the_same_clinic_and_slots_stay_within_their_day() {
-        let (one, same, other) = (Clinic::of(1), Clinic::of(1), Clinic::of(2));
+        let (one, same, other) = (WorkloadClinic::of(1), WorkloadClinic::of(1), WorkloadClinic::of(2));
         assert_eq!(one.registrations(), same.registrations());
         assert_ne!(one.registrations(), other.registrations());
         assert_eq!(one.hot_record(3, 1), same.hot_record(3, 1));
         assert_ne!(one.hot_record(3, 1).0, one.hot_record(4, 1).0);
-        let mut rng = SeededRng::of(1, 1);
+        let mut rng = SeededRng::new(1, 1);
         for day in [0, 1, 500] {
             for _ in 0..200 {
                 let slot = one.slot(day, &mut rng);
@@ -217,7 +217,7 @@ mod tests {
                 assert!(one.rooms.contains(&(slot.room, slot.unit)));
             }
         }
-        let (from, to) = Clinic::whole(Duration::from_secs(2), 5_000_000_000);
+        let (from, to) = WorkloadClinic::booking_period(Duration::from_secs(2), 5_000_000_000);
         assert_eq!((day_of(from), day_of(to)), (0, 3));
     }
 }

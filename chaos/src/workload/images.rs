@@ -2,10 +2,10 @@
 //! chunks. After a timeout, a client retries with the same ids, abandons the upload, or leaves it open. It stores the same
 //! content again just when nodes may be deleting the leftover chunks. Every download is compared byte by byte.
 
-use super::clinic::NEEDLE;
-use super::{Clinic, World};
+use super::clinic::PLAINTEXT_MARKER;
+use super::{WorkloadClinic, World};
 use bytes::Bytes;
-use plantao_chaos_common::ground::nanos;
+use plantao_chaos_common::command::nanos;
 use plantao_chaos_common::seed::SeededRng;
 use plantao_client::images::{NewDocument, NewImage, PutError, PutOptions, ReadError, upload_id};
 use plantao_client::{Cluster, Error, Id};
@@ -46,7 +46,7 @@ const HURRY: [Duration; 2] = [Duration::from_millis(80), Duration::from_millis(5
 const UNFINISHED_UPLOAD_TIMEOUT: [Duration; 2] = [Duration::from_millis(60), Duration::from_millis(200)];
 /// The delay before an unfinished content is uploaded again for the same patient, which needs the same chunks. With the test's
 /// settings, nodes mark unreferenced chunks 10 to 13 seconds after they arrive, and delete them 4 to 6 seconds later.
-const RETURN: [Duration; 2] = [Duration::from_millis(11_500), Duration::from_millis(17_500)];
+const REUPLOAD_DELAY: [Duration; 2] = [Duration::from_millis(11_500), Duration::from_millis(17_500)];
 /// A repeated upload is interrupted once, for longer than a chunk marked for deletion is kept. Meanwhile its chunks have
 /// receipts, but no part refers to them yet.
 const INTERRUPTION: [Duration; 2] = [Duration::from_secs(5), Duration::from_secs(6)];
@@ -67,13 +67,13 @@ pub(crate) struct StoredImage {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum ReadResult {
     /// The bytes match the upload.
-    Right,
+    Intact,
     /// The bytes differ from the upload.
-    Other,
+    Corrupt,
     /// The cluster says that the image does not exist.
     Absent,
     /// The image was temporarily unavailable, or no node responded.
-    NotToBeHad,
+    Unavailable,
     /// An unexpected refusal, with its error code.
     Refused(Option<u32>),
 }
@@ -82,8 +82,8 @@ pub(crate) enum ReadResult {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ImageRead {
     pub(crate) image: Id,
-    pub(crate) begun_ns: u64,
-    pub(crate) sight: ReadResult,
+    pub(crate) started_ns: u64,
+    pub(crate) result: ReadResult,
 }
 
 /// A file that a node took into its outbox.
@@ -92,17 +92,17 @@ pub(crate) struct OutboxFile {
     pub(crate) image: Id,
     /// The number of the client that sent the file.
     pub(crate) client: u32,
-    pub(crate) begun_ns: u64,
+    pub(crate) started_ns: u64,
     pub(crate) answered_ns: u64,
 }
 
 #[derive(Debug, Default)]
 struct LedgerState {
-    kept: Vec<OutboxFile>,
+    outbox_files: Vec<OutboxFile>,
     stored: BTreeMap<Id, StoredImage>,
-    looks: Vec<ImageRead>,
+    reads: Vec<ImageRead>,
     /// Responses to uploads that the workload should never get.
-    odd: Vec<(Id, String)>,
+    unexpected_errors: Vec<(Id, String)>,
 }
 
 /// The image clients' shared record of uploads and reads. Clones share their state.
@@ -117,54 +117,54 @@ impl ImageLedger {
 
     /// Every image that a client began to store.
     pub(crate) fn stored(&self) -> BTreeMap<Id, StoredImage> {
-        self.with(|pages| pages.stored.clone())
+        self.with(|state| state.stored.clone())
     }
 
     /// All reads of images, in the order in which they ended.
-    pub(crate) fn looks(&self) -> Vec<ImageRead> {
-        self.with(|pages| pages.looks.clone())
+    pub(crate) fn reads(&self) -> Vec<ImageRead> {
+        self.with(|state| state.reads.clone())
     }
 
     /// Responses to uploads that no fault explains.
-    pub(crate) fn odd(&self) -> Vec<(Id, String)> {
-        self.with(|pages| pages.odd.clone())
+    pub(crate) fn unexpected_errors(&self) -> Vec<(Id, String)> {
+        self.with(|state| state.unexpected_errors.clone())
     }
 
     /// Every file that got a provisional response.
-    pub(crate) fn kept(&self) -> Vec<OutboxFile> {
-        self.with(|pages| pages.kept.clone())
+    pub(crate) fn outbox_files(&self) -> Vec<OutboxFile> {
+        self.with(|state| state.outbox_files.clone())
     }
 
     /// Records the time at which the cluster first acknowledged the image.
     pub(crate) fn acknowledged(&self, image: Id, now_ns: u64) {
-        self.with(|pages| {
-            if let Some(stored) = pages.stored.get_mut(&image) {
+        self.with(|state| {
+            if let Some(stored) = state.stored.get_mut(&image) {
                 stored.acknowledged_ns.get_or_insert(now_ns);
             }
         });
     }
 
     fn one_of(&self, rng: &mut SeededRng) -> Option<(Id, StoredImage)> {
-        self.with(|pages| {
+        self.with(|state| {
             // Prefer the newest images, because those can still be affected by a bug.
-            let among = pages.stored.len().min(if rng.percent(70) { 6 } else { usize::MAX }) as u64;
+            let among = state.stored.len().min(if rng.percent(70) { 6 } else { usize::MAX }) as u64;
             let nth = usize::try_from(rng.below(among)).unwrap_or(0);
-            pages.stored.iter().nth_back(nth).map(|(id, stored)| (*id, *stored))
+            state.stored.iter().nth_back(nth).map(|(id, stored)| (*id, *stored))
         })
     }
 }
 
 /// Generates the bytes of the content with this number.
 fn content(seed: u64, number: u64) -> Bytes {
-    let mut rng = SeededRng::of(seed, STREAM + 1 + number);
+    let mut rng = SeededRng::new(seed, STREAM + 1 + number);
     let nth = usize::try_from(number).unwrap_or(0) % LENGTHS.len();
     let length = if number < CARELESS_CONTENTS { LENGTHS[nth] } else { CARELESS_LENGTH };
     let mut bytes = HEAD.to_vec();
     bytes.resize(length, 0);
     for eight in bytes[HEAD.len()..].chunks_mut(8) {
-        eight.copy_from_slice(&rng.word().to_be_bytes()[..eight.len()]);
+        eight.copy_from_slice(&rng.next_u64().to_be_bytes()[..eight.len()]);
     }
-    bytes[NEEDLE_AT..][..NEEDLE.len()].copy_from_slice(NEEDLE.as_bytes());
+    bytes[NEEDLE_AT..][..PLAINTEXT_MARKER.len()].copy_from_slice(PLAINTEXT_MARKER.as_bytes());
     // The client library refuses a JPEG without an end marker. The zero stops it from parsing random bytes as a segment's length.
     bytes[HEAD_SEGMENT_END] = 0;
     bytes[length - 2..].copy_from_slice(b"\xff\xd9");
@@ -189,8 +189,8 @@ fn new_image(image_id: Id, unit_id: Id, (patient_id, consent_id): (Id, Id)) -> N
         kind: "antes".to_owned(),
         media_type: v1::MediaType::Jpeg,
         taken_ms: 0,
-        name: NEEDLE.to_owned(),
-        remarks: NEEDLE.to_owned(),
+        name: PLAINTEXT_MARKER.to_owned(),
+        remarks: PLAINTEXT_MARKER.to_owned(),
     }
 }
 
@@ -224,13 +224,13 @@ pub(crate) async fn look(cluster: &Cluster, image: Id, stored: &Bytes, part: Ran
         Ok(())
     });
     match Box::pin(read).await {
-        Ok(_) if stored.get(part).is_some_and(|part| part == bytes) => ReadResult::Right,
-        Ok(_) | Err(ReadError::OtherDigest) => ReadResult::Other,
+        Ok(_) if stored.get(part).is_some_and(|part| part == bytes) => ReadResult::Intact,
+        Ok(_) | Err(ReadError::OtherDigest) => ReadResult::Corrupt,
         Err(ReadError::Call(Error::NotFound(_))) => ReadResult::Absent,
         // A read needs the image's manifest, key and chunks, and any of them may be temporarily unreachable.
-        Err(ReadError::Call(Error::Unavailable(_) | Error::Unknown { .. })) => ReadResult::NotToBeHad,
+        Err(ReadError::Call(Error::Unavailable(_) | Error::Unknown { .. })) => ReadResult::Unavailable,
         // A node whose clock is years ahead considers every certificate expired.
-        Err(ReadError::Call(Error::Denied(answer))) if answer.code.is_none() => ReadResult::NotToBeHad,
+        Err(ReadError::Call(Error::Denied(answer))) if answer.code.is_none() => ReadResult::Unavailable,
         Err(ReadError::Call(error)) => ReadResult::Refused(error.code()),
         Err(_) => ReadResult::Refused(None),
     }
@@ -251,32 +251,38 @@ struct UnfinishedUpload {
 }
 
 /// A client that stores and reads images.
-pub(crate) struct Photographer<W> {
+pub(crate) struct ImageClient<W> {
     world: W,
     cluster: Cluster,
     seed: u64,
-    clinic: Arc<Clinic>,
+    clinic: Arc<WorkloadClinic>,
     image_ledger: ImageLedger,
     rng: SeededRng,
     is_careless: bool,
     /// The factor by which the pauses between calls are stretched.
     pace: u32,
-    left: Vec<UnfinishedUpload>,
+    unfinished: Vec<UnfinishedUpload>,
 }
 
-impl<W: World> Photographer<W> {
+impl<W: World> ImageClient<W> {
     /// Creates the image client `number` for a seed. Numbers start at 1.
-    pub(crate) fn new(world: &W, number: u32, seed: u64, clinic: &Arc<Clinic>, image_ledger: &ImageLedger) -> Self {
+    pub(crate) fn new(
+        world: &W,
+        number: u32,
+        seed: u64,
+        clinic: &Arc<WorkloadClinic>,
+        image_ledger: &ImageLedger,
+    ) -> Self {
         Self {
             cluster: world.cluster(number),
             world: world.clone(),
             seed,
             clinic: Arc::clone(clinic),
             image_ledger: image_ledger.clone(),
-            rng: SeededRng::of(seed, STREAM << 1 | u64::from(number)),
+            rng: SeededRng::new(seed, STREAM << 1 | u64::from(number)),
             is_careless: number.is_multiple_of(CARELESS_EVERY),
             pace: 1,
-            left: Vec::new(),
+            unfinished: Vec::new(),
         }
     }
 
@@ -299,7 +305,7 @@ impl<W: World> Photographer<W> {
     ///
     /// # Errors
     /// Fails if the cluster does not accept a consent after all retries.
-    pub(crate) async fn prepare(world: &W, clinic: &Clinic) -> anyhow::Result<()> {
+    pub(crate) async fn prepare(world: &W, clinic: &WorkloadClinic) -> anyhow::Result<()> {
         let cluster = world.cluster(0);
         for (patient, consent) in clinic.consents() {
             let mut tries = 0;
@@ -312,7 +318,7 @@ impl<W: World> Photographer<W> {
                     purposes: vec![v1::Purpose::ClinicalImages.into()],
                     valid_from_ms: VALID_FROM_MS,
                     valid_until_ms: 0,
-                    document: NEEDLE.as_bytes().into(),
+                    document: PLAINTEXT_MARKER.as_bytes().into(),
                 };
                 match cluster.grant_consent(request).await {
                     Ok(_) => break,
@@ -338,86 +344,86 @@ impl<W: World> Photographer<W> {
     }
 
     async fn look(&mut self, image: Id, stored: StoredImage) {
-        let begun_ns = self.world.now_ns();
+        let started_ns = self.world.now_ns();
         let bytes = stored.bytes(self.seed);
         let looking = look(&self.cluster, image, &bytes, 0..bytes.len());
-        let sight = tokio::time::timeout(PATIENCE[1], looking).await.unwrap_or(ReadResult::NotToBeHad);
-        self.image_ledger.with(|pages| pages.looks.push(ImageRead { image, begun_ns, sight }));
+        let result = tokio::time::timeout(PATIENCE[1], looking).await.unwrap_or(ReadResult::Unavailable);
+        self.image_ledger.with(|state| state.reads.push(ImageRead { image, started_ns, result }));
     }
 
     /// Removes and returns an unfinished upload whose repetition is due.
-    fn returning(&mut self) -> Option<UnfinishedUpload> {
+    fn take_due_upload(&mut self) -> Option<UnfinishedUpload> {
         let now_ns = self.world.now_ns();
-        let at = self.left.iter().position(|left| left.due_ns <= now_ns)?;
-        Some(self.left.remove(at))
+        let at = self.unfinished.iter().position(|unfinished| unfinished.due_ns <= now_ns)?;
+        Some(self.unfinished.remove(at))
     }
 
     /// Abandons an upload. Its chunks become unreferenced, unless another image uses them.
-    async fn give_up(&self, upload: Id) {
+    async fn abandon(&self, upload: Id) {
         let giving_up = self.cluster.abandon_upload(upload);
         let _ = tokio::time::timeout(PATIENCE[1], Box::pin(giving_up)).await;
     }
 
     async fn store(&mut self, stop: &AtomicBool) {
-        if let Some(left) = self.left.iter().rfind(|left| left.interrupted.is_none()) {
+        if let Some(unfinished) = self.unfinished.iter().rfind(|unfinished| unfinished.interrupted.is_none()) {
             // An earlier attempt to abandon this upload may have failed, or there was none.
-            self.give_up(left.upload).await;
+            self.abandon(unfinished.upload).await;
         }
-        let returning = self.returning();
-        let is_hasty = returning.is_none() && self.is_careless && self.rng.percent(CARELESS_PERCENT);
-        let (number, (patient_id, consent_id)) = match returning {
-            Some(left) => (left.content, (left.patient, left.consent)),
+        let repeated = self.take_due_upload();
+        let is_hasty = repeated.is_none() && self.is_careless && self.rng.percent(CARELESS_PERCENT);
+        let (number, (patient_id, consent_id)) = match repeated {
+            Some(unfinished) => (unfinished.content, (unfinished.patient, unfinished.consent)),
             None if is_hasty => (CARELESS_CONTENTS + self.rng.below(1 << 16), self.clinic.consent(&mut self.rng)),
             None => (self.rng.below(CONTENTS), self.clinic.consent(&mut self.rng)),
         };
-        let resumed = returning.and_then(|left| left.interrupted);
+        let resumed = repeated.and_then(|unfinished| unfinished.interrupted);
         let (image_id, unit_id) = resumed.unwrap_or_else(|| (self.rng.id(), self.clinic.unit(&mut self.rng)));
         let new = new_image(image_id, unit_id, (patient_id, consent_id));
         let stored = StoredImage { content: number, acknowledged_ns: None };
-        self.image_ledger.with(|pages| pages.stored.insert(new.image_id, stored));
+        self.image_ledger.with(|state| state.stored.insert(new.image_id, stored));
         let bytes = content(self.seed, number);
-        let is_interrupted = self.is_careless && returning.is_some() && resumed.is_none();
+        let is_interrupted = self.is_careless && repeated.is_some() && resumed.is_none();
         loop {
             let [least, most] = if is_hasty || is_interrupted { UNFINISHED_UPLOAD_TIMEOUT } else { PATIENCE };
             let patience = self.rng.between(least, most);
             let putting = self.put(&new, number, bytes.clone(), patience);
             match tokio::time::timeout(patience, Box::pin(putting)).await {
                 Ok(Ok(_)) => return self.image_ledger.acknowledged(new.image_id, self.world.now_ns()),
-                Ok(Err(error)) => self.judge(new.image_id, &error),
+                Ok(Err(error)) => self.record_if_unexpected(new.image_id, &error),
                 Err(_) => {}
             }
             match self.rng.below(100) {
                 _ if is_interrupted => break,
                 // Retry with the same ids, as a restarted client does, unless the run is stopping.
                 0..60 if !is_hasty && !stop.load(Ordering::Relaxed) => {}
-                0..85 => break self.give_up(new.upload_id).await,
+                0..85 => break self.abandon(new.upload_id).await,
                 _ => break,
             }
             tokio::time::sleep(self.rng.between(PAUSE[0], PAUSE[1])).await;
         }
-        let [least, most] = if is_interrupted { INTERRUPTION } else { RETURN };
+        let [least, most] = if is_interrupted { INTERRUPTION } else { REUPLOAD_DELAY };
         let after = self.rng.between(least, most) * self.pace;
         let due_ns = self.world.now_ns().saturating_add(nanos(after));
         let (upload, patient, consent) = (new.upload_id, patient_id, consent_id);
         let interrupted = is_interrupted.then_some((image_id, unit_id));
-        self.left.push(UnfinishedUpload { due_ns, upload, content: number, patient, consent, interrupted });
+        self.unfinished.push(UnfinishedUpload { due_ns, upload, content: number, patient, consent, interrupted });
     }
 
     /// Stores one file of a unit, without retries, for the client `client`, which accepts provisional work.
     pub(super) async fn store_once(&mut self, client: u32, unit: Id) {
         let number = self.rng.one_of(&CLERKS_CONTENTS).copied().unwrap_or(0);
         let new = new_image(self.rng.id(), unit, self.clinic.consent(&mut self.rng));
-        let (image, begun_ns) = (new.image_id, self.world.now_ns());
+        let (image, started_ns) = (new.image_id, self.world.now_ns());
         self.image_ledger
-            .with(|pages| pages.stored.insert(image, StoredImage { content: number, acknowledged_ns: None }));
+            .with(|state| state.stored.insert(image, StoredImage { content: number, acknowledged_ns: None }));
         let putting = self.put(&new, number, content(self.seed, number), CLERKS_PATIENCE);
         match tokio::time::timeout(CLERKS_PATIENCE, Box::pin(putting)).await {
-            Ok(Ok(told)) if told.image.as_ref().is_some_and(|image| image.provisional) => {
-                let kept = OutboxFile { image, client, begun_ns, answered_ns: self.world.now_ns() };
-                self.image_ledger.with(|pages| pages.kept.push(kept));
+            Ok(Ok(response)) if response.image.as_ref().is_some_and(|image| image.provisional) => {
+                let file = OutboxFile { image, client, started_ns, answered_ns: self.world.now_ns() };
+                self.image_ledger.with(|state| state.outbox_files.push(file));
             }
             Ok(Ok(_)) => self.image_ledger.acknowledged(image, self.world.now_ns()),
-            Ok(Err(error)) => self.judge(image, &error),
+            Ok(Err(error)) => self.record_if_unexpected(image, &error),
             Err(_) => {}
         }
     }
@@ -439,7 +445,7 @@ impl<W: World> Photographer<W> {
     }
 
     /// Records an upload's error as unexpected, unless a fault can explain it.
-    fn judge(&self, image: Id, error: &PutError) {
+    fn record_if_unexpected(&self, image: Id, error: &PutError) {
         let is_odd = match error {
             PutError::Waiting { .. } | PutError::Call(Error::Unavailable(_) | Error::Unknown { .. }) => false,
             PutError::Call(Error::Denied(answer)) => answer.code.is_some(),
@@ -448,7 +454,7 @@ impl<W: World> Photographer<W> {
             _ => true,
         };
         if is_odd {
-            self.image_ledger.with(|pages| pages.odd.push((image, format!("{error:?}"))));
+            self.image_ledger.with(|state| state.unexpected_errors.push((image, format!("{error:?}"))));
         }
     }
 }

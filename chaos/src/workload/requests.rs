@@ -1,12 +1,12 @@
 //! Sends a history's operations through the public API, and converts the responses to outcomes.
 
-use super::clinic::NEEDLE;
-use crate::history::{AsOf, Booking, Operation, Outcome, Slot, Stage};
+use super::clinic::PLAINTEXT_MARKER;
+use crate::workload::history::{AsOf, Booking, BookingState, Operation, Outcome, Slot};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use plantao_client::services::{FRESHEST, LINEARIZABLE, LOCAL, Written};
 use plantao_client::{Cluster, Error, Id};
-use plantao_domain::planted::{Bug, planted};
+use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_proto::public::v1;
 use std::collections::BTreeMap;
 
@@ -47,7 +47,7 @@ async fn send(
     operation: &Operation,
     header: Option<v1::RequestHeader>,
 ) -> Option<Result<Written, Error>> {
-    let name = || NEEDLE.to_owned();
+    let name = || PLAINTEXT_MARKER.to_owned();
     Some(match operation {
         Operation::RegisterUnit { unit, slug } => {
             let unit = v1::Unit { id: unit.to_wire(), slug: slug.clone(), name: name(), ..v1::Unit::default() };
@@ -123,11 +123,11 @@ async fn send(
         }
         Operation::Change { appointment, seen, to } => {
             let state = match to {
-                Stage::Booked => v1::AppointmentState::Booked,
-                Stage::Arrived => v1::AppointmentState::Arrived,
-                Stage::Closed => v1::AppointmentState::Closed,
-                Stage::Cancelled => v1::AppointmentState::Cancelled,
-                Stage::NoShow => v1::AppointmentState::NoShow,
+                BookingState::Booked => v1::AppointmentState::Booked,
+                BookingState::Arrived => v1::AppointmentState::Arrived,
+                BookingState::Closed => v1::AppointmentState::Closed,
+                BookingState::Cancelled => v1::AppointmentState::Cancelled,
+                BookingState::NoShow => v1::AppointmentState::NoShow,
             };
             let request = v1::ChangeAppointmentStateRequest {
                 header,
@@ -154,7 +154,11 @@ pub(super) async fn read(cluster: &Cluster, operation: &Operation) -> Outcome {
             let request = v1::GetRecordRequest { read: Some(how), record_id: record.to_wire(), version: 0 };
             cluster.get_record(request).await.map(|response| {
                 let version = response.head.map_or(0, |head| head.version);
-                shown(response.as_of, |as_of| Outcome::Record { version, value: number(&response.document), as_of })
+                read_outcome(response.as_of, |as_of| Outcome::Record {
+                    version,
+                    value: document_number(&response.document),
+                    as_of,
+                })
             })
         }
         Operation::ListAgenda { unit, from_ms, to_ms, .. } => {
@@ -170,7 +174,7 @@ pub(super) async fn read(cluster: &Cluster, operation: &Operation) -> Outcome {
                 let bookings = response.appointments.iter().map(booking).collect::<Option<Vec<_>>>();
                 let mut bookings = bookings.filter(|_| response.next_page_token.is_empty())?;
                 bookings.sort_unstable();
-                shown(response.as_of, |as_of| Outcome::Agenda { bookings, as_of })
+                read_outcome(response.as_of, |as_of| Outcome::Agenda { bookings, as_of })
             })
         }
         _ => return Outcome::Unfit { code: None },
@@ -209,14 +213,14 @@ pub(crate) async fn agenda_of(
 pub(crate) async fn record_of(cluster: &Cluster, record: Id) -> Result<Option<(u32, Option<u64>)>, Error> {
     let request = v1::GetRecordRequest { read: Some(LINEARIZABLE), record_id: record.to_wire(), version: 0 };
     match cluster.get_record(request).await {
-        Ok(response) => Ok(response.head.map(|head| (head.version, number(&response.document)))),
+        Ok(response) => Ok(response.head.map(|head| (head.version, document_number(&response.document)))),
         Err(Error::NotFound(_)) => Ok(None),
         Err(error) => Err(error),
     }
 }
 
 /// Builds the outcome of a read, and wraps it in `Forecast` if the node marks the response as provisional.
-fn shown(wire_value: Option<v1::AsOf>, answer: impl FnOnce(AsOf) -> Outcome) -> Option<Outcome> {
+fn read_outcome(wire_value: Option<v1::AsOf>, answer: impl FnOnce(AsOf) -> Outcome) -> Option<Outcome> {
     let wire_value = wire_value?;
     let outcome = answer(AsOf { index: wire_value.index, node: wire_value.node_id });
     Some(if wire_value.provisional { Outcome::Forecast(Box::new(outcome)) } else { outcome })
@@ -243,11 +247,11 @@ fn booking(wire_value: &v1::Appointment) -> Option<Booking> {
         end_ms: slot.end_ms,
     };
     let stage = match wire_value.state() {
-        v1::AppointmentState::Booked => Stage::Booked,
-        v1::AppointmentState::Arrived => Stage::Arrived,
-        v1::AppointmentState::Closed => Stage::Closed,
-        v1::AppointmentState::Cancelled => Stage::Cancelled,
-        v1::AppointmentState::NoShow => Stage::NoShow,
+        v1::AppointmentState::Booked => BookingState::Booked,
+        v1::AppointmentState::Arrived => BookingState::Arrived,
+        v1::AppointmentState::Closed => BookingState::Closed,
+        v1::AppointmentState::Cancelled => BookingState::Cancelled,
+        v1::AppointmentState::NoShow => BookingState::NoShow,
         v1::AppointmentState::Unspecified => return None,
     };
     Some(Booking {
@@ -262,18 +266,18 @@ fn booking(wire_value: &v1::Appointment) -> Option<Booking> {
 /// The kind of every document. The rules read this field, so it is never encrypted. A planted bug puts patient data here, to
 /// prove that the checks find plaintext in the log.
 fn kind() -> &'static str {
-    if planted(Bug::ContentNotSealed) { NEEDLE } else { "Observation" }
+    if planted(Bug::ContentNotSealed) { PLAINTEXT_MARKER } else { "Observation" }
 }
 
 fn document(value: u64) -> Bytes {
     Bytes::from(format!(
-        "{{\"resourceType\":\"Observation\",\"id\":\"{MARK}{value:016x}\",\"note\":\"{NEEDLE} {}\"}}",
+        "{{\"resourceType\":\"Observation\",\"id\":\"{MARK}{value:016x}\",\"note\":\"{PLAINTEXT_MARKER} {}\"}}",
         "sem intercorrências; ".repeat(6)
     ))
 }
 
 /// The number in a document of this workload; `None` for any other bytes.
-pub(crate) fn number(document: &[u8]) -> Option<u64> {
+pub(crate) fn document_number(document: &[u8]) -> Option<u64> {
     let text = std::str::from_utf8(document).ok()?;
     let digits = text.split_once(MARK)?.1.get(..16)?;
     let value = u64::from_str_radix(digits, 16).ok()?;
@@ -288,13 +292,13 @@ mod tests {
     fn document_yields_its_number_unless_a_byte_is_changed() {
         for value in [0, 7, u64::MAX] {
             let bytes = document(value);
-            assert_eq!(number(&bytes), Some(value));
+            assert_eq!(document_number(&bytes), Some(value));
             for at in 0..bytes.len() {
                 let mut other = bytes.to_vec();
                 other[at] ^= 1;
-                assert_ne!(number(&other), Some(value), "{at}");
+                assert_ne!(document_number(&other), Some(value), "{at}");
             }
         }
-        assert_eq!(number(b""), None);
+        assert_eq!(document_number(b""), None);
     }
 }

@@ -1,13 +1,14 @@
 //! The first help page: the daily commands for `-h`, and all commands under headings for `--help`.
 
 use clap::Command;
-use plantao_message::Phrase;
-use plantao_text::Lang;
-use plantao_text_help::groups::{self, Group};
+use plantao_messages::Lang;
+use plantao_messages_help::groups;
+use plantao_messages_help::groups::CommandGroup;
+use plantao_text::Phrase;
 
 const DAILY: &str = "todo status monthly logs restart support backup undo computer member person explain";
 
-const GROUPS: [Group; 7] = [
+const GROUPS: [CommandGroup; 7] = [
     (Phrase("help-check"), "todo status top health doctor events history logs support notice outbox pending digest"),
     (Phrase("help-recover"), "monthly backup computer undo drill compliance copies quorum runbook"),
     (Phrase("help-lead"), "switchover failback failover pause resume node maintenance"),
@@ -33,7 +34,7 @@ mod tests {
 
     #[test]
     fn each_command_is_in_one_group_and_the_daily_ones_fit_a_screen() {
-        let root = crate::help::pages(Lang::PtBr);
+        let root = crate::help::help_tree(Lang::PtBr);
         let mut grouped = Vec::from_iter(GROUPS.iter().flat_map(|(_, names)| names.split(' ')));
         let mut all = Vec::from_iter(root.get_subcommands().map(Command::get_name));
         grouped.sort_unstable();

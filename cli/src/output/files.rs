@@ -1,8 +1,8 @@
 //! Files that a command hands to a person: signed reports, and new files with patients' data.
 
-use crate::failure::{Failure, chain};
+use crate::failure::{Failure, error_chain};
 use plantao_client::Id;
-use plantao_message::Phrase;
+use plantao_text::Phrase;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -10,23 +10,23 @@ use std::path::{Path, PathBuf};
 
 /// Writes a report, its signature and the cluster's key as `NAME.json`, `NAME.json.sig` and `NAME.json.pub`. Returns the paths.
 pub(crate) fn write_signed(directory: &Path, name: &str, contents: [&[u8]; 3]) -> Result<[String; 3], Failure> {
-    fs::create_dir_all(directory).map_err(unwritten(directory))?;
+    fs::create_dir_all(directory).map_err(write_failure(directory))?;
     let paths = ["", ".sig", ".pub"].map(|ending| directory.join(format!("{name}.json{ending}")));
     for (path, bytes) in paths.iter().zip(contents) {
-        fs::write(path, bytes).map_err(unwritten(path))?;
+        fs::write(path, bytes).map_err(write_failure(path))?;
     }
     Ok(paths.map(|path| path.display().to_string()))
 }
 
-pub(crate) fn unwritten(path: &Path) -> impl FnOnce(io::Error) -> Failure {
+pub(crate) fn write_failure(path: &Path) -> impl FnOnce(io::Error) -> Failure {
     move |source| Failure::WriteFile { path: path.to_owned(), source }
 }
 
-/// The file of `--to`, readable only by its owner. It has a hidden name until [`Self::keep`], and dropping it removes that name.
+/// The file of `--to`, readable only by its owner. It has a hidden name until [`Self::persist`], and dropping it removes that name.
 #[derive(Debug)]
 pub(crate) struct NewFile {
     file: File,
-    hidden: PathBuf,
+    temporary_path: PathBuf,
     path: PathBuf,
 }
 
@@ -34,34 +34,38 @@ impl NewFile {
     /// Refuses a name that is taken, so that the command fails before it reads anything.
     pub(crate) fn create(path: &Path) -> Result<Self, Failure> {
         if path.symlink_metadata().is_ok() {
-            return Err(taken());
+            return Err(name_taken_failure());
         }
-        let id = Id::random().map_err(|error| Failure::Work { why: chain(&error) })?;
-        let hidden = path.with_file_name(format!(".plantao-{id}.part"));
-        let file =
-            OpenOptions::new().write(true).create_new(true).mode(0o600).open(&hidden).map_err(unwritten(path))?;
-        Ok(Self { file, hidden, path: path.to_owned() })
+        let id = Id::random().map_err(|error| Failure::Other { why: error_chain(&error) })?;
+        let temporary_path = path.with_file_name(format!(".plantao-{id}.part"));
+        let file = OpenOptions::new()
+            .write(true)
+            .create_new(true)
+            .mode(0o600)
+            .open(&temporary_path)
+            .map_err(write_failure(path))?;
+        Ok(Self { file, temporary_path, path: path.to_owned() })
     }
 
     /// A second handle, for a writer on another thread.
     pub(crate) fn writer(&self) -> Result<File, Failure> {
-        self.file.try_clone().map_err(unwritten(&self.path))
+        self.file.try_clone().map_err(write_failure(&self.path))
     }
 
-    /// As [`Self::keep`], for content that is in memory.
-    pub(crate) fn keep_with(mut self, bytes: &[u8]) -> Result<String, Failure> {
-        self.file.write_all(bytes).map_err(unwritten(&self.path))?;
-        self.keep()
+    /// As [`Self::persist`], for content that is in memory.
+    pub(crate) fn write_and_persist(mut self, bytes: &[u8]) -> Result<String, Failure> {
+        self.file.write_all(bytes).map_err(write_failure(&self.path))?;
+        self.persist()
     }
 
     /// Gives the finished file its name, and returns that name.
-    pub(crate) fn keep(self) -> Result<String, Failure> {
-        self.file.sync_all().map_err(unwritten(&self.path))?;
+    pub(crate) fn persist(self) -> Result<String, Failure> {
+        self.file.sync_all().map_err(write_failure(&self.path))?;
         // Unlike a rename, a hard link never replaces a file. The file systems of most USB drives have no hard links.
-        match fs::hard_link(&self.hidden, &self.path) {
+        match fs::hard_link(&self.temporary_path, &self.path) {
             Ok(()) => {}
-            Err(_) if self.path.symlink_metadata().is_ok() => return Err(taken()),
-            Err(_) => fs::rename(&self.hidden, &self.path).map_err(unwritten(&self.path))?,
+            Err(_) if self.path.symlink_metadata().is_ok() => return Err(name_taken_failure()),
+            Err(_) => fs::rename(&self.temporary_path, &self.path).map_err(write_failure(&self.path))?,
         }
         Ok(self.path.display().to_string())
     }
@@ -70,11 +74,11 @@ impl NewFile {
 impl Drop for NewFile {
     fn drop(&mut self) {
         // After a rename this name is gone already.
-        let _ = fs::remove_file(&self.hidden);
+        let _ = fs::remove_file(&self.temporary_path);
     }
 }
 
-fn taken() -> Failure {
+fn name_taken_failure() -> Failure {
     Failure::BadValue { field: "--to", why: Phrase("cli-file-already-exists").to_string() }
 }
 
@@ -95,8 +99,8 @@ mod tests {
         assert_eq!(count(), 0);
 
         let (first, second) = (NewFile::create(&path).unwrap(), NewFile::create(&path).unwrap());
-        first.keep_with(b"first").unwrap();
-        assert!(matches!(second.keep_with(b"second"), Err(Failure::BadValue { .. })));
+        first.write_and_persist(b"first").unwrap();
+        assert!(matches!(second.write_and_persist(b"second"), Err(Failure::BadValue { .. })));
         assert!(matches!(NewFile::create(&path), Err(Failure::BadValue { .. })));
         assert_eq!((fs::read(&path).unwrap(), count()), (b"first".to_vec(), 1));
         assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);

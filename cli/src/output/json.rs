@@ -3,18 +3,18 @@
 //! `-o json` prints one document. `-o jsonl` prints one line per item, and repeats the report's head fields in each line.
 
 use super::{Items, Report, SCHEMA_VERSION};
-use crate::escape;
 use crate::exit::USAGE_EXIT;
 use crate::failure::Failure;
-use crate::names::Subject;
-use crate::told::FailureMessage;
-use crate::when;
-use plantao_message::code;
+use crate::output::escape;
+use crate::output::failure_message::FailureMessage;
+use crate::session::names::RefusalSubject;
+use crate::time;
+use plantao_messages::Lang;
 use plantao_proto::public::v1::{AsOf, Consistency};
-use plantao_text::Lang;
+use plantao_text::code;
 use serde_json::{Map, Value, json};
 
-fn opening(report: &Report) -> Map<String, Value> {
+fn document_header(report: &Report) -> Map<String, Value> {
     let mut document = Map::new();
     document.insert("schema_version".to_owned(), SCHEMA_VERSION.into());
     document.insert("kind".to_owned(), report.kind.into());
@@ -24,7 +24,7 @@ fn opening(report: &Report) -> Map<String, Value> {
 
 /// Renders the whole report, indented, with a line break at the end.
 pub(crate) fn document(report: &Report) -> String {
-    let mut document = opening(report);
+    let mut document = document_header(report);
     match &report.items {
         Items::One(key, value) => document.insert((*key).to_owned(), value.clone()),
         Items::Many(key, values) => document.insert((*key).to_owned(), values.clone().into()),
@@ -37,7 +37,7 @@ pub(crate) fn document(report: &Report) -> String {
 /// Renders one line for each item of the report.
 pub(crate) fn lines(report: &Report) -> String {
     let line = |key: &str, value: &Value| {
-        let mut document = opening(report);
+        let mut document = document_header(report);
         document.insert(key.to_owned(), value.clone());
         escape::json(&Value::Object(document).to_string()) + "\n"
     };
@@ -56,7 +56,7 @@ pub(crate) fn lines(report: &Report) -> String {
 
 /// Renders a failure as one line, which is the last line that a failing command writes to standard error.
 pub(crate) fn failure(failure: &Failure) -> String {
-    let told = FailureMessage::of(failure, Lang::En, &Subject::default());
+    let told = FailureMessage::new(failure, Lang::En, &RefusalSubject::default());
     let mut document = json!({
         "schema_version": SCHEMA_VERSION,
         "message_type": "exit_error",
@@ -66,9 +66,9 @@ pub(crate) fn failure(failure: &Failure) -> String {
         "why": told.why,
         "help": told.now,
     });
-    if let Failure::Unknown { request_id, not_after_ms, .. } = failure {
+    if let Failure::UnknownOutcome { request_id, not_after_ms, .. } = failure {
         document["request_id"] = request_id.as_str().into();
-        document["not_after"] = when::rfc3339(*not_after_ms).into();
+        document["not_after"] = time::rfc3339(*not_after_ms).into();
     }
     escape::json(&document.to_string())
 }
@@ -95,7 +95,7 @@ pub(crate) fn as_of(as_of: Option<&AsOf>) -> Value {
     as_of.map_or(Value::Null, |as_of| {
         let mut value = json!({
             "index": as_of.index,
-            "time": when::rfc3339(as_of.time_ms),
+            "time": time::rfc3339(as_of.time_ms),
             "consistency": match as_of.consistency() {
                 Consistency::Local => "local",
                 Consistency::Linearizable | Consistency::Unspecified => "linearizable",

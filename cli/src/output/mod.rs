@@ -2,18 +2,19 @@
 //!
 //! Results go to the standard output, everything else to the standard error, so that a pipe never mixes them.
 
+pub(crate) mod escape;
+pub(crate) mod failure_message;
 pub(crate) mod files;
 pub(crate) mod json;
 pub(crate) mod pages;
 pub(crate) mod table;
 
-use crate::escape;
 use crate::failure::Failure;
-use crate::names::Subject;
-use crate::told::FailureMessage;
+use crate::output::failure_message::FailureMessage;
+use crate::session::names::RefusalSubject;
 use indicatif::{ProgressBar, ProgressStyle};
-use plantao_message::{Phrase, Text};
-use plantao_text::Lang;
+use plantao_messages::Lang;
+use plantao_text::{Phrase, Text};
 use serde_json::{Map, Value};
 use std::io::{self, IsTerminal, Write};
 pub(crate) use table::{Cell, Column, Table, Tone};
@@ -103,7 +104,7 @@ impl Style {
 
 /// Writes results and messages.
 #[derive(Debug)]
-pub(crate) struct Out {
+pub(crate) struct Output {
     pub(crate) format: Format,
     /// The language of output for people.
     pub(crate) lang: Lang,
@@ -113,10 +114,10 @@ pub(crate) struct Out {
     pub(crate) quiet: bool,
 }
 
-impl Out {
+impl Output {
     /// Prints a result to the standard output.
-    pub(crate) fn report(&self, report: &Report) -> Result<(), Failure> {
-        self.raw(self.render(report).as_bytes())
+    pub(crate) fn print_report(&self, report: &Report) -> Result<(), Failure> {
+        self.write_raw(self.render(report).as_bytes())
     }
 
     /// Renders a result without printing it.
@@ -132,7 +133,7 @@ impl Out {
     }
 
     /// Writes bytes to the standard output exactly.
-    pub(crate) fn raw(&self, bytes: &[u8]) -> Result<(), Failure> {
+    pub(crate) fn write_raw(&self, bytes: &[u8]) -> Result<(), Failure> {
         let mut stdout = io::stdout().lock();
         stdout.write_all(bytes).and_then(|()| stdout.flush()).map_err(|error| match error.kind() {
             io::ErrorKind::BrokenPipe => Failure::OutputClosed,
@@ -140,52 +141,52 @@ impl Out {
         })
     }
 
-    /// As [`Self::raw`], but returns the I/O error itself and does not flush.
+    /// As [`Self::write_raw`], but returns the I/O error itself and does not flush.
     pub(crate) fn bytes(&self, bytes: &[u8]) -> io::Result<()> {
         io::stdout().lock().write_all(bytes)
     }
 
     /// Prints a message for people on standard error.
-    pub(crate) fn note(&self, say: &Text) {
-        self.remark(&self.lang.say(say));
+    pub(crate) fn print_note(&self, say: &Text) {
+        self.print_remark(&self.lang.say(say));
     }
 
-    /// As [`Self::note`], for a message that is already translated.
-    pub(crate) fn remark(&self, text: &str) {
+    /// As [`Self::print_note`], for a message that is already translated.
+    pub(crate) fn print_remark(&self, text: &str) {
         if !self.quiet {
-            self.line(text);
+            self.print_stderr(text);
         }
     }
 
     /// A bar on the standard error, if that is a terminal.
-    pub(crate) fn progress(&self, total: u64, template: &str) -> ProgressBar {
+    pub(crate) fn progress_bar(&self, total: u64, template: &str) -> ProgressBar {
         let bar = if self.quiet { ProgressBar::hidden() } else { ProgressBar::new(total) };
         bar.with_style(ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar()))
     }
 
     /// Prints a line on standard error. A write error is ignored, because there is nowhere to report it.
-    pub(crate) fn line(&self, text: &str) {
+    pub(crate) fn print_stderr(&self, text: &str) {
         let _ = writeln!(io::stderr().lock(), "{}", escape::lines(text));
     }
 
     /// Prints a failure on standard error, as one line of JSON if the output format is JSON.
-    pub(crate) fn failure(&self, failure: &Failure) {
-        self.failure_about(failure, &Subject::default());
+    pub(crate) fn print_failure(&self, failure: &Failure) {
+        self.print_failure_about(failure, &RefusalSubject::default());
     }
 
-    /// As [`Self::failure`], with the names of the failure's subject.
-    pub(crate) fn failure_about(&self, failure: &Failure, subject: &Subject) {
+    /// As [`Self::print_failure`], with the names of the failure's subject.
+    pub(crate) fn print_failure_about(&self, failure: &Failure, subject: &RefusalSubject) {
         match failure {
             Failure::OutputClosed => {}
-            failure if self.format.is_json() => self.line(&json::failure(failure)),
-            failure => self.line(&told(failure, self.lang, subject)),
+            failure if self.format.is_json() => self.print_stderr(&json::failure(failure)),
+            failure => self.print_stderr(&format_failure(failure, self.lang, subject)),
         }
     }
 }
 
 /// Formats a failure as `error PLT-1204: what`, then the cause and the advice, each on its own line.
-pub(crate) fn told(failure: &Failure, lang: Lang, subject: &Subject) -> String {
-    let FailureMessage { what, why, now } = FailureMessage::of(failure, lang, subject);
+pub(crate) fn format_failure(failure: &Failure, lang: Lang, subject: &RefusalSubject) -> String {
+    let FailureMessage { what, why, now } = FailureMessage::new(failure, lang, subject);
     let [error, because, then] =
         [Phrase("cli-error"), Phrase("cli-why"), Phrase("cli-what-now")].map(|phrase| lang.word(phrase));
     let mut text = format!("{error} PLT-{:04}: {what}", failure.code());
@@ -197,6 +198,6 @@ pub(crate) fn told(failure: &Failure, lang: Lang, subject: &Subject) -> String {
 }
 
 /// Returns the context's label for a title, unless it only repeats the cluster's name.
-pub(crate) fn label_beside(network: &str, label: &str) -> String {
-    if label == network { String::new() } else { format!(" · {label}") }
+pub(crate) fn title_label(cluster_name: &str, label: &str) -> String {
+    if label == cluster_name { String::new() } else { format!(" · {label}") }
 }

@@ -2,8 +2,8 @@
 
 use super::{Column, Items, Report, Table};
 use crate::failure::Failure;
-use plantao_message::Phrase;
-pub(crate) use plantao_text::runbook::Page;
+pub(crate) use plantao_messages::runbook::RunbookPage;
+use plantao_text::Phrase;
 use serde_json::{Map, Value, json};
 use std::fs;
 use std::io::{self, Write};
@@ -13,7 +13,12 @@ use std::path::{Path, PathBuf};
 ///
 /// # Errors
 /// Fails if the directory cannot be created, or a file cannot be written.
-pub(crate) fn write(kind: &'static str, directory: &Path, pages: &[Page], force: bool) -> Result<Report, Failure> {
+pub(crate) fn write(
+    kind: &'static str,
+    directory: &Path,
+    pages: &[RunbookPage],
+    force: bool,
+) -> Result<Report, Failure> {
     fs::create_dir_all(directory).map_err(|source| Failure::WriteFile { path: directory.to_owned(), source })?;
     let paths: Vec<PathBuf> = pages.iter().map(|page| directory.join(&page.file)).collect();
     if let Some(path) = paths.iter().find(|path| !force && path.symlink_metadata().is_ok()) {
@@ -35,16 +40,17 @@ pub(crate) fn write(kind: &'static str, directory: &Path, pages: &[Page], force:
 }
 
 /// Reports the paths of pages that are in `directory`.
-pub(crate) fn report(kind: &'static str, directory: &Path, pages: &[Page]) -> Report {
+pub(crate) fn report(kind: &'static str, directory: &Path, pages: &[RunbookPage]) -> Report {
     let paths: Vec<PathBuf> = pages.iter().map(|page| directory.join(&page.file)).collect();
-    let table = |path: &PathBuf, page: &Page| vec![path.display().to_string().into(), page.title.as_str().into()];
-    let item = |path: &PathBuf, page: &Page| json!({ "file": path.display().to_string(), "title": page.title });
+    let table =
+        |path: &PathBuf, page: &RunbookPage| vec![path.display().to_string().into(), page.title.as_str().into()];
+    let item = |path: &PathBuf, page: &RunbookPage| json!({ "file": path.display().to_string(), "title": page.title });
     Report {
         kind,
         head: Map::from_iter([("directory".to_owned(), Value::String(directory.display().to_string()))]),
         items: Items::Many("pages", paths.iter().zip(pages).map(|(path, page)| item(path, page)).collect()),
         table: Table::new(
-            vec![Column::of(Phrase("file")), Column::of(Phrase("content"))],
+            vec![Column::left(Phrase("file")), Column::left(Phrase("content"))],
             paths.iter().zip(pages).map(|(path, page)| table(path, page)).collect(),
         ),
     }
@@ -55,13 +61,13 @@ pub(crate) fn report(kind: &'static str, directory: &Path, pages: &[Page]) -> Re
 mod tests {
     use super::*;
 
-    fn page(file: &str, text: &str) -> Page {
-        Page { file: file.into(), title: "t".into(), text: text.into() }
+    fn page(file: &str, text: &str) -> RunbookPage {
+        RunbookPage { file: file.into(), title: "t".into(), text: text.into() }
     }
 
     /// Somebody may have written a telephone number into a page by hand.
     #[test]
-    fn a_page_that_is_there_is_replaced_only_when_asked_and_else_nothing_is_written() {
+    fn existing_page_blocks_all_writes_unless_forced() {
         let directory = tempfile::tempdir().unwrap();
         let out = directory.path().join("a/b");
         write("runbook", &out, &[page("one.md", "1"), page("two.md", "2")], false).unwrap();

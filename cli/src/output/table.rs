@@ -9,12 +9,12 @@
 //! ```
 
 use super::Style;
-use crate::escape;
+use crate::output::escape;
 use comfy_table::CellAlignment;
 use comfy_table::presets::NOTHING;
-use plantao_message::Phrase;
+use plantao_messages::Lang;
 use plantao_proto::provisional::is_provisional;
-use plantao_text::Lang;
+use plantao_text::Phrase;
 
 /// The status that a cell expresses. Colour only repeats what the text says.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -43,7 +43,7 @@ impl Cell {
     }
 
     fn for_people(&self, lang: Lang) -> String {
-        let text = escape::shown(&self.text);
+        let text = escape::sanitize(&self.text);
         if self.tone == Tone::Provisional {
             format!("{text} ({})", lang.word(Phrase("outbox-provisional")))
         } else {
@@ -69,7 +69,7 @@ pub(crate) struct Column {
 
 impl Column {
     /// Creates a left-aligned column.
-    pub(crate) const fn of(head: Phrase) -> Self {
+    pub(crate) const fn left(head: Phrase) -> Self {
         Self { head, wide: false, right: false }
     }
 
@@ -105,7 +105,7 @@ impl Table {
     pub(crate) fn pairs(lang: Lang, fields: Vec<(Phrase, Cell)>) -> Self {
         let rows = fields.into_iter().map(|(word, cell)| vec![lang.word(word).into(), cell]).collect();
         Self {
-            columns: vec![Column::of(Phrase("what")), Column::of(Phrase("value"))],
+            columns: vec![Column::left(Phrase("what")), Column::left(Phrase("value"))],
             rows,
             pairs: true,
             ..Self::default()
@@ -115,7 +115,7 @@ impl Table {
     /// Renders the titles and rows as TSV, with every column.
     pub(crate) fn tsv(&self, lang: Lang) -> String {
         let heads = self.columns.iter().map(|column| lang.word(column.head).to_owned()).collect::<Vec<_>>();
-        let rows = self.rows.iter().map(|row| row.iter().map(|cell| escape::shown(&cell.text)).collect::<Vec<_>>());
+        let rows = self.rows.iter().map(|row| row.iter().map(|cell| escape::sanitize(&cell.text)).collect::<Vec<_>>());
         std::iter::once(heads).chain(rows).map(|row| row.join("\t") + "\n").collect()
     }
 
@@ -141,7 +141,7 @@ impl Table {
         let lines: Vec<String> =
             if grid.is_empty() && self.rows.is_empty() && self.pairs { Vec::new() } else { grid.lines().collect() };
         let mut text = String::new();
-        let title = self.title.as_deref().map(escape::shown);
+        let title = self.title.as_deref().map(escape::sanitize);
         // `lines` pads every line to the same width, which is what the frame needs.
         let width = lines
             .first()
@@ -174,7 +174,7 @@ impl Table {
             text.push_str(&format!("╰{}╯\n", "─".repeat(width + 2)));
         }
         for line in &self.footer {
-            text.push_str(&escape::shown(line));
+            text.push_str(&escape::sanitize(line));
             text.push('\n');
         }
         text

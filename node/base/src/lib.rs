@@ -5,6 +5,6 @@
 pub mod clock;
 pub mod config;
 pub mod entropy;
-pub mod machine;
 pub mod memory;
+pub mod procfs;
 pub mod work;

@@ -7,11 +7,11 @@
 //! Worker::start(queue)   everything of one queue, in order ─► a thread of its own
 //! ```
 //! A simulation has one thread and its own clock. There both forms run inline as tasks
-//! (`plantao_client_core::work::run_inline`) and take no time.
+//! (`plantao_net::system::work::run_inline`) and take no time.
 
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
-use plantao_client_core::work::is_inline;
+use plantao_net::system::work::is_inline;
 use std::any::Any;
 use std::cell::Cell;
 use std::io;
@@ -28,15 +28,15 @@ use tokio::task::{AbortHandle, JoinError, JoinHandle, JoinSet};
 
 /// A task's result with its type erased. Tokio compiles its task code again for each task type. Erasure leaves only two types, at
 /// the cost of a few small allocations per task.
-type Erased = Box<dyn Any + Send>;
+type ErasedResult = Box<dyn Any + Send>;
 
 /// As [`tokio::spawn`], with less code to compile.
 pub fn spawn<T: Send + 'static>(future: impl Future<Output = T> + Send + 'static) -> TaskHandle<T> {
-    TaskHandle::new(spawn_erased(Box::pin(future.map(|result| Box::new(result) as Erased))))
+    TaskHandle::new(spawn_erased(Box::pin(future.map(|result| Box::new(result) as ErasedResult))))
 }
 
 #[inline(never)]
-fn spawn_erased(future: BoxFuture<'static, Erased>) -> JoinHandle<Erased> {
+fn spawn_erased(future: BoxFuture<'static, ErasedResult>) -> JoinHandle<ErasedResult> {
     tokio::spawn(future)
 }
 
@@ -46,19 +46,19 @@ pub fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) ->
 }
 
 #[inline(never)]
-fn blocking_erased(work: Box<dyn FnOnce() -> Erased + Send>) -> JoinHandle<Erased> {
-    plantao_client_core::work::blocking(work)
+fn blocking_erased(work: Box<dyn FnOnce() -> ErasedResult + Send>) -> JoinHandle<ErasedResult> {
+    plantao_net::system::work::blocking(work)
 }
 
 /// A future for the result of a spawned task. Dropping the handle does not cancel the task.
 #[derive(Debug)]
 pub struct TaskHandle<T> {
-    task: JoinHandle<Erased>,
+    task: JoinHandle<ErasedResult>,
     result: PhantomData<fn() -> T>,
 }
 
 impl<T> TaskHandle<T> {
-    fn new(task: JoinHandle<Erased>) -> Self {
+    fn new(task: JoinHandle<ErasedResult>) -> Self {
         Self { task, result: PhantomData }
     }
 
@@ -118,7 +118,7 @@ pub async fn may_block_throughout<T>(mut future: BoxFuture<'_, T>) -> T {
 }
 
 /// Sleeps for `time`, so that other threads get the CPU. Call it only where blocking is allowed. A simulation does not sleep.
-pub fn rest(time: Duration) {
+pub fn sleep_blocking(time: Duration) {
     if !is_inline() {
         std::thread::sleep(time);
     }
@@ -135,9 +135,9 @@ pub fn blocking_future<T: Send + 'static>(future: impl Future<Output = T> + Send
 
 /// A thread that processes one queue until all its senders are gone. Cheap to clone.
 #[derive(Clone, Debug)]
-pub struct Worker(Arc<Mutex<Option<ThreadHandle<()>>>>);
+pub struct QueueWorker(Arc<Mutex<Option<ThreadHandle<()>>>>);
 
-impl Worker {
+impl QueueWorker {
     /// Starts the thread. `work` receives between one and `group_max` queued items at a time, and must empty the vector.
     ///
     /// # Errors

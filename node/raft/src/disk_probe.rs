@@ -10,34 +10,34 @@ use std::time::{Duration, Instant};
 use tokio::time::sleep;
 
 /// Each probe writes one block, which makes 170 MB a day.
-const PROBE_EVERY: Duration = Duration::from_secs(2);
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const PROBE_INTERVAL: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Probes the disk through `file`, and logs when it stops and starts working.
 pub async fn probe_disk(file: PathBuf, consensus: Consensus) {
     let probing = async {
         let timer = consensus.disk_timer();
         for count in 1..=usize::MAX {
-            let (write, file) = (timer.begin(), file.clone());
+            let (write, file) = (timer.begin_write(), file.clone());
             let written = blocking(move || probe(&file)).await;
             drop(write);
             timer.set_probe_failed(matches!(written, Ok(Err(_))));
             timer.note_probe(written.ok().and_then(Result::ok).unwrap_or_default());
             // The first few probes run back to back, so that one slow sync at the start raises no alarm.
             if count >= SLOW_PROBES_MIN {
-                sleep(PROBE_EVERY).await;
+                sleep(PROBE_INTERVAL).await;
             }
         }
     };
     let logging = async {
         let mut logged = None;
         loop {
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
             // `disk_space_monitor` logs a full disk.
             let fault = consensus.disk_fault(consensus.node()).filter(|fault| *fault != DiskFault::Full);
             match fault {
                 _ if fault == logged => {}
-                Some(fault) => tracing::error!(code = "PLT-2308", "the disk of this node's data {}", fault.verb()),
+                Some(fault) => tracing::error!(code = "PLT-2308", "the disk of this node's data {}", fault.describe()),
                 None => tracing::info!("the disk of this node's data works again"),
             }
             logged = fault;

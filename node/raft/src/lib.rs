@@ -7,6 +7,6 @@
 
 pub mod consensus;
 pub mod disk_probe;
-pub mod disk_space;
+pub mod disk_space_monitor;
 pub mod peer;
 pub mod transport;

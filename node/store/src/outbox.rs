@@ -9,9 +9,9 @@
 //! request costs a second sync. In return, damage loses at most one request, and `cp` can rescue the rest.
 
 use crate::chunks::FileObserver;
-use crate::storage::fs::{self, FsError, TEMPORARY_SUFFIX, failed};
-use plantao_domain::planted::{Bug, planted};
-use plantao_domain::{ClusterTime, RequestId};
+use crate::storage::fs::{self, FsError, TEMPORARY_SUFFIX, io_error};
+use plantao_node_rules::base::planted::{Bug, planted};
+use plantao_node_rules::{ClusterTime, RequestId};
 use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -29,12 +29,12 @@ const DAMAGED_SUFFIX: &str = ".damaged";
 
 /// The name of a file in an outbox.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Name {
+pub enum OutboxFileName {
     Request { position: u32, request: RequestId },
     Part { request: RequestId, number: u32 },
 }
 
-impl Name {
+impl OutboxFileName {
     /// Parses a file name. Returns `None` if it is not the name of a request or a part.
     pub fn parse(text: &str) -> Option<Self> {
         let name = match text.rsplit_once('.')? {
@@ -57,7 +57,7 @@ impl Name {
     }
 }
 
-impl std::fmt::Display for Name {
+impl std::fmt::Display for OutboxFileName {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Request { position, request } => write!(f, "{position:010}-{request}.request"),
@@ -68,9 +68,9 @@ impl std::fmt::Display for Name {
 
 /// The state of the mirror: not configured, complete, or possibly missing files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Mirror {
+pub enum MirrorState {
     None,
-    Whole,
+    InSync,
     Failing,
 }
 
@@ -96,26 +96,26 @@ impl OutboxFiles {
         }
     }
 
-    pub fn mirror(&self) -> Mirror {
+    pub fn mirror(&self) -> MirrorState {
         match self.mirror {
-            None => Mirror::None,
-            Some(_) if self.is_mirror_failing.load(Ordering::Relaxed) => Mirror::Failing,
-            Some(_) => Mirror::Whole,
+            None => MirrorState::None,
+            Some(_) if self.is_mirror_failing.load(Ordering::Relaxed) => MirrorState::Failing,
+            Some(_) => MirrorState::InSync,
         }
     }
 
     /// Copies in the files that only the mirror has, and returns all names in order. No write may run concurrently.
-    pub fn load(&self) -> Result<BTreeSet<Name>, FsError> {
+    pub fn load(&self) -> Result<BTreeSet<OutboxFileName>, FsError> {
         self.directories().for_each(remove_half_written);
         let mut own = list(&self.directory)?;
         let Some(mirror) = &self.mirror else { return Ok(own) };
-        let Some(theirs) = self.track_mirror_result(make_mirror(mirror).and_then(|()| list(mirror))) else {
+        let Some(mirrored) = self.track_mirror_result(make_mirror(mirror).and_then(|()| list(mirror))) else {
             return Ok(own);
         };
-        if !own.is_subset(&theirs) {
+        if !own.is_subset(&mirrored) {
             self.is_mirror_failing.store(true, Ordering::Relaxed);
         }
-        for name in theirs.difference(&own.clone()) {
+        for name in mirrored.difference(&own.clone()) {
             if let Some(bytes) = self.track_mirror_result(read(mirror, &name.to_string())) {
                 fs::create_dir_durably(&self.directory)?;
                 self.write_in(&self.directory, &name.to_string(), &bytes)?;
@@ -129,19 +129,19 @@ impl OutboxFiles {
     pub fn resync_mirror(&self) -> bool {
         let Some(mirror) = &self.mirror else { return false };
         let failures = self.mirror_failures.load(Ordering::Relaxed);
-        let mend = || {
-            let theirs = make_mirror(mirror).and_then(|()| list(mirror))?;
+        let resync = || {
+            let mirrored = make_mirror(mirror).and_then(|()| list(mirror))?;
             let own = list(&self.directory)?;
-            for name in own.difference(&theirs).map(Name::to_string) {
+            for name in own.difference(&mirrored).map(OutboxFileName::to_string) {
                 // Skip an unreadable file. Either its request was delivered meanwhile, or reading the request will report the
                 // damage.
                 let Ok(bytes) = read(&self.directory, &name) else { continue };
                 self.write_in(mirror, MIRROR_COPY_TEMPORARY, &bytes)?;
                 fs::rename_durably(&mirror.join(MIRROR_COPY_TEMPORARY), &mirror.join(name))?;
             }
-            Ok(!theirs.is_subset(&own))
+            Ok(!mirrored.is_subset(&own))
         };
-        let has_more = self.track_mirror_result(mend());
+        let has_more = self.track_mirror_result(resync());
         if self.mirror_failures.load(Ordering::Relaxed) == failures {
             self.is_mirror_failing.store(false, Ordering::Relaxed);
         }
@@ -149,7 +149,7 @@ impl OutboxFiles {
     }
 
     /// Returns when the file is durable in the directory, and in the mirror unless the mirror fails.
-    pub fn write(&self, name: Name, bytes: &[u8]) -> Result<(), FsError> {
+    pub fn write(&self, name: OutboxFileName, bytes: &[u8]) -> Result<(), FsError> {
         self.write_named(&name.to_string(), bytes)
     }
 
@@ -157,20 +157,20 @@ impl OutboxFiles {
     ///
     /// # Errors
     /// Fails if a copy that may be good is unreadable at the moment, for example because of its permissions.
-    pub fn read<T>(&self, name: Name, open: impl Fn(Vec<u8>) -> Option<T>) -> Result<Option<T>, FsError> {
-        let mut passing = None;
+    pub fn read<T>(&self, name: OutboxFileName, open: impl Fn(Vec<u8>) -> Option<T>) -> Result<Option<T>, FsError> {
+        let mut transient_error = None;
         for directory in self.directories() {
             match read(directory, &name.to_string()).map(&open) {
-                Ok(Some(opened)) => return Ok(Some(opened)),
-                Err(error) if !is_permanent(&error) => passing = Some(error),
+                Ok(Some(decoded)) => return Ok(Some(decoded)),
+                Err(error) if !is_permanent(&error) => transient_error = Some(error),
                 Ok(None) | Err(_) => {}
             }
         }
-        passing.map_or(Ok(None), Err)
+        transient_error.map_or(Ok(None), Err)
     }
 
     /// Deletes a file without a sync. If a crash brings a delivered request back, it has its result and is deleted again.
-    pub fn remove(&self, name: Name) {
+    pub fn remove(&self, name: OutboxFileName) {
         for directory in self.directories() {
             // If the deletion fails, the next start deletes the file.
             let _ = std::fs::remove_file(directory.join(name.to_string()));
@@ -178,11 +178,11 @@ impl OutboxFiles {
     }
 
     /// Renames a damaged request and its parts, so that they are kept but never loaded again.
-    pub fn set_aside(&self, damaged: Name) {
+    pub fn set_aside(&self, damaged: OutboxFileName) {
         for directory in self.directories() {
             let parts = list(directory).unwrap_or_default().into_iter();
-            let parts =
-                parts.filter(|name| matches!(name, Name::Part { request, .. } if *request == damaged.request()));
+            let parts = parts
+                .filter(|name| matches!(name, OutboxFileName::Part { request, .. } if *request == damaged.request()));
             for name in parts.chain([damaged]) {
                 let _ = std::fs::rename(
                     directory.join(name.to_string()),
@@ -193,7 +193,7 @@ impl OutboxFiles {
     }
 
     /// Returns a file's modification time, by this server's clock.
-    pub fn written_at(&self, name: Name) -> Option<ClusterTime> {
+    pub fn written_at(&self, name: OutboxFileName) -> Option<ClusterTime> {
         let modified = std::fs::metadata(self.directory.join(name.to_string())).ok()?.modified().ok()?;
         ClusterTime::from_millis(modified.duration_since(std::time::UNIX_EPOCH).ok()?.as_millis().try_into().ok()?)
     }
@@ -218,7 +218,7 @@ impl OutboxFiles {
     /// Whether the directory or the mirror holds a request. Needs no key.
     pub fn has_requests(&self) -> bool {
         let mut names = self.directories().filter_map(|directory| list(directory).ok()).flatten();
-        names.any(|name| matches!(name, Name::Request { .. }))
+        names.any(|name| matches!(name, OutboxFileName::Request { .. }))
     }
 
     fn directories(&self) -> impl Iterator<Item = &Path> {
@@ -237,17 +237,17 @@ impl OutboxFiles {
     fn write_in(&self, directory: &Path, name: &str, bytes: &[u8]) -> Result<(), FsError> {
         let temporary = directory.join(format!("{name}{TEMPORARY_SUFFIX}"));
         let path = directory.join(name);
-        let observe = |tell: &dyn Fn(&dyn FileObserver)| self.observer.as_deref().into_iter().for_each(tell);
+        let observe = |notify: &dyn Fn(&dyn FileObserver)| self.observer.as_deref().into_iter().for_each(notify);
         let mut options = std::fs::OpenOptions::new();
         let opened = options.write(true).create(true).truncate(true).mode(0o600).open(&temporary);
-        let mut file = opened.map_err(failed("create", &temporary))?;
+        let mut file = opened.map_err(io_error("create", &temporary))?;
         observe(&|observer| observer.created(&temporary));
-        file.write_all(bytes).map_err(failed("write", &temporary))?;
+        file.write_all(bytes).map_err(io_error("write", &temporary))?;
         if !planted(Bug::OutboxNotSynced) {
-            file.sync_data().map_err(failed("sync", &temporary))?;
+            file.sync_data().map_err(io_error("sync", &temporary))?;
             observe(&|observer| observer.file_synced(&temporary));
         }
-        std::fs::rename(&temporary, &path).map_err(failed("rename", &temporary))?;
+        std::fs::rename(&temporary, &path).map_err(io_error("rename", &temporary))?;
         observe(&|observer| observer.renamed(&temporary, &path));
         fs::sync_dir(directory)?;
         observe(&|observer| observer.directory_synced(directory));
@@ -284,14 +284,14 @@ fn make_mirror(mirror: &Path) -> Result<(), FsError> {
     if mirror.parent().is_some_and(Path::is_dir) { fs::create_dir_durably(mirror) } else { fs::sync_dir(mirror) }
 }
 
-fn list(directory: &Path) -> Result<BTreeSet<Name>, FsError> {
+fn list(directory: &Path) -> Result<BTreeSet<OutboxFileName>, FsError> {
     let entries = match std::fs::read_dir(directory) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(BTreeSet::new()),
-        entries => entries.map_err(failed("read", directory))?,
+        entries => entries.map_err(io_error("read", directory))?,
     };
     let mut names = BTreeSet::new();
     for entry in entries {
-        names.extend(Name::parse(&entry.map_err(failed("read", directory))?.file_name().to_string_lossy()));
+        names.extend(OutboxFileName::parse(&entry.map_err(io_error("read", directory))?.file_name().to_string_lossy()));
     }
     Ok(names)
 }
@@ -299,7 +299,8 @@ fn list(directory: &Path) -> Result<BTreeSet<Name>, FsError> {
 /// Deletes temporary files. Their writes were never acknowledged.
 fn remove_half_written(directory: &Path) {
     for entry in std::fs::read_dir(directory).into_iter().flatten().flatten() {
-        if entry.file_name().to_string_lossy().strip_suffix(TEMPORARY_SUFFIX).and_then(Name::parse).is_some() {
+        if entry.file_name().to_string_lossy().strip_suffix(TEMPORARY_SUFFIX).and_then(OutboxFileName::parse).is_some()
+        {
             let _ = std::fs::remove_file(entry.path());
         }
     }
@@ -310,17 +311,17 @@ fn remove_half_written(directory: &Path) {
 mod tests {
     use super::*;
 
-    fn request(position: u32) -> Name {
-        Name::Request { position, request: RequestId::from_bytes([7; 16]) }
+    fn request(position: u32) -> OutboxFileName {
+        OutboxFileName::Request { position, request: RequestId::from_bytes([7; 16]) }
     }
 
     #[test]
     fn only_canonical_outbox_file_names_are_parsed() {
-        let part = Name::Part { request: RequestId::from_bytes([7; 16]), number: 3 };
+        let part = OutboxFileName::Part { request: RequestId::from_bytes([7; 16]), number: 3 };
         for name in [request(42), part] {
-            assert_eq!(Name::parse(&name.to_string()), Some(name));
-            assert_eq!(Name::parse(&format!("{name}.damaged")), None);
-            assert_eq!(Name::parse(&format!("0{name}")), None);
+            assert_eq!(OutboxFileName::parse(&name.to_string()), Some(name));
+            assert_eq!(OutboxFileName::parse(&format!("{name}.damaged")), None);
+            assert_eq!(OutboxFileName::parse(&format!("0{name}")), None);
         }
     }
 
@@ -340,7 +341,7 @@ mod tests {
         let whole = |bytes: Vec<u8>| (bytes == b"second").then_some(());
         assert_eq!(
             (files.read(request(2), whole).unwrap(), files.position(), files.mirror()),
-            (Some(()), 2, Mirror::Whole)
+            (Some(()), 2, MirrorState::InSync)
         );
     }
 
@@ -348,7 +349,7 @@ mod tests {
     fn a_temporarily_unreadable_file_is_not_damaged_and_a_damaged_request_keeps_its_parts() {
         let root = tempfile::tempdir().unwrap();
         let files = OutboxFiles::new(root.path().to_owned(), None, None);
-        let part = Name::Part { request: request(1).request(), number: 0 };
+        let part = OutboxFileName::Part { request: request(1).request(), number: 0 };
         files.write(part, b"photograph").unwrap();
         // Nobody can open a link that leads to itself, not even root.
         std::os::unix::fs::symlink(request(1).to_string(), root.path().join(request(1).to_string())).unwrap();
@@ -366,13 +367,13 @@ mod tests {
         let files = OutboxFiles::new(root.path().join("own"), Some(mirror.clone()), None);
         files.load().unwrap();
         files.write(request(1), b"first").unwrap();
-        assert_eq!((files.mirror(), mirror.exists()), (Mirror::Failing, false));
+        assert_eq!((files.mirror(), mirror.exists()), (MirrorState::Failing, false));
 
         std::fs::create_dir(root.path().join("disk")).unwrap();
         assert!(!files.resync_mirror());
         assert_eq!(
             (files.mirror(), read(&mirror, &request(1).to_string()).unwrap()),
-            (Mirror::Whole, b"first".to_vec())
+            (MirrorState::InSync, b"first".to_vec())
         );
     }
 }

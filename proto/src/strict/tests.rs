@@ -379,7 +379,7 @@ proptest! {
     }
 
     #[test]
-    fn no_bytes_panic(which in 0..REQUESTS.len(), bytes in prop::collection::vec(any::<u8>(), 0..300)) {
+    fn checking_random_bytes_never_panics(which in 0..REQUESTS.len(), bytes in prop::collection::vec(any::<u8>(), 0..300)) {
         let _ = check(REQUESTS[which].1, &bytes, DEPTH_MAX);
     }
 }

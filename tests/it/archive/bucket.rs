@@ -1,10 +1,10 @@
 //! A copy in a bucket of a real S3 server: SeaweedFS, if `weed` is on the path.
 
-use super::{Clinic, Process};
-use plantao_client::archive::DAY_MS;
-use plantao_client::time::{parse_rfc3339, unix_ms};
+use super::{BackupFixture, Process};
+use plantao_net::archive::DAY_MS;
+use plantao_net::time::{parse_rfc3339, unix_ms};
 use plantao_test_needs::skip;
-use plantao_tests::network::text;
+use plantao_tests::cluster::text;
 use plantao_tests::wait::until;
 use std::process::{Command, Stdio};
 use std::time::SystemTime;
@@ -27,14 +27,14 @@ fn elements(xml: &str, name: &str) -> Vec<String> {
     xml.split(&format!("<{name}>")).skip(1).map(|rest| rest.split('<').next().unwrap().to_owned()).collect()
 }
 
-pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &Clinic) {
-    clinic.says(
+pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &BackupFixture) {
+    clinic.assert_prints(
         1,
         "plantao backup attach s3://cofre --lang en",
         "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set",
     );
     // Each test cluster has its own loopback addresses.
-    let host = clinic.world.network.node("cofre").public().split(':').next().unwrap().to_owned();
+    let host = clinic.world.cluster.node("cofre").public().split(':').next().unwrap().to_owned();
     std::fs::create_dir(clinic.path("s3")).unwrap();
     std::fs::write(clinic.path("s3/users.json"), USERS).unwrap();
     let mut server = Command::new("weed");
@@ -57,12 +57,13 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &Clinic) {
         )
     };
     until("the S3 server", || async {
-        let made = clinic.desk.run(&clinic.world, &curl("PUT", "cofre -H 'x-amz-bucket-object-lock-enabled: true'"));
+        let made =
+            clinic.terminal.run(&clinic.world, &curl("PUT", "cofre -H 'x-amz-bucket-object-lock-enabled: true'"));
         if made.status.success() { Ok(()) } else { Err(text(&made)) }
     })
     .await;
     let says = |code, secret: &str, command: &str, words: &str| {
-        let mut shell = clinic.desk.shell(&clinic.world, command);
+        let mut shell = clinic.terminal.shell(&clinic.world, command);
         shell.envs([
             ("AWS_ENDPOINT_URL", url.as_str()),
             ("AWS_ACCESS_KEY_ID", "chave"),
@@ -91,7 +92,7 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &Clinic) {
     let began_ms = unix_ms(SystemTime::now());
     says(0, "segredo", attach, "A cópia está em dia");
     says(1, "errado", attach, "PLT-9080");
-    clinic.status_says("o último backup em s3://cofre/rede falhou").await;
+    clinic.wait_for_status_text("o último backup em s3://cofre/rede falhou").await;
     clinic.add_records(20).await;
     let attached = says(0, "segredo", attach, "A cópia está em dia");
     assert!(attached.matches("aviso").count() == 1 && attached.contains("retenção padrão para 60 dias"), "{attached}");

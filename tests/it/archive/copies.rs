@@ -1,21 +1,21 @@
 //! `plantao backup` with disks.
 
-use super::{Clinic, RECORD_TEXT};
-use crate::cluster::machine::Disk;
+use super::{BackupFixture, RECORD_TEXT};
 use crate::cluster::quorum::commands;
+use crate::cluster::server::Tmpfs;
 use crate::support::manual::sections;
 use crate::support::world::PEOPLE;
-use plantao_client::archive::Files as _;
+use plantao_net::archive::ArchiveSource as _;
 use plantao_test_needs::skip;
-use plantao_tests::network::text;
+use plantao_tests::cluster::text;
 use plantao_tests::scan::Scanner;
 use plantao_tests::wait::until;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 /// Runs the commands of the manual's page on backups, including `sha256sum`, `openssl` and all five drills.
-pub(crate) fn the_page_works_as_printed(clinic: &Clinic) {
-    let has_openssl = clinic.desk.run(&clinic.world, "openssl version").status.success();
+pub(crate) fn backup_manual_page_works_as_printed(clinic: &BackupFixture) {
+    let has_openssl = clinic.terminal.run(&clinic.world, "openssl version").status.success();
     let page = include_str!("../../../docs/operations/backups.md");
     for command in commands(&sections(page, &["The first copy on a disk", "Drills", "Check a copy"])) {
         if command.contains("openssl") && !has_openssl {
@@ -33,7 +33,7 @@ pub(crate) fn the_page_works_as_printed(clinic: &Clinic) {
     clinic.output(0, "test ! -e centro/data/drill -a ! -e jardins/data/drill");
 }
 
-pub(crate) fn an_unchanged_run_writes_almost_nothing_and_nothing_in_clear(clinic: &Clinic) {
+pub(crate) fn an_unchanged_run_writes_almost_nothing_and_nothing_in_clear(clinic: &BackupFixture) {
     clinic.output(0, "plantao backup attach disco");
     let second = clinic.json(0, "plantao backup attach disco");
     assert!(second["written_bytes"].as_u64().unwrap() * 100 < second["copy"]["bytes"].as_u64().unwrap(), "{second}");
@@ -53,18 +53,18 @@ pub(crate) fn an_unchanged_run_writes_almost_nothing_and_nothing_in_clear(clinic
     assert!(pruned["used_chunks"] != 0 && pruned["waiting_chunks"] == 1 && pruned["removed"] == false, "{pruned}");
     clinic.output(0, &format!("rm {stray} disco/chunks/unnamed.json"));
     clinic.output(0, &format!("plantao backup forget {}", &second["copy"]["id"].as_str().unwrap()[..8]));
-    clinic.says(0, "plantao backup status", "Nenhuma cópia fora do cluster");
+    clinic.assert_prints(0, "plantao backup status", "Nenhuma cópia fora do cluster");
 }
 
-pub(crate) async fn only_operators_get_files_and_only_those_of_the_archive(clinic: &Clinic) {
-    let (certificate, key) = clinic.world.network.credentials("rede/manager/dona");
+pub(crate) async fn only_operators_get_files_and_only_those_of_the_archive(clinic: &BackupFixture) {
+    let (certificate, key) = clinic.world.cluster.credentials("rede/manager/dona");
     let manager = |words| format!("plantao --cert {} --key {} {words}", certificate.display(), key.display());
     clinic.output(0, &manager("backup status"));
     clinic.output(8, &manager("backup attach dela"));
     clinic.output(8, &manager("drill run deletion"));
-    clinic.says(1, "plantao backup attach cofre/data", "é o diretório de dados de um nó");
-    clinic.says(1, "plantao backup attach sem/disco", "PLT-9080");
-    let node = clinic.world.network.admin("centro");
+    clinic.assert_prints(1, "plantao backup attach cofre/data", "é o diretório de dados de um nó");
+    clinic.assert_prints(1, "plantao backup attach sem/disco", "PLT-9080");
+    let node = clinic.world.cluster.admin("centro");
     let series = node.flush_archive(Default::default()).await.unwrap().series;
     assert!(node.read(&format!("{series}/grant.txt")).await.unwrap().is_some());
     for path in ["identity".to_owned(), format!("{series}/../../identity")] {
@@ -72,17 +72,17 @@ pub(crate) async fn only_operators_get_files_and_only_those_of_the_archive(clini
     }
 }
 
-pub(crate) async fn a_full_disk_keeps_what_it_had(clinic: &Clinic) {
+pub(crate) async fn a_full_disk_keeps_what_it_had(clinic: &BackupFixture) {
     clinic.output(0, "mkdir pequeno");
-    let disk = match Disk::over(&clinic.path("pequeno")) {
+    let disk = match Tmpfs::over(&clinic.path("pequeno")) {
         Ok(disk) => disk,
         Err(why) => return skip(&format!("no small disk can be mounted here: {why}")),
     };
     clinic.output(0, "plantao backup attach pequeno");
     let (before, filler) = (clinic.json(0, "plantao backup verify pequeno"), disk.fill());
     clinic.add_records(20).await;
-    clinic.says(1, "plantao backup attach pequeno --lang en", "No space left");
-    clinic.says(1, &clinic.restore("pequeno/dados", "--from disco"), "No space left");
+    clinic.assert_prints(1, "plantao backup attach pequeno --lang en", "No space left");
+    clinic.assert_prints(1, &clinic.restore("pequeno/dados", "--from disco"), "No space left");
     assert_eq!(clinic.json(0, "plantao backup verify pequeno")["check"]["restore"], before["check"]["restore"]);
     std::fs::remove_file(filler).unwrap();
     clinic.output(0, "plantao backup attach pequeno");
@@ -90,57 +90,64 @@ pub(crate) async fn a_full_disk_keeps_what_it_had(clinic: &Clinic) {
 }
 
 /// The kernel's own driver is missing on many machines, so a driver in user space mounts a real FAT32 image.
-pub(crate) fn a_fat32_disk_is_refused_on_the_first_day(clinic: &Clinic) {
+pub(crate) fn a_fat32_disk_is_refused_on_the_first_day(clinic: &BackupFixture) {
     let mount = "PATH=$PATH:/usr/sbin && mkdir fat && truncate -s 64M fat.img && mkfs.vfat -F 32 fat.img && \
                  (mount -o loop fat.img fat || fusefat -o rw+ fat.img fat) >/dev/null 2>&1 && mountpoint fat";
-    if !clinic.desk.run(&clinic.world, mount).status.success() {
+    if !clinic.terminal.run(&clinic.world, mount).status.success() {
         return skip("FAT32 needs root, dosfstools, and the kernel's vfat or fusefat");
     }
-    let attached = clinic.desk.run(&clinic.world, "plantao backup attach fat --lang en");
+    let attached = clinic.terminal.run(&clinic.world, "plantao backup attach fat --lang en");
     let left = text(&clinic.output(0, "ls -A fat; umount fat"));
-    let said = text(&attached);
-    assert!(attached.status.code() == Some(1) && said.contains("FAT32") && said.contains("exFAT or ext4"), "{said}");
+    let expected_text = text(&attached);
+    assert!(
+        attached.status.code() == Some(1) && expected_text.contains("FAT32") && expected_text.contains("exFAT or ext4"),
+        "{expected_text}"
+    );
     assert_eq!(left.trim(), "");
 }
 
 /// Also covers the checks that need the recovery key.
-pub(crate) fn verify_says_what_a_restore_would_give(clinic: &Clinic) {
+pub(crate) fn verify_reports_what_a_restore_would_give(clinic: &BackupFixture) {
     clinic.output(0, "plantao backup attach conferido");
     let verify = "plantao backup verify conferido --lang en";
     for words in ["The timeline is continuous", "gives the data of", "Without the recovery key"] {
-        clinic.says(0, verify, words);
+        clinic.assert_prints(0, verify, words);
     }
     let replayed = clinic.json(0, "plantao backup verify conferido --recovery-file papel.txt");
     assert_eq!(["bookings", "images"].map(|kind| &replayed["check"]["replay"]["counts"][kind]), [6, 1], "{replayed}");
-    clinic.says(1, &format!("echo 0000 >errado.txt; {verify} --recovery-file errado.txt"), "did NOT rebuild");
+    clinic.assert_prints(1, &format!("echo 0000 >errado.txt; {verify} --recovery-file errado.txt"), "did NOT rebuild");
     for command in ["attach conferido/archive", "attach conferido/chunks/nova", "verify conferido/archive"] {
-        clinic.says(7, &format!("plantao backup {command} --lang en"), "/conferido instead");
+        clinic.assert_prints(7, &format!("plantao backup {command} --lang en"), "/conferido instead");
     }
     clinic.output(0, "test ! -e conferido/archive/archive && test ! -e conferido/chunks/nova");
-    clinic.says(9, &format!("rm -r conferido/chunks conferido/archive/*/heads/*.images && {verify}"), "chunks/lists");
-    clinic.says(9, &format!("{verify} --recovery-file papel.txt"), "chunks/");
-    clinic.says(9, "plantaod verify --from conferido --recovery-file papel.txt", "chunks/");
+    clinic.assert_prints(
+        9,
+        &format!("rm -r conferido/chunks conferido/archive/*/heads/*.images && {verify}"),
+        "chunks/lists",
+    );
+    clinic.assert_prints(9, &format!("{verify} --recovery-file papel.txt"), "chunks/");
+    clinic.assert_prints(9, "plantaod verify --from conferido --recovery-file papel.txt", "chunks/");
     clinic.output(0, "plantao backup attach conferido");
     assert_eq!(clinic.json(0, "plantaod verify --from conferido --recovery-file papel.txt")["counts"]["images"], 1);
 }
 
-pub(crate) fn a_node_replaces_a_file_that_rotted(clinic: &Clinic) {
+pub(crate) fn a_node_replaces_a_corrupt_archive_file(clinic: &BackupFixture) {
     clinic.damage("jardins/data/archive/*/snapshots/*");
     clinic.output(0, "plantao backup attach disco --node jardins");
     clinic.output(0, "plantao drill run ransomware");
 }
 
-pub(crate) async fn a_capped_copy_takes_its_time_and_survives_a_pulled_disk(clinic: &mut Clinic) {
+pub(crate) async fn a_capped_copy_takes_its_time_and_survives_a_pulled_disk(clinic: &mut BackupFixture) {
     clinic.restart("centro", &["links.bulk=archive = else 4 Mbit/s"]).await;
     let (attach, began) = ("plantao backup attach lento --node centro", Instant::now());
-    let running = clinic.desk.shell(&clinic.world, attach).stderr(Stdio::piped()).spawn().unwrap();
+    let running = clinic.terminal.shell(&clinic.world, attach).stderr(Stdio::piped()).spawn().unwrap();
     until("the first file", || async { clinic.path("lento/archive").metadata() }).await;
-    clinic.says(11, "plantao backup detach lento", "PLT-9084");
+    clinic.assert_prints(11, "plantao backup detach lento", "PLT-9084");
     clinic.output(0, "mv lento puxado");
-    let said = text(&running.wait_with_output().unwrap());
-    assert!(said.contains("o disco foi desconectado") && !clinic.path("lento").exists(), "{said}");
+    let expected_text = text(&running.wait_with_output().unwrap());
+    assert!(expected_text.contains("o disco foi desconectado") && !clinic.path("lento").exists(), "{expected_text}");
     clinic.output(0, "mv puxado lento");
-    clinic.says(7, "plantao backup detach lento", "PLT-9083");
+    clinic.assert_prints(7, "plantao backup detach lento", "PLT-9083");
     clinic.output(0, attach);
     assert!(began.elapsed() > Duration::from_secs(4), "2 MiB of images at 4 Mbit/s");
     clinic.output(0, "plantao backup verify lento");

@@ -1,23 +1,23 @@
 //! Backup disks as loop devices: missing, cloned, foreign, and plugged in by somebody who has no terminal.
 
-use crate::cluster::machine::{FAKETIME, has_faketime};
-use crate::first_day::site::{Running, Site};
+use crate::cluster::server::{FAKETIME, has_faketime};
+use crate::first_day::site::{RunningCommand, Site};
 use crate::status::alerts::{expect, mail_server};
 use plantao_client::AdminNode;
 use plantao_proto::admin::v1;
 use plantao_test_needs::{has_python, skip};
 use serde_json::Value;
 
-const ATTACH: &str = "plantao backup attach /media/cofre/plantao";
+const BACK_UP: &str = "plantao backup attach /media/cofre/plantao";
 
 /// One USB port: a loop device that takes one image at a time.
-struct Port<'a> {
+struct UsbPort<'a> {
     site: &'a Site,
     /// A link to the device while a disk is plugged in.
     link: String,
 }
 
-impl Port<'_> {
+impl UsbPort<'_> {
     fn plug(&self, image: &str) {
         self.site.run("centro", &format!("ln -s $(losetup --find --show {image}) {}", self.link));
     }
@@ -29,19 +29,19 @@ impl Port<'_> {
     /// Plugs in a disk and mounts it for one command of the operator.
     fn by_hand(&self, image: &str, command: &str) -> String {
         self.plug(image);
-        let said = self.site.run("centro", &format!("mount {} /media/cofre && {command}", self.link));
+        let expected_text = self.site.run("centro", &format!("mount {} /media/cofre && {command}", self.link));
         self.site.run("centro", "umount /media/cofre");
         self.unplug();
-        said
+        expected_text
     }
 
-    fn serve(&self, machine: &str) -> Running {
-        let flags = format!("--socket /media/{machine}.sock --mount-point /media/auto --device {}", self.link);
-        self.site.spawn(machine, &format!("exec plantao backup auto {flags}"))
+    fn serve(&self, server: &str) -> RunningCommand {
+        let flags = format!("--socket /media/{server}.sock --mount-point /media/auto --device {}", self.link);
+        self.site.spawn(server, &format!("exec plantao backup auto {flags}"))
     }
 
     /// Plugs in a disk, waits for `words` on the web page at `host`, and unplugs it. Returns whether a byte of the disk changed.
-    fn visit(&self, image: &str, host: &str, words: &str) -> bool {
+    fn plug_in_and_wait(&self, image: &str, host: &str, words: &str) -> bool {
         let (page, sum) = (format!("curl -sS http://{host}:7480/"), format!("cksum {image}"));
         let before = self.site.run("centro", &sum);
         self.plug(image);
@@ -52,23 +52,23 @@ impl Port<'_> {
     }
 }
 
-impl Drop for Port<'_> {
+impl Drop for UsbPort<'_> {
     fn drop(&mut self) {
         let clean = format!("umount /media/cofre /media/auto; losetup --detach $(readlink {0}); rm {0}", self.link);
         self.site.spawn("centro", &clean).end();
     }
 }
 
-fn port(site: &Site) -> Port<'_> {
-    Port { site, link: site.path("usb").display().to_string() }
+fn port(site: &Site) -> UsbPort<'_> {
+    UsbPort { site, link: site.path("usb").display().to_string() }
 }
 
-fn set_up(site: &mut Site, machine: &str, flags: &str) -> String {
-    let names = format!("--network clinica --name centro --authority /media/autoridade-{machine}");
+fn set_up(site: &mut Site, server: &str, flags: &str) -> String {
+    let names = format!("--network clinica --name centro --authority /media/autoridade-{server}");
     site.follow(&format!(
-        "```console\n{machine}# plantaod setup {names} --set archive.socket=/media/{machine}.sock {flags}\n```"
+        "```console\n{server}# plantaod setup {names} --set archive.socket=/media/{server}.sock {flags}\n```"
     ));
-    site.address(machine)
+    site.address(server)
 }
 
 /// Returns the cluster's known copies on this medium.
@@ -78,7 +78,7 @@ fn copies(site: &Site, medium: &str) -> Vec<Value> {
 }
 
 #[test]
-fn a_backup_goes_to_a_known_disk_and_to_nothing_that_stands_in_for_it() {
+fn a_backup_goes_only_to_a_known_disk() {
     if !has_python("socketserver") {
         return;
     }
@@ -117,11 +117,11 @@ fn a_backup_goes_to_a_known_disk_and_to_nothing_that_stands_in_for_it() {
     assert!(newest(restored.as_array().unwrap()) > newest(&before_last_update), "{restored}");
     let usb = port(&site);
     let service = usb.serve("reserva");
-    assert!(!usb.visit("a", &spare, "a TI precisa confirmar este disco"));
+    assert!(!usb.plug_in_and_wait("a", &spare, "a TI precisa confirmar este disco"));
     drop(service);
-    usb.by_hand("a", &format!("PLANTAO_CONFIG=../reserva/contexts.toml {ATTACH}"));
+    usb.by_hand("a", &format!("PLANTAO_CONFIG=../reserva/contexts.toml {BACK_UP}"));
     let _service = usb.serve("reserva");
-    assert!(usb.visit("a", &spare, "Backup concluído"));
+    assert!(usb.plug_in_and_wait("a", &spare, "Backup concluído"));
 }
 
 #[test]
@@ -136,13 +136,13 @@ fn a_disk_that_loses_a_folder_or_its_id_or_keeps_rotting_is_no_backup() {
         (port(&site), || Vec::from_iter(copies(&site, "disk").iter().map(|copy| copy["restorable"] == true)));
     usb.by_hand(
         "a",
-        &format!("{ATTACH} && for _ in 1 2; do echo x >/media/cofre/plantao/label.json && {ATTACH}; done"),
+        &format!("{BACK_UP} && for _ in 1 2; do echo x >/media/cofre/plantao/label.json && {BACK_UP}; done"),
     );
     assert!(site.run("centro", "plantao todo").contains("2 backups tiveram de substituir"));
     assert_eq!(restorable(), [true]);
 
     assert!(
-        usb.by_hand("a", &format!("echo x >/media/cofre/plantao/copy.id && {ATTACH}"))
+        usb.by_hand("a", &format!("echo x >/media/cofre/plantao/copy.id && {BACK_UP}"))
             .contains("agora conta como falho")
     );
     assert_eq!(restorable().iter().filter(|is_restorable| **is_restorable).count(), 1, "the former id has failed");
@@ -153,19 +153,27 @@ fn a_disk_that_loses_a_folder_or_its_id_or_keeps_rotting_is_no_backup() {
 }
 
 fn a_folder_is_named_and_a_missing_disk_is_refused(site: &Site) {
-    let said =
+    let expected_text =
         site.run("centro", "plantao backup attach pasta && plantao backup detach pasta && plantao backup status");
-    assert_eq!(said.matches("é uma pasta comum").count(), 2, "{said}");
-    assert!(said.contains("Nenhuma cópia fora do cluster") && !said.contains("ejetar"), "{said}");
+    assert_eq!(expected_text.matches("é uma pasta comum").count(), 2, "{expected_text}");
+    assert!(
+        expected_text.contains("Nenhuma cópia fora do cluster") && !expected_text.contains("ejetar"),
+        "{expected_text}"
+    );
     assert_eq!(copies(site, "folder")[0]["offline"], false);
 
-    let said = port(site).by_hand("a", &format!("{ATTACH} && plantao backup detach /media/cofre/plantao"));
-    assert!(said.contains("basta conectar este disco") && said.contains("Pode ejetar"), "{said}");
-    assert!(said.contains("Um teste restaurou os dados"), "{said}");
-    let said = port(site).by_hand("a", &format!("{ATTACH} && plantao todo && plantao compliance 321; true"));
+    let expected_text = port(site).by_hand("a", &format!("{BACK_UP} && plantao backup detach /media/cofre/plantao"));
     assert!(
-        !said.contains("Um teste restaurou") && said.contains("ransomware") && said.contains("todos os dados"),
-        "{said}"
+        expected_text.contains("basta conectar este disco") && expected_text.contains("Pode ejetar"),
+        "{expected_text}"
+    );
+    assert!(expected_text.contains("Um teste restaurou os dados"), "{expected_text}");
+    let expected_text = port(site).by_hand("a", &format!("{BACK_UP} && plantao todo && plantao compliance 321; true"));
+    assert!(
+        !expected_text.contains("Um teste restaurou")
+            && expected_text.contains("ransomware")
+            && expected_text.contains("todos os dados"),
+        "{expected_text}"
     );
     site.until("centro", "plantao todo | grep -c ransomware", 1, "0");
     assert!(site.run("centro", "plantao compliance 321; true").contains("o backup offline vai até"));
@@ -180,12 +188,12 @@ fn a_folder_is_named_and_a_missing_disk_is_refused(site: &Site) {
 fn a_clone_becomes_a_copy_of_its_own(site: &Site) {
     let usb = port(site);
     usb.by_hand("a", "cp -a /media/cofre/plantao clone");
-    usb.by_hand("b", &format!("cp -a clone /media/cofre/plantao && {ATTACH}"));
+    usb.by_hand("b", &format!("cp -a clone /media/cofre/plantao && {BACK_UP}"));
     assert_eq!(copies(site, "disk").len(), 2);
     // This clone has the same UUID too, and is detected only when the two disks are used alternately.
     site.run("centro", "cp b twin");
     for image in ["b", "twin", "a", "b", "twin"] {
-        usb.by_hand(image, ATTACH);
+        usb.by_hand(image, BACK_UP);
     }
     site.until("centro", r#"plantao backup status -o json | grep -c '"offline": true'"#, 0, "3");
 }
@@ -211,7 +219,7 @@ fn plugging_in_a_known_disk_starts_its_backup(site: &Site, host: &str) {
     let old = "$(echo /media/cofre/plantao/archive/node-*)/log/20200101T000000.000Z-000000000001-000000000001-00000-00000000.plt";
     usb.by_hand("a", &format!("mkdir -p $(dirname {old}) && echo x >{old} && touch -d 2020-01-01 {old}"));
     if has_faketime() {
-        let ahead = format!("LD_PRELOAD={FAKETIME} FAKETIME=+2d FAKETIME_DONT_FAKE_MONOTONIC=1 {ATTACH}");
+        let ahead = format!("LD_PRELOAD={FAKETIME} FAKETIME=+2d FAKETIME_DONT_FAKE_MONOTONIC=1 {BACK_UP}");
         assert!(usb.by_hand("a", &format!("{ahead} && test -e {old}")).contains("relógio deste computador"));
     }
     usb.by_hand(
@@ -232,7 +240,7 @@ fn plugging_in_a_known_disk_starts_its_backup(site: &Site, host: &str) {
     site.until("centro", "plantao backup status | grep -c 'ainda conectado'", 1, "0");
 
     site.run("centro", "mkfs.ext4 -qF -U $(blkid -p -s UUID -o value a) foreign");
-    assert!(!usb.visit("foreign", host, "O backup falhou"), "it has only the UUID of a known disk");
+    assert!(!usb.plug_in_and_wait("foreign", host, "O backup falhou"), "it has only the UUID of a known disk");
     drop(service);
     usb.by_hand("a", &format!("test ! -e {old} && test -z \"$(find /media/cofre/plantao -user root)\""));
 }
@@ -244,16 +252,20 @@ fn a_second_disk_that_does_not_mount_gets_an_e_mail_of_its_own(site: &Site, host
     site.run("centro", "debugfs -w -R 'feature FEATURE_I31' b");
     let usb = port(site);
     let _service = usb.serve("centro");
-    assert!(!usb.visit("b", host, "O backup falhou"));
+    assert!(!usb.plug_in_and_wait("b", host, "O backup falhou"));
     expect(site, "falhou", "dona dona");
 }
 
 fn a_restore_holds_e_mail_and_names_its_own_flags(site: &Site) {
     let copy = "/media/ensaio --recovery-file papel.txt";
     let restore = format!("plantaod restore --lang pt-br --set node.data_dir=$PWD/restaurado --from {copy}");
-    let said = site.run("centro", &restore);
-    assert!(said.contains("o e-mail está retido") && said.contains("real-cluster"), "{said}");
+    let expected_text = site.run("centro", &restore);
+    assert!(
+        expected_text.contains("o e-mail está retido") && expected_text.contains("real-cluster"),
+        "{expected_text}"
+    );
     let setup = "plantaod setup --network clinica --name centro --host 10.0.0.9 --authority /media/outra";
-    let said = site.until("cedo", &format!("{setup} --restore {copy} --at '2020-01-01 08:00'"), 2, "com --restore");
-    assert!(!said.contains("--from"), "{said}");
+    let expected_text =
+        site.until("cedo", &format!("{setup} --restore {copy} --at '2020-01-01 08:00'"), 2, "com --restore");
+    assert!(!expected_text.contains("--from"), "{expected_text}");
 }

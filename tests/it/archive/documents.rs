@@ -1,8 +1,8 @@
 //! Documents from the command line: stored once, withdrawn or removed, and found again in an archive.
 
-use super::Clinic;
+use super::BackupFixture;
 use crate::support::gallery::{self, MIB};
-use crate::support::world::{SOFTWARE, code, id};
+use crate::support::world::{SOFTWARE, id, refusal_code};
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
 use plantao_client::Id;
@@ -19,11 +19,11 @@ fn pdf(seed: u8, bytes: usize) -> Bytes {
     content.into()
 }
 
-impl Clinic {
+impl BackupFixture {
     /// Builds a command line with the certificate of the clinic's software. The default certificate is an operator's, which
     /// cannot read documents.
     fn as_software(&self, words: &str) -> String {
-        let ((certificate, key), node) = (self.world.network.credentials(SOFTWARE), self.world.network.node("centro"));
+        let ((certificate, key), node) = (self.world.cluster.credentials(SOFTWARE), self.world.cluster.node("centro"));
         format!("plantao --cert {} --key {} --endpoint {} {words}", certificate.display(), key.display(), node.public())
     }
 
@@ -43,25 +43,25 @@ impl Clinic {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_network_keeps_documents() {
-    let mut clinic = Clinic::start(&["archive.interval=1s"]).await;
+async fn documents_are_stored_withdrawn_and_restored() {
+    let mut clinic = BackupFixture::start(&["archive.interval=1s"]).await;
     let report = a_patients_document_is_stored_once_and_is_no_image(&clinic).await;
     let contract = only_a_units_document_is_removed(&clinic, report).await;
-    reception_opens_only_signed_terms(&clinic, report).await;
+    reception_opens_only_signed_consent_forms(&clinic, report).await;
     a_withdrawn_image_leaves_the_list_and_is_kept(&clinic);
     documents_come_back_from_an_archive(&clinic, report, contract).await;
     a_document_whose_node_is_killed_exists_once(&mut clinic).await;
 }
 
-async fn a_patients_document_is_stored_once_and_is_no_image(clinic: &Clinic) -> Id {
+async fn a_patients_document_is_stored_once_and_is_no_image(clinic: &BackupFixture) -> Id {
     let (of_patient, content) = (format!("--patient {}", clinic.world.patients[0]), pdf(1, 2 * MIB));
     let report = clinic.put("laudo.pdf", &content, &of_patient);
     let again = clinic.json(0, &clinic.as_software(&format!("file put laudo.pdf {of_patient}")));
     assert_eq!([&again["file"]["outcome"], &again["file"]["id"]], ["unchanged", &report.to_string()]);
     clinic.output(0, &clinic.as_software(&format!("file get {report} --out copia.pdf && cmp laudo.pdf copia.pdf")));
     clinic.output(1, &clinic.as_software(&format!("file get {report} --out copia.pdf")));
-    gallery::reads_back(&clinic.world, report, &content, &["centro", "jardins"]).await;
-    gallery::protected(&clinic.world, report).await;
+    gallery::assert_reads_back(&clinic.world, report, &content, &["centro", "jardins"]).await;
+    gallery::wait_for_off_site_copy(&clinic.world, report).await;
     assert_eq!(clinic.listed(&of_patient, "name"), ["laudo.pdf"]);
     assert_eq!(
         clinic.json(0, &clinic.as_software(&format!("image list {of_patient}")))["images"].as_array().unwrap().len(),
@@ -69,35 +69,35 @@ async fn a_patients_document_is_stored_once_and_is_no_image(clinic: &Clinic) -> 
     );
 
     fs::write(clinic.path("rosto.png"), gallery::png(8)).unwrap();
-    clinic.says(2, &clinic.as_software(&format!("file put rosto.png {of_patient}")), "PLT-1313");
+    clinic.assert_prints(2, &clinic.as_software(&format!("file put rosto.png {of_patient}")), "PLT-1313");
     report
 }
 
-async fn only_a_units_document_is_removed(clinic: &Clinic, report: Id) -> Id {
+async fn only_a_units_document_is_removed(clinic: &BackupFixture, report: Id) -> Id {
     // Two files that agree in kind, date and size are two documents.
     let flags = "--unit centro --kind contract --date '2026-01-05 09:00'";
     let (contract, other) =
         (clinic.put("aluguel.pdf", &pdf(2, 900), flags), clinic.put("luz.pdf", &pdf(3, 900), flags));
-    gallery::protected(&clinic.world, contract).await;
+    gallery::wait_for_off_site_copy(&clinic.world, contract).await;
     let refused = wire::RemoveFileRequest { header: None, file_id: report.to_wire() };
-    assert_eq!(code(clinic.world.through("centro").remove_file(refused).await), 1311);
+    assert_eq!(refusal_code(clinic.world.client_of("centro").remove_file(refused).await), 1311);
 
     clinic.output(0, &clinic.as_software(&format!("file remove {contract}")));
     clinic.output(0, &clinic.as_software(&format!("file remove {other}")));
-    clinic.says(8, &clinic.as_software(&format!("file get {contract} --out -")), "PLT-1310");
+    clinic.assert_prints(8, &clinic.as_software(&format!("file get {contract} --out -")), "PLT-1310");
     clinic.output(0, &clinic.as_software(&format!("file restore {contract}")));
     assert_eq!(clinic.listed("--unit centro", "name"), ["aluguel.pdf"]);
     assert_eq!(clinic.listed("--unit centro --withdrawn", "name"), ["luz.pdf"]);
     contract
 }
 
-async fn reception_opens_only_signed_terms(clinic: &Clinic, report: Id) {
+async fn reception_opens_only_signed_consent_forms(clinic: &BackupFixture, report: Id) {
     let patient = clinic.world.patients[0];
     fs::write(clinic.path("termo.pdf"), pdf(4, 100_000)).unwrap();
     let grant = clinic.as_software(&format!("consent grant --patient {patient} --unit centro --purpose treatment"));
     let consent = clinic.json(0, &format!("{grant} --from '2026-01-05 09:00' --term termo.pdf"));
 
-    let reception = clinic.world.network.client("centro/reception/balcao", &["centro"]);
+    let reception = clinic.world.cluster.client("centro/reception/balcao", &["centro"]);
     let request =
         wire::ListFilesRequest { of: Some(Of::DocumentsOfPatientId(patient.to_wire())), ..Default::default() };
     let files: Vec<wire::File> = reception.files(request).try_collect().await.unwrap();
@@ -108,18 +108,18 @@ async fn reception_opens_only_signed_terms(clinic: &Clinic, report: Id) {
     assert!(gallery::get(&reception, gallery::read_request(report)).await.is_err());
 }
 
-fn a_withdrawn_image_leaves_the_list_and_is_kept(clinic: &Clinic) {
+fn a_withdrawn_image_leaves_the_list_and_is_kept(clinic: &BackupFixture) {
     let (of_patient, image) = (format!("--patient {}", clinic.world.patients[0]), clinic.image.0);
     clinic.output(0, &clinic.as_software(&format!("file withdraw {image} --reason 'paciente errado'")));
     assert_eq!(
         clinic.json(0, &clinic.as_software(&format!("image list {of_patient}")))["images"],
         serde_json::json!([])
     );
-    clinic.says(8, &clinic.as_software(&format!("image get {image}")), "PLT-1310");
+    clinic.assert_prints(8, &clinic.as_software(&format!("image get {image}")), "PLT-1310");
     assert_eq!(clinic.listed(&format!("{of_patient} --withdrawn"), "reason"), ["paciente errado"]);
 }
 
-async fn documents_come_back_from_an_archive(clinic: &Clinic, report: Id, contract: Id) {
+async fn documents_come_back_from_an_archive(clinic: &BackupFixture, report: Id, contract: Id) {
     clinic.flush().await;
     clinic.output(0, "plantao backup attach disco");
     clinic.output(0, "plantaod extract --from disco --recovery-file papel.txt --out tudo");
@@ -128,12 +128,12 @@ async fn documents_come_back_from_an_archive(clinic: &Clinic, report: Id, contra
         &format!("cmp laudo.pdf tudo/documents/{report}.pdf && cmp aluguel.pdf tudo/documents/{contract}.pdf"),
     );
     assert_eq!(fs::read(clinic.path(&format!("tudo/withdrawn/{}.dcm", clinic.image.0))).unwrap(), clinic.image.1);
-    clinic.says(0, "cat tudo/withdrawn.csv", "paciente errado");
+    clinic.assert_prints(0, "cat tudo/withdrawn.csv", "paciente errado");
     let drill = clinic.json(0, "plantao drill run ransomware --from disco");
     assert!(drill.to_string().contains(r#""compared":3"#), "the report, the contract and the term: {drill}");
 }
 
-async fn a_document_whose_node_is_killed_exists_once(clinic: &mut Clinic) {
+async fn a_document_whose_node_is_killed_exists_once(clinic: &mut BackupFixture) {
     let (patient, content) = (clinic.world.patients[1], pdf(5, 25 * MIB));
     let document = NewDocument {
         id: id(),
@@ -145,7 +145,7 @@ async fn a_document_whose_node_is_killed_exists_once(clinic: &mut Clinic) {
         name: "exame.pdf".to_owned(),
         remarks: String::new(),
     };
-    let (both, half_sent) = (clinic.world.network.client(SOFTWARE, &["centro", "jardins"]), Notify::new());
+    let (both, half_sent) = (clinic.world.cluster.client(SOFTWARE, &["centro", "jardins"]), Notify::new());
     let tell = |progress| {
         if matches!(progress, Progress::Sent { bytes } if bytes >= 10 * MIB as u64) {
             half_sent.notify_one();
@@ -154,11 +154,11 @@ async fn a_document_whose_node_is_killed_exists_once(clinic: &mut Clinic) {
     let options = PutOptions::default();
     let killing = async {
         half_sent.notified().await;
-        clinic.world.network.kill("centro").await;
+        clinic.world.cluster.kill("centro").await;
     };
     let (stored, ()) = tokio::join!(both.put_document(&document, Arc::new(content.clone()), &options, tell), killing);
     assert!(is_new(&stored.unwrap()));
-    gallery::reads_back(&clinic.world, document.id, &content, &["jardins"]).await;
+    gallery::assert_reads_back(&clinic.world, document.id, &content, &["jardins"]).await;
     let request =
         wire::ListFilesRequest { of: Some(Of::DocumentsOfPatientId(patient.to_wire())), ..Default::default() };
     assert_eq!(both.files(request).try_collect::<Vec<_>>().await.unwrap().len(), 1);

@@ -1,23 +1,23 @@
 //! Drills that fail, and drills that start automatically.
 
-use super::Clinic;
-use crate::cluster::machine::{FAKETIME, has_faketime};
+use super::BackupFixture;
+use crate::cluster::server::{FAKETIME, has_faketime};
 use plantao_proto::admin::v1::{DrillScenario, StartDrillRequest};
 use plantao_tests::wait::until_within;
 use std::time::Duration;
 
-pub(crate) fn without_a_copy_there_is_no_ransomware_drill(clinic: &Clinic) {
-    clinic.says(7, "plantao drill run ransomware", "PLT-2655");
-    clinic.says(5, "plantao drill run deletion --node cofre", "PLT-2001");
+pub(crate) fn without_a_copy_there_is_no_ransomware_drill(clinic: &BackupFixture) {
+    clinic.assert_prints(7, "plantao drill run ransomware", "PLT-2655");
+    clinic.assert_prints(5, "plantao drill run deletion --node cofre", "PLT-2001");
     assert_eq!(clinic.json(10, "plantao drill list --overdue")["scenarios"].as_array().unwrap().len(), 5);
 }
 
-pub(crate) async fn a_drill_tells_an_old_copy_and_a_damaged_one(clinic: &Clinic) {
+pub(crate) async fn a_drill_reports_stale_and_damaged_backups(clinic: &BackupFixture) {
     clinic.output(0, "plantao backup attach disco && cp -r disco podre");
     let chunk = clinic.damage("podre/chunks/??/*");
-    clinic.says(9, "plantao backup verify podre", &chunk);
-    clinic.says(9, "plantao drill run ransomware --from podre", &chunk);
-    clinic.status_says("(ransomware) não recuperou os dados").await;
+    clinic.assert_prints(9, "plantao backup verify podre", &chunk);
+    clinic.assert_prints(9, "plantao drill run ransomware --from podre", &chunk);
+    clinic.wait_for_status_text("(ransomware) não recuperou os dados").await;
 
     clinic.output(0, "plantao backup attach podre --verify");
     clinic.add_records(20).await;
@@ -25,7 +25,7 @@ pub(crate) async fn a_drill_tells_an_old_copy_and_a_damaged_one(clinic: &Clinic)
         scenario: DrillScenario::Ransomware.into(),
         copy: clinic.path("podre").display().to_string(),
     };
-    let nodes = ["centro", "jardins"].map(|name| clinic.world.network.admin(name));
+    let nodes = ["centro", "jardins"].map(|name| clinic.world.cluster.admin(name));
     let begun = futures_util::future::join_all(nodes.iter().map(|node| node.start_drill(request.clone()))).await;
     let numbers: Vec<u32> = begun.iter().flatten().map(|begun| begun.number).collect();
     assert!(numbers.len() == 1 && format!("{begun:?}").contains("1741"), "never two at once: {begun:?}");
@@ -34,27 +34,27 @@ pub(crate) async fn a_drill_tells_an_old_copy_and_a_damaged_one(clinic: &Clinic)
     assert_eq!(lacks, [(0, false), (20, true), (0, false)]);
 }
 
-pub(crate) async fn a_month_later_drills_run_by_themselves_and_the_disk_is_missed(clinic: &mut Clinic) {
+pub(crate) async fn a_month_later_drills_run_by_themselves_and_the_disk_is_missed(clinic: &mut BackupFixture) {
     if !has_faketime() {
         return;
     }
     clinic.output(0, "plantao pki issue --dir autoridade --out longo --name longo --role operator --days 90");
-    let tool = |words| format!("plantao --cert longo/longo.crt --key longo/longo.key {words}");
+    let cli = |words| format!("plantao --cert longo/longo.crt --key longo/longo.key {words}");
     // 06:10 UTC is ten past three in São Paulo.
     let ahead = 34 * 86_400 - jiff::Timestamp::now().as_second() % 86_400 + 6 * 3_600 + 600;
     let words =
         ["env", &format!("LD_PRELOAD={FAKETIME}"), &format!("FAKETIME=+{ahead}"), "FAKETIME_DONT_FAKE_MONOTONIC=1"];
-    clinic.world.network.kill_all().await;
-    clinic.world.network.set(&["drills.rto_goal=0s"]);
+    clinic.world.cluster.kill_all().await;
+    clinic.world.cluster.set_settings(&["drills.rto_goal=0s"]);
     for name in ["centro", "jardins", "cofre"] {
-        clinic.world.network.start_through(name, &words);
-        clinic.world.network.run_node(name).await;
+        clinic.world.cluster.set_wrapper(name, &words);
+        clinic.world.cluster.run_node(name).await;
     }
     until_within(Duration::from_secs(180), "the monthly drills", || async {
-        let overdue = clinic.desk.run(&clinic.world, &tool("drill list --overdue"));
+        let overdue = clinic.terminal.run(&clinic.world, &cli("drill list --overdue"));
         if overdue.status.success() { Ok(()) } else { Err(overdue) }
     })
     .await;
-    clinic.says(0, &tool("drill list"), "fora da meta");
-    clinic.says(0, &tool("status"), "disco não é atualizada há 3");
+    clinic.assert_prints(0, &cli("drill list"), "fora da meta");
+    clinic.assert_prints(0, &cli("status"), "disco não é atualizada há 3");
 }

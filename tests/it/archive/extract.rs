@@ -1,26 +1,26 @@
 //! `plantaod extract`: for people, for `plantao import`, and from copies that no node could start on.
 
-use super::{Clinic, RECORD_TEXT, START};
+use super::{BackupFixture, RECORD_TEXT, START};
 use crate::clinic::undo::{amend, shift};
 use crate::support::world::{DAY, PEOPLE, PROGRAM, SOFTWARE};
-use plantao_node_local::local_network::NodeSpec;
-use plantao_tests::network::Network;
+use plantao_node_local::local_cluster::NodeSpec;
+use plantao_tests::cluster::TestCluster;
 
-pub(crate) async fn an_extract_is_imported_into_another_network(clinic: &mut Clinic) {
-    let software = clinic.world.through("centro");
+pub(crate) async fn an_extract_is_imported_into_another_cluster(clinic: &mut BackupFixture) {
+    let software = clinic.world.client_of("centro");
     shift(&software, clinic.bookings[0], 1, clinic.world.jardins.slot(1, START + DAY, 30)).await;
     amend(&software, clinic.record).await;
-    clinic.world.network.digests_agree().await;
+    clinic.world.cluster.digests_agree().await;
     // Copy each file at a different moment, as a backup program would.
     clinic.output(0, "mkdir copia && cp -a cofre/data/log copia");
     clinic.add_records(20).await;
-    clinic.world.network.digests_agree().await;
-    clinic.world.network.stop("cofre").await;
+    clinic.world.cluster.digests_agree().await;
+    clinic.world.cluster.stop("cofre").await;
     clinic.output(
         0,
         "cp -a cofre/data lacuna && rm -r lacuna/log && cp -a lacuna/. copia && cp -a cofre/data/log lacuna",
     );
-    clinic.world.network.run_node("cofre").await;
+    clinic.world.cluster.run_node("cofre").await;
     let extract = |from: &str| {
         let data = clinic.path(from);
         format!(
@@ -28,25 +28,29 @@ pub(crate) async fn an_extract_is_imported_into_another_network(clinic: &mut Cli
             data.display()
         )
     };
-    clinic.says(0, &extract("copia"), "3 patients, 6 bookings");
-    clinic.says(0, &format!("cat de-copia/patients/{}", clinic.world.patients[0]), PEOPLE[0].0);
-    clinic.says(0, &format!("cat de-copia/records/{}.v1", clinic.record), RECORD_TEXT);
+    clinic.assert_prints(0, &extract("copia"), "3 patients, 6 bookings");
+    clinic.assert_prints(0, &format!("cat de-copia/patients/{}", clinic.world.patients[0]), PEOPLE[0].0);
+    clinic.assert_prints(0, &format!("cat de-copia/records/{}.v1", clinic.record), RECORD_TEXT);
     assert_eq!(std::fs::read(clinic.path(&format!("de-copia/images/{}.dcm", clinic.image.0))).unwrap(), clinic.image.1);
 
-    let other = Network::start(PROGRAM, vec![NodeSpec::unit("norte"), NodeSpec::unit("sul")], &[]).await;
+    let other = TestCluster::start(PROGRAM, vec![NodeSpec::unit("norte"), NodeSpec::unit("sul")], &[]).await;
     let ((certificate, key), roots) = (other.credentials(SOFTWARE), other.roots());
-    let tool = format!(
+    let cli = format!(
         "plantao --ca {} --cert {} --key {} --endpoint {}",
         roots.display(),
         certificate.display(),
         key.display(),
         other.node("norte").public()
     );
-    clinic.desk.asks_until_done(&clinic.world, &format!("{tool} import de-copia")).await;
-    let day = &plantao_client::time::format_rfc3339(START + DAY).unwrap()[..10];
-    clinic.says(0, &format!("{tool} agenda list --unit jardins --day {day} -o json"), &clinic.bookings[0].to_string());
-    clinic.says(0, &format!("{tool} patient find --cpf {}", PEOPLE[0].1), PEOPLE[0].0);
-    merges_and_purposes_come_back(clinic, other, &tool).await;
+    clinic.terminal.run_with_retries(&clinic.world, &format!("{cli} import de-copia")).await;
+    let day = &plantao_net::time::format_rfc3339(START + DAY).unwrap()[..10];
+    clinic.assert_prints(
+        0,
+        &format!("{cli} agenda list --unit jardins --day {day} -o json"),
+        &clinic.bookings[0].to_string(),
+    );
+    clinic.assert_prints(0, &format!("{cli} patient find --cpf {}", PEOPLE[0].1), PEOPLE[0].0);
+    merges_and_purposes_come_back(clinic, other, &cli).await;
 
     // Remove the rows, and leave a gap in the log from which they would be rebuilt.
     clinic.output(0, "rm -r lacuna/state lacuna/snapshots");
@@ -55,11 +59,11 @@ pub(crate) async fn an_extract_is_imported_into_another_network(clinic: &mut Cli
     let mut bytes = std::fs::read(&log).unwrap();
     bytes[200_000..210_000].fill(1);
     std::fs::write(log, bytes).unwrap();
-    clinic.says(9, &extract("lacuna"), "of the log");
+    clinic.assert_prints(9, &extract("lacuna"), "of the log");
 }
 
 /// Imports a merge and an image-only consent, extracts them with a recovery key that Notepad saved, and imports them again.
-async fn merges_and_purposes_come_back(clinic: &Clinic, mut other: Network, tool: &str) {
+async fn merges_and_purposes_come_back(clinic: &BackupFixture, mut other: TestCluster, cli: &str) {
     let patient = |id: &str, more: &str| {
         let unit = r#""managingOrganization":{"reference":"Organization/centro"}"#;
         format!(r#"{{"resourceType":"Patient","id":"{id}","name":[{{"text":"Helena"}}],{unit}{more}}}"#) + "\n"
@@ -68,26 +72,29 @@ async fn merges_and_purposes_come_back(clinic: &Clinic, mut other: Network, tool
     std::fs::create_dir(clinic.path("unidos")).unwrap();
     std::fs::write(clinic.path("unidos/patients.ndjson"), patient("de-novo", link) + &patient("helena", "")).unwrap();
     for _ in 0..2 {
-        clinic.output(0, &format!("{tool} import unidos"));
+        clinic.output(0, &format!("{cli} import unidos"));
     }
-    clinic.says(0, &format!("{tool} undo plan --patient helena --at '2026-01-01 08:00'"), "--undo");
-    clinic.output(0, &format!("{tool} patient merge de-novo --into helena --undo --yes"));
-    clinic.says(3, &format!("{tool} import unidos"), "PLT-9127");
-    clinic.output(0, &format!("{tool} patient merge de-novo --into helena --yes"));
+    clinic.assert_prints(0, &format!("{cli} undo plan --patient helena --at '2026-01-01 08:00'"), "--undo");
+    clinic.output(0, &format!("{cli} patient merge de-novo --into helena --undo --yes"));
+    clinic.assert_prints(3, &format!("{cli} import unidos"), "PLT-9127");
+    clinic.output(0, &format!("{cli} patient merge de-novo --into helena --yes"));
     let grant = "consent grant --patient helena --unit centro --purpose marketing --from '2026-01-05 09:00' --document termo.txt";
     std::fs::write(clinic.path("termo.txt"), "termo").unwrap();
-    clinic.output(0, &format!("{tool} {grant}"));
+    clinic.output(0, &format!("{cli} {grant}"));
 
     let refusal =
         r#"{"resourceType":"Consent","id":"nao","status":"rejected","patient":{"reference":"Patient/helena"}}"#;
     std::fs::write(clinic.path("recusa.json"), refusal).unwrap();
-    clinic.says(3, &format!("{tool} import recusa.json"), "PLT-9075");
+    clinic.assert_prints(3, &format!("{cli} import recusa.json"), "PLT-9075");
 
     other.digests_agree().await;
     other.stop("sul").await;
-    let paper = format!("\u{feff}{}.\r\n", std::fs::read_to_string(other.recovery()).unwrap().trim());
-    std::fs::write(clinic.path("notepad.txt"), paper.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>())
-        .unwrap();
+    let recovery_key = format!("\u{feff}{}.\r\n", std::fs::read_to_string(other.recovery()).unwrap().trim());
+    std::fs::write(
+        clinic.path("notepad.txt"),
+        recovery_key.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>(),
+    )
+    .unwrap();
     let config = other.node("sul").config().to_owned();
     clinic
         .output(0, &format!("plantaod extract --config {} --recovery-file notepad.txt --out de-sul", config.display()));
@@ -99,7 +106,7 @@ async fn merges_and_purposes_come_back(clinic: &Clinic, mut other: Network, tool
     consent["id"] = "copia".into();
     std::fs::write(clinic.path("termo/records.ndjson"), format!("{consent}\n")).unwrap();
     other.run_node("sul").await;
-    clinic.desk.asks_until_done(&clinic.world, &format!("{tool} import termo")).await;
-    clinic.output(0, &format!("{tool} consent list --patient helena -o jsonl >termos"));
+    clinic.terminal.run_with_retries(&clinic.world, &format!("{cli} import termo")).await;
+    clinic.output(0, &format!("{cli} consent list --patient helena -o jsonl >termos"));
     clinic.output(0, "test $(grep -c marketing termos) = 2 && ! grep treatment termos");
 }

@@ -1,14 +1,14 @@
 //! Commands report what a copy lacks, and a clinic can leave with all its data.
 
-use super::Clinic;
+use super::BackupFixture;
 use crate::clinic::undo::amend;
 use crate::support::world::{DAY, NOON, PEOPLE, PROGRAM, booking, id};
-use plantao_client::id::{LabelKind, id_for_label};
-use plantao_client::import::{Decision, ImportOptions, ImportReport, Importer, UndoMode, undo_import};
 use plantao_client::{Cluster, Id};
-use plantao_node_local::local_network::NodeSpec;
+use plantao_import::{ImportOptions, ImportReport, Importer, PatientDecision, UndoMode, undo_import};
+use plantao_net::id::{LabelKind, id_for_label};
+use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::public::v1::{self, find_patients_request::By};
-use plantao_tests::network::{Network, text};
+use plantao_tests::cluster::{TestCluster, text};
 use plantao_tests::wait::until;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -32,23 +32,23 @@ const EXPORT: [(&str, &str); 5] = [
     ("1042 Helena Quaresma/laudo.pdf", "%PDF-1.4 laudo"),
 ];
 
-async fn import(cluster: &Cluster, folder: &Path, source: Option<&str>) -> ImportReport {
+async fn import(client: &Cluster, folder: &Path, source: Option<&str>) -> ImportReport {
     let (source, unit) = (source.map(str::to_owned), source.map(|_| "sul".to_owned()));
     let options = ImportOptions { is_update: source.is_some(), source, unit, ..Default::default() };
-    Importer::new(cluster).with(options).run(folder, &|_| {}).await.unwrap()
+    Importer::new(client).with_options(options).run(folder, &|_| {}).await.unwrap()
 }
 
-async fn move_on(extract: &Path) -> Network {
+async fn import_into_new_cluster(extract: &Path) -> TestCluster {
     let nodes = vec![NodeSpec::unit("centro"), NodeSpec::off_site("cofre")];
-    let network = Network::start(PROGRAM, nodes, &[]).await;
-    let software = network.client("rede/integration/mudanca", &["centro"]);
+    let cluster = TestCluster::start(PROGRAM, nodes, &[]).await;
+    let software = cluster.client("rede/integration/mudanca", &["centro"]);
     // Files are refused until the second site has registered its store.
     until("the extract to go in", || async {
         let report = import(&software, extract, None).await;
         if report.is_clean() { Ok(()) } else { Err(report.issues) }
     })
     .await;
-    network
+    cluster
 }
 
 async fn helena(software: &Cluster) -> bytes::Bytes {
@@ -90,15 +90,15 @@ async fn withdraw_the_later_notes_and_the_file(software: &Cluster) {
     software.withdraw_file(v1::WithdrawFileRequest { header: None, file_id, reason }).await.unwrap();
 }
 
-async fn the_night_changes_nothing(software: &Cluster, export: &Path) {
+async fn nightly_import_changes_nothing(software: &Cluster, export: &Path) {
     let report = import(software, export, Some("antigo")).await;
     assert_eq!((report.changes(), report.of_erased_patients), (0, 1), "{report:#?}");
     assert!(report.issues.iter().all(|issue| issue.code == Some(9320)), "{report:#?}");
 }
 
 /// Returns the folder of the export, and the report of its import.
-async fn import_the_old_program(clinic: &Clinic) -> (PathBuf, ImportReport) {
-    let (export, software) = (clinic.path("antigo"), clinic.world.through("centro"));
+async fn import_the_old_program(clinic: &BackupFixture) -> (PathBuf, ImportReport) {
+    let (export, software) = (clinic.path("antigo"), clinic.world.client_of("centro"));
     // Use the unit id that `plantao unit add` would, because the ids of the import's rooms derive from it.
     let id = id_for_label(LabelKind::Unit, "sul").to_wire();
     let unit = Some(v1::Unit { id, slug: "sul".into(), name: "Sul".into(), ..Default::default() });
@@ -110,9 +110,9 @@ async fn import_the_old_program(clinic: &Clinic) -> (PathBuf, ImportReport) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_network_recognises_its_own_extract_and_takes_only_what_it_lacks() {
-    let clinic = Clinic::start(&[]).await;
-    let (extract, software, only_named) = (clinic.path("saida"), clinic.world.through("centro"), id());
+async fn a_cluster_recognises_its_own_extract_and_takes_only_what_it_lacks() {
+    let clinic = BackupFixture::start(&[]).await;
+    let (extract, software, only_named) = (clinic.path("saida"), clinic.world.client_of("centro"), id());
     let (export, _) = import_the_old_program(&clinic).await;
     let practitioner = r#"{"resourceType":"Practitioner","id":"7","name":[{"given":["Rui"],"family":"Prado"}]}"#;
     fs::write(export.join("rui.json"), practitioner).unwrap();
@@ -134,11 +134,11 @@ async fn a_network_recognises_its_own_extract_and_takes_only_what_it_lacks() {
     let (encaixe, slot) = (Id::from_bytes([1; 16]), clinic.world.centro.slot(0, NOON + 410 * DAY, 30));
     software.book(booking(clinic.world.patients[1], slot.clone())).await.unwrap();
     let squeezed = v1::BookRequest { encaixe_reason: "dor".into(), ..booking(only_named, slot) };
-    let clinician = clinic.world.network.client("centro/clinician/helena", &["centro"]);
+    let clinician = clinic.world.cluster.client("centro/clinician/helena", &["centro"]);
     clinician.book(v1::BookRequest { appointment_id: encaixe.to_wire(), ..squeezed }).await.unwrap();
     clinic.output(0, "plantao backup attach disco --folder");
     clinic.output(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
-    clinic.says(0, "tail -n 1 saida/appointments.ndjson", &encaixe.to_string());
+    clinic.assert_prints(0, "tail -n 1 saida/appointments.ndjson", &encaixe.to_string());
     amend(&software, clinic.record).await;
     let added = |report: &ImportReport| (report.changes(), report.issues.len());
 
@@ -156,8 +156,8 @@ async fn a_network_recognises_its_own_extract_and_takes_only_what_it_lacks() {
     let held = import(&software, &extract, None).await.held;
     let chart = || software.open_chart(v1::OpenChartRequest { patient_id: only_named.to_wire(), ..Default::default() });
     assert_ne!(chart().await.unwrap().held, [], "the chart may be incomplete");
-    let decisions = held.into_iter().map(|held| (held.key, Decision::SamePerson)).collect();
-    let importer = Importer::new(&software).with(ImportOptions { decisions, ..Default::default() });
+    let decisions = held.into_iter().map(|held| (held.key, PatientDecision::SamePerson)).collect();
+    let importer = Importer::new(&software).with_options(ImportOptions { decisions, ..Default::default() });
     let report = importer.run(&extract, &|_| {}).await.unwrap();
     assert_eq!((added(&report), report.patients.new, report.records.new), ((3, 0), 2, 1), "{report:#?}");
     assert_eq!(chart().await.unwrap().held, []);
@@ -180,9 +180,9 @@ async fn a_network_recognises_its_own_extract_and_takes_only_what_it_lacks() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_import_lists_what_only_the_other_history_has_withdrawn_erased_or_undone() {
-    let clinic = Clinic::start(&[]).await;
-    let (extract, software) = (clinic.path("saida"), clinic.world.through("centro"));
+async fn an_import_lists_what_only_the_other_timeline_has_withdrawn_erased_or_undone() {
+    let clinic = BackupFixture::start(&[]).await;
+    let (extract, software) = (clinic.path("saida"), clinic.world.client_of("centro"));
     let set_withdrawn = |seen_version, undo| {
         let (record_id, reason) = (clinic.record.to_wire(), "paciente errada".to_owned());
         software.withdraw_record(v1::WithdrawRecordRequest { header: None, record_id, seen_version, reason, undo })
@@ -196,12 +196,15 @@ async fn an_import_lists_what_only_the_other_history_has_withdrawn_erased_or_und
     set_withdrawn(1, false).await.unwrap();
     clinic.output(0, "plantao backup attach disco --folder");
     clinic.output(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
-    clinic.says(0, "grep '\"withdrawn\"' saida/carried.ndjson", "\"document\"");
-    clinic.says(0, "grep '\"undone\"' saida/carried.ndjson", &undone.to_string());
+    clinic.assert_prints(0, "grep '\"withdrawn\"' saida/carried.ndjson", "\"document\"");
+    clinic.assert_prints(0, "grep '\"undone\"' saida/carried.ndjson", &undone.to_string());
     let listed = || async {
         let every = Some(Duration::from_secs(86_400));
-        let importer =
-            Importer::new(&software).with(ImportOptions { every, source: Some("antigo".into()), ..Default::default() });
+        let importer = Importer::new(&software).with_options(ImportOptions {
+            every,
+            source: Some("antigo".into()),
+            ..Default::default()
+        });
         let report = importer.run(&extract, &|_| {}).await.unwrap();
         assert_eq!(report.refused_rows.len(), report.issues.len(), "--refused lists them all");
         Vec::from_iter(report.issues.into_iter().map(|issue| (issue.code.unwrap(), issue.other.unwrap())))
@@ -228,23 +231,27 @@ async fn an_import_lists_what_only_the_other_history_has_withdrawn_erased_or_und
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() {
-    let mut first = Clinic::start(&[]).await;
-    let (extract, software) = (first.path("saida"), first.world.through("centro"));
+async fn a_second_cluster_takes_an_extract_and_the_next_night_changes_nothing() {
+    let mut first = BackupFixture::start(&[]).await;
+    let (extract, software) = (first.path("saida"), first.world.client_of("centro"));
     let (export, report) = import_the_old_program(&first).await;
     assert_eq!((report.patients.new, report.records.new, report.documents.new), (2, 3, 1), "{report:#?}");
     withdraw_the_later_notes_and_the_file(&software).await;
     let zone = v1::UnitZone { unit_id: first.world.centro.unit.to_wire(), name: "America/Sao_Paulo".into() };
     software.set_unit_zone(v1::SetUnitZoneRequest { header: None, zone: Some(zone) }).await.unwrap();
     first.output(0, "plantao backup attach disco --folder");
-    first.world.network.kill_all().await;
-    first.says(0, "plantaod extract --from disco --recovery-file papel.txt --out saida", "left out: passwords");
-    first.says(0, "cat saida/agenda.csv", "Retorno");
-    first.says(0, "grep -c integration saida/trail.ndjson saida/people.ndjson", "trail");
+    first.world.cluster.kill_all().await;
+    first.assert_prints(
+        0,
+        "plantaod extract --from disco --recovery-file papel.txt --out saida",
+        "left out: passwords",
+    );
+    first.assert_prints(0, "cat saida/agenda.csv", "Retorno");
+    first.assert_prints(0, "grep -c integration saida/trail.ndjson saida/people.ndjson", "trail");
     let erased = "{\"line\":\"erased\",\"label\":\"antigo:7\"}";
     first.output(0, &format!("echo '{erased}' >> saida/carried.ndjson"));
 
-    let mut second = move_on(&extract).await;
+    let mut second = import_into_new_cluster(&extract).await;
     let software = second.client("rede/integration/mudanca", &["centro"]);
     let chart = helenas_chart(&software).await;
     assert_eq!((chart.records.len(), chart.held.len()), (1, 1), "the possible allergy still waits");
@@ -254,59 +261,68 @@ async fn a_second_network_takes_an_extract_and_the_next_night_changes_nothing() 
     assert_eq!(software.list_units(Default::default()).await.unwrap().zones.len(), 1);
 
     fs::write(export.join("pacientes.csv"), format!("{}7;Eliminada Quaresma;04/05/1960;Não\n", EXPORT[1].1)).unwrap();
-    the_night_changes_nothing(&software, &export).await;
+    nightly_import_changes_nothing(&software, &export).await;
 
     second.admin("centro").flush_archive(Default::default()).await.unwrap();
     second.kill_all().await;
-    let (data, paper) = (second.node("centro").data_dir().display(), second.recovery());
-    first.output(0, &format!("plantaod extract --from {data} --recovery-file {} --out de-novo", paper.display()));
-    let third = move_on(&first.path("de-novo")).await;
-    the_night_changes_nothing(&third.client("rede/integration/mudanca", &["centro"]), &export).await;
+    let (data, recovery_key) = (second.node("centro").data_dir().display(), second.recovery());
+    first
+        .output(0, &format!("plantaod extract --from {data} --recovery-file {} --out de-novo", recovery_key.display()));
+    let third = import_into_new_cluster(&first.path("de-novo")).await;
+    nightly_import_changes_nothing(&third.client("rede/integration/mudanca", &["centro"]), &export).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn an_erased_patient_stays_out_of_the_next_cluster() {
-    let first = Clinic::start(&[crate::privacy::QUICK]).await;
-    let (export, software) = (first.path("antigo"), first.world.through("centro"));
-    let import_as = async |cluster: &Cluster, source: &str, number: u32| {
-        let row = format!("{number};Helena Quaresma;{}", plantao_client::synthetic::cpf(730_000_001));
+    let first = BackupFixture::start(&[crate::privacy::QUICK]).await;
+    let (export, software) = (first.path("antigo"), first.world.client_of("centro"));
+    let import_as = async |client: &Cluster, source: &str, number: u32| {
+        let row = format!("{number};Helena Quaresma;{}", plantao_synthetic::cpf(730_000_001));
         fs::create_dir_all(&export).unwrap();
         fs::write(export.join("pacientes.csv"), format!("Código;Nome;CPF\n{row}\n")).unwrap();
         let options = ImportOptions { source: Some(source.into()), unit: Some("centro".into()), ..Default::default() };
-        let report = Importer::new(cluster).with(options).run(&export, &|_| {}).await.unwrap();
+        let report = Importer::new(client).with_options(options).run(&export, &|_| {}).await.unwrap();
         (report.patients.new, report.of_erased_patients)
     };
     assert_eq!(import_as(&software, "antigo", 1).await, (1, 0));
     let erased = Id::from_wire(&helena(&software).await).unwrap();
     crate::privacy::People::of(&first.world).await.erase(&[erased]).await;
-    first.world.network.digests_agree().await;
+    first.world.cluster.digests_agree().await;
     first.output(0, "plantao backup attach disco --folder");
     first.output(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
 
-    let second = move_on(&first.path("saida")).await;
+    let second = import_into_new_cluster(&first.path("saida")).await;
     assert_eq!(import_as(&second.client("rede/integration/mudanca", &["centro"]), "outro", 2).await, (0, 1));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn a_copy_has_a_name_an_outbox_is_named_and_an_accepted_loss_fails_no_later_backup() {
-    let mut clinic = Clinic::start(&[]).await;
-    clinic.says(0, "plantao backup attach disco --folder --name 'Disco azul'", "Disco azul (");
-    clinic.says(2, "plantao backup attach outro --folder --name 'disco AZUL'", "outra cópia tem este nome");
-    clinic.says(0, "plantao backup verify disco --lang en", "recovery key 1, of");
-    clinic.world.network.kill_all().await;
+    let mut clinic = BackupFixture::start(&[]).await;
+    clinic.assert_prints(0, "plantao backup attach disco --folder --name 'Disco azul'", "Disco azul (");
+    clinic.assert_prints(2, "plantao backup attach outro --folder --name 'disco AZUL'", "outra cópia tem este nome");
+    clinic.assert_prints(0, "plantao backup verify disco --lang en", "recovery key 1, of");
+    clinic.world.cluster.kill_all().await;
     clinic.output(0, "mv centro/data velho && rm -r velho/chunks jardins/data cofre/data && find disco/chunks -type f -size +1000k -delete");
     clinic.output(0, "mkdir -p velho/outbox && touch velho/outbox/0000000001-x.request");
-    clinic.says(9, "plantaod verify --from disco --recovery-file papel.txt", "of image");
-    clinic.says(0, &clinic.restore("centro/data", "--from disco --from velho --accept-loss"), "plantao outbox import");
-    clinic.world.network.run_node("centro").await;
-    clinic.world.network.leader().await;
-    let pending = text(&clinic.desk.run(&clinic.world, "plantao pending --lang en"));
+    clinic.assert_prints(9, "plantaod verify --from disco --recovery-file papel.txt", "of image");
+    clinic.assert_prints(
+        0,
+        &clinic.restore("centro/data", "--from disco --from velho --accept-loss"),
+        "plantao outbox import",
+    );
+    clinic.world.cluster.run_node("centro").await;
+    clinic.world.cluster.leader().await;
+    let pending = text(&clinic.terminal.run(&clinic.world, "plantao pending --lang en"));
     let period = |unit: &str| pending.lines().find_map(|line| line.strip_prefix(&format!("{unit}: Work from")));
     assert!(period("centro").is_some(), "{pending}");
     assert_eq!(period("jardins"), period("centro"), "each unit's period begins where the backup ends: {pending}");
     clinic.output(0, "plantao backup attach novo --folder");
-    clinic.says(0, "plantaod verify --from novo --recovery-file papel.txt", "loss was accepted earlier");
-    clinic.says(0, "plantaod extract --from novo --recovery-file papel.txt --out tudo", "loss was accepted earlier");
+    clinic.assert_prints(0, "plantaod verify --from novo --recovery-file papel.txt", "loss was accepted earlier");
+    clinic.assert_prints(
+        0,
+        "plantaod extract --from novo --recovery-file papel.txt --out tudo",
+        "loss was accepted earlier",
+    );
 }

@@ -6,22 +6,22 @@ mod disks;
 mod documents;
 pub(crate) mod drills;
 pub(crate) mod extract;
-pub(crate) mod history;
 mod images_later;
 mod leaving;
 mod model;
+pub(crate) mod point_in_time;
 pub(crate) mod restore;
 mod year;
 
 use crate::clinic::undo::book_day;
-use crate::cluster::quorum::Desk;
+use crate::cluster::quorum::OperatorTerminal;
 use crate::support::gallery::{self, MIB};
 use crate::support::world::{DAY, NOON, World, id};
 use bytes::Bytes;
 use plantao_client::Id;
 use plantao_proto::public::v1::MediaType;
-use plantao_tests::json_tables::told;
-use plantao_tests::network::{CLUSTER, text};
+use plantao_tests::cluster::{CLUSTER, text};
+use plantao_tests::json_tables::checked_json;
 use plantao_tests::wait::until;
 use serde_json::Value;
 use std::path::PathBuf;
@@ -31,9 +31,9 @@ pub(crate) const START: i64 = NOON + 400 * DAY;
 const RECORD_TEXT: &str = "evolução sigilosa da paciente";
 
 /// A cluster with a day of bookings, a record and an image, and an operator's shell.
-pub(crate) struct Clinic {
+pub(crate) struct BackupFixture {
     pub(crate) world: World,
-    pub(crate) desk: Desk,
+    pub(crate) terminal: OperatorTerminal,
     bookings: Vec<Id>,
     record: Id,
     image: (Id, Bytes),
@@ -49,20 +49,20 @@ impl Drop for Process {
     }
 }
 
-impl Clinic {
+impl BackupFixture {
     pub(crate) async fn start(settings: &[&str]) -> Self {
         let world = World::start(settings).await;
-        let mut desk = Desk::new(&world);
-        ["centro", "jardins", "cofre"].iter().for_each(|name| desk.place(&world, name));
+        let mut terminal = OperatorTerminal::new(&world);
+        ["centro", "jardins", "cofre"].iter().for_each(|name| terminal.place(&world, name));
         let (bookings, record, patient) = (book_day(&world, START, 6).await, id(), world.patients[0]);
         let mut request = world.record(record, patient);
         request.document = RECORD_TEXT.into();
-        world.through("centro").add_record(request).await.unwrap();
+        world.client_of("centro").add_record(request).await.unwrap();
         let image = gallery::image(&world, patient, gallery::consent(&world, patient).await, MediaType::Dicom);
         let bytes = gallery::dicom(1, 2 * MIB + 5);
-        gallery::put(&world.through("centro"), &image, &bytes).await.unwrap();
-        gallery::protected(&world, image.image_id).await;
-        let clinic = Self { world, desk, bookings, record, image: (image.image_id, bytes) };
+        gallery::put(&world.client_of("centro"), &image, &bytes).await.unwrap();
+        gallery::wait_for_off_site_copy(&world, image.image_id).await;
+        let clinic = Self { world, terminal, bookings, record, image: (image.image_id, bytes) };
         clinic.flush().await;
         clinic
     }
@@ -71,7 +71,7 @@ impl Clinic {
     pub(crate) async fn flush(&self) {
         for name in ["centro", "jardins", "cofre"] {
             until("an archive to be up to date", || async {
-                let flushed = self.world.network.admin(name).flush_archive(Default::default()).await;
+                let flushed = self.world.cluster.admin(name).flush_archive(Default::default()).await;
                 if flushed.as_ref().is_ok_and(|flushed| flushed.complete) { Ok(()) } else { Err(flushed) }
             })
             .await;
@@ -79,27 +79,27 @@ impl Clinic {
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
-        self.desk.directory.join(name)
+        self.terminal.directory.join(name)
     }
 
     #[track_caller]
     pub(crate) fn output(&self, code: i32, command: &str) -> Output {
         let command = command.replace("/media/backup", "disco").replace("estetica-sul", CLUSTER);
-        let output = self.desk.run(&self.world, &command);
+        let output = self.terminal.run(&self.world, &command);
         assert_eq!(output.status.code(), Some(code), "{command}: {}", text(&output));
         output
     }
 
     /// Runs a command that must end with `code` and print `words`.
     #[track_caller]
-    pub(crate) fn says(&self, code: i32, command: &str, words: &str) {
-        let said = text(&self.output(code, command));
-        assert!(said.contains(words), "{command}: {said}");
+    pub(crate) fn assert_prints(&self, code: i32, command: &str, words: &str) {
+        let expected_text = text(&self.output(code, command));
+        assert!(expected_text.contains(words), "{command}: {expected_text}");
     }
 
     #[track_caller]
     pub(crate) fn json(&self, code: i32, command: &str) -> Value {
-        told(&self.output(code, &format!("{command} -o json")))
+        checked_json(&self.output(code, &format!("{command} -o json")))
     }
 
     /// Returns the command that restores into the operator's working directory.
@@ -122,7 +122,7 @@ impl Clinic {
     }
 
     async fn add_records(&self, count: usize) {
-        let software = self.world.through("jardins");
+        let software = self.world.client_of("jardins");
         for _ in 0..count / 20 {
             let writes = (0..20).map(|_| software.add_record(self.world.record(id(), self.world.patients[1])));
             futures_util::future::try_join_all(writes).await.unwrap();
@@ -130,16 +130,16 @@ impl Clinic {
     }
 
     async fn restart(&mut self, name: &str, settings: &[&str]) {
-        self.world.network.stop(name).await;
-        self.world.network.set(&[&["raft.snapshot_entries=100", "archive.interval=1s"], settings].concat());
-        self.world.network.run_node(name).await;
-        self.world.network.digests_agree().await;
+        self.world.cluster.stop(name).await;
+        self.world.cluster.set_settings(&[&["raft.snapshot_entries=100", "archive.interval=1s"], settings].concat());
+        self.world.cluster.run_node(name).await;
+        self.world.cluster.digests_agree().await;
     }
 
-    async fn status_says(&self, words: &str) {
+    async fn wait_for_status_text(&self, words: &str) {
         until(words, || async {
-            let said = text(&self.desk.run(&self.world, "plantao status"));
-            if said.contains(words) { Ok(()) } else { Err(said) }
+            let expected_text = text(&self.terminal.run(&self.world, "plantao status"));
+            if expected_text.contains(words) { Ok(()) } else { Err(expected_text) }
         })
         .await;
     }

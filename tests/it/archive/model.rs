@@ -1,11 +1,11 @@
 //! Random sequences of backup operations, checked against a model that only remembers what each cluster held at each moment.
 //!
-//! The promise: whenever `attach` or `verify` exits with 0, a restore from that disk alone gives exactly the state that the
+//! The promise: whenever `back_up` or `verify` exits with 0, a restore from that disk alone gives exactly the state that the
 //! command reported. `PLANTAO_MODEL_SEEDS=1..20` draws other sequences, and `PLANTAO_MODEL_PROGRAMS=DIR` tests other programs.
 
 use crate::first_day::site::Site;
 use crate::support::gallery;
-use plantao_client::time::{format_rfc3339, parse_rfc3339, unix_ms};
+use plantao_net::time::{format_rfc3339, parse_rfc3339, unix_ms};
 use rustix::process::Signal;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,21 +21,21 @@ const LAPTOP: &str = "laptop";
 
 /// The clinic's real cluster, or a rehearsal on a spare server.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-enum Role {
+enum ClusterRole {
     Real,
     Spare,
 }
 
 /// One step of a sequence. A number selects a disk. A step that is impossible in the current state does nothing.
 #[derive(Clone, Copy, Debug)]
-enum Step {
-    Write(Role),
-    Attach(Role, usize),
-    TakeOver(Role, usize),
-    /// The disk is pulled out during `attach`.
+enum BackupStep {
+    Write(ClusterRole),
+    BackUp(ClusterRole, usize),
+    TakeOver(ClusterRole, usize),
+    /// The disk is pulled out during `back_up`.
     Pull(usize),
     /// A snapshot and a chunk on the disk are emptied, truncated or overwritten.
-    Spoil(usize),
+    Corrupt(usize),
     /// Files are copied by hand from one disk to another, which is wiped first.
     Copy(usize, usize),
     Verify(usize),
@@ -44,65 +44,65 @@ enum Step {
     /// Both units get new servers.
     Replace,
     /// The cluster in that role, if there is one, is lost and then restored from a disk.
-    Restore(Role, usize, When),
+    Restore(ClusterRole, usize, RestorePoint),
 }
 
 #[derive(Clone, Copy, Debug)]
-enum When {
+enum RestorePoint {
     Newest,
     Earlier,
 }
 
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
-struct State {
+struct ClinicState {
     patients: BTreeSet<String>,
     images: usize,
 }
 
 /// A cluster's states over time, oldest first. A restored cluster begins with the states that it shares with its parent.
 #[derive(Clone, Default)]
-struct Timeline(Vec<(i64, State)>);
+struct Timeline(Vec<(i64, ClinicState)>);
 
 impl Timeline {
-    fn at(&self, ms: i64) -> State {
+    fn at(&self, ms: i64) -> ClinicState {
         self.0.iter().rfind(|(at, _)| *at <= ms).map(|(_, state)| state.clone()).unwrap_or_default()
     }
 }
 
-struct Network {
-    /// The cluster's index in `Life::histories`.
-    history: usize,
+struct ModelCluster {
+    /// The cluster's index in `BackupSequence::timelines`.
+    timeline_index: usize,
     /// Servers by the names of their nodes.
-    machines: BTreeMap<&'static str, String>,
+    servers: BTreeMap<&'static str, String>,
     /// The time since which the off-site server, which is never replaced, has been archiving.
     off_site_since: Option<i64>,
 }
 
 #[derive(Clone, Default)]
 struct Disk {
-    /// The timeline and the time of the last successful `attach`.
-    attached: Option<(usize, i64)>,
+    /// The timeline and the time of the last successful `back_up`.
+    last_backup: Option<(usize, i64)>,
     /// Every timeline that may have written to the disk.
     writers: BTreeSet<usize>,
-    /// The timeline of a later `attach` that was interrupted, perhaps after it wrote its head.
+    /// The timeline of a later `back_up` that was interrupted, perhaps after it wrote its head.
     pulled: Option<usize>,
-    is_spoiled: bool,
+    is_corrupt: bool,
 }
 
-struct Life {
+struct BackupSequence {
     site: Site,
-    chance: Chance,
-    histories: Vec<Timeline>,
-    networks: BTreeMap<Role, Network>,
+    rng: SeededRng,
+    timelines: Vec<Timeline>,
+    clusters: BTreeMap<ClusterRole, ModelCluster>,
     disks: [Disk; DISKS],
     names: usize,
     checks: usize,
 }
 
 /// SplitMix64.
-pub(super) struct Chance(pub(super) u64);
+pub(super) struct SeededRng(pub(super) u64);
 
-impl Chance {
+impl SeededRng {
     pub(super) fn below(&mut self, bound: usize) -> usize {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -149,60 +149,60 @@ fn at_flag(at_ms: Option<i64>) -> String {
     at_ms.map(|ms| format!("--at {}", format_rfc3339(ms).unwrap())).unwrap_or_default()
 }
 
-impl Life {
+impl BackupSequence {
     fn new(seed: u64) -> Self {
         let site = site_with_programs();
         fs::create_dir(site.path("media")).unwrap();
-        let (histories, networks, disks) = Default::default();
-        let mut life = Self { site, chance: Chance(seed), histories, networks, disks, names: 0, checks: 0 };
-        life.install(Role::Real, "", Timeline::default());
-        life.site.run(&life.office(Role::Real), "plantao unit add centro --name Centro");
-        life.write(Role::Real);
-        life
+        let (timelines, clusters, disks) = Default::default();
+        let mut sequence = Self { site, rng: SeededRng(seed), timelines, clusters, disks, names: 0, checks: 0 };
+        sequence.install(ClusterRole::Real, "", Timeline::default());
+        sequence.site.run(&sequence.office(ClusterRole::Real), "plantao unit add centro --name Centro");
+        sequence.write(ClusterRole::Real);
+        sequence
     }
 
-    fn draw(&mut self) -> Step {
+    fn draw(&mut self) -> BackupStep {
         // Favour disk 0, because the interesting failures need several steps on the same disk.
-        let disk = [0, 0, 0, 1, 1, 2][self.chance.below(6)];
-        let role = if self.networks.contains_key(&Role::Spare) && self.chance.below(2) == 0 {
-            Role::Spare
+        let disk = [0, 0, 0, 1, 1, 2][self.rng.below(6)];
+        let role = if self.clusters.contains_key(&ClusterRole::Spare) && self.rng.below(2) == 0 {
+            ClusterRole::Spare
         } else {
-            Role::Real
+            ClusterRole::Real
         };
-        let when = [When::Newest, When::Earlier][self.chance.below(2)];
-        match self.chance.below(24) {
-            0..4 => Step::Write(role),
-            4..12 => Step::Attach(role, disk),
-            12 => Step::TakeOver(role, disk),
-            13 => Step::Pull(disk),
-            14 => Step::Spoil(disk),
-            15 => Step::Copy(disk, (disk + 1) % DISKS),
-            16..18 => Step::Verify(disk),
-            18..20 if self.networks[&Role::Real].off_site_since.is_none() => Step::Grow,
-            18..20 => Step::Replace,
-            20..23 => Step::Restore(Role::Spare, disk, when),
-            _ => Step::Restore(Role::Real, disk, when),
+        let when = [RestorePoint::Newest, RestorePoint::Earlier][self.rng.below(2)];
+        match self.rng.below(24) {
+            0..4 => BackupStep::Write(role),
+            4..12 => BackupStep::BackUp(role, disk),
+            12 => BackupStep::TakeOver(role, disk),
+            13 => BackupStep::Pull(disk),
+            14 => BackupStep::Corrupt(disk),
+            15 => BackupStep::Copy(disk, (disk + 1) % DISKS),
+            16..18 => BackupStep::Verify(disk),
+            18..20 if self.clusters[&ClusterRole::Real].off_site_since.is_none() => BackupStep::Grow,
+            18..20 => BackupStep::Replace,
+            20..23 => BackupStep::Restore(ClusterRole::Spare, disk, when),
+            _ => BackupStep::Restore(ClusterRole::Real, disk, when),
         }
     }
 
     #[expect(clippy::print_stdout, reason = "a failed test shows the life up to its last step")]
-    fn take(&mut self, step: Step) {
+    fn run_step(&mut self, step: BackupStep) {
         println!("{step:?}");
         match step {
-            Step::Write(role) => self.write(role),
-            Step::Attach(role, disk) => self.attach(role, disk, ""),
-            Step::TakeOver(role, disk) => self.attach(role, disk, "--take-over"),
-            Step::Pull(disk) => self.pull(disk),
-            Step::Spoil(disk) => self.spoil(disk),
-            Step::Copy(from, to) if self.disks[from].attached.is_some() => {
+            BackupStep::Write(role) => self.write(role),
+            BackupStep::BackUp(role, disk) => self.back_up(role, disk, ""),
+            BackupStep::TakeOver(role, disk) => self.back_up(role, disk, "--take-over"),
+            BackupStep::Pull(disk) => self.pull(disk),
+            BackupStep::Corrupt(disk) => self.corrupt(disk),
+            BackupStep::Copy(from, to) if self.disks[from].last_backup.is_some() => {
                 self.site.run(LAPTOP, &format!("rm -rf /media/{to} && cp -a /media/{from} /media/{to}"));
                 self.disks[to] = self.disks[from].clone();
             }
-            Step::Copy(..) => {}
-            Step::Verify(disk) => drop(self.verify(disk)),
-            Step::Grow => self.grow(),
-            Step::Replace => self.replace(),
-            Step::Restore(role, disk, when) => self.restore(role, disk, when),
+            BackupStep::Copy(..) => {}
+            BackupStep::Verify(disk) => drop(self.verify(disk)),
+            BackupStep::Grow => self.grow(),
+            BackupStep::Replace => self.replace(),
+            BackupStep::Restore(role, disk, when) => self.restore(role, disk, when),
         }
     }
 
@@ -211,25 +211,26 @@ impl Life {
         format!("{kind}{}", self.names)
     }
 
-    fn office(&self, role: Role) -> String {
-        format!("office{}", self.networks[&role].history)
+    fn office(&self, role: ClusterRole) -> String {
+        format!("office{}", self.clusters[&role].timeline_index)
     }
 
-    fn install(&mut self, role: Role, flags: &str, past: Timeline) {
-        let (machine, history) = (self.name("machine"), self.histories.len());
-        let (host, authority) = (self.site.address(&machine), format!("/media/authority{history}"));
+    fn install(&mut self, role: ClusterRole, flags: &str, past: Timeline) {
+        let (server, timeline_index) = (self.name("machine"), self.timelines.len());
+        let (host, ca) = (self.site.address(&server), format!("/media/authority{timeline_index}"));
         let mut setup = self.site.spawn(
-            &machine,
+            &server,
             &format!(
-                "plantaod setup --network clinica --name centro --host {host} --authority {authority} \
+                "plantaod setup --network clinica --name centro --host {host} --authority {ca} \
                  --recovery-file papel.txt --set drills.monthly=false {flags} </dev/null"
             ),
         );
         setup.succeed();
-        self.site.adopt(&machine, &mut setup);
-        self.histories.push(past);
-        self.networks.insert(role, Network { history, machines: [("centro", machine)].into(), off_site_since: None });
-        let access = format!("plantao context setup {host} --dir {authority} --name office");
+        self.site.adopt(&server, &mut setup);
+        self.timelines.push(past);
+        self.clusters
+            .insert(role, ModelCluster { timeline_index, servers: [("centro", server)].into(), off_site_since: None });
+        let access = format!("plantao context setup {host} --dir {ca} --name office");
         self.site.run(
             &self.office(role),
             &format!("{access} && plantao pki issue --name software --role integration --out ."),
@@ -237,9 +238,9 @@ impl Life {
     }
 
     /// Registers a patient, and often adds an image if the cluster has the two sites that images need.
-    fn write(&mut self, role: Role) {
-        let (office, history) = (self.office(role), self.networks[&role].history);
-        let (id, mut state) = (self.name("p"), self.histories[history].at(i64::MAX));
+    fn write(&mut self, role: ClusterRole) {
+        let (office, timeline_index) = (self.office(role), self.clusters[&role].timeline_index);
+        let (id, mut state) = (self.name("p"), self.timelines[timeline_index].at(i64::MAX));
         let name = format!("Paciente {}", id.bytes().map(|byte| char::from(b'a' + byte % 16)).collect::<String>());
         self.site.until(
             &office,
@@ -248,7 +249,7 @@ impl Life {
             "",
         );
         state.patients.insert(name);
-        if self.networks[&role].off_site_since.is_some() && state.images * 2 < state.patients.len() {
+        if self.clusters[&role].off_site_since.is_some() && state.images * 2 < state.patients.len() {
             fs::write(self.site.path(&office).join("image.dcm"), gallery::dicom(self.names as _, 20_000)).unwrap();
             let consent = format!("consent grant --id c{id} --patient {id} --unit centro --purpose clinical-images");
             self.site
@@ -257,57 +258,72 @@ impl Life {
             self.site.until(&office, &image, 0, "");
             state.images += 1;
         }
-        self.histories[history].0.push((now(), state));
+        self.timelines[timeline_index].0.push((now(), state));
     }
 
-    fn add_machine(&mut self, node: &'static str, command: &str) {
-        let machine = self.name("machine");
-        let inviting = self.site.spawn(&self.office(Role::Real), command);
-        self.site.join(inviting, &machine, "");
-        self.networks.get_mut(&Role::Real).unwrap().machines.insert(node, machine);
+    fn add_server(&mut self, node: &'static str, command: &str) {
+        let server = self.name("machine");
+        let inviting = self.site.spawn(&self.office(ClusterRole::Real), command);
+        self.site.join(inviting, &server, "");
+        self.clusters.get_mut(&ClusterRole::Real).unwrap().servers.insert(node, server);
     }
 
     fn grow(&mut self) {
-        self.add_machine("jardins", "plantao member add jardins");
-        self.add_machine("cofre", "plantao member add cofre --off-site");
-        self.site.until(&self.office(Role::Real), "plantao backup status --lang en | grep -c ' active '", 0, "3");
-        self.networks.get_mut(&Role::Real).unwrap().off_site_since = Some(now());
+        self.add_server("jardins", "plantao member add jardins");
+        self.add_server("cofre", "plantao member add cofre --off-site");
+        self.site.until(
+            &self.office(ClusterRole::Real),
+            "plantao backup status --lang en | grep -c ' active '",
+            0,
+            "3",
+        );
+        self.clusters.get_mut(&ClusterRole::Real).unwrap().off_site_since = Some(now());
     }
 
     fn replace(&mut self) {
         for node in ["jardins", "centro"] {
-            self.write(Role::Real);
-            self.site.stop(&self.networks[&Role::Real].machines[node].clone(), Signal::KILL);
-            self.site.until(&self.office(Role::Real), &format!("{SOFTWARE} patient find --name paciente"), 0, "");
-            self.add_machine(
+            self.write(ClusterRole::Real);
+            self.site.stop(&self.clusters[&ClusterRole::Real].servers[node].clone(), Signal::KILL);
+            self.site.until(
+                &self.office(ClusterRole::Real),
+                &format!("{SOFTWARE} patient find --name paciente"),
+                0,
+                "",
+            );
+            self.add_server(
                 node,
                 &format!("plantao member replace {node} --invite --reason 'queimou' --confirm {node}"),
             );
-            self.site.until(&self.office(Role::Real), "plantao backup status --lang en | grep -c ' active '", 0, "3");
+            self.site.until(
+                &self.office(ClusterRole::Real),
+                "plantao backup status --lang en | grep -c ' active '",
+                0,
+                "3",
+            );
         }
     }
 
     /// Runs a command, and returns its JSON output if it exits with 0.
-    fn told(&self, machine: &str, command: &str) -> Result<Value, String> {
-        let (code, text) = self.site.spawn(machine, &format!("{command} -o json >told.json")).end();
-        let told = || serde_json::from_slice(&fs::read(self.site.path(machine).join("told.json")).unwrap()).unwrap();
-        if code == 0 { Ok(told()) } else { Err(text) }
+    fn run_json(&self, server: &str, command: &str) -> Result<Value, String> {
+        let (code, text) = self.site.spawn(server, &format!("{command} -o json >told.json")).end();
+        let report = || serde_json::from_slice(&fs::read(self.site.path(server).join("told.json")).unwrap()).unwrap();
+        if code == 0 { Ok(report()) } else { Err(text) }
     }
 
-    fn attach(&mut self, role: Role, disk: usize, flags: &str) {
-        let (history, before) = (self.networks[&role].history, self.disks[disk].clone());
-        self.disks[disk].writers.insert(history);
-        let told = match self.told(&self.office(role), &format!("plantao backup attach /media/{disk} {flags}")) {
-            Ok(told) => told,
+    fn back_up(&mut self, role: ClusterRole, disk: usize, flags: &str) {
+        let (timeline_index, before) = (self.clusters[&role].timeline_index, self.disks[disk].clone());
+        self.disks[disk].writers.insert(timeline_index);
+        let report = match self.run_json(&self.office(role), &format!("plantao backup attach /media/{disk} {flags}")) {
+            Ok(report) => report,
             // No node has the spoiled files any more, so the operator starts a new disk.
-            Err(why) if before.is_spoiled && why.is_empty() => {
+            Err(why) if before.is_corrupt && why.is_empty() => {
                 self.site.until(LAPTOP, &format!("plantao backup verify /media/{disk}"), 9, "");
                 self.site.run(LAPTOP, &format!("rm -r /media/{disk}"));
                 self.disks[disk] = Disk::default();
                 return;
             }
             Err(why) => {
-                let has_others = before.writers.iter().any(|writer| *writer != history);
+                let has_others = before.writers.iter().any(|writer| *writer != timeline_index);
                 assert!(
                     has_others && flags.is_empty() && why.contains("9046"),
                     "attach refuses without a reason: {why}"
@@ -316,71 +332,74 @@ impl Life {
                 return;
             }
         };
-        (self.disks[disk].attached, self.disks[disk].pulled) = (Some((history, now())), None);
-        let timeline = self.histories[history].clone();
+        (self.disks[disk].last_backup, self.disks[disk].pulled) = (Some((timeline_index, now())), None);
+        let timeline = self.timelines[timeline_index].clone();
         assert_eq!(self.read(disk, None), Ok(timeline.at(i64::MAX)), "attach ended with 0");
 
-        let mut named = periods(&told["restore"]["periods"]);
-        named.extend(periods(&told["copy"]["periods"]));
-        // Either the disk covers the time since the last run, or `attach` reports the gap and no node has that data.
-        let since_ms = before.attached.filter(|(writer, _)| *writer == history && !before.is_spoiled).map(|(_, ms)| ms);
+        let mut named = periods(&report["restore"]["periods"]);
+        named.extend(periods(&report["copy"]["periods"]));
+        // Either the disk covers the time since the last run, or `back_up` reports the gap and no node has that data.
+        let since_ms =
+            before.last_backup.filter(|(writer, _)| *writer == timeline_index && !before.is_corrupt).map(|(_, ms)| ms);
         let next = timeline.0.iter().map(|(ms, _)| *ms).find(|ms| since_ms.is_some_and(|since| *ms > since));
         let is_lost = |ms: &i64| {
-            holds(&periods(&told["restore"]["gaps"]), *ms)
-                && self.networks[&role].off_site_since.is_none_or(|since| *ms < since)
+            holds(&periods(&report["restore"]["gaps"]), *ms)
+                && self.clusters[&role].off_site_since.is_none_or(|since| *ms < since)
         };
         if let Some(ms) = next.filter(|ms| !is_lost(ms)).or_else(|| self.moment(&timeline, &named)) {
-            assert_eq!(self.read(disk, Some(ms)), Ok(timeline.at(ms)), "attach ended with 0 and named {told}");
+            assert_eq!(self.read(disk, Some(ms)), Ok(timeline.at(ms)), "attach ended with 0 and named {report}");
         }
     }
 
     fn moment(&mut self, timeline: &Timeline, periods: &[(i64, i64)]) -> Option<i64> {
         let held: Vec<i64> = timeline.0.iter().map(|(ms, _)| *ms).filter(|ms| holds(periods, *ms)).collect();
-        (!held.is_empty()).then(|| held[self.chance.below(held.len())])
+        (!held.is_empty()).then(|| held[self.rng.below(held.len())])
     }
 
     fn pull(&mut self, disk: usize) {
-        self.write(Role::Real);
-        let (office, history) = (self.office(Role::Real), self.networks[&Role::Real].history);
+        self.write(ClusterRole::Real);
+        let (office, timeline_index) =
+            (self.office(ClusterRole::Real), self.clusters[&ClusterRole::Real].timeline_index);
         let running = self.site.spawn(&office, &format!("exec plantao backup attach /media/{disk}"));
-        std::thread::sleep(Duration::from_millis(20 + self.chance.below(300) as u64));
+        std::thread::sleep(Duration::from_millis(20 + self.rng.below(300) as u64));
         drop(running);
-        self.disks[disk].writers.insert(history);
-        self.disks[disk].pulled = Some(history);
+        self.disks[disk].writers.insert(timeline_index);
+        self.disks[disk].pulled = Some(timeline_index);
     }
 
     /// Damages files, but only on a disk written by the real cluster alone, whose node can still send every file again.
-    fn spoil(&mut self, disk: usize) {
-        if self.disks[disk].attached.is_some()
-            && self.disks[disk].writers == [self.networks[&Role::Real].history].into()
+    fn corrupt(&mut self, disk: usize) {
+        if self.disks[disk].last_backup.is_some()
+            && self.disks[disk].writers == [self.clusters[&ClusterRole::Real].timeline_index].into()
         {
-            let how = ["truncate -s 0", "truncate -s 100", "shred -x -n 1"][self.chance.below(3)];
+            let how = ["truncate -s 0", "truncate -s 100", "shred -x -n 1"][self.rng.below(3)];
             let files = "$(ls -t archive/*/snapshots/*.plt | head -n 1) $(ls chunks/??/* | head -n 1)";
             self.site.run(LAPTOP, &format!("cd /media/{disk} && {how} {files}"));
-            self.disks[disk].is_spoiled = true;
+            self.disks[disk].is_corrupt = true;
         }
     }
 
     /// If `verify` succeeds, returns the model's states up to the disk's end, and the periods that `verify` reported.
     fn verify(&mut self, disk: usize) -> Option<(Timeline, Vec<(i64, i64)>)> {
-        let Disk { attached, pulled, is_spoiled, .. } = self.disks[disk].clone();
-        let told = self.told(LAPTOP, &format!("plantao backup verify /media/{disk}"));
-        assert!(told.is_ok() || attached.is_none() || is_spoiled, "verify refuses without a reason: {told:?}");
-        let named = periods(&told.ok()?["check"]["periods"]);
+        let Disk { last_backup, pulled, is_corrupt, .. } = self.disks[disk].clone();
+        let report = self.run_json(LAPTOP, &format!("plantao backup verify /media/{disk}"));
+        assert!(report.is_ok() || last_backup.is_none() || is_corrupt, "verify refuses without a reason: {report:?}");
+        let named = periods(&report.ok()?["check"]["periods"]);
         let (end_ms, restored) = (named.last().unwrap().1, self.read(disk, None));
-        let candidates = pulled.into_iter().chain(attached.map(|(history, _)| history));
-        let timeline = candidates.map(|history| &self.histories[history]).find(|one| Ok(one.at(end_ms)) == restored);
+        let candidates = pulled.into_iter().chain(last_backup.map(|(timeline_index, _)| timeline_index));
+        let timeline =
+            candidates.map(|timeline_index| &self.timelines[timeline_index]).find(|one| Ok(one.at(end_ms)) == restored);
         let mut timeline = timeline.unwrap_or_else(|| panic!("verify ended with 0, and gives {restored:?}")).clone();
         timeline.0.retain(|(ms, _)| *ms <= end_ms);
         Some((timeline, named))
     }
 
-    fn restore(&mut self, role: Role, disk: usize, when: When) {
+    fn restore(&mut self, role: ClusterRole, disk: usize, when: RestorePoint) {
         let Some((mut past, named)) = self.verify(disk) else { return };
-        let at_ms = matches!(when, When::Earlier).then(|| self.moment(&past, &named[..])).flatten();
+        let at_ms = matches!(when, RestorePoint::Earlier).then(|| self.moment(&past, &named[..])).flatten();
         past.0.retain(|(ms, _)| at_ms.is_none_or(|at_ms| *ms <= at_ms));
-        for machine in self.networks.remove(&role).into_iter().flat_map(|lost| lost.machines.into_values()) {
-            self.site.stop(&machine, Signal::KILL);
+        for server in self.clusters.remove(&role).into_iter().flat_map(|lost| lost.servers.into_values()) {
+            self.site.stop(&server, Signal::KILL);
         }
         let expected = past.at(i64::MAX).patients;
         self.install(role, &format!("--restore /media/{disk} {}", at_flag(at_ms)), past);
@@ -392,12 +411,12 @@ impl Life {
     }
 
     /// Reads the state from the disk alone. `extract` reads as a restore does, images included, and needs no server.
-    fn read(&mut self, disk: usize, at_ms: Option<i64>) -> Result<State, String> {
+    fn read(&mut self, disk: usize, at_ms: Option<i64>) -> Result<ClinicState, String> {
         self.checks += 1;
         self.read_with(disk, &at_flag(at_ms))
     }
 
-    fn read_with(&self, disk: usize, flags: &str) -> Result<State, String> {
+    fn read_with(&self, disk: usize, flags: &str) -> Result<ClinicState, String> {
         let extract = format!("plantaod extract --lang en --from /media/{disk} --recovery-file papel.txt --out out");
         let (code, text) = self.site.spawn(LAPTOP, &format!("rm -rf out && {extract} {flags} </dev/null")).end();
         if code != 0 {
@@ -406,66 +425,70 @@ impl Life {
         let table = fs::read_to_string(self.site.path(LAPTOP).join("out/pacientes.csv")).unwrap();
         let cells = table.split([';', ',', '"', '\r', '\n']).filter(|cell| cell.starts_with("Paciente "));
         let images = text.split_once(" consent").unwrap().1.split(' ').nth(1).unwrap().parse().unwrap();
-        Ok(State { patients: cells.map(str::to_owned).collect(), images })
+        Ok(ClinicState { patients: cells.map(str::to_owned).collect(), images })
     }
 }
 
-fn live(steps: &[Step]) -> Life {
-    let mut life = Life::new(0);
-    steps.iter().for_each(|step| life.take(*step));
-    life
+fn run_sequence(steps: &[BackupStep]) -> BackupSequence {
+    let mut sequence = BackupSequence::new(0);
+    steps.iter().for_each(|step| sequence.run_step(*step));
+    sequence
 }
 
 #[test]
 #[expect(clippy::print_stdout, reason = "a failed test shows how to repeat it")]
 #[ignore = "tier long"]
-fn whatever_happens_to_a_backup_success_means_that_it_restores() {
+fn successful_backup_restores_after_any_sequence() {
     for seed in seeds() {
-        println!("PLANTAO_MODEL_SEEDS={seed}..{seed} tests/run model::whatever");
-        let mut life = Life::new(seed);
-        for step in [Step::Grow, Step::Write(Role::Real), Step::Attach(Role::Real, 0)] {
-            life.take(step);
+        println!("PLANTAO_MODEL_SEEDS={seed}..{seed} tests/run model::successful_backup_restores");
+        let mut sequence = BackupSequence::new(seed);
+        for step in [BackupStep::Grow, BackupStep::Write(ClusterRole::Real), BackupStep::BackUp(ClusterRole::Real, 0)] {
+            sequence.run_step(step);
         }
         for _ in 0..STEPS {
-            let step = life.draw();
-            life.take(step);
+            let step = sequence.draw();
+            sequence.run_step(step);
         }
-        (0..DISKS).for_each(|disk| life.take(Step::Verify(disk)));
-        assert!(life.checks > DISKS, "this life checked almost nothing");
+        (0..DISKS).for_each(|disk| sequence.run_step(BackupStep::Verify(disk)));
+        assert!(sequence.checks > DISKS, "this life checked almost nothing");
     }
 }
 
 #[test]
 #[ignore = "tier long"]
-fn a_rehearsal_never_wins_unseen_and_each_branch_can_be_restored() {
-    use {Role::*, Step::*};
-    let mut life = live(&[Attach(Real, 0), Restore(Spare, 0, When::Newest), Attach(Spare, 0)]);
+fn rehearsal_never_silently_replaces_the_real_timeline() {
+    use {BackupStep::*, ClusterRole::*};
+    let mut sequence = run_sequence(&[BackUp(Real, 0), Restore(Spare, 0, RestorePoint::Newest), BackUp(Spare, 0)]);
     for reader in ["plantao backup verify /media/0", "plantaod verify --from /media/0 --recovery-file papel.txt"] {
-        life.site.until(
+        sequence.site.until(
             LAPTOP,
             &format!("{reader} --lang en"),
             0,
             "only a rehearsal, the clinic's work on this copy ends at",
         );
     }
-    [Write(Real), Attach(Real, 0)].into_iter().for_each(|step| life.take(step));
-    let [real, rehearsal] = [0, 1].map(|history| life.histories[history].at(i64::MAX));
-    life.take(TakeOver(Real, 0));
-    let checked = life.told(LAPTOP, "plantao backup verify /media/0 --recovery-file papel.txt").unwrap();
+    [Write(Real), BackUp(Real, 0)].into_iter().for_each(|step| sequence.run_step(step));
+    let [real, rehearsal] = [0, 1].map(|timeline_index| sequence.timelines[timeline_index].at(i64::MAX));
+    sequence.run_step(TakeOver(Real, 0));
+    let checked = sequence.run_json(LAPTOP, "plantao backup verify /media/0 --recovery-file papel.txt").unwrap();
     assert_eq!(checked["check"]["replay"]["counts"]["patients"], real.patients.len(), "{checked}");
     let aside = checked["check"]["restore"]["other_histories"][0]["id"].as_str().unwrap();
-    assert_eq!(life.read_with(0, &format!("--history {aside}")).as_ref(), Ok(&rehearsal));
+    assert_eq!(sequence.read_with(0, &format!("--history {aside}")).as_ref(), Ok(&rehearsal));
 
     // Simulate a disk that older programs mixed: both timelines continued, and nobody chose one.
-    life.site.run(LAPTOP, "rm /media/0/archive/*/heads/*.aside");
+    sequence.site.run(LAPTOP, "rm /media/0/archive/*/heads/*.aside");
     let ours = checked["check"]["restore"]["history"].as_str().unwrap();
-    let refusal = life.read_with(0, "").unwrap_err();
+    let refusal = sequence.read_with(0, "").unwrap_err();
     assert!([ours, aside, "--history", "last change"].iter().all(|word| refusal.contains(word)), "{refusal}");
-    life.site.until(LAPTOP, "plantao backup verify /media/0", 4, aside);
+    sequence.site.until(LAPTOP, "plantao backup verify /media/0", 4, aside);
     for (id, state) in [(ours, real), (aside, rehearsal)] {
-        life.install(Spare, &format!("--restore /media/0 --history {id}"), Timeline::default());
-        let found =
-            life.site.until(&life.office(Spare), &format!("{SOFTWARE} patient find --name paciente -o json"), 0, "");
+        sequence.install(Spare, &format!("--restore /media/0 --history {id}"), Timeline::default());
+        let found = sequence.site.until(
+            &sequence.office(Spare),
+            &format!("{SOFTWARE} patient find --name paciente -o json"),
+            0,
+            "",
+        );
         let names = found.split('"').filter(|word| word.starts_with("Paciente ")).map(str::to_owned);
         assert_eq!(names.collect::<BTreeSet<_>>(), state.patients);
     }
@@ -474,40 +497,48 @@ fn a_rehearsal_never_wins_unseen_and_each_branch_can_be_restored() {
 #[test]
 #[ignore = "tier long"]
 fn two_restores_from_one_disk_are_never_mixed() {
-    use {Role::*, Step::*};
-    let first =
-        [Write(Real), Attach(Real, 0), Restore(Real, 0, When::Newest), Write(Real), Write(Real), Attach(Real, 1)];
-    let second = [Restore(Real, 0, When::Earlier), Attach(Real, 1), Verify(1), TakeOver(Real, 1)];
-    live(&[&first[..], &second].concat());
+    use {BackupStep::*, ClusterRole::*};
+    let first = [
+        Write(Real),
+        BackUp(Real, 0),
+        Restore(Real, 0, RestorePoint::Newest),
+        Write(Real),
+        Write(Real),
+        BackUp(Real, 1),
+    ];
+    let second = [Restore(Real, 0, RestorePoint::Earlier), BackUp(Real, 1), Verify(1), TakeOver(Real, 1)];
+    run_sequence(&[&first[..], &second].concat());
 }
 
 #[test]
 #[ignore = "tier long"]
-fn replaced_machines_leave_no_gap() {
-    use {Role::*, Step::*};
-    live(&[Grow, Write(Real), Attach(Real, 0), Replace, Attach(Real, 0)]);
+fn replaced_servers_leave_no_gap() {
+    use {BackupStep::*, ClusterRole::*};
+    run_sequence(&[Grow, Write(Real), BackUp(Real, 0), Replace, BackUp(Real, 0)]);
 }
 
 #[test]
 #[ignore = "tier long"]
 fn a_short_file_is_copied_again() {
-    use {Role::*, Step::*};
-    live(&[Attach(Real, 0), Spoil(0), Attach(Real, 0)]);
+    use {BackupStep::*, ClusterRole::*};
+    run_sequence(&[BackUp(Real, 0), Corrupt(0), BackUp(Real, 0)]);
 }
 
 #[test]
 #[ignore = "tier long"]
-fn attach_names_no_time_that_rests_on_a_rotten_file_of_an_earlier_history() {
-    use {Role::*, Step::*};
-    let mut life = live(&[Write(Real), Attach(Real, 0), Attach(Real, 1), Restore(Real, 1, When::Newest)]);
-    life.site.run(LAPTOP, "shred -x -n 1 /media/0/archive/*/snapshots/*.plt");
-    let office = life.office(Real);
-    life.told(&office, "plantao backup attach /media/0").unwrap_err();
-    let told: Value = serde_json::from_slice(&fs::read(life.site.path(&office).join("told.json")).unwrap()).unwrap();
-    assert!(told["damaged_files"].as_u64() > Some(0) && told["copy"]["state"] == "failing", "{told}");
-    let (named, timeline) = (periods(&told["restore"]["periods"]), life.histories[1].clone());
+fn backup_reports_no_period_that_needs_a_corrupt_file_of_an_earlier_timeline() {
+    use {BackupStep::*, ClusterRole::*};
+    let mut sequence =
+        run_sequence(&[Write(Real), BackUp(Real, 0), BackUp(Real, 1), Restore(Real, 1, RestorePoint::Newest)]);
+    sequence.site.run(LAPTOP, "shred -x -n 1 /media/0/archive/*/snapshots/*.plt");
+    let office = sequence.office(Real);
+    sequence.run_json(&office, "plantao backup attach /media/0").unwrap_err();
+    let report: Value =
+        serde_json::from_slice(&fs::read(sequence.site.path(&office).join("told.json")).unwrap()).unwrap();
+    assert!(report["damaged_files"].as_u64() > Some(0) && report["copy"]["state"] == "failing", "{report}");
+    let (named, timeline) = (periods(&report["restore"]["periods"]), sequence.timelines[1].clone());
     for (ms, state) in timeline.0.into_iter().filter(|(ms, _)| holds(&named, *ms)) {
-        assert_eq!(life.read(0, Some(ms)), Ok(state), "attach named {told}");
+        assert_eq!(sequence.read(0, Some(ms)), Ok(state), "attach named {report}");
     }
-    assert_eq!(named.len(), 1, "{told}");
+    assert_eq!(named.len(), 1, "{report}");
 }

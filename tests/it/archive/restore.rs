@@ -1,30 +1,34 @@
 //! `plantaod restore`: restores a cluster from one disk and the recovery key.
 
-use super::{Clinic, Process, RECORD_TEXT, START};
+use super::{BackupFixture, Process, RECORD_TEXT, START};
 use crate::clinic::undo::{agenda, amend, cancel, now, record};
 use crate::cluster::quorum::commands;
 use crate::support::gallery;
 use crate::support::manual::sections;
 use crate::support::world::PEOPLE;
 use futures_util::TryStreamExt as _;
-use plantao_client::archive::{Catalog, Grant, Head, Place, Signer, Survey};
 use plantao_client::services::LINEARIZABLE;
+use plantao_net::archive::{ArchiveGrant, ArchiveLocation, Catalog, Head, Signer, Survey};
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_local::local_network::NodeSpec;
-use plantao_node_store::crypto::RecoveryPhrase;
+use plantao_node_local::local_cluster::NodeSpec;
+use plantao_node_store::crypto::RecoveryKey;
 use plantao_proto::public::v1 as wire;
 use plantao_tests::wait::until;
 use std::process::Stdio;
 use std::time::Duration;
 
-pub(crate) fn what_cannot_be_restored_is_refused_and_leaves_nothing(clinic: &Clinic) {
-    std::fs::write(clinic.path("outro.txt"), RecoveryPhrase::generate(&SystemEntropy).to_text().as_bytes()).unwrap();
+pub(crate) fn impossible_restore_is_refused_and_leaves_no_files(clinic: &BackupFixture) {
+    std::fs::write(clinic.path("outro.txt"), RecoveryKey::generate(&SystemEntropy).to_text().as_bytes()).unwrap();
     clinic.output(0, "cp -r disco forjado && mkdir vazio");
     // Anybody can encrypt to the cluster's public key and sign with keys of their own.
     let forge = async {
-        let (place, forger) = (Place::private(&clinic.path("forjado")).unwrap(), Signer::from_seed(&[6; 32]));
+        let (place, forger) = (ArchiveLocation::private(&clinic.path("forjado")).unwrap(), Signer::from_seed(&[6; 32]));
         let real = Survey::of(&place).await.unwrap().catalogs.remove(0);
-        let grant = Grant { network_key: forger.public(), node_key: forger.public(), ..Grant::clone(&real.head.grant) };
+        let grant = ArchiveGrant {
+            cluster_key: forger.public(),
+            node_key: forger.public(),
+            ..ArchiveGrant::clone(&real.head.grant)
+        };
         for (path, bytes) in
             Catalog::sign(Head { grant: grant.sign(&forger), ..real.head }, real.files, &forger).index_files()
         {
@@ -43,25 +47,25 @@ pub(crate) fn what_cannot_be_restored_is_refused_and_leaves_nothing(clinic: &Cli
         (1, "--from vazio", "no finished archive"),
         (9, "--from forjado --accept-loss", "foreign or was replaced"),
     ] {
-        clinic.says(code, &clinic.restore("nada", flags), words);
+        clinic.assert_prints(code, &clinic.restore("nada", flags), words);
     }
-    clinic.says(
+    clinic.assert_prints(
         1,
         &clinic.restore("nada", "--from disco").replace("papel.txt", "outro.txt"),
         "does not open this archive",
     );
     clinic.output(1, "find nada -type f | grep -v lock");
-    clinic.says(1, &clinic.restore("centro/data", "--from disco"), "a node or another restore uses");
+    clinic.assert_prints(1, &clinic.restore("centro/data", "--from disco"), "a node or another restore uses");
 }
 
-pub(crate) fn damage_is_replaced_or_listed(clinic: &Clinic) {
+pub(crate) fn damage_is_replaced_or_listed(clinic: &BackupFixture) {
     clinic.output(0, "plantao backup attach disco");
     for (nth, files) in
         ["archive/*/log/*", "archive/*/keys/*", "chunks/??/*", "archive/*/heads/*.sha256"].iter().enumerate()
     {
         clinic.output(0, "rm -rf ferido && cp -r disco ferido && rm -r ferido/archive/*/spare");
         let file = clinic.damage(&format!("ferido/{files}"));
-        clinic.says(9, &clinic.restore(&format!("parte-{nth}"), "--from ferido"), &file);
+        clinic.assert_prints(9, &clinic.restore(&format!("parte-{nth}"), "--from ferido"), &file);
         let rest = clinic.json(0, &clinic.restore(&format!("parte-{nth}"), "--from ferido --accept-loss"));
         assert!(rest["lost"].to_string().contains(&file) && rest["counts"]["bookings"] == 6, "{rest}");
         let whole = clinic.json(0, &clinic.restore(&format!("todo-{nth}"), "--from ferido --from disco"));
@@ -69,10 +73,10 @@ pub(crate) fn damage_is_replaced_or_listed(clinic: &Clinic) {
     }
 }
 
-pub(crate) fn a_restore_that_is_killed_is_repeated(clinic: &Clinic) {
+pub(crate) fn a_restore_that_is_killed_is_repeated(clinic: &BackupFixture) {
     let command = clinic.restore("morto", "--from disco");
     for step in ["restoring", "state/CHECKPOINT", "chunks/incarnation", "watermark"] {
-        let mut shell = clinic.desk.shell(&clinic.world, &format!("exec {command}"));
+        let mut shell = clinic.terminal.shell(&clinic.world, &format!("exec {command}"));
         let mut running = Process(shell.stdout(Stdio::null()).spawn().unwrap());
         while !clinic.path("morto").join(step).exists() {
             assert!(running.0.try_wait().unwrap().is_none_or(|status| status.success()), "before {step}");
@@ -83,7 +87,7 @@ pub(crate) fn a_restore_that_is_killed_is_repeated(clinic: &Clinic) {
     if !clinic.path("morto/identity").exists() {
         clinic.output(0, &command);
     }
-    clinic.says(1, &command, "is a node's directory");
+    clinic.assert_prints(1, &command, "is a node's directory");
     clinic.output(
         0,
         &format!(
@@ -93,11 +97,11 @@ pub(crate) fn a_restore_that_is_killed_is_repeated(clinic: &Clinic) {
     );
 }
 
-pub(crate) async fn everything_burns_and_returns_to_before_the_attack(clinic: &mut Clinic) {
+pub(crate) async fn lost_cluster_is_restored_to_before_the_attack(clinic: &mut BackupFixture) {
     let (world, patient) = (&clinic.world, clinic.world.patients[1]);
     let consent = gallery::consent(world, patient).await;
     let (before, at) = (agenda(world, START).await, now(world).await);
-    let attacker = world.network.client("rede/integration/invasor", &["centro"]);
+    let attacker = world.cluster.client("rede/integration/invasor", &["centro"]);
     cancel(&attacker, clinic.bookings[1], 1).await;
     amend(&attacker, clinic.record).await;
     let revocation = wire::RevokeConsentRequest {
@@ -106,13 +110,13 @@ pub(crate) async fn everything_burns_and_returns_to_before_the_attack(clinic: &m
         seen_version: 1,
         reason: "não".into(),
     };
-    world.through("centro").revoke_consent(revocation).await.unwrap();
+    world.client_of("centro").revoke_consent(revocation).await.unwrap();
     clinic.output(
         0,
         "plantao pki revoke --dir autoridade unit/rede/integration/invasor --reason key-compromise --push --yes",
     );
     clinic.output(0, "plantao backup attach disco");
-    clinic.world.network.kill_all().await;
+    clinic.world.cluster.kill_all().await;
     clinic.output(
         0,
         "rm -r centro/data jardins/data cofre/data centro/tls/revoked.pem jardins/tls/node.* cofre/tls/node.*",
@@ -124,30 +128,30 @@ pub(crate) async fn everything_burns_and_returns_to_before_the_attack(clinic: &m
         [2, 1, 1],
         "{restored}"
     );
-    clinic.world.network.run_node("centro").await;
+    clinic.world.cluster.run_node("centro").await;
     for name in ["jardins", "cofre"] {
-        let network = &mut clinic.world.network;
+        let cluster = &mut clinic.world.cluster;
         let (at, token) = (
-            network.nodes().iter().position(|node| node.name() == name).unwrap(),
-            network.token(name == "jardins").await,
+            cluster.nodes().iter().position(|node| node.name() == name).unwrap(),
+            cluster.token(name == "jardins").await,
         );
-        network.join(at, &token).await.unwrap();
-        network.run_node(name).await;
+        cluster.join(at, &token).await.unwrap();
+        cluster.run_node(name).await;
     }
     let world = &clinic.world;
-    world.network.digests_agree().await;
-    until("the root key", || async { world.network.status("jardins").await.unwrap().unsealed.then_some(()).ok_or(()) })
+    world.cluster.digests_agree().await;
+    until("the root key", || async { world.cluster.status("jardins").await.unwrap().unsealed.then_some(()).ok_or(()) })
         .await;
     assert_eq!((agenda(world, START).await, record(world, clinic.record).await), (before, RECORD_TEXT.into()));
-    gallery::reads_back(world, clinic.image.0, &clinic.image.1, &["centro", "jardins"]).await;
-    gallery::protected(world, clinic.image.0).await;
+    gallery::assert_reads_back(world, clinic.image.0, &clinic.image.1, &["centro", "jardins"]).await;
+    gallery::wait_for_off_site_copy(world, clinic.image.0).await;
     let request = wire::ListConsentsRequest {
         read: Some(LINEARIZABLE),
         patient_id: patient.to_wire(),
         page: None,
         to_revoke: false,
     };
-    let consents: Vec<_> = world.through("jardins").consents(request).try_collect().await.unwrap();
+    let consents: Vec<_> = world.client_of("jardins").consents(request).try_collect().await.unwrap();
     assert!(consents.len() == 1 && consents[0].revoked, "{consents:?}");
     let list = clinic.json(0, "plantao todo");
     let lost = list["items"].as_array().unwrap().iter().filter(|it| it["id"].as_str().unwrap().starts_with("removed-"));
@@ -155,24 +159,24 @@ pub(crate) async fn everything_burns_and_returns_to_before_the_attack(clinic: &m
     clinic.add_records(20).await;
 }
 
-pub(crate) async fn the_pages_work_without_the_old_authority(clinic: &mut Clinic) {
+pub(crate) async fn restore_runbooks_work_without_the_old_ca(clinic: &mut BackupFixture) {
     let at = now(&clinic.world).await;
     clinic.output(0, "plantao backup attach disco");
-    clinic.world.network.kill_all().await;
+    clinic.world.cluster.kill_all().await;
     clinic.output(0, "rm autoridade && rm -r centro/data centro/tls centro/keys/*");
     clinic.output(0, "umask 077; for key in root storage; do head -c 32 /dev/urandom > centro/keys/$key.key; done");
     let ransomware = sections(include_str!("../../../docs/operacao/tudo-perdido.md"), &["Ransomware"]);
     for command in [&ransomware, include_str!("../scripts/restore-network.md")].into_iter().flat_map(commands) {
         match command.as_str() {
-            "plantaod run --config centro/plantaod.toml" => clinic.world.network.run_node("centro").await,
+            "plantaod run --config centro/plantaod.toml" => clinic.world.cluster.run_node("centro").await,
             _ => drop(clinic.output(0, &command.replace("2026-12-22 17:55", &at))),
         }
     }
-    clinic.says(0, "cat documentos/agenda.csv", PEOPLE[0].0);
-    let tool = "plantao --ca operador/ca.crt --cert operador/plantonista.crt --key operador/plantonista.key";
-    let at = clinic.world.network.prepare(NodeSpec::unit("nova"));
-    let (centro, config) = (clinic.world.network.node("centro"), clinic.world.network.nodes()[at].directory());
-    let token = clinic.desk.asks_until_done(&clinic.world, &format!("{tool} token create --yes -o json")).await;
+    clinic.assert_prints(0, "cat documentos/agenda.csv", PEOPLE[0].0);
+    let cli = "plantao --ca operador/ca.crt --cert operador/plantonista.crt --key operador/plantonista.key";
+    let at = clinic.world.cluster.prepare(NodeSpec::unit("nova"));
+    let (centro, config) = (clinic.world.cluster.node("centro"), clinic.world.cluster.nodes()[at].directory());
+    let token = clinic.terminal.run_with_retries(&clinic.world, &format!("{cli} token create --yes -o json")).await;
     std::fs::write(clinic.path("token"), token.stdout).unwrap();
     clinic.output(
         0,
@@ -183,26 +187,26 @@ pub(crate) async fn the_pages_work_without_the_old_authority(clinic: &mut Clinic
     );
     let join =
         format!("plantaod join --config {}/config.toml --peer {} --token-file token", config.display(), centro.peer());
-    clinic.says(0, &format!("{join} --certificate nova/nova.crt --key nova/nova.key"), "node 6 (nova)");
+    clinic.assert_prints(0, &format!("{join} --certificate nova/nova.crt --key nova/nova.key"), "node 6 (nova)");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn a_restored_node_alone_reads_an_image_that_was_placed_on_other_nodes() {
-    let mut clinic = Clinic::start(&[]).await;
+    let mut clinic = BackupFixture::start(&[]).await;
     until("three copies", || async {
         let counts = ["centro", "jardins", "cofre"].map(|name| gallery::chunk_files(&clinic.world, name).len());
         if counts.contains(&0) { Err(counts) } else { Ok(()) }
     })
     .await;
-    clinic.world.network.add(NodeSpec { voter: false, ..NodeSpec::unit("moema") }).await;
-    clinic.desk.place(&clinic.world, "moema");
+    clinic.world.cluster.add(NodeSpec { voter: false, ..NodeSpec::unit("moema") }).await;
+    clinic.terminal.place(&clinic.world, "moema");
     clinic.output(0, "plantao backup attach disco");
     assert!(gallery::chunk_files(&clinic.world, "moema").is_empty(), "the image has its places already");
 
-    clinic.world.network.kill_all().await;
+    clinic.world.cluster.kill_all().await;
     clinic.output(0, "rm -r moema/data");
     clinic.output(0, &clinic.restore("moema/data", "--from disco").replace("--config centro/", "--config moema/"));
-    clinic.world.network.run_node("moema").await;
-    gallery::reads_back(&clinic.world, clinic.image.0, &clinic.image.1, &["moema"]).await;
+    clinic.world.cluster.run_node("moema").await;
+    gallery::assert_reads_back(&clinic.world, clinic.image.0, &clinic.image.1, &["moema"]).await;
 }

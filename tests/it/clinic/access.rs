@@ -3,17 +3,17 @@
 
 use crate::support::raw;
 use crate::support::world::{DAY, NOON, World, booking, id};
-use plantao_client::identity::Kind;
-use plantao_client::pki::{Authority, SignedLeaf, Signer, UncheckedLeaf, Usage};
 use plantao_client::{Cluster, Error, Id};
-use plantao_domain::access::{Scope, scope};
-use plantao_domain::audit::{Action, Module};
-use plantao_domain::command::Role;
+use plantao_net::identity::Kind;
+use plantao_net::pki::{CertificateAuthority, SignedLeaf, Signer, UncheckedLeaf, Usage};
+use plantao_node_rules::clinic::audit::{Action, Module};
+use plantao_node_rules::command::Role;
+use plantao_node_rules::engine::access::{RightScope, scope};
 use plantao_proto::admin::v1::GetStatusRequest;
 use plantao_proto::admin::v1::cluster_service_client::ClusterServiceClient;
 use plantao_proto::public::v1 as wire;
 use plantao_proto::public::v1::agenda_service_client::AgendaServiceClient;
-use plantao_tests::network::CLUSTER;
+use plantao_tests::cluster::CLUSTER;
 use plantao_tests::transport::Probe;
 use serde_json::{Value, json};
 use std::path::Path;
@@ -35,17 +35,17 @@ fn role_of(kind: Kind) -> Option<Role> {
 }
 
 /// The objects in one unit on which the attempted operations work.
-struct Things {
+struct Targets {
     unit: Id,
     patient: Id,
     record: Id,
     consent: Id,
-    place: crate::support::world::Place,
+    place: crate::support::world::UnitFixture,
 }
 
 /// One operation for each entry of the access table on the public plane. Each either fails harmlessly after the access check, or
 /// makes a change that disturbs no other operation.
-const DEEDS: [(Module, Action); 32] = [
+const OPERATIONS: [(Module, Action); 32] = [
     (Module::Directory, Action::Create),
     (Module::Patients, Action::Read),
     (Module::Patients, Action::Create),
@@ -89,10 +89,10 @@ fn some_demographics() -> wire::Demographics {
     wire::Demographics { name: "Pessoa de Teste".to_owned(), ..wire::Demographics::default() }
 }
 
-async fn attempt(who: &Cluster, deed: (Module, Action), on: &Things, n: i64) -> Result<(), Error> {
+async fn attempt(who: &Cluster, operation: (Module, Action), on: &Targets, n: i64) -> Result<(), Error> {
     let unit_id = on.unit.to_wire();
     let slot = on.place.slot(1, NOON + 30 * DAY + n * 60 * crate::support::world::MINUTE, 30);
-    match deed {
+    match operation {
         (Module::Directory, _) => {
             let room = wire::Room {
                 id: id().to_wire(),
@@ -259,7 +259,7 @@ fn a_consent(patient: Id, unit: Id, consent: Id) -> wire::GrantConsentRequest {
 }
 
 pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &World) {
-    let software = world.through("centro");
+    let software = world.client_of("centro");
     let mut things = Vec::new();
     for place in [world.centro, world.jardins] {
         let (patient, record, consent) = (id(), id(), id());
@@ -272,25 +272,25 @@ pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &
         software.register_patient(request).await.unwrap();
         software.add_record(a_record(patient, place.unit, record)).await.unwrap();
         software.grant_consent(a_consent(patient, place.unit, consent)).await.unwrap();
-        things.push(Things { unit: place.unit, patient, record, consent, place });
+        things.push(Targets { unit: place.unit, patient, record, consent, place });
     }
     let (mut wrong, mut n, mut denied) = (Vec::new(), 0, 0);
     for (kind, role) in Kind::ALL.into_iter().filter_map(|kind| Some((kind, role_of(kind)?))) {
         // Connect through the other unit's node, because rights depend on the certificate and not on the node.
-        let who = world.network.client(&format!("centro/{kind}/tabela"), &["jardins"]);
+        let who = world.cluster.client(&format!("centro/{kind}/tabela"), &["jardins"]);
         assert_repositories_are_denied(&who, kind).await;
         for (at, on) in things.iter().enumerate() {
-            for deed in DEEDS {
+            for operation in OPERATIONS {
                 n += 1;
-                let right = scope(role, deed.0, deed.1);
+                let right = scope(role, operation.0, operation.1);
                 let expected = match right {
-                    Scope::Network => true,
-                    Scope::OwnUnit if deed.0 == Module::Backups => true,
+                    RightScope::Cluster => true,
+                    RightScope::OwnUnit if operation.0 == Module::Backups => true,
                     // Amending a patient counts as an action in the caller's own unit.
-                    Scope::OwnUnit => at == 0 || deed == (Module::Patients, Action::Amend),
-                    Scope::Nowhere => false,
+                    RightScope::OwnUnit => at == 0 || operation == (Module::Patients, Action::Amend),
+                    RightScope::Nowhere => false,
                 };
-                let (allowed, said) = match attempt(&who, deed, on, n).await {
+                let (allowed, expected_text) = match attempt(&who, operation, on, n).await {
                     Ok(()) => (true, "done".to_owned()),
                     Err(error) if error.code() == Some(1001) => (false, "denied".to_owned()),
                     // A refusal for a stale version shows that the access check passed.
@@ -300,7 +300,7 @@ pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &
                 denied += usize::from(!allowed);
                 if allowed != expected {
                     let whose = if at == 0 { "own unit" } else { "other unit" };
-                    wrong.push(format!("{kind} {deed:?} {whose}: {right:?} in the table, but {said}"));
+                    wrong.push(format!("{kind} {operation:?} {whose}: {right:?} in the table, but {expected_text}"));
                 }
             }
         }
@@ -310,7 +310,7 @@ pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &
 }
 
 pub(crate) async fn finance_reads_the_times_of_an_agenda_and_none_of_its_texts(world: &World) {
-    let (software, start) = (world.through("centro"), NOON + 150 * DAY);
+    let (software, start) = (world.client_of("centro"), NOON + 150 * DAY);
     let (slot, document) = (world.centro.slot(0, start, 30), br#"{"description":"Botox"}"#.to_vec().into());
     let booked = wire::BookRequest { document, ..booking(world.patients[0], slot.clone()) };
     let appointment_id = booked.appointment_id.clone();
@@ -333,7 +333,7 @@ pub(crate) async fn finance_reads_the_times_of_an_agenda_and_none_of_its_texts(w
     software.block_time(wire::BlockTimeRequest { block: Some(block), ..Default::default() }).await.unwrap();
 
     for (role, may) in [("reception", true), ("finance", false)] {
-        let who = world.network.client(&format!("centro/{role}/tabela"), &["centro"]);
+        let who = world.cluster.client(&format!("centro/{role}/tabela"), &["centro"]);
         let get = |content| wire::GetAppointmentRequest { read: None, appointment_id: appointment_id.clone(), content };
         who.get_appointment(get(false)).await.unwrap();
         let refusal = who.get_appointment(get(true)).await.err().and_then(|error| error.code());
@@ -352,20 +352,21 @@ pub(crate) async fn finance_reads_the_times_of_an_agenda_and_none_of_its_texts(w
 pub(crate) async fn reception_neither_reads_nor_erases_the_diagnosis_in_a_booking(world: &World) {
     const WHOLE: &str =
         r#"{"resourceType":"Appointment", "reasonCode":[{"text":"Sarcoma"}], "text":{"div":"Sarcoma"}}"#;
-    let (software, desk) = (world.through("centro"), world.network.client("centro/reception/tabela", &["centro"]));
+    let (software, reception) =
+        (world.client_of("centro"), world.cluster.client("centro/reception/tabela", &["centro"]));
     let [foreign, own] = [0, 1].map(|nth| wire::BookRequest {
         document: WHOLE.into(),
         ..booking(world.patients[0], world.centro.slot(0, NOON + 150 * DAY + (nth + 1) * 3_600_000, 30))
     });
     software.book(foreign.clone()).await.unwrap();
-    desk.book(own.clone()).await.unwrap();
+    reception.book(own.clone()).await.unwrap();
     let get = |booked: &wire::BookRequest| wire::GetAppointmentRequest {
         read: None,
         appointment_id: booked.appointment_id.clone(),
         content: true,
     };
     let text = |answer: wire::GetAppointmentResponse| answer.appointment.unwrap().document;
-    assert_eq!(text(desk.get_appointment(get(&own)).await.unwrap()), WHOLE);
+    assert_eq!(text(reception.get_appointment(get(&own)).await.unwrap()), WHOLE);
     let amend = |document: &'static str| wire::AmendAppointmentRequest {
         header: None,
         appointment_id: foreign.appointment_id.clone(),
@@ -375,11 +376,11 @@ pub(crate) async fn reception_neither_reads_nor_erases_the_diagnosis_in_a_bookin
     for erasing in
         ["{}", r#"{"resourceType":"Appointment","reasonCode":[]}"#, r#"{"resourceType":"Appointment","text":{}}"#]
     {
-        assert_eq!(desk.amend_appointment(amend(erasing)).await.unwrap_err().code(), Some(1001));
+        assert_eq!(reception.amend_appointment(amend(erasing)).await.unwrap_err().code(), Some(1001));
     }
     let commented = r#"{"comment":"cedo","resourceType":"Appointment"}"#;
-    desk.amend_appointment(amend(commented)).await.unwrap();
-    assert_eq!(text(desk.get_appointment(get(&foreign)).await.unwrap()), commented);
+    reception.amend_appointment(amend(commented)).await.unwrap();
+    assert_eq!(text(reception.get_appointment(get(&foreign)).await.unwrap()), commented);
     let both =
         r#"{"comment":"cedo","reasonCode":[{"text":"Sarcoma"}],"resourceType":"Appointment","text":{"div":"Sarcoma"}}"#;
     assert_eq!(text(software.get_appointment(get(&foreign)).await.unwrap()), both);
@@ -394,7 +395,8 @@ pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: 
     let all = json!([column("CID", "C49"), plain, column("Convênio", "Unimed, alérgica a látex")]);
     let document = |kind: &str, columns: &Value| json!({ "resourceType": kind, "extension": columns }).to_string();
     let columns = |document: &[u8]| serde_json::from_slice::<Value>(document).unwrap()["extension"].clone();
-    let (software, desk) = (world.through("centro"), world.network.client("centro/reception/colunas", &["centro"]));
+    let (software, reception) =
+        (world.client_of("centro"), world.cluster.client("centro/reception/colunas", &["centro"]));
 
     let who = |document: String| {
         Some(wire::Demographics {
@@ -412,12 +414,12 @@ pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: 
         columns(&reader.get_patient(request).await.unwrap().patient.unwrap().demographics.unwrap().document)
     };
     let [manager, officer] =
-        ["manager", "dpo"].map(|role| world.network.client(&format!("rede/{role}/colunas"), &["centro"]));
-    for reader in [&desk, &manager, &officer] {
+        ["manager", "dpo"].map(|role| world.cluster.client(&format!("rede/{role}/colunas"), &["centro"]));
+    for reader in [&reception, &manager, &officer] {
         assert_eq!(of_patient(reader).await, json!([plain]));
     }
     let by = Some(wire::find_patients_request::By::Name("Quitéria Colunas".to_owned()));
-    let found = desk.find_patients(wire::FindPatientsRequest { by, ..Default::default() }).await.unwrap().patients;
+    let found = reception.find_patients(wire::FindPatientsRequest { by, ..Default::default() }).await.unwrap().patients;
     assert_eq!(columns(&found[0].demographics.as_ref().unwrap().document), json!([plain]));
     let amend = |seen_version, document| wire::AmendPatientRequest {
         header: None,
@@ -425,9 +427,9 @@ pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: 
         seen_version,
         demographics: who(document),
     };
-    assert_eq!(desk.amend_patient(amend(1, "mine".to_owned())).await.unwrap_err().code(), Some(1001));
+    assert_eq!(reception.amend_patient(amend(1, "mine".to_owned())).await.unwrap_err().code(), Some(1001));
     for (seen_version, (sender, sent)) in
-        (1..).zip([(&manager, document("Patient", &json!([plain]))), (&desk, String::new())])
+        (1..).zip([(&manager, document("Patient", &json!([plain]))), (&reception, String::new())])
     {
         sender.amend_patient(amend(seen_version, sent)).await.unwrap();
         assert_eq!(of_patient(&software).await, all);
@@ -443,7 +445,7 @@ pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: 
         let request = wire::GetAppointmentRequest { read: None, appointment_id: appointment_id.clone(), content: true };
         columns(&reader.get_appointment(request).await.unwrap().appointment.unwrap().document)
     };
-    for reader in [&desk, &manager] {
+    for reader in [&reception, &manager] {
         assert_eq!(of_booking(reader).await, json!([plain]));
     }
     let amendment =
@@ -454,7 +456,7 @@ pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: 
         seen_version: 1,
         amendment,
     };
-    let before = desk.amend_appointment(amend.clone()).await.unwrap();
+    let before = reception.amend_appointment(amend.clone()).await.unwrap();
     assert_eq!(of_booking(&software).await, all);
 
     let at_ms = software.get_patient(wire::GetPatientRequest { patient_id: patient_id.clone(), ..Default::default() });
@@ -471,13 +473,13 @@ pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: 
         wire::AmendPatientRequest { header: None, patient_id: patient_id.clone(), seen_version: 3, demographics };
     software.amend_patient(corrected).await.unwrap();
     let scope = Some(wire::RestoreScope { patient_id, ..Default::default() });
-    for (restorer, items) in [(&desk, 0), (&software, 2)] {
+    for (restorer, items) in [(&reception, 0), (&software, 2)] {
         let plan = restorer.plan_restore(wire::PlanRestoreRequest { scope: scope.clone(), at_ms }).await.unwrap();
         assert_eq!(plan.items.len(), items, "{plan:?}");
     }
 }
 
-fn leaf(authority: &Authority, uri: String, change: impl FnOnce(&mut UncheckedLeaf)) -> SignedLeaf {
+fn leaf(ca: &CertificateAuthority, uri: String, change: impl FnOnce(&mut UncheckedLeaf)) -> SignedLeaf {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap().as_secs();
     let now = i64::try_from(now).unwrap();
     let mut leaf = UncheckedLeaf {
@@ -489,14 +491,14 @@ fn leaf(authority: &Authority, uri: String, change: impl FnOnce(&mut UncheckedLe
         signer: Signer::Root,
     };
     change(&mut leaf);
-    authority.sign_unchecked(&leaf).unwrap()
+    ca.sign_unchecked(&leaf).unwrap()
 }
 
-pub(crate) async fn a_certificate_for_another_port_or_network_or_time_gets_nowhere(world: &World) {
-    let network = &world.network;
-    let node = network.node("centro");
+pub(crate) async fn certificate_for_another_port_cluster_or_time_is_rejected(world: &World) {
+    let cluster = &world.cluster;
+    let node = cluster.node("centro");
     let (public, admin) = (node.public(), node.admin());
-    let directory = network.directory().join("bad");
+    let directory = cluster.directory().join("bad");
     std::fs::create_dir(&directory).unwrap();
     let list = || wire::ListAppointmentsRequest {
         of: Some(wire::list_appointments_request::Of::UnitId(world.centro.unit.to_wire())),
@@ -506,37 +508,37 @@ pub(crate) async fn a_certificate_for_another_port_or_network_or_time_gets_nowhe
     let before = world.listing().await;
 
     // A valid certificate on the wrong port gets an error that says so.
-    let (certificate, key) = network.credentials("centro/reception/balcao");
-    let status = ClusterServiceClient::new(raw::with_files(network, &certificate, &key, &admin))
+    let (certificate, key) = cluster.credentials("centro/reception/balcao");
+    let status = ClusterServiceClient::new(raw::with_files(cluster, &certificate, &key, &admin))
         .get_status(GetStatusRequest {})
         .await
         .unwrap_err();
     assert_eq!(status.code(), Code::PermissionDenied, "{status}");
     assert!(status.message().contains("public port"), "{status}");
-    let status = AgendaServiceClient::new(raw::with_files(network, &certificate, &key, &node.peer()))
+    let status = AgendaServiceClient::new(raw::with_files(cluster, &certificate, &key, &node.peer()))
         .list_appointments(list())
         .await
         .unwrap_err();
     assert_eq!(status.code(), Code::PermissionDenied, "{status}");
     let (certificate, key) = (node.tls_dir().join("node.crt"), node.tls_dir().join("node.key"));
-    let status = AgendaServiceClient::new(raw::with_files(network, &certificate, &key, &public))
+    let status = AgendaServiceClient::new(raw::with_files(cluster, &certificate, &key, &public))
         .list_appointments(list())
         .await
         .unwrap_err();
     assert_eq!(status.code(), Code::PermissionDenied, "{status}");
 
     // The handshake fails if the certificate is foreign, expired, not yet valid, self-signed, or without an identity.
-    let cluster = CLUSTER.parse().unwrap();
-    let foreign = Authority::create(&cluster, &directory.join("foreign"), SystemTime::now()).unwrap();
+    let cluster_name = CLUSTER.parse().unwrap();
+    let foreign = CertificateAuthority::create(&cluster_name, &directory.join("foreign"), SystemTime::now()).unwrap();
     let who = format!("spiffe://{CLUSTER}/unit/rede/integration/software");
     let hour = 3600;
     let bad = [
         ("foreign", leaf(&foreign, who.clone(), |_| {})),
-        ("expired", leaf(network.authority(), who.clone(), |leaf| leaf.not_after -= 2 * hour)),
-        ("early", leaf(network.authority(), who.clone(), |leaf| leaf.not_before += 2 * hour)),
-        ("itself", leaf(network.authority(), who.clone(), |leaf| leaf.signer = Signer::Itself)),
-        ("nobody", leaf(network.authority(), "https://example.org/".to_owned(), |_| {})),
-        ("elsewhere", leaf(network.authority(), who.replace(CLUSTER, "outra"), |_| {})),
+        ("expired", leaf(cluster.ca(), who.clone(), |leaf| leaf.not_after -= 2 * hour)),
+        ("early", leaf(cluster.ca(), who.clone(), |leaf| leaf.not_before += 2 * hour)),
+        ("itself", leaf(cluster.ca(), who.clone(), |leaf| leaf.signer = Signer::Itself)),
+        ("nobody", leaf(cluster.ca(), "https://example.org/".to_owned(), |_| {})),
+        ("elsewhere", leaf(cluster.ca(), who.replace(CLUSTER, "outra"), |_| {})),
     ];
     for (name, leaf) in bad {
         let (certificate, key) = raw::write_leaf(&directory, name, &leaf);
@@ -545,7 +547,7 @@ pub(crate) async fn a_certificate_for_another_port_or_network_or_time_gets_nowhe
     }
     assert!(handshake(None, &public).await.is_err(), "no certificate got through");
     // The probe must succeed with a valid certificate, or the refusals above would prove nothing.
-    let (certificate, key) = network.credentials(crate::support::world::SOFTWARE);
+    let (certificate, key) = cluster.credentials(crate::support::world::SOFTWARE);
     handshake(Some((&certificate, &key)), &public).await.unwrap();
 
     assert_eq!(world.listing().await, before, "and the node is well");
@@ -557,7 +559,7 @@ async fn handshake(files: Option<(&Path, &Path)>, address: &str) -> Result<(), S
         files.map_or((None, None), |(certificate, key)| (Some(certificate.into()), Some(key.into())));
     let probe = Probe { certificate, key };
     match tokio::time::timeout(Duration::from_secs(30), probe.first_bytes(address)).await {
-        Ok(said) => said,
+        Ok(expected_text) => expected_text,
         Err(_) => Err("silence".to_owned()),
     }
 }

@@ -1,6 +1,6 @@
 //! No professional, room or patient is booked twice, through any node and in any unit.
 
-use crate::support::world::{DAY, MINUTE, NOON, World, appointments, booking, code};
+use crate::support::world::{DAY, MINUTE, NOON, World, appointments, booking, refusal_code};
 use plantao_client::{Error, Id};
 use plantao_proto::public::v1::{MoveAppointmentRequest, ResourceKind, Slot};
 use std::sync::Arc;
@@ -17,7 +17,7 @@ fn held(result: Result<plantao_client::Written, Error>) -> (ResourceKind, Id, Id
 }
 
 pub(crate) async fn a_taken_slot_is_refused_through_every_node(world: &World) {
-    let (centro, jardins) = (world.through("centro"), world.through("jardins"));
+    let (centro, jardins) = (world.client_of("centro"), world.client_of("jardins"));
     let [anna, bruno, _] = world.patients;
     let here = world.centro;
     let first = booking(anna, here.slot(0, NOON, 30));
@@ -42,8 +42,8 @@ pub(crate) async fn a_taken_slot_is_refused_through_every_node(world: &World) {
     jardins.book(booking(anna, here.slot(0, NOON - 30 * MINUTE, 30))).await.unwrap();
 }
 
-pub(crate) async fn of_many_that_want_one_slot_one_gets_it(world: &World) {
-    let clients = Arc::new([world.through("centro"), world.through("jardins")]);
+pub(crate) async fn exactly_one_concurrent_booking_wins_a_slot(world: &World) {
+    let clients = Arc::new([world.client_of("centro"), world.client_of("jardins")]);
     let start = NOON + DAY;
     let mut wishes = tokio::task::JoinSet::new();
     for n in 0..24 {
@@ -67,28 +67,28 @@ pub(crate) async fn of_many_that_want_one_slot_one_gets_it(world: &World) {
 pub(crate) async fn an_encaixe_needs_a_right_and_a_reason_and_never_doubles_a_patient(world: &World) {
     let start = NOON + 2 * DAY;
     let [anna, bruno, caio] = world.patients;
-    world.through("centro").book(booking(anna, world.centro.slot(0, start, 30))).await.unwrap();
-    let manager = world.network.client("centro/manager/gerencia", &["jardins"]);
-    let reception = world.network.client("centro/reception/balcao", &["jardins"]);
+    world.client_of("centro").book(booking(anna, world.centro.slot(0, start, 30))).await.unwrap();
+    let manager = world.cluster.client("centro/manager/gerencia", &["jardins"]);
+    let reception = world.cluster.client("centro/reception/balcao", &["jardins"]);
     let wish = |patient, reason: &str| {
         let mut request = booking(patient, world.centro.slot(0, start, 30));
         request.encaixe_reason = reason.to_owned();
         request
     };
     let before = world.listing().await;
-    assert_eq!(code(reception.book(wish(bruno, "dor aguda")).await), 1001);
+    assert_eq!(refusal_code(reception.book(wish(bruno, "dor aguda")).await), 1001);
     // No program may overbook on its own authority.
-    assert_eq!(code(world.through("centro").book(wish(bruno, "dor aguda")).await), 1001);
+    assert_eq!(refusal_code(world.client_of("centro").book(wish(bruno, "dor aguda")).await), 1001);
     assert_eq!(held(manager.book(wish(anna, "retorno")).await).0, ResourceKind::Patient);
     assert_eq!(world.listing().await, before, "a refusal changed something");
     manager.book(wish(bruno, "dor aguda")).await.unwrap();
     // A booking that overlaps an overbooking (encaixe) must be an overbooking too.
-    held(world.through("centro").book(booking(caio, world.centro.slot(0, start, 30))).await);
+    held(world.client_of("centro").book(booking(caio, world.centro.slot(0, start, 30))).await);
 }
 
 pub(crate) async fn a_change_of_an_old_version_is_refused(world: &World) {
     let start = NOON + 3 * DAY;
-    let (centro, jardins) = (world.through("centro"), world.through("jardins"));
+    let (centro, jardins) = (world.client_of("centro"), world.client_of("jardins"));
     let request = booking(world.patients[0], world.centro.slot(0, start, 30));
     let appointment = request.appointment_id.clone();
     let booked = centro.book(request).await.unwrap();
@@ -114,8 +114,8 @@ pub(crate) async fn a_change_of_an_old_version_is_refused(world: &World) {
 
 /// A booking that keeps moving between a short and a long slot must appear exactly once in each page of the agenda. A page that
 /// was read at several moments would show it twice, or not at all.
-pub(crate) async fn a_page_shows_the_agenda_of_one_moment(world: &World) {
-    let (centro, jardins) = (world.through("centro"), world.through("jardins"));
+pub(crate) async fn agenda_page_is_a_consistent_snapshot(world: &World) {
+    let (centro, jardins) = (world.client_of("centro"), world.client_of("jardins"));
     let (start, unit) = (NOON + 5 * DAY, world.centro.unit);
     for nth in 0..20 {
         centro.book(booking(world.patients[1], world.centro.slot(0, start + nth * 30 * MINUTE, 30))).await.unwrap();

@@ -1,7 +1,7 @@
 //! Bad input gets a clear refusal, changes no row or digest, and does not crash the node.
 
 use crate::support::raw;
-use crate::support::world::{DAY, NOON, SOFTWARE, World, booking, code, id};
+use crate::support::world::{DAY, NOON, SOFTWARE, World, booking, id, refusal_code};
 use bytes::Bytes;
 use plantao_client::Error;
 use plantao_client::error::CODE_KEY;
@@ -41,13 +41,13 @@ fn code_of(status: &Status) -> Option<&str> {
 /// state does not change by itself.
 pub(crate) async fn quiet_digest(world: &World) -> (Vec<u8>, u64) {
     until("all directories and read notes to be in the log", || async {
-        for node in world.network.nodes() {
-            let status = world.network.status(node.name()).await.map_err(|error| error.to_string())?;
+        for node in world.cluster.nodes() {
+            let status = world.cluster.status(node.name()).await.map_err(|error| error.to_string())?;
             if status.journal_backlog > 0 {
                 return Err(format!("{} notes wait on {}", status.journal_backlog, node.name()));
             }
             let directories = status.images.map_or(0, |images| images.nodes.len());
-            if directories < world.network.nodes().len() {
+            if directories < world.cluster.nodes().len() {
                 return Err(format!("{} knows of {directories} directories", node.name()));
             }
         }
@@ -56,16 +56,16 @@ pub(crate) async fn quiet_digest(world: &World) -> (Vec<u8>, u64) {
     .await;
     // A node notes the first use of a certificate within a quarter of a second.
     until("the rows to rest", || async {
-        let first = world.network.digests_agree().await;
+        let first = world.cluster.digests_agree().await;
         tokio::time::sleep(std::time::Duration::from_millis(700)).await;
-        let is_same = world.network.digests_agree().await.content == first.content;
+        let is_same = world.cluster.digests_agree().await.content == first.content;
         is_same.then_some((first.content, first.rows)).ok_or("they change".to_owned())
     })
     .await
 }
 
-pub(crate) async fn what_has_no_good_form_never_reaches_the_log(world: &World) {
-    let centro = world.through("centro");
+pub(crate) async fn malformed_requests_never_reach_the_log(world: &World) {
+    let centro = world.client_of("centro");
     let before = quiet_digest(world).await;
     for (what, demographics) in [
         ("an empty name", named("")),
@@ -111,7 +111,7 @@ pub(crate) async fn what_has_no_good_form_never_reaches_the_log(world: &World) {
     }
     let slot = |start_ms, minutes| world.centro.slot(0, start_ms, minutes);
     for (what, start_ms) in [("a booking in 1899", -2_209_000_000_000), ("a booking in 10000", 253_402_300_800_000)] {
-        let number = code(centro.book(booking(world.patients[0], slot(start_ms, 30))).await);
+        let number = refusal_code(centro.book(booking(world.patients[0], slot(start_ms, 30))).await);
         assert!(matches!(number, 1207 | 1401), "{what}: {number}");
     }
     for (what, start_ms) in [("a booking in seconds", NOON / 1_000), ("a booking without a time", 0)] {
@@ -137,20 +137,20 @@ pub(crate) async fn what_has_no_good_form_never_reaches_the_log(world: &World) {
     assert_eq!(quiet_digest(world).await, before, "something changed");
 }
 
-pub(crate) async fn what_the_rules_refuse_changes_nothing_but_the_trail(world: &World) {
-    let centro = world.through("centro");
+pub(crate) async fn refused_request_changes_only_the_audit_trail(world: &World) {
+    let centro = world.client_of("centro");
     let before = world.listing().await;
     let start = NOON + 40 * DAY;
     let slot = |minutes| world.centro.slot(0, start, minutes);
     let book = |patient, slot| centro.book(booking(patient, slot));
-    let number = code(book(world.patients[0], slot(0)).await);
+    let number = refusal_code(book(world.patients[0], slot(0)).await);
     assert!(matches!(number, 1205 | 1401), "end = start: {number}");
-    let number = code(book(world.patients[0], slot(-30)).await);
+    let number = refusal_code(book(world.patients[0], slot(-30)).await);
     assert!(matches!(number, 1205 | 1401), "end < start: {number}");
-    assert_eq!(code(book(world.patients[0], slot(10 * 365 * 24 * 60)).await), 1206, "ten years");
-    assert_eq!(code(book(id(), slot(30)).await), 1201, "nobody's booking");
+    assert_eq!(refusal_code(book(world.patients[0], slot(10 * 365 * 24 * 60)).await), 1206, "ten years");
+    assert_eq!(refusal_code(book(id(), slot(30)).await), 1201, "nobody's booking");
     let other_room = wire::Slot { room_id: world.jardins.rooms[0].to_wire(), ..slot(30) };
-    assert_eq!(code(book(world.patients[0], other_room).await), 1210, "a room of another unit");
+    assert_eq!(refusal_code(book(world.patients[0], other_room).await), 1210, "a room of another unit");
     let twin = wire::Demographics { cpf: crate::support::world::PEOPLE[0].1.to_owned(), ..named("Outra Pessoa") };
     match centro.register_patient(patient(world, twin)).await {
         Err(Error::Refused(refusal)) => {
@@ -159,18 +159,18 @@ pub(crate) async fn what_the_rules_refuse_changes_nothing_but_the_trail(world: &
         other => panic!("the same CPF twice: {other:?}"),
     }
     let record = wire::GetRecordRequest { read: None, record_id: id().to_wire(), version: 0 };
-    assert_eq!(code(centro.get_record(record).await), 1201, "an unknown record");
+    assert_eq!(refusal_code(centro.get_record(record).await), 1201, "an unknown record");
     assert_eq!(world.listing().await, before, "a refusal changed something");
     book(world.patients[0], slot(30)).await.unwrap();
 }
 
-pub(crate) async fn bytes_that_are_no_message_are_refused(world: &World) {
+pub(crate) async fn undecodable_messages_are_refused(world: &World) {
     const PATH: &str = "/plantao.public.v1.PatientService/RegisterPatient";
-    let network = &world.network;
+    let cluster = &world.cluster;
     let before = quiet_digest(world).await;
-    let (certificate, key) = network.credentials(SOFTWARE);
-    let channel = raw::with_files(network, &certificate, &key, &network.node("centro").public());
-    let header = world.through("centro").new_header().unwrap();
+    let (certificate, key) = cluster.credentials(SOFTWARE);
+    let channel = raw::with_files(cluster, &certificate, &key, &cluster.node("centro").public());
+    let header = world.client_of("centro").new_header().unwrap();
     let mut request = patient(world, named("QQQQQQQQ"));
     request.header = Some(header);
     let good = request.encode_to_vec();

@@ -1,6 +1,6 @@
 //! Many writes in one call, through real nodes.
 
-use crate::support::world::{DAY, NOON, World, appointments, booking, code, id};
+use crate::support::world::{DAY, NOON, World, appointments, booking, id, refusal_code};
 use plantao_client::services::{LINEARIZABLE, Written};
 use plantao_client::{Cluster, Error, Id};
 use plantao_proto::public::v1::batch_write::Write;
@@ -10,16 +10,16 @@ use plantao_proto::public::v1::{self as wire, BatchMode, KeptContent};
 const START: i64 = NOON + 30 * DAY;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_batch_does_all_or_nothing_or_each_on_its_own() {
+async fn batch_is_atomic_or_independent_by_mode() {
     let mut world = World::start(&[]).await;
     a_first_visit_goes_in_whole_or_not_at_all(&world).await;
     each_write_has_its_own_answer_and_its_own_right(&world).await;
-    a_write_does_not_outlive_the_refusal_of_its_base(&world).await;
+    write_that_depends_on_a_refused_write_is_refused(&world).await;
     a_short_name_is_found_among_many_longer_ones(&world).await;
     a_bad_batch_is_refused_and_changes_nothing(&world).await;
     two_batches_that_register_one_patient_leave_no_unreadable_record(&world).await;
     a_retry_through_another_leader_gets_the_first_answers(&mut world).await;
-    world.network.digests_agree().await;
+    world.cluster.digests_agree().await;
 }
 
 fn batch(mode: BatchMode, writes: impl IntoIterator<Item = Write>) -> wire::WriteBatchRequest {
@@ -52,7 +52,7 @@ async fn found(cluster: &Cluster, name: &str) -> usize {
 }
 
 async fn a_first_visit_goes_in_whole_or_not_at_all(world: &World) {
-    let (software, other, patient, record) = (world.through("jardins"), world.through("centro"), id(), id());
+    let (software, other, patient, record) = (world.client_of("jardins"), world.client_of("centro"), id(), id());
     software.book(booking(world.patients[0], world.centro.slot(0, START, 30))).await.unwrap();
     let visit = |start_ms| {
         let (reason, document) = ("correção".to_owned(), b"corrigido".to_vec().into());
@@ -86,7 +86,7 @@ async fn a_first_visit_goes_in_whole_or_not_at_all(world: &World) {
 }
 
 async fn each_write_has_its_own_answer_and_its_own_right(world: &World) {
-    let (software, record) = (world.through("centro"), id());
+    let (software, record) = (world.client_of("centro"), id());
     let first = world.record(record, world.patients[1]);
     let other_text = wire::AddRecordRequest { document: b"outro".to_vec().into(), ..first.clone() };
     let writes = [world.record(id(), id()), first, other_text].map(Write::AddRecord);
@@ -95,8 +95,8 @@ async fn each_write_has_its_own_answer_and_its_own_right(world: &World) {
     let again = answers[2].as_ref().unwrap();
     assert_eq!((again.changed, again.kept_content), (false, KeptContent::Different));
 
-    let reception = world.network.client("centro/reception/balcao", &["centro"]);
-    let book = |place: crate::support::world::Place| {
+    let reception = world.cluster.client("centro/reception/balcao", &["centro"]);
+    let book = |place: crate::support::world::UnitFixture| {
         Write::Book(booking(world.patients[2], place.slot(1, START + 2 * DAY, 30)))
     };
     let writes = [Write::AddRecord(world.record(id(), world.patients[2])), book(world.jardins), book(world.centro)];
@@ -105,8 +105,8 @@ async fn each_write_has_its_own_answer_and_its_own_right(world: &World) {
 
 /// When a write is refused, a later write that builds on it may still have a matching version by chance, and would change data
 /// that its sender never saw.
-async fn a_write_does_not_outlive_the_refusal_of_its_base(world: &World) {
-    let (software, record, other) = (world.through("centro"), id(), id());
+async fn write_that_depends_on_a_refused_write_is_refused(world: &World) {
+    let (software, record, other) = (world.client_of("centro"), id(), id());
     let amend = |seen_version, text: &'static str| {
         let (record_id, reason, document) = (record.to_wire(), "correção".to_owned(), text.as_bytes().into());
         Write::AmendRecord(wire::AmendRecordRequest {
@@ -128,7 +128,7 @@ async fn a_write_does_not_outlive_the_refusal_of_its_base(world: &World) {
 }
 
 async fn a_short_name_is_found_among_many_longer_ones(world: &World) {
-    let software = world.through("centro");
+    let software = world.client_of("centro");
     for round in 0..8 {
         let writes = (0..50).map(|number| register(world, id(), &format!("Ana Campos Lima {round}{number}")));
         software.write_batch(batch(BatchMode::AllOrNothing, writes)).await.unwrap();
@@ -145,7 +145,7 @@ async fn a_short_name_is_found_among_many_longer_ones(world: &World) {
 }
 
 async fn a_bad_batch_is_refused_and_changes_nothing(world: &World) {
-    let (software, before) = (world.through("centro"), world.listing().await);
+    let (software, before) = (world.client_of("centro"), world.listing().await);
     let good = || world.record(id(), world.patients[0]);
     let with_header = wire::AddRecordRequest { header: Some(software.new_header().unwrap()), ..good() };
     let each = |records: Vec<wire::AddRecordRequest>| batch(BatchMode::Each, records.into_iter().map(Write::AddRecord));
@@ -165,7 +165,7 @@ async fn a_bad_batch_is_refused_and_changes_nothing(world: &World) {
 
 /// Each node makes its own key for the new patient, and only one of the keys is kept.
 async fn two_batches_that_register_one_patient_leave_no_unreadable_record(world: &World) {
-    let nodes = [world.through("centro"), world.through("jardins")];
+    let nodes = [world.client_of("centro"), world.client_of("jardins")];
     for _ in 0..20 {
         let (patient, records) = (id(), [id(), id()]);
         let send = |at: usize| {
@@ -176,7 +176,7 @@ async fn two_batches_that_register_one_patient_leave_no_unreadable_record(world:
         for (answers, record) in [first, second].into_iter().zip(records) {
             match codes(&answers.unwrap())[..] {
                 [0, 0] => assert_eq!(document(&nodes[0], record).await.unwrap(), b"{}"),
-                [0, 1104] => assert_eq!(code(document(&nodes[0], record).await), 1201),
+                [0, 1104] => assert_eq!(refusal_code(document(&nodes[0], record).await), 1201),
                 ref other => panic!("{other:?}"),
             }
         }
@@ -186,15 +186,15 @@ async fn two_batches_that_register_one_patient_leave_no_unreadable_record(world:
 async fn a_retry_through_another_leader_gets_the_first_answers(world: &mut World) {
     let slot = world.jardins.slot(0, START + 5 * DAY, 30);
     let writes = [0, 1].map(|nth| Write::Book(booking(world.patients[nth], slot.clone())));
-    let header = Some(world.through("centro").new_header().unwrap());
+    let header = Some(world.client_of("centro").new_header().unwrap());
     let request = wire::WriteBatchRequest { header, ..batch(BatchMode::Each, writes) };
-    assert_eq!(codes(&world.through("centro").write_batch(request.clone()).await.unwrap()), [0, 1204]);
-    world.network.kill("centro").await;
-    let software = world.through("jardins");
+    assert_eq!(codes(&world.client_of("centro").write_batch(request.clone()).await.unwrap()), [0, 1204]);
+    world.cluster.kill("centro").await;
+    let software = world.client_of("jardins");
     let again = software.write_batch(request.clone()).await.unwrap();
     assert!(codes(&again) == [0, 1204] && again[0].as_ref().unwrap().changed, "{again:?}");
     assert_eq!(appointments(&software, world.jardins.unit).await.len(), 1);
     let shorter = wire::WriteBatchRequest { writes: request.writes[..1].to_vec(), ..request };
     assert_eq!(codes(&software.write_batch(shorter).await.unwrap()), [1102]);
-    world.network.run_node("centro").await;
+    world.cluster.run_node("centro").await;
 }

@@ -1,6 +1,6 @@
-//! Tests `/fhir` as programs use it. The scenarios are in `tests/browser`; `first_day::door` runs the one with the gateway.
+//! Tests `/fhir` as programs use it. The scenarios are in `tests/browser`; `first_day::gateway` runs the one with the gateway.
 
-use super::pages::play_on;
+use super::web_app::play_on;
 use crate::cluster::quorum::commands;
 use crate::first_day::OFFICE;
 use crate::first_day::site::Site;
@@ -12,14 +12,14 @@ pub(crate) fn has_clients() -> bool {
     has_tools("node curl proto-loader-gen-types") && has_python("fhirpy, fhirclient")
 }
 
-fn play(scene: &str) {
+fn play(scenario: &str) {
     if has_clients() {
         let mut site = Site::new();
         site.environment = vec![("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
         site.follow(include_str!("../scripts/install-direct.md"));
         let examples = plantao_tidy::root().join("../shared/data/fhir-examples/examples.ndjson");
         let world = json!({ "examples": examples, "paper": site.path("papel.txt") });
-        play_on(site, scene, world);
+        play_on(site, scenario, world);
     }
 }
 

@@ -1,6 +1,6 @@
 //! The free times that a node offers are exactly those that it would book, and every change of the agenda respects blocked times.
 
-use crate::support::world::{DAY, MINUTE, NOON, Place, World, booking, id};
+use crate::support::world::{DAY, MINUTE, NOON, UnitFixture, World, booking, id};
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1::{self, AppointmentState, ResourceKind, Slot};
 
@@ -8,16 +8,16 @@ use plantao_proto::public::v1::{self, AppointmentState, ResourceKind, Slot};
 const QUARTER: i64 = 15 * MINUTE;
 const QUARTERS: i64 = 16;
 
-struct Dice(u64);
+struct TestRng(u64);
 
-impl Dice {
+impl TestRng {
     fn below(&mut self, end: usize) -> usize {
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) as usize % end
     }
 
     /// Draws a slot with any professional, in a room of this unit.
-    fn slot(&mut self, places: &[Place], unit: usize, opens_ms: i64) -> Slot {
+    fn slot(&mut self, places: &[UnitFixture], unit: usize, opens_ms: i64) -> Slot {
         let (start_ms, minutes) = (opens_ms + self.below(14) as i64 * QUARTER, 15 + 15 * self.below(5) as i64);
         let practitioner_id = places[self.below(3)].practitioners[0].to_wire();
         Slot { practitioner_id, ..places[unit].slot(self.below(2), start_ms, minutes) }
@@ -41,10 +41,10 @@ async fn enter(cluster: &Cluster, appointment_id: bytes::Bytes, seen_version: u3
     cluster.change_appointment_state(request).await.unwrap();
 }
 
-async fn can_book(desk: &Cluster, patient: Id, slot: Slot) -> bool {
+async fn can_book(reception: &Cluster, patient: Id, slot: Slot) -> bool {
     let request = booking(patient, slot);
-    match desk.book(request.clone()).await {
-        Ok(_) => enter(desk, request.appointment_id, 1, AppointmentState::Cancelled).await,
+    match reception.book(request.clone()).await {
+        Ok(_) => enter(reception, request.appointment_id, 1, AppointmentState::Cancelled).await,
         Err(refusal) if refusal.code() == Some(1204) => return false,
         Err(other) => panic!("{other}"),
     }
@@ -54,24 +54,24 @@ async fn can_book(desk: &Cluster, patient: Id, slot: Slot) -> bool {
 #[tokio::test(flavor = "multi_thread")]
 async fn every_offered_time_can_be_booked_and_no_free_time_is_hidden() {
     let world = World::start(&[]).await;
-    let software = world.through("centro");
-    let places = [world.centro, world.jardins, Place::register(&software, "moema").await];
-    let desks = ["centro/reception/a", "jardins/reception/b", "moema/reception/c", "rede/integration/d"];
+    let software = world.client_of("centro");
+    let places = [world.centro, world.jardins, UnitFixture::register(&software, "moema").await];
+    let receptions = ["centro/reception/a", "jardins/reception/b", "moema/reception/c", "rede/integration/d"];
     let (mut offered, mut full) = (0, 0);
     for seed in 1..=12 {
-        let (mut dice, from_ms) = (Dice(seed), NOON + seed as i64 * DAY);
+        let (mut rng, from_ms) = (TestRng(seed), NOON + seed as i64 * DAY);
         for nth in 0..2 * seed {
-            let unit = dice.below(3);
-            let slot = dice.slot(&places, unit, from_ms);
+            let unit = rng.below(3);
+            let slot = rng.slot(&places, unit, from_ms);
             match nth % 5 {
                 3 => add_block(&software, block(ResourceKind::Practitioner, &slot)).await,
                 4 => add_block(&software, block(ResourceKind::Room, &slot)).await,
-                _ => drop(software.book(booking(world.patients[dice.below(3)], slot)).await),
+                _ => drop(software.book(booking(world.patients[rng.below(3)], slot)).await),
             }
         }
-        let (unit, patient, to_ms) = (dice.below(3), world.patients[dice.below(3)], from_ms + QUARTERS * QUARTER);
-        let (wanted, desk) = (dice.slot(&places, unit, from_ms), desks[[unit, 3][dice.below(2)]]);
-        let (desk, length_ms) = (world.network.client(desk, &["centro"]), wanted.end_ms - wanted.start_ms);
+        let (unit, patient, to_ms) = (rng.below(3), world.patients[rng.below(3)], from_ms + QUARTERS * QUARTER);
+        let (wanted, reception) = (rng.slot(&places, unit, from_ms), receptions[[unit, 3][rng.below(2)]]);
+        let (reception, length_ms) = (world.cluster.client(reception, &["centro"]), wanted.end_ms - wanted.start_ms);
         let request = v1::FindFreeTimesRequest {
             slot: Some(wanted.clone()),
             patient_id: patient.to_wire(),
@@ -79,19 +79,22 @@ async fn every_offered_time_can_be_booked_and_no_free_time_is_hidden() {
             to_ms,
             ..Default::default()
         };
-        let stranger = world.network.client(desks[(unit + 1) % 3], &["centro"]);
+        let stranger = world.cluster.client(receptions[(unit + 1) % 3], &["centro"]);
         assert_eq!(stranger.find_free_times(request.clone()).await.unwrap_err().code(), Some(1001));
-        for room in desk.find_free_times(request).await.unwrap().rooms {
+        for room in reception.find_free_times(request).await.unwrap().rooms {
             let at = |start_ms| Slot {
                 room_id: room.room_id.clone(),
                 start_ms,
                 end_ms: start_ms + length_ms,
                 ..wanted.clone()
             };
-            assert_eq!(can_book(&desk, patient, at(wanted.start_ms)).await, room.busy() == ResourceKind::Unspecified);
+            assert_eq!(
+                can_book(&reception, patient, at(wanted.start_ms)).await,
+                room.busy() == ResourceKind::Unspecified
+            );
             let mut was_free = false;
             for start_ms in (0..QUARTERS).map(|nth| from_ms + nth * QUARTER) {
-                let is_free = start_ms + length_ms <= to_ms && can_book(&desk, patient, at(start_ms)).await;
+                let is_free = start_ms + length_ms <= to_ms && can_book(&reception, patient, at(start_ms)).await;
                 let is_due = is_free && (!was_free || start_ms % (2 * QUARTER) == 0);
                 assert_eq!(room.starts_ms.contains(&start_ms), is_due, "seed {seed}, at {start_ms}: {room:?}");
                 was_free = is_free;
@@ -105,21 +108,21 @@ async fn every_offered_time_can_be_booked_and_no_free_time_is_hidden() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_block_reaches_other_units_and_an_undo_and_an_arrival_stays_on_its_day() {
     let world = World::start(&[]).await;
-    let (software, desk) = (world.through("centro"), world.network.client("centro/reception/a", &["centro"]));
+    let (software, reception) = (world.client_of("centro"), world.cluster.client("centro/reception/a", &["centro"]));
     let practitioner_id = world.centro.practitioners[0].to_wire();
     let away = Slot { practitioner_id, ..world.jardins.slot(0, jiff::Timestamp::now().as_millisecond() + 9 * DAY, 30) };
     let (request, ill) = (booking(world.patients[0], away.clone()), block(ResourceKind::Practitioner, &away));
     let appointment_id = request.appointment_id.clone();
     software.book(request).await.unwrap();
-    let under = async |cluster: &Cluster, place: Place, blocks: &[v1::Block]| {
+    let under = async |cluster: &Cluster, place: UnitFixture, blocks: &[v1::Block]| {
         let request =
             v1::ListBlockedBookingsRequest { read: None, unit_id: place.unit.to_wire(), blocks: blocks.to_vec() };
         let found = cluster.list_blocked_bookings(request).await.unwrap();
         (found.appointments.len(), found.elsewhere)
     };
-    assert_eq!(under(&desk, world.centro, std::slice::from_ref(&ill)).await, (0, 1));
+    assert_eq!(under(&reception, world.centro, std::slice::from_ref(&ill)).await, (0, 1));
     assert_eq!(under(&software, world.jardins, &[]).await, (0, 0));
-    add_block(&desk, ill).await;
+    add_block(&reception, ill).await;
     assert_eq!(under(&software, world.jardins, &[]).await, (1, 0));
 
     enter(&software, appointment_id.clone(), 1, AppointmentState::Arrived).await;

@@ -1,9 +1,9 @@
 //! Imported patients on real nodes: an id does not reveal the source's label, and a chart stays with its own patient.
 
 use crate::support::world::{SOFTWARE, World};
-use plantao_client::id::{Id, LabelKind, id_for_label};
-use plantao_client::import::Importer;
 use plantao_client::services::LINEARIZABLE;
+use plantao_import::Importer;
+use plantao_net::id::{Id, LabelKind, id_for_label};
 use plantao_proto::public::v1::{Demographics, GetPatientRequest, ListRecordsRequest, RegisterPatientRequest};
 use std::fs;
 use std::path::Path;
@@ -13,12 +13,12 @@ fn named(name: &str, birth_date: &str) -> Demographics {
 }
 
 /// A source may number its patients by CPF. All CPFs can be hashed in minutes, so nothing on a disk may be the hash of one.
-pub(crate) async fn the_id_of_a_patient_does_not_tell_the_label(world: &World) {
+pub(crate) async fn patient_id_does_not_reveal_the_source_label(world: &World) {
     let label = ["39053344705".to_owned()];
     let public = id_for_label(LabelKind::Patient, &label[0]);
     let mut ids = Vec::new();
     for node in ["centro", "jardins"] {
-        ids.extend(world.through(node).patient_ids(&label, LINEARIZABLE).await.unwrap());
+        ids.extend(world.client_of(node).patient_ids(&label, LINEARIZABLE).await.unwrap());
     }
     assert!(ids[0] == ids[1] && ids[0] != public, "{ids:?}");
     let register = |id: Id| RegisterPatientRequest {
@@ -27,7 +27,7 @@ pub(crate) async fn the_id_of_a_patient_does_not_tell_the_label(world: &World) {
         unit_id: world.centro.unit.to_wire(),
         demographics: Some(named("Sebastiana Arruda", "1961-07-09")),
     };
-    let software = world.network.client(SOFTWARE, &["centro", "jardins"]);
+    let software = world.cluster.client(SOFTWARE, &["centro", "jardins"]);
     assert!(software.register_patient(register(ids[0])).await.unwrap().changed);
     // A program of the first version uses the label's hash as the id. A patient who already had a chart keeps it.
     assert!(software.register_patient(register(public)).await.unwrap().changed);
@@ -40,7 +40,7 @@ pub(crate) async fn the_id_of_a_patient_does_not_tell_the_label(world: &World) {
     assert_eq!(software.patient_ids(&[public.to_string()], LINEARIZABLE).await.unwrap(), [public]);
     for bad in [Vec::new(), vec![String::new()], vec!["a\nb".to_owned()], vec!["x".repeat(161)]] {
         let request = plantao_proto::public::v1::ResolvePatientLabelsRequest { read: None, labels: bad };
-        assert_eq!(crate::support::world::code(software.resolve_patient_labels(request).await), 1401);
+        assert_eq!(crate::support::world::refusal_code(software.resolve_patient_labels(request).await), 1401);
     }
 }
 
@@ -56,8 +56,8 @@ fn source(directory: &Path, name: &str, birth_date: &str, text: &str) {
     fs::write(directory.join("records.ndjson"), record).unwrap();
 }
 
-pub(crate) async fn an_import_gets_into_nobody_elses_chart_and_tells_what_differs(world: &World) {
-    let software = world.through("centro");
+pub(crate) async fn import_spares_other_charts_and_reports_differences(world: &World) {
+    let software = world.client_of("centro");
     let directory = tempfile::tempdir().unwrap();
     let import = async || Importer::new(&software).run(directory.path(), &|_| {}).await.unwrap();
     source(directory.path(), "Otacílio Prado", "1950-02-03", "sem queixas");

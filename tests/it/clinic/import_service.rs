@@ -1,11 +1,11 @@
 //! The node's side of an import, through raw calls: comparing a source's items, marking imported items, and undoing an import.
 
 use crate::support::gallery::{dicom, image, put};
-use crate::support::world::{DAY, MINUTE, NOON, PEOPLE, World, appointments, booking, code, id};
+use crate::support::world::{DAY, MINUTE, NOON, PEOPLE, World, appointments, booking, id, refusal_code};
 use bytes::Bytes;
 use plantao_client::images::sha256_of;
-use plantao_client::import::{ImportOptions, Importer};
 use plantao_client::{Cluster, Id};
+use plantao_import::{ImportOptions, Importer};
 use plantao_proto::public::v1::{self as wire, AppointmentState, ItemKind, UndoStep};
 use std::collections::BTreeMap;
 
@@ -14,16 +14,16 @@ const CPF: &str = "46258753906";
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_network_marks_imports_and_undoes_them() {
+async fn a_cluster_marks_imports_and_undoes_them() {
     let world = World::start(&[]).await;
-    a_comparison_tells_a_correction_from_work_of_the_staff(&world).await;
+    comparison_distinguishes_source_changes_from_staff_edits(&world).await;
     a_comparison_names_who_holds_a_slot(&world).await;
     an_undone_import_leaves_nothing_in_use_and_the_next_one_starts_afresh(&world).await;
     an_undo_brings_back_what_an_update_changed_as_far_as_the_caller_may(&world).await;
     imports_are_listed_for_those_who_import_and_for_operators(&world).await;
     calls_without_an_import_or_of_a_bad_form_are_refused(&world).await;
     a_consent_for_privacy_permits_no_treatment_and_an_update_leaves_an_older_one(&world).await;
-    world.network.digests_agree().await;
+    world.cluster.digests_agree().await;
 }
 
 fn note(import: Id) -> wire::NoteImportRequest {
@@ -32,7 +32,7 @@ fn note(import: Id) -> wire::NoteImportRequest {
 }
 
 async fn announce(world: &World) -> (Id, Cluster) {
-    let (import, software) = (id(), world.through("centro"));
+    let (import, software) = (id(), world.client_of("centro"));
     software.note_import(note(import)).await.unwrap();
     (import, software.importing(import))
 }
@@ -55,7 +55,7 @@ async fn verdict(cluster: &Cluster, query: wire::ItemQuery) -> (bool, bool) {
 }
 
 async fn a_consent_for_privacy_permits_no_treatment_and_an_update_leaves_an_older_one(world: &World) {
-    let (software, patient, older, newer) = (world.through("centro"), world.patients[0], id(), id());
+    let (software, patient, older, newer) = (world.client_of("centro"), world.patients[0], id(), id());
     let line = |consent: Id, language: &str| {
         let resource = serde_json::json!({
             "resourceType": "Consent", "id": consent.to_string(), "status": "active", "language": language,
@@ -77,7 +77,7 @@ async fn a_consent_for_privacy_permits_no_treatment_and_an_update_leaves_an_olde
     let directory = tempfile::tempdir().unwrap();
     std::fs::write(directory.path().join("records.ndjson"), line(older, "pt-BR") + &line(newer, "pt-BR")).unwrap();
     let options = ImportOptions { source: Some(SOURCE.to_owned()), is_update: true, ..Default::default() };
-    let report = Importer::new(&software).with(options).run(directory.path(), &|_| {}).await.unwrap();
+    let report = Importer::new(&software).with_options(options).run(directory.path(), &|_| {}).await.unwrap();
     assert!(report.is_clean(), "{report:?}");
     for (consent, purpose) in [(older, wire::Purpose::Treatment), (newer, wire::Purpose::Privacy)] {
         let request = wire::GetConsentRequest { read: None, consent_id: consent.to_wire() };
@@ -163,8 +163,8 @@ fn blocking(block: &wire::Block) -> wire::BlockTimeRequest {
     wire::BlockTimeRequest { block: Some(block.clone()), ..Default::default() }
 }
 
-async fn a_comparison_tells_a_correction_from_work_of_the_staff(world: &World) {
-    let ((_, importer), staff, record) = (announce(world).await, world.through("jardins"), id());
+async fn comparison_distinguishes_source_changes_from_staff_edits(world: &World) {
+    let ((_, importer), staff, record) = (announce(world).await, world.client_of("jardins"), id());
     let of = |document: &[u8]| query(world, ItemKind::Record, record, document);
     assert!(!compare(&importer, of(b"{}")).await.exists);
     importer.add_record(world.record(record, world.patients[0])).await.unwrap();
@@ -179,7 +179,7 @@ async fn a_comparison_tells_a_correction_from_work_of_the_staff(world: &World) {
     }
     for outsider in ["centro/manager/gerente", "jardins/clinician/medica"] {
         let elsewhere = wire::ItemQuery { unit_id: world.jardins.unit.to_wire(), ..of(b"[3]") };
-        let found = compare(&world.network.client(outsider, &["centro"]), elsewhere).await;
+        let found = compare(&world.cluster.client(outsider, &["centro"]), elsewhere).await;
         assert_eq!(found, wire::ItemFinding { is_denied: true, ..Default::default() });
     }
 
@@ -210,7 +210,7 @@ async fn a_comparison_names_who_holds_a_slot(world: &World) {
     assert_eq!(verdict(&importer, of_booking(world, imported, &corrected)).await, (true, false));
 
     let by_staff = booking(world.patients[1], world.centro.slot(0, NOON + 30 * MINUTE, 15));
-    world.through("centro").book(by_staff.clone()).await.unwrap();
+    world.client_of("centro").book(by_staff.clone()).await.unwrap();
     let repair = block(world, closed, NOON + 45 * MINUTE);
     importer.block_time(blocking(&repair)).await.unwrap();
     let of_block = wire::ItemQuery { block: Some(repair), ..query(world, ItemKind::Block, closed, b"") };
@@ -222,12 +222,12 @@ async fn a_comparison_names_who_holds_a_slot(world: &World) {
     let expected =
         [(closed.to_wire(), true, true), (imported.to_wire(), false, true), (by_staff.appointment_id, false, false)];
     assert_eq!(of_room, expected);
-    assert_eq!(code(importer.put_appointment(putting(id(), 0, &rival)).await), 1204);
+    assert_eq!(refusal_code(importer.put_appointment(putting(id(), 0, &rival)).await), 1204);
 }
 
 async fn an_undone_import_leaves_nothing_in_use_and_the_next_one_starts_afresh(world: &World) {
     const RECORDS: u64 = 70;
-    let (software, before) = (world.through("jardins"), world.listing().await);
+    let (software, before) = (world.client_of("jardins"), world.listing().await);
     let resolve = async || {
         let request = wire::ResolvePatientLabelsRequest { read: None, labels: vec!["ficha-7".to_owned()] };
         let ids = software.resolve_patient_labels(request).await.unwrap().patient_ids;
@@ -266,8 +266,8 @@ async fn an_undone_import_leaves_nothing_in_use_and_the_next_one_starts_afresh(w
     assert_eq!(world.listing().await, before);
     let by = Some(wire::find_patients_request::By::Name("Odete".to_owned()));
     assert_eq!(software.find_patients(wire::FindPatientsRequest { read: None, by }).await.unwrap().patients, []);
-    assert_eq!(code(software.add_record(world.record(id(), patient)).await), 1240);
-    assert_eq!(code(importer.add_record(world.record(id(), world.patients[0])).await), 1830);
+    assert_eq!(refusal_code(software.add_record(world.record(id(), patient)).await), 1240);
+    assert_eq!(refusal_code(importer.add_record(world.record(id(), world.patients[0])).await), 1830);
 
     let successor = resolve().await;
     assert_eq!(compare(&software, query(world, Patient, patient, b"")).await.id, successor.to_wire());
@@ -301,7 +301,7 @@ async fn an_undo_brings_back_what_an_update_changed_as_far_as_the_caller_may(wor
         second.put_appointment(request).await.unwrap();
     }
 
-    let manager = world.network.client("centro/manager/gerente", &["jardins"]);
+    let manager = world.cluster.client("centro/manager/gerente", &["jardins"]);
     let denied = ((ItemKind::Record, UndoStep::LeftDenied), 1);
     let restored = |kind, count| ((kind, UndoStep::Restored), count);
     assert_eq!(
@@ -333,7 +333,7 @@ async fn imports_are_listed_for_those_who_import_and_for_operators(world: &World
 
     let list = async |identity, size, token| {
         let request = wire::ListImportsRequest { read: None, page: Some(wire::Page { size, token }) };
-        world.network.client(identity, &["jardins"]).list_imports(request).await
+        world.cluster.client(identity, &["jardins"]).list_imports(request).await
     };
     let page = list("rede/operator/plantonista", 1, Bytes::new()).await.unwrap();
     let newest = &page.imports[0];
@@ -343,24 +343,31 @@ async fn imports_are_listed_for_those_who_import_and_for_operators(world: &World
     let rest = list("centro/manager/gerente", 100, page.next_page_token).await.unwrap();
     assert_eq!((rest.imports.len(), rest.imports.iter().filter(|one| one.undone_ms > 0).count()), (6, 2));
     assert_eq!(list("jardins/manager/gerente", 100, Bytes::new()).await.unwrap().imports, []);
-    assert_eq!(code(list("centro/finance/caixa", 100, Bytes::new()).await), 1001);
+    assert_eq!(refusal_code(list("centro/finance/caixa", 100, Bytes::new()).await), 1001);
 
     let request = wire::UndoImportRequest { import_id: import.to_wire(), ..Default::default() };
     for (identity, expected) in [("rede/operator/plantonista", 1001), ("jardins/manager/gerente", 1201)] {
-        assert_eq!(code(world.network.client(identity, &["centro"]).undo_import(request.clone()).await), expected);
+        assert_eq!(
+            refusal_code(world.cluster.client(identity, &["centro"]).undo_import(request.clone()).await),
+            expected
+        );
     }
 }
 
 async fn calls_without_an_import_or_of_a_bad_form_are_refused(world: &World) {
-    let software = world.through("centro");
+    let software = world.client_of("centro");
     let new = putting(id(), 0, &visit(world, world.patients[0], NOON + 9 * DAY, ""));
-    assert_eq!(code(software.put_appointment(new.clone()).await), 1401);
-    assert_eq!(code(software.importing(id()).put_appointment(new).await), 1830);
+    assert_eq!(refusal_code(software.put_appointment(new.clone()).await), 1401);
+    assert_eq!(refusal_code(software.importing(id()).put_appointment(new).await), 1830);
 
     let request =
         wire::AddRecordRequest { header: software.new_header().ok(), ..world.record(id(), world.patients[0]) };
     software.add_record(request.clone()).await.unwrap();
-    assert_eq!(code(announce(world).await.1.add_record(request).await), 1102, "in an import it is another request");
+    assert_eq!(
+        refusal_code(announce(world).await.1.add_record(request).await),
+        1102,
+        "in an import it is another request"
+    );
 
     let good = query(world, ItemKind::Record, id(), b"");
     let bad = [
@@ -369,10 +376,16 @@ async fn calls_without_an_import_or_of_a_bad_form_are_refused(world: &World) {
         vec![wire::ItemQuery { sha256: Bytes::from_static(b"short"), ..good }],
     ];
     for items in bad {
-        assert_eq!(code(software.compare_items(wire::CompareItemsRequest { items, ..Default::default() }).await), 1401);
+        assert_eq!(
+            refusal_code(software.compare_items(wire::CompareItemsRequest { items, ..Default::default() }).await),
+            1401
+        );
     }
     let named = wire::Import { source: "Maria da Silva".to_owned(), ..note(id()).import.unwrap() };
-    assert_eq!(code(software.note_import(wire::NoteImportRequest { header: None, import: Some(named) }).await), 1401);
+    assert_eq!(
+        refusal_code(software.note_import(wire::NoteImportRequest { header: None, import: Some(named) }).await),
+        1401
+    );
     let request = wire::UndoImportRequest { import_id: id().to_wire(), dry_run: true, token: Bytes::from_static(b"x") };
-    assert_eq!(code(software.undo_import(request).await), 1401);
+    assert_eq!(refusal_code(software.undo_import(request).await), 1401);
 }

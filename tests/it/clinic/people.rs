@@ -1,13 +1,13 @@
 //! Calls on behalf of a person, made without the web app.
 
-use crate::cluster::machine::FAKETIME;
+use crate::cluster::server::FAKETIME;
 use crate::first_day::site::Site;
 use crate::first_day::{OFFICE, program};
 use crate::support::world::{NOON, booking};
-use plantao_client::config::Contexts;
-use plantao_client::identity::Kind;
 use plantao_client::services::{Acting, LOCAL};
 use plantao_client::{Cluster, ConnectOptions, Id};
+use plantao_net::config::Contexts;
+use plantao_net::identity::Kind;
 use plantao_proto::public::v1;
 use rustix::process::Signal;
 
@@ -21,7 +21,7 @@ fn connect(site: &Site, name: &str, flags: &str) -> Cluster {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_program_names_only_listed_roles_and_the_trail_says_who_asserted() {
+async fn a_program_names_only_listed_roles_and_the_audit_trail_says_who_asserted() {
     let site = Site::installed();
     let (vendor, plain) = (
         connect(&site, "erp", "--role integration --may-name reception,clinician"),
@@ -83,18 +83,18 @@ async fn a_program_names_only_listed_roles_and_the_trail_says_who_asserted() {
 
     site.run(OFFICE, "plantao pki revoke erp --yes");
     let officer = program(&site, "encarregada", "--role dpo");
-    let trail = site.run(OFFICE, &format!("{officer} audit who --patient {patient} --since 1h"));
-    let last = trail.lines().rfind(|line| line.contains("Lúcia")).expect(&trail);
+    let audit_trail = site.run(OFFICE, &format!("{officer} audit who --patient {patient} --since 1h"));
+    let last = audit_trail.lines().rfind(|line| line.contains("Lúcia")).expect(&audit_trail);
     assert!(
         ["Lúcia Reis (segundo o programa)", "profissional de saúde", "centro", "rede/integration/erp"]
             .iter()
             .all(|part| last.contains(part)),
-        "{trail}"
+        "{audit_trail}"
     );
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_page_has_only_the_rights_of_a_session_and_alone_for_twelve_hours() {
+async fn web_app_has_only_a_sessions_rights_and_for_twelve_hours_when_cut_off() {
     let mut site = Site::installed();
     let (page, manager) = (connect(&site, "pagina", "--role web"), connect(&site, "gerencia", "--role manager"));
     let unit_ids = vec![manager.list_units(Default::default()).await.unwrap().units.remove(0).id];

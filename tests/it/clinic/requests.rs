@@ -1,6 +1,6 @@
 //! Retries are safe: a request id takes effect once, through any node, and cannot be reused for different content.
 
-use crate::support::world::{DAY, MINUTE, NOON, World, booking, code};
+use crate::support::world::{DAY, MINUTE, NOON, World, booking, refusal_code};
 use plantao_client::Id;
 use plantao_proto::public::v1::RequestHeader;
 use std::time::SystemTime;
@@ -15,7 +15,7 @@ fn header(lifetime_ms: i64) -> Option<RequestHeader> {
 }
 
 pub(crate) async fn a_repeated_request_gets_its_first_answer(world: &World) {
-    let (centro, jardins) = (world.through("centro"), world.through("jardins"));
+    let (centro, jardins) = (world.client_of("centro"), world.client_of("jardins"));
     let mut request = booking(world.patients[0], world.centro.slot(0, NOON + 10 * DAY, 30));
     request.header = header(5 * MINUTE);
     let first = centro.book(request.clone()).await.unwrap();
@@ -27,26 +27,26 @@ pub(crate) async fn a_repeated_request_gets_its_first_answer(world: &World) {
     // A refusal is stored too: the retry is still refused although the slot has become free.
     let mut refused = booking(world.patients[1], world.centro.slot(0, NOON + 10 * DAY, 30));
     refused.header = header(5 * MINUTE);
-    assert_eq!(code(centro.book(refused.clone()).await), 1204);
-    assert_eq!(code(jardins.book(refused).await), 1204);
+    assert_eq!(refusal_code(centro.book(refused.clone()).await), 1204);
+    assert_eq!(refusal_code(jardins.book(refused).await), 1204);
     assert_eq!(world.listing().await, before);
 
     let mut other = request;
     other.slot = Some(world.centro.slot(0, NOON + 10 * DAY + 60 * MINUTE, 30));
     for client in [&centro, &jardins] {
-        assert_eq!(code(client.book(other.clone()).await), 1102);
+        assert_eq!(refusal_code(client.book(other.clone()).await), 1102);
     }
     assert_eq!(world.listing().await, before, "another content under the same id changed something");
 }
 
-pub(crate) async fn a_request_has_a_time_of_its_own(world: &World) {
-    let centro = world.through("centro");
+pub(crate) async fn request_deadline_is_enforced(world: &World) {
+    let centro = world.client_of("centro");
     let before = world.listing().await;
     let mut request = booking(world.patients[0], world.centro.slot(0, NOON + 11 * DAY, 30));
     request.header = header(30 * MINUTE);
-    assert_eq!(code(centro.book(request.clone()).await), 1103);
+    assert_eq!(refusal_code(centro.book(request.clone()).await), 1103);
     // The client still sends an expired request once, because only the cluster's clock decides whether it is late.
     request.header = header(-MINUTE);
-    assert_eq!(code(centro.book(request).await), 1101);
+    assert_eq!(refusal_code(centro.book(request).await), 1101);
     assert_eq!(world.listing().await, before);
 }

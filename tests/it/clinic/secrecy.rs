@@ -4,7 +4,7 @@
 use crate::support::world::{DAY, NOON, PEOPLE, World, booking, id};
 use plantao_client::Id;
 use plantao_proto::public::v1 as wire;
-use plantao_tests::network::text;
+use plantao_tests::cluster::text;
 use plantao_tests::scan::Scanner;
 use plantao_tidy::root;
 use serde_json::Value;
@@ -41,7 +41,7 @@ fn strings<'a>(value: &'a Value, found: &mut Vec<&'a str>) {
 }
 
 /// Returns the strings of a document that could identify a person: free text, but no code, code system URL, id or date.
-fn telling(document: &Value) -> Vec<&str> {
+fn identifying_strings(document: &Value) -> Vec<&str> {
     let mut found = Vec::new();
     strings(document, &mut found);
     let free = |text: &&str| text.contains(' ') && !text.contains("://") && !text.starts_with("urn:");
@@ -60,7 +60,7 @@ pub(crate) fn metrics(address: &str) -> Vec<u8> {
 
 /// Stores people and records. Returns a scanner for strings that must not leak, and the documents that an extract must give.
 async fn fill(world: &World) -> (Scanner, Documents) {
-    let software = world.through("centro");
+    let software = world.client_of("centro");
     let (mut scanner, mut documents) = (Scanner::default(), Documents::new());
     for (name, cpf, phone, email) in PEOPLE {
         for text in [name, cpf, phone, email] {
@@ -114,7 +114,7 @@ async fn fill(world: &World) -> (Scanner, Documents) {
         }
     }
     for (n, line) in sample("records.ndjson", 120).into_iter().enumerate() {
-        telling(&serde_json::from_str(&line).unwrap()).into_iter().for_each(|text| scanner.add(text));
+        identifying_strings(&serde_json::from_str(&line).unwrap()).into_iter().for_each(|text| scanner.add(text));
         scanner.add(&line);
         let record = id();
         let request = wire::AddRecordRequest {
@@ -169,7 +169,7 @@ async fn fill(world: &World) -> (Scanner, Documents) {
     documents.insert(format!("consents/{consent}"), b"termo assinado na unidade".to_vec());
     scanner.add("termo assinado na unidade");
 
-    crate::support::gallery::store_one_that_tells(world, patients[0], "fotografia do joelho esquerdo").await;
+    crate::support::gallery::store_identifying_image(world, patients[0], "fotografia do joelho esquerdo").await;
     scanner.add("fotografia do joelho esquerdo");
 
     let mut request = booking(patients[0], world.centro.slot(0, NOON + 60 * DAY, 30));
@@ -202,47 +202,47 @@ fn prove_the_scanner(scanner: &Scanner, directory: &Path) {
     std::fs::remove_file(planted).unwrap();
 }
 
-pub(crate) async fn no_file_log_or_metric_tells_of_a_patient(world: &mut World) {
+pub(crate) async fn no_file_log_or_metric_leaks_patient_data(world: &mut World) {
     let (scanner, documents) = fill(world).await;
     assert!(scanner.count() > 60, "only {} strings", scanner.count());
-    world.network.digests_agree().await;
+    world.cluster.digests_agree().await;
     let planted = tempfile::tempdir().unwrap();
     prove_the_scanner(&scanner, planted.path());
 
-    for node in world.network.nodes() {
+    for node in world.cluster.nodes() {
         let text = metrics(&node.metrics());
         assert!(text.windows(8).any(|window| window == b"plantao_"), "{}: no metrics", node.name());
         assert_eq!(scanner.find(&text), None, "metrics of {}", node.name());
     }
     for while_it in ["runs", "is stopped"] {
-        for node in world.network.nodes() {
+        for node in world.cluster.nodes() {
             let (found, bytes) = scanner.find_in_files(node.directory());
             assert!(found.is_empty(), "{} while it {while_it}: {found:?}", node.name());
             assert!(bytes > 100_000, "only {bytes} bytes of {} were looked at", node.name());
         }
         if while_it == "runs" {
             for name in ["jardins", "cofre", "centro"] {
-                world.network.stop(name).await;
+                world.cluster.stop(name).await;
             }
         }
     }
     extract_from_the_off_site_copy(world, &documents);
     for name in ["centro", "jardins", "cofre"] {
-        world.network.run_node(name).await;
+        world.cluster.run_node(name).await;
     }
 }
 
 /// Extracts with only a copy of the off-site node's data directory, its storage key, and the recovery key.
 fn extract_from_the_off_site_copy(world: &World, documents: &Documents) {
     let elsewhere = tempfile::tempdir().unwrap();
-    let cofre = world.network.node("cofre");
+    let cofre = world.cluster.node("cofre");
     copy(cofre.data_dir(), &elsewhere.path().join("data"));
     let key = elsewhere.path().join("storage.key");
     std::fs::copy(cofre.directory().join("keys/storage.key"), &key).unwrap();
     let out = elsewhere.path().join("out");
     let data = format!("node.data_dir={}", elsewhere.path().join("data").display());
     let slot = format!("slots.storage={{ key_file = \"{}\" }}", key.display());
-    let recovery = world.network.recovery();
+    let recovery = world.cluster.recovery();
     let extract = |recovery: &Path, out: &Path| {
         let arguments = [
             "--recovery-file",
@@ -254,11 +254,11 @@ fn extract_from_the_off_site_copy(world: &World, documents: &Documents) {
             "--set",
             &slot,
         ];
-        world.network.run("extract", cofre, &arguments)
+        world.cluster.run("extract", cofre, &arguments)
     };
     // Try the recovery key of another cluster.
     let other = elsewhere.path().join("other.txt");
-    let phrase = plantao_node_store::crypto::RecoveryPhrase::generate(&plantao_node_base::entropy::SystemEntropy);
+    let phrase = plantao_node_store::crypto::RecoveryKey::generate(&plantao_node_base::entropy::SystemEntropy);
     std::fs::write(&other, phrase.to_text().as_bytes()).unwrap();
     let refused = extract(&other, &elsewhere.path().join("none"));
     assert!(!refused.status.success(), "another passphrase opened it: {}", text(&refused));

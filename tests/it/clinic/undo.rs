@@ -1,12 +1,12 @@
 //! A client with a valid certificate makes unwanted changes. An undo restores the earlier data exactly once, and keeps what
 //! others wrote since. `first_day/undo.rs` follows the runbook.
 
-use crate::support::world::{DAY, MINUTE, NOON, TOOL, World, appointments, booking, id};
+use crate::support::world::{CLI, DAY, MINUTE, NOON, World, appointments, booking, id};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1::{self as wire, Appointment, AppointmentState, Slot};
-use plantao_tests::json_tables::told;
-use plantao_tests::network::{CLUSTER, text};
+use plantao_tests::cluster::{CLUSTER, text};
+use plantao_tests::json_tables::checked_json;
 use serde_json::Value;
 use std::process::{Command, Output};
 use std::time::{Duration, SystemTime};
@@ -17,29 +17,29 @@ const CULPRIT: &str = "rede/integration/descuidado";
 const REPAIR: &str = "rede/integration/reparo";
 
 /// Runs the CLI with these arguments, as the identity `who`.
-fn tool(world: &World, who: &str, words: &[&str]) -> Output {
+fn run_cli(world: &World, who: &str, words: &[&str]) -> Output {
     command(world, who, words).output().unwrap()
 }
 
 pub(crate) fn command(world: &World, who: &str, words: &[&str]) -> Command {
-    let (certificate, key) = world.network.credentials(who);
-    let endpoints = ["centro", "jardins"].map(|name| world.network.node(name).public()).join(",");
-    let mut tool = Command::new(TOOL);
-    tool.env_clear().env("PLANTAO_CLUSTER", CLUSTER).env("PLANTAO_ENDPOINTS", endpoints);
-    tool.env("PLANTAO_CA", world.network.roots()).env("PLANTAO_CERT", certificate).env("PLANTAO_KEY", key);
-    tool.env("PLANTAO_LANG", "pt-br").args(words).args(["--no-input", "--timeout", "60"]);
-    tool
+    let (certificate, key) = world.cluster.credentials(who);
+    let endpoints = ["centro", "jardins"].map(|name| world.cluster.node(name).public()).join(",");
+    let mut run_cli = Command::new(CLI);
+    run_cli.env_clear().env("PLANTAO_CLUSTER", CLUSTER).env("PLANTAO_ENDPOINTS", endpoints);
+    run_cli.env("PLANTAO_CA", world.cluster.roots()).env("PLANTAO_CERT", certificate).env("PLANTAO_KEY", key);
+    run_cli.env("PLANTAO_LANG", "pt-br").args(words).args(["--no-input", "--timeout", "60"]);
+    run_cli
 }
 
 fn json(world: &World, who: &str, code: i32, words: &[&str]) -> Value {
-    let output = tool(world, who, &[words, &["-o", "json"]].concat());
+    let output = run_cli(world, who, &[words, &["-o", "json"]].concat());
     assert_eq!(output.status.code(), Some(code), "{words:?}: {}", text(&output));
-    told(&output)
+    checked_json(&output)
 }
 
 /// Returns a cluster time that is after all writes so far and before all later ones.
 pub(crate) async fn now(world: &World) -> String {
-    let software = world.through("centro");
+    let software = world.client_of("centro");
     let page = wire::ListUnitsRequest { read: Some(LINEARIZABLE), page: None };
     let at_ms = software.list_units(page).await.unwrap().as_of.unwrap().time_ms;
     let clock_ms = || {
@@ -50,19 +50,19 @@ pub(crate) async fn now(world: &World) -> String {
     while clock_ms() <= at_ms + 1 {
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
-    plantao_client::time::format_rfc3339(at_ms).unwrap()
+    plantao_net::time::format_rfc3339(at_ms).unwrap()
 }
 
 /// The bookings of the first unit from a day on, without their versions.
 pub(crate) async fn agenda(world: &World, from_ms: i64) -> Vec<Appointment> {
-    let all = appointments(&world.through("jardins"), world.centro.unit).await;
+    let all = appointments(&world.client_of("jardins"), world.centro.unit).await;
     let of_test =
         all.into_iter().filter(|one| (from_ms..from_ms + 7 * DAY).contains(&one.slot.as_ref().unwrap().start_ms));
     of_test.map(|one| Appointment { version: 0, ..one }).collect()
 }
 
 pub(crate) async fn book_day(world: &World, day_ms: i64, count: i64) -> Vec<Id> {
-    let software = world.through("centro");
+    let software = world.client_of("centro");
     let mut ids = Vec::new();
     for nth in 0..count {
         let patient = world.patients[usize::try_from(nth % 3).unwrap()];
@@ -97,7 +97,7 @@ pub(crate) async fn cancel(software: &Cluster, appointment: Id, seen_version: u3
 
 pub(crate) async fn record(world: &World, record: Id) -> Vec<u8> {
     let request = wire::GetRecordRequest { read: Some(LINEARIZABLE), record_id: record.to_wire(), version: 0 };
-    world.through("jardins").get_record(request).await.unwrap().document.to_vec()
+    world.client_of("jardins").get_record(request).await.unwrap().document.to_vec()
 }
 
 pub(crate) async fn amend(software: &Cluster, record: Id) {
@@ -114,15 +114,15 @@ pub(crate) async fn amend(software: &Cluster, record: Id) {
 
 /// All bookings of a day exchange their slots in one circle, some are cancelled, records and a patient are overwritten, and one
 /// booking is invented. Afterwards somebody else books.
-pub(crate) async fn what_one_certificate_did_is_undone_and_nothing_else(world: &World) {
+pub(crate) async fn undo_reverts_only_one_certificates_changes(world: &World) {
     let ids = book_day(world, START, 12).await;
     let records = [id(), id(), id()];
     for one in records {
-        world.through("centro").add_record(world.record(one, world.patients[0])).await.unwrap();
+        world.client_of("centro").add_record(world.record(one, world.patients[0])).await.unwrap();
     }
     let (before, at) = (agenda(world, START).await, now(world).await);
 
-    let culprit = world.network.client(CULPRIT, &["centro"]);
+    let culprit = world.cluster.client(CULPRIT, &["centro"]);
     let slot = |nth: i64| world.centro.slot(0, START + nth * 30 * MINUTE, 30);
     shift(&culprit, ids[0], 1, world.centro.slot(0, START + 2 * DAY, 30)).await;
     for (one, freed) in ids[1..9].iter().zip(0..) {
@@ -144,7 +144,7 @@ pub(crate) async fn what_one_certificate_did_is_undone_and_nothing_else(world: &
     culprit.amend_patient(renamed).await.unwrap();
     culprit.book(booking(world.patients[0], world.centro.slot(1, START + DAY, 30))).await.unwrap();
     let later = booking(world.patients[1], world.centro.slot(1, START + DAY + 60 * MINUTE, 30));
-    world.through("centro").book(later.clone()).await.unwrap();
+    world.client_of("centro").book(later.clone()).await.unwrap();
 
     let scope = ["--changed-by", CULPRIT, "--at", &at];
     let plan = json(world, REPAIR, 0, &[&["undo", "plan"], &scope[..]].concat());
@@ -158,9 +158,9 @@ pub(crate) async fn what_one_certificate_did_is_undone_and_nothing_else(world: &
     assert!(seen["denied"][0]["roles"].to_string().contains("clinician"), "{seen}");
 
     let apply = [&["undo", "apply"], &scope[..], &["--reason", "acidente"]].concat();
-    let refused = tool(world, REPAIR, &apply);
+    let refused = run_cli(world, REPAIR, &apply);
     assert_eq!(refused.status.code(), Some(2), "{}", text(&refused));
-    let other = tool(world, REPAIR, &[&apply[..], &["--yes", "--plan", "00000000"]].concat());
+    let other = run_cli(world, REPAIR, &[&apply[..], &["--yes", "--plan", "00000000"]].concat());
     assert_eq!(other.status.code(), Some(6), "{}", text(&other));
     let number = &plan["plan"].as_str().unwrap()[..8];
     let done = json(world, REPAIR, 0, &[&apply[..], &["--yes", "--plan", number]].concat());
@@ -180,16 +180,16 @@ pub(crate) async fn what_one_certificate_did_is_undone_and_nothing_else(world: &
 
     let history = json(world, REPAIR, 0, &["agenda", "history", &ids[11].to_string()]);
     let versions = history["versions"].as_array().unwrap();
-    let told: Vec<_> =
+    let output: Vec<_> =
         versions.iter().map(|one| (one["state"].as_str().unwrap(), one["reason"].as_str().unwrap())).collect();
-    assert_eq!(told, [("booked", "acidente"), ("cancelled", "engano"), ("booked", "")], "{history}");
+    assert_eq!(output, [("booked", "acidente"), ("cancelled", "engano"), ("booked", "")], "{history}");
     assert_eq!((&versions[0]["restored_version"], &history["older_missing"]), (&1.into(), &false.into()), "{history}");
-    world.network.digests_agree().await;
+    world.cluster.digests_agree().await;
 }
 
-pub(crate) async fn a_restore_that_makes_no_sense_is_refused(world: &World) {
-    let plan = |words: &[&str]| tool(world, REPAIR, &[&["undo", "plan"], words, &["-o", "json"]].concat());
-    for (words, exit, said) in [
+pub(crate) async fn invalid_undo_is_refused(world: &World) {
+    let plan = |words: &[&str]| run_cli(world, REPAIR, &[&["undo", "plan"], words, &["-o", "json"]].concat());
+    for (words, exit, expected_text) in [
         (&["--unit", "centro", "--at", "2999-01-01 08:00"][..], 2, "PLT-2653"),
         (&["--at", "2026-01-01 08:00"], 2, "PLT-9033"),
         (&["--appointment", &id().to_string(), "--at", "2026-01-01 08:00"], 7, ""),
@@ -200,13 +200,13 @@ pub(crate) async fn a_restore_that_makes_no_sense_is_refused(world: &World) {
     ] {
         let output = plan(words);
         assert_eq!(output.status.code(), Some(exit), "{words:?}: {}", text(&output));
-        assert!(text(&output).contains(said), "{words:?}: {}", text(&output));
+        assert!(text(&output).contains(expected_text), "{words:?}: {}", text(&output));
     }
     // An undo with nothing to undo succeeds.
     let at = now(world).await;
     let nothing = json(world, REPAIR, 0, &["undo", "plan", "--unit", "jardins", "--at", &at]);
     assert_eq!(nothing["items"], Value::Array(Vec::new()));
-    let operator = tool(world, "rede/operator/plantonista", &["undo", "plan", "--unit", "centro", "--at", &at]);
+    let operator = run_cli(world, "rede/operator/plantonista", &["undo", "plan", "--unit", "centro", "--at", &at]);
     assert_eq!(operator.status.code(), Some(8), "{}", text(&operator));
 }
 
@@ -216,11 +216,11 @@ pub(crate) async fn a_slot_that_was_given_away_is_a_conflict(world: &World) {
     let ids = book_day(world, day, 3).await;
     let at = now(world).await;
     for one in &ids {
-        cancel(&world.through("centro"), *one, 1).await;
+        cancel(&world.client_of("centro"), *one, 1).await;
     }
     let taken = booking(world.patients[2], world.centro.slot(0, day, 30));
-    world.through("centro").book(taken.clone()).await.unwrap();
-    let date = plantao_client::time::format_rfc3339(day).unwrap()[..10].to_owned();
+    world.client_of("centro").book(taken.clone()).await.unwrap();
+    let date = plantao_net::time::format_rfc3339(day).unwrap()[..10].to_owned();
     let words = ["undo", "apply", "--day", &date, "--at", &at, "--reason", "engano", "--yes"];
     let done = json(world, "centro/reception/balcao", 3, &words);
     assert_eq!(done["restored"]["appointments"], 2, "{done}");
@@ -230,24 +230,24 @@ pub(crate) async fn a_slot_that_was_given_away_is_a_conflict(world: &World) {
 }
 
 /// Two people run the same undo at the same moment.
-pub(crate) async fn two_restores_at_once_do_everything_once(world: &World) {
+pub(crate) async fn concurrent_undos_apply_each_change_once(world: &World) {
     let day = START + 20 * DAY;
     let ids = book_day(world, day, 16).await;
     let (before, at) = (agenda(world, day).await, now(world).await);
     for one in &ids {
-        cancel(&world.through("centro"), *one, 1).await;
+        cancel(&world.client_of("centro"), *one, 1).await;
     }
     let words = ["undo", "apply", "--unit", "centro", "--at", &at, "--reason", "engano", "--yes", "-o", "json"];
     let outputs = std::thread::scope(|scope| {
-        let both =
-            ["rede/integration/um", "rede/integration/dois"].map(|who| scope.spawn(move || tool(world, who, &words)));
+        let both = ["rede/integration/um", "rede/integration/dois"]
+            .map(|who| scope.spawn(move || run_cli(world, who, &words)));
         both.map(|one| one.join().unwrap())
     });
     for output in outputs {
         assert_eq!(output.status.code(), Some(0), "{}", text(&output));
     }
     assert_eq!(agenda(world, day).await, before);
-    let all = appointments(&world.through("centro"), world.centro.unit).await;
+    let all = appointments(&world.client_of("centro"), world.centro.unit).await;
     let ours = all.iter().filter(|one| ids.iter().any(|id| id.to_wire() == one.id));
     assert!(ours.clone().count() == ids.len() && ours.clone().all(|one| one.version == 3), "{all:?}");
 }

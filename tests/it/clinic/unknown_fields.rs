@@ -14,7 +14,7 @@ use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 /// An unknown field 1007, whose content no response may echo.
-const LATER: &[u8] = b"\xfa\x3e\x07segredo";
+const UNKNOWN_FIELD: &[u8] = b"\xfa\x3e\x07segredo";
 
 fn with(message: &impl Message, more: &[u8]) -> Bytes {
     [&message.encode_to_vec()[..], more].concat().into()
@@ -29,7 +29,11 @@ fn assert_refused(what: &str, code: &str, words: &str, status: &Status) {
     assert_eq!(status.code(), Code::InvalidArgument, "{what}: {status}");
     let metadata = status.metadata();
     assert_eq!(metadata.get(CODE_KEY).map(|code| code.to_str().unwrap()), Some(code), "{what}: {status}");
-    assert_eq!(metadata.get(OUTCOME_KEY).map(|said| said.to_str().unwrap()), Some(NOT_DONE), "{what}");
+    assert_eq!(
+        metadata.get(OUTCOME_KEY).map(|expected_text| expected_text.to_str().unwrap()),
+        Some(NOT_DONE),
+        "{what}"
+    );
     assert!(metadata.get_bin(HELP_KEY).is_some(), "{what}: no word on what to do");
     assert!(status.message().contains(words), "{what}: {status}");
     assert!(!status.message().contains("segredo"), "{what}: {status}");
@@ -40,13 +44,13 @@ async fn refused(channel: &Channel, path: &'static str, body: Bytes, words: &str
     assert_refused(path, "1402", words, &status);
 }
 
-pub(crate) async fn what_a_node_does_not_know_is_refused(world: &World) {
-    let network = &world.network;
-    network.client("rede/operator/plantonista", &["centro"]).certificates().await.unwrap();
+pub(crate) async fn unknown_fields_are_refused(world: &World) {
+    let cluster = &world.cluster;
+    cluster.client("rede/operator/plantonista", &["centro"]).certificates().await.unwrap();
     let before = quiet_digest(world).await;
-    let (certificate, key) = network.credentials(SOFTWARE);
-    let channel = raw::with_files(network, &certificate, &key, &network.node("centro").public());
-    let header = world.through("centro").new_header().unwrap();
+    let (certificate, key) = cluster.credentials(SOFTWARE);
+    let channel = raw::with_files(cluster, &certificate, &key, &cluster.node("centro").public());
+    let header = world.client_of("centro").new_header().unwrap();
     let read = wire::ReadOptions::default();
     let good = wire::BookRequest {
         header: Some(header.clone()),
@@ -55,57 +59,61 @@ pub(crate) async fn what_a_node_does_not_know_is_refused(world: &World) {
 
     // Each case is a valid request with one extra field, at the top level or in a nested message.
     for (path, body, words) in [
-        ("/plantao.public.v1.AgendaService/Book", with(&good, LATER), "field 1007 of BookRequest is not known"),
-        ("/plantao.public.v1.AgendaService/Book", with(&good, &inside(4, LATER)), "field 1007 of Slot"),
-        ("/plantao.public.v1.AgendaService/Book", with(&good, &inside(1, LATER)), "field 1007 of RequestHeader"),
+        ("/plantao.public.v1.AgendaService/Book", with(&good, UNKNOWN_FIELD), "field 1007 of BookRequest is not known"),
+        ("/plantao.public.v1.AgendaService/Book", with(&good, &inside(4, UNKNOWN_FIELD)), "field 1007 of Slot"),
+        (
+            "/plantao.public.v1.AgendaService/Book",
+            with(&good, &inside(1, UNKNOWN_FIELD)),
+            "field 1007 of RequestHeader",
+        ),
         (
             "/plantao.public.v1.PatientService/AmendPatient",
-            with(&wire::AmendPatientRequest::default(), &inside(4, LATER)),
+            with(&wire::AmendPatientRequest::default(), &inside(4, UNKNOWN_FIELD)),
             "field 1007 of Demographics",
         ),
         (
             "/plantao.public.v1.DirectoryService/RegisterRoom",
-            with(&wire::RegisterRoomRequest::default(), &inside(2, LATER)),
+            with(&wire::RegisterRoomRequest::default(), &inside(2, UNKNOWN_FIELD)),
             "field 1007 of Room",
         ),
         (
             "/plantao.public.v1.RecordService/GetRecord",
-            with(&wire::GetRecordRequest { read: Some(read), record_id: id().to_wire(), version: 0 }, LATER),
+            with(&wire::GetRecordRequest { read: Some(read), record_id: id().to_wire(), version: 0 }, UNKNOWN_FIELD),
             "field 1007 of GetRecordRequest",
         ),
         (
             "/plantao.public.v1.RecordService/ReadRecords",
-            with(&wire::ReadRecordsRequest::default(), &inside(1, LATER)),
+            with(&wire::ReadRecordsRequest::default(), &inside(1, UNKNOWN_FIELD)),
             "field 1007 of ReadOptions",
         ),
         (
             "/plantao.public.v1.ChangeService/Watch",
-            with(&wire::WatchRequest::default(), LATER),
+            with(&wire::WatchRequest::default(), UNKNOWN_FIELD),
             "field 1007 of WatchRequest",
         ),
         (
             "/plantao.public.v1.AuditService/VerifyTrail",
-            with(&wire::VerifyTrailRequest::default(), LATER),
+            with(&wire::VerifyTrailRequest::default(), UNKNOWN_FIELD),
             "field 1007 of VerifyTrailRequest",
         ),
         (
             "/plantao.public.v1.OutboxService/ResolvePending",
-            with(&wire::ResolvePendingRequest::default(), &inside(5, LATER)),
+            with(&wire::ResolvePendingRequest::default(), &inside(5, UNKNOWN_FIELD)),
             "field 1007 of Slot",
         ),
         (
             "/plantao.public.v1.OutboxService/KeepFile",
-            with(&wire::KeepFileRequest::default(), &inside(1, LATER)),
+            with(&wire::KeepFileRequest::default(), &inside(1, UNKNOWN_FIELD)),
             "field 1007 of BeginUploadRequest",
         ),
         (
             "/plantao.public.v1.ComputerService/AllowPruning",
-            with(&wire::AllowPruningRequest::default(), LATER),
+            with(&wire::AllowPruningRequest::default(), UNKNOWN_FIELD),
             "field 1007 of AllowPruningRequest",
         ),
         (
             "/plantao.public.v1.RepositoryService/DeleteRepositoryFile",
-            with(&wire::DeleteRepositoryFileRequest::default(), &inside(2, LATER)),
+            with(&wire::DeleteRepositoryFileRequest::default(), &inside(2, UNKNOWN_FIELD)),
             "field 1007 of RepositoryFile",
         ),
     ] {
@@ -159,26 +167,26 @@ pub(crate) async fn what_a_node_does_not_know_is_refused(world: &World) {
     assert_refused("no state", "1401", "state: is not a state", &answer.unwrap_err());
 
     // The operator's port.
-    let (certificate, key) = network.credentials("rede/operator/plantonista");
-    let operator = raw::with_files(network, &certificate, &key, &network.node("centro").admin());
+    let (certificate, key) = cluster.credentials("rede/operator/plantonista");
+    let operator = raw::with_files(cluster, &certificate, &key, &cluster.node("centro").admin());
     refused(
         &operator,
         "/plantao.admin.v1.ClusterService/GetStatus",
-        with(&admin::GetStatusRequest {}, LATER),
+        with(&admin::GetStatusRequest {}, UNKNOWN_FIELD),
         "field 1007 of GetStatusRequest",
     )
     .await;
     refused(
         &operator,
         "/plantao.admin.v1.ClusterService/CreateJoinToken",
-        with(&admin::CreateJoinTokenRequest::default(), LATER),
+        with(&admin::CreateJoinTokenRequest::default(), UNKNOWN_FIELD),
         "field 1007 of CreateJoinTokenRequest",
     )
     .await;
     refused(
         &operator,
         "/plantao.admin.v1.OutboxService/ImportOutbox",
-        with(&admin::ImportOutboxRequest::default(), LATER),
+        with(&admin::ImportOutboxRequest::default(), UNKNOWN_FIELD),
         "field 1007 of ImportOutboxRequest",
     )
     .await;
@@ -189,12 +197,12 @@ pub(crate) async fn what_a_node_does_not_know_is_refused(world: &World) {
 }
 
 pub(crate) async fn nodes_of_two_versions_understand_each_other(world: &World) {
-    let network = &world.network;
-    let directory = network.node("centro").tls_dir();
+    let cluster = &world.cluster;
+    let directory = cluster.node("centro").tls_dir();
     let (certificate, key) = (directory.join("node.crt"), directory.join("node.key"));
-    let channel = raw::with_files(network, &certificate, &key, &network.node("jardins").peer());
-    let status = network.status("centro").await.unwrap();
-    let to_node_id = network.status("jardins").await.unwrap().node_id;
+    let channel = raw::with_files(cluster, &certificate, &key, &cluster.node("jardins").peer());
+    let status = cluster.status("centro").await.unwrap();
+    let to_node_id = cluster.status("jardins").await.unwrap().node_id;
     let header = peer::PeerHeader {
         cluster_id: status.cluster_id,
         incarnation: status.incarnation,
@@ -203,7 +211,7 @@ pub(crate) async fn nodes_of_two_versions_understand_each_other(world: &World) {
         ..Default::default()
     };
     let hello = peer::HelloRequest { header: Some(header), format_min: 1, format_max: 1, ..Default::default() };
-    for more in [LATER.to_vec(), inside(1, LATER)] {
+    for more in [UNKNOWN_FIELD.to_vec(), inside(1, UNKNOWN_FIELD)] {
         let answer = raw::call(channel.clone(), "/plantao.peer.v1.ForwardService/Hello", with(&hello, &more)).await;
         let answer = peer::HelloResponse::decode(answer.unwrap()).unwrap();
         assert_eq!(answer.node_id, to_node_id);

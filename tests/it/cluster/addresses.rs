@@ -2,11 +2,11 @@
 //! addresses and one of them was the leader. A new node learns that its address is wrong before its token is spent.
 
 use crate::support::world::{PROGRAM, World, id};
-use plantao_node_local::local_network::NodeSpec;
+use plantao_node_local::local_cluster::NodeSpec;
 use plantao_test_needs::has;
-use plantao_tests::benchmark::within;
+use plantao_tests::benchmark::assert_within;
+use plantao_tests::cluster::{TestCluster, text};
 use plantao_tests::links::address;
-use plantao_tests::network::{Network, text};
 use plantao_tests::wait::until;
 use std::collections::BTreeMap;
 use std::fs;
@@ -20,144 +20,144 @@ use std::time::{Duration, Instant};
 const FREE: u8 = 251;
 
 /// The value of a key in a node's configuration.
-fn value(network: &Network, node: &str, key: &str) -> String {
-    let config = fs::read_to_string(network.node(node).config()).unwrap();
+fn value(cluster: &TestCluster, node: &str, key: &str) -> String {
+    let config = fs::read_to_string(cluster.node(node).config()).unwrap();
     let line = config.lines().find_map(|line| line.strip_prefix(&format!("{key} = \""))).unwrap();
     line.strip_suffix('"').unwrap().to_owned()
 }
 
-fn set(network: &Network, node: &str, key: &str, new: &str) {
-    let (path, old) = (network.node(node).config(), value(network, node, key));
+fn set(cluster: &TestCluster, node: &str, key: &str, new: &str) {
+    let (path, old) = (cluster.node(node).config(), value(cluster, node, key));
     let config = fs::read_to_string(path).unwrap();
     fs::write(path, config.replace(&format!("{key} = \"{old}\""), &format!("{key} = \"{new}\""))).unwrap();
 }
 
 /// Waits until every running node reports these member addresses, and all nodes have the same content.
-async fn members_are_at(network: &Network, expected: &BTreeMap<&str, String>) {
-    for node in network.nodes().iter().filter(|node| node.pid().is_some()) {
+async fn members_are_at(cluster: &TestCluster, expected: &BTreeMap<&str, String>) {
+    for node in cluster.nodes().iter().filter(|node| node.pid().is_some()) {
         until("the new addresses", || async {
-            let status = network.status(node.name()).await.map_err(|error| error.to_string())?;
+            let status = cluster.status(node.name()).await.map_err(|error| error.to_string())?;
             let found: BTreeMap<&str, String> =
                 status.members.iter().map(|member| (member.name.as_str(), member.peer_address.clone())).collect();
             if found == *expected && status.leader_id != 0 { Ok(()) } else { Err(format!("{found:?}")) }
         })
         .await;
     }
-    network.digests_agree().await;
+    cluster.digests_agree().await;
 }
 
 async fn write(world: &World, through: &str) {
     let record = world.record(id(), world.patients[0]);
-    until("a write", || async { world.through(through).add_record(record.clone()).await.map(drop) }).await;
+    until("a write", || async { world.client_of(through).add_record(record.clone()).await.map(drop) }).await;
 }
 
 pub(crate) async fn a_node_with_a_new_address_is_found_by_itself(world: &mut World) {
-    let network = &mut world.network;
+    let cluster = &mut world.cluster;
     let names = ["centro", "jardins", "cofre"];
     let mut expected: BTreeMap<&str, String> =
-        names.iter().map(|name| (*name, value(network, name, "peer_address"))).collect();
-    members_are_at(network, &expected).await;
-    network.stop("jardins").await;
+        names.iter().map(|name| (*name, value(cluster, name, "peer_address"))).collect();
+    members_are_at(cluster, &expected).await;
+    cluster.stop("jardins").await;
     let new = address(FREE, 7402).to_string();
-    set(network, "jardins", "peer_address", &new);
-    set(network, "jardins", "peer", &new);
-    network.run_node("jardins").await;
+    set(cluster, "jardins", "peer_address", &new);
+    set(cluster, "jardins", "peer", &new);
+    cluster.run_node("jardins").await;
     expected.insert("jardins", new);
-    members_are_at(network, &expected).await;
+    members_are_at(cluster, &expected).await;
     write(world, "jardins").await;
 }
 
 pub(crate) async fn nodes_that_swap_addresses_find_each_other_also_the_leader(world: &mut World) {
-    let network = &mut world.network;
-    let leader = network.leader().await;
+    let cluster = &mut world.cluster;
+    let leader = cluster.leader().await;
     let other = if leader == "cofre" { "centro" } else { "cofre" };
-    network.stop(&leader).await;
-    network.stop(other).await;
+    cluster.stop(&leader).await;
+    cluster.stop(other).await;
     for key in ["peer_address", "peer"] {
-        let (a, b) = (value(network, &leader, key), value(network, other, key));
-        set(network, &leader, key, &b);
-        set(network, other, key, &a);
+        let (a, b) = (value(cluster, &leader, key), value(cluster, other, key));
+        set(cluster, &leader, key, &b);
+        set(cluster, other, key, &a);
     }
-    network.run_node(&leader).await;
-    network.run_node(other).await;
+    cluster.run_node(&leader).await;
+    cluster.run_node(other).await;
     let names = ["centro", "jardins", "cofre"];
-    let expected = names.iter().map(|name| (*name, value(network, name, "peer_address"))).collect();
-    members_are_at(network, &expected).await;
+    let expected = names.iter().map(|name| (*name, value(cluster, name, "peer_address"))).collect();
+    members_are_at(cluster, &expected).await;
     write(world, "centro").await;
 }
 
 /// Each node takes the next node's address, so no node is left at its known address.
 pub(crate) async fn nodes_that_all_move_on_find_each_other(world: &mut World) {
-    let network = &mut world.network;
+    let cluster = &mut world.cluster;
     let names = ["centro", "jardins", "cofre"];
-    network.kill_all().await;
+    cluster.kill_all().await;
     for key in ["peer_address", "peer"] {
-        let old = names.map(|name| value(network, name, key));
+        let old = names.map(|name| value(cluster, name, key));
         for (nth, name) in names.iter().enumerate() {
-            set(network, name, key, &old[(nth + 1) % names.len()]);
+            set(cluster, name, key, &old[(nth + 1) % names.len()]);
         }
     }
     for name in names {
-        network.run_node(name).await;
+        cluster.run_node(name).await;
     }
-    let expected = names.iter().map(|name| (*name, value(network, name, "peer_address"))).collect();
-    members_are_at(network, &expected).await;
+    let expected = names.iter().map(|name| (*name, value(cluster, name, "peer_address"))).collect();
+    members_are_at(cluster, &expected).await;
     write(world, "jardins").await;
 }
 
 pub(crate) async fn a_new_node_is_refused_with_its_token_unspent(world: &mut World) {
-    let network = &mut world.network;
-    let at = network.prepare(NodeSpec::unit("moema"));
-    let right = value(network, "moema", "peer_address");
-    let token = network.token(true).await;
+    let cluster = &mut world.cluster;
+    let at = cluster.prepare(NodeSpec::unit("moema"));
+    let right = value(cluster, "moema", "peer_address");
+    let token = cluster.token(true).await;
     for (wrong, words) in [
         ("0.0.0.0:7402", ["node.peer_address", "every interface"]),
         ("::1:7402", ["\"::1:7402\"", "\"[::1]:7402\""]),
         (&address(FREE + 1, 7402).to_string(), ["does not reach this node", "The token is still valid"]),
     ] {
-        set(network, "moema", "peer_address", wrong);
-        let refused = format!("{:?}", network.join(at, &token).await.unwrap_err());
+        set(cluster, "moema", "peer_address", wrong);
+        let refused = format!("{:?}", cluster.join(at, &token).await.unwrap_err());
         for word in words {
             assert!(refused.replace("\\", "").contains(word), "{wrong}: {refused}");
         }
     }
-    set(network, "moema", "peer_address", &right);
-    set(network, "moema", "name", "jardins");
-    let (certificate, key) = network.issue("node/new/jardins", &network.directory().join("namesake"), "new");
-    let file = network.directory().join("namesake/token");
+    set(cluster, "moema", "peer_address", &right);
+    set(cluster, "moema", "name", "jardins");
+    let (certificate, key) = cluster.issue("node/new/jardins", &cluster.directory().join("namesake"), "new");
+    let file = cluster.directory().join("namesake/token");
     fs::write(&file, &token).unwrap();
-    let peer = value(network, "centro", "peer_address");
+    let peer = value(cluster, "centro", "peer_address");
     let arguments = ["--peer", &peer, "--token-file", file.to_str().unwrap()];
     let identity = ["--certificate", certificate.to_str().unwrap(), "--key", key.to_str().unwrap()];
-    let refused = network.run("join", network.node("moema"), &[arguments, identity].concat());
+    let refused = cluster.run("join", cluster.node("moema"), &[arguments, identity].concat());
     assert!(!refused.status.success() && text(&refused).contains("PLT-2625"), "{}", text(&refused));
     // Outside a trial, a unit with its keys on the disk reaches the address check only with `--no-lock`.
     let real = ["--call-later", "--set", "listen.peer=0.0.0.0:7402"];
     for (flag, words) in [(&[][..], "where a thief finds them"), (&["--no-lock"], "PLT-2625")] {
-        let refused = network.run("join", network.node("moema"), &[&arguments[..], &identity, &real, flag].concat());
+        let refused = cluster.run("join", cluster.node("moema"), &[&arguments[..], &identity, &real, flag].concat());
         assert!(!refused.status.success() && text(&refused).contains(words), "{}", text(&refused));
     }
-    set(network, "moema", "name", "moema");
-    network.join(at, &token).await.unwrap();
+    set(cluster, "moema", "name", "moema");
+    cluster.join(at, &token).await.unwrap();
     // Only the token that the node has joined with repeats that join.
     for (token, is_done, words) in [(&*token, true, "\"changed\": false"), ("plt-other", false, "another token")] {
         fs::write(&file, token).unwrap();
-        let again = network.run("join", network.node("moema"), &[&arguments[..], &["-o", "json"]].concat());
-        let said = text(&again) + &String::from_utf8_lossy(&again.stdout);
-        assert!(again.status.success() == is_done && said.contains(words), "{said}");
+        let again = cluster.run("join", cluster.node("moema"), &[&arguments[..], &["-o", "json"]].concat());
+        let expected_text = text(&again) + &String::from_utf8_lossy(&again.stdout);
+        assert!(again.status.success() == is_done && expected_text.contains(words), "{expected_text}");
     }
     // The node joined at one address, and starts at another.
     let new = address(FREE + 2, 7402).to_string();
-    set(network, "moema", "peer_address", &new);
-    set(network, "moema", "peer", &new);
-    network.run_node("moema").await;
+    set(cluster, "moema", "peer_address", &new);
+    set(cluster, "moema", "peer", &new);
+    cluster.run_node("moema").await;
     let names = ["centro", "jardins", "cofre", "moema"];
-    let expected = names.iter().map(|name| (*name, value(network, name, "peer_address"))).collect();
-    members_are_at(network, &expected).await;
+    let expected = names.iter().map(|name| (*name, value(cluster, name, "peer_address"))).collect();
+    members_are_at(cluster, &expected).await;
 }
 
 /// Starts a node and reads its output until a line contains `words`.
-fn says(config: &Path, setting: &str, words: &str) -> std::process::Child {
+fn start_until_output(config: &Path, setting: &str, words: &str) -> std::process::Child {
     let mut child = Command::new(PROGRAM)
         .args(["run", "--config", config.to_str().unwrap(), "--set", setting])
         .env("LC_ALL", "C")
@@ -173,62 +173,62 @@ fn says(config: &Path, setting: &str, words: &str) -> std::process::Child {
     child
 }
 
-pub(crate) async fn a_node_waits_for_what_comes_late(world: &mut World) {
-    let network = &mut world.network;
-    network.stop("jardins").await;
+pub(crate) async fn node_waits_for_late_start_dependencies(world: &mut World) {
+    let cluster = &mut world.cluster;
+    cluster.stop("jardins").await;
     let (config, keys) =
-        (network.node("jardins").config().to_owned(), network.node("jardins").directory().join("keys"));
+        (cluster.node("jardins").config().to_owned(), cluster.node("jardins").directory().join("keys"));
     let away = keys.with_file_name("not-mounted");
     // This address is reserved for documentation, so no computer has it.
-    let mut waiting = says(&config, "listen.public=192.0.2.1:7400", "plantaod waits: listen.public");
-    let probe = network.run("probe", network.node("jardins"), &[]);
+    let mut waiting = start_until_output(&config, "listen.public=192.0.2.1:7400", "plantaod waits: listen.public");
+    let probe = cluster.run("probe", cluster.node("jardins"), &[]);
     assert_eq!(probe.status.code(), Some(1), "{}", text(&probe));
     let pid = waiting.id().to_string();
     assert!(Command::new("kill").arg(&pid).status().unwrap().success());
     let asked = Instant::now();
     assert!(waiting.wait().unwrap().success());
-    within("the end of a waiting node", asked.elapsed(), Duration::from_secs(5));
+    assert_within("the end of a waiting node", asked.elapsed(), Duration::from_secs(5));
 
     fs::rename(&keys, &away).unwrap();
-    let mut waiting = says(&config, "log.level=info", "plantaod waits: slots.storage");
+    let mut waiting = start_until_output(&config, "log.level=info", "plantaod waits: slots.storage");
     fs::rename(&away, &keys).unwrap();
     until("the node to start", || async {
-        let probe = network.run("probe", network.node("jardins"), &["--leader"]);
+        let probe = cluster.run("probe", cluster.node("jardins"), &["--leader"]);
         if probe.status.success() { Ok(()) } else { Err(text(&probe)) }
     })
     .await;
     assert!(Command::new("kill").arg(waiting.id().to_string()).status().unwrap().success());
     assert!(waiting.wait().unwrap().success());
-    network.run_node("jardins").await;
+    cluster.run_node("jardins").await;
 }
 
-fn give(directory: &Path, user: u32) {
+fn chown_tree(directory: &Path, user: u32) {
     assert!(Command::new("chown").args(["-R", &format!("{user}:{user}")]).arg(directory).status().unwrap().success());
 }
 
 /// Somebody starts the node as root to see what is wrong.
 pub(crate) async fn a_start_as_root_leaves_no_files_that_the_service_cannot_open(world: &mut World) {
-    let network = &mut world.network;
-    let directory = network.node("cofre").directory().to_owned();
+    let cluster = &mut world.cluster;
+    let directory = cluster.node("cofre").directory().to_owned();
     if !has("root", fs::metadata(&directory).unwrap().uid() == 0) {
         return;
     }
-    network.stop("cofre").await;
-    give(&directory, 65_534);
-    let refused = network.run("run", network.node("cofre"), &[]);
-    let said = text(&refused);
-    assert!(!refused.status.success() && said.contains("setpriv --reuid=65534"), "{said}");
-    assert!(said.contains("chown -R root: "), "{said}");
+    cluster.stop("cofre").await;
+    chown_tree(&directory, 65_534);
+    let refused = cluster.run("run", cluster.node("cofre"), &[]);
+    let expected_text = text(&refused);
+    assert!(!refused.status.success() && expected_text.contains("setpriv --reuid=65534"), "{expected_text}");
+    assert!(expected_text.contains("chown -R root: "), "{expected_text}");
     // A command run as root on the stopped node succeeds, and leaves no files owned by root.
-    let shown = network.run("inspect", network.node("cofre"), &[]);
+    let shown = cluster.run("inspect", cluster.node("cofre"), &[]);
     assert!(shown.status.success(), "{}", text(&shown));
-    let data = network.node("cofre").data_dir().to_owned();
+    let data = cluster.node("cofre").data_dir().to_owned();
     let of_root = Command::new("find").arg(&data).args(["-uid", "0"]).output().unwrap();
     assert_eq!(text(&of_root), "");
 
     // Simulate a root-owned directory that an older version left behind.
     chown(data.join("log"), Some(0), Some(0)).unwrap();
-    let parent = network.directory().to_owned();
+    let parent = cluster.directory().to_owned();
     for path in parent
         .ancestors()
         .take_while(|path| path.starts_with(std::env::temp_dir()))
@@ -242,12 +242,12 @@ pub(crate) async fn a_start_as_root_leaves_no_files_that_the_service_cannot_open
     let program = parent.join("plantaod");
     fs::copy(PROGRAM, &program).unwrap();
     let user = ["--reuid=65534", "--regid=65534", "--clear-groups"];
-    let config = network.node("cofre").config().to_owned();
+    let config = cluster.node("cofre").config().to_owned();
     let refused =
         Command::new("setpriv").args(user).arg(&program).args(["run", "--lang=en", "--config"]).arg(&config).output();
-    let said = text(&refused.unwrap());
-    assert!(said.contains("permission denied") && said.contains("sudo chown -R "), "{said}");
-    assert!(!said.contains("cannot be trusted"), "{said}");
-    give(&directory, 0);
-    network.run_node("cofre").await;
+    let expected_text = text(&refused.unwrap());
+    assert!(expected_text.contains("permission denied") && expected_text.contains("sudo chown -R "), "{expected_text}");
+    assert!(!expected_text.contains("cannot be trusted"), "{expected_text}");
+    chown_tree(&directory, 0);
+    cluster.run_node("cofre").await;
 }

@@ -1,10 +1,10 @@
 //! `plantao bench` writes patients that nobody can delete, so it runs only if every node reports that the cluster is a trial.
 
-use crate::support::world::{SOFTWARE, TOOL, World};
-use plantao_client::config::{Context, Contexts};
+use crate::support::world::{CLI, SOFTWARE, World};
 use plantao_client::services::LINEARIZABLE;
+use plantao_net::config::{Context, Contexts};
 use plantao_proto::public::v1::ListUnitsRequest;
-use plantao_tests::network::CLUSTER;
+use plantao_tests::cluster::CLUSTER;
 use plantao_tests::wait::until;
 use std::process::Output;
 use std::time::Duration;
@@ -13,15 +13,15 @@ use tokio::time::timeout;
 
 /// Runs `plantao bench` for one second against `nodes`, with both identities that it needs.
 async fn bench(world: &World, nodes: &[&str], language: &str) -> Output {
-    let network = &world.network;
+    let cluster = &world.cluster;
     let ((cert, key), (admin_cert, admin_key)) =
-        (network.credentials(SOFTWARE), network.credentials("rede/operator/plantao"));
+        (cluster.credentials(SOFTWARE), cluster.credentials("rede/operator/plantao"));
     let context = Context {
         cluster: CLUSTER.to_owned(),
         label: String::new(),
-        endpoints: vec![network.node("centro").public()],
-        admin_endpoints: nodes.iter().map(|name| network.node(name).admin()).collect(),
-        ca: network.roots(),
+        endpoints: vec![cluster.node("centro").public()],
+        admin_endpoints: nodes.iter().map(|name| cluster.node(name).admin()).collect(),
+        ca: cluster.roots(),
         cert,
         key,
         admin_cert: Some(admin_cert),
@@ -32,7 +32,7 @@ async fn bench(world: &World, nodes: &[&str], language: &str) -> Output {
     let file = directory.path().join("config.toml");
     let contexts = Contexts { current: Some("rede".to_owned()), contexts: [("rede".to_owned(), context)].into() };
     contexts.save(&file).unwrap();
-    let mut command = Command::new(TOOL);
+    let mut command = Command::new(CLI);
     command.env_clear().arg("--config").arg(&file).args(["--lang", language, "bench", "write"]);
     command.args(["--clients", "2", "--seconds", "1", "--warmup", "0", "--quiet"]).kill_on_drop(true);
     timeout(Duration::from_secs(60), command.output()).await.unwrap().unwrap()
@@ -40,17 +40,17 @@ async fn bench(world: &World, nodes: &[&str], language: &str) -> Output {
 
 async fn units(world: &World) -> usize {
     let request = ListUnitsRequest { read: Some(LINEARIZABLE), page: None };
-    world.through("centro").list_units(request).await.unwrap().units.len()
+    world.client_of("centro").list_units(request).await.unwrap().units.len()
 }
 
-pub(crate) async fn a_benchmark_writes_nothing_into_a_network_of_patients(world: &World) {
+pub(crate) async fn a_benchmark_writes_nothing_into_a_cluster_of_patients(world: &World) {
     let before = units(world).await;
     for (language, why) in [("en", "nodes without chunks.simulated_media"), ("pt-br", "nós sem chunks.simulated_media")]
     {
         let refused = bench(world, &["centro", "jardins", "cofre"], language).await;
-        let told = String::from_utf8_lossy(&refused.stderr);
-        assert_eq!(refused.status.code(), Some(6), "{told}");
-        assert!(told.contains("PLT-9037") && told.contains(why) && told.contains("cofre"), "{told}");
+        let output = String::from_utf8_lossy(&refused.stderr);
+        assert_eq!(refused.status.code(), Some(6), "{output}");
+        assert!(output.contains("PLT-9037") && output.contains(why) && output.contains("cofre"), "{output}");
     }
     assert_eq!(units(world).await, before);
 }

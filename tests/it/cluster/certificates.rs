@@ -1,15 +1,14 @@
 //! Certificates change while the cluster works: nodes renew them, a revocation takes effect within a minute, and the root changes
 //! without a lost or failed write. When all certificates have expired, the manual's procedure recovers the cluster.
 
-use crate::support::world::{SOFTWARE, TOOL, World, id};
+use crate::support::world::{CLI, SOFTWARE, World, id};
 use futures_util::future::join_all;
 use plantao_client::Id;
-use plantao_client::identity::Identity;
-use plantao_client::pki::Terms;
-use plantao_client::pki::{Authority, RenewWhen, Request};
+use plantao_net::identity::Identity;
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, RenewWhen, Request};
 use plantao_proto::admin::v1::{GetCertificateRequest, GetCertificateResponse};
 use plantao_proto::public::v1::{Demographics, ListPatientsRequest, Page, RegisterPatientRequest};
-use plantao_tests::network::CLUSTER;
+use plantao_tests::cluster::CLUSTER;
 use plantao_tests::wait::until;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -23,30 +22,38 @@ use tokio::time::timeout;
 const ALL: [&str; 3] = ["centro", "jardins", "cofre"];
 const OPERATOR: &str = "rede/operator/plantao";
 /// The timeout is long, because one run of the CLI waits for several nodes in turn.
-const TOOL_PATIENCE: Duration = Duration::from_secs(120);
+const CLI_PATIENCE: Duration = Duration::from_secs(120);
 
-fn authority_dir(world: &World) -> PathBuf {
-    world.network.directory().join("network").join("authority")
+fn ca_dir(world: &World) -> PathBuf {
+    world.cluster.directory().join("network").join("authority")
 }
 
-fn authority(world: &World) -> Authority {
-    Authority::open(&authority_dir(world)).unwrap()
+fn ca(world: &World) -> CertificateAuthority {
+    CertificateAuthority::open(&ca_dir(world)).unwrap()
 }
 
 /// Runs `plantao pki …` as the operator, against every node's admin plane. Returns the exit code, the JSON document and the
 /// printed text.
 async fn pki(world: &World, arguments: &[&str]) -> (Option<i32>, Value, String) {
-    let (certificate, key) = world.network.credentials(OPERATOR);
-    let mut tool = Command::new(TOOL);
-    tool.env_clear().arg("pki").args(arguments).arg("--dir").arg(authority_dir(world));
-    tool.args(["-o", "json", "--no-input", "--cluster", CLUSTER, "--endpoint", &world.network.node("centro").public()]);
+    let (certificate, key) = world.cluster.credentials(OPERATOR);
+    let mut run_cli = Command::new(CLI);
+    run_cli.env_clear().arg("pki").args(arguments).arg("--dir").arg(ca_dir(world));
+    run_cli.args([
+        "-o",
+        "json",
+        "--no-input",
+        "--cluster",
+        CLUSTER,
+        "--endpoint",
+        &world.cluster.node("centro").public(),
+    ]);
     for name in ALL {
-        tool.args(["--admin-endpoint", &world.network.node(name).admin()]);
+        run_cli.args(["--admin-endpoint", &world.cluster.node(name).admin()]);
     }
-    tool.arg("--ca").arg(world.network.roots()).arg("--cert").arg(certificate).arg("--key").arg(key);
-    let output = timeout(TOOL_PATIENCE, tool.kill_on_drop(true).output()).await.unwrap().unwrap();
-    let document = plantao_tests::json_tables::told(&output);
-    (output.status.code(), document, plantao_tests::network::text(&output))
+    run_cli.arg("--ca").arg(world.cluster.roots()).arg("--cert").arg(certificate).arg("--key").arg(key);
+    let output = timeout(CLI_PATIENCE, run_cli.kill_on_drop(true).output()).await.unwrap().unwrap();
+    let document = plantao_tests::json_tables::checked_json(&output);
+    (output.status.code(), document, plantao_tests::cluster::text(&output))
 }
 
 /// Retries `pki` until it succeeds. A node may be slow to respond, and finished steps are not undone.
@@ -54,15 +61,15 @@ async fn pki_done(world: &World, arguments: &[&str]) -> Value {
     until(&format!("{arguments:?}"), || async {
         match pki(world, arguments).await {
             (Some(0), document, _) => Ok(document),
-            (_, _, said) => Err(said),
+            (_, _, expected_text) => Err(expected_text),
         }
     })
     .await
 }
 
-async fn shown(world: &World, node: &str) -> GetCertificateResponse {
+async fn certificate_of(world: &World, node: &str) -> GetCertificateResponse {
     until(&format!("the certificate of {node}"), || async {
-        world.network.admin(node).get_certificate(GetCertificateRequest {}).await
+        world.cluster.admin(node).get_certificate(GetCertificateRequest {}).await
     })
     .await
 }
@@ -88,7 +95,7 @@ fn patient(world: &World, patient: Id) -> RegisterPatientRequest {
 
 /// Returns the ids of all patients on one node.
 async fn patients(world: &World, node: &str) -> BTreeSet<Vec<u8>> {
-    let software = world.through(node);
+    let software = world.client_of(node);
     let (mut found, mut token) = (BTreeSet::new(), Default::default());
     loop {
         let request = ListPatientsRequest { read: None, page: Some(Page { size: 500, token }) };
@@ -110,56 +117,59 @@ fn nightly() -> Vec<&'static str> {
 }
 
 /// Afterwards each node has a new certificate for a key that it generated itself, and no client was disturbed.
-pub(crate) async fn nodes_renew_where_the_authority_is_kept(world: &World) {
+pub(crate) async fn nodes_renew_where_the_ca_is_kept(world: &World) {
     let mut before = Vec::new();
     for node in ALL {
-        before.push((shown(world, node).await, fs::read(world.network.node(node).tls_dir().join("node.key")).unwrap()));
+        before.push((
+            certificate_of(world, node).await,
+            fs::read(world.cluster.node(node).tls_dir().join("node.key")).unwrap(),
+        ));
     }
     // No certificate is due, so neither this command nor the nightly timer's command changes any, inside or outside its window.
     pki_done(world, &["renew", "--nodes", "--yes"]).await;
     let nightly = nightly();
     assert!(nightly.contains(&"--window") && nightly.contains(&"--nodes"), "{nightly:?}");
     pki_done(world, &nightly).await;
-    assert_eq!(shown(world, "centro").await.serial, before[0].0.serial);
+    assert_eq!(certificate_of(world, "centro").await.serial, before[0].0.serial);
     // Without a terminal, the command cannot ask for confirmation and fails.
-    let (code, _, said) = pki(world, &["renew", "--nodes", "--now"]).await;
-    assert_eq!(code, Some(2), "{said}");
-    assert!(said.contains("--yes"), "{said}");
+    let (code, _, expected_text) = pki(world, &["renew", "--nodes", "--now"]).await;
+    assert_eq!(code, Some(2), "{expected_text}");
+    assert!(expected_text.contains("--yes"), "{expected_text}");
 
     let document = pki_done(world, &["renew", "--nodes", "--now", "--yes"]).await;
     assert_eq!(document["nodes"].as_array().unwrap().len(), ALL.len(), "{document}");
     for (node, (old, old_key)) in ALL.into_iter().zip(before) {
-        let now = shown(world, node).await;
+        let now = certificate_of(world, node).await;
         assert_eq!(now.identity, old.identity);
         assert_ne!(now.serial, old.serial);
         assert!(now.failures.is_empty(), "{:?}", now.failures);
-        let key = fs::read(world.network.node(node).tls_dir().join("node.key")).unwrap();
+        let key = fs::read(world.cluster.node(node).tls_dir().join("node.key")).unwrap();
         assert_ne!(key, old_key);
-        let ledger = authority(world).list().unwrap();
+        let ledger = ca(world).list().unwrap();
         assert!(ledger.iter().any(|record| record.serial == now.serial && record.identity == now.identity));
     }
-    let software = world.through("jardins");
+    let software = world.client_of("jardins");
     until("a write", || async { software.register_patient(patient(world, id())).await }).await;
 }
 
 /// Every node refuses the revoked certificate, and another operator can see which nodes know of the revocation.
-pub(crate) async fn a_lost_key_is_worth_nothing_on_any_node(world: &World) {
+pub(crate) async fn revoked_certificate_is_refused_by_every_node(world: &World) {
     let lost = "rede/integration/perdida";
     for node in ALL {
-        let client = world.network.client(lost, &[node]);
+        let client = world.cluster.client(lost, &[node]);
         until("the key to work before", || async {
             client.list_patients(ListPatientsRequest { read: None, page: None }).await
         })
         .await;
     }
-    let (code, _, said) =
+    let (code, _, expected_text) =
         pki(world, &["revoke", "unit/rede/integration/ninguem", "--reason", "superseded", "--yes"]).await;
-    assert_eq!(code, Some(1), "{said}");
+    assert_eq!(code, Some(1), "{expected_text}");
     let document =
         pki_done(world, &["revoke", &format!("unit/{lost}"), "--reason", "key-compromise", "--push", "--yes"]).await;
     assert_eq!(document["revoked_count"], 1, "{document}");
     for node in ALL {
-        let client = world.network.client(lost, &[node]);
+        let client = world.cluster.client(lost, &[node]);
         until(&format!("{node} to refuse the lost key"), || async {
             match timeout(Duration::from_secs(5), client.list_patients(ListPatientsRequest { read: None, page: None }))
                 .await
@@ -170,9 +180,9 @@ pub(crate) async fn a_lost_key_is_worth_nothing_on_any_node(world: &World) {
             }
         })
         .await;
-        assert_eq!(shown(world, node).await.revoked_count, 1);
+        assert_eq!(certificate_of(world, node).await.revoked_count, 1);
     }
-    let software = world.through("centro");
+    let software = world.client_of("centro");
     until("the others to go on", || async { software.register_patient(patient(world, id())).await }).await;
 }
 
@@ -186,7 +196,7 @@ struct Load {
 
 impl Load {
     fn start(world: &World) -> Self {
-        let client = Arc::new(Mutex::new(world.network.client(SOFTWARE, &["centro", "jardins"])));
+        let client = Arc::new(Mutex::new(world.cluster.client(SOFTWARE, &["centro", "jardins"])));
         let (acknowledged, failed) = (Arc::new(Mutex::new(Vec::new())), Arc::new(Mutex::new(Vec::new())));
         let (current, done, lost) = (Arc::clone(&client), Arc::clone(&acknowledged), Arc::clone(&failed));
         let unit = world.centro.unit;
@@ -222,11 +232,11 @@ impl Load {
 
     /// Reconnects, as a program does after it gets a new certificate or new roots.
     fn reopen(&self, world: &World) {
-        *self.client.lock().unwrap() = world.network.client(SOFTWARE, &["centro", "jardins"]);
+        *self.client.lock().unwrap() = world.cluster.client(SOFTWARE, &["centro", "jardins"]);
     }
 
     /// Waits until writes that began after this call are acknowledged.
-    async fn goes_on(&self) {
+    async fn wait_for_progress(&self) {
         let before = self.acknowledged.lock().unwrap().len();
         until("the load to go on", || async {
             let now = self.acknowledged.lock().unwrap().len();
@@ -245,14 +255,14 @@ impl Load {
 
 /// Gives people and programs the new root bundle, and certificates signed by the current root, as an operator would.
 fn renew_people(world: &World) {
-    let authority = authority(world);
-    let network = world.network.directory().join("network");
-    for directory in [network.join("identities"), world.network.directory().join("people")] {
+    let ca = ca(world);
+    let cluster = world.cluster.directory().join("network");
+    for directory in [cluster.join("identities"), world.cluster.directory().join("people")] {
         for entry in fs::read_dir(&directory).unwrap() {
             let path = entry.unwrap().path();
             let name = path.file_stem().unwrap().to_str().unwrap().to_owned();
             if path.extension().is_some_and(|extension| extension == "crt") && name != "ca" {
-                authority.renew(&directory, &name.parse().unwrap(), RenewWhen::Now, SystemTime::now()).unwrap();
+                ca.renew(&directory, &name.parse().unwrap(), RenewWhen::Now, SystemTime::now()).unwrap();
             }
         }
     }
@@ -261,42 +271,42 @@ fn renew_people(world: &World) {
 /// Changes the root under load. No write may fail, and every acknowledged write must be present.
 pub(crate) async fn the_root_is_changed_under_load(world: &World) {
     let load = Load::start(world);
-    load.goes_on().await;
-    let old = shown(world, "centro").await.root;
-    let (code, _, said) = pki(world, &["rotate-ca", "switch", "--yes"]).await;
-    assert_eq!(code, Some(6), "not before the start: {said}");
+    load.wait_for_progress().await;
+    let old = certificate_of(world, "centro").await.root;
+    let (code, _, expected_text) = pki(world, &["rotate-ca", "switch", "--yes"]).await;
+    assert_eq!(code, Some(6), "not before the start: {expected_text}");
 
     pki_done(world, &["rotate-ca", "start", "--yes"]).await;
     for node in ALL {
-        assert_eq!(shown(world, node).await.trusted_roots.len(), 2, "{node}");
+        assert_eq!(certificate_of(world, node).await.trusted_roots.len(), 2, "{node}");
     }
-    load.goes_on().await;
-    let (code, _, said) = pki(world, &["rotate-ca", "switch", "--yes"]).await;
-    assert_eq!(code, Some(6), "this tool does not trust the new root yet: {said}");
-    fs::write(world.network.roots(), authority(world).roots_pem()).unwrap();
+    load.wait_for_progress().await;
+    let (code, _, expected_text) = pki(world, &["rotate-ca", "switch", "--yes"]).await;
+    assert_eq!(code, Some(6), "this tool does not trust the new root yet: {expected_text}");
+    fs::write(world.cluster.roots(), ca(world).roots_pem()).unwrap();
     load.reopen(world);
 
     pki_done(world, &["rotate-ca", "switch", "--yes"]).await;
     for node in ALL {
-        assert_ne!(shown(world, node).await.root, old, "{node}");
+        assert_ne!(certificate_of(world, node).await.root, old, "{node}");
     }
-    load.goes_on().await;
-    let (code, _, said) = pki(world, &["rotate-ca", "finish", "--yes"]).await;
-    assert_eq!(code, Some(6), "people are under the old root: {said}");
+    load.wait_for_progress().await;
+    let (code, _, expected_text) = pki(world, &["rotate-ca", "finish", "--yes"]).await;
+    assert_eq!(code, Some(6), "people are under the old root: {expected_text}");
     renew_people(world);
     load.reopen(world);
-    load.goes_on().await;
+    load.wait_for_progress().await;
 
     // `--leave-behind` is needed: the certificate revoked earlier and the join certificates are under the old root.
     pki_done(world, &["rotate-ca", "finish", "--yes", "--leave-behind"]).await;
-    fs::write(world.network.roots(), authority(world).roots_pem()).unwrap();
+    fs::write(world.cluster.roots(), ca(world).roots_pem()).unwrap();
     for node in ALL {
-        let now = shown(world, node).await;
+        let now = certificate_of(world, node).await;
         assert_eq!(now.trusted_roots, std::slice::from_ref(&now.root), "{node}");
         assert!(now.failures.is_empty(), "{node}: {:?}", now.failures);
     }
     load.reopen(world);
-    load.goes_on().await;
+    load.wait_for_progress().await;
     let (acknowledged, failed) = load.end();
     assert!(failed.is_empty(), "{failed:?}");
     for node in ["centro", "jardins"] {
@@ -308,17 +318,18 @@ pub(crate) async fn the_root_is_changed_under_load(world: &World) {
 /// Gives a node a certificate that is valid for 40 seconds, and returns its expiry time.
 fn give_short_certificate(world: &World, node: &str) -> i64 {
     let lifetime = Some(Duration::from_secs(40));
-    let identity: Identity = format!("spiffe://{CLUSTER}/node/{}", world.network.node(node).id()).parse().unwrap();
-    let into = world.network.directory().join("by-hand").join(id().to_string());
-    let request = Request { identity, names: Vec::new(), terms: Terms { lifetime, ..Terms::default() } };
-    let issued = authority(world).issue(&request, &into, &"node".parse().unwrap(), SystemTime::now()).unwrap();
+    let identity: Identity = format!("spiffe://{CLUSTER}/node/{}", world.cluster.node(node).id()).parse().unwrap();
+    let into = world.cluster.directory().join("by-hand").join(id().to_string());
+    let request =
+        Request { identity, names: Vec::new(), terms: CertificateTerms { lifetime, ..CertificateTerms::default() } };
+    let issued = ca(world).issue(&request, &into, &"node".parse().unwrap(), SystemTime::now()).unwrap();
     put_in_place(world, node, &issued.key, &issued.certificate);
     issued.record.not_after
 }
 
 /// Installs the files in the manual's order: first the key, then the certificate.
 fn put_in_place(world: &World, node: &str, key: &Path, certificate: &Path) {
-    let tls = world.network.node(node).tls_dir();
+    let tls = world.cluster.node(node).tls_dir();
     for (from, to) in [(key, "node.key"), (certificate, "node.crt")] {
         let new = tls.join(format!("{to}.by-hand"));
         fs::copy(from, &new).unwrap();
@@ -327,7 +338,7 @@ fn put_in_place(world: &World, node: &str, key: &Path, certificate: &Path) {
 }
 
 /// Nobody renewed the certificates. The nodes refuse each other, lose no data, and recover when only the files are replaced.
-pub(crate) async fn expired_certificates_on_all_nodes_stop_the_network_and_lose_nothing(world: &mut World) {
+pub(crate) async fn expired_certificates_on_all_nodes_stop_the_cluster_and_lose_nothing(world: &mut World) {
     let before = patients(world, "centro").await;
     // The certificates expire during the test, but last long enough to be loaded on a slow machine.
     for node in ALL {
@@ -336,7 +347,7 @@ pub(crate) async fn expired_certificates_on_all_nodes_stop_the_network_and_lose_
             let not_after_ms = give_short_certificate(world, node) * 1000;
             let deadline = tokio::time::Instant::now() + Duration::from_secs(10);
             loop {
-                let admin = world.network.admin(node);
+                let admin = world.cluster.admin(node);
                 let status = admin.get_certificate(GetCertificateRequest {}).await.map_err(|error| error.to_string());
                 match status {
                     Ok(now) if now.not_after_ms == not_after_ms => return Ok(()),
@@ -348,10 +359,10 @@ pub(crate) async fn expired_certificates_on_all_nodes_stop_the_network_and_lose_
         .await;
     }
     // Check the nodes concurrently, because `status` retries for a minute before it reports that a node does not respond.
-    let network = &world.network;
+    let cluster = &world.cluster;
     join_all(ALL.map(async |node| {
         until(&format!("the certificate of {node} to be refused"), || async {
-            match network.status(node).await {
+            match cluster.status(node).await {
                 Err(_) => Ok(()),
                 Ok(status) => Err(status.certificate_not_after_ms),
             }
@@ -359,33 +370,33 @@ pub(crate) async fn expired_certificates_on_all_nodes_stop_the_network_and_lose_
         .await;
     }))
     .await;
-    let (exit, _, said) = pki(world, &["renew", "--nodes", "--yes", "--timeout", "5"]).await;
-    assert!(exit == Some(12) && said.contains("PLT-9043"), "{exit:?}: {said}");
+    let (exit, _, expected_text) = pki(world, &["renew", "--nodes", "--yes", "--timeout", "5"]).await;
+    assert!(exit == Some(12) && expected_text.contains("PLT-9043"), "{exit:?}: {expected_text}");
     // One node is stopped meanwhile, as a desperate operator might do. It restarts only with valid files.
-    world.network.kill("jardins").await;
-    let refused = world.network.run("run", world.network.node("jardins"), &[]);
+    world.cluster.kill("jardins").await;
+    let refused = world.cluster.run("run", world.cluster.node("jardins"), &[]);
     assert!(!refused.status.success());
-    let said = plantao_tests::network::text(&refused);
-    assert!(said.contains("expired"), "{said}");
+    let expected_text = plantao_tests::cluster::text(&refused);
+    assert!(expected_text.contains("expired"), "{expected_text}");
 
     for node in ALL {
-        let number = world.network.node(node).id().to_string();
-        let out = world.network.directory().join("by-hand").join(node);
+        let number = world.cluster.node(node).id().to_string();
+        let out = world.cluster.directory().join("by-hand").join(node);
         pki_done(world, &["issue", "--out", out.to_str().unwrap(), "--node", &number, "--host", "centro.example"])
             .await;
         let file = |ending| out.join(format!("node-{number}.{ending}"));
         put_in_place(world, node, &file("key"), &file("crt"));
     }
-    world.network.run_node("jardins").await;
+    world.cluster.run_node("jardins").await;
     for node in ALL {
         let world = &*world;
         until(&format!("{node} to work again"), || async {
-            let status = world.network.status(node).await.map_err(|error| error.to_string())?;
+            let status = world.cluster.status(node).await.map_err(|error| error.to_string())?;
             if status.leader_id == 0 { Err("no leader".to_owned()) } else { Ok(()) }
         })
         .await;
     }
-    let software = world.through("jardins");
+    let software = world.client_of("jardins");
     let world = &*world;
     until("a write", || async { software.register_patient(patient(world, id())).await }).await;
     assert!(patients(world, "centro").await.is_superset(&before));

@@ -1,8 +1,8 @@
 //! All clocks of a cluster are wrong at once: after a power cut, through one time server, or because servers from one template
 //! read their hardware clock in the wrong zone.
 
-use crate::cluster::lead::tool;
-use crate::cluster::machine::{FAKETIME, has_faketime};
+use crate::cluster::leadership::run_cli;
+use crate::cluster::server::{FAKETIME, has_faketime};
 use crate::support::gallery::{image, png, put};
 use crate::support::world::{MINUTE, World, id};
 use plantao_client::Id;
@@ -15,11 +15,11 @@ const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
 /// Stops all nodes and restarts them under the wrapper command `words`.
 async fn restart(world: &mut World, words: &[&str]) {
     for node in NODES {
-        world.network.stop(node).await;
-        world.network.start_through(node, words);
+        world.cluster.stop(node).await;
+        world.cluster.set_wrapper(node, words);
     }
     for node in NODES {
-        world.network.run_node(node).await;
+        world.cluster.run_node(node).await;
     }
 }
 
@@ -37,7 +37,7 @@ pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut World
     let preload = format!("LD_PRELOAD={FAKETIME}");
     restart(world, &["env", &preload, "FAKETIME=+8h", "FAKETIME_DONT_FAKE_MONOTONIC=1"]).await;
     // Compared with these nodes, every program's clock is eight hours slow. The client library learns the cluster's time.
-    let (slow, record) = (world.through("centro"), id());
+    let (slow, record) = (world.client_of("centro"), id());
     until("a record by a slow clock", || async {
         let added = slow.add_record(world.record(record, world.patients[0])).await;
         added.map(drop).map_err(|error| error.to_string())
@@ -45,7 +45,7 @@ pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut World
     .await;
 
     restart(world, &[]).await;
-    let through = world.through("jardins");
+    let through = world.client_of("jardins");
     until("a record by the right clock", || async {
         let request =
             plantao_proto::public::v1::AddRecordRequest { header: header(), ..world.record(id(), world.patients[0]) };
@@ -55,18 +55,18 @@ pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut World
     a_consent_that_ends_in_four_hours_covers_a_photograph(world).await;
     for command in ["status", "doctor"] {
         until("an operator to see it", || async {
-            let (code, said) = tool(&world.network, &[command]).await;
-            let is_told =
-                said.contains("the cluster's time is 7 h 5") && said.contains(" ahead of the clocks, until 20");
-            if is_told { Ok(()) } else { Err(format!("{command}: {code} {said}")) }
+            let (code, expected_text) = run_cli(&world.cluster, &[command]).await;
+            let is_told = expected_text.contains("the cluster's time is 7 h 5")
+                && expected_text.contains(" ahead of the clocks, until 20");
+            if is_told { Ok(()) } else { Err(format!("{command}: {code} {expected_text}")) }
         })
         .await;
     }
-    world.network.digests_agree().await;
+    world.cluster.digests_agree().await;
 }
 
 async fn a_consent_that_ends_in_four_hours_covers_a_photograph(world: &World) {
-    let (through, patient, consent) = (world.through("jardins"), world.patients[0], id());
+    let (through, patient, consent) = (world.client_of("jardins"), world.patients[0], id());
     let now_ms = jiff::Timestamp::now().as_millisecond();
     let request = GrantConsentRequest {
         consent_id: consent.to_wire(),

@@ -6,23 +6,23 @@ use crate::cluster::members::leader;
 use crate::support::world::{DAY, MINUTE, NOON, SOFTWARE, World, booking};
 use plantao_client::services::LINEARIZABLE;
 use plantao_proto::public::v1::GetAppointmentRequest;
-use plantao_tests::network::{Network, text};
+use plantao_tests::cluster::{TestCluster, text};
 use plantao_tests::wait::until;
 use std::fs;
 use std::path::PathBuf;
 
 /// A log file's content from before one of its bits was flipped.
-struct Rot {
+struct CorruptedLog {
     path: PathBuf,
     good: Vec<u8>,
     bad: Vec<u8>,
 }
 
-impl Rot {
+impl CorruptedLog {
     /// Flips a bit in an entry near the middle of a stopped node's last log file. Records with the commit index lie between
     /// entries, and damage to those loses no entry, so `verify` is used to check what was hit.
-    fn of(network: &Network, name: &str) -> Self {
-        let log = network.node(name).data_dir().join("log");
+    fn of(cluster: &TestCluster, name: &str) -> Self {
+        let log = cluster.node(name).data_dir().join("log");
         let files = fs::read_dir(&log).unwrap().map(|entry| entry.unwrap().path());
         let mut files: Vec<PathBuf> =
             files.filter(|path| path.extension().is_some_and(|extension| extension == "wal")).collect();
@@ -34,7 +34,7 @@ impl Rot {
             let mut bad = good.clone();
             bad[at] ^= 4;
             fs::write(&path, &bad).unwrap();
-            if !lost(&report(network, name).1).is_empty() {
+            if !lost(&report(cluster, name).1).is_empty() {
                 return Self { path, good, bad };
             }
         }
@@ -42,30 +42,30 @@ impl Rot {
     }
 
     /// Whether the file is unchanged since the bit was flipped.
-    fn is_as_left(&self) -> bool {
+    fn is_unchanged(&self) -> bool {
         fs::read(&self.path).unwrap() == self.bad
     }
 
-    fn mend(&self) {
+    fn repair(&self) {
         fs::write(&self.path, &self.good).unwrap();
     }
 }
 
 /// Asserts that the node does not start, reports which entries it lacks, and leaves its log unchanged.
-fn refuses(network: &Network, name: &str, rot: &Rot) {
-    let output = network.run("run", network.node(name), &[]);
-    let said = text(&output);
-    assert!(!output.status.success(), "{name} runs: {said}");
-    assert!(said.contains("are unreadable") && said.contains("must not vote"), "{said}");
-    assert!(!said.contains("panicked"), "{said}");
-    assert!(rot.is_as_left(), "the log of {name} was changed");
+fn assert_refuses_to_start(cluster: &TestCluster, name: &str, rot: &CorruptedLog) {
+    let output = cluster.run("run", cluster.node(name), &[]);
+    let expected_text = text(&output);
+    assert!(!output.status.success(), "{name} runs: {expected_text}");
+    assert!(expected_text.contains("are unreadable") && expected_text.contains("must not vote"), "{expected_text}");
+    assert!(!expected_text.contains("panicked"), "{expected_text}");
+    assert!(rot.is_unchanged(), "the log of {name} was changed");
 }
 
 /// Runs `verify`, and returns its exit code and the file with its report.
-fn report(network: &Network, name: &str) -> (Option<i32>, PathBuf) {
-    let output = network.run("verify", network.node(name), &["-o", "json"]);
-    plantao_tests::json_tables::told(&output);
-    let path = network.directory().join(format!("{name}.json"));
+fn report(cluster: &TestCluster, name: &str) -> (Option<i32>, PathBuf) {
+    let output = cluster.run("verify", cluster.node(name), &["-o", "json"]);
+    plantao_tests::json_tables::checked_json(&output);
+    let path = cluster.directory().join(format!("{name}.json"));
     fs::write(&path, &output.stdout).unwrap();
     (output.status.code(), path)
 }
@@ -77,42 +77,42 @@ fn lost(path: &PathBuf) -> Vec<u64> {
     ranges.iter().flat_map(|range| range["from"].as_u64().unwrap()..=range["to"].as_u64().unwrap()).collect()
 }
 
-pub(crate) async fn a_network_goes_on_without_one_log_and_stops_without_two(world: &mut World) {
+pub(crate) async fn cluster_survives_one_damaged_log_and_stops_with_two(world: &mut World) {
     let (patient, centro) = (world.patients[0], world.centro);
     let mut booked = Vec::new();
     for n in 0..12 {
         let request = booking(patient, centro.slot(0, NOON + 300 * DAY + n * 30 * MINUTE, 30));
-        let software = world.network.client(SOFTWARE, &["centro", "jardins"]);
+        let software = world.cluster.client(SOFTWARE, &["centro", "jardins"]);
         software.book(request.clone()).await.unwrap();
         booked.push(request.appointment_id);
     }
-    let network = &mut world.network;
-    network.digests_agree().await;
-    network.kill_all().await;
+    let cluster = &mut world.cluster;
+    cluster.digests_agree().await;
+    cluster.kill_all().await;
 
-    let jardins = Rot::of(network, "jardins");
-    refuses(network, "jardins", &jardins);
-    network.run_node("centro").await;
-    network.run_node("cofre").await;
+    let jardins = CorruptedLog::of(cluster, "jardins");
+    assert_refuses_to_start(cluster, "jardins", &jardins);
+    cluster.run_node("centro").await;
+    cluster.run_node("cofre").await;
     let request = booking(patient, centro.slot(0, NOON + 301 * DAY, 30));
-    leader(network, &["centro", "cofre"]).await;
-    network.client(SOFTWARE, &["centro"]).book(request.clone()).await.unwrap();
+    leader(cluster, &["centro", "cofre"]).await;
+    cluster.client(SOFTWARE, &["centro"]).book(request.clone()).await.unwrap();
     booked.push(request.appointment_id);
-    network.digests_agree().await;
-    network.kill_all().await;
+    cluster.digests_agree().await;
+    cluster.kill_all().await;
 
-    let units = Rot::of(network, "centro");
-    refuses(network, "centro", &units);
-    refuses(network, "jardins", &jardins);
-    let reports = ["centro", "jardins", "cofre"].map(|name| report(network, name));
+    let units = CorruptedLog::of(cluster, "centro");
+    assert_refuses_to_start(cluster, "centro", &units);
+    assert_refuses_to_start(cluster, "jardins", &jardins);
+    let reports = ["centro", "jardins", "cofre"].map(|name| report(cluster, name));
     assert_eq!(reports.each_ref().map(|(code, _)| *code), [Some(9), Some(9), Some(0)]);
     let of_each = reports.each_ref().map(|(_, path)| lost(path));
     assert!(!of_each[0].is_empty() && !of_each[1].is_empty() && of_each[2].is_empty(), "{of_each:?}");
     let paths = reports.each_ref().map(|(_, path)| path.to_str().unwrap());
-    let copies = network.daemon(&["log-copies", "-o", "json", paths[0], paths[1], paths[2]]);
+    let copies = cluster.daemon(&["log-copies", "-o", "json", paths[0], paths[1], paths[2]]);
     assert!(copies.status.success(), "{}", text(&copies));
-    let copies = plantao_tests::json_tables::told(&copies);
-    let numbers = ["centro", "jardins", "cofre"].map(|name| network.node(name).id());
+    let copies = plantao_tests::json_tables::checked_json(&copies);
+    let numbers = ["centro", "jardins", "cofre"].map(|name| cluster.node(name).id());
     let entries = copies["lost"].as_array().unwrap();
     let mut named: Vec<u64> = of_each.concat();
     named.sort_unstable();
@@ -127,18 +127,18 @@ pub(crate) async fn a_network_goes_on_without_one_log_and_stops_without_two(worl
         }
         assert!(whole.contains(&numbers[2]), "entry {index} is whole on cofre");
     }
-    assert!(units.is_as_left() && jardins.is_as_left());
+    assert!(units.is_unchanged() && jardins.is_unchanged());
 
     // Restoring the original bytes is enough to recover.
-    units.mend();
-    jardins.mend();
+    units.repair();
+    jardins.repair();
     for name in ["centro", "jardins", "cofre"] {
-        network.run_node(name).await;
+        cluster.run_node(name).await;
     }
-    let software = network.client(SOFTWARE, &["jardins"]);
+    let software = cluster.client(SOFTWARE, &["jardins"]);
     for appointment_id in booked {
         let request = GetAppointmentRequest { read: Some(LINEARIZABLE), appointment_id, content: false };
         until("an acknowledged booking", || software.get_appointment(request.clone())).await;
     }
-    network.digests_agree().await;
+    cluster.digests_agree().await;
 }

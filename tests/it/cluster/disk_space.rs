@@ -1,7 +1,7 @@
 //! Nearly full disks: leadership moves to a node with space, writes stop before anything breaks, reads continue, and the cluster
 //! recovers by itself. The tests use this machine's disk, and vary how much space a node reserves.
 
-use crate::support::world::{SOFTWARE, World, code, id};
+use crate::support::world::{SOFTWARE, World, id, refusal_code};
 use plantao_client::Error;
 use plantao_proto::admin::v1::{GetHistoryRequest, LeadCause, TransferLeadershipRequest};
 use plantao_proto::public::v1::GetRecordRequest;
@@ -19,8 +19,8 @@ enum DiskSpace {
 /// Restarts a node with this simulated disk space.
 async fn restart(world: &mut World, name: &str, space: DiskSpace) {
     const SECTION: &str = "[storage]\n";
-    world.network.stop(name).await;
-    let node = world.network.node(name);
+    world.cluster.stop(name).await;
+    let node = world.cluster.node(name);
     let figures = rustix::fs::statvfs(node.data_dir()).unwrap();
     let free = figures.f_bavail * figures.f_frsize;
     let reserve = match space {
@@ -35,44 +35,45 @@ async fn restart(world: &mut World, name: &str, space: DiskSpace) {
         _ => after,
     };
     fs::write(node.config(), format!("{before}{SECTION}reserve = \"{reserve} B\"\n{after}")).unwrap();
-    world.network.run_node(name).await;
+    world.cluster.run_node(name).await;
 }
 
 /// Waits until a node reports exactly these warnings about disk space.
-async fn tells(world: &World, name: &str, expected: &[(u32, &str)]) {
+async fn wait_for_warnings(world: &World, name: &str, expected: &[(u32, &str)]) {
     until("the warnings about room", || async {
-        let status = world.network.status(name).await.map_err(|error| error.to_string())?;
-        let told: Vec<_> = status.warnings.into_iter().filter(|warning| matches!(warning.code, 2105 | 2306)).collect();
-        let is_so = told.len() == expected.len()
+        let status = world.cluster.status(name).await.map_err(|error| error.to_string())?;
+        let output: Vec<_> =
+            status.warnings.into_iter().filter(|warning| matches!(warning.code, 2105 | 2306)).collect();
+        let is_so = output.len() == expected.len()
             && expected
                 .iter()
-                .all(|(code, word)| told.iter().any(|one| one.code == *code && one.message.contains(word)));
-        if is_so { Ok(()) } else { Err(format!("{told:?}")) }
+                .all(|(code, word)| output.iter().any(|one| one.code == *code && one.message.contains(word)));
+        if is_so { Ok(()) } else { Err(format!("{output:?}")) }
     })
     .await;
 }
 
-async fn leads_not(world: &World, name: &str) {
+async fn wait_until_follower(world: &World, name: &str) {
     until("another leader", || async {
-        let leader = world.network.leader().await;
+        let leader = world.cluster.leader().await;
         if leader == name { Err(leader) } else { Ok(()) }
     })
     .await;
 }
 
-pub(crate) async fn the_lead_goes_where_there_is_room(world: &mut World) {
+pub(crate) async fn leadership_moves_to_a_node_with_disk_space(world: &mut World) {
     restart(world, "centro", DiskSpace::Low).await;
-    tells(world, "jardins", &[(2306, "centro")]).await;
-    let operator = world.network.client("rede/operator/plantao", &["centro", "jardins", "cofre"]);
-    let to_node_id = world.network.status("centro").await.unwrap().node_id;
+    wait_for_warnings(world, "jardins", &[(2306, "centro")]).await;
+    let operator = world.cluster.client("rede/operator/plantao", &["centro", "jardins", "cofre"]);
+    let to_node_id = world.cluster.status("centro").await.unwrap().node_id;
     let term = until("a switchover", || async {
         let request = TransferLeadershipRequest { to_node_id, reason: "teste".to_owned(), ..Default::default() };
         operator.transfer_leadership(request).await.map(|done| done.term).map_err(|error| format!("{error:?}"))
     })
     .await;
-    leads_not(world, "centro").await;
+    wait_until_follower(world, "centro").await;
     until("the change in the history", || async {
-        let found = world.network.admin("jardins").get_history(GetHistoryRequest::default()).await;
+        let found = world.cluster.admin("jardins").get_history(GetHistoryRequest::default()).await;
         let changes = found.map_err(|error| error.to_string())?.changes;
         let next = changes.iter().find(|change| change.from_node_id == to_node_id && change.term > term);
         match next.map(|change| change.cause()) {
@@ -83,50 +84,50 @@ pub(crate) async fn the_lead_goes_where_there_is_room(world: &mut World) {
     .await;
     // One of three nodes is low on space. Writes continue, also through that node.
     let patient = world.patients[0];
-    world.through("centro").add_record(world.record(id(), patient)).await.unwrap();
+    world.client_of("centro").add_record(world.record(id(), patient)).await.unwrap();
 }
 
-pub(crate) async fn without_room_nothing_is_written_and_everything_is_read(world: &mut World) {
+pub(crate) async fn full_disks_stop_writes_but_not_reads(world: &mut World) {
     let patient = world.patients[0];
     let kept = id();
-    world.through("jardins").add_record(world.record(kept, patient)).await.unwrap();
+    world.client_of("jardins").add_record(world.record(kept, patient)).await.unwrap();
     restart(world, "jardins", DiskSpace::Low).await;
     for node in ["centro", "jardins", "cofre"] {
-        tells(world, node, &[(2306, "centro"), (2306, "jardins"), (2105, "2 of 3")]).await;
+        wait_for_warnings(world, node, &[(2306, "centro"), (2306, "jardins"), (2105, "2 of 3")]).await;
     }
     for node in ["centro", "jardins"] {
-        assert_eq!(code(world.through(node).add_record(world.record(id(), patient)).await), 2105, "{node}");
+        assert_eq!(refusal_code(world.client_of(node).add_record(world.record(id(), patient)).await), 2105, "{node}");
     }
-    let both = world.network.client(SOFTWARE, &["centro", "jardins"]);
+    let both = world.cluster.client(SOFTWARE, &["centro", "jardins"]);
     let refused = both.add_record(world.record(id(), patient)).await;
     assert!(matches!(refused, Err(Error::Unavailable(_))), "{refused:?}");
     // A linearizable read still works, although it writes a note for the audit trail.
     for node in ["centro", "jardins"] {
         let read = GetRecordRequest { read: None, record_id: kept.to_wire(), version: 0 };
-        assert!(!world.through(node).get_record(read).await.unwrap().document.is_empty());
+        assert!(!world.client_of(node).get_record(read).await.unwrap().document.is_empty());
     }
     restart(world, "jardins", DiskSpace::Enough).await;
     for node in ["centro", "cofre"] {
-        tells(world, node, &[(2306, "centro")]).await;
+        wait_for_warnings(world, node, &[(2306, "centro")]).await;
     }
-    world.through("centro").add_record(world.record(id(), patient)).await.unwrap();
+    world.client_of("centro").add_record(world.record(id(), patient)).await.unwrap();
 }
 
-pub(crate) async fn a_full_copy_stands_still_and_catches_up(world: &mut World) {
+pub(crate) async fn follower_with_a_full_disk_pauses_and_catches_up(world: &mut World) {
     restart(world, "centro", DiskSpace::Enough).await;
     restart(world, "cofre", DiskSpace::Full).await;
-    tells(world, "jardins", &[(2306, "cofre")]).await;
+    wait_for_warnings(world, "jardins", &[(2306, "cofre")]).await;
     let patient = world.patients[0];
     // The full node accepts no entries from the moment its process starts.
-    let before = world.network.status("cofre").await.unwrap().applied_index;
+    let before = world.cluster.status("cofre").await.unwrap().applied_index;
     for node in ["centro", "jardins", "centro", "jardins"] {
-        world.through(node).add_record(world.record(id(), patient)).await.unwrap();
+        world.client_of(node).add_record(world.record(id(), patient)).await.unwrap();
     }
-    let now = world.network.status("cofre").await.unwrap();
-    let leader = world.network.leader().await;
-    let applied = world.network.status(&leader).await.unwrap().applied_index;
+    let now = world.cluster.status("cofre").await.unwrap();
+    let leader = world.cluster.leader().await;
+    let applied = world.cluster.status(&leader).await.unwrap().applied_index;
     assert!(leader != "cofre" && now.leader_id != 0, "{now:?}");
     assert!(now.applied_index - before < applied - before, "{} of {applied}", now.applied_index);
     restart(world, "cofre", DiskSpace::Enough).await;
-    world.network.digests_agree().await;
+    world.cluster.digests_agree().await;
 }

@@ -1,9 +1,9 @@
 //! An operator's view of a real cluster through the CLI: health, doctor, events and status.
 
-use crate::support::world::{TOOL, World};
-use plantao_client::services::{EventFollower, Followed};
+use crate::support::world::{CLI, World};
+use plantao_client::services::{EventFollower, EventItem};
 use plantao_proto::admin::v1::{Check, CheckVerdict, Event, EventKind};
-use plantao_tests::network::Network;
+use plantao_tests::cluster::TestCluster;
 use plantao_tests::wait::until;
 use std::collections::BTreeSet;
 use std::process::Output;
@@ -14,13 +14,13 @@ use tokio::time::timeout;
 const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
 
 /// Runs the CLI as an operator, against every node.
-async fn tool(network: &Network, arguments: &[&str]) -> Output {
-    let (cert, key) = network.credentials("rede/operator/plantao");
+async fn run_cli(cluster: &TestCluster, arguments: &[&str]) -> Output {
+    let (cert, key) = cluster.credentials("rede/operator/plantao");
     let list =
-        |of: fn(&plantao_node_local::local_network::Node) -> String| NODES.map(|name| of(network.node(name))).join(",");
-    let mut command = Command::new(TOOL);
-    command.args(arguments).env_clear().env("HOME", network.directory()).stdin(std::process::Stdio::null());
-    command.env("PLANTAO_CLUSTER", plantao_tests::network::CLUSTER).env("PLANTAO_CA", network.roots());
+        |of: fn(&plantao_node_local::local_cluster::Node) -> String| NODES.map(|name| of(cluster.node(name))).join(",");
+    let mut command = Command::new(CLI);
+    command.args(arguments).env_clear().env("HOME", cluster.directory()).stdin(std::process::Stdio::null());
+    command.env("PLANTAO_CLUSTER", plantao_tests::cluster::CLUSTER).env("PLANTAO_CA", cluster.roots());
     command.env("PLANTAO_CERT", cert).env("PLANTAO_KEY", key);
     command.env("PLANTAO_ENDPOINTS", list(|node| node.public()));
     command.env("PLANTAO_ADMIN_ENDPOINTS", list(|node| node.admin()));
@@ -33,7 +33,7 @@ fn code(output: &Output) -> i32 {
 
 fn json(output: &Output) -> serde_json::Value {
     let document = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"));
-    plantao_tests::json_tables::holds(&document);
+    plantao_tests::json_tables::assert_matches_schema(&document);
     document
 }
 
@@ -41,11 +41,11 @@ fn named(check: &Check) -> String {
     format!("{} {}: {}", check.id, check.case, check.seen)
 }
 
-pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_network(world: &World) {
-    let network = &world.network;
+pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_cluster(world: &World) {
+    let cluster = &world.cluster;
     until("a network without a bad finding", || async {
         for name in NODES {
-            let found = network.admin(name).diagnose().await.map_err(|error| error.to_string())?;
+            let found = cluster.admin(name).diagnose().await.map_err(|error| error.to_string())?;
             let ids: BTreeSet<_> = found.checks.iter().map(|check| check.id.as_str()).collect();
             assert_eq!(ids.len(), 30, "{name}: {ids:?}");
             let reached = found.checks.iter().any(|check| (check.id.as_str(), check.case.as_str()) == ("D11", "ok"));
@@ -67,9 +67,9 @@ pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_network(world: &Wo
     .await;
     // A voter counts as a spare only once the leader has seen it store entries.
     until("a voter to spare", || async {
-        let told = tool(network, &["doctor", "-o", "json"]).await;
-        assert!(matches!(code(&told), 0 | 4), "{told:?}");
-        let checks = json(&told)["checks"].as_array().unwrap().clone();
+        let output = run_cli(cluster, &["doctor", "-o", "json"]).await;
+        assert!(matches!(code(&output), 0 | 4), "{output:?}");
+        let checks = json(&output)["checks"].as_array().unwrap().clone();
         let is = |id: &str, case: &str| checks.iter().any(|check| check["id"] == id && check["case"] == case);
         // On a single machine, the keys are on the same disk as the data.
         if is("D15", "with-data") && is("D36", "ok") { Ok(()) } else { Err(format!("{checks:?}")) }
@@ -77,40 +77,40 @@ pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_network(world: &Wo
     .await;
 }
 
-pub(crate) async fn health_and_endpoint_tell_who_works_and_who_leads(world: &World) {
-    let network = &world.network;
-    let leader = network.leader().await;
+pub(crate) async fn health_and_endpoint_report_working_nodes_and_the_leader(world: &World) {
+    let cluster = &world.cluster;
+    let leader = cluster.leader().await;
     let well = until("every node to be well", || async {
-        let told = tool(network, &["health", "-o", "json"]).await;
-        if code(&told) == 0 { Ok(told) } else { Err(format!("{told:?}")) }
+        let printed = run_cli(cluster, &["health", "-o", "json"]).await;
+        if code(&printed) == 0 { Ok(printed) } else { Err(format!("{printed:?}")) }
     })
     .await;
     let endpoints = json(&well)["endpoints"].as_array().unwrap().clone();
     assert!(endpoints.len() == 3 && endpoints.iter().all(|one| one["healthy"] == true), "{endpoints:?}");
     until("the leader's address", || async {
-        let admin = tool(network, &["endpoint", "--role", "leader", "--plane", "admin"]).await;
-        let public = tool(network, &["endpoint", "--role", "leader"]).await;
-        let leader = network.leader().await;
-        let expected = (network.node(&leader).admin(), network.node(&leader).public());
+        let admin = run_cli(cluster, &["endpoint", "--role", "leader", "--plane", "admin"]).await;
+        let public = run_cli(cluster, &["endpoint", "--role", "leader"]).await;
+        let leader = cluster.leader().await;
+        let expected = (cluster.node(&leader).admin(), cluster.node(&leader).public());
         let text = |output: &Output| String::from_utf8_lossy(&output.stdout).trim().to_owned();
         if (text(&admin), text(&public)) == expected { Ok(()) } else { Err(format!("{admin:?} {public:?}")) }
     })
     .await;
-    let before = network.admin(&leader).get_health().await.unwrap().admin_requests_total;
-    let after = network.admin(&leader).get_health().await.unwrap().admin_requests_total;
+    let before = cluster.admin(&leader).get_health().await.unwrap().admin_requests_total;
+    let after = cluster.admin(&leader).get_health().await.unwrap().admin_requests_total;
     assert!(after > before, "requests are counted: {before} {after}");
 }
 
-pub(crate) async fn the_status_tells_ages_and_whose_view_it_is(world: &World) {
+pub(crate) async fn status_reports_ages_and_the_answering_node(world: &World) {
     until("a status with the age of each node's lag", || async {
-        let told = tool(&world.network, &["status", "--stale", "-o", "json"]).await;
+        let output = run_cli(&world.cluster, &["status", "--stale", "-o", "json"]).await;
         // If no node responds there is no document, and the check is retried.
-        let status: serde_json::Value = serde_json::from_slice(&told.stdout).unwrap_or_default();
+        let status: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
         let nodes = status["nodes"].as_array().cloned().unwrap_or_default();
         let ages = nodes.len() == 3 && nodes.iter().all(|node| node["observed_rpo_ms"].is_u64());
         let clocks = nodes.iter().filter(|node| node["clock_offset_ms"].is_i64()).count();
         let view = NODES.iter().any(|name| status["view"]["node"] == *name);
-        if code(&told) == 0 && ages && clocks == 2 && view { Ok(()) } else { Err(format!("{told:?}")) }
+        if code(&output) == 0 && ages && clocks == 2 && view { Ok(()) } else { Err(format!("{output:?}")) }
     })
     .await;
 }
@@ -120,7 +120,7 @@ async fn started(follower: &mut EventFollower) -> Event {
     let coming = async {
         loop {
             match follower.next().await {
-                Some(Followed::Event(event)) if event.kind() == EventKind::Started => return *event,
+                Some(EventItem::Event(event)) if event.kind() == EventKind::Started => return *event,
                 Some(_) => {}
                 None => panic!("what is followed has no end"),
             }
@@ -129,58 +129,58 @@ async fn started(follower: &mut EventFollower) -> Event {
     timeout(Duration::from_secs(120), coming).await.unwrap_or_else(|_| panic!("no start was told"))
 }
 
-pub(crate) async fn a_node_that_is_down_is_found_and_told(world: &mut World) {
-    let mut followed = world.network.admin("cofre").events(true);
+pub(crate) async fn stopped_node_is_detected_and_reported(world: &mut World) {
+    let mut followed = world.cluster.admin("cofre").events(true);
     let first = started(&mut followed).await;
-    world.network.kill("cofre").await;
-    let network = &world.network;
+    world.cluster.kill("cofre").await;
+    let cluster = &world.cluster;
     until("the silence to be told as an event", || async {
-        let events = events(network, "centro").await?;
-        let told = |kind, name: &str| events.iter().any(|event| event.kind() == kind && event.node_name == name);
-        let silent = told(EventKind::NodeSilent, "cofre") && told(EventKind::Started, "centro");
+        let events = events(cluster, "centro").await?;
+        let output = |kind, name: &str| events.iter().any(|event| event.kind() == kind && event.node_name == name);
+        let silent = output(EventKind::NodeSilent, "cofre") && output(EventKind::Started, "centro");
         if silent { Ok(()) } else { Err(format!("{events:?}")) }
     })
     .await;
     until("the doctor to find it", || async {
-        let told = tool(network, &["doctor", "-o", "json"]).await;
-        let found = json(&told)["checks"].as_array().unwrap().clone();
+        let output = run_cli(cluster, &["doctor", "-o", "json"]).await;
+        let found = json(&output)["checks"].as_array().unwrap().clone();
         let is = |id: &str, case: &str| found.iter().any(|check| check["id"] == id && check["case"] == case);
-        let all = code(&told) == 4 && is("D33", "admin-silent") && is("D12", "edge");
-        if all { Ok(()) } else { Err(format!("{told:?}")) }
+        let all = code(&output) == 4 && is("D33", "admin-silent") && is("D12", "edge");
+        if all { Ok(()) } else { Err(format!("{output:?}")) }
     })
     .await;
     until("two that are well and one that is not", || async {
-        let told = tool(network, &["health"]).await;
-        if code(&told) == 4 { Ok(()) } else { Err(format!("{told:?}")) }
+        let output = run_cli(cluster, &["health"]).await;
+        if code(&output) == 4 { Ok(()) } else { Err(format!("{output:?}")) }
     })
     .await;
-    world.network.run_node("cofre").await;
-    let network = &world.network;
+    world.cluster.run_node("cofre").await;
+    let cluster = &world.cluster;
     until("its return to be told, by the tool", || async {
-        let told = tool(network, &["events", "-o", "jsonl"]).await;
-        let lines = String::from_utf8_lossy(&told.stdout).into_owned();
+        let output = run_cli(cluster, &["events", "-o", "jsonl"]).await;
+        let lines = String::from_utf8_lossy(&output.stdout).into_owned();
         let events: Vec<serde_json::Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         let back = |event: &serde_json::Value| event["event"] == "node_back" && event["node"] == "cofre";
         // Compare the times as text, as a script would: they must sort chronologically.
         let sorted = events.is_sorted_by_key(|event| event["at"].as_str().unwrap_or_default().to_owned());
         assert!(sorted, "{lines}");
-        if code(&told) == 0 && events.iter().any(back) { Ok(()) } else { Err(lines) }
+        if code(&output) == 0 && events.iter().any(back) { Ok(()) } else { Err(lines) }
     })
     .await;
     // The same follower survives the node's death, and reports the restarted node's events from the first one on.
     let again = started(&mut followed).await;
     assert!(again.sequence == 1 && again.at_ms > first.at_ms, "{first:?} {again:?}");
-    world.network.digests_agree().await;
+    world.cluster.digests_agree().await;
 }
 
-async fn events(network: &Network, name: &str) -> Result<Vec<Event>, String> {
-    let mut follower = network.admin(name).events(false);
+async fn events(cluster: &TestCluster, name: &str) -> Result<Vec<Event>, String> {
+    let mut follower = cluster.admin(name).events(false);
     let mut found = Vec::new();
     while let Some(next) = follower.next().await {
         match next {
-            Followed::Event(event) => found.push(*event),
-            Followed::Of(_) => {}
-            Followed::Lost(error) => return Err(error.to_string()),
+            EventItem::Event(event) => found.push(*event),
+            EventItem::Source(_) => {}
+            EventItem::Lost(error) => return Err(error.to_string()),
         }
     }
     let numbers: Vec<u64> = found.iter().map(|event| event.sequence).collect();

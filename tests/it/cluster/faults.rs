@@ -1,15 +1,15 @@
 //! Work continues without a link, a node or a key, and a node that must not start refuses to.
 
 use crate::clinic::secrecy::copy;
-use crate::support::world::{DAY, MINUTE, NOON, World, appointments, booking, code, id};
-use plantao_client::pki::RenewWhen;
+use crate::support::world::{DAY, MINUTE, NOON, World, appointments, booking, id, refusal_code};
 use plantao_client::retry::RetryPolicy;
 use plantao_client::services::LOCAL;
 use plantao_client::{Error, Id};
-use plantao_node_local::local_network::NodeSpec;
+use plantao_net::pki::RenewWhen;
+use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::admin::v1::NodeRole;
 use plantao_proto::public::v1 as wire;
-use plantao_tests::network::text;
+use plantao_tests::cluster::text;
 use plantao_tests::wait::{PATIENCE, until, until_within};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -19,21 +19,21 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
 /// The message that a stopping node logs if it is not the leader.
-const LEADS_NO_MORE: &str = "this node does not lead";
+const NOT_LEADER_MESSAGE: &str = "this node does not lead";
 const NO_SUCCESSOR: &str = "no other node can become leader";
 
 /// Books through `node` on a separate day, and checks that `seen_by` has the booking.
 async fn a_booking_goes_through(world: &World, node: &str, seen_by: &str, start: i64) {
     let request = booking(world.patients[0], world.centro.slot(0, start, 30));
     let appointment = request.appointment_id.clone();
-    world.through(node).book(request).await.unwrap_or_else(|error| panic!("through {node}: {error}"));
-    let there = appointments(&world.through(seen_by), world.centro.unit).await;
+    world.client_of(node).book(request).await.unwrap_or_else(|error| panic!("through {node}: {error}"));
+    let there = appointments(&world.client_of(seen_by), world.centro.unit).await;
     assert!(there.iter().any(|one| one.id == appointment), "{seen_by} does not show it");
 }
 
 pub(crate) async fn with_the_link_between_the_units_cut_both_go_on_through_the_third(world: &World) {
-    let network = &world.network;
-    let links = network.links();
+    let cluster = &world.cluster;
+    let links = cluster.links();
     assert!(links.open_between("centro", "jardins") > 0, "the relay knows who speaks with whom");
     links.cut("centro", "jardins");
     assert_eq!(links.open_between("centro", "jardins"), 0);
@@ -45,81 +45,84 @@ pub(crate) async fn with_the_link_between_the_units_cut_both_go_on_through_the_t
     }
     // A conflict is also detected across the cut link.
     assert_eq!(
-        code(world.through("jardins").book(booking(world.patients[1], world.centro.slot(0, start, 30))).await),
+        refusal_code(
+            world.client_of("jardins").book(booking(world.patients[1], world.centro.slot(0, start, 30))).await
+        ),
         1204
     );
     assert_eq!(links.open_between("centro", "jardins"), 0, "nothing went over the cut link");
-    links.mend();
-    network.digests_agree().await;
+    links.restore_all();
+    cluster.digests_agree().await;
 }
 
-pub(crate) async fn a_node_that_is_told_to_stop_hands_over_and_says_so(world: &mut World) {
+pub(crate) async fn stopping_leader_hands_over_and_logs_it(world: &mut World) {
     let deadline = Instant::now() + PATIENCE;
     for hour in 0.. {
-        let leader = world.network.leader().await;
-        let before = world.network.log(&leader).len();
-        world.network.stop(&leader).await;
-        let said = world.network.log(&leader).split_off(before);
+        let leader = world.cluster.leader().await;
+        let before = world.cluster.log(&leader).len();
+        world.cluster.stop(&leader).await;
+        let expected_text = world.cluster.log(&leader).split_off(before);
         for words in ["stopping", "flushed", "node stopped"] {
-            assert!(said.contains(words), "{leader} does not say {words:?}: {said}");
+            assert!(expected_text.contains(words), "{leader} does not say {words:?}: {expected_text}");
         }
-        assert_ne!(world.network.leader().await, leader);
+        assert_ne!(world.cluster.leader().await, leader);
         let other = if leader == "centro" { "jardins" } else { "centro" };
         a_booking_goes_through(world, other, other, NOON + 71 * DAY + hour * 60 * MINUTE).await;
-        world.network.run_node(&leader).await;
-        world.network.digests_agree().await;
-        if said.contains(LEADS_NO_MORE) {
+        world.cluster.run_node(&leader).await;
+        world.cluster.digests_agree().await;
+        if expected_text.contains(NOT_LEADER_MESSAGE) {
             return;
         }
         // A stopping leader waits only briefly for a successor, so only a slow successor excuses a missed handover.
-        let was_too_slow = [NO_SUCCESSOR, "does not answer", "in time"].iter().any(|words| said.contains(words));
-        assert!(was_too_slow && Instant::now() < deadline, "{leader} did not hand over: {said}");
+        let was_too_slow =
+            [NO_SUCCESSOR, "does not answer", "in time"].iter().any(|words| expected_text.contains(words));
+        assert!(was_too_slow && Instant::now() < deadline, "{leader} did not hand over: {expected_text}");
     }
 }
 
-pub(crate) async fn the_last_node_of_a_network_waits_for_nobody(world: &mut World) {
+pub(crate) async fn last_running_node_stops_without_waiting(world: &mut World) {
     let deadline = Instant::now() + PATIENCE;
     loop {
-        crate::images::upload_steps::lead(world, "centro").await;
-        let before = world.network.log("centro").len();
+        crate::images::upload_steps::move_leadership_to(world, "centro").await;
+        let before = world.cluster.log("centro").len();
         for name in ["jardins", "cofre", "centro"] {
-            world.network.stop(name).await;
+            world.cluster.stop(name).await;
         }
-        let said = world.network.log("centro").split_off(before);
+        let expected_text = world.cluster.log("centro").split_off(before);
         for name in ["centro", "jardins", "cofre"] {
-            world.network.run_node(name).await;
+            world.cluster.run_node(name).await;
         }
-        world.network.digests_agree().await;
-        if said.contains(NO_SUCCESSOR) {
+        world.cluster.digests_agree().await;
+        if expected_text.contains(NO_SUCCESSOR) {
             return;
         }
         // A leader that is alone for some seconds steps down by itself. The test's setup has then failed, and is repeated.
         assert!(
-            said.contains(LEADS_NO_MORE) && Instant::now() < deadline,
-            "it waited for a node that was gone: {said}"
+            expected_text.contains(NOT_LEADER_MESSAGE) && Instant::now() < deadline,
+            "it waited for a node that was gone: {expected_text}"
         );
     }
 }
 
 pub(crate) async fn a_node_that_was_away_catches_up_from_a_snapshot(world: &mut World) {
-    world.network.kill("jardins").await;
-    let network = &world.network;
-    let away_since = network.status("centro").await.unwrap().applied_index;
-    let centro = network.client(crate::support::world::SOFTWARE, &["centro", "cofre"]);
+    world.cluster.kill("jardins").await;
+    let cluster = &world.cluster;
+    let away_since = cluster.status("centro").await.unwrap().applied_index;
+    let centro = cluster.client(crate::support::world::SOFTWARE, &["centro", "cofre"]);
     // Raft purges 1,024 entries at once, and a loaded machine writes them slowly.
     let kept = until_within(PATIENCE * 4, "the log to be purged past it", || async {
         for _ in 0..100 {
             let record = world.record(id(), world.patients[2]);
             centro.add_record(record).await.map_err(|error| error.to_string())?;
         }
-        let leader = network.leader().await;
-        let purged = network.status(&leader).await.map_err(|error| error.to_string())?.purged_index;
+        let leader = cluster.leader().await;
+        let purged = cluster.status(&leader).await.map_err(|error| error.to_string())?.purged_index;
         if purged > away_since { Ok(purged) } else { Err(format!("purged {purged}, away since {away_since}")) }
     })
     .await;
-    world.network.run_node("jardins").await;
-    world.network.digests_agree().await;
-    let status = world.network.status("jardins").await.unwrap();
+    world.cluster.run_node("jardins").await;
+    world.cluster.digests_agree().await;
+    let status = world.cluster.status("jardins").await.unwrap();
     assert!(status.snapshot_index >= kept, "no snapshot came: {} < {kept}", status.snapshot_index);
 }
 
@@ -133,38 +136,38 @@ pub(crate) fn remove_root_slot(config: &std::path::Path) -> String {
 }
 
 pub(crate) async fn a_unit_without_its_root_slot_votes_and_serves_no_content(world: &mut World) {
-    let network = &mut world.network;
-    network.stop("jardins").await;
-    let config = network.node("jardins").config().to_owned();
+    let cluster = &mut world.cluster;
+    cluster.stop("jardins").await;
+    let config = cluster.node("jardins").config().to_owned();
     let whole = remove_root_slot(&config);
-    network.run_node("jardins").await;
-    network.digests_agree().await;
-    assert!(!network.status("jardins").await.unwrap().unsealed);
+    cluster.run_node("jardins").await;
+    cluster.digests_agree().await;
+    assert!(!cluster.status("jardins").await.unwrap().unsealed);
 
     let record = id();
-    world.through("centro").add_record(world.record(record, world.patients[0])).await.unwrap();
-    let sealed = world.through("jardins").with_policy(crate::support::world::unhurried());
+    world.client_of("centro").add_record(world.record(record, world.patients[0])).await.unwrap();
+    let sealed = world.client_of("jardins").with_policy(crate::support::world::patient_retry_policy());
     let request = wire::GetRecordRequest { read: None, record_id: record.to_wire(), version: 0 };
-    assert_eq!(code(sealed.get_record(request).await), 2001);
+    assert_eq!(refusal_code(sealed.get_record(request).await), 2001);
     let request = wire::GetPatientRequest { read: None, patient_id: world.patients[0].to_wire(), version: 0 };
-    assert_eq!(code(sealed.get_patient(request).await), 2001);
+    assert_eq!(refusal_code(sealed.get_patient(request).await), 2001);
     // The off-site node, which never has the root key, refuses in the same way.
-    let off_site = world.through("cofre").with_policy(crate::support::world::unhurried());
+    let off_site = world.client_of("cofre").with_policy(crate::support::world::patient_retry_policy());
     let request = wire::GetRecordRequest { read: None, record_id: record.to_wire(), version: 0 };
-    assert_eq!(code(off_site.get_record(request).await), 2001);
+    assert_eq!(refusal_code(off_site.get_record(request).await), 2001);
     appointments(&sealed, world.centro.unit).await;
 
     // The node without a key still votes: with the off-site node down, the majority needs it.
-    let network = &mut world.network;
-    network.stop("cofre").await;
+    let cluster = &mut world.cluster;
+    cluster.stop("cofre").await;
     a_booking_goes_through(world, "centro", "centro", NOON + 72 * DAY).await;
-    let network = &mut world.network;
-    network.run_node("cofre").await;
-    network.stop("jardins").await;
+    let cluster = &mut world.cluster;
+    cluster.run_node("cofre").await;
+    cluster.stop("jardins").await;
     fs::write(&config, whole).unwrap();
-    network.run_node("jardins").await;
-    network.digests_agree().await;
-    assert!(network.status("jardins").await.unwrap().unsealed);
+    cluster.run_node("jardins").await;
+    cluster.digests_agree().await;
+    assert!(cluster.status("jardins").await.unwrap().unsealed);
 }
 
 /// A write load that runs until `stop`, and counts its completed writes.
@@ -180,7 +183,7 @@ fn start_load(world: &World, day: i64) -> Load {
     let (stop, done) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(0)));
     let writer = |n: usize| {
         let order = if n.is_multiple_of(2) { ["centro", "jardins"] } else { ["jardins", "centro"] };
-        let client = world.network.client(crate::support::world::SOFTWARE, &order);
+        let client = world.cluster.client(crate::support::world::SOFTWARE, &order);
         let (stop, done) = (Arc::clone(&stop), Arc::clone(&done));
         let (place, patient) = ([world.centro, world.jardins][n % 2], world.patients[n]);
         tokio::spawn(async move {
@@ -203,7 +206,7 @@ fn start_load(world: &World, day: i64) -> Load {
 }
 
 async fn all_are_there(world: &World, through: &str, acknowledged: &[Id]) {
-    let reader = world.through(through);
+    let reader = world.client_of(through);
     for appointment in acknowledged {
         let request = wire::GetAppointmentRequest { read: None, appointment_id: appointment.to_wire(), content: false };
         let found = reader.get_appointment(request).await;
@@ -211,8 +214,8 @@ async fn all_are_there(world: &World, through: &str, acknowledged: &[Id]) {
     }
 }
 
-pub(crate) async fn what_was_acknowledged_survives_the_leader_and_a_power_cut_of_all(world: &mut World) {
-    let leader = world.network.leader().await;
+pub(crate) async fn acknowledged_writes_survive_failover_and_a_full_power_cut(world: &mut World) {
+    let leader = world.cluster.leader().await;
     let Load { stop, done, writers } = start_load(world, 80);
     let under_way = |least: usize| {
         let done = Arc::clone(&done);
@@ -222,9 +225,9 @@ pub(crate) async fn what_was_acknowledged_survives_the_leader_and_a_power_cut_of
         }
     };
     let before = until("the load to run", || under_way(20)).await;
-    world.network.kill(&leader).await;
+    world.cluster.kill(&leader).await;
     // Another node must become leader and the load must continue, or the writers panic after their one-minute deadline.
-    let next = world.network.leader().await;
+    let next = world.cluster.leader().await;
     assert_ne!(next, leader);
     until("the load to go on", || under_way(before + 20)).await;
     stop.store(true, Ordering::Relaxed);
@@ -233,19 +236,19 @@ pub(crate) async fn what_was_acknowledged_survives_the_leader_and_a_power_cut_of
         acknowledged.extend(writer.await.unwrap());
     }
     assert!(acknowledged.len() >= before + 20);
-    world.network.run_node(&leader).await;
-    world.network.digests_agree().await;
+    world.cluster.run_node(&leader).await;
+    world.cluster.digests_agree().await;
 
-    world.network.kill_all().await;
-    let record = alone_it_reads_and_writes_nothing(world).await;
+    world.cluster.kill_all().await;
+    let record = lone_node_serves_local_reads_but_no_writes(world).await;
     for name in ["jardins", "cofre"] {
-        world.network.run_node(name).await;
+        world.cluster.run_node(name).await;
     }
     for unit in ["centro", "jardins"] {
         all_are_there(world, unit, &acknowledged).await;
     }
     // A read made while the node was alone reaches the audit trail as soon as a majority is back.
-    let auditor = world.network.client("rede/auditor/auditoria", &["jardins"]);
+    let auditor = world.cluster.client("rede/auditor/auditoria", &["jardins"]);
     until("the lonely read in the trail", || async {
         let request = wire::ListEntriesRequest {
             patient_id: world.patients[0].to_wire(),
@@ -259,20 +262,20 @@ pub(crate) async fn what_was_acknowledged_survives_the_leader_and_a_power_cut_of
         if count == 1 { Ok(()) } else { Err(format!("{count} reads among {} entries", entries.len())) }
     })
     .await;
-    world.network.digests_agree().await;
+    world.cluster.digests_agree().await;
 }
 
 /// With one node of three, local reads of the agenda and records work, and no write succeeds or is reported as done.
-async fn alone_it_reads_and_writes_nothing(world: &mut World) -> Id {
+async fn lone_node_serves_local_reads_but_no_writes(world: &mut World) -> Id {
     for name in ["centro", "jardins"] {
-        world.network.run_node(name).await;
+        world.cluster.run_node(name).await;
     }
     let record = id();
-    world.through("centro").add_record(world.record(record, world.patients[0])).await.unwrap();
-    world.network.digests_agree().await;
-    world.network.kill("jardins").await;
+    world.client_of("centro").add_record(world.record(record, world.patients[0])).await.unwrap();
+    world.cluster.digests_agree().await;
+    world.cluster.kill("jardins").await;
 
-    let centro = world.through("centro");
+    let centro = world.client_of("centro");
     let request = wire::ListAppointmentsRequest {
         read: Some(LOCAL),
         of: Some(wire::list_appointments_request::Of::UnitId(world.centro.unit.to_wire())),
@@ -331,33 +334,33 @@ fn next_segment(journal: &Path) -> PathBuf {
 pub(crate) async fn a_call_does_not_wait_for_a_frozen_node(world: &World) {
     let (record, life) = (id(), Duration::from_secs(15));
     let policy = RetryPolicy { attempt_timeout: life, write_lifetime: life, ..RetryPolicy::default() };
-    let client = world.network.client(crate::support::world::SOFTWARE, &["jardins", "centro"]).with_policy(policy);
+    let client = world.cluster.client(crate::support::world::SOFTWARE, &["jardins", "centro"]).with_policy(policy);
     assert_eq!(client.after_writes(), None);
-    super::lead::signal(&world.network, "jardins", rustix::process::Signal::STOP);
+    super::leadership::signal(&world.cluster, "jardins", rustix::process::Signal::STOP);
     let written = client.add_record(world.record(record, world.patients[0])).await;
-    super::lead::signal(&world.network, "jardins", rustix::process::Signal::CONT);
+    super::leadership::signal(&world.cluster, "jardins", rustix::process::Signal::CONT);
     assert_eq!(client.after_writes().map(|read| read.index_min), Some(written.unwrap().index));
     // Jardins has missed the write, so this read waits until it has applied it.
     let read = wire::GetRecordRequest { read: client.after_writes(), record_id: record.to_wire(), version: 0 };
-    world.through("jardins").get_record(read.clone()).await.unwrap();
+    world.client_of("jardins").get_record(read.clone()).await.unwrap();
     let hasty = client.with_policy(RetryPolicy { read_deadline: Duration::from_secs(1), ..RetryPolicy::default() });
     let beyond = wire::GetRecordRequest { read: Some(wire::ReadOptions { index_min: u64::MAX, ..LOCAL }), ..read };
     assert!(matches!(hasty.get_record(beyond).await, Err(Error::Unavailable(_))));
 }
 
-pub(crate) async fn a_read_is_answered_only_when_it_is_written_down(world: &mut World) {
+pub(crate) async fn read_is_answered_only_after_it_is_journaled(world: &mut World) {
     let record = id();
-    world.through("centro").add_record(world.record(record, world.patients[0])).await.unwrap();
+    world.client_of("centro").add_record(world.record(record, world.patients[0])).await.unwrap();
     // Restart the node, because it opens no journal file until its first read.
-    world.network.stop("jardins").await;
-    world.network.run_node("jardins").await;
-    world.network.digests_agree().await;
+    world.cluster.stop("jardins").await;
+    world.cluster.run_node("jardins").await;
+    world.cluster.digests_agree().await;
     // Replace the segment with a FIFO, which blocks while nobody reads from it and can never be synced.
-    let segment = next_segment(&world.network.node("jardins").data_dir().join("journal"));
+    let segment = next_segment(&world.cluster.node("jardins").data_dir().join("journal"));
     let (kind, mode) = (rustix::fs::FileType::Fifo, rustix::fs::Mode::from_raw_mode(0o600));
     rustix::fs::mknodat(rustix::fs::CWD, &segment, kind, mode, 0).unwrap();
     let hasty = RetryPolicy { read_deadline: Duration::from_secs(1), ..RetryPolicy::default() };
-    let jardins = world.through("jardins").with_policy(hasty);
+    let jardins = world.client_of("jardins").with_policy(hasty);
     let read = wire::GetRecordRequest { read: Some(LOCAL), record_id: record.to_wire(), version: 0 };
     let refused = jardins.get_record(read.clone()).await;
     assert!(refused.is_err(), "shown before it is written down: {refused:?}");
@@ -370,55 +373,55 @@ pub(crate) async fn a_read_is_answered_only_when_it_is_written_down(world: &mut 
     });
     let pipe = tokio::time::timeout(PATIENCE, opened).await.expect("the node to write").unwrap().unwrap();
     let deadline = Instant::now() + PATIENCE;
-    while !world.network.fell("jardins") {
+    while !world.cluster.has_crashed("jardins") {
         assert!(Instant::now() < deadline, "it goes on without a journal");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     drop(pipe);
     asking.abort();
     assert!(asking.await.is_err(), "shown before it is written down");
-    assert!(world.network.log("jardins").contains("the read audit journal cannot be written"));
+    assert!(world.cluster.log("jardins").contains("the read audit journal cannot be written"));
     fs::remove_file(segment).unwrap();
-    world.network.run_node("jardins").await;
-    world.network.digests_agree().await;
+    world.cluster.run_node("jardins").await;
+    world.cluster.digests_agree().await;
 }
 
 pub(crate) async fn a_watch_goes_on_through_the_loss_of_its_node(world: &mut World) {
     let start = NOON + 85 * DAY;
     let unit = world.jardins.unit;
-    let watcher = world.network.client(crate::support::world::SOFTWARE, &["jardins", "centro"]);
-    let centro = world.network.client(crate::support::world::SOFTWARE, &["centro"]);
+    let watcher = world.cluster.client(crate::support::world::SOFTWARE, &["jardins", "centro"]);
+    let centro = world.cluster.client(crate::support::world::SOFTWARE, &["centro"]);
     let book = |n: i64| booking(world.patients[1], world.jardins.slot(1, start + n * 60 * MINUTE, 30));
     let mut wanted = vec![centro.book(book(0)).await.unwrap().index];
     let from = wanted[0];
-    let watching = tokio::spawn(async move { crate::clinic::trail::changes(&watcher, from, unit, 6).await });
+    let watching = tokio::spawn(async move { crate::clinic::audit_trail::changes(&watcher, from, unit, 6).await });
     for n in 1..3 {
         wanted.push(centro.book(book(n)).await.unwrap().index);
     }
-    world.network.kill("jardins").await;
+    world.cluster.kill("jardins").await;
     for n in 3..6 {
         wanted.push(centro.book(book(n)).await.unwrap().index);
     }
     let seen: Vec<u64> = watching.await.unwrap().iter().map(|change| change.index).collect();
     assert_eq!(seen, wanted, "each once, in order");
-    world.network.run_node("jardins").await;
+    world.cluster.run_node("jardins").await;
 }
 
 pub(crate) async fn new_certificates_are_taken_and_bad_ones_are_not(world: &World) {
-    let network = &world.network;
-    let node = network.node("cofre");
-    let before = network.status("cofre").await.unwrap().certificate_not_after_ms;
+    let cluster = &world.cluster;
+    let node = cluster.node("cofre");
+    let before = cluster.status("cofre").await.unwrap().certificate_not_after_ms;
     let name = "node".parse().unwrap();
-    network.authority().renew(node.tls_dir(), &name, RenewWhen::Now, SystemTime::now()).unwrap();
+    cluster.ca().renew(node.tls_dir(), &name, RenewWhen::Now, SystemTime::now()).unwrap();
     let taken = until("the new certificate", || async {
-        let now = network.status("cofre").await.map_err(|error| error.to_string())?.certificate_not_after_ms;
+        let now = cluster.status("cofre").await.map_err(|error| error.to_string())?.certificate_not_after_ms;
         if now > before { Ok(now) } else { Err(format!("still {now}")) }
     })
     .await;
     let good = fs::read(node.tls_dir().join("node.crt")).unwrap();
     fs::write(node.tls_dir().join("node.crt"), &good[..good.len() / 2]).unwrap();
     until("the warning about the bad one", || async {
-        let status = network.status("cofre").await.map_err(|error| error.to_string())?;
+        let status = cluster.status("cofre").await.map_err(|error| error.to_string())?;
         assert_eq!(status.certificate_not_after_ms, taken, "the old one serves on");
         let warned = status.warnings.iter().any(|warning| warning.code == 2302);
         if warned { Ok(()) } else { Err(format!("{:?}", status.warnings)) }
@@ -426,7 +429,7 @@ pub(crate) async fn new_certificates_are_taken_and_bad_ones_are_not(world: &Worl
     .await;
     fs::write(node.tls_dir().join("node.crt"), good).unwrap();
     until("the warning to go", || async {
-        let status = network.status("cofre").await.map_err(|error| error.to_string())?;
+        let status = cluster.status("cofre").await.map_err(|error| error.to_string())?;
         let warned = status.warnings.iter().any(|warning| warning.code == 2302);
         if warned { Err("it stays") } else { Ok::<_, &str>(()) }.map_err(ToString::to_string)
     })
@@ -434,18 +437,18 @@ pub(crate) async fn new_certificates_are_taken_and_bad_ones_are_not(world: &Worl
 }
 
 fn refused(what: &str, output: &Output, words: &[&str]) {
-    let said = text(output);
-    assert!(!output.status.success(), "{what} was not refused: {said}");
+    let expected_text = text(output);
+    assert!(!output.status.success(), "{what} was not refused: {expected_text}");
     for word in words {
-        assert!(said.contains(word), "{what} does not say {word:?}: {said}");
+        assert!(expected_text.contains(word), "{what} does not say {word:?}: {expected_text}");
     }
-    assert!(!said.contains("panicked"), "{what}: {said}");
+    assert!(!expected_text.contains("panicked"), "{what}: {expected_text}");
 }
 
-pub(crate) async fn what_would_endanger_the_others_does_not_start(world: &mut World) {
-    let network = &mut world.network;
+pub(crate) async fn unsafe_node_refuses_to_start(world: &mut World) {
+    let cluster = &mut world.cluster;
     // Start a second process on the same directory, with its own ports.
-    let node = network.node("jardins");
+    let node = cluster.node("jardins");
     let ip = node.public().rsplit_once(':').unwrap().0.to_owned();
     let ports: Vec<String> = ["public", "admin", "peer", "metrics"]
         .iter()
@@ -453,39 +456,39 @@ pub(crate) async fn what_would_endanger_the_others_does_not_start(world: &mut Wo
         .map(|(key, port)| format!("listen.{key}={ip}:{port}"))
         .collect();
     let settings: Vec<&str> = ports.iter().flat_map(|setting| ["--set", setting]).collect();
-    refused("a second process on one directory", &network.run("run", node, &settings), &["in use"]);
-    refused("verify of a running node", &network.run("verify", node, &[]), &["in use"]);
+    refused("a second process on one directory", &cluster.run("run", node, &settings), &["in use"]);
+    refused("verify of a running node", &cluster.run("verify", node, &[]), &["in use"]);
 
-    network.stop("jardins").await;
-    let node = network.node("jardins");
-    let verified = network.run("verify", node, &[]);
+    cluster.stop("jardins").await;
+    let node = cluster.node("jardins");
+    let verified = cluster.run("verify", node, &[]);
     assert!(verified.status.success(), "verify: {}", text(&verified));
 
     // The disk was lost and only the identity is restored. Under its old id, the node would forget what it acknowledged.
     let (data, aside) = (node.data_dir(), node.directory().join("aside"));
     for lost in ["log", "watermark"] {
         fs::rename(data.join(lost), &aside).unwrap();
-        refused(&format!("a node without its {lost}"), &network.run("run", node, &[]), &["does not vote"]);
+        refused(&format!("a node without its {lost}"), &cluster.run("run", node, &[]), &["does not vote"]);
         if data.join(lost).exists() {
             let _ = fs::remove_dir_all(data.join(lost));
         }
         fs::rename(&aside, data.join(lost)).unwrap();
     }
     fs::rename(data, &aside).unwrap();
-    refused("a node without anything", &network.run("run", node, &[]), &["is not a node's directory"]);
+    refused("a node without anything", &cluster.run("run", node, &[]), &["is not a node's directory"]);
     let _ = fs::remove_dir_all(data);
     fs::rename(&aside, data).unwrap();
 
     // Start this directory with another node's certificate.
-    let cofre = network.node("cofre").tls_dir();
+    let cofre = cluster.node("cofre").tls_dir();
     let (certificate, key) = (cofre.join("node.crt"), cofre.join("node.key"));
     let settings = [format!("tls.certificate={}", certificate.display()), format!("tls.key={}", key.display())];
-    let output = network.run("run", node, &["--set", &settings[0], "--set", &settings[1]]);
+    let output = cluster.run("run", node, &["--set", &settings[0], "--set", &settings[1]]);
     refused("another node's certificate", &output, &["the certificate says", "node 2"]);
     // Start another node's directory with this node's keys.
     let stolen = node.directory().join("stolen");
-    copy(network.node("cofre").data_dir(), &stolen);
-    let output = network.run("run", node, &["--set", &format!("node.data_dir={}", stolen.display())]);
+    copy(cluster.node("cofre").data_dir(), &stolen);
+    let output = cluster.run("run", node, &["--set", &format!("node.data_dir={}", stolen.display())]);
     refused("another node's directory", &output, &["the certificate says", "node 3"]);
     fs::remove_dir_all(stolen).unwrap();
 
@@ -496,11 +499,11 @@ pub(crate) async fn what_would_endanger_the_others_does_not_start(world: &mut Wo
     let middle = bytes.len() / 2;
     bytes[middle] ^= 0x10;
     fs::write(&damaged, bytes).unwrap();
-    let output = network.run("verify", node, &[]);
+    let output = cluster.run("verify", node, &[]);
     let found = output.status.code();
     assert!(matches!(found, Some(0 | 9)), "verify ended with {found:?}: {}", text(&output));
-    network.run_node("jardins").await;
-    network.digests_agree().await;
+    cluster.run_node("jardins").await;
+    cluster.digests_agree().await;
 }
 
 fn largest(directory: &std::path::Path) -> std::path::PathBuf {
@@ -517,24 +520,27 @@ fn largest(directory: &std::path::Path) -> std::path::PathBuf {
 }
 
 pub(crate) async fn a_join_token_lets_one_node_in_once(world: &mut World) {
-    let network = &mut world.network;
-    let token = network.token(false).await;
+    let cluster = &mut world.cluster;
+    let token = cluster.token(false).await;
     let (first, second) =
-        (network.prepare(NodeSpec::off_site("visita")), network.prepare(NodeSpec::off_site("intruso")));
-    let said = network.join(first, &token).await.unwrap();
-    let logged = network.log("visita");
-    assert!(!said.iter().any(|line| line.contains(&token)) && !logged.contains(&token), "the token is repeated");
-    let refused = network.join(second, &token).await.unwrap_err().to_string();
+        (cluster.prepare(NodeSpec::off_site("visita")), cluster.prepare(NodeSpec::off_site("intruso")));
+    let expected_text = cluster.join(first, &token).await.unwrap();
+    let logged = cluster.log("visita");
+    assert!(
+        !expected_text.iter().any(|line| line.contains(&token)) && !logged.contains(&token),
+        "the token is repeated"
+    );
+    let refused = cluster.join(second, &token).await.unwrap_err().to_string();
     assert!(refused.contains("PLT-1502") && !refused.contains("panicked"), "a spent token: {refused}");
-    let third = network.prepare(NodeSpec::off_site("intruso-2"));
-    let refused = network.join(third, "nao-e-um-token").await.unwrap_err().to_string();
+    let third = cluster.prepare(NodeSpec::off_site("intruso-2"));
+    let refused = cluster.join(third, "nao-e-um-token").await.unwrap_err().to_string();
     assert!(refused.contains("plt-") && !refused.contains("panicked"), "a made-up token: {refused}");
     // The cluster still works, and the guest is not a voter.
     a_booking_goes_through(world, "centro", "centro", NOON + 73 * DAY).await;
     // The leader adds the guest as a learner a moment later.
-    let network = &world.network;
+    let cluster = &world.cluster;
     let guest = until("the guest to be a member", || async {
-        let status = network.status(&network.leader().await).await.map_err(|error| format!("{error:?}"))?;
+        let status = cluster.status(&cluster.leader().await).await.map_err(|error| format!("{error:?}"))?;
         let guest = status.members.into_iter().find(|member| member.name == "visita");
         guest.ok_or_else(|| "it is not".to_owned())
     })

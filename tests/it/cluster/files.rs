@@ -1,10 +1,10 @@
 //! No change of servers or disks loses a file: a node that leaves hands its files over, and a missing folder is not taken for an
 //! empty one.
 
-use crate::cluster::copies::warning;
-use crate::cluster::members::{named, tool, voters};
+use crate::cluster::members::{named, run_cli, voters};
+use crate::cluster::rollbacks::warning;
 use crate::first_day::site::Site;
-use crate::support::gallery::{chunk_files, consent, dicom, image, put, reads_back, settled};
+use crate::support::gallery::{assert_reads_back, chunk_files, consent, dicom, image, put, wait_for_copies};
 use crate::support::world::{World, id};
 use bytes::Bytes;
 use plantao_client::Id;
@@ -22,7 +22,7 @@ async fn store_images(world: &World, seeds: std::ops::Range<u8>) -> Vec<(Id, Byt
     let agreed = consent(world, patient).await;
     for seed in seeds {
         let (new, bytes) = (image(world, patient, agreed, MediaType::Dicom), dicom(seed, 50_000));
-        put(&world.through("centro"), &new, &bytes).await.unwrap();
+        put(&world.client_of("centro"), &new, &bytes).await.unwrap();
         images.push((new.image_id, bytes));
     }
     images
@@ -30,17 +30,17 @@ async fn store_images(world: &World, seeds: std::ops::Range<u8>) -> Vec<(Id, Byt
 
 /// Restarts a node with its chunk directory on a "disk" of its own, and returns that path.
 async fn move_chunks(world: &mut World, name: &str) -> std::path::PathBuf {
-    let disk = world.network.directory().join(format!("disk-of-{name}"));
-    world.network.stop(name).await;
-    fs::rename(world.network.node(name).data_dir().join("chunks"), &disk).unwrap();
-    world.network.set(&[&format!("chunks.directory={}", disk.display())]);
-    world.network.run_node(name).await;
+    let disk = world.cluster.directory().join(format!("disk-of-{name}"));
+    world.cluster.stop(name).await;
+    fs::rename(world.cluster.node(name).data_dir().join("chunks"), &disk).unwrap();
+    world.cluster.set_settings(&[&format!("chunks.directory={}", disk.display())]);
+    world.cluster.run_node(name).await;
     disk
 }
 
 async fn ends_warning(world: &World, node: &str, code: u32) {
     until(&format!("{node} to end PLT-{code}"), || async {
-        let warnings = world.network.status(node).await.map_err(|error| error.to_string())?.warnings;
+        let warnings = world.cluster.status(node).await.map_err(|error| error.to_string())?.warnings;
         if warnings.iter().any(|warning| warning.code == code) { Err(format!("{warnings:?}")) } else { Ok(()) }
     })
     .await;
@@ -48,7 +48,7 @@ async fn ends_warning(world: &World, node: &str, code: u32) {
 
 async fn waits_for(world: &World, state: &str, files: u64) {
     until(&format!("a step that is {state}"), || async {
-        let steps = tool(&world.network, &THREE, 0, "", &["member", "diff"]).await["steps"].take();
+        let steps = run_cli(&world.cluster, &THREE, 0, "", &["member", "diff"]).await["steps"].take();
         let is_so = (&steps[0]["state"], &steps[0]["files"]) == (&json!(state), &json!(files));
         if is_so { Ok(()) } else { Err(steps.to_string()) }
     })
@@ -68,10 +68,10 @@ async fn a_node_leaves_only_after_its_files_are_safe_without_it() {
     // Without jardins, the images would be on centro alone.
     let remove = |name| ["member", "remove", name, "--reason", "x", "--allow-fewer-voters", "--confirm", name];
     let remove_jardins = remove("jardins");
-    let leaving = tool(&world.network, &THREE, 0, "files with one copy: 3; with none: 0", &remove_jardins);
+    let leaving = run_cli(&world.cluster, &THREE, 0, "files with one copy: 3; with none: 0", &remove_jardins);
     let repairing = async {
         waits_for(&world, "copying", 3).await;
-        let members = world.network.admin("centro").get_members().await.unwrap();
+        let members = world.cluster.admin("centro").get_members().await.unwrap();
         assert_eq!(
             (named(&members, "jardins").standing(), named(&members, "jardins").voter),
             (Standing::Leaving, false)
@@ -80,9 +80,9 @@ async fn a_node_leaves_only_after_its_files_are_safe_without_it() {
     };
     tokio::join!(leaving, repairing);
     let two = ["centro", "cofre"];
-    assert!(!named(&voters(&world.network, &two, &two).await, "jardins").member);
+    assert!(!named(&voters(&world.cluster, &two, &two).await, "jardins").member);
     for file in chunk_files(&world, "centro") {
-        let below = file.strip_prefix(world.network.node("centro").data_dir().join("chunks")).unwrap();
+        let below = file.strip_prefix(world.cluster.node("centro").data_dir().join("chunks")).unwrap();
         assert!(disk.join(below).exists(), "cofre lacks a chunk");
     }
 
@@ -90,16 +90,16 @@ async fn a_node_leaves_only_after_its_files_are_safe_without_it() {
     fs::rename(&disk, &unmounted).unwrap();
     warning(&world, "cofre", NO_DIRECTORY).await;
     let now = [&remove("centro")[..], &["--now"]].concat();
-    tool(&world.network, &two, 2, "with none: 3", &now).await;
+    run_cli(&world.cluster, &two, 2, "with none: 3", &now).await;
     fs::rename(&unmounted, &disk).unwrap();
     ends_warning(&world, "cofre", NO_DIRECTORY).await;
 
     // With one site left, a receipt is not enough: the copy there must be read.
     let lost = chunk_files(&world, "centro").remove(0);
     fs::write(&lost, b"rotten").unwrap();
-    tool(&world.network, &two, 0, "", &remove("cofre")).await;
+    run_cli(&world.cluster, &two, 0, "", &remove("cofre")).await;
     for (image, bytes) in &images {
-        reads_back(&world, *image, bytes, &["centro"]).await;
+        assert_reads_back(&world, *image, bytes, &["centro"]).await;
     }
 }
 
@@ -109,10 +109,10 @@ async fn a_configured_image_directory_is_made_anew_only_on_request_and_is_taken_
     store_images(&world, 0..1).await;
     let disk = move_chunks(&mut world, "jardins").await;
     let unmounted = disk.with_extension("unmounted");
-    world.network.stop("jardins").await;
+    world.cluster.stop("jardins").await;
     fs::rename(&disk, &unmounted).unwrap();
     fs::create_dir(&disk).unwrap();
-    world.network.run_node("jardins").await;
+    world.cluster.run_node("jardins").await;
     until("the reason", || async {
         let (what, _) = warning(&world, "jardins", NO_DIRECTORY).await;
         if what.contains("is missing or empty") { Ok(()) } else { Err(what) }
@@ -122,22 +122,22 @@ async fn a_configured_image_directory_is_made_anew_only_on_request_and_is_taken_
 
     fs::write(disk.join("start-empty"), "").unwrap();
     ends_warning(&world, "jardins", NO_DIRECTORY).await;
-    world.network.digests_agree().await;
-    settled(&world).await;
+    world.cluster.digests_agree().await;
+    wait_for_copies(&world).await;
 
     // The first disk returns, after the cluster has given it up.
-    world.network.stop("jardins").await;
+    world.cluster.stop("jardins").await;
     fs::remove_dir_all(&disk).unwrap();
     fs::rename(&unmounted, &disk).unwrap();
-    world.network.run_node("jardins").await;
+    world.cluster.run_node("jardins").await;
     store_images(&world, 1..2).await;
-    settled(&world).await;
+    wait_for_copies(&world).await;
 }
 
 async fn archive(world: &World, what: &str, holds: impl Fn(&GetArchiveResponse) -> bool) -> GetArchiveResponse {
     until(what, || async {
         let archive =
-            world.network.admin("centro").get_archive(GetArchiveRequest {}).await.map_err(|it| it.to_string())?;
+            world.cluster.admin("centro").get_archive(GetArchiveRequest {}).await.map_err(|it| it.to_string())?;
         if holds(&archive) { Ok(archive) } else { Err(format!("{:?}", archive.periods)) }
     })
     .await
@@ -147,7 +147,7 @@ async fn archive(world: &World, what: &str, holds: impl Fn(&GetArchiveResponse) 
 #[ignore = "tier long"]
 async fn an_archive_has_no_gap_after_a_snapshot_under_load_and_begins_anew_when_it_is_deleted() {
     let mut world = World::start(&["archive.interval=1s"]).await;
-    let (software, folder) = (world.through("centro"), world.network.node("centro").data_dir().join("archive"));
+    let (software, folder) = (world.client_of("centro"), world.cluster.node("centro").data_dir().join("archive"));
     let snapshots = || {
         let series = fs::read_dir(&folder).unwrap().next().unwrap().unwrap().path();
         fs::read_dir(series.join("snapshots")).unwrap().count()
@@ -173,25 +173,25 @@ async fn an_archive_has_no_gap_after_a_snapshot_under_load_and_begins_anew_when_
     let before = archive(&world, "the last entry", is_current).await.periods;
     assert_eq!(before.len(), 1, "{before:?}");
 
-    let copy = world.network.directory().join("copy");
+    let copy = world.cluster.directory().join("copy");
     let attach = ["backup", "attach", copy.to_str().unwrap(), "--folder", "--node", "centro"];
-    tool(&world.network, &THREE, 0, "", &attach).await;
+    run_cli(&world.cluster, &THREE, 0, "", &attach).await;
     // A deletion could fail at a file that the archiver has just written.
-    fs::rename(&folder, world.network.directory().join("deleted")).unwrap();
+    fs::rename(&folder, world.cluster.directory().join("deleted")).unwrap();
     warning(&world, "centro", 2330).await;
     // An installed node may write only within its data directory.
-    assert!(world.network.node("centro").data_dir().join("archive.mark").exists());
+    assert!(world.cluster.node("centro").data_dir().join("archive.mark").exists());
     archive(&world, "a new period", |archive| archive.periods.first().is_some_and(|it| it.from_ms > before[0].from_ms))
         .await;
-    tool(&world.network, &THREE, 0, "", &attach).await;
+    run_cli(&world.cluster, &THREE, 0, "", &attach).await;
 
     // The warning survives a restart, and also appears after a deletion while the node is off.
     for name in ["centro", "jardins"] {
-        world.network.stop(name).await;
+        world.cluster.stop(name).await;
         if name == "jardins" {
-            fs::remove_dir_all(world.network.node(name).data_dir().join("archive")).unwrap();
+            fs::remove_dir_all(world.cluster.node(name).data_dir().join("archive")).unwrap();
         }
-        world.network.run_node(name).await;
+        world.cluster.run_node(name).await;
         warning(&world, name, 2330).await;
     }
 }
@@ -203,11 +203,11 @@ fn a_replacement_inherits_the_site_and_its_installer_confirms_the_country() {
     let of =
         |list: Value, name: &str| list.as_array().unwrap().iter().rfind(|one| one["name"] == name).unwrap().clone();
     site.join(site.spawn("centro", "plantao member add reserva"), "reserva", "--site centro");
-    for (machine, flags, wanted) in [("nova", "--country BR", "centro"), ("outra", "--site anexo", "anexo")] {
+    for (server, flags, wanted) in [("nova", "--country BR", "centro"), ("outra", "--site anexo", "anexo")] {
         let inviting = site.spawn("centro", "plantao member replace reserva --invite --reason troca --confirm reserva");
-        site.join(inviting, machine, flags);
+        site.join(inviting, server, flags);
         assert_eq!(of(site.json("centro", "plantao member list")["members"].take(), "reserva")["site"], wanted);
         let place = of(site.json("centro", "plantao privacy residency")["places"].take(), "reserva");
-        assert_eq!(place["confirmed_at"].is_string(), machine == "nova", "{place}");
+        assert_eq!(place["confirmed_at"].is_string(), server == "nova", "{place}");
     }
 }

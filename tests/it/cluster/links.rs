@@ -2,14 +2,14 @@
 
 use crate::support::world::World;
 use plantao_proto::admin::v1::{GetStatusResponse, Link};
-use plantao_tests::network::Network;
+use plantao_tests::cluster::TestCluster;
 use plantao_tests::wait::until;
 
 const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
 
 /// Finds the link from `from` to `to` in a node's status.
-fn link(network: &Network, status: &GetStatusResponse, from: &str, to: &str) -> Option<Link> {
-    let (from, to) = (network.node(from).id(), network.node(to).id());
+fn link(cluster: &TestCluster, status: &GetStatusResponse, from: &str, to: &str) -> Option<Link> {
+    let (from, to) = (cluster.node(from).id(), cluster.node(to).id());
     status.links.iter().copied().find(|link| (link.from_node_id, link.to_node_id) == (from, to))
 }
 
@@ -17,10 +17,10 @@ fn warned(status: &GetStatusResponse, code: u32, words: &[&str]) -> bool {
     status.warnings.iter().any(|one| one.code == code && words.iter().all(|word| one.message.contains(word)))
 }
 
-async fn every_node(network: &Network, what: &str, holds: impl Fn(&GetStatusResponse) -> bool) {
+async fn every_node(cluster: &TestCluster, what: &str, holds: impl Fn(&GetStatusResponse) -> bool) {
     until(what, || async {
         for node in NODES {
-            let status = network.status(node).await.map_err(|error| error.to_string())?;
+            let status = cluster.status(node).await.map_err(|error| error.to_string())?;
             if !holds(&status) {
                 return Err(format!("{node}: {:?} {:?}", status.links, status.warnings));
             }
@@ -30,16 +30,16 @@ async fn every_node(network: &Network, what: &str, holds: impl Fn(&GetStatusResp
     .await;
 }
 
-pub(crate) async fn a_cut_link_is_named_by_every_node_and_a_mended_one_by_none(world: &World) {
-    let network = &world.network;
+pub(crate) async fn every_node_reports_a_cut_link_until_it_is_restored(world: &World) {
+    let cluster = &world.cluster;
     let whole = |status: &GetStatusResponse| {
         status.links.len() == 6 && status.links.iter().all(|link| link.reachable && !link.cut)
     };
-    every_node(network, "all links to work", whole).await;
-    network.links().cut("centro", "jardins");
-    every_node(network, "the cut to be named", |status| {
-        let is_cut = |from, to| link(network, status, from, to).is_some_and(|link| link.cut && !link.reachable);
-        let works = |from, to| link(network, status, from, to).is_some_and(|link| link.reachable);
+    every_node(cluster, "all links to work", whole).await;
+    cluster.links().cut("centro", "jardins");
+    every_node(cluster, "the cut to be named", |status| {
+        let is_cut = |from, to| link(cluster, status, from, to).is_some_and(|link| link.cut && !link.reachable);
+        let works = |from, to| link(cluster, status, from, to).is_some_and(|link| link.reachable);
         is_cut("centro", "jardins")
             && is_cut("jardins", "centro")
             && works("centro", "cofre")
@@ -49,28 +49,28 @@ pub(crate) async fn a_cut_link_is_named_by_every_node_and_a_mended_one_by_none(w
             && !warned(status, 2303, &[])
     })
     .await;
-    network.links().mend();
-    every_node(network, "the mended link to be no news", |status| whole(status) && !warned(status, 2305, &[])).await;
+    cluster.links().restore_all();
+    every_node(cluster, "the mended link to be no news", |status| whole(status) && !warned(status, 2305, &[])).await;
 }
 
 pub(crate) async fn a_node_that_is_down_is_no_cut_link(world: &mut World) {
-    world.network.kill("cofre").await;
-    let network = &world.network;
+    world.cluster.kill("cofre").await;
+    let cluster = &world.cluster;
     until("the silence to be told", || async {
         let mut seen = Vec::new();
         for node in ["centro", "jardins"] {
-            let status = network.status(node).await.map_err(|error| error.to_string())?;
+            let status = cluster.status(node).await.map_err(|error| error.to_string())?;
             assert!(!status.links.iter().any(|link| link.cut), "{node}: {:?}", status.links);
             assert!(!warned(&status, 2305, &[]), "{node}: {:?}", status.warnings);
             // Wait until long after a cut link would have been reported.
-            let silent = link(network, &status, node, "cofre")
+            let silent = link(cluster, &status, node, "cofre")
                 .is_some_and(|link| !link.reachable && status.now_ms - link.since_ms > 7_000);
             seen.push((silent, warned(&status, 2303, &["cofre"])));
         }
-        let told = seen.iter().all(|(silent, _)| *silent) && seen.iter().any(|(_, warned)| *warned);
-        if told { Ok(()) } else { Err(format!("{seen:?}")) }
+        let output = seen.iter().all(|(silent, _)| *silent) && seen.iter().any(|(_, warned)| *warned);
+        if output { Ok(()) } else { Err(format!("{seen:?}")) }
     })
     .await;
-    world.network.run_node("cofre").await;
-    world.network.digests_agree().await;
+    world.cluster.run_node("cofre").await;
+    world.cluster.digests_agree().await;
 }

@@ -2,19 +2,19 @@
 //! each change. A change applies only to the version that the operator saw. A destroyed unit is replaced by its runbook, and
 //! every removed node is refused.
 
-use crate::cluster::quorum::{Desk, commands};
-use crate::support::gallery::{consent, dicom, image, put, reads_back, shown};
+use crate::cluster::quorum::{OperatorTerminal, commands};
+use crate::support::gallery::{assert_reads_back, consent, dicom, get_image, image, put};
 use crate::support::raw;
-use crate::support::world::{SOFTWARE, TOOL, World};
+use crate::support::world::{CLI, SOFTWARE, World};
 use bytes::Bytes;
 use plantao_client::{AdminNode, Error, Id};
-use plantao_node_local::local_network::NodeSpec;
-use plantao_node_local::local_network::checks::{look_for, overlaps};
-use plantao_node_local::local_network::load::{Load, LoadOptions, Work};
+use plantao_node_local::local_cluster::NodeSpec;
+use plantao_node_local::local_cluster::checks::{check_acknowledged, find_overlaps};
+use plantao_node_local::local_cluster::load::{Load, LoadOptions, WriteMix};
 use plantao_proto::admin::v1::{ChangeMembersRequest, GetMembersResponse, MemberChange, NodeStanding, Standing};
 use plantao_proto::peer::v1 as peer;
 use plantao_proto::public::v1::MediaType;
-use plantao_tests::network::{CLUSTER, Network, text};
+use plantao_tests::cluster::{CLUSTER, TestCluster, text};
 use plantao_tests::wait::{PATIENCE, until, until_within};
 use prost::Message as _;
 use serde_json::Value;
@@ -31,27 +31,33 @@ const FIVE: [&str; 5] = ["centro", "jardins", "cofre", "jardim-sul", "moema"];
 const RUNBOOK: &str = include_str!("../scripts/replace-unit.md");
 
 /// Exit codes after which a script should retry: no leader, a lost response, or steps still in progress.
-const LATER: [i32; 3] = [5, 12, 124];
+const RETRY_EXIT_CODES: [i32; 3] = [5, 12, 124];
 /// Transient refusals on a slow machine, where nodes look silent or behind.
-const NOT_NOW: [&str; 6] = ["PLT-2621", "PLT-2622", "PLT-2623", "PLT-2624", "PLT-2631", "PLT-2641"];
+const TRANSIENT_CODES: [&str; 6] = ["PLT-2621", "PLT-2622", "PLT-2623", "PLT-2624", "PLT-2631", "PLT-2641"];
 
 /// Retries a CLI command until it exits with `code` and prints `said`. Returns its JSON document.
-pub(crate) async fn tool(network: &Network, nodes: &[&str], code: i32, said: &str, arguments: &[&str]) -> Value {
-    told_by_tool(command_line(network, nodes, arguments), code, said.to_owned()).await
+pub(crate) async fn run_cli(
+    cluster: &TestCluster,
+    nodes: &[&str],
+    code: i32,
+    expected_text: &str,
+    arguments: &[&str],
+) -> Value {
+    run_cli_until(command_line(cluster, nodes, arguments), code, expected_text.to_owned()).await
 }
 
 /// Builds the command line separately, so that the test can inject faults into the cluster while the CLI runs.
-fn command_line(network: &Network, nodes: &[&str], arguments: &[&str]) -> Vec<OsString> {
-    let (certificate, key) = network.credentials("rede/operator/plantonista");
+fn command_line(cluster: &TestCluster, nodes: &[&str], arguments: &[&str]) -> Vec<OsString> {
+    let (certificate, key) = cluster.credentials("rede/operator/plantonista");
     let mut line: Vec<OsString> = arguments.iter().map(OsString::from).collect();
     line.extend(["-o", "json", "--no-input", "--timeout", "40", "--cluster", CLUSTER].map(OsString::from));
     for name in nodes {
-        let (public, admin) = (network.node(name).public(), network.node(name).admin());
+        let (public, admin) = (cluster.node(name).public(), cluster.node(name).admin());
         line.extend(["--endpoint", &public, "--admin-endpoint", &admin].map(OsString::from));
     }
     line.extend([
         "--ca".into(),
-        network.roots().into(),
+        cluster.roots().into(),
         "--cert".into(),
         certificate.into(),
         "--key".into(),
@@ -60,29 +66,29 @@ fn command_line(network: &Network, nodes: &[&str], arguments: &[&str]) -> Vec<Os
     line
 }
 
-async fn told_by_tool(arguments: Vec<OsString>, code: i32, said: String) -> Value {
+async fn run_cli_until(arguments: Vec<OsString>, code: i32, expected_text: String) -> Value {
     let output = until(&format!("{arguments:?}"), || async {
-        let mut tool = Command::new(TOOL);
-        tool.env_clear().args(&arguments);
-        let output = timeout(Duration::from_secs(120), tool.kill_on_drop(true).output()).await.unwrap().unwrap();
+        let mut run_cli = Command::new(CLI);
+        run_cli.env_clear().args(&arguments);
+        let output = timeout(Duration::from_secs(120), run_cli.kill_on_drop(true).output()).await.unwrap().unwrap();
         let all = text(&output);
         let exit = output.status.code().unwrap();
-        if exit == code && all.contains(&said) {
+        if exit == code && all.contains(&expected_text) {
             return Ok(output);
         }
-        let later = LATER.contains(&exit) || NOT_NOW.iter().any(|code| all.contains(code));
-        assert!(later, "{arguments:?}: {exit} instead of {code} {said}: {all}");
+        let later = RETRY_EXIT_CODES.contains(&exit) || TRANSIENT_CODES.iter().any(|code| all.contains(code));
+        assert!(later, "{arguments:?}: {exit} instead of {code} {expected_text}: {all}");
         Err(all)
     })
     .await;
-    plantao_tests::json_tables::told(&output)
+    plantao_tests::json_tables::checked_json(&output)
 }
 
 /// Returns the leader among `nodes`, and its view of the members.
-async fn leading(network: &Network, nodes: &[&str]) -> Result<(AdminNode, GetMembersResponse), String> {
+async fn leading(cluster: &TestCluster, nodes: &[&str]) -> Result<(AdminNode, GetMembersResponse), String> {
     let mut newest: Option<(AdminNode, GetMembersResponse)> = None;
     for name in nodes {
-        let admin = network.admin(name);
+        let admin = cluster.admin(name);
         let Ok(members) = admin.get_members().await else { continue };
         let is_newer = newest.as_ref().is_none_or(|(_, known)| members.term > known.term);
         if members.leader_id == members.node_id && is_newer {
@@ -92,8 +98,8 @@ async fn leading(network: &Network, nodes: &[&str]) -> Result<(AdminNode, GetMem
     newest.ok_or_else(|| format!("none of {nodes:?} leads"))
 }
 
-pub(crate) async fn leader(network: &Network, nodes: &[&str]) -> String {
-    let (_, members) = until("a leader", || leading(network, nodes)).await;
+pub(crate) async fn leader(cluster: &TestCluster, nodes: &[&str]) -> String {
+    let (_, members) = until("a leader", || leading(cluster, nodes)).await;
     members.nodes.into_iter().find(|node| node.node_id == members.leader_id).unwrap().name
 }
 
@@ -102,10 +108,10 @@ pub(crate) fn named<'a>(members: &'a GetMembersResponse, name: &str) -> &'a Node
 }
 
 /// Waits until exactly the `wanted` nodes are voters, and no step of a change is left.
-pub(crate) async fn voters(network: &Network, nodes: &[&str], wanted: &[&str]) -> GetMembersResponse {
+pub(crate) async fn voters(cluster: &TestCluster, nodes: &[&str], wanted: &[&str]) -> GetMembersResponse {
     // Allow extra time, because a new leader restarts both the steps and the measurement of a node's silence.
     until_within(PATIENCE * 4, &format!("{wanted:?} to vote"), || async {
-        let (_, members) = leading(network, nodes).await?;
+        let (_, members) = leading(cluster, nodes).await?;
         let voting = members.nodes.iter().filter(|node| node.voter);
         let mut voting: Vec<&str> = voting.map(|node| node.name.as_str()).collect();
         voting.sort_unstable();
@@ -126,9 +132,9 @@ fn changes(all: &[(&str, Standing)]) -> ChangeMembersRequest {
 
 /// Commits a membership change through the leader's admin plane, without waiting for its steps. A version conflict means that an
 /// earlier attempt succeeded and its response was lost.
-async fn decide(network: &Network, nodes: &[&str], request: &ChangeMembersRequest) {
+async fn decide(cluster: &TestCluster, nodes: &[&str], request: &ChangeMembersRequest) {
     until("a leader that takes the change", || async {
-        let (admin, _) = leading(network, nodes).await?;
+        let (admin, _) = leading(cluster, nodes).await?;
         match admin.change_members(request.clone()).await {
             Err(error) if error.code() != Some(1203) => Err(format!("{error:?}")),
             _ => Ok(()),
@@ -138,9 +144,9 @@ async fn decide(network: &Network, nodes: &[&str], request: &ChangeMembersReques
 }
 
 /// Asserts that the current leader refuses the request with this code.
-async fn refused(network: &Network, nodes: &[&str], code: u32, request: &ChangeMembersRequest) {
+async fn refused(cluster: &TestCluster, nodes: &[&str], code: u32, request: &ChangeMembersRequest) {
     until(&format!("PLT-{code}"), || async {
-        let (admin, _) = leading(network, nodes).await?;
+        let (admin, _) = leading(cluster, nodes).await?;
         match admin.change_members(request.clone()).await {
             Err(error) if error.code() == Some(code) => Ok(()),
             Err(error) => Err(format!("{error:?}")),
@@ -151,147 +157,147 @@ async fn refused(network: &Network, nodes: &[&str], code: u32, request: &ChangeM
 }
 
 /// The leader is killed as soon as the change is committed. The next leader finishes it without a new request.
-pub(crate) async fn it_grows_to_five_and_the_leader_falls_on_the_way(world: &mut World) -> (Load, Vec<(Id, Bytes)>) {
-    let programs = world.network.client(SOFTWARE, &["centro", "jardins"]);
-    let options = LoadOptions { work: Work::Contended, every: Duration::from_millis(100), in_flight_max: 256 };
+pub(crate) async fn cluster_grows_to_five_despite_a_leader_crash(world: &mut World) -> (Load, Vec<(Id, Bytes)>) {
+    let programs = world.cluster.client(SOFTWARE, &["centro", "jardins"]);
+    let options = LoadOptions { work: WriteMix::Contended, every: Duration::from_millis(100), in_flight_max: 256 };
     let load = Load::start(&programs, &options).await.unwrap();
     for name in ["jardim-sul", "moema"] {
-        joins_while_the_leader_falls(&mut world.network, name).await;
+        join_during_leader_crash(&mut world.cluster, name).await;
     }
-    let network = &world.network;
-    let seen = tool(network, &FIVE, 0, "", &["member", "diff"]).await;
+    let cluster = &world.cluster;
+    let seen = run_cli(cluster, &FIVE, 0, "", &["member", "diff"]).await;
     assert_eq!((&seen["now"]["voters"], &seen["after"]["voters"]), (&3.into(), &3.into()), "{seen}");
     let both = changes(&[("jardim-sul", Standing::Voter), ("moema", Standing::Voter)]);
-    refused(network, &FIVE, 1203, &ChangeMembersRequest { layout_version: 99, ..both.clone() }).await;
-    decide(network, &FIVE, &both).await;
-    let fallen = leader(network, &FIVE).await;
-    world.network.kill(&fallen).await;
+    refused(cluster, &FIVE, 1203, &ChangeMembersRequest { layout_version: 99, ..both.clone() }).await;
+    decide(cluster, &FIVE, &both).await;
+    let fallen = leader(cluster, &FIVE).await;
+    world.cluster.kill(&fallen).await;
     let rest: Vec<&str> = FIVE.into_iter().filter(|name| *name != fallen).collect();
-    voters(&world.network, &rest, &FIVE).await;
-    world.network.run_node(&fallen).await;
+    voters(&world.cluster, &rest, &FIVE).await;
+    world.cluster.run_node(&fallen).await;
     let (patient, mut images) = (world.patients[0], Vec::new());
     let agreed = consent(world, patient).await;
     for seed in 0..4 {
         let (new, bytes) = (image(world, patient, agreed, MediaType::Dicom), dicom(seed, 50_000));
-        put(&world.through("centro"), &new, &bytes).await.unwrap();
+        put(&world.client_of("centro"), &new, &bytes).await.unwrap();
         images.push((new.image_id, bytes));
     }
     (load, images)
 }
 
 /// The token is spent and the node has its id, so the next leader makes it a member.
-async fn joins_while_the_leader_falls(network: &mut Network, name: &str) {
-    let there: Vec<String> = network.nodes().iter().map(|node| node.name().to_owned()).collect();
+async fn join_during_leader_crash(cluster: &mut TestCluster, name: &str) {
+    let there: Vec<String> = cluster.nodes().iter().map(|node| node.name().to_owned()).collect();
     let there: Vec<&str> = there.iter().map(String::as_str).collect();
-    let at = network.prepare(NodeSpec { voter: false, ..NodeSpec::unit(name) });
-    let added = tool(network, &there, 0, "", &["member", "add", "--yes"]).await;
-    let joined = network.join(at, added["join_token"]["token"].as_str().unwrap()).await;
+    let at = cluster.prepare(NodeSpec { voter: false, ..NodeSpec::unit(name) });
+    let added = run_cli(cluster, &there, 0, "", &["member", "add", "--yes"]).await;
+    let joined = cluster.join(at, added["join_token"]["token"].as_str().unwrap()).await;
     joined.unwrap_or_else(|error| panic!("{name} does not join: {error}"));
-    let fallen = leader(network, &there).await;
-    network.kill(&fallen).await;
-    network.run_node(name).await;
+    let fallen = leader(cluster, &there).await;
+    cluster.kill(&fallen).await;
+    cluster.run_node(name).await;
     let up: Vec<&str> = there.iter().copied().filter(|other| *other != fallen).collect();
     until_within(PATIENCE * 4, &format!("{name} to be a member"), || async {
-        let (_, members) = leading(network, &up).await?;
+        let (_, members) = leading(cluster, &up).await?;
         let here = members.nodes.iter().any(|node| node.name == name && node.member);
         if here && members.steps.is_empty() { Ok(()) } else { Err(format!("{members:?}")) }
     })
     .await;
-    network.run_node(&fallen).await;
+    cluster.run_node(&fallen).await;
 }
 
-pub(crate) async fn what_is_not_safe_or_not_what_was_seen_is_refused(world: &World) {
-    let network = &world.network;
+pub(crate) async fn unsafe_or_stale_membership_change_is_refused(world: &World) {
+    let cluster = &world.cluster;
     // These fail: no terminal for the confirmation, a confirmation with the wrong name, and an ambiguous name prefix.
-    tool(network, &FIVE, 2, "--yes", &["member", "demote", "moema", "--reason", "x"]).await;
+    run_cli(cluster, &FIVE, 2, "--yes", &["member", "demote", "moema", "--reason", "x"]).await;
     let remove = ["member", "remove", "moema", "--reason", "x", "--confirm", "outro"];
-    tool(network, &FIVE, 6, "PLT-9051", &remove).await;
-    tool(network, &FIVE, 7, "jardim-sul", &["member", "show", "jardi"]).await;
-    tool(network, &FIVE, 7, "", &["member", "show", "ninguem"]).await;
-    let shown = tool(network, &FIVE, 0, "", &["member", "show", "jardim"]).await;
+    run_cli(cluster, &FIVE, 6, "PLT-9051", &remove).await;
+    run_cli(cluster, &FIVE, 7, "jardim-sul", &["member", "show", "jardi"]).await;
+    run_cli(cluster, &FIVE, 7, "", &["member", "show", "ninguem"]).await;
+    let shown = run_cli(cluster, &FIVE, 0, "", &["member", "show", "jardim"]).await;
     assert_eq!(shown["member"]["name"], "jardim-sul", "{shown}");
     let few = [("moema", Standing::Learner), ("jardim-sul", Standing::Learner), ("cofre", Standing::Learner)];
-    refused(network, &FIVE, 1721, &changes(&few)).await;
+    refused(cluster, &FIVE, 1721, &changes(&few)).await;
     let nobody = MemberChange { node_id: 99, to: Standing::Voter.into() };
-    refused(network, &FIVE, 1201, &ChangeMembersRequest { changes: vec![nobody], ..changes(&[]) }).await;
+    refused(cluster, &FIVE, 1201, &ChangeMembersRequest { changes: vec![nobody], ..changes(&[]) }).await;
     let silent = changes(&[("moema", Standing::Learner)]);
-    refused(network, &FIVE, 1208, &ChangeMembersRequest { reason: " ".to_owned(), ..silent.clone() }).await;
+    refused(cluster, &FIVE, 1208, &ChangeMembersRequest { reason: " ".to_owned(), ..silent.clone() }).await;
     // A caller who is not an operator cannot change members through any node.
-    let auditor = network.client("rede/auditor/conselho", &["centro"]).admin_nodes()[0].clone();
+    let auditor = cluster.client("rede/auditor/conselho", &["centro"]).admin_nodes()[0].clone();
     let denied: Error = auditor.change_members(silent).await.unwrap_err();
     assert_eq!(denied.code(), Some(1001), "{denied:?}");
 }
 
 /// The leader is demoted, and hands over leadership first. One change then promotes it again and removes another node, while a
 /// follower is killed.
-pub(crate) async fn it_shrinks_to_three_and_a_follower_falls_on_the_way(world: &mut World) {
-    let network = &mut world.network;
-    let leaving = leading_unit(network, &FIVE).await;
+pub(crate) async fn cluster_shrinks_to_three_despite_a_follower_crash(world: &mut World) {
+    let cluster = &mut world.cluster;
+    let leaving = leading_unit(cluster, &FIVE).await;
     let rest: Vec<&str> = FIVE.into_iter().filter(|name| *name != leaving).collect();
     let fallen = rest.iter().copied().find(|name| THREE.contains(name)).unwrap();
     let demote = ["member", "demote", &leaving, "--reason", "enlace ruim", "--yes"];
-    falls_meanwhile(network, &FIVE, fallen, &demote).await;
-    let members = voters(network, &rest, &rest).await;
+    change_members_during_crash(cluster, &FIVE, fallen, &demote).await;
+    let members = voters(cluster, &rest, &rest).await;
     assert_eq!((named(&members, &leaving).member, named(&members, &leaving).reason.as_str()), (true, "enlace ruim"));
 
     let mut both = vec![("moema", Standing::Removed)];
     if leaving != "moema" {
         both.push((&leaving, Standing::Voter));
     }
-    decide(network, &FIVE, &changes(&both)).await;
-    let leads = leading_unit(network, &FIVE).await;
+    decide(cluster, &FIVE, &changes(&both)).await;
+    let leads = leading_unit(cluster, &FIVE).await;
     let fallen = *THREE.iter().find(|name| **name != leads && **name != leaving).unwrap();
-    network.kill(fallen).await;
+    cluster.kill(fallen).await;
     let up: Vec<&str> = FIVE.into_iter().filter(|name| *name != fallen).collect();
-    voters(network, &up, &["centro", "jardins", "cofre", "jardim-sul"]).await;
-    network.run_node(fallen).await;
+    voters(cluster, &up, &["centro", "jardins", "cofre", "jardim-sul"]).await;
+    cluster.run_node(fallen).await;
 
     let four = ["centro", "jardins", "cofre", "jardim-sul"];
-    let leads = leading_unit(network, &four).await;
+    let leads = leading_unit(cluster, &four).await;
     let fallen = *THREE.iter().find(|name| **name != leads).unwrap();
     let remove = ["member", "remove", "jardim-sul", "--reason", "unidade fechou", "--confirm", "jardim-sul"];
-    falls_meanwhile(network, &four, fallen, &remove).await;
-    let members = voters(network, &THREE, &THREE).await;
+    change_members_during_crash(cluster, &four, fallen, &remove).await;
+    let members = voters(cluster, &THREE, &THREE).await;
     assert_eq!(members.nodes.iter().filter(|node| node.member).count(), 3, "{members:?}");
     for name in ["moema", "jardim-sul"] {
         assert_eq!(named(&members, name).standing(), Standing::Removed);
     }
     for name in ["moema", "jardim-sul"] {
-        network.kill(name).await;
+        cluster.kill(name).await;
     }
 }
 
 /// Waits until a unit leads. The off-site node hands leadership on by itself, perhaps to the node that the CLI must not call.
-async fn leading_unit(network: &Network, nodes: &[&str]) -> String {
+async fn leading_unit(cluster: &TestCluster, nodes: &[&str]) -> String {
     until("a unit to lead", || async {
-        let leads = leader(network, nodes).await;
+        let leads = leader(cluster, nodes).await;
         if leads == "cofre" { Err(leads) } else { Ok(leads) }
     })
     .await
 }
 
 /// Changes members with the CLI, kills a node as soon as the change is committed, and restarts it when the CLI is done.
-async fn falls_meanwhile(network: &mut Network, nodes: &[&str], fallen: &str, arguments: &[&str]) {
-    let (_, before) = until("a leader", || leading(network, nodes)).await;
+async fn change_members_during_crash(cluster: &mut TestCluster, nodes: &[&str], fallen: &str, arguments: &[&str]) {
+    let (_, before) = until("a leader", || leading(cluster, nodes)).await;
     let up: Vec<&str> = nodes.iter().copied().filter(|name| *name != fallen).collect();
-    let typed = command_line(network, &up, arguments);
-    let at_work = tokio::spawn(told_by_tool(typed, 0, String::new()));
+    let typed = command_line(cluster, &up, arguments);
+    let at_work = tokio::spawn(run_cli_until(typed, 0, String::new()));
     until("the change to be decided", || async {
-        let (_, members) = leading(network, nodes).await?;
+        let (_, members) = leading(cluster, nodes).await?;
         let decided = members.layout_version > before.layout_version;
         if decided || at_work.is_finished() { Ok(()) } else { Err("not yet".to_owned()) }
     })
     .await;
-    network.kill(fallen).await;
+    cluster.kill(fallen).await;
     at_work.await.unwrap();
-    network.run_node(fallen).await;
+    cluster.run_node(fallen).await;
 }
 
 /// Each leader logs its term once an entry of that term is committed. Asserts that no term has two leaders, despite all kills.
 pub(crate) fn never_two_leaders_in_a_term(world: &World) {
     let mut led: BTreeMap<u64, BTreeSet<&str>> = BTreeMap::new();
-    for node in world.network.nodes() {
-        for line in world.network.log(node.name()).lines() {
+    for node in world.cluster.nodes() {
+        for line in world.cluster.log(node.name()).lines() {
             let Ok(line) = serde_json::from_str::<Value>(line) else { continue };
             if line["message"] == "this node leads" {
                 led.entry(line["term"].as_u64().unwrap()).or_default().insert(node.name());
@@ -304,14 +310,14 @@ pub(crate) fn never_two_leaders_in_a_term(world: &World) {
 
 /// Sends `Hello` to a member, posing as the node with this id and certificate.
 pub(crate) async fn hello_as(
-    network: &Network,
+    cluster: &TestCluster,
     from_node_id: u64,
     certificate: &Path,
     key: &Path,
     to: &str,
 ) -> Result<(), tonic::Status> {
-    let channel = raw::with_files(network, certificate, key, &network.node(to).peer());
-    let status = network.status(to).await.map_err(|error| tonic::Status::unavailable(error.to_string()))?;
+    let channel = raw::with_files(cluster, certificate, key, &cluster.node(to).peer());
+    let status = cluster.status(to).await.map_err(|error| tonic::Status::unavailable(error.to_string()))?;
     let header = peer::PeerHeader {
         cluster_id: status.cluster_id,
         incarnation: status.incarnation,
@@ -324,12 +330,12 @@ pub(crate) async fn hello_as(
 }
 
 /// Asserts that every remaining node refuses the removed one, even a node that started later and never saw it as a member.
-async fn is_refused(network: &Network, from: &str, by: &[&str]) {
-    let (node, directory) = (network.node(from), network.node(from).tls_dir());
+async fn is_refused(cluster: &TestCluster, from: &str, by: &[&str]) {
+    let (node, directory) = (cluster.node(from), cluster.node(from).tls_dir());
     let (certificate, key) = (directory.join("node.crt"), directory.join("node.key"));
     for to in by {
         until(&format!("{to} to refuse {from}"), || async {
-            match hello_as(network, node.id(), &certificate, &key, to).await {
+            match hello_as(cluster, node.id(), &certificate, &key, to).await {
                 Err(status) if status.code() == tonic::Code::PermissionDenied => Ok(()),
                 other => Err(other),
             }
@@ -338,26 +344,26 @@ async fn is_refused(network: &Network, from: &str, by: &[&str]) {
     }
 }
 
-pub(crate) async fn who_was_removed_gets_nowhere(world: &mut World) {
-    let network = &mut world.network;
-    network.kill("cofre").await;
-    network.run_node("cofre").await;
+pub(crate) async fn removed_node_is_refused_by_all_members(world: &mut World) {
+    let cluster = &mut world.cluster;
+    cluster.kill("cofre").await;
+    cluster.run_node("cofre").await;
     for from in ["moema", "jardim-sul"] {
-        is_refused(network, from, &THREE).await;
+        is_refused(cluster, from, &THREE).await;
     }
-    refused(network, &THREE, 1722, &changes(&[("moema", Standing::Voter)])).await;
+    refused(cluster, &THREE, 1722, &changes(&[("moema", Standing::Voter)])).await;
 }
 
 /// Runs the manual's commands under load, each until it has its expected result. Returns when the new server was started.
 pub(crate) async fn a_script_with_tokens_replaces_a_unit_that_burned(world: &mut World, load: &Load) -> Instant {
-    world.network.kill("jardins").await;
-    fs::remove_dir_all(world.network.node("jardins").data_dir()).unwrap();
-    world.network.prepare(NodeSpec::unit("jardins2"));
-    let mut desk = Desk::new(world);
+    world.cluster.kill("jardins").await;
+    fs::remove_dir_all(world.cluster.node("jardins").data_dir()).unwrap();
+    world.cluster.prepare(NodeSpec::unit("jardins2"));
+    let mut terminal = OperatorTerminal::new(world);
     for name in ["centro", "cofre", "jardins2"] {
-        desk.place(world, name);
+        terminal.place(world, name);
     }
-    let called_at = fs::read_to_string(world.network.node("centro").config()).unwrap();
+    let called_at = fs::read_to_string(world.cluster.node("centro").config()).unwrap();
     let called_at = called_at.split("peer_address = \"").nth(1).unwrap().split('"').next().unwrap().to_owned();
     let written = commands(RUNBOOK);
     assert!(written.len() >= 10, "{written:?}");
@@ -369,33 +375,33 @@ pub(crate) async fn a_script_with_tokens_replaces_a_unit_that_burned(world: &mut
         let command =
             command.replace("--node 4", &format!("--node {number}")).replace("node-4", &format!("node-{number}"));
         if command == "plantaod run --config jardins2/plantaod.toml" {
-            world.network.joined("jardins2", number.parse().unwrap());
+            world.cluster.record_joined("jardins2", number.parse().unwrap());
             started = Instant::now();
-            world.network.run_node("jardins2").await;
-            voters(&world.network, &now, &now).await;
-            told("the new machine has caught up and votes, the old one is removed", started);
-            load.rest(true);
+            world.cluster.run_node("jardins2").await;
+            voters(&world.cluster, &now, &now).await;
+            print_duration("the new machine has caught up and votes, the old one is removed", started);
+            load.set_paused(true);
             continue;
         }
-        let output = desk.asks_until_done(world, &command).await;
-        let said = text(&output);
-        assert!(output.status.success(), "{command}: {said}");
+        let output = terminal.run_with_retries(world, &command).await;
+        let expected_text = text(&output);
+        assert!(output.status.success(), "{command}: {expected_text}");
         if command.starts_with("plantaod join") {
-            number = said.split("node ").nth(1).unwrap().split(' ').next().unwrap().to_owned();
-            assert!(said.contains(&format!("node {number} (jardins2)")), "{said}");
+            number = expected_text.split("node ").nth(1).unwrap().split(' ').next().unwrap().to_owned();
+            assert!(expected_text.contains(&format!("node {number} (jardins2)")), "{expected_text}");
         }
     }
-    load.rest(false);
-    let members = voters(&world.network, &now, &now).await;
+    load.set_paused(false);
+    let members = voters(&world.cluster, &now, &now).await;
     let (old, new) = (named(&members, "jardins"), named(&members, "jardins2"));
     assert_eq!((old.standing(), old.member, new.replaces_node_id), (Standing::Removed, false, old.node_id));
-    is_refused(&world.network, "jardins", &now).await;
+    is_refused(&world.cluster, "jardins", &now).await;
     started
 }
 
 /// Prints a duration for `--nocapture`. Machines differ, so nothing is asserted about it.
 #[allow(clippy::print_stderr, reason = "a figure, not a promise")]
-fn told(what: &str, since: Instant) {
+fn print_duration(what: &str, since: Instant) {
     eprintln!("burned unit: {what}: {:.1} s after it was started", since.elapsed().as_secs_f64());
 }
 
@@ -406,39 +412,39 @@ pub(crate) async fn nothing_was_lost(world: &World, load: Load, images: &[(Id, B
     let (stage, ledger) = load.stop().await.unwrap();
     assert_eq!(ledger.failed, 0, "{:?}", ledger.first_failure);
     for name in ["centro", "jardins2"] {
-        let one = world.through(name);
-        let report = look_for(&one, &stage, &ledger).await.unwrap();
-        assert!(report.holds(), "{name}: {report:?}");
+        let one = world.client_of(name);
+        let report = check_acknowledged(&one, &stage, &ledger).await.unwrap();
+        assert!(report.passed(), "{name}: {report:?}");
     }
-    let overlaps = overlaps(&world.through("jardins2")).await.unwrap();
-    assert!(overlaps.holds(), "{overlaps:?}");
-    world.network.digests_agree().await;
+    let overlaps = find_overlaps(&world.client_of("jardins2")).await.unwrap();
+    assert!(overlaps.passed(), "{overlaps:?}");
+    world.cluster.digests_agree().await;
     until("the directories of those that are left to count, and no other", || async {
-        let status = world.network.status("centro").await.map_err(|error| error.to_string())?;
+        let status = world.cluster.status("centro").await.map_err(|error| error.to_string())?;
         let nodes = status.images.map_or(Vec::new(), |images| images.nodes);
         let whole = nodes.len() == 3 && nodes.iter().all(|node| node.backlog_chunks == 0 && node.expected_chunks >= 4);
         if whole { Ok(()) } else { Err(format!("{nodes:?}")) }
     })
     .await;
-    told("every image has all its copies, so redundancy is full at the latest", started);
+    print_duration("every image has all its copies, so redundancy is full at the latest", started);
     for (id, bytes) in images {
-        let now = shown(&world.through("centro"), *id).await;
+        let now = get_image(&world.client_of("centro"), *id).await;
         assert_eq!((now.copies, now.off_site), (3, true));
-        reads_back(world, *id, bytes, &["jardins2"]).await;
+        assert_reads_back(world, *id, bytes, &["jardins2"]).await;
     }
 }
 
 /// The node posts its farewell key about a second after it has caught up, so this removal usually comes first.
 pub(crate) async fn a_node_that_is_removed_right_after_joining_stops(world: &mut World) {
-    let network = &mut world.network;
-    network.add(NodeSpec { voter: false, ..NodeSpec::unit("lapa") }).await;
-    let node_id = network.status("lapa").await.unwrap().node_id;
+    let cluster = &mut world.cluster;
+    cluster.add(NodeSpec { voter: false, ..NodeSpec::unit("lapa") }).await;
+    let node_id = cluster.status("lapa").await.unwrap().node_id;
     let changes = vec![MemberChange { node_id, to: Standing::Removed.into() }];
     let request = ChangeMembersRequest { changes, reason: "engano".into(), accept_loss: true, ..Default::default() };
-    decide(network, &THREE, &request).await;
-    let mark = network.node("lapa").data_dir().join("removed");
+    decide(cluster, &THREE, &request).await;
+    let mark = cluster.node("lapa").data_dir().join("removed");
     until("the removed node to stop", || async {
-        if mark.exists() && network.status("lapa").await.is_err() { Ok(()) } else { Err(network.log("lapa")) }
+        if mark.exists() && cluster.status("lapa").await.is_err() { Ok(()) } else { Err(cluster.log("lapa")) }
     })
     .await;
 }

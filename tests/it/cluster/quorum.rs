@@ -1,10 +1,10 @@
 //! A majority is permanently lost. Runs the runbook's commands on real processes, and checks what happens to the old members.
 
-use crate::support::world::{DAY, MINUTE, NOON, PROGRAM, SOFTWARE, TOOL, World, appointments, booking};
-use plantao_node_local::local_network::NodeSpec;
+use crate::support::world::{CLI, DAY, MINUTE, NOON, PROGRAM, SOFTWARE, World, appointments, booking};
+use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::admin::v1::NodeRole;
 use plantao_proto::public::v1 as wire;
-use plantao_tests::network::{CLUSTER, text};
+use plantao_tests::cluster::{CLUSTER, text};
 use plantao_tests::wait::until;
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -15,7 +15,7 @@ use std::time::SystemTime;
 const RUNBOOK: &str = include_str!("../scripts/recover-quorum.md");
 const START: i64 = NOON + 200 * DAY;
 /// The writes that only the lost units had acknowledged, and those that every node had.
-pub(crate) struct Lost {
+pub(crate) struct LostWrites {
     kept: Vec<Vec<u8>>,
     lost: Vec<Vec<u8>>,
     /// The last index that the survivor has.
@@ -58,26 +58,26 @@ fn commands_are_read_from_a_page() {
 }
 
 /// An operator's working directory as the manual assumes it, with both programs under their installed names.
-pub(crate) struct Desk {
+pub(crate) struct OperatorTerminal {
     pub(crate) directory: PathBuf,
     endpoints: String,
 }
 
-impl Desk {
+impl OperatorTerminal {
     pub(crate) fn new(world: &World) -> Self {
-        let directory = world.network.directory().join("desk");
+        let directory = world.cluster.directory().join("desk");
         let programs = directory.join("bin");
         fs::create_dir_all(&programs).unwrap();
         symlink(PROGRAM, programs.join("plantaod")).unwrap();
-        symlink(TOOL, programs.join("plantao")).unwrap();
-        symlink(world.network.recovery(), directory.join("papel.txt")).unwrap();
-        symlink(world.network.directory().join("network/authority"), directory.join("autoridade")).unwrap();
+        symlink(CLI, programs.join("plantao")).unwrap();
+        symlink(world.cluster.recovery(), directory.join("papel.txt")).unwrap();
+        symlink(world.cluster.directory().join("network/authority"), directory.join("autoridade")).unwrap();
         Self { directory, endpoints: String::new() }
     }
 
     /// Puts the node's files where the manual expects them.
     pub(crate) fn place(&mut self, world: &World, name: &str) {
-        let node = world.network.node(name);
+        let node = world.cluster.node(name);
         symlink(node.config(), node.directory().join("plantaod.toml")).unwrap();
         symlink(node.directory(), self.directory.join(name)).unwrap();
         if !self.endpoints.is_empty() {
@@ -91,7 +91,7 @@ impl Desk {
     }
 
     pub(crate) fn shell(&self, world: &World, command: &str) -> Command {
-        let (certificate, key) = world.network.credentials("rede/operator/plantao");
+        let (certificate, key) = world.cluster.credentials("rede/operator/plantao");
         let path = format!("{}:/usr/bin:/bin", self.directory.join("bin").display());
         let mut shell = Command::new("/bin/sh");
         shell.env_clear().env("PATH", path).args(["-c", command]).current_dir(&self.directory);
@@ -101,14 +101,14 @@ impl Desk {
         if command.starts_with("plantao ") {
             shell.env("PLANTAO_CLUSTER", CLUSTER).env("PLANTAO_ADMIN_ENDPOINTS", &self.endpoints);
             shell.env("PLANTAO_ENDPOINTS", &self.endpoints);
-            shell.env("PLANTAO_CA", world.network.roots()).env("PLANTAO_CERT", certificate).env("PLANTAO_KEY", key);
+            shell.env("PLANTAO_CA", world.cluster.roots()).env("PLANTAO_CERT", certificate).env("PLANTAO_KEY", key);
         }
         shell
     }
 
     /// Runs a command from the manual. One that queries the cluster is retried, because the leader may be changing. Any other
     /// command runs once, whatever its result.
-    pub(crate) async fn asks_until_done(&self, world: &World, command: &str) -> Output {
+    pub(crate) async fn run_with_retries(&self, world: &World, command: &str) -> Output {
         let asks = command.starts_with("plantao ") && !command.contains(" pki ");
         let done = || async {
             let output = self.run(world, command);
@@ -121,26 +121,26 @@ impl Desk {
 async fn book(world: &World, node: &str, nth: i64) -> Vec<u8> {
     let request = booking(world.patients[0], world.centro.slot(0, START + nth * 60 * MINUTE, 30));
     let id = request.appointment_id.to_vec();
-    world.through(node).book(request).await.unwrap_or_else(|error| panic!("through {node}: {error}"));
+    world.client_of(node).book(request).await.unwrap_or_else(|error| panic!("through {node}: {error}"));
     id
 }
 
 async fn booked(world: &World, node: &str) -> Vec<Vec<u8>> {
-    let all = appointments(&world.through(node), world.centro.unit).await;
+    let all = appointments(&world.client_of(node), world.centro.unit).await;
     all.into_iter().map(|one| one.id.to_vec()).collect()
 }
 
-pub(crate) async fn two_units_burn_with_what_only_they_had(world: &mut World) -> Lost {
+pub(crate) async fn lose_two_units_with_unreplicated_writes(world: &mut World) -> LostWrites {
     let mut kept = Vec::new();
     for nth in 0..12 {
         kept.push(book(world, if nth % 2 == 0 { "centro" } else { "jardins" }, nth).await);
     }
-    let everybody = world.network.digests_agree().await.applied_index;
+    let everybody = world.cluster.digests_agree().await.applied_index;
     // The off-site node's internet link is down. The units continue, and acknowledge writes.
-    world.network.links().cut("cofre", "centro");
-    world.network.links().cut("cofre", "jardins");
+    world.cluster.links().cut("cofre", "centro");
+    world.cluster.links().cut("cofre", "jardins");
     until("a unit to lead", || async {
-        let status = world.network.status("centro").await.map_err(|error| error.to_string())?;
+        let status = world.cluster.status("centro").await.map_err(|error| error.to_string())?;
         if [1, 2].contains(&status.leader_id) { Ok(()) } else { Err(format!("{} leads", status.leader_id)) }
     })
     .await;
@@ -149,22 +149,22 @@ pub(crate) async fn two_units_burn_with_what_only_they_had(world: &mut World) ->
     for nth in 12..16 {
         lost.push(book(world, "jardins", nth).await);
     }
-    let last = world.network.status("cofre").await.unwrap().last_log_index;
-    let jardins = world.network.status("jardins").await.unwrap().last_log_index;
+    let last = world.cluster.status("cofre").await.unwrap().last_log_index;
+    let jardins = world.cluster.status("jardins").await.unwrap().last_log_index;
     assert!(everybody <= last && last + 4 <= jardins, "{everybody}, {last}, {jardins}");
-    world.network.kill_all().await;
-    world.network.links().mend();
-    Lost { kept, lost, last, since }
+    world.cluster.kill_all().await;
+    world.cluster.links().restore_all();
+    LostWrites { kept, lost, last, since }
 }
 
-pub(crate) async fn a_script_with_tokens_brings_the_network_back(world: &mut World, lost: &Lost) {
-    let mut desk = Desk::new(world);
-    desk.place(world, "cofre");
+pub(crate) async fn runbook_recovers_the_quorum(world: &mut World, lost: &LostWrites) {
+    let mut terminal = OperatorTerminal::new(world);
+    terminal.place(world, "cofre");
     for name in ["centro2", "jardins2"] {
-        world.network.prepare(NodeSpec::unit(name));
-        desk.place(world, name);
+        world.cluster.prepare(NodeSpec::unit(name));
+        terminal.place(world, name);
     }
-    let called_at = fs::read_to_string(world.network.node("cofre").config()).unwrap();
+    let called_at = fs::read_to_string(world.cluster.node("cofre").config()).unwrap();
     let called_at = called_at.split("peer_address = \"").nth(1).unwrap().split('"').next().unwrap().to_owned();
     let written = commands(RUNBOOK);
     assert!(written.len() > 20, "{written:?}");
@@ -179,25 +179,25 @@ pub(crate) async fn a_script_with_tokens_brings_the_network_back(world: &mut Wor
         if let Some((issue, id)) = command.rsplit_once(" --node ") {
             let name = issue.rsplit_once("--out ").unwrap().1.strip_suffix("/tls").unwrap();
             assert!(joined.starts_with(&format!("node {id} ({name})")), "{command}: {joined}");
-            world.network.joined(name, id.parse().unwrap());
+            world.cluster.record_joined(name, id.parse().unwrap());
         }
-        let output = desk.asks_until_done(world, &command).await;
-        let said = text(&output);
+        let output = terminal.run_with_retries(world, &command).await;
+        let expected_text = text(&output);
         if command.contains("quorum recover") && !command.contains("--confirm") {
-            assert_eq!(output.status.code(), Some(2), "{command}: {said}");
-            assert!(said.contains(&format!("--confirm {CLUSTER}")), "{said}");
-            refusals_change_nothing(world, &desk);
+            assert_eq!(output.status.code(), Some(2), "{command}: {expected_text}");
+            assert!(expected_text.contains(&format!("--confirm {CLUSTER}")), "{expected_text}");
+            refusals_change_nothing(world, &terminal);
             continue;
         }
-        assert!(output.status.success(), "{command}: {said}");
+        assert!(output.status.success(), "{command}: {expected_text}");
         if command == "plantao history" {
-            assert!(said.contains("maioria perdida") && said.contains("após "), "{said}");
+            assert!(expected_text.contains("maioria perdida") && expected_text.contains("após "), "{expected_text}");
         }
         if command.starts_with("plantaod join") {
-            joined = said;
+            joined = expected_text;
         }
         if command.contains("quorum show") && command.ends_with("cofre.json") {
-            the_bound_is_true(&desk, lost);
+            reported_loss_bound_is_correct(&terminal, lost);
         }
     }
     everything_up_to_the_bound_is_there(world, lost).await;
@@ -205,17 +205,17 @@ pub(crate) async fn a_script_with_tokens_brings_the_network_back(world: &mut Wor
 
 /// Starts a node. For a new node, waits until it is a voter and can decrypt content.
 async fn start(world: &mut World, name: &str) {
-    world.network.run_node(name).await;
+    world.cluster.run_node(name).await;
     let voters = match name {
         "cofre" => 1,
         "centro2" => 2,
         _ => 3,
     };
-    let network = &world.network;
+    let cluster = &world.cluster;
     until("the new membership", || async {
-        let cofre = network.status("cofre").await.map_err(|error| error.to_string())?;
+        let cofre = cluster.status("cofre").await.map_err(|error| error.to_string())?;
         let count = cofre.members.iter().filter(|member| member.role() != NodeRole::Learner).count();
-        let own = network.status(name).await.map_err(|error| error.to_string())?;
+        let own = cluster.status(name).await.map_err(|error| error.to_string())?;
         let caught_up = own.leader_id != 0 && own.applied_index >= cofre.committed_index;
         if count == voters && caught_up && (own.unsealed || name == "cofre") {
             Ok(())
@@ -226,28 +226,28 @@ async fn start(world: &mut World, name: &str) {
     .await;
 }
 
-fn refusals_change_nothing(world: &World, desk: &Desk) {
+fn refusals_change_nothing(world: &World, terminal: &OperatorTerminal) {
     let recover = "plantaod quorum recover --config cofre/plantaod.toml";
     for (rest, code) in [
         ("--keep cofre --confirm outra-rede --reason x".to_owned(), "PLT-3203"),
         (format!("--keep cofre,centro --confirm {CLUSTER} --reason x"), "PLT-3204"),
         (format!("--keep jardins --confirm {CLUSTER} --reason x"), "PLT-3205"),
     ] {
-        let output = desk.run(world, &format!("{recover} {rest}"));
+        let output = terminal.run(world, &format!("{recover} {rest}"));
         assert_eq!(output.status.code(), Some(1), "{rest}");
         assert!(text(&output).contains(code), "{rest}: {}", text(&output));
     }
-    let output = desk.run(world, &format!("{recover} --keep cofre --confirm {CLUSTER} --reason ' '"));
+    let output = terminal.run(world, &format!("{recover} --keep cofre --confirm {CLUSTER} --reason ' '"));
     assert_eq!(output.status.code(), Some(1), "a recovery needs a reason");
-    let shown = desk.run(world, "plantaod quorum show --config cofre/plantaod.toml -o json");
+    let shown = terminal.run(world, "plantaod quorum show --config cofre/plantaod.toml -o json");
     let shown: serde_json::Value = serde_json::from_slice(&shown.stdout).unwrap();
     assert_eq!((&shown["incarnation"], &shown["recovery_begun"]), (&1.into(), &false.into()), "{shown}");
 }
 
 /// The report names the last index that the survivor had, and a time that no lost write came before.
-fn the_bound_is_true(desk: &Desk, lost: &Lost) {
+fn reported_loss_bound_is_correct(terminal: &OperatorTerminal, lost: &LostWrites) {
     let report: serde_json::Value =
-        serde_json::from_slice(&fs::read(desk.directory.join("cofre.json")).unwrap()).unwrap();
+        serde_json::from_slice(&fs::read(terminal.directory.join("cofre.json")).unwrap()).unwrap();
     let last = report["last"]["index"].as_u64().unwrap();
     assert_eq!(last, lost.last);
     assert_eq!((&report["keep"], &report["voter"]), (&"cofre".into(), &true.into()), "{report}");
@@ -256,23 +256,23 @@ fn the_bound_is_true(desk: &Desk, lost: &Lost) {
     assert!(SystemTime::try_from(written_at).unwrap() <= lost.since, "{report}");
 }
 
-async fn everything_up_to_the_bound_is_there(world: &World, lost: &Lost) {
+async fn everything_up_to_the_bound_is_there(world: &World, lost: &LostWrites) {
     for node in ["centro2", "jardins2"] {
         let there = booked(world, node).await;
         assert!(lost.kept.iter().all(|id| there.contains(id)), "{node} lacks what the survivor had");
         assert!(!lost.lost.iter().any(|id| there.contains(id)), "{node} has what nobody could give it");
         // Names are encrypted, so this shows that the new units got their keys from the recovery key.
-        let patients = world.through(node).list_patients(wire::ListPatientsRequest { read: None, page: None }).await;
+        let patients = world.client_of(node).list_patients(wire::ListPatientsRequest { read: None, page: None }).await;
         assert_eq!(patients.unwrap().patients.len(), 3, "{node}");
     }
     // The old nodes' rows still exist, but those nodes do not become members again.
-    let members = world.network.status("cofre").await.unwrap().members;
+    let members = world.cluster.status("cofre").await.unwrap().members;
     assert_eq!(members.iter().map(|member| member.node_id).collect::<Vec<_>>(), [3, 4, 5]);
     // The slots of the lost bookings are free again, through any unit.
     for (nth, node) in (12..16).zip(["centro2", "jardins2"].into_iter().cycle()) {
         book(world, node, nth).await;
     }
-    let auditor = world.network.client("rede/auditor/auditoria", &["centro2"]);
+    let auditor = world.cluster.client("rede/auditor/auditoria", &["centro2"]);
     let mut from_sequence = 0;
     let recovered = loop {
         let request = wire::ListEntriesRequest { from_sequence, page_size: 500, ..Default::default() };
@@ -285,62 +285,65 @@ async fn everything_up_to_the_bound_is_there(world: &World, lost: &Lost) {
         from_sequence = page.next_sequence;
     };
     assert_eq!(recovered.refusal, 0);
-    let trail = auditor.verify_trail(wire::VerifyTrailRequest { read: None }).await.unwrap();
-    assert!(trail.whole, "{trail:?}");
+    let audit_trail = auditor.verify_trail(wire::VerifyTrailRequest { read: None }).await.unwrap();
+    assert!(audit_trail.whole, "{audit_trail:?}");
 }
 
 /// The old members restart where they reach only each other, and elect a leader. Then their link to the new cluster is restored.
-pub(crate) async fn members_of_the_past_are_refused_and_stop(world: &mut World) {
+pub(crate) async fn members_of_the_old_incarnation_are_refused_and_stop(world: &mut World) {
     let old = ["centro", "jardins"];
-    let network = &mut world.network;
+    let cluster = &mut world.cluster;
     for name in old {
         for other in ["cofre", "centro2", "jardins2"] {
-            network.links().cut(name, other);
+            cluster.links().cut(name, other);
         }
     }
     for name in old {
-        network.run_node(name).await;
+        cluster.run_node(name).await;
     }
     until("the old members to elect one of them", || async {
-        let status = network.status("centro").await.map_err(|error| error.to_string())?;
+        let status = cluster.status("centro").await.map_err(|error| error.to_string())?;
         if [1, 2].contains(&status.leader_id) { Ok(()) } else { Err(format!("{} leads", status.leader_id)) }
     })
     .await;
-    network.links().mend();
+    cluster.links().restore_all();
     until("the members of the past to stop", || {
-        let running = old.into_iter().find(|name| !network.fell(name) && network.node(name).pid().is_some());
+        let running = old.into_iter().find(|name| !cluster.has_crashed(name) && cluster.node(name).pid().is_some());
         async move { running.map_or(Ok(()), Err) }
     })
     .await;
     for name in old {
-        let log = network.log(name);
+        let log = cluster.log(name);
         assert!(log.contains("incarnation 2") && log.contains("PLT-3201"), "{name} does not say why: {log}");
     }
     until("the survivor to tell of them", || async {
-        let log = network.log("cofre");
+        let log = cluster.log("cofre");
         if log.contains("a node of an older incarnation calls") { Ok(()) } else { Err("it is silent") }
     })
     .await;
     for name in old {
-        let output = network.run("run", network.node(name), &[]);
-        let said = text(&output);
-        assert!(!output.status.success() && said.contains("PLT-3201") && said.contains("plantaod join"), "{said}");
-        let config = network.node(name).config().to_str().unwrap();
-        let output = network.daemon(&["quorum", "recover", "--config", config, "--keep", name]);
+        let output = cluster.run("run", cluster.node(name), &[]);
+        let expected_text = text(&output);
+        assert!(
+            !output.status.success() && expected_text.contains("PLT-3201") && expected_text.contains("plantaod join"),
+            "{expected_text}"
+        );
+        let config = cluster.node(name).config().to_str().unwrap();
+        let output = cluster.daemon(&["quorum", "recover", "--config", config, "--keep", name]);
         assert!(!output.status.success() && text(&output).contains("PLT-3201"), "{}", text(&output));
     }
     // A node whose directory lacks the `superseded` mark, as after a restore from a copy, learns of the recovery before it votes.
-    fs::remove_file(network.node("jardins").data_dir().join("superseded")).unwrap();
+    fs::remove_file(cluster.node("jardins").data_dir().join("superseded")).unwrap();
     // After a crash the rows may lack a member that the log has.
     for rows in ["state", "snapshots"] {
-        fs::remove_dir_all(network.node("jardins").data_dir().join(rows)).unwrap();
-        fs::create_dir(network.node("jardins").data_dir().join(rows)).unwrap();
+        fs::remove_dir_all(cluster.node("jardins").data_dir().join(rows)).unwrap();
+        fs::create_dir(cluster.node("jardins").data_dir().join(rows)).unwrap();
     }
-    let output = network.run("run", network.node("jardins"), &[]);
+    let output = cluster.run("run", cluster.node("jardins"), &[]);
     assert!(!output.status.success() && text(&output).contains("PLT-3201"), "{}", text(&output));
     assert!(!text(&output).contains("ready node"), "it served before it asked: {}", text(&output));
-    assert!(network.node("jardins").data_dir().join("superseded").exists());
-    let there = network.client(SOFTWARE, &["centro2"]);
+    assert!(cluster.node("jardins").data_dir().join("superseded").exists());
+    let there = cluster.client(SOFTWARE, &["centro2"]);
     assert!(
         !there.list_patients(wire::ListPatientsRequest { read: None, page: None }).await.unwrap().patients.is_empty()
     );

@@ -1,14 +1,14 @@
 //! A rolling upgrade from the real `plantaod` of 0.4.0, under load and with faults. `.ci/run upgrade` builds that program and
 //! names it in `PLANTAO_RELEASED_PROGRAM`. `upgrade.rs` checks the refusals of an upgrade, with today's program alone.
 
-use crate::cluster::members::tool;
-use crate::cluster::upgrade::{THREE, a_load, levels, nothing_was_lost, restart};
+use crate::cluster::members::run_cli;
+use crate::cluster::upgrade::{THREE, levels, nothing_was_lost, restart, start_load};
 use crate::support::world::{PROGRAM, World, id};
-use plantao_domain::upgrade::{LEVEL_NEWEST, LEVEL_SERVED};
-use plantao_node_local::local_network::load::Load;
+use plantao_node_local::local_cluster::load::Load;
+use plantao_node_rules::ops::upgrade::{LEVEL_NEWEST, LEVEL_SERVED};
 use plantao_proto::admin::v1::TransferLeadershipRequest;
 use plantao_test_needs::skip;
-use plantao_tests::network::{CLUSTER, Network};
+use plantao_tests::cluster::{CLUSTER, TestCluster};
 use plantao_tests::wait::until;
 use rustix::process::{Pid, Signal, kill_process};
 use std::path::{Path, PathBuf};
@@ -18,9 +18,9 @@ use std::time::{Duration, Instant};
 const ELECTION_TIME_MIN: Duration = Duration::from_secs(2);
 
 /// A symlink to the old or the new `plantaod`, which a node runs from its next start on.
-struct Installed(PathBuf);
+struct ProgramSymlink(PathBuf);
 
-impl Installed {
+impl ProgramSymlink {
     fn set(&self, program: &Path) {
         let next = self.0.with_extension("next");
         std::os::unix::fs::symlink(program, &next).unwrap();
@@ -28,27 +28,27 @@ impl Installed {
     }
 
     /// Restarts one node with `program`, and checks that its process really is that program.
-    async fn restart(&self, network: &mut Network, name: &str, program: &Path) {
+    async fn restart(&self, cluster: &mut TestCluster, name: &str, program: &Path) {
         self.set(program);
-        restart(network, name).await;
-        assert_eq!(running(network, name), program.canonicalize().unwrap(), "{name}");
+        restart(cluster, name).await;
+        assert_eq!(running(cluster, name), program.canonicalize().unwrap(), "{name}");
     }
 }
 
-fn running(network: &Network, name: &str) -> PathBuf {
-    std::fs::read_link(format!("/proc/{}/exe", network.node(name).pid().unwrap())).unwrap()
+fn running(cluster: &TestCluster, name: &str) -> PathBuf {
+    std::fs::read_link(format!("/proc/{}/exe", cluster.node(name).pid().unwrap())).unwrap()
 }
 
 /// Moves leadership to a node, and waits for writes that it acknowledges as the leader.
-async fn write_under(leader: &str, network: &Network, load: &Load) {
+async fn write_under(leader: &str, cluster: &TestCluster, load: &Load) {
     until(&format!("{leader} to lead"), || async {
-        let now = network.leader().await;
+        let now = cluster.leader().await;
         if now == leader {
             return Ok(());
         }
-        let to_node_id = network.node(leader).id();
+        let to_node_id = cluster.node(leader).id();
         let request = TransferLeadershipRequest { to_node_id, reason: "teste".into(), ..Default::default() };
-        let (began, answer) = (Instant::now(), network.admin(&now).transfer_leadership(request).await);
+        let (began, answer) = (Instant::now(), cluster.admin(&now).transfer_leadership(request).await);
         assert!(answer.is_err() || began.elapsed() < ELECTION_TIME_MIN, "{now} to {leader} took {:?}", began.elapsed());
         Err(format!("{now} leads: {answer:?}"))
     })
@@ -57,26 +57,26 @@ async fn write_under(leader: &str, network: &Network, load: &Load) {
 }
 
 /// Each unit leads in turn. It is frozen, then killed and kept down until it needs a snapshot from the other unit.
-async fn each_unit_fails(world: &mut World, installed: &Installed, load: &Load) {
+async fn each_unit_fails(world: &mut World, installed: &ProgramSymlink, load: &Load) {
     for (unit, other) in [("centro", "jardins"), ("jardins", "centro")] {
-        let network = &mut world.network;
-        write_under(unit, network, load).await;
-        let pid = Pid::from_raw(network.node(unit).pid().unwrap().cast_signed()).unwrap();
+        let cluster = &mut world.cluster;
+        write_under(unit, cluster, load).await;
+        let pid = Pid::from_raw(cluster.node(unit).pid().unwrap().cast_signed()).unwrap();
         kill_process(pid, Signal::STOP).unwrap();
         load.acknowledged_after(Instant::now(), 10).await.unwrap();
         kill_process(pid, Signal::CONT).unwrap();
 
-        write_under(unit, network, load).await;
-        let away_since = network.status(unit).await.unwrap().applied_index;
-        installed.set(&running(network, unit));
-        network.kill(unit).await;
-        write_under(other, network, load).await;
+        write_under(unit, cluster, load).await;
+        let away_since = cluster.status(unit).await.unwrap().applied_index;
+        installed.set(&running(cluster, unit));
+        cluster.kill(unit).await;
+        write_under(other, cluster, load).await;
         let purged = until("the log to be purged past the killed unit", || async {
             for _ in 0..100 {
                 let record = world.record(id(), world.patients[0]);
-                world.through(other).add_record(record).await.map_err(|error| error.to_string())?;
+                world.client_of(other).add_record(record).await.map_err(|error| error.to_string())?;
             }
-            let purged = world.network.status(other).await.map_err(|error| error.to_string())?.purged_index;
+            let purged = world.cluster.status(other).await.map_err(|error| error.to_string())?.purged_index;
             if purged > away_since + 100 {
                 Ok(purged)
             } else {
@@ -84,9 +84,9 @@ async fn each_unit_fails(world: &mut World, installed: &Installed, load: &Load) 
             }
         })
         .await;
-        world.network.run_node(unit).await;
-        write_under(unit, &world.network, load).await;
-        let snapshot = world.network.status(unit).await.unwrap().snapshot_index;
+        world.cluster.run_node(unit).await;
+        write_under(unit, &world.cluster, load).await;
+        let snapshot = world.cluster.status(unit).await.unwrap().snapshot_index;
         assert!(snapshot >= purged, "no snapshot came to {unit}: {snapshot} < {purged}");
     }
 }
@@ -98,30 +98,30 @@ async fn nodes_of_the_last_release_work_beside_new_ones() {
         return skip("it needs the program that `.ci/run upgrade` builds");
     };
     let (directory, old, new) = (tempfile::tempdir().unwrap(), Path::new(&old), Path::new(PROGRAM));
-    let installed = Installed(directory.path().join("plantaod"));
+    let installed = ProgramSymlink(directory.path().join("plantaod"));
     installed.set(old);
     let mut world = World::start_program(installed.0.to_str().unwrap(), &["raft.snapshot_entries=100"]).await;
-    let load = a_load(&world).await;
+    let load = start_load(&world).await;
 
     // Two of three nodes are old, and then one.
     for name in ["jardins", "cofre"] {
-        installed.restart(&mut world.network, name, new).await;
+        installed.restart(&mut world.cluster, name, new).await;
         each_unit_fails(&mut world, &installed, &load).await;
     }
 
     // Before the upgrade is final, the old program opens what the new one wrote.
-    let network = &mut world.network;
-    installed.restart(network, "jardins", old).await;
-    installed.restart(network, "cofre", old).await;
-    write_under("jardins", network, &load).await;
+    let cluster = &mut world.cluster;
+    installed.restart(cluster, "jardins", old).await;
+    installed.restart(cluster, "cofre", old).await;
+    write_under("jardins", cluster, &load).await;
 
     for name in ["cofre", "jardins", "centro"] {
-        installed.restart(network, name, new).await;
+        installed.restart(cluster, name, new).await;
     }
-    write_under("centro", network, &load).await;
-    levels(network, &THREE, LEVEL_SERVED).await;
-    tool(network, &THREE, 0, "", &["upgrade", "finalize", "--reason", "todos na versão nova", "--confirm", CLUSTER])
+    write_under("centro", cluster, &load).await;
+    levels(cluster, &THREE, LEVEL_SERVED).await;
+    run_cli(cluster, &THREE, 0, "", &["upgrade", "finalize", "--reason", "todos na versão nova", "--confirm", CLUSTER])
         .await;
-    levels(network, &THREE, LEVEL_NEWEST).await;
+    levels(cluster, &THREE, LEVEL_NEWEST).await;
     nothing_was_lost(&world, load).await;
 }

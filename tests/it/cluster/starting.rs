@@ -1,15 +1,15 @@
 //! A node with many rows takes seconds to verify them after a start. Meanwhile it votes, forwards clients' requests to another
 //! node, and applies nothing. These tests have few rows, and a storage engine that blocks until the test releases it.
 
-use super::machine::lead_to;
+use super::server::move_leadership_to;
 use crate::support::world::{DAY, MINUTE, NOON, SOFTWARE, World, appointments, booking, id};
-use plantao_domain::view::Order;
-use plantao_domain::{PatientId, rows};
 use plantao_node_app::app::{App, Platform, Storage};
 use plantao_node_app::config::{Config, Sources, load};
-use plantao_node_raft::consensus::Role;
-use plantao_node_store::storage::state::engine::{Engine, EngineError, RawBatch, RawView, Visit};
-use plantao_node_store::storage::state::{OpenEngine, engines};
+use plantao_node_raft::consensus::RaftRole;
+use plantao_node_rules::base::view::Order;
+use plantao_node_rules::{PatientId, rows};
+use plantao_node_store::storage::state::engine::{Engine, EngineError, RawBatch, RawView, RowVisitor};
+use plantao_node_store::storage::state::{EngineOpener, default_engine_opener};
 use plantao_proto::public::v1 as wire;
 use plantao_tests::wait::{PATIENCE, until};
 use std::collections::BTreeMap;
@@ -25,26 +25,26 @@ use tokio::time::timeout;
 
 /// Controls the storage engines of one node.
 #[derive(Default)]
-struct Slow {
+struct EngineControl {
     /// Range reads block until this is true.
     released: Mutex<bool>,
     changed: Condvar,
     /// If set, an engine permanently loses the next row that a range read finds.
     loses_one: AtomicBool,
     /// If set, each read of a patient's row is slow.
-    dawdles: AtomicBool,
+    has_slow_reads: AtomicBool,
     written: AtomicUsize,
     opened: AtomicUsize,
 }
 
-impl Slow {
+impl EngineControl {
     fn release(&self) {
         *self.released.lock().unwrap() = true;
         self.changed.notify_all();
     }
 
-    fn engines(self: &Arc<Self>) -> OpenEngine {
-        let (slow, open) = (Arc::clone(self), engines());
+    fn engines(self: &Arc<Self>) -> EngineOpener {
+        let (slow, open) = (Arc::clone(self), default_engine_opener());
         Arc::new(move |kind, directory| {
             slow.opened.fetch_add(1, Ordering::SeqCst);
             let engine = SlowEngine { engine: open(kind, directory)?, slow: Arc::clone(&slow), lost: OnceLock::new() };
@@ -54,17 +54,17 @@ impl Slow {
 }
 
 /// Releases the engines when dropped, so that a failed test leaves no thread blocked.
-struct Held(Arc<Slow>);
+struct ReleaseOnDrop(Arc<EngineControl>);
 
-impl Deref for Held {
-    type Target = Slow;
+impl Deref for ReleaseOnDrop {
+    type Target = EngineControl;
 
-    fn deref(&self) -> &Slow {
+    fn deref(&self) -> &EngineControl {
         &self.0
     }
 }
 
-impl Drop for Held {
+impl Drop for ReleaseOnDrop {
     fn drop(&mut self) {
         self.release();
     }
@@ -72,7 +72,7 @@ impl Drop for Held {
 
 struct SlowEngine {
     engine: Box<dyn Engine>,
-    slow: Arc<Slow>,
+    slow: Arc<EngineControl>,
     /// The key of the row that this engine's range reads omit.
     lost: OnceLock<Vec<u8>>,
 }
@@ -80,13 +80,13 @@ struct SlowEngine {
 impl RawView for SlowEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
         let patient = rows::patient_key(PatientId::from_bytes([0; 16]));
-        if self.slow.dawdles.load(Ordering::SeqCst) && key.first() == patient.first() {
+        if self.slow.has_slow_reads.load(Ordering::SeqCst) && key.first() == patient.first() {
             std::thread::sleep(Duration::from_millis(500));
         }
         self.engine.get(key)
     }
 
-    fn range(&self, from: &[u8], to: &[u8], order: Order, visit: Visit<'_>) -> Result<(), EngineError> {
+    fn range(&self, from: &[u8], to: &[u8], order: Order, visit: RowVisitor<'_>) -> Result<(), EngineError> {
         let released = self.slow.released.lock().unwrap();
         drop(self.slow.changed.wait_while(released, |released| !*released).unwrap());
         self.engine.range(from, to, order, &mut |key, value| {
@@ -121,16 +121,16 @@ fn config(file: &Path) -> Config {
 }
 
 /// Starts a stopped node in this process, on blocked engines.
-fn start(world: &World, node: &str) -> (Held, JoinHandle<App>) {
-    let slow = Arc::new(Slow::default());
+fn start(world: &World, node: &str) -> (ReleaseOnDrop, JoinHandle<App>) {
+    let slow = Arc::new(EngineControl::default());
     let platform = Platform { storage: Storage::Engines(slow.engines()), ..Platform::default() };
-    let config = config(world.network.node(node).config());
-    world.network.links().is(node, std::process::id());
+    let config = config(world.cluster.node(node).config());
+    world.cluster.links().set_process(node, std::process::id());
     let name = node.to_owned();
     let starting = tokio::spawn(async move {
         App::start(&config, &platform).await.unwrap_or_else(|error| panic!("{name} does not start: {error:#}"))
     });
-    (Held(slow), starting)
+    (ReleaseOnDrop(slow), starting)
 }
 
 async fn started(starting: JoinHandle<App>) -> App {
@@ -142,9 +142,9 @@ const SERVING: [u8; 2] = [8, 1];
 const NOT_SERVING: [u8; 2] = [8, 2];
 
 async fn health(world: &World, node: &str) -> Vec<u8> {
-    let (certificate, key) = world.network.credentials(SOFTWARE);
+    let (certificate, key) = world.cluster.credentials(SOFTWARE);
     let channel =
-        crate::support::raw::with_files(&world.network, &certificate, &key, &world.network.node(node).public());
+        crate::support::raw::with_files(&world.cluster, &certificate, &key, &world.cluster.node(node).public());
     crate::support::raw::call(channel, "/grpc.health.v1.Health/Check", Vec::new().into()).await.unwrap().to_vec()
 }
 
@@ -152,7 +152,7 @@ async fn health(world: &World, node: &str) -> Vec<u8> {
 async fn a_booking_goes_through(world: &World, node: &str, minute: i64) {
     let request = booking(world.patients[0], world.centro.slot(0, NOON + 90 * DAY + minute * MINUTE, 10));
     let appointment = request.appointment_id.clone();
-    let software = world.through(node);
+    let software = world.client_of(node);
     until(&format!("a booking through {node}"), || software.book(request.clone())).await;
     let there = appointments(&software, world.centro.unit).await;
     assert!(there.iter().any(|one| one.id == appointment), "{node} does not show it");
@@ -161,27 +161,27 @@ async fn a_booking_goes_through(world: &World, node: &str, minute: i64) {
 /// More commits than openraft can queue for a node that applies nothing: after 1,024 of them it stops responding.
 const STEPS: usize = 1_100;
 
-pub(crate) async fn a_program_that_knows_a_starting_node_alone_goes_on_working(world: &mut World) {
+pub(crate) async fn starting_node_forwards_client_requests(world: &mut World) {
     // Stop gracefully, so that the rows record their applied index.
-    world.network.stop("centro").await;
+    world.cluster.stop("centro").await;
     a_booking_goes_through(world, "jardins", 0).await;
     let (slow, starting) = start(world, "centro");
     a_booking_goes_through(world, "centro", 20).await;
     // Records work too, which needs the calling program's own rights to be forwarded.
     let record = world.record(id(), world.patients[1]);
-    world.through("centro").add_record(record.clone()).await.unwrap();
+    world.client_of("centro").add_record(record.clone()).await.unwrap();
     let request = wire::GetRecordRequest { read: None, record_id: record.record_id.clone(), version: 0 };
-    let read = world.through("centro").get_record(request).await.unwrap();
+    let read = world.client_of("centro").get_record(request).await.unwrap();
     assert_eq!(read.document, record.document);
     // The node reports that it is not ready yet.
     assert_eq!(health(world, "centro").await, NOT_SERVING);
-    let refusal = world.network.admin("centro").get_status().await.unwrap_err();
+    let refusal = world.cluster.admin("centro").get_status().await.unwrap_err();
     assert_eq!(refusal.code(), Some(2106));
     assert!(refusal.to_string().contains(" % done"), "{refusal}");
 
     // The starting node takes part in Raft: with the third node down, every write needs its acknowledgement.
-    world.network.kill("cofre").await;
-    let jardins = world.through("jardins");
+    world.cluster.kill("cofre").await;
+    let jardins = world.client_of("jardins");
     for _ in 0..STEPS {
         jardins.add_record(world.record(id(), world.patients[1])).await.unwrap();
     }
@@ -195,13 +195,13 @@ pub(crate) async fn a_program_that_knows_a_starting_node_alone_goes_on_working(w
     assert!(slow.written.load(Ordering::SeqCst) > 0, "it applies now");
     assert_eq!(health(world, "centro").await, SERVING);
     app.stop().await;
-    world.network.run_node("cofre").await;
-    world.network.run_node("centro").await;
-    world.network.digests_agree().await;
+    world.cluster.run_node("cofre").await;
+    world.cluster.run_node("centro").await;
+    world.cluster.digests_agree().await;
 }
 
 pub(crate) async fn rows_that_are_found_damaged_late_are_rebuilt(world: &mut World) {
-    world.network.stop("centro").await;
+    world.cluster.stop("centro").await;
     let (slow, starting) = start(world, "centro");
     a_booking_goes_through(world, "centro", 80).await;
     let before = slow.opened.load(Ordering::SeqCst);
@@ -211,13 +211,13 @@ pub(crate) async fn rows_that_are_found_damaged_late_are_rebuilt(world: &mut Wor
     assert_eq!(slow.opened.load(Ordering::SeqCst), before + 1, "made anew, once");
     a_booking_goes_through(world, "centro", 100).await;
     app.stop().await;
-    world.network.run_node("centro").await;
-    world.network.digests_agree().await;
+    world.cluster.run_node("centro").await;
+    world.cluster.digests_agree().await;
 }
 
 /// Slow reads of rows simulate a large number of patients.
 pub(crate) async fn a_node_that_still_indexes_sends_searches_on(world: &mut World) {
-    let jardins = world.through("jardins");
+    let jardins = world.client_of("jardins");
     for number in 0..200 {
         let demographics = wire::Demographics { name: format!("Zuleica Prado {number}"), ..Default::default() };
         let request = wire::RegisterPatientRequest {
@@ -228,18 +228,18 @@ pub(crate) async fn a_node_that_still_indexes_sends_searches_on(world: &mut Worl
         };
         jardins.register_patient(request).await.unwrap();
     }
-    world.network.digests_agree().await;
-    world.network.stop("centro").await;
+    world.cluster.digests_agree().await;
+    world.cluster.stop("centro").await;
     let (slow, starting) = start(world, "centro");
-    slow.dawdles.store(true, Ordering::SeqCst);
+    slow.has_slow_reads.store(true, Ordering::SeqCst);
     slow.release();
     let app = started(starting).await;
     let by = wire::find_patients_request::By::Name("zuleica 199".to_owned());
     let search = wire::FindPatientsRequest { read: None, by: Some(by) };
 
-    let both = world.network.client(SOFTWARE, &["centro", "jardins"]);
+    let both = world.cluster.client(SOFTWARE, &["centro", "jardins"]);
     assert_eq!(both.find_patients(search.clone()).await.unwrap().patients.len(), 1);
-    let centro = world.through("centro");
+    let centro = world.client_of("centro");
     until("a refusal that names the index", || async {
         match centro.find_patients(search.clone()).await {
             Err(error) if error.code() == Some(2107) => Ok(()),
@@ -247,32 +247,32 @@ pub(crate) async fn a_node_that_still_indexes_sends_searches_on(world: &mut Worl
         }
     })
     .await;
-    slow.dawdles.store(false, Ordering::SeqCst);
+    slow.has_slow_reads.store(false, Ordering::SeqCst);
     let found = until("the complete index", || centro.find_patients(search.clone())).await;
     assert_eq!(found.patients.len(), 1);
     app.stop().await;
-    world.network.run_node("centro").await;
+    world.cluster.run_node("centro").await;
 }
 
 pub(crate) async fn a_node_that_dies_while_it_verifies_starts_again(world: &mut World) {
-    world.network.stop("centro").await;
+    world.cluster.stop("centro").await;
     for minute in [120, 140] {
         let mut process = Command::new(std::env::current_exe().unwrap())
             .args(["cluster::starting::a_node_to_kill", "--exact", "--nocapture"])
-            .env(TO_KILL, world.network.node("centro").config())
+            .env(TO_KILL, world.cluster.node("centro").config())
             .stdout(Stdio::null())
             .kill_on_drop(true)
             .spawn()
             .unwrap();
-        world.network.links().is("centro", process.id().unwrap());
+        world.cluster.links().set_process("centro", process.id().unwrap());
         // With cofre down, the write needs the starting node, so its log gets entries that its state lacks.
-        world.network.kill("cofre").await;
+        world.cluster.kill("cofre").await;
         a_booking_goes_through(world, "centro", minute).await;
         process.kill().await.unwrap();
-        world.network.run_node("cofre").await;
+        world.cluster.run_node("cofre").await;
     }
-    world.network.run_node("centro").await;
-    world.network.digests_agree().await;
+    world.cluster.run_node("centro").await;
+    world.cluster.digests_agree().await;
 }
 
 /// The environment variable with the configuration file for [`a_node_to_kill`].
@@ -283,7 +283,8 @@ const TO_KILL: &str = "PLANTAO_TESTS_NODE_TO_KILL";
 async fn a_node_to_kill() {
     let Some(file) = std::env::var_os(TO_KILL) else { return };
     let config = config(Path::new(&file));
-    let platform = Platform { storage: Storage::Engines(Arc::new(Slow::default()).engines()), ..Platform::default() };
+    let platform =
+        Platform { storage: Storage::Engines(Arc::new(EngineControl::default()).engines()), ..Platform::default() };
     let ended = App::start(&config, &platform).await.map(drop);
     panic!("its rows were never read: {ended:?}");
 }
@@ -291,17 +292,17 @@ async fn a_node_to_kill() {
 /// The rows on disk are older than the log, and no leader is reachable to supply the commit index.
 pub(crate) async fn a_node_that_starts_without_a_link_has_all_that_it_had(world: &mut World) {
     a_booking_goes_through(world, "jardins", 180).await;
-    let before = world.network.status("jardins").await.unwrap().applied_index;
-    ["centro", "cofre"].iter().for_each(|other| world.network.links().cut("jardins", other));
+    let before = world.cluster.status("jardins").await.unwrap().applied_index;
+    ["centro", "cofre"].iter().for_each(|other| world.cluster.links().cut("jardins", other));
     until("the node to be alone for a while", || async {
-        let condition = world.through("jardins").get_condition(wire::GetConditionRequest::default()).await.unwrap();
+        let condition = world.client_of("jardins").get_condition(wire::GetConditionRequest::default()).await.unwrap();
         if !condition.confirmed && condition.lasting_ms > 2_000 { Ok(()) } else { Err(condition.lasting_ms) }
     })
     .await;
-    world.network.kill("jardins").await;
+    world.cluster.kill("jardins").await;
     let (slow, starting) = start(world, "jardins");
     until("the node to verify its rows", || async {
-        match world.network.admin("jardins").get_status().await {
+        match world.cluster.admin("jardins").get_status().await {
             Err(error) if error.code() == Some(2106) => Ok(()),
             other => Err(format!("{other:?}")),
         }
@@ -315,22 +316,22 @@ pub(crate) async fn a_node_that_starts_without_a_link_has_all_that_it_had(world:
     })
     .await;
     app.stop().await;
-    world.network.links().mend();
-    world.network.run_node("jardins").await;
-    world.network.digests_agree().await;
+    world.cluster.links().restore_all();
+    world.cluster.run_node("jardins").await;
+    world.cluster.digests_agree().await;
 }
 
 /// No node can lead or respond until one has verified its rows, and then that node does.
 pub(crate) async fn when_all_start_at_once_the_first_that_is_verified_leads(world: &mut World) {
     // Nobody votes for a node whose log is shorter, and the leader's is the longest.
-    lead_to(&world.network, "jardins").await;
-    world.network.kill_all().await;
+    move_leadership_to(&world.cluster, "jardins").await;
+    world.cluster.kill_all().await;
     let (slow_centro, centro) = start(world, "centro");
     let (slow_jardins, jardins) = start(world, "jardins");
     let (slow_cofre, cofre) = start(world, "cofre");
     for node in ["centro", "jardins", "cofre"] {
         until("a starting node to say how far it is", || async {
-            match world.network.admin(node).get_status().await {
+            match world.cluster.admin(node).get_status().await {
                 Err(error) if error.code() == Some(2106) => Ok(()),
                 other => Err(format!("{other:?}")),
             }
@@ -341,7 +342,7 @@ pub(crate) async fn when_all_start_at_once_the_first_that_is_verified_leads(worl
     let first = started(jardins).await;
     until("the verified node to lead", || async {
         let status = first.consensus().status();
-        if status.role == Role::Leader { Ok(()) } else { Err(status) }
+        if status.role == RaftRole::Leader { Ok(()) } else { Err(status) }
     })
     .await;
     a_booking_goes_through(world, "centro", 160).await;
@@ -351,7 +352,7 @@ pub(crate) async fn when_all_start_at_once_the_first_that_is_verified_leads(worl
         app.stop().await;
     }
     for node in ["centro", "jardins", "cofre"] {
-        world.network.run_node(node).await;
+        world.cluster.run_node(node).await;
     }
-    world.network.digests_agree().await;
+    world.cluster.digests_agree().await;
 }

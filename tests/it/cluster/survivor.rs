@@ -1,12 +1,12 @@
 //! A majority is permanently lost, and one command orders the running survivor to continue alone.
 
-use crate::cluster::members::tool;
+use crate::cluster::members::run_cli;
 use crate::support::world::{DAY, MINUTE, NOON, World, appointments, booking};
 use plantao_client::Id;
-use plantao_client::identity::Identity;
+use plantao_net::identity::Identity;
 use plantao_proto::admin::v1::{NodeRole, RecoverQuorumRequest};
 use plantao_proto::public::v1 as wire;
-use plantao_tests::network::{CLUSTER, text};
+use plantao_tests::cluster::{CLUSTER, text};
 use plantao_tests::wait::until;
 
 const START: i64 = NOON + 230 * DAY;
@@ -16,7 +16,7 @@ const RECOVER: [&str; 6] = ["quorum", "recover", "--keep", "centro", "--reason",
 async fn book(world: &World, nth: i64) -> Vec<u8> {
     let request = booking(world.patients[0], world.centro.slot(0, START + nth * 60 * MINUTE, 30));
     let id = request.appointment_id.to_vec();
-    world.through("centro").book(request).await.unwrap();
+    world.client_of("centro").book(request).await.unwrap();
     id
 }
 
@@ -24,29 +24,29 @@ fn confirmed() -> Vec<&'static str> {
     [&RECOVER[..], &["--confirm", CLUSTER]].concat()
 }
 
-pub(crate) async fn while_a_majority_answers_nobody_is_told_to_go_on_alone(world: &mut World) {
-    let network = &mut world.network;
-    tool(network, &THREE, 6, "PLT-2641", &confirmed()).await;
-    network.kill("cofre").await;
-    tool(network, &["centro", "jardins"], 6, "PLT-2641", &confirmed()).await;
-    network.run_node("cofre").await;
-    let status = network.status("centro").await.unwrap();
+pub(crate) async fn quorum_recovery_is_refused_while_a_majority_answers(world: &mut World) {
+    let cluster = &mut world.cluster;
+    run_cli(cluster, &THREE, 6, "PLT-2641", &confirmed()).await;
+    cluster.kill("cofre").await;
+    run_cli(cluster, &["centro", "jardins"], 6, "PLT-2641", &confirmed()).await;
+    cluster.run_node("cofre").await;
+    let status = cluster.status("centro").await.unwrap();
     assert_eq!(status.incarnation, 1);
 }
 
-pub(crate) async fn a_survivor_that_runs_goes_on_with_all_it_has(world: &mut World) {
+pub(crate) async fn running_survivor_recovers_with_all_its_data(world: &mut World) {
     let mut kept = Vec::new();
     for nth in 0..4 {
         kept.push(book(world, nth).await);
     }
-    world.network.kill("jardins").await;
-    world.network.kill("cofre").await;
-    let network = &world.network;
+    world.cluster.kill("jardins").await;
+    world.cluster.kill("cofre").await;
+    let cluster = &world.cluster;
     let alone = ["centro"];
     // The command is refused without a confirmation or with the wrong name. A dry run then shows the plan and changes nothing.
-    tool(network, &alone, 2, "--confirm", &RECOVER).await;
-    tool(network, &alone, 6, "PLT-9052", &[&RECOVER[..], &["--confirm", "outra-rede"]].concat()).await;
-    let would = tool(network, &alone, 0, "", &[&RECOVER[..], &["--dry-run"]].concat()).await;
+    run_cli(cluster, &alone, 2, "--confirm", &RECOVER).await;
+    run_cli(cluster, &alone, 6, "PLT-9052", &[&RECOVER[..], &["--confirm", "outra-rede"]].concat()).await;
+    let would = run_cli(cluster, &alone, 0, "", &[&RECOVER[..], &["--dry-run"]].concat()).await;
     let would = &would["quorum_recovery"];
     assert_eq!((&would["recovered"], &would["incarnation"]), (&false.into(), &2.into()), "{would}");
     let order = |node_id, name: &str, reason: &str| RecoverQuorumRequest {
@@ -55,37 +55,37 @@ pub(crate) async fn a_survivor_that_runs_goes_on_with_all_it_has(world: &mut Wor
         reason: reason.to_owned(),
         dry_run: false,
     };
-    let admin = network.admin("centro");
+    let admin = cluster.admin("centro");
     for (request, code) in
         [(order(1, "outra-rede", "x"), 2643), (order(2, CLUSTER, "x"), 2643), (order(1, CLUSTER, " "), 1401)]
     {
         assert_eq!(admin.recover_quorum(request).await.unwrap_err().code(), Some(code));
     }
-    let auditor = network.client("rede/auditor/conselho", &["centro"]).admin_nodes()[0].clone();
+    let auditor = cluster.client("rede/auditor/conselho", &["centro"]).admin_nodes()[0].clone();
     assert_eq!(auditor.recover_quorum(order(1, CLUSTER, "x")).await.unwrap_err().code(), Some(1001));
-    let before = network.status("centro").await.unwrap();
+    let before = cluster.status("centro").await.unwrap();
     assert_eq!(before.incarnation, 1, "nothing of this was done");
 
-    let pid = network.node("centro").pid();
-    let done = tool(network, &alone, 0, "", &confirmed()).await;
+    let pid = cluster.node("centro").pid();
+    let done = run_cli(cluster, &alone, 0, "", &confirmed()).await;
     let done = &done["quorum_recovery"];
     assert_eq!((&done["recovered"], &done["incarnation"]), (&true.into(), &2.into()), "{done}");
     assert!(done["last_index"].as_u64() >= Some(before.last_log_index), "{done}");
-    assert_eq!(world.network.node("centro").pid(), pid, "its supervisor never missed it");
-    assert!(!world.network.fell("centro"));
-    let after = world.network.status("centro").await.unwrap();
+    assert_eq!(world.cluster.node("centro").pid(), pid, "its supervisor never missed it");
+    assert!(!world.cluster.has_crashed("centro"));
+    let after = world.cluster.status("centro").await.unwrap();
     assert_eq!((after.incarnation, after.role()), (2, NodeRole::Leader));
     assert_eq!(after.members.len(), 1, "{after:?}");
 
     // The survivor keeps its keys: earlier bookings are readable, and new ones succeed.
     kept.push(book(world, 9).await);
-    let there = appointments(&world.through("centro"), world.centro.unit).await;
+    let there = appointments(&world.client_of("centro"), world.centro.unit).await;
     let there: Vec<Id> = there.iter().map(|one| Id::from_wire(&one.id).unwrap()).collect();
     assert!(kept.iter().all(|id| there.contains(&Id::from_wire(id).unwrap())), "{there:?}");
 }
 
-pub(crate) async fn it_is_in_the_trail_and_the_others_are_refused(world: &mut World) {
-    let auditor = world.network.client("rede/auditor/auditoria", &["centro"]);
+pub(crate) async fn recovery_is_audited_and_old_members_are_refused(world: &mut World) {
+    let auditor = world.cluster.client("rede/auditor/auditoria", &["centro"]);
     let mut from_sequence = 0;
     loop {
         let request = wire::ListEntriesRequest { from_sequence, page_size: 500, ..Default::default() };
@@ -102,12 +102,12 @@ pub(crate) async fn it_is_in_the_trail_and_the_others_are_refused(world: &mut Wo
         assert!(page.next_sequence > from_sequence, "the recovery is not in the trail");
         from_sequence = page.next_sequence;
     }
-    let output = world.network.run("run", world.network.node("jardins"), &[]);
-    let said = text(&output);
-    assert!(!output.status.success() && said.contains("PLT-3201"), "{said}");
+    let output = world.cluster.run("run", world.cluster.node("jardins"), &[]);
+    let expected_text = text(&output);
+    assert!(!output.status.success() && expected_text.contains("PLT-3201"), "{expected_text}");
     // A second recovery is refused, because the single node is already a majority.
     until("the recovered network to be refused another recovery", || async {
-        let again = tool(&world.network, &["centro"], 6, "PLT-2641", &confirmed()).await;
+        let again = run_cli(&world.cluster, &["centro"], 6, "PLT-2641", &confirmed()).await;
         if again.is_null() { Ok(()) } else { Err(again.to_string()) }
     })
     .await;

@@ -2,14 +2,14 @@
 //! one, and older programs are then refused at start and at join. A build has only one program, so `upgrade.level_max` makes it
 //! report, refuse and stop as the older one would.
 
-use crate::cluster::members::tool;
+use crate::cluster::members::run_cli;
 use crate::support::world::{SOFTWARE, World};
-use plantao_node_local::local_network::NodeSpec;
-use plantao_node_local::local_network::checks::{look_for, overlaps};
-use plantao_node_local::local_network::load::{Load, LoadOptions, Work};
+use plantao_node_local::local_cluster::NodeSpec;
+use plantao_node_local::local_cluster::checks::{check_acknowledged, find_overlaps};
+use plantao_node_local::local_cluster::load::{Load, LoadOptions, WriteMix};
 use plantao_proto::admin::v1 as admin;
 use plantao_proto::public::v1 as wire;
-use plantao_tests::network::{CLUSTER, Network, text};
+use plantao_tests::cluster::{CLUSTER, TestCluster, text};
 use plantao_tests::wait::until;
 use serde_json::json;
 use std::fs;
@@ -20,114 +20,114 @@ const OLD: &str = "\n[upgrade]\nlevel_max = 7\n";
 const WHY: &str = "todos na versão nova";
 
 /// Starts a cluster at the old program's format level. Each node's configuration selects the program for its next start.
-pub(crate) async fn a_network_of_the_old_program() -> World {
+pub(crate) async fn start_at_old_level() -> World {
     let often = "raft.snapshot_entries=100";
     let mut world = World::start(&[often, "upgrade.level_max=7"]).await;
-    world.network.set(&[often]);
+    world.cluster.set_settings(&[often]);
     world
 }
 
 /// A new cluster needs no operator to raise its level, and older programs refuse its directories from the start.
-pub(crate) async fn a_new_network_begins_at_the_newest_level(world: &World) {
+pub(crate) async fn a_new_cluster_begins_at_the_newest_level(world: &World) {
     for name in THREE {
-        let status = world.network.status(name).await.unwrap();
+        let status = world.cluster.status(name).await.unwrap();
         assert!(status.format_level == 8 && status.format_level_max == 8, "{name}: {status:?}");
-        let identity = fs::read_to_string(world.network.node(name).data_dir().join("identity")).unwrap();
+        let identity = fs::read_to_string(world.cluster.node(name).data_dir().join("identity")).unwrap();
         assert!(identity.contains("\"format\":2"), "{name}: {identity}");
     }
 }
 
 /// Selects the old or the new program for the node's next start.
-fn install(network: &Network, name: &str, old: bool) {
-    let path = network.node(name).config();
+fn install(cluster: &TestCluster, name: &str, old: bool) {
+    let path = cluster.node(name).config();
     let config = fs::read_to_string(path).unwrap().replace(OLD, "");
     fs::write(path, if old { config + OLD } else { config }).unwrap();
 }
 
 /// Restarts one node with the old or the new program.
-async fn replace(network: &mut Network, name: &str, old: bool) {
-    install(network, name, old);
-    restart(network, name).await;
+async fn replace(cluster: &mut TestCluster, name: &str, old: bool) {
+    install(cluster, name, old);
+    restart(cluster, name).await;
 }
 
 /// Stops a node, starts it, and waits until it has caught up, as the runbook says.
-pub(crate) async fn restart(network: &mut Network, name: &str) {
-    network.stop(name).await;
-    network.run_node(name).await;
+pub(crate) async fn restart(cluster: &mut TestCluster, name: &str) {
+    cluster.stop(name).await;
+    cluster.run_node(name).await;
     let others = THREE.into_iter().filter(|other| *other != name);
     let mut wanted = 0;
     for other in others {
-        wanted = wanted.max(network.status(other).await.unwrap().applied_index);
+        wanted = wanted.max(cluster.status(other).await.unwrap().applied_index);
     }
     until(&format!("{name} to catch up"), || async {
-        let status = network.status(name).await.map_err(|error| error.to_string())?;
+        let status = cluster.status(name).await.map_err(|error| error.to_string())?;
         let there = status.leader_id != 0 && status.applied_index >= wanted;
         if there { Ok(()) } else { Err(format!("{} of {wanted}", status.applied_index)) }
     })
     .await;
 }
 
-pub(crate) async fn levels(network: &Network, nodes: &[&str], level: u32) {
+pub(crate) async fn levels(cluster: &TestCluster, nodes: &[&str], level: u32) {
     for name in nodes {
         until(&format!("level {level} on {name}"), || async {
-            let status = network.status(name).await.map_err(|error| error.to_string())?;
+            let status = cluster.status(name).await.map_err(|error| error.to_string())?;
             if status.format_level == level { Ok(()) } else { Err(status.format_level.to_string()) }
         })
         .await;
     }
 }
 
-pub(crate) async fn a_load(world: &World) -> Load {
-    let programs = world.network.client(SOFTWARE, &["centro", "jardins"]);
-    let options = LoadOptions { work: Work::Contended, every: Duration::from_millis(100), in_flight_max: 256 };
+pub(crate) async fn start_load(world: &World) -> Load {
+    let programs = world.cluster.client(SOFTWARE, &["centro", "jardins"]);
+    let options = LoadOptions { work: WriteMix::Contended, every: Duration::from_millis(100), in_flight_max: 256 };
     Load::start(&programs, &options).await.unwrap()
 }
 
 /// Until the upgrade is finalised, the old program can continue with data that the new one wrote.
-pub(crate) async fn before_the_end_every_node_goes_back_and_forth(world: &mut World) {
-    let network = &mut world.network;
+pub(crate) async fn every_node_can_downgrade_before_finalization(world: &mut World) {
+    let cluster = &mut world.cluster;
     for name in THREE {
-        replace(network, name, true).await;
+        replace(cluster, name, true).await;
     }
-    let shown = tool(network, &THREE, 0, "", &["upgrade", "status"]).await;
+    let shown = run_cli(cluster, &THREE, 0, "", &["upgrade", "status"]).await;
     assert_eq!((&shown["level"], &shown["can_finalize_to"]), (&7.into(), &json!(null)), "{shown}");
     let finalize = ["upgrade", "finalize", "--to", "8", "--reason", WHY, "--confirm", CLUSTER];
-    tool(network, &THREE, 6, "PLT-2632", &finalize).await;
+    run_cli(cluster, &THREE, 6, "PLT-2632", &finalize).await;
     for (nth, name) in ["cofre", "jardins"].into_iter().enumerate() {
-        replace(network, name, false).await;
+        replace(cluster, name, false).await;
         let waits: Vec<&str> = ["centro", "jardins"].into_iter().take(2 - nth).collect();
         until("the tool to say what is missing", || async {
-            let shown = tool(network, &THREE, 0, "", &["upgrade", "status"]).await;
+            let shown = run_cli(cluster, &THREE, 0, "", &["upgrade", "status"]).await;
             if shown["waits_for"] == json!(waits) { Ok(()) } else { Err(shown.to_string()) }
         })
         .await;
     }
     // Finalising is refused, because one node still runs the old program, which would stop at the first entry of the new level.
-    tool(network, &THREE, 6, "PLT-2632", &finalize).await;
-    levels(network, &THREE, 7).await;
+    run_cli(cluster, &THREE, 6, "PLT-2632", &finalize).await;
+    levels(cluster, &THREE, 7).await;
 }
 
-pub(crate) async fn it_ends_only_when_every_node_answers_and_reads_it(world: &mut World) {
-    let network = &mut world.network;
-    replace(network, "centro", false).await;
-    network.kill("cofre").await;
+pub(crate) async fn finalization_needs_every_node_to_support_the_level(world: &mut World) {
+    let cluster = &mut world.cluster;
+    replace(cluster, "centro", false).await;
+    cluster.kill("cofre").await;
     let finalize = ["upgrade", "finalize", "--reason", WHY, "--to", "8", "--confirm", CLUSTER];
-    tool(network, &["centro", "jardins"], 6, "PLT-2631", &finalize).await;
-    network.run_node("cofre").await;
-    tool(network, &THREE, 2, "--confirm", &finalize[..6]).await;
-    tool(network, &THREE, 6, "PLT-9052", &[&finalize[..6], &["--confirm", "outra-rede"]].concat()).await;
-    let trial = tool(network, &THREE, 0, "", &[&finalize[..6], &["--dry-run"]].concat()).await;
+    run_cli(cluster, &["centro", "jardins"], 6, "PLT-2631", &finalize).await;
+    cluster.run_node("cofre").await;
+    run_cli(cluster, &THREE, 2, "--confirm", &finalize[..6]).await;
+    run_cli(cluster, &THREE, 6, "PLT-9052", &[&finalize[..6], &["--confirm", "outra-rede"]].concat()).await;
+    let trial = run_cli(cluster, &THREE, 0, "", &[&finalize[..6], &["--dry-run"]].concat()).await;
     assert_eq!(trial["upgrade_finalize"]["changed"], false, "{trial}");
-    levels(network, &THREE, 7).await;
-    let auditor = network.client("rede/auditor/conselho", &["centro"]).admin_nodes()[0].clone();
+    levels(cluster, &THREE, 7).await;
+    let auditor = cluster.client("rede/auditor/conselho", &["centro"]).admin_nodes()[0].clone();
     let request = admin::FinalizeUpgradeRequest { seen_level: 7, to_level: 8, reason: WHY.into(), dry_run: false };
     assert_eq!(auditor.finalize_upgrade(request).await.unwrap_err().code(), Some(1001));
 
-    tool(network, &THREE, 0, "", &finalize).await;
-    levels(network, &THREE, 8).await;
-    let shown = tool(network, &THREE, 0, "", &["upgrade", "status"]).await;
+    run_cli(cluster, &THREE, 0, "", &finalize).await;
+    levels(cluster, &THREE, 8).await;
+    let shown = run_cli(cluster, &THREE, 0, "", &["upgrade", "status"]).await;
     assert_eq!((&shown["level"], &shown["reason"]), (&8.into(), &WHY.into()), "{shown}");
-    let auditor = network.client("rede/auditor/auditoria", &["jardins"]);
+    let auditor = cluster.client("rede/auditor/auditoria", &["jardins"]);
     let mut from_sequence = 0;
     let raised = loop {
         let request = wire::ListEntriesRequest { from_sequence, page_size: 500, ..Default::default() };
@@ -145,38 +145,41 @@ pub(crate) async fn it_ends_only_when_every_node_answers_and_reads_it(world: &mu
 }
 
 pub(crate) async fn afterwards_the_old_program_is_refused_and_changes_nothing(world: &mut World) {
-    let network = &mut world.network;
-    network.stop("jardins").await;
-    install(network, "jardins", true);
-    let identity = network.node("jardins").data_dir().join("identity");
+    let cluster = &mut world.cluster;
+    cluster.stop("jardins").await;
+    install(cluster, "jardins", true);
+    let identity = cluster.node("jardins").data_dir().join("identity");
     let before = fs::read(&identity).unwrap();
-    let output = network.run("run", network.node("jardins"), &[]);
-    let said = text(&output);
-    assert!(!output.status.success() && said.contains("PLT-3209") && said.contains("format level 8"), "{said}");
-    assert!(!said.contains("ready node"), "{said}");
+    let output = cluster.run("run", cluster.node("jardins"), &[]);
+    let expected_text = text(&output);
+    assert!(
+        !output.status.success() && expected_text.contains("PLT-3209") && expected_text.contains("format level 8"),
+        "{expected_text}"
+    );
+    assert!(!expected_text.contains("ready node"), "{expected_text}");
     assert_eq!(fs::read(&identity).unwrap(), before);
-    install(network, "jardins", false);
-    network.run_node("jardins").await;
+    install(cluster, "jardins", false);
+    cluster.run_node("jardins").await;
 }
 
 /// A node with the old program is refused before its token is spent, and joins with the same token after an upgrade.
-pub(crate) async fn who_joins_reads_what_the_network_writes(world: &mut World) {
-    let network = &mut world.network;
-    let at = network.prepare(NodeSpec { voter: false, ..NodeSpec::unit("moema") });
-    install(network, "moema", true);
-    let token = network.token(true).await;
-    let refused = network.join(at, &token).await.unwrap_err().to_string();
-    assert!(refused.contains("PLT-1733") || network.log("moema").contains("PLT-1733"), "{refused}");
-    install(network, "moema", false);
+pub(crate) async fn joining_node_must_support_the_format_level(world: &mut World) {
+    let cluster = &mut world.cluster;
+    let at = cluster.prepare(NodeSpec { voter: false, ..NodeSpec::unit("moema") });
+    install(cluster, "moema", true);
+    let token = cluster.token(true).await;
+    let refused = cluster.join(at, &token).await.unwrap_err().to_string();
+    assert!(refused.contains("PLT-1733") || cluster.log("moema").contains("PLT-1733"), "{refused}");
+    install(cluster, "moema", false);
     // The certificate for joining is issued once more.
     for file in ["new.crt", "new.key"] {
-        fs::remove_file(network.node("moema").tls_dir().join(file)).unwrap();
+        fs::remove_file(cluster.node("moema").tls_dir().join(file)).unwrap();
     }
-    network.join(at, &token).await.unwrap_or_else(|error| panic!("the token was spent: {error}"));
-    network.run_node("moema").await;
-    levels(network, &["moema"], 8).await;
+    cluster.join(at, &token).await.unwrap_or_else(|error| panic!("the token was spent: {error}"));
+    cluster.run_node("moema").await;
+    levels(cluster, &["moema"], 8).await;
     until("the new node's directory to be marked", || async {
-        let identity = fs::read_to_string(network.node("moema").data_dir().join("identity")).unwrap();
+        let identity = fs::read_to_string(cluster.node("moema").data_dir().join("identity")).unwrap();
         if identity.contains("\"format\":2") { Ok(()) } else { Err(identity) }
     })
     .await;
@@ -188,10 +191,10 @@ pub(crate) async fn nothing_was_lost(world: &World, load: Load) {
     let (stage, ledger) = load.stop().await.unwrap();
     assert_eq!(ledger.failed, 0, "{:?}", ledger.first_failure);
     for name in ["centro", "jardins"] {
-        let report = look_for(&world.through(name), &stage, &ledger).await.unwrap();
-        assert!(report.holds(), "{name}: {report:?}");
+        let report = check_acknowledged(&world.client_of(name), &stage, &ledger).await.unwrap();
+        assert!(report.passed(), "{name}: {report:?}");
     }
-    let overlaps = overlaps(&world.through("jardins")).await.unwrap();
-    assert!(overlaps.holds(), "{overlaps:?}");
-    world.network.digests_agree().await;
+    let overlaps = find_overlaps(&world.client_of("jardins")).await.unwrap();
+    assert!(overlaps.passed(), "{overlaps:?}");
+    world.cluster.digests_agree().await;
 }

@@ -1,12 +1,12 @@
 //! One command brings back a member whose disk is lost, under load, whether or not it was the leader. If the operator allows it,
 //! a learner replaces a voter that stays silent.
 
-use crate::cluster::members::{hello_as, leader, named, tool, voters};
-use crate::cluster::upgrade::{a_load, nothing_was_lost};
+use crate::cluster::members::{hello_as, leader, named, run_cli, voters};
+use crate::cluster::upgrade::{nothing_was_lost, start_load};
 use crate::support::world::World;
-use plantao_node_local::local_network::NodeSpec;
+use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::admin::v1::Standing;
-use plantao_tests::network::text;
+use plantao_tests::cluster::text;
 use plantao_tests::wait::until;
 use std::fs;
 use std::path::PathBuf;
@@ -15,11 +15,11 @@ const THREE: [&str; 3] = ["centro", "jardins", "cofre"];
 
 /// Kills the node and deletes its disk. Returns the path of its old certificate, and its old id.
 async fn wipe(world: &mut World, name: &str) -> (PathBuf, u64) {
-    let network = &mut world.network;
-    network.kill(name).await;
-    let node = network.node(name);
+    let cluster = &mut world.cluster;
+    cluster.kill(name).await;
+    let node = cluster.node(name);
     fs::remove_dir_all(node.data_dir()).unwrap();
-    let old = network.directory().join(format!("{name}-{}", node.id()));
+    let old = cluster.directory().join(format!("{name}-{}", node.id()));
     fs::create_dir(&old).unwrap();
     for file in ["node.crt", "node.key", "new.crt", "new.key"] {
         let from = node.tls_dir().join(file);
@@ -35,32 +35,32 @@ async fn brought_back(world: &mut World, name: &str) {
     let rest: Vec<&str> = THREE.into_iter().filter(|other| *other != name).collect();
     let (old, number) = wipe(world, name).await;
     // The old certificate alone is not enough: the node does not start under its old identity.
-    let tls = world.network.node(name).tls_dir().to_owned();
+    let tls = world.cluster.node(name).tls_dir().to_owned();
     for file in ["node.crt", "node.key"] {
         fs::copy(old.join(file), tls.join(file)).unwrap();
     }
-    let output = world.network.run("run", world.network.node(name), &[]);
+    let output = world.cluster.run("run", world.cluster.node(name), &[]);
     assert!(!output.status.success() && !text(&output).contains("ready node"), "{}", text(&output));
     for file in ["node.crt", "node.key"] {
         fs::remove_file(tls.join(file)).unwrap();
     }
 
-    let network = &mut world.network;
+    let cluster = &mut world.cluster;
     let reinit = ["member", "reinit", name, "--reason", "disco perdido", "--confirm", name];
-    let planned = tool(network, &rest, 0, "", &reinit).await;
+    let planned = run_cli(cluster, &rest, 0, "", &reinit).await;
     let token = planned["join_token"]["token"].as_str().unwrap().to_owned();
-    let at = network.nodes().iter().position(|node| node.name() == name).unwrap();
-    let joined = network.join(at, &token).await;
+    let at = cluster.nodes().iter().position(|node| node.name() == name).unwrap();
+    let joined = cluster.join(at, &token).await;
     joined.unwrap_or_else(|error| panic!("{name} does not join: {error}"));
-    network.run_node(name).await;
-    let members = voters(&world.network, &THREE, &THREE).await;
+    cluster.run_node(name).await;
+    let members = voters(&world.cluster, &THREE, &THREE).await;
     let before = members.nodes.iter().find(|node| node.node_id == number).unwrap();
     assert_eq!((before.standing(), before.member), (Standing::Removed, false), "{members:?}");
 
     let (certificate, key) = (old.join("node.crt"), old.join("node.key"));
     for to in THREE {
         until(&format!("{to} to refuse number {number}"), || async {
-            match hello_as(&world.network, number, &certificate, &key, to).await {
+            match hello_as(&world.cluster, number, &certificate, &key, to).await {
                 Err(status) if status.code() == tonic::Code::PermissionDenied => Ok(()),
                 other => Err(other),
             }
@@ -70,31 +70,31 @@ async fn brought_back(world: &mut World, name: &str) {
 }
 
 pub(crate) async fn a_leader_and_then_a_follower_lose_their_disks(world: &mut World) {
-    let load = a_load(world).await;
-    let leads = leader(&world.network, &THREE).await;
+    let load = start_load(world).await;
+    let leads = leader(&world.cluster, &THREE).await;
     brought_back(world, &leads).await;
-    let leads = leader(&world.network, &THREE).await;
+    let leads = leader(&world.cluster, &THREE).await;
     let follows = THREE.into_iter().find(|name| **name != leads).unwrap();
     brought_back(world, follows).await;
     nothing_was_lost(world, load).await;
     for name in THREE {
-        let log = world.network.log(name);
+        let log = world.cluster.log(name);
         assert!(!log.contains("panicked"), "{name} panicked: {log}");
     }
 }
 
 /// Without an operator, a learner replaces the silent voter. The former voter stays a member, and catches up when it returns.
 pub(crate) async fn a_voter_that_stays_silent_is_replaced_by_itself(world: &mut World) {
-    let network = &mut world.network;
-    network.add(NodeSpec { voter: false, ..NodeSpec::unit("moema") }).await;
+    let cluster = &mut world.cluster;
+    cluster.add(NodeSpec { voter: false, ..NodeSpec::unit("moema") }).await;
     let up = ["centro", "cofre", "moema"];
-    network.kill("jardins").await;
-    let members = voters(network, &up, &up).await;
+    cluster.kill("jardins").await;
+    let members = voters(cluster, &up, &up).await;
     assert_eq!(named(&members, "jardins").standing(), Standing::Learner);
-    network.run_node("jardins").await;
+    cluster.run_node("jardins").await;
     until("the one that was silent to be a learner that has everything", || async {
-        let status = network.status("jardins").await.map_err(|error| error.to_string())?;
-        let leads = network.status("centro").await.map_err(|error| error.to_string())?;
+        let status = cluster.status("jardins").await.map_err(|error| error.to_string())?;
+        let leads = cluster.status("centro").await.map_err(|error| error.to_string())?;
         if status.leader_id != 0 && status.applied_index >= leads.applied_index {
             Ok(())
         } else {
@@ -102,5 +102,5 @@ pub(crate) async fn a_voter_that_stays_silent_is_replaced_by_itself(world: &mut 
         }
     })
     .await;
-    network.digests_agree().await;
+    cluster.digests_agree().await;
 }

@@ -1,36 +1,37 @@
 //! Both sides change the same thing. The first in the log wins, and a person decides about the other.
 
 use super::{
-    CLINICIAN, ISLAND, MANAGER, apply, appointment, assert_nothing_pending, assert_results, changing, cut,
-    demographics, desk, discard, inside, moving, new_booking, new_patient, note, outside, pending, provisional,
-    reconnect, record, registration, slot,
+    CLINICIAN, CUT_OFF_NODE, MANAGER, apply, appointment, assert_nothing_pending, assert_results, changing, cut,
+    cut_off_client, demographics, discard, majority_client, moving, new_booking, new_patient, note, pending,
+    provisional, reception, reconnect, record, registration, slot,
 };
-use crate::support::world::{World, booking, code, id};
+use crate::support::world::{World, booking, id, refusal_code};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Error, Id};
-use plantao_node_local::local_network::checks::overlaps;
+use plantao_node_local::local_cluster::checks::find_overlaps;
 use plantao_proto::public::v1::{self as wire, AppointmentState, PendingAction, PendingTopic, ResultState};
-use plantao_tests::network::text;
+use plantao_tests::cluster::text;
 use serde_json::Value;
 use std::fs;
 
 const RECEPTION: &str = "jardins/reception/julia";
 const EMAIL: &str = "olivia@example.org";
 
-pub(super) async fn who_resolves_a_booking_does_not_read_its_diagnosis(world: &World) {
+pub(super) async fn resolving_a_booking_does_not_reveal_its_diagnosis(world: &World) {
     const WHOLE: &str = r#"{"resourceType":"Appointment", "reasonCode":[{"text":"Sarcoma"}]}"#;
     let patient = new_patient(world).await;
     cut(world).await;
     let booked = wire::BookRequest { document: WHOLE.into(), ..booking(patient, slot(world, 13, 0)) };
-    provisional(inside(world, CLINICIAN).book(booked.clone()).await);
+    provisional(cut_off_client(world, CLINICIAN).book(booked.clone()).await);
     new_booking(world, world.patients[0], slot(world, 13, 0)).await;
     reconnect(world).await;
 
-    let (reception, items) = (outside(world, RECEPTION), pending(world, RECEPTION).await);
+    let (reception, items) = (majority_client(world, RECEPTION), pending(world, RECEPTION).await);
     let later = wire::ResolvePendingRequest { slot: Some(slot(world, 13, 1)), ..apply(&items[0]) };
     reception.resolve_pending(later).await.unwrap();
     let get = wire::GetAppointmentRequest { read: None, appointment_id: booked.appointment_id, content: true };
-    for (reader, text) in [(reception, r#"{"resourceType":"Appointment"}"#), (outside(world, CLINICIAN), WHOLE)] {
+    for (reader, text) in [(reception, r#"{"resourceType":"Appointment"}"#), (majority_client(world, CLINICIAN), WHOLE)]
+    {
         assert_eq!(reader.get_appointment(get.clone()).await.unwrap().appointment.unwrap().document, text);
     }
     assert_nothing_pending(world).await;
@@ -40,13 +41,13 @@ pub(super) async fn who_resolves_a_booking_does_not_read_its_diagnosis(world: &W
 pub(super) async fn a_check_in_stays_receptions_when_the_professional_resolves_the_visit(world: &World) {
     let patient = new_patient(world).await;
     cut(world).await;
-    let (booked, reception) = (booking(patient, slot(world, 14, 0)), inside(world, RECEPTION));
+    let (booked, reception) = (booking(patient, slot(world, 14, 0)), cut_off_client(world, RECEPTION));
     let version = provisional(reception.book(booked.clone()).await).version;
     provisional(reception.change_appointment_state(changing(&booked, version, AppointmentState::Arrived)).await);
     new_booking(world, world.patients[0], slot(world, 14, 0)).await;
     reconnect(world).await;
 
-    let (clinician, items) = (outside(world, CLINICIAN), pending(world, RECEPTION).await);
+    let (clinician, items) = (majority_client(world, CLINICIAN), pending(world, RECEPTION).await);
     let encaixe = wire::ResolvePendingRequest { encaixe_reason: "já está na sala".to_owned(), ..apply(&items[0]) };
     clinician.resolve_pending(encaixe).await.unwrap();
     let list = wire::ListAppointmentVersionsRequest { read: Some(LINEARIZABLE), appointment_id: booked.appointment_id };
@@ -58,9 +59,9 @@ pub(super) async fn a_check_in_stays_receptions_when_the_professional_resolves_t
 }
 
 pub(super) async fn of_100_bookings_the_10_that_collide_wait_for_a_person(world: &World) {
-    let (patient, rival, centro) = (new_patient(world).await, world.patients[0], world.through("centro"));
+    let (patient, rival, centro) = (new_patient(world).await, world.patients[0], world.client_of("centro"));
     cut(world).await;
-    let (reception, mut collided, mut free) = (inside(world, RECEPTION), Vec::new(), Vec::new());
+    let (reception, mut collided, mut free) = (cut_off_client(world, RECEPTION), Vec::new(), Vec::new());
     for nth in 0..100 {
         let booked = booking(patient, slot(world, 10, nth));
         let request = provisional(reception.book(booked.clone()).await).request_id;
@@ -75,7 +76,7 @@ pub(super) async fn of_100_bookings_the_10_that_collide_wait_for_a_person(world:
     let requests: Vec<Id> = collided.iter().map(|(request, ..)| *request).collect();
     assert_results(world, &free, ResultState::Confirmed).await;
     assert_results(world, &requests, ResultState::Pending).await;
-    assert!(overlaps(&centro).await.unwrap().holds());
+    assert!(find_overlaps(&centro).await.unwrap().passed());
     let items = pending(world, RECEPTION).await;
     assert_eq!(items.len(), 10);
     for (item, (_, booked, confirmed)) in items.iter().zip(&collided) {
@@ -88,10 +89,10 @@ pub(super) async fn of_100_bookings_the_10_that_collide_wait_for_a_person(world:
     }
 
     // The slot is still taken, and reception may not make an encaixe.
-    let (reception, clinician) = (outside(world, RECEPTION), outside(world, CLINICIAN));
+    let (reception, clinician) = (majority_client(world, RECEPTION), majority_client(world, CLINICIAN));
     let encaixe = wire::ResolvePendingRequest { encaixe_reason: "já está na sala".to_owned(), ..apply(&items[0]) };
-    assert_eq!(code(reception.resolve_pending(apply(&items[0])).await), 1204);
-    assert_eq!(code(reception.resolve_pending(encaixe.clone()).await), 1001);
+    assert_eq!(refusal_code(reception.resolve_pending(apply(&items[0])).await), 1204);
+    assert_eq!(refusal_code(reception.resolve_pending(encaixe.clone()).await), 1001);
     clinician.resolve_pending(encaixe).await.unwrap();
     assert!(appointment(&centro, &collided[0].1).await.unwrap().encaixe);
 
@@ -106,7 +107,7 @@ pub(super) async fn of_100_bookings_the_10_that_collide_wait_for_a_person(world:
     for item in &items[3..] {
         reception.resolve_pending(discard(item)).await.unwrap();
     }
-    assert_eq!(code(reception.resolve_pending(apply(&items[3])).await), 1822);
+    assert_eq!(refusal_code(reception.resolve_pending(apply(&items[3])).await), 1822);
     assert!(matches!(appointment(&centro, &collided[3].1).await, Err(Error::NotFound(_))));
     assert_results(world, &requests[..3], ResultState::Resolved).await;
     assert_results(world, &requests[3..], ResultState::Discarded).await;
@@ -116,22 +117,22 @@ pub(super) async fn of_100_bookings_the_10_that_collide_wait_for_a_person(world:
 /// Both moves create a version 2, and the cancellation must not confuse the two.
 pub(super) async fn a_move_elsewhere_outlasts_a_move_and_a_cancellation_in_the_unit(world: &World) {
     let booked = new_booking(world, new_patient(world).await, slot(world, 20, 0)).await;
-    let (desk, centro) = (desk(world), world.through("centro"));
+    let (software, centro) = (reception(world), world.client_of("centro"));
     cut(world).await;
     centro.move_appointment(moving(&booked, 1, slot(world, 20, 1))).await.unwrap();
-    let moved = provisional(desk.move_appointment(moving(&booked, 1, slot(world, 20, 2))).await);
-    provisional(desk.change_appointment_state(changing(&booked, moved.version, AppointmentState::Cancelled)).await);
+    let moved = provisional(software.move_appointment(moving(&booked, 1, slot(world, 20, 2))).await);
+    provisional(software.change_appointment_state(changing(&booked, moved.version, AppointmentState::Cancelled)).await);
     reconnect(world).await;
 
-    let now = appointment(&desk, &booked).await.unwrap();
+    let now = appointment(&software, &booked).await.unwrap();
     assert_eq!((now.version, now.state(), now.slot), (2, AppointmentState::Booked, Some(slot(world, 20, 1))));
     let [item] = &pending(world, RECEPTION).await[..] else { panic!("not one item") };
     let steps: Vec<_> = item.content.as_ref().unwrap().steps.iter().map(wire::PendingStep::action).collect();
     assert_eq!(steps, [PendingAction::Move, PendingAction::ChangeState]);
 
-    let reception = outside(world, RECEPTION);
+    let reception = majority_client(world, RECEPTION);
     let half_seen = wire::ResolvePendingRequest { seen_count: 1, ..apply(item) };
-    assert_eq!(code(reception.resolve_pending(half_seen).await), 1822);
+    assert_eq!(refusal_code(reception.resolve_pending(half_seen).await), 1822);
     reception.resolve_pending(apply(item)).await.unwrap();
     assert_eq!(appointment(&centro, &booked).await.unwrap().state(), AppointmentState::Cancelled);
     assert_nothing_pending(world).await;
@@ -139,24 +140,24 @@ pub(super) async fn a_move_elsewhere_outlasts_a_move_and_a_cancellation_in_the_u
 
 /// Each side generates its own key for the same patient id, and only the cluster's key is kept.
 pub(super) async fn notes_survive_a_patient_who_was_registered_on_both_sides(world: &World) {
-    let (desk, centro) = (desk(world), world.through("centro"));
+    let (reception, centro) = (reception(world), world.client_of("centro"));
     let with_cpf = |patient, number| {
         let mut request = registration(world, patient, "Noêmia Prates");
-        request.demographics.as_mut().unwrap().cpf = plantao_client::synthetic::cpf(number);
+        request.demographics.as_mut().unwrap().cpf = plantao_synthetic::cpf(number);
         request
     };
     let (same_id, twins) = (id(), [(id(), id(), 314_159_265), (id(), id(), 271_828_182)]);
     cut(world).await;
     centro.register_patient(registration(world, same_id, "Lauro Bittencourt")).await.unwrap();
-    provisional(desk.register_patient(registration(world, same_id, "Lauro Bittencourt")).await);
+    provisional(reception.register_patient(registration(world, same_id, "Lauro Bittencourt")).await);
     for (here, there, number) in twins {
         centro.register_patient(with_cpf(there, number)).await.unwrap();
-        provisional(desk.register_patient(with_cpf(here, number)).await);
+        provisional(reception.register_patient(with_cpf(here, number)).await);
     }
     let notes: Vec<_> =
         (0..20).map(|nth| note(world, [same_id, twins[0].0][nth % 2], &format!("nota {nth}"))).collect();
     for note in &notes {
-        provisional(desk.add_record(note.clone()).await);
+        provisional(reception.add_record(note.clone()).await);
     }
     reconnect(world).await;
 
@@ -166,7 +167,7 @@ pub(super) async fn notes_survive_a_patient_who_was_registered_on_both_sides(wor
         assert_eq!(found.document, note.document);
         assert!(0 < head.made_ms && head.made_ms <= head.written_ms, "{head:?}");
     }
-    let (items, manager) = (pending(world, MANAGER).await, outside(world, MANAGER));
+    let (items, manager) = (pending(world, MANAGER).await, majority_client(world, MANAGER));
     assert_eq!(items.iter().map(wire::Pending::topic).collect::<Vec<_>>(), [PendingTopic::SameCpf; 2]);
     assert_eq!(items[0].content.as_ref().unwrap().existing_patient_id, twins[0].1.to_wire());
     let (here, there, _) = twins[0];
@@ -181,17 +182,17 @@ pub(super) async fn notes_survive_a_patient_who_was_registered_on_both_sides(wor
 }
 
 pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &mut World) {
-    let (patients, centro) = ([new_patient(world).await, new_patient(world).await], world.through("centro"));
+    let (patients, centro) = ([new_patient(world).await, new_patient(world).await], world.client_of("centro"));
     let notes = patients.map(|patient| note(world, patient, "primeira versão"));
     for note in &notes {
         centro.add_record(note.clone()).await.unwrap();
     }
     cut(world).await;
-    for (node, side) in [(&centro, "centro"), (&desk(world), ISLAND)] {
+    for (node, side) in [(&centro, "centro"), (&reception(world), CUT_OFF_NODE)] {
         for note in &notes {
             let patient_id = note.patient_id.clone();
             let mut demographics = demographics(&format!("Nome de {side}"));
-            if side != ISLAND {
+            if side != CUT_OFF_NODE {
                 demographics.as_mut().unwrap().email = EMAIL.to_owned();
             }
             let request = wire::AmendPatientRequest { header: None, patient_id, seen_version: 1, demographics };
@@ -211,10 +212,10 @@ pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &m
 
     let topics = |items: &[wire::Pending]| items.iter().map(wire::Pending::topic).collect::<Vec<_>>();
     assert_eq!(topics(&pending(world, RECEPTION).await), [PendingTopic::Patient; 2]);
-    let (items, clinician) = (pending(world, CLINICIAN).await, outside(world, CLINICIAN));
+    let (items, clinician) = (pending(world, CLINICIAN).await, majority_client(world, CLINICIAN));
     assert_eq!(topics(&items), [PendingTopic::Patient, PendingTopic::Chart].repeat(2));
     assert_eq!(items[1].content.as_ref().unwrap().steps[0].document, "texto de jardins");
-    assert_eq!(code(outside(world, RECEPTION).resolve_pending(discard(&items[1])).await), 1001);
+    assert_eq!(refusal_code(majority_client(world, RECEPTION).resolve_pending(discard(&items[1])).await), 1001);
     assert_eq!(items[0].content.clone().unwrap().wanted_patient.unwrap().email, EMAIL);
     assert!(chart(world, patients[0]).await.has_pending);
     reception_reads_no_note(world).await;
@@ -222,7 +223,7 @@ pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &m
     for request in [apply(&items[0]), apply(&items[1]), discard(&items[2]), discard(&items[3])] {
         clinician.resolve_pending(request).await.unwrap();
     }
-    for (nth, side) in [ISLAND, "centro"].into_iter().enumerate() {
+    for (nth, side) in [CUT_OFF_NODE, "centro"].into_iter().enumerate() {
         let who = patient(world, patients[nth]).await.demographics.unwrap();
         assert_eq!((who.name, who.email.as_str()), (format!("Nome de {side}"), EMAIL));
         assert!(!chart(world, patients[nth]).await.has_pending);
@@ -235,15 +236,15 @@ pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &m
 
 /// Applying a pending item gives what the item showed: its day, its text in the chart, and the conflicting patient.
 pub(super) async fn an_item_shows_what_applying_it_gives(world: &World) {
-    let (desk, centro) = (desk(world), world.through("centro"));
+    let (reception, centro) = (reception(world), world.client_of("centro"));
     let (patient, namesake) = (new_patient(world).await, id());
     let (booked, allergy) = (new_booking(world, patient, slot(world, 40, 0)).await, note(world, patient, "dipirona"));
     centro.add_record(allergy.clone()).await.unwrap();
     let mut registered = registration(world, namesake, "Olívia Sarmento");
-    registered.demographics.as_mut().unwrap().cpf = plantao_client::synthetic::cpf(161_803_398);
+    registered.demographics.as_mut().unwrap().cpf = plantao_synthetic::cpf(161_803_398);
     cut(world).await;
     centro.move_appointment(moving(&booked, 1, slot(world, 47, 0))).await.unwrap();
-    provisional(desk.change_appointment_state(changing(&booked, 1, AppointmentState::Arrived)).await);
+    provisional(reception.change_appointment_state(changing(&booked, 1, AppointmentState::Arrived)).await);
 
     let (record_id, reason) = (allergy.record_id.clone(), "engano".to_owned());
     let withdraw = wire::WithdrawRecordRequest { header: None, record_id, seen_version: 1, reason, undo: false };
@@ -251,18 +252,18 @@ pub(super) async fn an_item_shows_what_applying_it_gives(world: &World) {
     let (record_id, reason, document) = (allergy.record_id.clone(), "nova reação".to_owned(), "penicilina".into());
     let amend =
         wire::AmendRecordRequest { header: None, record_id, seen_version: 1, reason, document, authored_ms: None };
-    provisional(desk.amend_record(amend).await);
+    provisional(reception.amend_record(amend).await);
 
     new_booking(world, patient, slot(world, 41, 0)).await;
-    provisional(desk.book(booking(patient, slot(world, 41, 0))).await);
+    provisional(reception.book(booking(patient, slot(world, 41, 0))).await);
 
     centro.register_patient(registered.clone()).await.unwrap();
     let (patient_id, demographics) = (patient.to_wire(), registered.demographics);
     let correction = wire::AmendPatientRequest { header: None, patient_id, seen_version: 1, demographics };
-    provisional(desk.amend_patient(correction).await);
+    provisional(reception.amend_patient(correction).await);
     reconnect(world).await;
 
-    let clinician = outside(world, CLINICIAN);
+    let clinician = majority_client(world, CLINICIAN);
     let [arrival, text, twice, cpf] = &pending(world, CLINICIAN).await[..] else { panic!("not four items") };
     clinician.resolve_pending(apply(arrival)).await.unwrap();
     let now = appointment(&centro, &booked).await.unwrap();
@@ -286,32 +287,32 @@ pub(super) async fn an_item_shows_what_applying_it_gives(world: &World) {
 
 async fn reception_reads_no_note(world: &World) {
     let request = wire::ListPendingRequest { content: true, ..Default::default() };
-    let seen = outside(world, RECEPTION).list_pending(request).await.unwrap().items;
+    let seen = majority_client(world, RECEPTION).list_pending(request).await.unwrap().items;
     assert!(!format!("{seen:?}").contains("texto de"), "reception reads a note: {seen:?}");
 }
 
 async fn an_extract_has_the_refused_note(world: &mut World) {
-    world.network.digests_agree().await;
-    world.network.stop("cofre").await;
-    let (network, out) = (&world.network, world.network.directory().join("extract"));
-    let paper = network.recovery();
-    let arguments = ["--recovery-file", paper.to_str().unwrap(), "--out", out.to_str().unwrap()];
-    let said = text(&network.run("extract", network.node("cofre"), &arguments));
-    assert!(said.contains("4 open pending items"), "{said}");
+    world.cluster.digests_agree().await;
+    world.cluster.stop("cofre").await;
+    let (cluster, out) = (&world.cluster, world.cluster.directory().join("extract"));
+    let recovery_key = cluster.recovery();
+    let arguments = ["--recovery-file", recovery_key.to_str().unwrap(), "--out", out.to_str().unwrap()];
+    let expected_text = text(&cluster.run("extract", cluster.node("cofre"), &arguments));
+    assert!(expected_text.contains("4 open pending items"), "{expected_text}");
     let lines = fs::read_to_string(out.join("pending.ndjson")).unwrap();
     let items: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let request = |topic| &items.iter().find(|item| item["topic"] == topic).unwrap()["requests"][0];
     assert_eq!(request("patient")["name"], "Nome de jardins");
     assert_eq!(fs::read(out.join(request("chart")["path"].as_str().unwrap())).unwrap(), b"texto de jardins");
-    world.network.run_node("cofre").await;
+    world.cluster.run_node("cofre").await;
 }
 
 async fn patient(world: &World, patient: Id) -> wire::Patient {
     let request = wire::GetPatientRequest { patient_id: patient.to_wire(), ..Default::default() };
-    world.through("centro").get_patient(request).await.unwrap().patient.unwrap()
+    world.client_of("centro").get_patient(request).await.unwrap().patient.unwrap()
 }
 
 async fn chart(world: &World, patient: Id) -> wire::OpenChartResponse {
     let request = wire::OpenChartRequest { patient_id: patient.to_wire(), ..Default::default() };
-    world.through("centro").open_chart(request).await.unwrap()
+    world.client_of("centro").open_chart(request).await.unwrap()
 }

@@ -1,37 +1,38 @@
 //! Every provisional request is applied once, in order.
 
 use super::{
-    ISLAND, OTHERS, appointment, assert_nothing_pending, assert_results, changing, cut, delay, desk, moving,
-    new_booking, new_patient, note, provisional, reconnect, record, registration, report, results, slot, trail,
+    CUT_OFF_NODE, OTHERS, appointment, assert_nothing_pending, assert_results, audit_trail, changing, cut, delay,
+    moving, new_booking, new_patient, note, provisional, reception, reconnect, record, registration, report, results,
+    slot,
 };
-use crate::cluster::machine::lead_to;
-use crate::support::world::{World, booking, code, id};
+use crate::cluster::server::move_leadership_to;
+use crate::support::world::{World, booking, id, refusal_code};
 use plantao_client::Id;
 use plantao_client::retry::RetryPolicy;
 use plantao_proto::public::v1::{self as wire, AppointmentState, ResultState};
-use plantao_tests::benchmark::{size, within};
+use plantao_tests::benchmark::{assert_within, size};
 use plantao_tests::wait::until;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// A form that was opened without internet is sent after the link is back.
 pub(super) async fn a_provisional_version_is_valid_after_its_delivery(world: &World) {
-    let (patient, desk) = (new_patient(world).await, desk(world));
+    let (patient, reception) = (new_patient(world).await, reception(world));
     cut(world).await;
     let booked = booking(patient, slot(world, 2, 0));
-    let seen = provisional(desk.book(booked.clone()).await).version;
+    let seen = provisional(reception.book(booked.clone()).await).version;
     reconnect(world).await;
 
-    let moved = desk.move_appointment(moving(&booked, seen, slot(world, 2, 1))).await.unwrap();
+    let moved = reception.move_appointment(moving(&booked, seen, slot(world, 2, 1))).await.unwrap();
     assert_eq!((moved.is_provisional, moved.version), (false, 2));
-    let stale = desk.change_appointment_state(changing(&booked, seen, AppointmentState::Cancelled)).await;
-    assert_eq!(code(stale), 1203);
+    let stale = reception.change_appointment_state(changing(&booked, seen, AppointmentState::Cancelled)).await;
+    assert_eq!(refusal_code(stale), 1203);
 }
 
 /// The links are cut while the leader's response travels to the cut-off node. The client's retry then enters the outbox.
-pub(super) async fn a_write_whose_answer_the_cut_swallows_takes_effect_once(world: &World) {
-    let (patient, centro) = (new_patient(world).await, world.through("centro"));
-    let (booked, request) = until("a cut between a commit and its answer", || swallow_an_answer(world, patient)).await;
+pub(super) async fn write_whose_response_is_lost_takes_effect_once(world: &World) {
+    let (patient, centro) = (new_patient(world).await, world.client_of("centro"));
+    let (booked, request) = until("a cut between a commit and its answer", || lose_a_response(world, patient)).await;
     // After a further move, the rows no longer show that the first move happened.
     centro.move_appointment(moving(&booked, 2, slot(world, 3, 0))).await.unwrap();
     assert_results(world, &[request], ResultState::Waiting).await;
@@ -41,31 +42,35 @@ pub(super) async fn a_write_whose_answer_the_cut_swallows_takes_effect_once(worl
     assert_eq!((result.state(), result.version), (ResultState::Confirmed, 2), "{result:?}");
     let now = appointment(&centro, &booked).await.unwrap();
     assert_eq!((now.version, now.slot), (3, Some(slot(world, 3, 0))));
-    assert_eq!(trail(world, patient).await.iter().filter(|entry| entry.request_id == request.to_wire()).count(), 1);
+    assert_eq!(
+        audit_trail(world, patient).await.iter().filter(|entry| entry.request_id == request.to_wire()).count(),
+        1
+    );
     assert_nothing_pending(world).await;
 }
 
 /// Returns a booking, and the id of a move that the cluster has committed while the cut-off node holds it as provisional. On a
 /// busy machine the cut can come too early or too late; the function then restores the links and fails.
-async fn swallow_an_answer(world: &World, patient: Id) -> Result<(wire::BookRequest, Id), &'static str> {
-    let (desk, centro) = (desk(world), world.through("centro"));
+async fn lose_a_response(world: &World, patient: Id) -> Result<(wire::BookRequest, Id), &'static str> {
+    let (reception, centro) = (reception(world), world.client_of("centro"));
     let booked = new_booking(world, patient, slot(world, 3, 1)).await;
-    lead_to(&world.network, "centro").await;
+    move_leadership_to(&world.cluster, "centro").await;
     delay(world, Duration::from_millis(400));
-    appointment(&world.through(ISLAND), &booked).await.unwrap();
+    appointment(&world.client_of(CUT_OFF_NODE), &booked).await.unwrap();
     let cut_after_the_commit = async {
         until("the commit", || async {
             let version = appointment(&centro, &booked).await.unwrap().version;
             if version == 2 { Ok(()) } else { Err(version) }
         })
         .await;
-        OTHERS.iter().for_each(|other| world.network.links().cut(ISLAND, other));
+        OTHERS.iter().for_each(|other| world.cluster.links().cut(CUT_OFF_NODE, other));
     };
-    let (answer, ()) = tokio::join!(desk.move_appointment(moving(&booked, 1, slot(world, 3, 2))), cut_after_the_commit);
+    let (answer, ()) =
+        tokio::join!(reception.move_appointment(moving(&booked, 1, slot(world, 3, 2))), cut_after_the_commit);
     delay(world, Duration::ZERO);
 
     let written = answer.unwrap();
-    let entries = trail(world, patient).await;
+    let entries = audit_trail(world, patient).await;
     let was_ordinary = entries.iter().any(|it| it.request_id == written.request_id.to_wire() && it.made_ms == 0);
     if written.is_provisional && was_ordinary {
         return Ok((booked, written.request_id));
@@ -78,7 +83,7 @@ async fn swallow_an_answer(world: &World, patient: Id) -> Result<(wire::BookRequ
 /// The first attempt goes through the other unit, and the cluster drops its stored outcome before the outbox is delivered.
 pub(super) async fn a_write_whose_answer_was_forgotten_is_not_repeated(world: &World) {
     const WRITES: usize = 50;
-    let (patient, desk, centro) = (new_patient(world).await, desk(world), world.through("centro"));
+    let (patient, reception, centro) = (new_patient(world).await, reception(world), world.client_of("centro"));
     let mut bookings = Vec::new();
     for nth in 0..WRITES {
         bookings.push(new_booking(world, patient, slot(world, 4, nth)).await);
@@ -90,7 +95,7 @@ pub(super) async fn a_write_whose_answer_was_forgotten_is_not_repeated(world: &W
         let header = Some(short_lived.new_header().unwrap());
         last = wire::MoveAppointmentRequest { header, ..moving(booked, 1, slot(world, 5, nth)) };
         centro.move_appointment(last.clone()).await.unwrap();
-        requests.push(provisional(desk.move_appointment(last.clone()).await).request_id);
+        requests.push(provisional(reception.move_appointment(last.clone()).await).request_id);
         // After a further move, the rows no longer show that the first move happened.
         centro.move_appointment(moving(booked, 2, slot(world, 6, nth))).await.unwrap();
     }
@@ -119,31 +124,31 @@ pub(super) async fn a_write_whose_answer_was_forgotten_is_not_repeated(world: &W
 
 pub(super) async fn mixed_requests_cross_a_slow_link(world: &World) {
     const REQUESTS_OF_A_VISIT: usize = 5;
-    let (count, desk, centro) = (size(50, 1_000), desk(world), world.through("centro"));
+    let (count, reception, centro) = (size(50, 1_000), reception(world), world.client_of("centro"));
     cut(world).await;
     let mut visits = Vec::new();
     for nth in 0..count / REQUESTS_OF_A_VISIT {
         let patient = id();
         let (booked, noted) = (booking(patient, slot(world, 10, nth)), note(world, patient, &format!("visita {nth}")));
-        let registered = provisional(desk.register_patient(registration(world, patient, "Ivo Nogueira")).await);
-        let first = provisional(desk.book(booked.clone()).await);
-        let moved = provisional(desk.move_appointment(moving(&booked, first.version, slot(world, 20, nth))).await);
+        let registered = provisional(reception.register_patient(registration(world, patient, "Ivo Nogueira")).await);
+        let first = provisional(reception.book(booked.clone()).await);
+        let moved = provisional(reception.move_appointment(moving(&booked, first.version, slot(world, 20, nth))).await);
         let arrival = changing(&booked, moved.version, AppointmentState::Arrived);
-        let arrived = provisional(desk.change_appointment_state(arrival).await);
-        let written = provisional(desk.add_record(noted.clone()).await);
+        let arrived = provisional(reception.change_appointment_state(arrival).await);
+        let written = provisional(reception.add_record(noted.clone()).await);
         let requests = [registered, first, moved, arrived, written].map(|written| written.request_id);
         visits.push((patient, booked, noted, requests));
     }
     delay(world, Duration::from_millis(50));
     let took = reconnect(world).await;
     report(&format!("{count} mixed requests crossed a link of 50 ms in {took:.1?}"));
-    within("the delivery", took, Duration::from_secs(180));
+    assert_within("the delivery", took, Duration::from_secs(180));
     delay(world, Duration::ZERO);
 
     for (patient, booked, noted, requests) in &visits {
         assert_results(world, requests, ResultState::Confirmed).await;
         let sent: BTreeSet<_> = requests.iter().map(|request| request.to_wire()).collect();
-        let mut entries = trail(world, *patient).await;
+        let mut entries = audit_trail(world, *patient).await;
         // An attempt may arrive just after it expires. That refusal is not final, and the node retries.
         entries.retain(|entry| sent.contains(&entry.request_id) && entry.refusal != 1101);
         let order: Vec<_> = entries.iter().map(|entry| entry.request_id.clone()).collect();

@@ -1,10 +1,11 @@
 //! Photographs wait beside the outbox, and are acknowledged only by two sites.
 
 use super::{
-    CLINICIAN, ISLAND, apply, assert_nothing_pending, assert_results, cut, desk, discard, inside, new_patient, note,
-    outbox_directory, outside, pending, provisional, reconnect, record, registration, trail,
+    CLINICIAN, CUT_OFF_NODE, apply, assert_nothing_pending, assert_results, audit_trail, cut, cut_off_client, discard,
+    majority_client, new_patient, note, outbox_directory, pending, provisional, reception, reconnect, record,
+    registration,
 };
-use crate::support::gallery::{MIB, consent, dicom, get, image, put, read_request, reads_back, shown};
+use crate::support::gallery::{MIB, assert_reads_back, consent, dicom, get, get_image, image, put, read_request};
 use crate::support::world::{World, id};
 use bytes::Bytes;
 use plantao_client::images::{NewImage, provisional_request_id, sha256_of};
@@ -16,10 +17,10 @@ use std::fs;
 
 const SECRET: &str = "Quitéria Albuquerque tem melasma";
 
-pub(super) async fn photographs_wait_sealed_and_then_reach_two_sites(world: &World) {
-    let (desk, patient, agreed) = (desk(world), id(), id());
+pub(super) async fn photographs_wait_encrypted_and_then_reach_two_sites(world: &World) {
+    let (reception, patient, agreed) = (reception(world), id(), id());
     cut(world).await;
-    provisional(desk.register_patient(registration(world, patient, SECRET)).await);
+    provisional(reception.register_patient(registration(world, patient, SECRET)).await);
     let request = wire::GrantConsentRequest {
         consent_id: agreed.to_wire(),
         patient_id: patient.to_wire(),
@@ -28,19 +29,19 @@ pub(super) async fn photographs_wait_sealed_and_then_reach_two_sites(world: &Wor
         document: SECRET.into(),
         ..Default::default()
     };
-    provisional(desk.grant_consent(request).await);
+    provisional(reception.grant_consent(request).await);
     let noted = note(world, patient, SECRET);
-    provisional(desk.add_record(noted.clone()).await);
-    assert_eq!(record(&desk, &noted).await.unwrap().document, SECRET);
+    provisional(reception.add_record(noted.clone()).await);
+    assert_eq!(record(&reception, &noted).await.unwrap().document, SECRET);
     let mut photographs = Vec::new();
     for seed in 0..20 {
         let size = if seed == 0 { 2 * MIB + 77 } else { 40_000 };
-        let (image, bytes) = keep(world, &desk, (patient, agreed), dicom(seed, size)).await;
-        assert!(get(&desk, read_request(image)).await.unwrap().1 == bytes);
+        let (image, bytes) = queue_photograph(world, &reception, (patient, agreed), dicom(seed, size)).await;
+        assert!(get(&reception, read_request(image)).await.unwrap().1 == bytes);
         photographs.push((image, bytes));
     }
     let request = wire::ListImagesRequest { patient_id: patient.to_wire(), ..Default::default() };
-    let listed = desk.list_images(request).await.unwrap().images;
+    let listed = reception.list_images(request).await.unwrap().images;
     assert_eq!(listed.iter().filter(|image| image.provisional && image.sites < 2).count(), 20, "{listed:?}");
     assert_no_plaintext(world);
 
@@ -48,7 +49,7 @@ pub(super) async fn photographs_wait_sealed_and_then_reach_two_sites(world: &Wor
     let requests: Vec<Id> = photographs.iter().map(|(image, _)| provisional_request_id(*image)).collect();
     assert_results(world, &requests, ResultState::Confirmed).await;
     until("every read of the island to reach the trail", || async {
-        let entries = trail(world, patient).await;
+        let entries = audit_trail(world, patient).await;
         let was_read = |object: &Bytes| entries.iter().any(|it| it.action == "read" && it.object_id == object);
         let objects = photographs.iter().map(|(image, _)| image.to_wire()).chain([noted.record_id.clone()]);
         let missing = objects.filter(|object| !was_read(object)).count();
@@ -56,10 +57,10 @@ pub(super) async fn photographs_wait_sealed_and_then_reach_two_sites(world: &Wor
     })
     .await;
     for (image, bytes) in &photographs {
-        let stored = shown(&world.through("centro"), *image).await;
+        let stored = get_image(&world.client_of("centro"), *image).await;
         assert!(!stored.provisional && stored.sites >= 2, "{stored:?}");
         assert_eq!(stored.sha256, sha256_of(bytes).to_vec());
-        reads_back(world, *image, bytes, &["centro", ISLAND]).await;
+        assert_reads_back(world, *image, bytes, &["centro", CUT_OFF_NODE]).await;
     }
     assert_no_plaintext(world);
     no_bytes_are_left(world).await;
@@ -67,20 +68,20 @@ pub(super) async fn photographs_wait_sealed_and_then_reach_two_sites(world: &Wor
 }
 
 pub(super) async fn a_photograph_whose_consent_was_revoked_waits_for_a_person(world: &World) {
-    let (patient, centro) = (new_patient(world).await, world.through("centro"));
+    let (patient, centro) = (new_patient(world).await, world.client_of("centro"));
     let agreed = consent(world, patient).await;
     cut(world).await;
     let reason = "a pedido".to_owned();
     let request = wire::RevokeConsentRequest { header: None, consent_id: agreed.to_wire(), seen_version: 1, reason };
     centro.revoke_consent(request).await.unwrap();
-    let clinician = inside(world, CLINICIAN);
-    let (kept, bytes) = keep(world, &clinician, (patient, agreed), dicom(1, 9_000)).await;
-    let (dropped, _) = keep(world, &clinician, (patient, agreed), dicom(2, 9_000)).await;
+    let clinician = cut_off_client(world, CLINICIAN);
+    let (kept, bytes) = queue_photograph(world, &clinician, (patient, agreed), dicom(1, 9_000)).await;
+    let (dropped, _) = queue_photograph(world, &clinician, (patient, agreed), dicom(2, 9_000)).await;
     reconnect(world).await;
 
     let request = wire::ListImagesRequest { patient_id: patient.to_wire(), ..Default::default() };
     assert_eq!(centro.list_images(request).await.unwrap().images, []);
-    assert_eq!(world.network.admin(ISLAND).outbox().await.unwrap().held_files, 2);
+    assert_eq!(world.cluster.admin(CUT_OFF_NODE).outbox().await.unwrap().held_files, 2);
     let mut items = pending(world, CLINICIAN).await;
     items.sort_by_key(|item| item.id != provisional_request_id(kept).to_wire());
     assert_eq!(
@@ -90,17 +91,22 @@ pub(super) async fn a_photograph_whose_consent_was_revoked_waits_for_a_person(wo
     assert!(clinician.resolve_pending(apply(&items[0])).await.is_err(), "no consent covers it");
     assert!(clinician.resolve_pending(discard(&items[1])).await.is_err(), "only the officer discards it");
 
-    outside(world, "rede/dpo/encarregada").resolve_pending(discard(&items[1])).await.unwrap();
+    majority_client(world, "rede/dpo/encarregada").resolve_pending(discard(&items[1])).await.unwrap();
     consent(world, patient).await;
     clinician.resolve_pending(apply(&items[0])).await.unwrap();
     no_bytes_are_left(world).await;
-    reads_back(world, kept, &bytes, &["centro"]).await;
+    assert_reads_back(world, kept, &bytes, &["centro"]).await;
     assert!(get(&centro, read_request(dropped)).await.is_err());
     assert_nothing_pending(world).await;
 }
 
 /// Puts a photograph with identifying text about its patient into the cut-off node's outbox.
-pub(super) async fn keep(world: &World, node: &Cluster, (patient, agreed): (Id, Id), bytes: Bytes) -> (Id, Bytes) {
+pub(super) async fn queue_photograph(
+    world: &World,
+    node: &Cluster,
+    (patient, agreed): (Id, Id),
+    bytes: Bytes,
+) -> (Id, Bytes) {
     let bytes = Bytes::from([&bytes[..], SECRET.as_bytes()].concat());
     let new = NewImage {
         unit_id: world.jardins.unit,
@@ -116,7 +122,7 @@ pub(super) async fn keep(world: &World, node: &Cluster, (patient, agreed): (Id, 
 fn assert_no_plaintext(world: &World) {
     let mut scanner = Scanner::default();
     scanner.add(SECRET);
-    assert_eq!(scanner.find_in_files(world.network.directory()).0, []);
+    assert_eq!(scanner.find_in_files(world.cluster.directory()).0, []);
 }
 
 async fn no_bytes_are_left(world: &World) {

@@ -1,8 +1,8 @@
 //! The limits of provisional work, and its latency as the outbox grows.
 
 use super::{
-    ISLAND, accepting, assert_nothing_pending, assert_results, cut, cut_links, desk, impatient, new_patient, reconnect,
-    report, restart, slot,
+    CUT_OFF_NODE, assert_nothing_pending, assert_results, cut, cut_links, impatient, new_patient, reception, reconnect,
+    report, restart, slot, wait_for_provisional_mode,
 };
 use crate::support::world::{World, booking};
 use plantao_client::{Cluster, Error, Id};
@@ -19,43 +19,43 @@ pub(super) async fn a_full_outbox_is_as_fast_as_an_empty_one_and_refuses_the_nex
     let most = size(4 * SAMPLE, 20_000);
     let (half, setting) = (most / 2, format!("outbox.requests_max={most}"));
     restart(world, &[&setting]).await;
-    let (patient, desk) = (new_patient(world).await, desk(world));
-    let (_, ordinary) = book(world, &world.through(ISLAND), patient, most + 1..most + 1 + SAMPLE).await;
+    let (patient, reception) = (new_patient(world).await, reception(world));
+    let (_, ordinary) = book(world, &world.client_of(CUT_OFF_NODE), patient, most + 1..most + 1 + SAMPLE).await;
     report(&format!("an ordinary booking: {ordinary}"));
 
     cut(world).await;
-    let (mut requests, empty) = book(world, &desk, patient, 0..SAMPLE).await;
+    let (mut requests, empty) = book(world, &reception, patient, 0..SAMPLE).await;
     report(&format!("a provisional booking, the outbox empty: {empty}"));
-    requests.extend(book(world, &desk, patient, SAMPLE..half).await.0);
+    requests.extend(book(world, &reception, patient, SAMPLE..half).await.0);
     let began = Instant::now();
     restart(world, &[&setting]).await;
     let started = began.elapsed();
-    accepting(world).await;
-    requests.extend(book(world, &desk, patient, half..half + 1).await.0);
+    wait_for_provisional_mode(world).await;
+    requests.extend(book(world, &reception, patient, half..half + 1).await.0);
     report(&format!("a start with {half} waiting: ready after {started:.1?}, booked after {:.1?}", began.elapsed()));
-    let (more, loaded) = book(world, &desk, patient, half + 1..half + 1 + SAMPLE).await;
+    let (more, loaded) = book(world, &reception, patient, half + 1..half + 1 + SAMPLE).await;
     report(&format!("a provisional booking, {half} waiting: {loaded}"));
     requests.extend(more);
-    requests.extend(book(world, &desk, patient, half + 1 + SAMPLE..most).await.0);
+    requests.extend(book(world, &reception, patient, half + 1 + SAMPLE..most).await.0);
 
-    let refused = desk.book(booking(patient, slot(world, 1, most))).await.unwrap_err();
+    let refused = reception.book(booking(patient, slot(world, 1, most))).await.unwrap_err();
     assert!(refused.code() == Some(2111) && refused.unknown_request().is_none(), "{refused}");
-    let outbox = world.network.admin(ISLAND).outbox().await.unwrap();
+    let outbox = world.cluster.admin(CUT_OFF_NODE).outbox().await.unwrap();
     assert_eq!((outbox.state(), outbox.requests as usize), (OutboxState::Full, most));
-    let warnings = world.network.status(ISLAND).await.unwrap().warnings;
+    let warnings = world.cluster.status(CUT_OFF_NODE).await.unwrap().warnings;
     assert!(warnings.iter().any(|warning| warning.code == 2123), "{warnings:?}");
-    let memory = world.network.node(ISLAND).resident_bytes().unwrap() >> 20;
+    let memory = world.cluster.node(CUT_OFF_NODE).resident_bytes().unwrap() >> 20;
     report(&format!("{most} requests took {memory} MiB with the node, and {:.1?} to deliver", reconnect(world).await));
     assert_results(world, &requests, ResultState::Confirmed).await;
     assert_nothing_pending(world).await;
 }
 
 /// Books one slot after another. Returns the request ids, and a text that summarises their latency.
-async fn book(world: &World, desk: &Cluster, patient: Id, slots: Range<usize>) -> (Vec<Id>, String) {
+async fn book(world: &World, reception: &Cluster, patient: Id, slots: Range<usize>) -> (Vec<Id>, String) {
     let (mut requests, mut times) = (Vec::new(), Vec::<Duration>::new());
     for nth in slots {
         let began = Instant::now();
-        requests.push(desk.book(booking(patient, slot(world, 1, nth))).await.unwrap().request_id);
+        requests.push(reception.book(booking(patient, slot(world, 1, nth))).await.unwrap().request_id);
         times.push(began.elapsed());
     }
     times.sort();
@@ -63,15 +63,15 @@ async fn book(world: &World, desk: &Cluster, patient: Id, slots: Range<usize>) -
 }
 
 pub(super) async fn an_opted_in_call_gets_the_answer_of_any_other(world: &World) {
-    let (patient, desk) = (new_patient(world).await, desk(world));
+    let (patient, reception) = (new_patient(world).await, reception(world));
     cut_links(world).await;
     // The last try begins well after `outbox.after`.
     for nth in 0..4 {
-        let refused = impatient(&desk).book(booking(patient, slot(world, 1, nth))).await.unwrap_err();
+        let refused = impatient(&reception).book(booking(patient, slot(world, 1, nth))).await.unwrap_err();
         assert!(matches!(refused, Error::Unavailable(_) | Error::Unknown { .. }), "{refused}");
         assert!(!matches!(refused.code(), Some(2110..=2112)), "{refused}");
     }
-    let outbox = world.network.admin(ISLAND).outbox().await.unwrap();
+    let outbox = world.cluster.admin(CUT_OFF_NODE).outbox().await.unwrap();
     assert_eq!((outbox.state(), outbox.requests), (OutboxState::TurnedOff, 0));
-    assert_eq!(desk.get_condition(wire::GetConditionRequest::default()).await.unwrap().outbox, None);
+    assert_eq!(reception.get_condition(wire::GetConditionRequest::default()).await.unwrap().outbox, None);
 }

@@ -24,25 +24,25 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 /// The node that is cut off, and its unit.
-const ISLAND: &str = "jardins";
+const CUT_OFF_NODE: &str = "jardins";
 const OTHERS: [&str; 2] = ["centro", "cofre"];
 /// The default delay of 10 s is tested once. With a shorter delay than this, a busy machine makes nodes seem cut off.
-const SOON: &str = "outbox.after=2s";
+const SHORT_OUTBOX_DELAY: &str = "outbox.after=2s";
 const CLINICIAN: &str = "jardins/clinician/helena";
 const MANAGER: &str = "rede/manager/renata";
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_network_notices_that_a_unit_is_cut_off() {
+async fn a_cluster_notices_that_a_unit_is_cut_off() {
     let world = World::start(&[]).await;
     noticing::a_follower_and_a_leader_work_and_the_others_are_warned_within_15_seconds(&world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn conflicts_go_to_people() {
-    let mut world = World::start(&[SOON]).await;
+async fn conflicts_become_pending_items() {
+    let mut world = World::start(&[SHORT_OUTBOX_DELAY]).await;
     conflicts::of_100_bookings_the_10_that_collide_wait_for_a_person(&world).await;
-    conflicts::who_resolves_a_booking_does_not_read_its_diagnosis(&world).await;
+    conflicts::resolving_a_booking_does_not_reveal_its_diagnosis(&world).await;
     conflicts::a_check_in_stays_receptions_when_the_professional_resolves_the_visit(&world).await;
     conflicts::a_move_elsewhere_outlasts_a_move_and_a_cancellation_in_the_unit(&world).await;
     conflicts::notes_survive_a_patient_who_was_registered_on_both_sides(&world).await;
@@ -54,19 +54,19 @@ async fn conflicts_go_to_people() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn provisional_work_is_delivered_exactly_once() {
-    let world = World::start(&[SOON]).await;
+    let world = World::start(&[SHORT_OUTBOX_DELAY]).await;
     noticing::callers_who_do_not_opt_in_see_no_provisional_work(&world).await;
     delivery::a_provisional_version_is_valid_after_its_delivery(&world).await;
-    delivery::a_write_whose_answer_the_cut_swallows_takes_effect_once(&world).await;
+    delivery::write_whose_response_is_lost_takes_effect_once(&world).await;
     delivery::a_write_whose_answer_was_forgotten_is_not_repeated(&world).await;
-    files::photographs_wait_sealed_and_then_reach_two_sites(&world).await;
+    files::photographs_wait_encrypted_and_then_reach_two_sites(&world).await;
     delivery::mixed_requests_cross_a_slow_link(&world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn an_outbox_survives_accidents() {
-    let mut world = World::start(&[SOON]).await;
+    let mut world = World::start(&[SHORT_OUTBOX_DELAY]).await;
     disks::kills_lose_nothing_and_an_import_repeats_nothing(&mut world).await;
     disks::a_rescued_outbox_is_delivered_through_another_unit(&mut world).await;
     disks::the_mirror_replaces_a_lost_outbox(&mut world).await;
@@ -77,7 +77,7 @@ async fn an_outbox_survives_accidents() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn people_work_in_a_unit_that_is_cut_off() {
-    let mut world = World::start(&[SOON]).await;
+    let mut world = World::start(&[SHORT_OUTBOX_DELAY]).await;
     people::work_of_those_who_lost_their_access_is_reviewed(&world).await;
     files::a_photograph_whose_consent_was_revoked_waits_for_a_person(&world).await;
     people::a_waiting_patient_keeps_the_chart_and_the_check_in(&world).await;
@@ -88,7 +88,7 @@ async fn people_work_in_a_unit_that_is_cut_off() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn an_outbox_has_limits() {
-    let mut world = World::start(&[SOON]).await;
+    let mut world = World::start(&[SHORT_OUTBOX_DELAY]).await;
     limits::a_full_outbox_is_as_fast_as_an_empty_one_and_refuses_the_next_request(&mut world).await;
     people::a_clock_that_is_set_back_does_not_extend_the_time(&mut world).await;
 }
@@ -96,7 +96,7 @@ async fn an_outbox_has_limits() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn an_outbox_that_is_turned_off_takes_no_provisional_work() {
-    let world = World::start(&[SOON, "outbox.accept_for=0s"]).await;
+    let world = World::start(&[SHORT_OUTBOX_DELAY, "outbox.accept_for=0s"]).await;
     limits::an_opted_in_call_gets_the_answer_of_any_other(&world).await;
 }
 
@@ -108,30 +108,30 @@ pub(crate) fn report(figure: &str) {
 /// Waits until the island has every earlier write, and then cuts its links.
 async fn cut_links(world: &World) {
     let request = wire::ListUnitsRequest { read: Some(LINEARIZABLE), page: None };
-    world.through(ISLAND).list_units(request).await.unwrap();
-    OTHERS.iter().for_each(|other| world.network.links().cut(ISLAND, other));
+    world.client_of(CUT_OFF_NODE).list_units(request).await.unwrap();
+    OTHERS.iter().for_each(|other| world.cluster.links().cut(CUT_OFF_NODE, other));
 }
 
 /// Cuts the island off, and waits until it takes provisional work.
 async fn cut(world: &World) {
     cut_links(world).await;
-    accepting(world).await;
+    wait_for_provisional_mode(world).await;
 }
 
-async fn accepting(world: &World) {
+async fn wait_for_provisional_mode(world: &World) {
     wait_for_outbox(world, "provisional work to be taken", PATIENCE, |outbox| outbox.accepting).await;
 }
 
 /// Restores the links, and returns how long the delivery of the outbox took.
 async fn reconnect(world: &World) -> Duration {
     let began = Instant::now();
-    world.network.links().mend();
+    world.cluster.links().restore_all();
     let is_delivered =
         |outbox: &wire::OutboxCondition| outbox.cut_off_since_ms == 0 && outbox.requests + outbox.files == 0;
     let patience = PATIENCE * u32::try_from(size(2, 30)).unwrap();
     wait_for_outbox(world, "the delivery", patience, is_delivered).await;
     let took = began.elapsed();
-    world.network.digests_agree().await;
+    world.cluster.digests_agree().await;
     took
 }
 
@@ -141,7 +141,7 @@ async fn wait_for_outbox(
     patience: Duration,
     condition: impl Fn(&wire::OutboxCondition) -> bool,
 ) {
-    let node = desk(world);
+    let node = reception(world);
     until_within(patience, what, || async {
         match node.get_condition(wire::GetConditionRequest::default()).await.map(|answer| answer.outbox) {
             Ok(Some(outbox)) if condition(&outbox) => Ok(()),
@@ -153,33 +153,33 @@ async fn wait_for_outbox(
 
 /// Gives the island's links a round trip time.
 fn delay(world: &World, round_trip: Duration) {
-    OTHERS.iter().for_each(|other| world.network.links().delay(ISLAND, other, round_trip));
+    OTHERS.iter().for_each(|other| world.cluster.links().delay(CUT_OFF_NODE, other, round_trip));
 }
 
 /// Kills the island's node and starts it with these further settings.
 async fn restart(world: &mut World, settings: &[&str]) {
-    world.network.kill(ISLAND).await;
-    world.network.set(&[&[SOON], settings].concat());
-    world.network.run_node(ISLAND).await;
+    world.cluster.kill(CUT_OFF_NODE).await;
+    world.cluster.set_settings(&[&[SHORT_OUTBOX_DELAY], settings].concat());
+    world.cluster.run_node(CUT_OFF_NODE).await;
 }
 
 /// Returns a client of the clinic's software on the island, opted in to provisional work.
-fn desk(world: &World) -> Cluster {
-    world.through(ISLAND).accepting_provisional()
+fn reception(world: &World) -> Cluster {
+    world.client_of(CUT_OFF_NODE).accepting_provisional()
 }
 
 /// Returns a client with the certificate `unit/role/name` on the island, opted in to provisional work.
-fn inside(world: &World, who: &str) -> Cluster {
-    world.network.client(who, &[ISLAND]).accepting_provisional()
+fn cut_off_client(world: &World, who: &str) -> Cluster {
+    world.cluster.client(who, &[CUT_OFF_NODE]).accepting_provisional()
 }
 
 /// Returns a client with the certificate `who` on the side that has the majority.
-fn outside(world: &World, who: &str) -> Cluster {
-    world.network.client(who, &["centro"])
+fn majority_client(world: &World, who: &str) -> Cluster {
+    world.cluster.client(who, &["centro"])
 }
 
 fn outbox_directory(world: &World) -> PathBuf {
-    world.network.node(ISLAND).data_dir().join("outbox")
+    world.cluster.node(CUT_OFF_NODE).data_dir().join("outbox")
 }
 
 #[track_caller]
@@ -193,7 +193,7 @@ async fn results(world: &World, requests: &[Id]) -> Vec<wire::RequestResult> {
     let mut all = Vec::new();
     for some in requests.chunks(500) {
         let request = wire::GetResultsRequest { read: None, request_ids: some.iter().map(|id| id.to_wire()).collect() };
-        all.extend(desk(world).get_results(request).await.unwrap().results);
+        all.extend(reception(world).get_results(request).await.unwrap().results);
     }
     all
 }
@@ -210,14 +210,14 @@ async fn assert_results(world: &World, requests: &[Id], expected: ResultState) {
 async fn pending(world: &World, who: &str) -> Vec<wire::Pending> {
     let request =
         wire::ListPendingRequest { unit_id: world.jardins.unit.to_wire(), content: true, ..Default::default() };
-    let mut items: Vec<wire::Pending> = outside(world, who).pending(request).try_collect().await.unwrap();
+    let mut items: Vec<wire::Pending> = majority_client(world, who).pending(request).try_collect().await.unwrap();
     items.retain(|item| item.may_apply || item.may_discard);
     items
 }
 
 async fn assert_nothing_pending(world: &World) {
     until("no item to be open", || async {
-        let open = world.network.admin("centro").outbox().await.unwrap().pending;
+        let open = world.cluster.admin("centro").outbox().await.unwrap().pending;
         if open.is_empty() { Ok(()) } else { Err(open) }
     })
     .await;
@@ -252,14 +252,14 @@ fn registration(world: &World, patient: Id, name: &str) -> wire::RegisterPatient
 /// Registers a patient of the island's unit, committed by the whole cluster.
 async fn new_patient(world: &World) -> Id {
     let patient = id();
-    world.through("centro").register_patient(registration(world, patient, "Olívia Sarmento")).await.unwrap();
+    world.client_of("centro").register_patient(registration(world, patient, "Olívia Sarmento")).await.unwrap();
     patient
 }
 
 /// Makes a booking that is committed by the whole cluster.
 async fn new_booking(world: &World, patient: Id, slot: wire::Slot) -> wire::BookRequest {
     let request = booking(patient, slot);
-    world.through("centro").book(request.clone()).await.unwrap();
+    world.client_of("centro").book(request.clone()).await.unwrap();
     request
 }
 
@@ -291,9 +291,9 @@ async fn record(node: &Cluster, added: &wire::AddRecordRequest) -> Result<wire::
     node.get_record(wire::GetRecordRequest { record_id: added.record_id.clone(), ..Default::default() }).await
 }
 
-async fn trail(world: &World, patient: Id) -> Vec<wire::AuditEntry> {
+async fn audit_trail(world: &World, patient: Id) -> Vec<wire::AuditEntry> {
     let request = wire::ListAccessesRequest { patient_id: patient.to_wire(), ..Default::default() };
-    let accesses = outside(world, "rede/dpo/encarregada").accesses(request).await.unwrap();
+    let accesses = majority_client(world, "rede/dpo/encarregada").accesses(request).await.unwrap();
     accesses.into_iter().filter_map(|access| access.entry).collect()
 }
 

@@ -1,28 +1,28 @@
 //! Who notices that a unit is cut off, how soon, and who notices nothing.
 
 use super::{
-    ISLAND, appointment, assert_nothing_pending, assert_results, cut, desk, impatient, inside, new_patient,
-    provisional, reconnect, report, slot,
+    CUT_OFF_NODE, appointment, assert_nothing_pending, assert_results, cut, cut_off_client, impatient, new_patient,
+    provisional, reception, reconnect, report, slot,
 };
 use crate::cluster::faults::remove_root_slot;
-use crate::cluster::machine::lead_to;
-use crate::support::world::{NOON, World, booking, code, id};
+use crate::cluster::server::move_leadership_to;
+use crate::support::world::{NOON, World, booking, id, refusal_code};
 use plantao_client::Error;
 use plantao_client::services::{LINEARIZABLE, LOCAL};
 use plantao_proto::public::v1::{self as wire, ResultState};
-use plantao_tests::benchmark::within;
+use plantao_tests::benchmark::assert_within;
 use plantao_tests::wait::until;
 use std::time::{Duration, Instant};
 
 const NOTICED_WITHIN: Duration = Duration::from_secs(15);
 
 pub(super) async fn a_follower_and_a_leader_work_and_the_others_are_warned_within_15_seconds(world: &World) {
-    let (patient, other) = (new_patient(world).await, world.through("centro").accepting_provisional());
+    let (patient, other) = (new_patient(world).await, world.client_of("centro").accepting_provisional());
     let silent_units = async |slot: wire::Slot| {
         other.find_silent_units(wire::FindSilentUnitsRequest { slot: Some(slot) }).await.unwrap().units
     };
-    for (day, leader) in [(1, "centro"), (2, ISLAND)] {
-        lead_to(&world.network, leader).await;
+    for (day, leader) in [(1, "centro"), (2, CUT_OFF_NODE)] {
+        move_leadership_to(&world.cluster, leader).await;
         until("no unit to be silent", || async {
             let units = silent_units(slot(world, day, 0)).await;
             if units.is_empty() { Ok(()) } else { Err(units) }
@@ -31,8 +31,8 @@ pub(super) async fn a_follower_and_a_leader_work_and_the_others_are_warned_withi
         let began = Instant::now();
         cut(world).await;
         let booked = booking(patient, slot(world, day, 0));
-        let written = provisional(desk(world).book(booked.clone()).await);
-        let seen = appointment(&inside(world, "jardins/reception/julia"), &booked).await.unwrap();
+        let written = provisional(reception(world).book(booked.clone()).await);
+        let seen = appointment(&cut_off_client(world, "jardins/reception/julia"), &booked).await.unwrap();
         assert_eq!(seen.version, written.version, "a second desk sees it with its first read");
         let worked = began.elapsed();
 
@@ -40,7 +40,7 @@ pub(super) async fn a_follower_and_a_leader_work_and_the_others_are_warned_withi
         assert_eq!(silent.unit_id, world.jardins.unit.to_wire());
         let warned = began.elapsed();
         report(&format!("{leader} led: booked after {worked:.1?}, the other unit was warned after {warned:.1?}"));
-        within("the warning", warned, NOTICED_WITHIN);
+        assert_within("the warning", warned, NOTICED_WITHIN);
         assert_eq!(silent_units(world.centro.slot(0, NOON, 15)).await, []);
         let confirmed = other.book(booking(patient, slot(world, day, 1))).await.unwrap();
         assert!(confirmed.unit_is_silent && !confirmed.is_provisional, "{confirmed:?}");
@@ -56,10 +56,11 @@ pub(super) async fn a_follower_and_a_leader_work_and_the_others_are_warned_withi
 pub(super) async fn callers_who_do_not_opt_in_see_no_provisional_work(world: &World) {
     let patient = patient_without_namesake(world).await;
     cut(world).await;
-    let (desk, plain) = (desk(world), impatient(&world.through(ISLAND)));
+    let (reception, plain) = (reception(world), impatient(&world.client_of(CUT_OFF_NODE)));
     let booked = booking(patient, slot(world, 1, 0));
-    provisional(desk.book(booked.clone()).await);
-    for (reader, kind) in [(&desk, wire::GapKind::CutOff), (&world.through("centro"), wire::GapKind::SilentUnit)] {
+    provisional(reception.book(booked.clone()).await);
+    for (reader, kind) in [(&reception, wire::GapKind::CutOff), (&world.client_of("centro"), wire::GapKind::SilentUnit)]
+    {
         until("a chart to say what it may lack", || async {
             let request = wire::ListRecordsRequest { patient_id: patient.to_wire(), ..Default::default() };
             let gaps = reader.list_records(request).await.unwrap().gaps;
@@ -70,29 +71,32 @@ pub(super) async fn callers_who_do_not_opt_in_see_no_provisional_work(world: &Wo
 
     let read =
         |read| wire::GetAppointmentRequest { read, appointment_id: booked.appointment_id.clone(), content: false };
-    assert!(desk.get_appointment(read(Some(LOCAL))).await.unwrap().as_of.unwrap().provisional);
+    assert!(reception.get_appointment(read(Some(LOCAL))).await.unwrap().as_of.unwrap().provisional);
     assert!(matches!(plain.get_appointment(read(Some(LOCAL))).await, Err(Error::NotFound(_))));
     assert!(matches!(plain.get_appointment(read(None)).await, Err(Error::Unavailable(_))));
-    assert!(impatient(&desk).get_appointment(read(Some(LINEARIZABLE))).await.is_err());
+    assert!(impatient(&reception).get_appointment(read(Some(LINEARIZABLE))).await.is_err());
     let refused = plain.book(booking(patient, slot(world, 1, 1))).await.unwrap_err();
     assert!(matches!(refused, Error::Unavailable(_) | Error::Unknown { .. }), "{refused}");
     assert!(!matches!(refused.code(), Some(2110..=2112)), "{refused}");
 
     // The forecast applies the real rules, and accepts only commands that may be provisional.
-    let taken = desk.book(booking(world.patients[0], slot(world, 1, 0))).await;
+    let taken = reception.book(booking(world.patients[0], slot(world, 1, 0))).await;
     assert!(matches!(&taken, Err(Error::Refused(it)) if it.code == 1204 && it.is_provisional), "{taken:?}");
-    assert_eq!(code(desk.book(booking(patient, world.centro.slot(0, NOON, 15))).await), 2110);
+    assert_eq!(refusal_code(reception.book(booking(patient, world.centro.slot(0, NOON, 15))).await), 2110);
     let room = wire::Room {
         id: id().to_wire(),
         unit_id: world.jardins.unit.to_wire(),
         name: "Anexo".to_owned(),
         ..Default::default()
     };
-    assert_eq!(code(desk.register_room(wire::RegisterRoomRequest { header: None, room: Some(room) }).await), 2110);
-    assert_eq!(world.network.admin(ISLAND).outbox().await.unwrap().requests, 1);
+    assert_eq!(
+        refusal_code(reception.register_room(wire::RegisterRoomRequest { header: None, room: Some(room) }).await),
+        2110
+    );
+    assert_eq!(world.cluster.admin(CUT_OFF_NODE).outbox().await.unwrap().requests, 1);
 
     reconnect(world).await;
-    assert!(!desk.book(booking(patient, slot(world, 1, 2))).await.unwrap().is_provisional);
+    assert!(!reception.book(booking(patient, slot(world, 1, 2))).await.unwrap().is_provisional);
     assert_nothing_pending(world).await;
 }
 
@@ -101,23 +105,23 @@ pub(super) async fn charts_warn_of_a_unit_that_answers_and_cannot_deliver(world:
     let charts_show = async |world: &World, expected: &[wire::GapKind]| {
         until("a chart to say what it may lack", || async {
             let request = wire::ListRecordsRequest { patient_id: patient.to_wire(), ..Default::default() };
-            let gaps = world.through("centro").list_records(request).await.map_err(|error| error.to_string())?.gaps;
+            let gaps = world.client_of("centro").list_records(request).await.map_err(|error| error.to_string())?.gaps;
             if gaps.iter().map(wire::Gap::kind).eq(expected.to_vec()) { Ok(()) } else { Err(format!("{gaps:?}")) }
         })
         .await;
     };
     cut(world).await;
-    provisional(desk(world).book(booking(patient, slot(world, 3, 0))).await);
-    world.network.stop(ISLAND).await;
-    let config = world.network.node(ISLAND).config().to_owned();
+    provisional(reception(world).book(booking(patient, slot(world, 3, 0))).await);
+    world.cluster.stop(CUT_OFF_NODE).await;
+    let config = world.cluster.node(CUT_OFF_NODE).config().to_owned();
     let whole = remove_root_slot(&config);
-    world.network.links().mend();
-    world.network.run_node(ISLAND).await;
+    world.cluster.links().restore_all();
+    world.cluster.run_node(CUT_OFF_NODE).await;
     charts_show(world, &[wire::GapKind::Undelivered]).await;
 
-    world.network.stop(ISLAND).await;
+    world.cluster.stop(CUT_OFF_NODE).await;
     std::fs::write(&config, whole).unwrap();
-    world.network.run_node(ISLAND).await;
+    world.cluster.run_node(CUT_OFF_NODE).await;
     reconnect(world).await;
     charts_show(world, &[]).await;
 }
@@ -125,6 +129,10 @@ pub(super) async fn charts_warn_of_a_unit_that_answers_and_cannot_deliver(world:
 /// Registers a patient with a unique name, because a namesake would add one more gap warning to the chart.
 async fn patient_without_namesake(world: &World) -> plantao_client::Id {
     let patient = id();
-    world.through("centro").register_patient(super::registration(world, patient, "Perpétua Valadares")).await.unwrap();
+    world
+        .client_of("centro")
+        .register_patient(super::registration(world, patient, "Perpétua Valadares"))
+        .await
+        .unwrap();
     patient
 }

@@ -1,18 +1,18 @@
 //! How operators and scripts see a unit that is cut off: the CLI, status, metrics and e-mail.
 
 use super::{
-    ISLAND, MANAGER, SOON, appointment, cut, desk, inside, moving, new_booking, new_patient, note, outbox_directory,
-    provisional, reconnect, record, restart, slot,
+    CUT_OFF_NODE, MANAGER, SHORT_OUTBOX_DELAY, appointment, cut, cut_off_client, moving, new_booking, new_patient,
+    note, outbox_directory, provisional, reception, reconnect, record, restart, slot,
 };
 use crate::clinic::secrecy::metrics;
 use crate::clinic::undo;
 use crate::support::gallery::{MIB, dicom};
-use crate::support::world::{Place, World, booking};
+use crate::support::world::{UnitFixture, World, booking};
 use plantao_client::Id;
-use plantao_node_local::local_network::NodeSpec;
+use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::public::v1::AppointmentState;
-use plantao_tests::json_tables::holds;
-use plantao_tests::network::{CLUSTER, text};
+use plantao_tests::cluster::{CLUSTER, text};
+use plantao_tests::json_tables::assert_matches_schema;
 use plantao_tests::wait::until;
 use serde_json::Value;
 use std::fs;
@@ -20,7 +20,7 @@ use std::net::TcpListener;
 use std::process::{Output, Stdio};
 use tokio::process::Command;
 
-const TOOL: &str = env!("CARGO_BIN_EXE_plantao-under-test");
+const CLI: &str = env!("CARGO_BIN_EXE_plantao-under-test");
 const OPERATOR: &str = "rede/operator/plantao";
 const SOFTWARE: &str = "rede/integration/script";
 const NOTICE_SOON: &str = "notices.after=1s";
@@ -31,7 +31,7 @@ const SLOT: &str = "--unit jardins --practitioner jardins-prof-0 --room jardins-
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn operators_and_scripts_see_what_waits() {
-    let mut world = World::start(&[SOON, NOTICE_SOON]).await;
+    let mut world = World::start(&[SHORT_OUTBOX_DELAY, NOTICE_SOON]).await;
     // This mail server never answers, so `notice show` lists every message.
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let mail = format!("--smtp {} --security none --from a@c.example --to b@c.example", server.local_addr().unwrap());
@@ -59,29 +59,36 @@ async fn a_connected_unit_is_ready_and_its_writes_are_confirmed(world: &World) {
 /// Returns the requests of a registration, a photograph, and a booking whose slot another unit takes meanwhile.
 async fn a_script_works_while_its_unit_is_cut_off(world: &World) -> [String; 3] {
     let (script, operator) = (script(world), operator(world));
-    fs::write(world.network.directory().join("foto.dcm"), dicom(1, 40_000)).unwrap();
-    fs::write(world.network.directory().join("termo.pdf"), "assinado").unwrap();
+    fs::write(world.cluster.directory().join("foto.dcm"), dicom(1, 40_000)).unwrap();
+    fs::write(world.cluster.directory().join("termo.pdf"), "assinado").unwrap();
     operator.says(0, "person invite julia --name Júlia --role reception --unit jardins").await;
     cut(world).await;
 
     let registered = script.json(13, &format!("patient register --unit jardins --id p-1 --name {NAME}")).await;
     assert_eq!(registered["write"]["outcome"], "provisional");
     let version = &registered["write"]["version"];
-    let said = script.says(13, &format!("patient amend p-1 --seen-version {version} --phone 11951000007")).await;
-    assert!(said.contains("provisional") && said.contains("plantao outbox result "), "{said}");
+    let expected_text =
+        script.says(13, &format!("patient amend p-1 --seen-version {version} --phone 11951000007")).await;
+    assert!(
+        expected_text.contains("provisional") && expected_text.contains("plantao outbox result "),
+        "{expected_text}"
+    );
     let booked = script.json(13, &format!("agenda book --patient p-1 --id c-1 {SLOT}")).await;
     script.json(13, &format!("agenda arrive c-1 --seen-version {}", booked["write"]["version"])).await;
-    let said = script.says(0, "agenda list --unit jardins --day 2027-03-08").await;
-    assert!(["arrived", "(provisional)", "view of one node"].iter().all(|word| said.contains(word)), "{said}");
+    let expected_text = script.says(0, "agenda list --unit jardins --day 2027-03-08").await;
+    assert!(
+        ["arrived", "(provisional)", "view of one node"].iter().all(|word| expected_text.contains(word)),
+        "{expected_text}"
+    );
     let consent = "--patient p-1 --unit jardins --id t-1 --purpose clinical-images --from 2020-01-01T00:00Z";
     script.json(13, &format!("consent grant {consent} --term termo.pdf")).await;
     let photograph = script.json(13, "image put foto.dcm --patient p-1 --consent t-1").await;
     assert_eq!((&photograph["provisional"], &photograph["stored"]), (&1.into(), &0.into()));
-    let ended = Tool { who: MANAGER, ..script }.json(13, "person end julia --yes").await;
+    let ended = Cli { who: MANAGER, ..script }.json(13, "person end julia --yes").await;
     assert_eq!(column(&ended["people"], "state"), ["ended"]);
     assert!(script.says(5, "room add jardins-sala-9 --unit jardins --name Nova").await.contains("PLT-2110"));
 
-    let centro = Tool { world, who: SOFTWARE, node: "centro", flags: "--provisional" };
+    let centro = Cli { world, who: SOFTWARE, node: "centro", flags: "--provisional" };
     // Booking the same again changes nothing, so this can wait until centro has noticed the silence.
     let same_slot = format!("agenda book --patient {} --id c-2 {SLOT}", world.patients[0]);
     centro.until(0, &same_slot, "may have given this slot").await;
@@ -89,15 +96,23 @@ async fn a_script_works_while_its_unit_is_cut_off(world: &World) -> [String; 3] 
     let outbox = operator.json(0, "outbox --node jardins").await;
     let island = &outbox["nodes"][0];
     assert_eq!((&island["state"], &island["requests"], &island["files"]), (&"accepting".into(), &6.into(), &2.into()));
-    let said = operator.says(0, "outbox --entries").await;
-    assert!(said.contains("register a patient") && said.contains("keep its disk") && !said.contains(NAME), "{said}");
+    let expected_text = operator.says(0, "outbox --entries").await;
+    assert!(
+        expected_text.contains("register a patient")
+            && expected_text.contains("keep its disk")
+            && !expected_text.contains(NAME),
+        "{expected_text}"
+    );
     operator.until(4, "status --check", "only on this node (changes: 6, files: 2)").await;
     operator.until(4, "status --check --lang pt-br", "só neste nó (alterações: 6, arquivos: 2)").await;
-    let said = operator.until(0, "status", "no leader  ").await;
-    assert!(said.lines().any(|row| row.starts_with("■ jardins") && row.contains("no leader")), "{said}");
+    let expected_text = operator.until(0, "status", "no leader  ").await;
+    assert!(
+        expected_text.lines().any(|row| row.starts_with("■ jardins") && row.contains("no leader")),
+        "{expected_text}"
+    );
     operator.until(0, "status -o json", r#""may_lose": 0"#).await;
     for line in ["plantao_outbox_requests 6", "plantao_outbox_files 2", "plantao_outbox_accepting 1"] {
-        until_metric(world, ISLAND, line).await;
+        until_metric(world, CUT_OFF_NODE, line).await;
     }
     operator.until(0, "notice show", "jardins não responde").await;
 
@@ -110,7 +125,7 @@ async fn a_script_works_while_its_unit_is_cut_off(world: &World) -> [String; 3] 
 
 async fn a_conflict_is_reported_until_a_person_resolves_it(world: &World, requests: &[String; 3]) {
     let (script, operator) = (script(world), operator(world));
-    let manager = Tool { world, who: MANAGER, node: "centro", flags: "" };
+    let manager = Cli { world, who: MANAGER, node: "centro", flags: "" };
     let ask = format!("outbox result {}", requests.join(" "));
     reconnect(world).await;
     assert_eq!(column(&script.json(4, &ask).await["results"], "state"), ["confirmed", "confirmed", "pending"]);
@@ -136,9 +151,10 @@ async fn a_conflict_is_reported_until_a_person_resolves_it(world: &World, reques
     manager.says(7, &format!("pending show {item}")).await;
     script.until(0, &ask, "applied by a person").await;
 
-    let officer = Tool { world, who: "rede/dpo/encarregada", node: "centro", flags: "" };
-    let trail = officer.json(0, "audit list --patient p-1").await;
-    let entry = trail["entries"].as_array().unwrap().iter().find(|entry| entry["request_id"] == *requests[0]).unwrap();
+    let officer = Cli { world, who: "rede/dpo/encarregada", node: "centro", flags: "" };
+    let audit_trail = officer.json(0, "audit list --patient p-1").await;
+    let entry =
+        audit_trail["entries"].as_array().unwrap().iter().find(|entry| entry["request_id"] == *requests[0]).unwrap();
     assert!(entry["made"].as_str().unwrap() < entry["at"].as_str().unwrap(), "{entry}");
     assert!(column(&officer.json(0, "audit list --module pending").await["entries"], "action").contains(&"hold"));
     operator.until(0, "status --check", "").await;
@@ -148,26 +164,26 @@ async fn a_conflict_is_reported_until_a_person_resolves_it(world: &World, reques
 /// The undo's target time is after the work was done and before it was delivered.
 async fn delivered_work_is_undone_and_a_held_booking_becomes_an_encaixe(world: &World) {
     const CARELESS: &str = "jardins/clinician/apressada";
-    let (patient, centro) = (new_patient(world).await, world.through("centro"));
+    let (patient, centro) = (new_patient(world).await, world.client_of("centro"));
     let (moved, noted) = (new_booking(world, patient, slot(world, 40, 0)).await, note(world, patient, "certo"));
     centro.add_record(noted.clone()).await.unwrap();
     cut(world).await;
-    let (careless, invented) = (inside(world, CARELESS), booking(patient, slot(world, 40, 2)));
+    let (careless, invented) = (cut_off_client(world, CARELESS), booking(patient, slot(world, 40, 2)));
     provisional(careless.move_appointment(moving(&moved, 1, slot(world, 40, 1))).await);
     provisional(careless.book(invented.clone()).await);
     undo::amend(&careless, Id::from_wire(&noted.record_id).unwrap()).await;
     let held = booking(patient, slot(world, 40, 3));
-    let item = provisional(desk(world).book(held.clone()).await).request_id;
+    let item = provisional(reception(world).book(held.clone()).await).request_id;
     new_booking(world, world.patients[0], slot(world, 40, 3)).await;
     let since = undo::now(world).await;
     reconnect(world).await;
 
-    let manager = Tool { world, who: MANAGER, node: "centro", flags: "" };
+    let manager = Cli { world, who: MANAGER, node: "centro", flags: "" };
     manager.json(0, &format!("pending apply {item} --encaixe combinado")).await;
     assert!(appointment(&centro, &held).await.unwrap().encaixe);
 
     let restore = format!("undo apply --changed-by {CARELESS} --at {since} --reason engano --yes");
-    Tool { who: SOFTWARE, ..manager }.json(0, &restore).await;
+    Cli { who: SOFTWARE, ..manager }.json(0, &restore).await;
     assert_eq!(appointment(&centro, &moved).await.unwrap().slot, moved.slot);
     assert_eq!(appointment(&centro, &invented).await.unwrap().state(), AppointmentState::Cancelled);
     assert_eq!(appointment(&centro, &held).await.unwrap().state(), AppointmentState::Booked);
@@ -175,7 +191,7 @@ async fn delivered_work_is_undone_and_a_held_booking_becomes_an_encaixe(world: &
 }
 
 async fn wrong_settings_and_an_unreadable_outbox_are_reported(world: &mut World) {
-    let no_directory = world.network.directory().join("termo.pdf/mirror");
+    let no_directory = world.cluster.directory().join("termo.pdf/mirror");
     restart(world, &[NOTICE_SOON, "outbox.unit=jardim", &format!("outbox.mirror={}", no_directory.display())]).await;
     let operator = operator(world);
     operator.until(0, "outbox", "set outbox.unit").await;
@@ -183,12 +199,12 @@ async fn wrong_settings_and_an_unreadable_outbox_are_reported(world: &mut World)
     operator.until(4, "status --check", "the mirror of the outbox cannot be written").await;
     operator.until(0, "notice show", "PLT-2122").await;
 
-    world.network.kill(ISLAND).await;
-    let (outbox, aside) = (outbox_directory(world), world.network.directory().join("aside"));
+    world.cluster.kill(CUT_OFF_NODE).await;
+    let (outbox, aside) = (outbox_directory(world), world.cluster.directory().join("aside"));
     fs::rename(&outbox, &aside).unwrap();
     fs::write(&outbox, "no directory").unwrap();
-    world.network.set(&[SOON, NOTICE_SOON]);
-    world.network.run_node(ISLAND).await;
+    world.cluster.set_settings(&[SHORT_OUTBOX_DELAY, NOTICE_SOON]);
+    world.cluster.run_node(CUT_OFF_NODE).await;
     self::operator(world).until(4, "status --check", "PLT-2124").await;
     fs::remove_file(&outbox).unwrap();
     fs::rename(&aside, &outbox).unwrap();
@@ -197,26 +213,26 @@ async fn wrong_settings_and_an_unreadable_outbox_are_reported(world: &mut World)
 
 /// The test's last step checks that this node left no pending item.
 async fn a_node_that_answers_leaves_without_an_item(world: &mut World) {
-    Place::register(&world.through("centro"), "moema").await;
-    world.network.add(NodeSpec::unit("moema")).await;
-    let said = operator(world).says(0, "member remove moema --reason fechou --confirm moema").await;
-    assert!(!said.contains("outbox import"), "{said}");
+    UnitFixture::register(&world.client_of("centro"), "moema").await;
+    world.cluster.add(NodeSpec::unit("moema")).await;
+    let expected_text = operator(world).says(0, "member remove moema --reason fechou --confirm moema").await;
+    assert!(!expected_text.contains("outbox import"), "{expected_text}");
     operator(world).until(0, "status --check", "").await;
 }
 
 async fn a_rescued_outbox_is_imported_once(world: &mut World) {
     let patient = new_patient(world).await;
-    fs::write(world.network.directory().join("laudo.pdf"), vec![b'x'; MIB + 5]).unwrap();
+    fs::write(world.cluster.directory().join("laudo.pdf"), vec![b'x'; MIB + 5]).unwrap();
     cut(world).await;
     let noted = note(world, patient, "Retorna em um mês");
-    provisional(desk(world).add_record(noted.clone()).await);
+    provisional(reception(world).add_record(noted.clone()).await);
     let document = script(world).json(13, &format!("file put laudo.pdf --patient {patient}")).await;
-    world.network.kill(ISLAND).await;
+    world.cluster.kill(CUT_OFF_NODE).await;
 
     let (operator, outbox) = (operator(world), outbox_directory(world));
     let import = format!("outbox import {} --node centro", outbox.parent().unwrap().display());
     assert!(operator.says(7, "outbox import .").await.contains("PLT-9130"));
-    Tool { who: MANAGER, ..operator }.says(8, &import).await;
+    Cli { who: MANAGER, ..operator }.says(8, &import).await;
     assert!(operator.says(3, "outbox").await.contains("could not be seen"));
 
     let files = fs::read_dir(&outbox).unwrap().map(|entry| entry.unwrap().path());
@@ -231,19 +247,23 @@ async fn a_rescued_outbox_is_imported_once(world: &mut World) {
     fs::rename(&aside, &part).unwrap();
     fs::remove_file(&damaged).unwrap();
     assert_eq!(operator.json(0, &import).await["import"]["taken"], 1);
-    let centro = Tool { world, who: SOFTWARE, node: "centro", flags: "" };
+    let centro = Cli { world, who: SOFTWARE, node: "centro", flags: "" };
     centro.until(0, &format!("outbox result {}", document["file"]["request_id"].as_str().unwrap()), "confirmed").await;
-    assert_eq!(record(&world.through("centro"), &noted).await.unwrap().document, noted.document);
+    assert_eq!(record(&world.client_of("centro"), &noted).await.unwrap().document, noted.document);
     operator.until(0, &import, "already delivered  2").await;
 }
 
 async fn a_silent_node_leaves_an_item_about_its_silence(world: &World) {
     let operator = operator(world);
-    let said = operator.says(0, "member remove jardins --reason fogo --confirm jardins --allow-fewer-voters").await;
-    assert!(said.contains("plantao outbox import"), "{said}");
+    let expected_text =
+        operator.says(0, "member remove jardins --reason fogo --confirm jardins --allow-fewer-voters").await;
+    assert!(expected_text.contains("plantao outbox import"), "{expected_text}");
     operator.until(0, "pending", "may be lost").await;
     let listed = operator.json(0, "pending").await;
-    assert_eq!((column(&listed["items"], "topic"), column(&listed["items"], "unit")), (vec!["lost"], vec![ISLAND]));
+    assert_eq!(
+        (column(&listed["items"], "topic"), column(&listed["items"], "unit")),
+        (vec!["lost"], vec![CUT_OFF_NODE])
+    );
     let item = &listed["items"][0];
     assert!(item["made"].as_str() < item["last_made"].as_str(), "{item}");
     operator.json(0, &format!("pending discard {} --yes", item["id"].as_str().unwrap())).await;
@@ -252,33 +272,33 @@ async fn a_silent_node_leaves_an_item_about_its_silence(world: &World) {
 
 /// The CLI with one certificate, using one node's public port and the admin ports of the first three nodes.
 #[derive(Clone, Copy)]
-struct Tool<'a> {
+struct Cli<'a> {
     world: &'a World,
     who: &'a str,
     node: &'a str,
     flags: &'a str,
 }
 
-fn operator(world: &World) -> Tool<'_> {
-    Tool { world, who: OPERATOR, node: "centro", flags: "" }
+fn operator(world: &World) -> Cli<'_> {
+    Cli { world, who: OPERATOR, node: "centro", flags: "" }
 }
 
-fn script(world: &World) -> Tool<'_> {
-    Tool { world, who: SOFTWARE, node: ISLAND, flags: "--provisional" }
+fn script(world: &World) -> Cli<'_> {
+    Cli { world, who: SOFTWARE, node: CUT_OFF_NODE, flags: "--provisional" }
 }
 
-impl Tool<'_> {
+impl Cli<'_> {
     async fn run(&self, line: &str) -> Output {
-        let network = &self.world.network;
-        let (cert, key) = network.credentials(self.who);
-        let admin = ["centro", ISLAND, "cofre"].map(|name| network.node(name).admin());
-        let mut command = Command::new(TOOL);
+        let cluster = &self.world.cluster;
+        let (cert, key) = cluster.credentials(self.who);
+        let admin = ["centro", CUT_OFF_NODE, "cofre"].map(|name| cluster.node(name).admin());
+        let mut command = Command::new(CLI);
         command.args(line.split_whitespace().chain(self.flags.split_whitespace())).stdin(Stdio::null());
-        command.current_dir(network.directory()).env_clear().env("HOME", network.directory()).env("PLANTAO_LANG", "en");
-        command.env("PLANTAO_CLUSTER", CLUSTER).env("PLANTAO_CA", network.roots());
+        command.current_dir(cluster.directory()).env_clear().env("HOME", cluster.directory()).env("PLANTAO_LANG", "en");
+        command.env("PLANTAO_CLUSTER", CLUSTER).env("PLANTAO_CA", cluster.roots());
         command.env("PLANTAO_CERT", cert).env("PLANTAO_KEY", key);
         command
-            .env("PLANTAO_ENDPOINTS", network.node(self.node).public())
+            .env("PLANTAO_ENDPOINTS", cluster.node(self.node).public())
             .env("PLANTAO_ADMIN_ENDPOINTS", admin.join(","));
         command.kill_on_drop(true).output().await.unwrap()
     }
@@ -295,7 +315,7 @@ impl Tool<'_> {
         let output = self.run(&format!("{line} -o json")).await;
         assert_eq!(output.status.code(), Some(exit), "{line}: {}", text(&output));
         let document = serde_json::from_slice(&output.stdout).unwrap();
-        holds(&document);
+        assert_matches_schema(&document);
         document
     }
 
@@ -303,8 +323,12 @@ impl Tool<'_> {
     async fn until(&self, exit: i32, line: &str, words: &str) -> String {
         until(&format!("{line} to end with {exit} and say “{words}”"), || async {
             let output = self.run(line).await;
-            let said = text(&output);
-            if output.status.code() == Some(exit) && said.contains(words) { Ok(said) } else { Err(said) }
+            let expected_text = text(&output);
+            if output.status.code() == Some(exit) && expected_text.contains(words) {
+                Ok(expected_text)
+            } else {
+                Err(expected_text)
+            }
         })
         .await
     }
@@ -316,7 +340,7 @@ fn column<'a>(list: &'a Value, key: &str) -> Vec<&'a str> {
 
 async fn until_metric(world: &World, node: &str, line: &str) {
     until(line, || async {
-        let served = String::from_utf8(metrics(&world.network.node(node).metrics())).unwrap();
+        let served = String::from_utf8(metrics(&world.cluster.node(node).metrics())).unwrap();
         if served.lines().any(|one| one == line) { Ok(()) } else { Err(node) }
     })
     .await;

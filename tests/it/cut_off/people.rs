@@ -1,15 +1,15 @@
 //! Who may sign in at a cut-off unit and for how long, and what happens to the work of people who lost their access meanwhile.
 
-use super::files::keep;
+use super::files::queue_photograph;
 use super::{
-    CLINICIAN, ISLAND, MANAGER, accepting, apply, appointment, assert_nothing_pending, changing, cut, cut_links, desk,
-    discard, inside, new_booking, new_patient, note, outside, pending, provisional, reconnect, record, registration,
-    restart, slot, wait_for_outbox,
+    CLINICIAN, CUT_OFF_NODE, MANAGER, apply, appointment, assert_nothing_pending, changing, cut, cut_links,
+    cut_off_client, discard, majority_client, new_booking, new_patient, note, pending, provisional, reception,
+    reconnect, record, registration, restart, slot, wait_for_outbox, wait_for_provisional_mode,
 };
-use crate::cluster::machine::{FAKETIME, has_faketime};
+use crate::cluster::server::{FAKETIME, has_faketime};
 use crate::support::gallery::{consent, dicom, get, read_request};
 use crate::support::raw;
-use crate::support::world::{MINUTE, SOFTWARE, World, booking, code, id};
+use crate::support::world::{MINUTE, SOFTWARE, World, booking, id, refusal_code};
 use bytes::Bytes;
 use plantao_client::services::{Acting, secret};
 use plantao_client::{Cluster, Error};
@@ -28,8 +28,8 @@ pub(super) async fn work_of_those_who_lost_their_access_is_reviewed(world: &Worl
     let (julia, marcos, patient) = (hire(world, "julia").await, hire(world, "marcos").await, new_patient(world).await);
     let booked = new_booking(world, patient, slot(world, 1, 0)).await;
     let agreed = consent(world, patient).await;
-    let (clinician, former_manager) = (inside(world, FORMER_CLINICIAN), inside(world, FORMER_MANAGER));
-    let (centro, manager) = (world.through("centro"), outside(world, MANAGER));
+    let (clinician, former_manager) = (cut_off_client(world, FORMER_CLINICIAN), cut_off_client(world, FORMER_MANAGER));
+    let (centro, manager) = (world.client_of("centro"), majority_client(world, MANAGER));
     cut(world).await;
     manager.manage_person(ending(&julia)).await.unwrap();
     revoke(world, FORMER_CLINICIAN).await;
@@ -40,9 +40,9 @@ pub(super) async fn work_of_those_who_lost_their_access_is_reviewed(world: &Worl
     provisional(reception.register_patient(registration(world, id(), "Telma Rios")).await);
     let noted = note(world, patient, "escrita depois da revogação");
     provisional(clinician.add_record(noted.clone()).await);
-    let (image, _) = keep(world, &clinician, (patient, agreed), dicom(1, 9_000)).await;
+    let (image, _) = queue_photograph(world, &clinician, (patient, agreed), dicom(1, 9_000)).await;
     provisional(former_manager.manage_person(ending(&marcos)).await);
-    assert_eq!(code(sign_in(world, "marcos", PASSWORD).await), 1801, "the end of an access holds here at once");
+    assert_eq!(refusal_code(sign_in(world, "marcos", PASSWORD).await), 1801, "the end of an access holds here at once");
     reconnect(world).await;
 
     assert!(reception.list_patients(wire::ListPatientsRequest::default()).await.is_err());
@@ -65,7 +65,7 @@ pub(super) async fn work_of_those_who_lost_their_access_is_reviewed(world: &Worl
     assert_eq!(state(world, &marcos).await, PersonState::Ended);
     let [file] = &pending(world, CLINICIAN).await[..] else { panic!("not one item") };
     assert_eq!((file.topic(), file.code), (PendingTopic::File, 1820));
-    inside(world, CLINICIAN).resolve_pending(discard(file)).await.unwrap();
+    cut_off_client(world, CLINICIAN).resolve_pending(discard(file)).await.unwrap();
     assert_nothing_pending(world).await;
 }
 
@@ -81,7 +81,7 @@ pub(super) async fn a_waiting_patient_keeps_the_chart_and_the_check_in(world: &W
     for slot in &slots {
         new_booking(world, world.patients[0], slot.clone()).await;
     }
-    let (reception, booked) = (inside(world, "jardins/reception/julia"), booking(waiting, slots[0].clone()));
+    let (reception, booked) = (cut_off_client(world, "jardins/reception/julia"), booking(waiting, slots[0].clone()));
     let version = provisional(reception.book(booked.clone()).await).version;
     provisional(reception.change_appointment_state(changing(&booked, version, AppointmentState::Arrived)).await);
     provisional(clinician.book(booking(own, slots[1].clone())).await);
@@ -109,16 +109,16 @@ pub(super) async fn ten_failures_lock_across_restarts(world: &mut World) {
     hire(world, "sonia").await;
     cut(world).await;
     let from_outside = wire::SignInRequest { outside: true, ..credentials("sonia", PASSWORD) };
-    assert_eq!(code(inside(world, PAGE).sign_in(from_outside).await), 2110);
+    assert_eq!(refusal_code(cut_off_client(world, PAGE).sign_in(from_outside).await), 2110);
     let token = sign_in(world, "sonia", PASSWORD).await.unwrap();
     for _ in 0..2 {
         for _ in 0..5 {
-            assert_eq!(code(sign_in(world, "paulo", "uma senha errada").await), 1801);
+            assert_eq!(refusal_code(sign_in(world, "paulo", "uma senha errada").await), 1801);
         }
         restart(world, &[]).await;
-        accepting(world).await;
+        wait_for_provisional_mode(world).await;
     }
-    assert_eq!(code(sign_in(world, "paulo", PASSWORD).await), 1801);
+    assert_eq!(refusal_code(sign_in(world, "paulo", PASSWORD).await), 1801);
     session(world, &token).list_patients(wire::ListPatientsRequest::default()).await.unwrap();
 
     reconnect(world).await;
@@ -127,7 +127,8 @@ pub(super) async fn ten_failures_lock_across_restarts(world: &mut World) {
         if now == PersonState::Locked { Ok(()) } else { Err(now) }
     })
     .await;
-    let elsewhere = outside(world, PAGE).acting_for(&Acting::Session { token: &token, unit: ISLAND }).unwrap();
+    let elsewhere =
+        majority_client(world, PAGE).acting_for(&Acting::Session { token: &token, unit: CUT_OFF_NODE }).unwrap();
     elsewhere.list_patients(wire::ListPatientsRequest::default()).await.unwrap();
     assert_nothing_pending(world).await;
 }
@@ -137,11 +138,11 @@ pub(super) async fn thirty_days_with_the_computer_off_do_not_count(world: &mut W
     if !has_faketime() {
         return;
     }
-    [PAGE, SOFTWARE].into_iter().for_each(|who| world.network.prolong(who, 60));
+    [PAGE, SOFTWARE].into_iter().for_each(|who| world.cluster.reissue(who, 60));
     hire(world, "vera").await;
     cut(world).await;
     restart_with_clock(world, "+780h", &[]).await;
-    accepting(world).await;
+    wait_for_provisional_mode(world).await;
     let reception = session(world, &sign_in_later(world, "vera", 30 * 24 + 60).await.unwrap());
     let request =
         wire::RegisterPatientRequest { header: header_later(30 * 24 + 60), ..registration(world, id(), "Telma Rios") };
@@ -152,7 +153,7 @@ pub(super) async fn thirty_days_with_the_computer_off_do_not_count(world: &mut W
 
     restart_with_clock(world, "+793h", &[]).await;
     let reception = session(world, &sign_in_later(world, "vera", 30 * 24 + 73).await.unwrap());
-    assert_eq!(code(reception.get_patient(some_patient(world)).await), 2112);
+    assert_eq!(refusal_code(reception.get_patient(some_patient(world)).await), 2112);
 }
 
 /// This scenario leaves the island cut off.
@@ -164,23 +165,23 @@ pub(super) async fn a_clock_that_is_set_back_does_not_extend_the_time(world: &mu
     hire(world, "vera").await;
     restart(world, &SHORT).await;
     cut_links(world).await;
-    accepting(world).await;
+    wait_for_provisional_mode(world).await;
     sign_in(world, "vera", PASSWORD).await.unwrap();
     wait_for_outbox(world, "the time to end", PATIENCE, |outbox| outbox.overdue && outbox.extension_until_ms == 0)
         .await;
-    let reception = session(world, &sign_in(world, "vera", PASSWORD).await.unwrap());
-    assert_eq!(code(reception.get_patient(some_patient(world)).await), 2112);
+    let vera = session(world, &sign_in(world, "vera", PASSWORD).await.unwrap());
+    assert_eq!(refusal_code(vera.get_patient(some_patient(world)).await), 2112);
 
     // The node saves its running time every few seconds.
     until("the end to be on the disk", || async {
-        let alone_ms = desk(world).get_condition(wire::GetConditionRequest::default()).await.unwrap().lasting_ms;
+        let alone_ms = reception(world).get_condition(wire::GetConditionRequest::default()).await.unwrap().lasting_ms;
         if alone_ms > 14_000 { Ok(()) } else { Err(alone_ms) }
     })
     .await;
     restart_with_clock(world, "-60", &SHORT).await;
-    let reception = session(world, &sign_in(world, "vera", PASSWORD).await.unwrap());
-    assert_eq!(code(reception.get_patient(some_patient(world)).await), 2112);
-    assert_eq!(code(desk(world).register_patient(registration(world, id(), "Telma Rios")).await), 2112);
+    let vera = session(world, &sign_in(world, "vera", PASSWORD).await.unwrap());
+    assert_eq!(refusal_code(vera.get_patient(some_patient(world)).await), 2112);
+    assert_eq!(refusal_code(reception(world).register_patient(registration(world, id(), "Telma Rios")).await), 2112);
 }
 
 fn some_patient(world: &World) -> wire::GetPatientRequest {
@@ -189,7 +190,7 @@ fn some_patient(world: &World) -> wire::GetPatientRequest {
 
 async fn restart_with_clock(world: &mut World, offset: &str, settings: &[&str]) {
     let (preload, clock) = (format!("LD_PRELOAD={FAKETIME}"), format!("FAKETIME={offset}"));
-    world.network.start_through(ISLAND, &["env", &preload, &clock, "FAKETIME_DONT_FAKE_MONOTONIC=1"]);
+    world.cluster.set_wrapper(CUT_OFF_NODE, &["env", &preload, &clock, "FAKETIME_DONT_FAKE_MONOTONIC=1"]);
     restart(world, settings).await;
 }
 
@@ -206,9 +207,9 @@ async fn hire_as(world: &World, login: &str, role: &str) -> Bytes {
         unit_ids: vec![world.jardins.unit.to_wire()],
         ..Default::default()
     };
-    let invited = outside(world, MANAGER).invite(request).await.unwrap();
+    let invited = majority_client(world, MANAGER).invite(request).await.unwrap();
     let request = wire::EnrolRequest { token: invited.token, password: PASSWORD.to_owned(), ..Default::default() };
-    outside(world, PAGE).enrol(request).await.unwrap();
+    majority_client(world, PAGE).enrol(request).await.unwrap();
     invited.person.id
 }
 
@@ -217,13 +218,13 @@ fn credentials(login: &str, password: &str) -> wire::SignInRequest {
 }
 
 async fn sign_in(world: &World, login: &str, password: &str) -> Result<String, Error> {
-    inside(world, PAGE).sign_in(credentials(login, password)).await
+    cut_off_client(world, PAGE).sign_in(credentials(login, password)).await
 }
 
 /// Signs in from a web app whose clock is `hours` ahead, like its node's.
 async fn sign_in_later(world: &World, login: &str, hours: i64) -> Result<String, Status> {
-    let (certificate, key) = world.network.credentials(PAGE);
-    let channel = raw::with_files(&world.network, &certificate, &key, &world.network.node(ISLAND).public());
+    let (certificate, key) = world.cluster.credentials(PAGE);
+    let channel = raw::with_files(&world.cluster, &certificate, &key, &world.cluster.node(CUT_OFF_NODE).public());
     let (header, secret) = (header_later(hours), secret().unwrap());
     let mut request = Request::new(wire::SignInRequest { header, secret, ..credentials(login, PASSWORD) });
     request.metadata_mut().insert(KEY, OPT_IN.parse().unwrap());
@@ -236,7 +237,7 @@ fn header_later(hours: i64) -> Option<wire::RequestHeader> {
 }
 
 fn session(world: &World, token: &str) -> Cluster {
-    inside(world, PAGE).acting_for(&Acting::Session { token, unit: ISLAND }).unwrap()
+    cut_off_client(world, PAGE).acting_for(&Acting::Session { token, unit: CUT_OFF_NODE }).unwrap()
 }
 
 fn ending(person: &Bytes) -> wire::ManagePersonRequest {
@@ -248,12 +249,12 @@ fn ending(person: &Bytes) -> wire::ManagePersonRequest {
 }
 
 async fn state(world: &World, person: &Bytes) -> PersonState {
-    let people = outside(world, MANAGER).list_people(wire::ListPeopleRequest::default()).await.unwrap().people;
+    let people = majority_client(world, MANAGER).list_people(wire::ListPeopleRequest::default()).await.unwrap().people;
     people.iter().find(|one| one.id == person).unwrap().state()
 }
 
 async fn revoke(world: &World, who: &str) {
-    let issued = world.network.authority().list().unwrap();
+    let issued = world.cluster.ca().list().unwrap();
     let certificate = issued.iter().find(|record| record.identity.ends_with(who)).unwrap();
-    outside(world, "rede/operator/plantao").revoke(vec![certificate.into()]).await.unwrap();
+    majority_client(world, "rede/operator/plantao").revoke(vec![certificate.into()]).await.unwrap();
 }

@@ -1,18 +1,18 @@
 //! All nodes are lost while pending items are open, and the cluster is restored from its archive.
 
 use super::{
-    CLINICIAN, ISLAND, OTHERS, apply, appointment, cut, desk, new_booking, new_patient, note, outside, pending,
-    provisional, reconnect, record, results, slot,
+    CLINICIAN, CUT_OFF_NODE, OTHERS, apply, appointment, cut, majority_client, new_booking, new_patient, note, pending,
+    provisional, reception, reconnect, record, results, slot,
 };
-use crate::cluster::quorum::Desk;
+use crate::cluster::quorum::OperatorTerminal;
 use crate::support::world::{World, booking};
 use plantao_proto::public::v1::{self as wire, PendingTopic, ResultState};
-use plantao_tests::network::text;
+use plantao_tests::cluster::text;
 use plantao_tests::wait::until;
 
 /// Leaves only `centro` running.
 pub(super) async fn open_items_and_results_come_back_from_the_archive(world: &mut World) {
-    let (patient, desk, centro) = (new_patient(world).await, desk(world), world.through("centro"));
+    let (patient, terminal, centro) = (new_patient(world).await, reception(world), world.client_of("centro"));
     let noted = note(world, patient, "primeira versão");
     centro.add_record(noted.clone()).await.unwrap();
     let correction = |document: &str| wire::AmendRecordRequest {
@@ -27,8 +27,11 @@ pub(super) async fn open_items_and_results_come_back_from_the_archive(world: &mu
     let [free, taken] = [0, 1].map(|nth| booking(patient, slot(world, 30, nth)));
     new_booking(world, world.patients[0], slot(world, 30, 1)).await;
     centro.amend_record(correction("texto de centro")).await.unwrap();
-    let answers =
-        [desk.book(free).await, desk.book(taken.clone()).await, desk.amend_record(correction("só na pendência")).await];
+    let answers = [
+        terminal.book(free).await,
+        terminal.book(taken.clone()).await,
+        terminal.amend_record(correction("só na pendência")).await,
+    ];
     let requests = answers.map(|answer| provisional(answer).request_id);
     reconnect(world).await;
     let (decided, items) = (results(world, &requests).await, pending(world, CLINICIAN).await);
@@ -44,7 +47,7 @@ pub(super) async fn open_items_and_results_come_back_from_the_archive(world: &mu
     let request = wire::GetResultsRequest { read: None, request_ids: requests.map(|id| id.to_wire()).to_vec() };
     assert_eq!(until("the restored node", || centro.get_results(request.clone())).await.results, decided);
     assert_eq!(pending(world, CLINICIAN).await, items);
-    let (clinician, later) = (outside(world, CLINICIAN), Some(slot(world, 30, 2)));
+    let (clinician, later) = (majority_client(world, CLINICIAN), Some(slot(world, 30, 2)));
     clinician.resolve_pending(wire::ResolvePendingRequest { slot: later.clone(), ..apply(&items[0]) }).await.unwrap();
     clinician.resolve_pending(apply(&items[1])).await.unwrap();
     assert_eq!(appointment(&centro, &taken).await.unwrap().slot, later);
@@ -52,12 +55,12 @@ pub(super) async fn open_items_and_results_come_back_from_the_archive(world: &mu
 }
 
 async fn burn_and_restore(world: &mut World) {
-    let mut operator = Desk::new(world);
-    OTHERS.into_iter().chain([ISLAND]).for_each(|name| operator.place(world, name));
-    operator.asks_until_done(world, "plantao backup attach disco").await;
-    world.network.kill_all().await;
+    let mut operator = OperatorTerminal::new(world);
+    OTHERS.into_iter().chain([CUT_OFF_NODE]).for_each(|name| operator.place(world, name));
+    operator.run_with_retries(world, "plantao backup attach disco").await;
+    world.cluster.kill_all().await;
     let restore = "plantaod restore --config centro/plantaod.toml --recovery-file papel.txt --from disco";
     let restored = operator.run(world, &format!("rm -r centro/data jardins/data cofre/data && {restore}"));
     assert!(restored.status.success(), "{}", text(&restored));
-    world.network.run_node("centro").await;
+    world.cluster.run_node("centro").await;
 }

@@ -2,8 +2,8 @@
 
 use super::site::{Site, eventually};
 use super::{OFFICE, program};
-use crate::cluster::machine::FAKETIME;
-use plantao_client::transport::{Credentials, CredentialsPaths};
+use crate::cluster::server::FAKETIME;
+use plantao_net::transport::{Credentials, CredentialsPaths};
 use rustix::process::Signal;
 use std::fs;
 use std::io::{Read as _, Write as _};
@@ -21,8 +21,8 @@ fn states(site: &Site, name: &str) -> Vec<String> {
     states
 }
 
-fn page_works(site: &mut Site, machine: &str) {
-    let address = format!("{}:7480", site.address(machine));
+fn web_app_works(site: &mut Site, server: &str) {
+    let address = format!("{}:7480", site.address(server));
     eventually(|| {
         let (mut stream, mut text) = (TcpStream::connect(&address).unwrap(), String::new());
         write!(stream, "GET / HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n").unwrap();
@@ -33,14 +33,14 @@ fn page_works(site: &mut Site, machine: &str) {
 
 #[test]
 #[ignore = "tier long"]
-fn installations_are_finished_the_root_is_changed_and_machines_leave_with_their_keys() {
+fn installations_are_finished_the_root_is_changed_and_servers_leave_with_their_keys() {
     let mut site = Site::new();
     setup_is_finished_by_repeating_it(&mut site);
     join_is_finished_by_repeating_it(&mut site);
     site.join(site.spawn("centro", "plantao member add cofre --off-site"), "cofre", "");
     computers_of_one_host_name_get_two_identities(&site);
-    the_pages_follow_the_root(&mut site);
-    machines_leave_with_their_keys(&mut site);
+    web_apps_follow_the_new_root(&mut site);
+    servers_leave_with_their_keys(&mut site);
 }
 
 fn setup_is_finished_by_repeating_it(site: &mut Site) {
@@ -57,9 +57,9 @@ fn setup_is_finished_by_repeating_it(site: &mut Site) {
     assert!(text.contains("no mesmo disco dos dados") && !text.contains("pronto"), "{text}");
     drop(taken);
     let mut second = site.spawn("centro", &setup);
-    site.pages.push(second.word_after("PID").parse().unwrap());
+    site.web_apps.push(second.word_after("PID").parse().unwrap());
     assert!(second.succeed().contains("Cluster clinica pronto"));
-    page_works(site, "centro");
+    web_app_works(site, "centro");
     assert!(!site.path("centro/tls/revoked.pem").exists());
     site.until("centro", &setup, 0, "Nada mudou");
 }
@@ -85,15 +85,15 @@ fn join_is_finished_by_repeating_it(site: &mut Site) {
     site.run("jardins", "chmod 600 tls/node.key");
     let mut last = site.spawn("jardins", &join);
     site.nodes.insert("jardins".to_owned(), last.word_after("processo").parse().unwrap());
-    site.pages.push(last.word_after("PID").parse().unwrap());
+    site.web_apps.push(last.word_after("PID").parse().unwrap());
     last.succeed();
     inviting.succeed();
-    page_works(site, "jardins");
+    web_app_works(site, "jardins");
 }
 
 fn computers_of_one_host_name_get_two_identities(site: &Site) {
     let setup = "plantao context setup 10.0.0.2 --dir /media/autoridade";
-    let name = |machine| site.run(machine, setup).lines().find(|line| line.contains("operator/")).unwrap().to_owned();
+    let name = |server| site.run(server, setup).lines().find(|line| line.contains("operator/")).unwrap().to_owned();
     let (office, laptop) = (name(OFFICE), name("notebook"));
     assert!(office != laptop && name("notebook") == laptop, "{office}\n{laptop}");
     let revoke = format!("plantao pki revoke {} --yes -q", laptop.rsplit(' ').next().unwrap());
@@ -103,7 +103,7 @@ fn computers_of_one_host_name_get_two_identities(site: &Site) {
     assert!(code == 1 && text.contains("digite de novo"), "{text}");
 }
 
-fn the_pages_follow_the_root(site: &mut Site) {
+fn web_apps_follow_the_new_root(site: &mut Site) {
     site.until(OFFICE, "plantao pki rotate-ca finish --yes", 6, "rotate-ca start");
     let software = program(site, "software", "--role integration");
     assert!(!site.run(OFFICE, "plantao pki rotate-ca start --yes").contains("Atenção"));
@@ -113,19 +113,19 @@ fn the_pages_follow_the_root(site: &mut Site) {
     site.until(OFFICE, "plantao pki rotate-ca finish --yes", 6, ": 1 (operator/centro)");
     site.run("centro", "plantao context setup 10.0.0.1 --dir /media/autoridade");
     site.run(OFFICE, &format!("plantao pki rotate-ca finish --yes && {software} unit list"));
-    for machine in ["centro", "jardins"] {
-        let paths = CredentialsPaths::in_directory(&site.path(machine).join("web"), "web");
+    for server in ["centro", "jardins"] {
+        let paths = CredentialsPaths::in_directory(&site.path(server).join("web"), "web");
         // The web app learns from its node that only one root is left, which shows that it reaches the node under the new root.
         eventually(|| match Credentials::load(&paths, SystemTime::now()).unwrap().root_certificates().len() {
             1 => Ok(()),
-            roots => Err(format!("{machine} trusts {roots} roots")),
+            roots => Err(format!("{server} trusts {roots} roots")),
         });
-        page_works(site, machine);
+        web_app_works(site, server);
     }
     assert_eq!(states(site, "/software"), ["revoked", "valid"]);
 }
 
-fn machines_leave_with_their_keys(site: &mut Site) {
+fn servers_leave_with_their_keys(site: &mut Site) {
     site.until(OFFICE, "plantao pki revoke centro --machine --yes", 2, "plantao member remove centro");
     // The operator works with a copy of the first server's key.
     site.run("copia", "cp -r ../centro/contexts.toml ../centro/clinica .");

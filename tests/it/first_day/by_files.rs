@@ -2,33 +2,33 @@
 
 use super::repeated::{document, install, refused};
 use super::site::{Site, eventually};
-use crate::cluster::machine::{FAKETIME, has_faketime};
-use plantao_client::pki::JoinFile as _;
+use crate::cluster::server::{FAKETIME, has_faketime};
+use plantao_net::pki::JoinFile as _;
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
 use rustix::process::Signal;
 use std::fs;
 
 const CA: &str = "/media/autoridade/ca.crt";
 
-fn set_up(site: &mut Site, machine: &str, flags: &str) {
-    let host = site.address(machine);
-    install(site, machine, &format!("plantaod setup --network clinica --name centro --host {host} {flags}"));
+fn set_up(site: &mut Site, server: &str, flags: &str) {
+    let host = site.address(server);
+    install(site, server, &format!("plantaod setup --network clinica --name centro --host {host} {flags}"));
 }
 
 /// Returns the command with which `machine` asks to join as `name`. Its files are beside the servers.
-fn request(site: &mut Site, machine: &str, name: &str, flags: &str) -> String {
+fn request(site: &mut Site, server: &str, name: &str, flags: &str) -> String {
     format!(
-        "plantaod join --request ../{machine}.request --name {name} --host {} --ca {CA} {flags}",
-        site.address(machine)
+        "plantaod join --request ../{server}.request --name {name} --host {} --ca {CA} {flags}",
+        site.address(server)
     )
 }
 
-fn add(machine: &str, name: &str, flags: &str) -> String {
-    format!("plantao member add {name} --request ../{machine}.request --answer ../{machine}.answer {flags}")
+fn add(server: &str, name: &str, flags: &str) -> String {
+    format!("plantao member add {name} --request ../{server}.request --answer ../{server}.answer {flags}")
 }
 
-fn take(machine: &str) -> String {
-    format!("plantaod join --answer ../{machine}.answer")
+fn take(server: &str) -> String {
+    format!("plantaod join --answer ../{server}.answer")
 }
 
 fn join(site: &mut Site, name: &str, flags: &str) {
@@ -72,8 +72,8 @@ fn a_server_joins_by_files_and_an_answer_admits_no_other() {
     assert_eq!((&joined["changed"], &joined["node"]), (&true.into(), &2.into()));
     let member = document(&site, "centro", "plantao member add jardins");
     assert_eq!((&member["changed"], &member["new_member"]["voter"]), (&false.into(), &true.into()));
-    for (machine, line) in [("jardins", &asking), ("centro", &signing), ("jardins", &take("jardins"))] {
-        assert_eq!(document(&site, machine, line)["changed"], false, "{line}");
+    for (server, line) in [("jardins", &asking), ("centro", &signing), ("jardins", &take("jardins"))] {
+        assert_eq!(document(&site, server, line)["changed"], false, "{line}");
     }
     refused(&site, "centro", &take("jardins"), 1, "the answer is for another node");
     site.until("centro", "plantao unit list --endpoint 10.0.0.2:7400", 0, "");
@@ -93,8 +93,11 @@ fn the_answer_of_a_removed_node_is_no_success(site: &mut Site) {
     refused(site, "centro", &add("lapa", "lapa", ""), 2, "node 3, which has left");
     let mut joining = site.spawn("lapa", &take("lapa"));
     site.adopt("lapa", &mut joining);
-    let (code, said) = joining.end();
-    assert!(code == 1 && said.contains("nenhum líder chegou") && !said.contains("entrou no"), "{said}");
+    let (code, expected_text) = joining.end();
+    assert!(
+        code == 1 && expected_text.contains("nenhum líder chegou") && !expected_text.contains("entrou no"),
+        "{expected_text}"
+    );
 }
 
 fn a_waiting_request_and_its_answer_stay(site: &mut Site, asking: &str) {
@@ -177,7 +180,7 @@ fn a_script_replaces_a_server_by_files_and_can_repeat_each_step() {
     assert_eq!([&diff["may_lose"], &diff["now"]["may_lose"], &diff["after"]["may_lose"]], [0, 0, 0]);
     refused(&site, "centro", "plantao restart cofre --dry-run", 0, "Nothing is confirmed while cofre restarts");
 
-    let replace = |machine| add(machine, "jardins", "--reason fogo --confirm jardins").replace(" add ", " replace ");
+    let replace = |server| add(server, "jardins", "--reason fogo --confirm jardins").replace(" add ", " replace ");
     refused(&site, "centro", &replace("jardins"), 2, "jardins has joined with this request");
     let with_new_answer = replace("jardins").replace("jardins.answer", "outra.answer");
     refused(&site, "centro", &with_new_answer, 2, "jardins has joined with this request");

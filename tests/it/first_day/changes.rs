@@ -68,8 +68,11 @@ fn a_unit_moves_is_sold_and_closes_and_the_list_knows_what_remains() {
     site.until(OFFICE, "plantao lock status --lang en | grep moema", 0, "has confirmed");
     site.until("moema", "plantaod run --lang en", 1, "removed");
 
-    let said = site.run(OFFICE, "plantao unit retire jardins --lang en");
-    assert!(said.contains("can still sign in: 1") && said.contains("member remove jardins"), "{said}");
+    let expected_text = site.run(OFFICE, "plantao unit retire jardins --lang en");
+    assert!(
+        expected_text.contains("can still sign in: 1") && expected_text.contains("member remove jardins"),
+        "{expected_text}"
+    );
     assert!(site.run(OFFICE, &remove("jardins")).contains("has confirmed"));
     site.run("jardins", "! cat tls/node.key && test -e data/identity");
     // A request from the server itself counts as outside the clinic, and learns no reason.
@@ -77,7 +80,10 @@ fn a_unit_moves_is_sold_and_closes_and_the_list_knows_what_remains() {
 
     let operators = site.run(OFFICE, "plantao pki list | grep -o 'operator/[a-z0-9-]*' | grep -v centro | head -n 1");
     let revoke = format!("plantao pki revoke {} --yes --lang en", operators.trim());
-    let said = site.run("centro", &revoke);
-    assert!(said.contains("the key integration/noturna") && !said.contains("the invitation of renata"), "{said}");
+    let expected_text = site.run("centro", &revoke);
+    assert!(
+        expected_text.contains("the key integration/noturna") && !expected_text.contains("the invitation of renata"),
+        "{expected_text}"
+    );
     site.run("centro", &format!("{revoke} --cascade && plantao pki list | grep noturna | grep revogado"));
 }

@@ -3,7 +3,7 @@
 use super::OFFICE;
 use super::internet::Internet;
 use super::site::Site;
-use crate::clinic::pages::{BROWSER, play_on};
+use crate::clinic::web_app::{BROWSER, play_on};
 use plantao_test_needs::{has_tools, skip};
 
 #[test]
@@ -13,7 +13,7 @@ fn a_unit_without_internet_keeps_working_in_a_browser_and_people_resolve_its_con
     if !has_tools(BROWSER) {
         return;
     }
-    (1..).zip(["centro", "jardins", "cofre", OFFICE]).for_each(|(host, machine)| internet.private(machine, host));
+    (1..).zip(["centro", "jardins", "cofre", OFFICE]).for_each(|(host, server)| internet.private(server, host));
     let [cut, mend] = internet.commands_that_cut("jardins", &["centro", "cofre"]);
     let more = serde_json::json!({"cut": cut, "mend": mend, "namespace": internet.namespace("jardins")});
     let mut site = Site::on_private(internet);

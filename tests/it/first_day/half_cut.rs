@@ -5,7 +5,7 @@ use super::site::{Site, eventually};
 use super::{OFFICE, program};
 use crate::status::alerts::SERVER;
 use plantao_test_needs::{has_python, skip};
-use plantao_tests::benchmark::within;
+use plantao_tests::benchmark::assert_within;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
@@ -18,7 +18,7 @@ fn both_units_work_through_a_half_cut_link_and_everything_names_it() {
         return;
     }
     let Some(mut internet) = Internet::new() else { return skip("it needs root, iproute2, nftables and conntrack") };
-    (1..).zip(["centro", "jardins", "cofre", OFFICE]).for_each(|(host, machine)| internet.only_ipv6(machine, host));
+    (1..).zip(["centro", "jardins", "cofre", OFFICE]).for_each(|(host, server)| internet.only_ipv6(server, host));
     let mut site = Site::on(internet);
     // Delay notices for longer than it takes to find the indirect route. Until then, the other unit does look silent.
     site.environment = vec![("PLANTAO_NOTICES_AFTER", "12s".into())];
@@ -48,10 +48,13 @@ fn both_units_work_through_a_half_cut_link_and_everything_names_it() {
         0,
         "",
     );
-    within("the way around the cut", cut.elapsed(), Duration::from_secs(15));
+    assert_within("the way around the cut", cut.elapsed(), Duration::from_secs(15));
 
-    let said = site.until(OFFICE, "plantao status --check", 4, "PLT-2305");
-    assert!(said.contains("o tráfego passa por cofre") && !said.contains("não responde"), "{said}");
+    let expected_text = site.until(OFFICE, "plantao status --check", 4, "PLT-2305");
+    assert!(
+        expected_text.contains("o tráfego passa por cofre") && !expected_text.contains("não responde"),
+        "{expected_text}"
+    );
     assert_eq!(site.json(OFFICE, "plantao status")["may_lose"], 0);
     site.until(OFFICE, "plantao doctor", 4, "caiu; por enquanto, por meio de cofre");
     let mails = eventually(|| {
@@ -61,7 +64,7 @@ fn both_units_work_through_a_half_cut_link_and_everything_names_it() {
     });
     assert!(!mails.contains("não responde"), "{mails}");
 
-    site.internet().mend("jardins");
+    site.internet().restore_packets("jardins");
     eventually(|| {
         let status = site.json(OFFICE, "plantao status");
         let is_direct = |link: &Value| {

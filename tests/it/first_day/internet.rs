@@ -28,48 +28,48 @@ pub(crate) struct Internet {
     prefix: String,
     namespaces: Vec<String>,
     addresses: BTreeMap<String, String>,
-    long_line: Option<Child>,
+    long_link: Option<Child>,
 }
 
 impl Internet {
     /// `None` without root, `ip`, `nft` or `conntrack`.
     pub(crate) fn new() -> Option<Self> {
-        let has_tools = Command::new("bash").args(["-c", "hash ip nft conntrack"]).output().ok()?.status.success();
-        if !has_tools || !rustix::process::geteuid().is_root() {
+        let has_clis = Command::new("bash").args(["-c", "hash ip nft conntrack"]).output().ok()?.status.success();
+        if !has_clis || !rustix::process::geteuid().is_root() {
             return None;
         }
         let prefix = format!("nat{:08x}", getrandom::u32().unwrap());
-        let mut internet = Self { prefix, namespaces: Vec::new(), addresses: BTreeMap::new(), long_line: None };
+        let mut internet = Self { prefix, namespaces: Vec::new(), addresses: BTreeMap::new(), long_link: None };
         internet.add("internet");
         internet.shell("internet", "ip link add br0 type bridge; ip link set br0 up");
         Some(internet)
     }
 
-    pub(crate) fn namespace(&self, machine: &str) -> String {
-        format!("{}-{machine}", self.prefix)
+    pub(crate) fn namespace(&self, server: &str) -> String {
+        format!("{}-{server}", self.prefix)
     }
 
-    pub(crate) fn address(&self, machine: &str) -> &str {
-        &self.addresses[machine]
+    pub(crate) fn address(&self, server: &str) -> &str {
+        &self.addresses[server]
     }
 
     /// Adds a server with the address 203.0.113.`host`.
-    pub(crate) fn public(&mut self, machine: &str, host: u8) {
-        self.connect(machine, host, format!("203.0.113.{host}"), "/24 dev wan");
+    pub(crate) fn public(&mut self, server: &str, host: u8) {
+        self.connect(server, host, format!("203.0.113.{host}"), "/24 dev wan");
     }
 
     /// Adds a server whose only address is 2001:db8::`host`.
-    pub(crate) fn only_ipv6(&mut self, machine: &str, host: u8) {
-        self.connect(machine, host, format!("{IPV6}{host}"), "/64 dev wan nodad");
+    pub(crate) fn only_ipv6(&mut self, server: &str, host: u8) {
+        self.connect(server, host, format!("{IPV6}{host}"), "/64 dev wan nodad");
     }
 
     /// Adds a server with the address 10.0.0.`host`, which web apps count as inside the clinic.
-    pub(crate) fn private(&mut self, machine: &str, host: u8) {
-        self.connect(machine, host, format!("{VPN}{host}"), "/24 dev wan");
+    pub(crate) fn private(&mut self, server: &str, host: u8) {
+        self.connect(server, host, format!("{VPN}{host}"), "/24 dev wan");
     }
 
     /// Returns two commands for a scenario: one drops all IPv4 packets between `machine` and `others`, and one undoes that.
-    pub(crate) fn commands_that_cut(&self, machine: &str, others: &[&str]) -> [String; 2] {
+    pub(crate) fn commands_that_cut(&self, server: &str, others: &[&str]) -> [String; 2] {
         let addresses = others.iter().map(|other| self.address(other)).collect::<Vec<_>>().join(", ");
         let table = format!(
             "table inet cut {{
@@ -78,7 +78,7 @@ impl Internet {
              }}"
         );
         [table.as_str(), "delete table inet cut"]
-            .map(|rules| format!("ip netns exec {} nft '{rules}'", self.namespace(machine)))
+            .map(|rules| format!("ip netns exec {} nft '{rules}'", self.namespace(server)))
     }
 
     /// Drops all packets from `sender` to `receiver`.
@@ -88,35 +88,35 @@ impl Internet {
     }
 
     /// Disconnects the server silently: it sends and receives nothing, and closes no connection.
-    pub(crate) fn unplug(&self, machine: &str) {
+    pub(crate) fn unplug(&self, server: &str) {
         let chains = "chain arriving { type filter hook input priority 0; iifname != lo drop; };
                       chain leaving { type filter hook output priority 0; oifname != lo drop; };";
-        self.shell(machine, &format!("nft 'table inet cut {{ {chains} }}'"));
+        self.shell(server, &format!("nft 'table inet cut {{ {chains} }}'"));
     }
 
-    pub(crate) fn mend(&self, receiver: &str) {
+    pub(crate) fn restore_packets(&self, receiver: &str) {
         self.shell(receiver, "nft delete table inet cut");
     }
 
-    fn connect(&mut self, machine: &str, host: u8, address: String, device: &str) {
-        self.add(machine);
+    fn connect(&mut self, server: &str, host: u8, address: String, device: &str) {
+        self.add(server);
         let internet = self.namespace("internet");
         self.shell(
-            machine,
+            server,
             &format!(
                 "ip link add wan type veth peer name to{host} netns {internet}; ip -n {internet} link set to{host} master br0 up
                  ip address add {address}{device}; ip link set wan gso_max_segs 1 up"
             ),
         );
-        self.addresses.insert(machine.to_owned(), address);
+        self.addresses.insert(server.to_owned(), address);
     }
 
     /// Adds a server behind a router at 203.0.113.`host`, which forgets a connection after 30 s of silence, has no NAT loopback,
     /// and silently drops large packets. The server uses Debian's congestion control, whatever the host's is.
-    pub(crate) fn behind_nat(&mut self, machine: &str, host: u8, address: &str) {
-        let (router, inside) = (format!("{machine}-router"), self.namespace(machine));
+    pub(crate) fn behind_nat(&mut self, server: &str, host: u8, address: &str) {
+        let (router, inside) = (format!("{server}-router"), self.namespace(server));
         self.public(&router, host);
-        self.add(machine);
+        self.add(server);
         self.shell(
             &router,
             &format!(
@@ -133,13 +133,13 @@ impl Internet {
                  echo 30 >/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_established"
             ),
         );
-        self.addresses.insert(machine.to_owned(), address.to_owned());
+        self.addresses.insert(server.to_owned(), address.to_owned());
     }
 
     /// Adds a second computer behind the router of `unit`. It stays online when the unit's server is unplugged.
-    pub(crate) fn beside(&mut self, machine: &str, unit: &str, address: &str) {
-        self.add(machine);
-        let inside = self.namespace(machine);
+    pub(crate) fn beside(&mut self, server: &str, unit: &str, address: &str) {
+        self.add(server);
+        let inside = self.namespace(server);
         self.shell(
             &format!("{unit}-router"),
             &format!(
@@ -149,12 +149,12 @@ impl Internet {
                  ip -n {inside} route add default via 192.168.0.1 dev eth0 onlink"
             ),
         );
-        self.addresses.insert(machine.to_owned(), address.to_owned());
+        self.addresses.insert(server.to_owned(), address.to_owned());
     }
 
     /// Lets these servers behind NAT use the web: their routers drop large packets, which only our own connections avoid.
-    pub(crate) fn narrow(&self, machines: &[&str]) {
-        machines.iter().for_each(|machine| drop(self.shell(machine, "ip link set eth0 mtu 1400")));
+    pub(crate) fn lower_mtu(&self, servers: &[&str]) {
+        servers.iter().for_each(|server| drop(self.shell(server, "ip link set eth0 mtu 1400")));
     }
 
     /// Makes all existing servers use this name server, through the file that `ip netns exec` mounts for them.
@@ -166,17 +166,17 @@ impl Internet {
     }
 
     /// The provider gives the router of `machine` another address, and all its connections are lost.
-    pub(crate) fn renumber(&self, machine: &str, host: u8) {
+    pub(crate) fn renumber(&self, server: &str, host: u8) {
         let script = format!("ip address flush dev wan; ip address add 203.0.113.{host}/24 dev wan; conntrack --flush");
-        self.shell(&format!("{machine}-router"), &script);
+        self.shell(&format!("{server}-router"), &script);
     }
 
     /// The provider gives the address of one public server to another.
     pub(crate) fn move_address(&self, from: &str, to: &str) {
         self.shell(from, "ip address flush dev wan");
         self.shell(to, &format!("ip address flush dev wan; ip address add {}/24 dev wan", self.address(from)));
-        for machine in self.addresses.keys() {
-            self.shell(machine, "ip neighbour flush all");
+        for server in self.addresses.keys() {
+            self.shell(server, "ip neighbour flush all");
         }
     }
 
@@ -184,7 +184,7 @@ impl Internet {
     pub(crate) fn redirect_address(&self, from: &str, to: &str) {
         self.shell(from, "ip address flush dev wan");
         // A trial node listens only at its own address.
-        let [former, own] = [from, to].map(|machine| self.address(machine));
+        let [former, own] = [from, to].map(|server| self.address(server));
         let chain = format!("type nat hook prerouting priority dstnat; ip daddr {former} dnat to {own};");
         self.shell(
             to,
@@ -193,17 +193,17 @@ impl Internet {
     }
 
     /// The router of `machine` forwards the port for nodes, and no other.
-    pub(crate) fn forward_port(&self, machine: &str) {
+    pub(crate) fn forward_port(&self, server: &str) {
         let rule =
-            format!("nft add rule ip router forwarded iifname wan tcp dport 7402 dnat to {}", self.address(machine));
-        self.shell(&format!("{machine}-router"), &rule);
+            format!("nft add rule ip router forwarded iifname wan tcp dport 7402 dnat to {}", self.address(server));
+        self.shell(&format!("{server}-router"), &rule);
     }
 
     /// Sets the round-trip time of the internet link of the server with the number `host`.
-    pub(crate) fn lengthen_line(&mut self, host: u8, round_trip: Duration) {
+    pub(crate) fn lengthen_link(&mut self, host: u8, round_trip: Duration) {
         let (script, one_way) = (include_str!("long_line.py"), (round_trip / 2).as_secs_f64().to_string());
         let words = ["netns", "exec", &self.namespace("internet"), "python3", "-c", script, &one_way];
-        self.long_line = Some(Command::new("ip").args(words).spawn().unwrap());
+        self.long_link = Some(Command::new("ip").args(words).spawn().unwrap());
         self.shell(
             "internet",
             &format!(
@@ -216,9 +216,9 @@ impl Internet {
 
     /// Runs `work` while the router of `machine` sends 4 Mbit/s and queues three seconds of data. Returns the median of that
     /// queue in milliseconds, over the time in which there was one.
-    pub(crate) fn queue_on_a_slow_line(&self, machine: &str, work: impl FnOnce() + Send) -> u64 {
+    pub(crate) fn queue_on_a_slow_link(&self, server: &str, work: impl FnOnce() + Send) -> u64 {
         const BYTES_PER_MS: u64 = 500;
-        let (router, mut queued) = (format!("{machine}-router"), Vec::new());
+        let (router, mut queued) = (format!("{server}-router"), Vec::new());
         self.shell(&router, "tc qdisc add dev wan root tbf rate 4mbit burst 4kb latency 3s");
         std::thread::scope(|scope| {
             let working = scope.spawn(work);
@@ -233,15 +233,15 @@ impl Internet {
         queued[queued.len() / 2] / BYTES_PER_MS
     }
 
-    fn add(&mut self, machine: &str) {
-        assert!(Command::new("ip").args(["netns", "add", &self.namespace(machine)]).status().unwrap().success());
-        self.namespaces.push(self.namespace(machine));
-        self.shell(machine, "ip link set lo up");
+    fn add(&mut self, server: &str) {
+        assert!(Command::new("ip").args(["netns", "add", &self.namespace(server)]).status().unwrap().success());
+        self.namespaces.push(self.namespace(server));
+        self.shell(server, "ip link set lo up");
     }
 
-    fn shell(&self, machine: &str, script: &str) -> Vec<u8> {
+    fn shell(&self, server: &str, script: &str) -> Vec<u8> {
         let output = Command::new("ip")
-            .args(["netns", "exec", &self.namespace(machine), "bash", "-ec", script])
+            .args(["netns", "exec", &self.namespace(server), "bash", "-ec", script])
             .output()
             .unwrap();
         assert!(output.status.success(), "{script}: {}", String::from_utf8_lossy(&output.stderr));
@@ -251,8 +251,8 @@ impl Internet {
 
 impl Drop for Internet {
     fn drop(&mut self) {
-        if let Some(mut line) = self.long_line.take() {
-            let _ = line.kill().and_then(|()| line.wait());
+        if let Some(mut link) = self.long_link.take() {
+            let _ = link.kill().and_then(|()| link.wait());
         }
         for namespace in &self.namespaces {
             let _ = Command::new("ip").args(["netns", "delete", namespace]).status();

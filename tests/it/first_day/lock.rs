@@ -1,15 +1,15 @@
 //! Locked units lose their power and are stolen. `tests/debian/locked.py` adds systemd, a real router and the raw disk.
 
-use super::nat::{BEHIND_NAT, both_work, set_up_clinic, with_spare_hub};
+use super::nat::{BEHIND_NAT, both_work, set_up_clinic, with_spare_relay};
 use super::site::{Site, eventually};
 use super::{OFFICE, program};
-use crate::cluster::machine::{FAKETIME, has_faketime};
+use crate::cluster::server::{FAKETIME, has_faketime};
 use crate::privacy::{People, runbooks::client};
 use crate::status::alerts::SERVER;
-use plantao_client::lock::{KeyFolder, Request};
-use plantao_client::transport::{ChannelOptions, ExpectedServer, Target, TimeFloor, channel};
-use plantao_node_services::lock::BoxState;
-use plantao_node_services::monitoring::findings::{plain_swap, plain_swap_at_boot};
+use plantao_net::system::key_store::{KeyFolder, UnlockRequest};
+use plantao_net::transport::{ChannelOptions, ExpectedServer, Target, TimeFloor, channel};
+use plantao_node_ops::health::findings::{plain_swap, plain_swap_at_boot};
+use plantao_node_ops::lock::KeyStoreState;
 use plantao_test_needs::{has, has_python};
 use prost::Message as _;
 use std::fs;
@@ -28,35 +28,35 @@ fn folder(site: &Site, unit: &str) -> KeyFolder {
 
 /// Waits until the key store is unlocked, or is locked for the reason `closure`.
 #[track_caller]
-pub(super) fn wait_for_box(site: &Site, unit: &str, closure: Option<&str>) {
-    eventually(|| match folder(site, unit).closure() {
-        Ok(found) if found.as_deref() == closure => Ok(()),
-        other => Err(format!("{unit}: {other:?}, not {closure:?}")),
+pub(super) fn wait_for_key_store(site: &Site, unit: &str, lock_reason: Option<&str>) {
+    eventually(|| match folder(site, unit).lock_reason() {
+        Ok(found) if found.as_deref() == lock_reason => Ok(()),
+        other => Err(format!("{unit}: {other:?}, not {lock_reason:?}")),
     });
 }
 
-fn wait_for_keeper(site: &Site, unit: &str, keeper: &str) {
-    site.until(unit, &format!("plantaod lock | grep 'quem o desbloqueia.*{keeper}'"), 0, "");
+fn wait_for_unlock_server(site: &Site, unit: &str, unlock_server: &str) {
+    site.until(unit, &format!("plantaod lock | grep 'quem o desbloqueia.*{unlock_server}'"), 0, "");
 }
 
-pub(super) fn type_card(site: &Site, unit: &str) -> String {
-    site.run(unit, &format!("plantaod lock card --card-file {}", site.card(unit).display()))
+pub(super) fn type_unlock_code(site: &Site, unit: &str) -> String {
+    site.run(unit, &format!("plantaod lock card --card-file {}", site.unlock_code(unit).display()))
 }
 
-fn restart(site: &mut Site, machines: &[&str]) {
-    machines.iter().for_each(|machine| site.cut_power(machine));
-    machines.iter().for_each(|machine| site.boot(machine));
+fn restart(site: &mut Site, servers: &[&str]) {
+    servers.iter().for_each(|server| site.cut_power(server));
+    servers.iter().for_each(|server| site.boot(server));
 }
 
 fn install(mut site: Site, page: &str) -> Site {
     site.locked = UNITS.to_vec();
     site.follow(page);
-    UNITS.iter().for_each(|unit| wait_for_keeper(&site, unit, "cofre"));
+    UNITS.iter().for_each(|unit| wait_for_unlock_server(&site, unit, "cofre"));
     site
 }
 
 fn behind_nat() -> Option<Site> {
-    with_spare_hub().filter(|_| can_lock())
+    with_spare_relay().filter(|_| can_lock())
 }
 
 /// Sets the clock offset for processes that start after this call.
@@ -69,7 +69,7 @@ fn set_clocks(site: &mut Site, offset: &str) {
 }
 
 #[test]
-fn a_locked_unit_returns_after_a_power_cut_and_opens_for_no_thief() {
+fn locked_unit_unlocks_after_a_power_cut_but_not_for_a_thief() {
     if !can_lock() {
         return;
     }
@@ -80,7 +80,7 @@ fn a_locked_unit_returns_after_a_power_cut_and_opens_for_no_thief() {
     site.until(OFFICE, "plantao status --check", 0, "centro, jardins (trancado)");
     let software = program(&site, "software", "--role integration");
     site.run(OFFICE, &format!("{software} patient register --unit centro --id ana --name 'Ana Prado'"));
-    the_readable_key_may_only_ask(&mut site);
+    key_on_a_stolen_disk_can_only_request_unlocking(&mut site);
     let private = site
         .run("centro", "grep -h -A2 'BEGIN PRIVATE' tls/node.key web/web.key estetica-sul/centro.key | sed -n 3~4p");
     assert_eq!(private.lines().count(), 3);
@@ -90,8 +90,8 @@ fn a_locked_unit_returns_after_a_power_cut_and_opens_for_no_thief() {
     runtime.block_on(rotate_keys(&site, &people, "--not-exposed"));
     site.run(OFFICE, "! plantao todo | grep -e PLT-2353 -e other-secrets");
     restart(&mut site, &["centro", "cofre"]);
-    wait_for_box(&site, "centro", None);
-    assert!(type_card(&site, "centro").contains("Este é o código de desbloqueio"));
+    wait_for_key_store(&site, "centro", None);
+    assert!(type_unlock_code(&site, "centro").contains("Este é o código de desbloqueio"));
     site.until(OFFICE, &format!("{software} --endpoint 10.0.0.1:7400 patient get ana"), 0, "Ana Prado");
     site.until("centro", "plantao digest", 0, "");
 
@@ -100,12 +100,12 @@ fn a_locked_unit_returns_after_a_power_cut_and_opens_for_no_thief() {
         site.cut_power("jardins");
         fs::write(site.path("jardins/lock/router"), router).unwrap();
         site.boot("jardins");
-        wait_for_box(&site, "jardins", Some("other-router"));
+        wait_for_key_store(&site, "jardins", Some("other-router"));
     }
     site.run("jardins", "! cat keys/root.key && ! plantaod verify");
     site.until(OFFICE, REMOVE, 0, "não foi desbloqueado");
     restart(&mut site, &["jardins"]);
-    wait_for_box(&site, "jardins", Some("removed"));
+    wait_for_key_store(&site, "jardins", Some("removed"));
 
     site.until(OFFICE, "plantao lock status", 0, "não foi desbloqueado");
     runtime.block_on(rotate_keys(&site, &people, ""));
@@ -126,8 +126,9 @@ fn hire_people(site: &mut Site) -> (Runtime, People) {
     site.run(OFFICE, "plantao person end renata --yes");
     program(site, "gerencia", "--role manager");
     let runtime = Runtime::new().unwrap();
-    let people = runtime
-        .block_on(async { People::hire(client(site, "centro/web", "web"), &client(site, OFFICE, "gerencia")).await });
+    let people = runtime.block_on(async {
+        People::create_accounts(client(site, "centro/web", "web"), &client(site, OFFICE, "gerencia")).await
+    });
     (runtime, people)
 }
 
@@ -139,10 +140,10 @@ async fn rotate_keys(site: &Site, people: &People, flags: &str) {
 }
 
 /// Calls every method on every port of an unlock server, with the only key that the stolen disk yields.
-fn the_readable_key_may_only_ask(site: &mut Site) {
-    let state: BoxState = folder(site, "centro").call(&Request::Keepers(None)).unwrap();
+fn key_on_a_stolen_disk_can_only_request_unlocking(site: &mut Site) {
+    let state: KeyStoreState = folder(site, "centro").call(&UnlockRequest::UnlockServers(None)).unwrap();
     let roots = site.path("centro/tls/ca.crt");
-    let tls = plantao_client::pki::locked_tls(&state.seed, "estetica-sul", &roots, TimeFloor::default()).unwrap();
+    let tls = plantao_net::pki::locked_tls(&state.seed, "estetica-sul", &roots, TimeFloor::default()).unwrap();
     let mut methods = Vec::new();
     for file in prost_types::FileDescriptorSet::decode(plantao_proto::DESCRIPTORS).unwrap().file {
         for service in &file.service {
@@ -150,10 +151,10 @@ fn the_readable_key_may_only_ask(site: &mut Site) {
             methods.extend(service.method.iter().map(|method| path(method.name())));
         }
     }
-    let (keeper, mut answers) = (site.address("cofre"), Vec::new());
+    let (unlock_server, mut answers) = (site.address("cofre"), Vec::new());
     Runtime::new().unwrap().block_on(async {
         for port in 7400..=7402 {
-            let target = Target { address: format!("{keeper}:{port}"), expected: ExpectedServer::AnyNode };
+            let target = Target { address: format!("{unlock_server}:{port}"), expected: ExpectedServer::AnyNode };
             for method in &methods {
                 let channel = channel(&tls, &target, &ChannelOptions::default()).unwrap();
                 match crate::support::raw::call(channel, method, Vec::new().into()).await {
@@ -169,7 +170,7 @@ fn the_readable_key_may_only_ask(site: &mut Site) {
 
 #[test]
 #[ignore = "tier long"]
-fn keepers_count_the_silence_and_the_cards_need_neither_hub_nor_clock() {
+fn unlock_servers_count_silence_and_unlock_codes_need_no_relay_or_clock() {
     let Some(site) = behind_nat().filter(|_| has_faketime() && has_python("socketserver")) else { return };
     let mut site = install(site, BEHIND_NAT);
     let software = set_up_clinic(&site);
@@ -188,7 +189,7 @@ fn keepers_count_the_silence_and_the_cards_need_neither_hub_nor_clock() {
     for offset in ["+10d", "+9h"] {
         set_clocks(&mut site, offset);
         restart(&mut site, &ALL);
-        UNITS.iter().for_each(|unit| wait_for_box(&site, unit, Some("silent-too-long")));
+        UNITS.iter().for_each(|unit| wait_for_key_store(&site, unit, Some("silent-too-long")));
         site.until("cofre", "cat mails", 0, "O computador de jardins continua trancado");
     }
 
@@ -196,8 +197,8 @@ fn keepers_count_the_silence_and_the_cards_need_neither_hub_nor_clock() {
     set_clocks(&mut site, "-400d");
     restart(&mut site, &UNITS);
     for unit in UNITS {
-        wait_for_box(&site, unit, Some("no-answer"));
-        assert!(type_card(&site, unit).contains("está desbloqueado"));
+        wait_for_key_store(&site, unit, Some("no-answer"));
+        assert!(type_unlock_code(&site, unit).contains("está desbloqueado"));
     }
     set_clocks(&mut site, "+10d");
     for unit in UNITS {
@@ -216,7 +217,7 @@ fn keepers_count_the_silence_and_the_cards_need_neither_hub_nor_clock() {
     set_clocks(&mut site, "-400d");
     restart(&mut site, &["jardins"]);
     site.stop("jardins", rustix::process::Signal::KILL);
-    wait_for_box(&site, "jardins", None);
+    wait_for_key_store(&site, "jardins", None);
     set_clocks(&mut site, "+9h");
     restart(&mut site, &["cofre", "centro"]);
     site.until(OFFICE, REMOVE, 0, "jardins: desbloqueado em");
@@ -224,14 +225,14 @@ fn keepers_count_the_silence_and_the_cards_need_neither_hub_nor_clock() {
 
 #[test]
 #[ignore = "tier long"]
-fn keeper_and_card_open_in_any_order_and_after_a_new_root_and_a_new_keeper() {
+fn unlock_server_and_code_work_in_any_order_and_after_root_or_server_changes() {
     let Some(site) = behind_nat() else { return };
     let mut site = install(site, BEHIND_NAT);
     let (software, mut hours) = (set_up_clinic(&site), 1..);
     let mut lose_power = |site: &mut Site, order: [&str; 3]| {
         restart(site, &order);
         both_work(site, &software, UNITS, hours.next().unwrap());
-        UNITS.iter().for_each(|unit| assert!(type_card(site, unit).contains("Este é o código de desbloqueio")));
+        UNITS.iter().for_each(|unit| assert!(type_unlock_code(site, unit).contains("Este é o código de desbloqueio")));
     };
     for order in [[0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]] {
         lose_power(&mut site, order.map(|nth| ALL[nth]));
@@ -245,7 +246,7 @@ fn keeper_and_card_open_in_any_order_and_after_a_new_root_and_a_new_keeper() {
     lose_power(&mut site, ALL);
 
     site.join(site.spawn(OFFICE, "plantao member add cofre2 --off-site"), "cofre2", "");
-    UNITS.iter().for_each(|unit| wait_for_keeper(&site, unit, "cofre2"));
+    UNITS.iter().for_each(|unit| wait_for_unlock_server(&site, unit, "cofre2"));
     site.until(OFFICE, "plantao member remove cofre --reason troca --confirm cofre --allow-fewer-voters", 0, "");
     site.cut_power("cofre");
     lose_power(&mut site, ["centro", "jardins", "cofre2"]);
@@ -259,5 +260,5 @@ fn keeper_and_card_open_in_any_order_and_after_a_new_root_and_a_new_keeper() {
     site.start("jardins");
     site.until("jardins", "! grep -q cofre2 lock/box", 0, "");
     restart(&mut site, &["cofre2", "jardins"]);
-    wait_for_box(&site, "jardins", Some("no-keeper"));
+    wait_for_key_store(&site, "jardins", Some("no-keeper"));
 }

@@ -3,8 +3,8 @@
 use super::OFFICE;
 use super::site::{Site, eventually};
 use crate::support::manual::sections;
-use plantao_client::lock::KeyFolder;
-use plantao_tests::json_tables::holds;
+use plantao_net::system::key_store::KeyFolder;
+use plantao_tests::json_tables::assert_matches_schema;
 use serde_json::{Value, json};
 
 const LOCK: &str = include_str!("../../../docs/operacao/tranca.md");
@@ -13,34 +13,34 @@ const LOCK: &str = include_str!("../../../docs/operacao/tranca.md");
 fn document(site: &Site, command: &str, code: i32) -> Value {
     let document =
         serde_json::from_str(&site.until(OFFICE, &format!("{command} -o json 2>/dev/null"), code, "")).unwrap();
-    holds(&document);
+    assert_matches_schema(&document);
     document
 }
 
 /// Follows a page of the manual, with files in place of typed input.
 fn follow(site: &mut Site, page: &str) {
-    let card = site.card("jardins").display().to_string();
-    for (machine, command, _) in super::site::transcript(page) {
+    let unlock_code = site.unlock_code("jardins").display().to_string();
+    for (server, command, _) in super::site::transcript(page) {
         let line = match command {
             "plantaod lock" => {
-                format!("{command} --authority /media/autoridade --recovery-file papel.txt --card-file {card}")
+                format!("{command} --authority /media/autoridade --recovery-file papel.txt --card-file {unlock_code}")
             }
-            "plantaod lock --new-card" => format!("rm {card} && {command} --card-file {card}"),
-            "plantaod lock card" => format!("{command} --card-file {card}"),
-            _ if machine == OFFICE => {
-                site.until(machine, command, 0, "");
+            "plantaod lock --new-card" => format!("rm {unlock_code} && {command} --card-file {unlock_code}"),
+            "plantaod lock card" => format!("{command} --card-file {unlock_code}"),
+            _ if server == OFFICE => {
+                site.until(server, command, 0, "");
                 continue;
             }
             _ => command.to_owned(),
         };
-        let (code, said) = site.spawn(machine, &line).end();
-        site.note_processes(machine, &said);
-        assert_eq!(code, 0, "{line}: {said}");
+        let (code, expected_text) = site.spawn(server, &line).end();
+        site.note_processes(server, &expected_text);
+        assert_eq!(code, 0, "{line}: {expected_text}");
     }
 }
 
 /// Checks that no CLI command silently puts an operator's key on the disk of `jardins`.
-fn keys_stay_in_the_box(site: &Site) {
+fn keys_stay_in_the_key_store(site: &Site) {
     let (setup, key) =
         ("plantao context setup 10.0.0.1 --dir /media/autoridade", site.path("jardins/estetica-sul/jardins.key"));
     let refusal = site.until("jardins", setup, 2, "plantaod lock add");
@@ -76,7 +76,7 @@ fn an_operator_locks_a_unit_blocks_it_without_a_majority_and_gets_a_verdict() {
     site.until(OFFICE, "plantao status --lang en", 0, "jardins (locked, old keys may remain); centro (not locked)");
     site.until(OFFICE, "plantao lock status", 0, "cofre, centro");
     follow(&mut site, &sections(LOCK, &["O servidor continua trancado"]));
-    keys_stay_in_the_box(&site);
+    keys_stay_in_the_key_store(&site);
 
     site.cut_power("jardins");
     site.cut_power("cofre");

@@ -1,6 +1,6 @@
 //! A unit that a released version installed is locked, and loses its power at each step.
 
-use super::lock::{can_lock, wait_for_box};
+use super::lock::{can_lock, wait_for_key_store};
 use super::site::Site;
 use plantao_test_needs::skip;
 use plantao_tests::wait::PATIENCE;
@@ -29,18 +29,21 @@ fn a_released_unit_is_converted_through_power_cuts_and_its_old_keys_are_void() {
     if TcpListener::bind(&address).is_err() {
         return skip("another check uses the addresses of the released data");
     }
-    let stick = tempfile::tempdir_in("/dev/shm").unwrap();
-    site.run("manaus", &format!(r#"mv keys/* {0} && sed -i "s|$PWD/keys|{0}|" plantaod.toml"#, stick.path().display()));
+    let ca_drive = tempfile::tempdir_in("/dev/shm").unwrap();
+    site.run(
+        "manaus",
+        &format!(r#"mv keys/* {0} && sed -i "s|$PWD/keys|{0}|" plantaod.toml"#, ca_drive.path().display()),
+    );
     ["centro", "manaus", "cofre"].iter().for_each(|node| site.start(node));
     site.until(HERE, "plantao upgrade finalize --reason 'todos na versão nova' --confirm legado", 0, "");
     site.until(HERE, "plantao digest", 0, "");
 
     let cuts = (1..).take_while(|writes| is_cut_after(&mut site, *writes)).count();
     assert!(cuts >= 4, "{cuts}");
-    drop(stick);
+    drop(ca_drive);
     site.cut_power("manaus");
     site.boot("manaus");
-    wait_for_box(&site, "manaus", None);
+    wait_for_key_store(&site, "manaus", None);
     let reading = format!("plantao --context integration --endpoint {address} patient get maria");
     site.until(HERE, &format!("{reading} && plantao digest && plantao status"), 0, "podem restar chaves antigas");
     site.until(HERE, "! plantao --cert old/web/web.crt --key old/web/web.key --timeout 5 unit list", 0, "revogado");
@@ -66,11 +69,11 @@ fn is_cut_after(site: &mut Site, mut writes: u32) -> bool {
         writes -= u32::from(std::mem::replace(&mut last, now) != now);
         std::thread::sleep(Duration::from_micros(200));
     }
-    let said = command.kill();
-    site.note_processes("manaus", &said);
+    let expected_text = command.kill();
+    site.note_processes("manaus", &expected_text);
     if writes == 0 {
         site.cut_power("manaus");
-    } else if said.contains("só o código de desbloqueio o destranca") {
+    } else if expected_text.contains("só o código de desbloqueio o destranca") {
         // The last power cut came before an unlock server had its secret. systemd would have started the node, which sends it.
         site.start("manaus");
         site.until("manaus", LOCK, 0, "quem o desbloqueia");

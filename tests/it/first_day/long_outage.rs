@@ -1,11 +1,11 @@
 //! The off-site server is suspended for ten days, while all units are behind NAT. `curl` on each unit's server plays its staff.
 
 use super::internet::{Internet, PRIVATE};
-use super::site::{Running, Site, eventually};
-use crate::cluster::machine::{FAKETIME, has_faketime};
+use super::site::{RunningCommand, Site, eventually};
+use crate::cluster::server::{FAKETIME, has_faketime};
 use crate::status::alerts::SERVER;
 use crate::support::world::id;
-use plantao_node_store::crypto::factors;
+use plantao_node_store::crypto::login_factors;
 use plantao_test_needs::{has_python, has_tools, skip};
 use rustix::process::Signal;
 use std::fs;
@@ -15,15 +15,15 @@ const PASSWORD: &str = "senha=cavalo azul na ponte";
 /// This many hours with the server switched off do not count towards a deadline.
 const UNCOUNTED_HOURS: i64 = 30 * 24;
 
-struct Chain {
+struct OutageFixture {
     site: Site,
-    _mail: Vec<Running>,
+    _mail: Vec<RunningCommand>,
     /// The manager's recovery codes. Each cut-off unit counts the spent ones by itself.
     codes: Vec<String>,
     acknowledged: Vec<String>,
 }
 
-impl Chain {
+impl OutageFixture {
     fn of(units: &[&'static str]) -> Option<Self> {
         if !has_tools("curl") || !has_python("socketserver") || !has_faketime() {
             return None;
@@ -72,24 +72,27 @@ impl Chain {
         let mut chain = Self { site, _mail: mail, codes: Vec::new(), acknowledged: Vec::new() };
         let invited = chain.site.json("centro", "plantao person invite renata --name 'Renata Lima' --role manager");
         chain.codes = chain.enrol(invited["link"].as_str().unwrap());
-        chain.visit("centro", "/entrar", &["usuario=renata", PASSWORD, &format!("codigo={}", chain.codes[0])]);
+        chain.fetch_page("centro", "/entrar", &["usuario=renata", PASSWORD, &format!("codigo={}", chain.codes[0])]);
         let listed = chain.site.json("centro", &format!("{SOFTWARE} unit list"));
         let all =
             listed["units"].as_array().unwrap().iter().map(|unit| format!("unidades={}", unit["id"].as_str().unwrap()));
         let form = Vec::from_iter(
             all.chain(["acao=convidar", "usuario=edu", "nome=Eduardo Rocha", "perfil=clinician"].map(String::from)),
         );
-        chain.enrol(&codes_in(&chain.visit("centro", "/pessoas", &Vec::from_iter(form.iter().map(String::as_str))))[0]);
+        chain.enrol(
+            &codes_in(&chain.fetch_page("centro", "/pessoas", &Vec::from_iter(form.iter().map(String::as_str))))[0],
+        );
         Some(chain)
     }
 
     fn enrol(&self, link: &str) -> Vec<String> {
         let path = &link[link.find("/convite/").unwrap()..];
-        let key =
-            eventually(|| codes_in(&self.visit("centro", path, &[])).into_iter().next().ok_or("no form".to_owned()));
+        let key = eventually(|| {
+            codes_in(&self.fetch_page("centro", path, &[])).into_iter().next().ok_or("no form".to_owned())
+        });
         let secret = data_encoding::BASE32_NOPAD.decode(key.as_bytes()).unwrap();
-        let code = format!("codigo={}", factors::code(&secret, jiff::Timestamp::now().as_millisecond()));
-        codes_in(&self.visit(
+        let code = format!("codigo={}", login_factors::totp_code(&secret, jiff::Timestamp::now().as_millisecond()));
+        codes_in(&self.fetch_page(
             "centro",
             path,
             &[PASSWORD, &PASSWORD.replace("senha", "repetida"), &format!("chave={key}"), &code],
@@ -97,7 +100,7 @@ impl Chain {
     }
 
     /// Requests a web page, follows all redirects, and returns the final page.
-    fn visit(&self, unit: &str, path: &str, form: &[&str]) -> String {
+    fn fetch_page(&self, unit: &str, path: &str, form: &[&str]) -> String {
         let (origin, form) =
             (format!("https://{PRIVATE}:7443"), form.iter().map(|field| format!(" --data-urlencode '{field}'")));
         let curl = format!("curl -sSLk --noproxy '*' -b jar -c jar -H 'Origin: {origin}'{}", String::from_iter(form));
@@ -107,7 +110,7 @@ impl Chain {
     #[track_caller]
     fn sees(&self, unit: &str, path: &str, text: &str) -> String {
         eventually(|| {
-            let page = self.visit(unit, path, &[]);
+            let page = self.fetch_page(unit, path, &[]);
             if page.contains(text) { Ok(page) } else { Err(format!("no {text} in {page}")) }
         })
     }
@@ -127,7 +130,7 @@ impl Chain {
     }
 
     fn sign_in(&self, unit: &str) {
-        let page = self.visit(unit, "/entrar", &["usuario=edu", PASSWORD]);
+        let page = self.fetch_page(unit, "/entrar", &["usuario=edu", PASSWORD]);
         assert!(!page.contains("<title>Entrar"), "{page}");
     }
 
@@ -135,13 +138,13 @@ impl Chain {
         let patient = id().to_string();
         self.sees(unit, "/", "PODE TRABALHAR, PROVISÓRIO");
         self.sign_in(unit);
-        let page = self.visit(unit, "/paciente", &[&format!("novo={patient}"), "nome=Ana Prado", "outra=1"]);
+        let page = self.fetch_page(unit, "/paciente", &[&format!("novo={patient}"), "nome=Ana Prado", "outra=1"]);
         assert!(page.contains("salvos só nesta unidade"), "{page}");
         self.acknowledged.push(patient);
     }
 
     fn extend(&self, unit: &str, login: &str, code: &str) -> bool {
-        self.visit(unit, "/prorrogar", &[&format!("usuario={login}"), PASSWORD, &format!("codigo={code}")])
+        self.fetch_page(unit, "/prorrogar", &[&format!("usuario={login}"), PASSWORD, &format!("codigo={code}")])
             .contains("prorrogado")
     }
 
@@ -181,8 +184,8 @@ fn codes_in(page: &str) -> Vec<String> {
 
 #[test]
 #[ignore = "tier long"]
-fn the_only_unit_works_on_every_day_and_its_runbooks_replace_either_computer() {
-    let Some(mut chain) = Chain::of(&["centro"]) else { return };
+fn the_only_unit_works_on_every_day_and_its_runbooks_replace_either_server() {
+    let Some(mut chain) = OutageFixture::of(&["centro"]) else { return };
     chain.site.run("centro", "plantao runbook --out roteiros");
     chain.suspend_server(&["centro"]);
     for day in 0..=10 {
@@ -191,9 +194,9 @@ fn the_only_unit_works_on_every_day_and_its_runbooks_replace_either_computer() {
     }
     chain.sees("centro", "/", "Não há prazo");
     let back_up = "plantao backup attach /media/backup --folder --country BR --lang en";
-    let said = chain.site.run("centro", back_up);
-    assert!(said.contains("provisional work: 11"), "{said}");
-    assert!(!said.contains("error PLT") && !said.contains("is up to date"), "{said}");
+    let expected_text = chain.site.run("centro", back_up);
+    assert!(expected_text.contains("provisional work: 11"), "{expected_text}");
+    assert!(!expected_text.contains("error PLT") && !expected_text.contains("is up to date"), "{expected_text}");
     chain.follow_runbook("cofre", ("cofre2", ""));
     chain.site.until("centro", &format!("{back_up} && ! ls /media/backup/outbox/*"), 0, "up to date");
 
@@ -212,7 +215,7 @@ fn the_only_unit_works_on_every_day_and_its_runbooks_replace_either_computer() {
 #[ignore = "tier long"]
 fn four_units_hear_of_each_deadline_and_work_on_with_their_managers_extensions() {
     const UNITS: [&str; 4] = ["centro", "jardins", "moema", "santos"];
-    let Some(mut chain) = Chain::of(&UNITS) else { return };
+    let Some(mut chain) = OutageFixture::of(&UNITS) else { return };
     let at = |hours| jiff::Timestamp::now() + jiff::SignedDuration::from_hours(UNCOUNTED_HOURS + hours);
     let book = |patient, hours| {
         let [start, end] = [hours, hours + 1].map(|hours| at(hours).strftime("%FT%H:%M:00Z"));
@@ -243,7 +246,7 @@ fn four_units_hear_of_each_deadline_and_work_on_with_their_managers_extensions()
             chain.sign_in("centro");
             let sheet = chain.sees("centro", &format!("/prontuario?paciente={booked}"), "Alergia: Dipirona");
             assert!(sheet.contains("Bia Lins") && !sheet.contains("melasma"));
-            assert!(!chain.visit("centro", "/pacientes", &["busca=Caio"]).contains("Caio Reis"));
+            assert!(!chain.fetch_page("centro", "/pacientes", &["busca=Caio"]).contains("Caio Reis"));
             assert!(!chain.extend("centro", "renata", "") && !chain.extend("centro", "renata", &chain.codes[0]));
         }
         for unit in UNITS {
@@ -260,7 +263,7 @@ fn four_units_hear_of_each_deadline_and_work_on_with_their_managers_extensions()
     let chart = format!("/prontuario?paciente={visitor}");
     chain.sees("centro", &format!("/prontuario?paciente={booked}"), "melasma");
     chain.sees("centro", &chart, "Prontuário fechado");
-    assert!(chain.visit("centro", &chart, &["motivo=reação aguda"]).contains("Nova evolução"));
+    assert!(chain.fetch_page("centro", &chart, &["motivo=reação aguda"]).contains("Nova evolução"));
     chain.set_clocks(&UNITS, 14 * 24 + 1);
     assert!(!chain.sees("centro", "/", "SÓ CONSULTA").contains("/prorrogar"));
 
@@ -269,6 +272,6 @@ fn four_units_hear_of_each_deadline_and_work_on_with_their_managers_extensions()
     chain.site.start("cofre");
     chain.has_everything_once();
     chain.site.run("centro", "plantao pki issue --name auditora --role auditor --out .");
-    let trail = "plantao --cert auditora.crt --key auditora.key audit list --limit 1000 -o json";
-    chain.site.until("centro", &format!("{trail} | grep -c '\"extend\"'"), 0, "12");
+    let audit_trail = "plantao --cert auditora.crt --key auditora.key audit list --limit 1000 -o json";
+    chain.site.until("centro", &format!("{audit_trail} | grep -c '\"extend\"'"), 0, "12");
 }

@@ -4,13 +4,13 @@ mod bad_days;
 mod by_files;
 mod changes;
 mod cut_off;
-mod door;
+mod gateway;
 mod half_cut;
 mod internet;
 mod lock;
 mod lock_commands;
 mod lock_conversion;
-mod locked_page;
+mod locked_web_app;
 mod long_outage;
 mod moving_in;
 mod nat;
@@ -19,11 +19,11 @@ pub(crate) mod site;
 mod undo;
 mod upkeep;
 
-use crate::cluster::machine::{FAKETIME, has_faketime};
+use crate::cluster::server::{FAKETIME, has_faketime};
 use crate::support::manual::sections;
-use plantao_client::pki::{Authority, Error, Passphrase, Request, Terms};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, Error, Passphrase, Request};
 use plantao_test_needs::has_tools;
-use plantao_tests::benchmark::within;
+use plantao_tests::benchmark::assert_within;
 use rustix::process::Signal;
 use site::{Site, transcript, with_direct_numbers};
 use std::fs;
@@ -44,7 +44,7 @@ pub(crate) fn program(site: &Site, name: &str, flags: &str) -> String {
 
 #[test]
 #[ignore = "tier long"]
-fn the_manual_leads_from_empty_machines_through_every_disaster() {
+fn the_manual_leads_from_empty_servers_through_every_disaster() {
     let mut site = Site::installed();
     let software = program(&site, "software", "--role integration");
     site.run(OFFICE, &format!("{software} patient register --unit centro --name 'Ana Prado'"));
@@ -80,13 +80,16 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     site.until(OFFICE, &format!("{software} patient find --name prado"), 0, "Ana Prado");
 
     site.until(OFFICE, "mkdir -p /media/backup && plantao backup attach /media/backup", 0, "");
-    ["cofre", "centro2", "jardins2"].into_iter().for_each(|machine| site.stop(machine, Signal::KILL));
+    ["cofre", "centro2", "jardins2"].into_iter().for_each(|server| site.stop(server, Signal::KILL));
     let mistyped = "plantaod setup --network estetica-sol --name centro --host 10.0.0.9 --authority /media/outra \
                     --restore /media/backup --recovery-file papel.txt";
     site.until("engano", mistyped, 1, "este backup é do cluster estetica-sul, e não de estetica-sol");
-    let said = site.follow(&restore_runbook());
-    assert!(said.contains("Cluster estetica-sul pronto"), "{said}");
-    assert!(said.contains("peça a renata que entre") && said.contains("  julia  Júlia Reis ("), "{said}");
+    let expected_text = site.follow(&restore_runbook());
+    assert!(expected_text.contains("Cluster estetica-sul pronto"), "{expected_text}");
+    assert!(
+        expected_text.contains("peça a renata que entre") && expected_text.contains("  julia  Júlia Reis ("),
+        "{expected_text}"
+    );
     assert!(site.run("reserva", "plantao person list --due").contains("julia"));
     assert!(site.run("reserva", "plantao unit list").contains("Unidade Centro"));
     site.until("reserva", "plantao pki list | grep integration/software", 0, "revogado");
@@ -99,15 +102,18 @@ fn a_thief_makes_no_certificate(site: &Site) {
         site.run("centro", "grep -rlE 'PRIVATE KEY|PLTROOT' . | sort; ! grep -rl 'PRIVATE KEY' /media/autoridade");
     assert_eq!(keys, "./estetica-sul/centro.key\n./tls/node.key\n./web/browser.json\n./web/web.key\n");
     site.run("centro", "! grep -rlF -f papel.txt .");
-    let (stick, identity) =
+    let (ca_drive, identity) =
         (site.path("media/autoridade"), "spiffe://estetica-sul/unit/rede/clinician/x".parse().unwrap());
-    let request = Request { identity, names: Vec::new(), terms: Terms::leased() };
+    let request = Request { identity, names: Vec::new(), terms: CertificateTerms::leased() };
     let issue =
-        |authority: Authority| authority.issue(&request, &site.path(OFFICE), &"x".parse().unwrap(), SystemTime::now());
-    assert!(matches!(issue(Authority::open(&stick).unwrap()), Err(Error::Locked)));
-    assert!(matches!(Authority::open_with(&stick, Some(Passphrase::new("0000"))), Err(Error::WrongPassphrase)));
-    let paper = Passphrase::new(&fs::read_to_string(site.path("papel.txt")).unwrap().to_lowercase());
-    issue(Authority::open_with(&stick, Some(paper)).unwrap()).unwrap();
+        |ca: CertificateAuthority| ca.issue(&request, &site.path(OFFICE), &"x".parse().unwrap(), SystemTime::now());
+    assert!(matches!(issue(CertificateAuthority::open(&ca_drive).unwrap()), Err(Error::Locked)));
+    assert!(matches!(
+        CertificateAuthority::open_with(&ca_drive, Some(Passphrase::new("0000"))),
+        Err(Error::WrongPassphrase)
+    ));
+    let recovery_key = Passphrase::new(&fs::read_to_string(site.path("papel.txt")).unwrap().to_lowercase());
+    issue(CertificateAuthority::open_with(&ca_drive, Some(recovery_key)).unwrap()).unwrap();
     let (_, text) = site.spawn(OFFICE, "plantao --cert x.crt --key x.key unit list").end();
     assert!(text.contains("PLT-1003"), "a signature without a row: {text}");
 }
@@ -123,12 +129,12 @@ fn a_revoked_key_ends_everywhere(site: &mut Site) {
     site.run(OFFICE, "plantao pki revoke perdido --yes");
     site.start("jardins");
     (1..=3).for_each(|node| drop(site.until(OFFICE, &at(node), 0, "")));
-    within("the revocation", revoked.elapsed(), Duration::from_secs(60));
+    assert_within("the revocation", revoked.elapsed(), Duration::from_secs(60));
 }
 
 #[test]
 #[ignore = "tier long"]
-fn only_confirmed_machines_join_and_their_number_decides_the_voters() {
+fn only_confirmed_servers_join_and_their_number_decides_the_voters() {
     let mut site = Site::installed();
     site.until("centro", "plantaod setup", 0, "Nada mudou");
     site.until("moema", "plantaod join", 2, "falta informar: <CONVITE>");
@@ -152,8 +158,8 @@ fn only_confirmed_machines_join_and_their_number_decides_the_voters() {
     assert!(!site.run(OFFICE, "plantao member list --all").contains("moema"));
     assert!(site.apply(&inviting, "moema", "").end().1.contains("nenhum convite aberto"));
 
-    for (machine, expected) in [("moema", "Servidores: 4; votantes: 3"), ("lapa", "Servidores: 5; votantes: 5")] {
-        let text = site.join(site.spawn(OFFICE, &format!("plantao member add {machine}")), machine, "");
+    for (server, expected) in [("moema", "Servidores: 4; votantes: 3"), ("lapa", "Servidores: 5; votantes: 5")] {
+        let text = site.join(site.spawn(OFFICE, &format!("plantao member add {server}")), server, "");
         assert!(text.contains(expected), "{text}");
     }
     // Retry, because the CLI waits only briefly for the list of members.

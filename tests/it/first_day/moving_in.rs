@@ -40,8 +40,12 @@ pub(super) fn the_pages_work_as_written(site: &mut Site) {
     fs::create_dir_all(&export).unwrap();
     fs::write(export.join("pacientes.csv"), tables[0]).unwrap();
     fs::write(export.join("agenda.csv"), tables[1]).unwrap();
-    let said = follow(site, &sections(PAGE, &["A primeira importação"]));
-    assert!(said.contains("Helena Souza") && said.contains("Para desfazer: plantao --cert importacao.crt"), "{said}");
+    let expected_text = follow(site, &sections(PAGE, &["A primeira importação"]));
+    assert!(
+        expected_text.contains("Helena Souza")
+            && expected_text.contains("Para desfazer: plantao --cert importacao.crt"),
+        "{expected_text}"
+    );
     follow(site, &sections(PAGE, &["Planilhas e suas colunas"]));
 
     let nightly = sections(PAGE, &["Importar toda noite", "Desfazer uma importação"]);
@@ -56,11 +60,11 @@ pub(super) fn the_pages_work_as_written(site: &mut Site) {
                  --columns colunas.toml --read-back clinica -q -o json 2>/dev/null || test $? = 3";
     let checked: serde_json::Value = serde_json::from_str(&site.run(OFFICE, check)).unwrap();
     assert_eq!(checked["read_back"].as_array().unwrap().len(), 2, "the off-site node opens nothing: {checked}");
-    let said = follow(site, afterwards);
+    let expected_text = follow(site, afterwards);
     for part in
         ["antigo é esperada a cada 24 h", "não é mais esperada", "voltam a ser como eram", "Importação desfeita."]
     {
-        assert!(said.contains(part), "no “{part}” in {said}");
+        assert!(expected_text.contains(part), "no “{part}” in {expected_text}");
     }
     let bruno =
         site.json(OFFICE, "plantao --cert noturna/noturna.crt --key noturna/noturna.key patient get antigo:1043");

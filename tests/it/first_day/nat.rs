@@ -1,19 +1,19 @@
 //! Units that accept no incoming connections are installed as the manual says, and survive the usual failures.
 
 use super::internet::{Internet, PRIVATE};
-use super::site::{Running, Site};
+use super::site::{RunningCommand, Site};
 use super::{OFFICE, program, restore_runbook};
 use crate::status::alerts::SERVER;
 use crate::support::gallery::dicom;
 use plantao_test_needs::{has_python, skip};
-use plantao_tests::benchmark::within;
+use plantao_tests::benchmark::assert_within;
 use rustix::process::Signal;
 use serde_json::json;
 use std::fs;
 use std::time::Duration;
 
 pub(super) const BEHIND_NAT: &str = include_str!("../scripts/install-behind-nat.md");
-const HUB_LOST: &str = include_str!("../../../docs/operacao/unidade-isolada.md");
+const RELAY_LOST: &str = include_str!("../../../docs/operacao/unidade-isolada.md");
 
 #[test]
 #[ignore = "tier long"]
@@ -24,17 +24,17 @@ fn units_behind_separate_cgnats_are_installed_and_get_through_every_failure() {
     let Some(mut internet) = Internet::new() else { return skip("it needs root, iproute2, nftables and conntrack") };
     internet.public("cofre", 3);
     internet.public("cofre2", 4);
-    for (machine, host) in [("centro", 11), ("jardins", 12), ("novo", 13), ("reserva", 14)] {
-        internet.behind_nat(machine, host, PRIVATE);
+    for (server, host) in [("centro", 11), ("jardins", 12), ("novo", 13), ("reserva", 14)] {
+        internet.behind_nat(server, host, PRIVATE);
     }
     internet.behind_nat(OFFICE, 20, "192.168.0.20");
     let mut site = Site::on(internet);
     site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];
 
-    let said = site.follow(BEHIND_NAT);
-    assert!(said.contains("só com conexões de saída"), "{said}");
+    let expected_text = site.follow(BEHIND_NAT);
+    assert!(expected_text.contains("só com conexões de saída"), "{expected_text}");
     site.run("cofre", "! grep -rlE 'PLTROOT' . && ! ls keys/root.key");
-    the_hub_is_named(&site);
+    the_relay_is_named(&site);
     let software = set_up_clinic(&site);
     both_work(&site, &software, ["centro", "jardins"], 8);
     a_photograph_reaches_the_other_unit(&site, &software);
@@ -55,13 +55,13 @@ fn units_behind_separate_cgnats_are_installed_and_get_through_every_failure() {
     both_work(&site, &software, ["centro", "novo"], 11);
     site.until(OFFICE, "mkdir -p /media/backup && plantao backup attach /media/backup", 0, "");
 
-    a_hub_from_a_snapshot_still_relays(&mut site, &software);
-    one_forwarded_port_replaces_a_lost_hub(&mut site, &software);
-    a_disk_brings_all_back(&mut site);
+    a_relay_from_a_snapshot_still_relays(&mut site, &software);
+    one_forwarded_port_replaces_a_lost_relay(&mut site, &software);
+    cluster_is_restored_from_one_disk(&mut site);
 }
 
 /// Both units and the office are behind NAT, and `cofre2` is a spare public computer.
-pub(super) fn with_spare_hub() -> Option<Site> {
+pub(super) fn with_spare_relay() -> Option<Site> {
     let Some(mut internet) = Internet::new() else {
         skip("it needs root, iproute2, nftables and conntrack");
         return None;
@@ -76,8 +76,8 @@ pub(super) fn with_spare_hub() -> Option<Site> {
 
 #[test]
 #[ignore = "tier long"]
-fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
-    let Some(mut site) = with_spare_hub().filter(|_| has_python("socketserver")) else { return };
+fn a_new_public_server_replaces_a_lost_relay_without_a_visit_to_any_unit() {
+    let Some(mut site) = with_spare_relay().filter(|_| has_python("socketserver")) else { return };
     site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];
     site.follow(BEHIND_NAT);
     let software = set_up_clinic(&site);
@@ -101,7 +101,7 @@ fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
     );
 
     let [issue, relay] = ["plantao pki issue --node 2 --days 3 --out ponte", "plantaod relay ponte/node-2.crt --host"];
-    assert!(HUB_LOST.contains(issue) && HUB_LOST.contains(relay));
+    assert!(RELAY_LOST.contains(issue) && RELAY_LOST.contains(relay));
     site.internet().move_address("cofre", "cofre2");
     site.run(OFFICE, &format!("{issue} && mkdir ../cofre2 && mv ponte ../cofre2"));
     let mut relaying = site.spawn("cofre2", &format!("exec {relay} 203.0.113.3"));
@@ -110,7 +110,7 @@ fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
     mails(&site, "voltou a funcionar, ainda sem cofre");
     mails(&site, "] cofre não responde");
 
-    replace_hub(&mut site, &mut relaying);
+    replace_relay(&mut site, &mut relaying);
     both_work(&site, &software, ["centro", "jardins"], 10);
     site.until(OFFICE, "plantao status --check", 0, "só se alcançam por meio de cofre");
     site.until(OFFICE, "plantao digest", 0, "");
@@ -123,8 +123,8 @@ fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
 
 #[test]
 #[ignore = "tier long"]
-fn the_office_follows_a_lost_hub_to_a_new_address() {
-    let Some(mut site) = with_spare_hub() else { return };
+fn the_office_follows_a_lost_relay_to_a_new_address() {
+    let Some(mut site) = with_spare_relay() else { return };
     site.follow(BEHIND_NAT);
     let software = set_up_clinic(&site);
     site.run("centro", "plantao status");
@@ -155,7 +155,7 @@ fn the_office_follows_a_lost_hub_to_a_new_address() {
         );
         assert!(!site.until("centro", "plantao status", 0, "2 de 3").contains("■ cofre não responde"));
     }
-    replace_hub(&mut site, &mut relaying);
+    replace_relay(&mut site, &mut relaying);
     site.until(OFFICE, "plantao status --check", 0, "3 de 3");
 }
 
@@ -169,14 +169,14 @@ fn a_unit_that_was_off_while_the_provider_changed_returns_under_its_new_address(
 
 #[test]
 #[ignore = "tier long"]
-fn a_unit_that_was_off_finds_the_new_hub_at_the_address_of_the_former_one() {
+fn a_unit_that_was_off_finds_the_new_relay_at_the_address_of_the_former_one() {
     returns_after(|site| site.internet_mut().redirect_address("cofre", "cofre2"));
 }
 
 #[test]
 #[ignore = "tier long"]
-fn a_unit_that_was_off_learns_of_its_removal_from_the_new_hub() {
-    let Some((mut site, _)) = miss_the_new_hub() else { return };
+fn a_unit_that_was_off_learns_of_its_removal_from_the_new_relay() {
+    let Some((mut site, _)) = miss_the_new_relay() else { return };
     site.internet_mut().redirect_address("cofre", "cofre2");
     site.run(OFFICE, "plantao member remove lapa --reason vendida --confirm lapa");
     site.start("lapa");
@@ -184,8 +184,8 @@ fn a_unit_that_was_off_learns_of_its_removal_from_the_new_hub() {
 }
 
 /// Sets up a unit that was off while the relay was replaced. Also returns the command line of a program.
-fn miss_the_new_hub() -> Option<(Site, String)> {
-    let mut site = with_spare_hub()?;
+fn miss_the_new_relay() -> Option<(Site, String)> {
+    let mut site = with_spare_relay()?;
     site.internet_mut().behind_nat("lapa", 13, PRIVATE);
     site.follow(BEHIND_NAT);
     let software = set_up_clinic(&site);
@@ -194,13 +194,13 @@ fn miss_the_new_hub() -> Option<(Site, String)> {
     site.stop("lapa", Signal::KILL);
     site.until(OFFICE, "plantao status", 0, "lapa não responde");
     let replace = "plantao member replace cofre --invite --call 203.0.113.4 --reason provedor --confirm cofre";
-    let said = site.join(site.spawn(OFFICE, replace), "cofre2", "");
-    assert!(said.contains("lapa não responde, e não ficará sabendo"), "{said}");
+    let expected_text = site.join(site.spawn(OFFICE, replace), "cofre2", "");
+    assert!(expected_text.contains("lapa não responde, e não ficará sabendo"), "{expected_text}");
     Some((site, software))
 }
 
 fn returns_after(remedy: fn(&mut Site)) {
-    let Some((mut site, software)) = miss_the_new_hub() else { return };
+    let Some((mut site, software)) = miss_the_new_relay() else { return };
     remedy(&mut site);
     site.run("lapa", r#"sed -i 's/^peer_address.*/peer_address = "192.168.15.10:7402"/' plantaod.toml"#);
     site.start("lapa");
@@ -208,7 +208,7 @@ fn returns_after(remedy: fn(&mut Site)) {
     site.until(OFFICE, "plantao member show lapa", 0, "192.168.15.10");
 }
 
-fn replace_hub(site: &mut Site, relaying: &mut Running) {
+fn replace_relay(site: &mut Site, relaying: &mut RunningCommand) {
     let mut inviting = site.spawn(OFFICE, "plantao member replace cofre --invite --reason perdido --confirm cofre");
     relaying.answer(&format!("plantaod join {}", inviting.word_after("plantaod join")));
     inviting.answer(&relaying.word_after("Código"));
@@ -220,7 +220,7 @@ fn replace_hub(site: &mut Site, relaying: &mut Running) {
 #[test]
 #[ignore = "tier long"]
 fn a_new_unit_catches_up_after_a_restart_amid_the_entries_from_before_the_relay() {
-    let Some(mut site) = with_spare_hub() else { return };
+    let Some(mut site) = with_spare_relay() else { return };
     let steps: Vec<_> = BEHIND_NAT.split_inclusive("```\n\n").collect();
     site.follow(steps[0]);
     site.run(
@@ -246,7 +246,7 @@ fn a_new_unit_catches_up_after_a_restart_amid_the_entries_from_before_the_relay(
 
 #[test]
 #[ignore = "tier long"]
-fn commands_reach_a_unit_behind_a_hub_and_a_line_of_800_ms() {
+fn commands_reach_a_unit_behind_a_relay_and_a_link_of_800_ms() {
     let internet = Internet::new().filter(|_| has_python("fcntl") && fs::exists("/dev/net/tun").unwrap());
     let Some(mut internet) = internet else {
         return skip("it needs root, iproute2, nftables, conntrack and tap devices");
@@ -258,17 +258,17 @@ fn commands_reach_a_unit_behind_a_hub_and_a_line_of_800_ms() {
     let mut site = Site::on(internet);
     site.follow(BEHIND_NAT);
     let software = set_up_clinic(&site).replace("--timeout 5", "--timeout 20");
-    site.internet_mut().lengthen_line(12, Duration::from_millis(800));
+    site.internet_mut().lengthen_link(12, Duration::from_millis(800));
     site.stop("centro", Signal::KILL);
     both_work(&site, &software, ["jardins", "jardins"], 8);
 
     // Writes work, so each command must report that on its first attempt.
-    let (code, said) = site.spawn(OFFICE, "plantao status --check").end();
-    assert_eq!(code, 4, "{said}");
+    let (code, expected_text) = site.spawn(OFFICE, "plantao status --check").end();
+    assert_eq!(code, 4, "{expected_text}");
     assert!(site.run(OFFICE, "plantao member list").contains("jardins"));
 }
 
-fn the_hub_is_named(site: &Site) {
+fn the_relay_is_named(site: &Site) {
     site.until(OFFICE, "plantao status --check", 0, "só se alcançam por meio de cofre");
     site.until(OFFICE, "plantao todo --all", 0, "encaminhe a porta 7402");
     let status = site.json(OFFICE, "plantao status");
@@ -311,17 +311,17 @@ pub(super) fn set_up_clinic(site: &Site) -> String {
 }
 
 /// Each of the two servers books through its own node, and reads the other's booking.
-pub(super) fn both_work(site: &Site, software: &str, machines: [&str; 2], hour: u8) {
-    for (machine, minute) in machines.into_iter().zip([0, 30]) {
+pub(super) fn both_work(site: &Site, software: &str, servers: [&str; 2], hour: u8) {
+    for (server, minute) in servers.into_iter().zip([0, 30]) {
         let slot =
             format!("--start '2031-03-03 {hour:02}:{minute:02}' --end '2031-03-03 {hour:02}:{:02}'", minute + 20);
         let book = format!(
             "agenda book --id v{hour}-{minute} --patient ana --unit centro --practitioner prof --room sala {slot}"
         );
-        site.until(machine, &format!("{software} {book}; {software} agenda get v{hour}-{minute}"), 0, "");
+        site.until(server, &format!("{software} {book}; {software} agenda get v{hour}-{minute}"), 0, "");
     }
-    for (machine, minute) in machines.into_iter().zip([30, 0]) {
-        site.until(machine, &format!("{software} agenda get v{hour}-{minute}"), 0, "");
+    for (server, minute) in servers.into_iter().zip([30, 0]) {
+        site.until(server, &format!("{software} agenda get v{hour}-{minute}"), 0, "");
     }
 }
 
@@ -337,14 +337,18 @@ fn a_photograph_reaches_the_other_unit(site: &Site, software: &str) {
         software.replace(" --timeout 5", "")
     );
     let mut sending = site.spawn("centro", &put);
-    let queue_ms = site.internet().queue_on_a_slow_line("centro", || drop(sending.succeed()));
-    within("a heartbeat's wait behind the photograph", Duration::from_millis(queue_ms), Duration::from_millis(150));
+    let queue_ms = site.internet().queue_on_a_slow_link("centro", || drop(sending.succeed()));
+    assert_within(
+        "a heartbeat's wait behind the photograph",
+        Duration::from_millis(queue_ms),
+        Duration::from_millis(150),
+    );
     site.run("jardins", &format!("mkdir fotos && {software} image get exame --out fotos"));
     let received = fs::read_dir(site.path("jardins").join("fotos")).unwrap().next().unwrap().unwrap();
     assert!(fs::read(received.path()).unwrap() == sent);
 }
 
-fn a_hub_from_a_snapshot_still_relays(site: &mut Site, software: &str) {
+fn a_relay_from_a_snapshot_still_relays(site: &mut Site, software: &str) {
     for (hour, step) in [(14, "cp -a data snapshot"), (15, "rm -r data && mv snapshot data")] {
         site.stop("cofre", Signal::TERM);
         site.run("cofre", step);
@@ -359,26 +363,26 @@ fn a_hub_from_a_snapshot_still_relays(site: &mut Site, software: &str) {
 }
 
 /// Starts a mail server on each of these servers.
-fn send_mail(site: &Site, machines: &[&str]) -> Vec<Running> {
+fn send_mail(site: &Site, hosts: &[&str]) -> Vec<RunningCommand> {
     fs::write(site.path("server.py"), SERVER).unwrap();
-    let servers = machines.iter().map(|machine| site.spawn(machine, "exec python3 ../server.py 127.0.0.1")).collect();
+    let servers = hosts.iter().map(|server| site.spawn(server, "exec python3 ../server.py 127.0.0.1")).collect();
     let set = "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example";
     site.until("centro", set, 0, "");
     servers
 }
 
 /// Applies the manual's remedy after the relay is permanently lost.
-fn one_forwarded_port_replaces_a_lost_hub(site: &mut Site, software: &str) {
+fn one_forwarded_port_replaces_a_lost_relay(site: &mut Site, software: &str) {
     let _servers = send_mail(site, &["centro"]);
     site.stop("cofre", Signal::KILL);
     site.until("centro", "plantao status --check", 5, "podem estar funcionando");
     site.until("centro", "cat mails", 0, "centro perdeu o contato com cofre");
     site.internet().forward_port("centro");
-    for (machine, key) in [("centro", "peer_address"), ("novo", "search_addresses")] {
-        assert!(HUB_LOST.contains(&format!("{key} = \"centro.clinica.example:7402\"")));
-        site.stop(machine, Signal::TERM);
-        site.run(machine, &format!("sed -i '/^{key}/d; /^\\[node]/a {key} = \"203.0.113.21:7402\"' plantaod.toml"));
-        site.start(machine);
+    for (server, key) in [("centro", "peer_address"), ("novo", "search_addresses")] {
+        assert!(RELAY_LOST.contains(&format!("{key} = \"centro.clinica.example:7402\"")));
+        site.stop(server, Signal::TERM);
+        site.run(server, &format!("sed -i '/^{key}/d; /^\\[node]/a {key} = \"203.0.113.21:7402\"' plantaod.toml"));
+        site.start(server);
     }
     both_work(site, software, ["centro", "novo"], 12);
     site.until("centro", "plantao member list -o json", 0, "203.0.113.21:7402");
@@ -392,8 +396,8 @@ fn one_forwarded_port_replaces_a_lost_hub(site: &mut Site, software: &str) {
     both_work(site, software, ["centro", "novo"], 13);
 }
 
-fn a_disk_brings_all_back(site: &mut Site) {
-    ["centro", "novo"].into_iter().for_each(|machine| site.stop(machine, Signal::KILL));
+fn cluster_is_restored_from_one_disk(site: &mut Site) {
+    ["centro", "novo"].into_iter().for_each(|server| site.stop(server, Signal::KILL));
     // The disk is older than this clinic's first manager.
     site.follow(&restore_runbook().replace(" --manager renata", ""));
     site.run("reserva", "plantao pki issue --name software --out . --role integration");

@@ -6,25 +6,25 @@ use rustix::process::Signal;
 use serde_json::Value;
 
 /// Runs a command that starts a node, and returns its JSON document.
-pub(super) fn install(site: &mut Site, machine: &str, line: &str) -> Value {
-    let mut running = site.spawn(machine, &format!("{line} -o json >said.json"));
-    site.adopt(machine, &mut running);
+pub(super) fn install(site: &mut Site, server: &str, line: &str) -> Value {
+    let mut running = site.spawn(server, &format!("{line} -o json >said.json"));
+    site.adopt(server, &mut running);
     running.succeed();
-    serde_json::from_str(&site.run(machine, "cat said.json")).unwrap()
+    serde_json::from_str(&site.run(server, "cat said.json")).unwrap()
 }
 
 /// Runs a command that starts nothing, and returns its JSON document.
-pub(super) fn document(site: &Site, machine: &str, line: &str) -> Value {
-    let text = site.run(machine, &format!("{line} -o json 2>said.txt || {{ cat said.txt; false; }}"));
+pub(super) fn document(site: &Site, server: &str, line: &str) -> Value {
+    let text = site.run(server, &format!("{line} -o json 2>said.txt || {{ cat said.txt; false; }}"));
     let document = serde_json::from_str(&text).unwrap();
-    assert_eq!(plantao_tests::json_tables::Tables::read().faults(&document), Vec::<String>::new());
+    assert_eq!(plantao_tests::json_tables::JsonSchema::read().violations(&document), Vec::<String>::new());
     document
 }
 
 #[track_caller]
-pub(super) fn refused(site: &Site, machine: &str, line: &str, code: i32, said: &str) {
-    let (ended, text) = site.spawn(machine, &format!("export PLANTAO_LANG=en; {line}")).end();
-    assert!(ended == code && text.contains(said), "{line}: {ended}: {text}");
+pub(super) fn refused(site: &Site, server: &str, line: &str, code: i32, expected_text: &str) {
+    let (ended, text) = site.spawn(server, &format!("export PLANTAO_LANG=en; {line}")).end();
+    assert!(ended == code && text.contains(expected_text), "{line}: {ended}: {text}");
 }
 
 #[test]
@@ -41,14 +41,14 @@ fn a_repeated_installation_changes_nothing_and_names_what_differs() {
     assert_eq!((&first["changed"], &first["node"], &second["changed"]), (&true.into(), &1.into(), &false.into()));
     second["changed"] = true.into();
     assert_eq!(first, second);
-    for (from, to, said) in [
+    for (from, to, expected_text) in [
         ("--name centro", "--name lapa", "--name is “centro”, but the command asks for “lapa”"),
         ("--network clinica", "--network outra", "--network is “clinica”"),
         ("monthly=false", "monthly=true", "drills.monthly is “false”"),
         ("--card-file ../codigo", "--no-lock", "the server has the lock"),
         ("--authority", "--host centro.example --authority", "lacks --host centro.example"),
     ] {
-        refused(&site, "centro", &setup.replace(from, to), 1, said);
+        refused(&site, "centro", &setup.replace(from, to), 1, expected_text);
     }
 
     the_commands_of_the_cli_are_repeated(&site);
@@ -102,7 +102,7 @@ fn the_commands_of_the_cli_are_repeated(site: &Site) {
         assert_eq!(site.run(OFFICE, "cat /media/autoridade/authority.json"), issued, "{line}");
     }
     assert!(changed("notice set --contact Ana") && !changed("member add centro"));
-    for (line, said) in [
+    for (line, expected_text) in [
         (room.replace("Sala", "Laser"), "--name is “Sala”, but the command asks for “Laser”"),
         (room.replace("centro", "lapa"), "--unit is “centro”"),
         ("unit add lapa --name Sé".to_owned(), "--name is “Lapa”"),
@@ -111,14 +111,14 @@ fn the_commands_of_the_cli_are_repeated(site: &Site) {
         (issue.replace("integration", "reception"), "--role, --unit is"),
         ("member add centro --off-site".to_owned(), "the node is a unit"),
     ] {
-        refused(site, OFFICE, &format!("plantao {line}"), 11, said);
+        refused(site, OFFICE, &format!("plantao {line}"), 11, expected_text);
     }
 
     let software = program(site, "software", "--role integration");
     let register = format!("{software} patient register --unit centro --id p1 --name Maria");
     site.run(OFFICE, &format!("{register} && {register}"));
-    for (flags, said) in [("", "nothing was stored"), ("-o json", "\"differs\": true")] {
-        refused(site, OFFICE, &format!("{register}na {flags}"), 11, said);
+    for (flags, expected_text) in [("", "nothing was stored"), ("-o json", "\"differs\": true")] {
+        refused(site, OFFICE, &format!("{register}na {flags}"), 11, expected_text);
     }
 
     // A revoked certificate is not "as asked".

@@ -1,7 +1,7 @@
 //! Simulated servers (directories with a loopback address or network namespace), and a runner that follows the manual on them.
 
 use super::internet::{IPV6, Internet, VPN};
-use crate::support::world::{PROGRAM, TOOL};
+use crate::support::world::{CLI, PROGRAM};
 use plantao_tests::wait::PATIENCE;
 use rustix::process::{Pid, Signal, kill_process};
 use std::collections::BTreeMap;
@@ -18,29 +18,29 @@ pub(crate) struct Site {
     directory: tempfile::TempDir,
     /// The first three bytes of all addresses, with their dot.
     subnet: String,
-    machines: Vec<String>,
+    servers: Vec<String>,
     pub(crate) nodes: BTreeMap<String, i32>,
     /// Environment variables for every process, such as those of a faked clock.
     pub(crate) environment: Vec<(&'static str, String)>,
     /// The process ids of `plantao-web`.
-    pub(crate) pages: Vec<i32>,
+    pub(crate) web_apps: Vec<i32>,
     /// The `plantao-web` processes that an installation or [`Self::boot`] has started, by server.
-    own_pages: BTreeMap<String, i32>,
+    own_web_apps: BTreeMap<String, i32>,
     /// The process ids of `plantaod unlock`, by server.
     pub(crate) unlockers: BTreeMap<String, i32>,
-    /// [`Self::follow`] installs these servers with a lock, and puts their unlock codes at [`Self::card`].
+    /// [`Self::follow`] installs these servers with a lock, and puts their unlock codes at [`Self::unlock_code`].
     pub(crate) locked: Vec<&'static str>,
     /// The simulated internet. Without it, all servers share this computer's network.
     internet: Option<Internet>,
 }
 
 /// A command that may still run.
-pub(crate) struct Running {
+pub(crate) struct RunningCommand {
     child: Child,
     output: tempfile::NamedTempFile,
 }
 
-impl Running {
+impl RunningCommand {
     pub(crate) fn text(&self) -> String {
         fs::read_to_string(self.output.path()).unwrap()
     }
@@ -83,7 +83,7 @@ impl Running {
     }
 }
 
-impl Drop for Running {
+impl Drop for RunningCommand {
     fn drop(&mut self) {
         let _ = (self.child.kill(), self.child.wait());
     }
@@ -104,17 +104,17 @@ pub(crate) fn eventually<T>(mut condition: impl FnMut() -> Result<T, String>) ->
 impl Site {
     pub(crate) fn new() -> Self {
         let directory = tempfile::tempdir().unwrap();
-        for (program, name) in [(PROGRAM, "plantaod"), (TOOL, "plantao")] {
+        for (program, name) in [(PROGRAM, "plantaod"), (CLI, "plantao")] {
             std::os::unix::fs::symlink(program, directory.path().join(name)).unwrap();
         }
         let [a, b, ..] = getrandom::u32().unwrap().to_le_bytes();
         Self {
             directory,
             subnet: format!("127.{}.{b}.", a | 128),
-            machines: Vec::new(),
+            servers: Vec::new(),
             nodes: BTreeMap::new(),
-            pages: Vec::new(),
-            own_pages: BTreeMap::new(),
+            web_apps: Vec::new(),
+            own_web_apps: BTreeMap::new(),
             unlockers: BTreeMap::new(),
             locked: Vec::new(),
             environment: Vec::new(),
@@ -153,14 +153,14 @@ impl Site {
         self.directory.path().join(name)
     }
 
-    pub(crate) fn address(&mut self, machine: &str) -> String {
+    pub(crate) fn address(&mut self, server: &str) -> String {
         if let Some(internet) = &self.internet {
-            return internet.address(machine).to_owned();
+            return internet.address(server).to_owned();
         }
-        if !self.machines.iter().any(|known| known == machine) {
-            self.machines.push(machine.to_owned());
+        if !self.servers.iter().any(|known| known == server) {
+            self.servers.push(server.to_owned());
         }
-        format!("{}{}", self.subnet, 1 + self.machines.iter().position(|known| known == machine).unwrap())
+        format!("{}{}", self.subnet, 1 + self.servers.iter().position(|known| known == server).unwrap())
     }
 
     /// Rewrites text from the manual to use this site's addresses and drives.
@@ -171,13 +171,13 @@ impl Site {
             .replace("papel.txt", &path("papel.txt"))
     }
 
-    pub(crate) fn spawn(&self, machine: &str, line: &str) -> Running {
-        let (home, output) = (self.path(machine), tempfile::NamedTempFile::new().unwrap());
+    pub(crate) fn spawn(&self, server: &str, line: &str) -> RunningCommand {
+        let (home, output) = (self.path(server), tempfile::NamedTempFile::new().unwrap());
         fs::create_dir_all(&home).unwrap();
         let file = File::options().append(true).open(output.path()).unwrap();
         let mut shell = Command::new(if self.internet.is_some() { "ip" } else { "bash" });
         if let Some(internet) = &self.internet {
-            shell.args(["netns", "exec", &internet.namespace(machine), "bash"]);
+            shell.args(["netns", "exec", &internet.namespace(server), "bash"]);
         }
         // Under libfaketime no program may share the shell's semaphore, which the end of any subshell removes.
         let child = shell
@@ -195,146 +195,146 @@ impl Site {
             .stderr(file)
             .spawn()
             .unwrap();
-        Running { child, output }
+        RunningCommand { child, output }
     }
 
-    pub(crate) fn run(&self, machine: &str, line: &str) -> String {
-        self.spawn(machine, line).succeed()
+    pub(crate) fn run(&self, server: &str, line: &str) -> String {
+        self.spawn(server, line).succeed()
     }
 
     /// Repeats a command until it exits with `code` and prints `said`.
     #[track_caller]
-    pub(crate) fn until(&self, machine: &str, line: &str, code: i32, said: &str) -> String {
-        eventually(|| match self.spawn(machine, line).end() {
-            (ended, text) if ended == code && text.contains(said) => Ok(text),
+    pub(crate) fn until(&self, server: &str, line: &str, code: i32, expected_text: &str) -> String {
+        eventually(|| match self.spawn(server, line).end() {
+            (ended, text) if ended == code && text.contains(expected_text) => Ok(text),
             (ended, text) => Err(format!("{line}: {ended}: {text}")),
         })
     }
 
     /// Runs `join` with the invitation that `inviting` prints, up to the confirmation code.
-    pub(crate) fn apply(&mut self, inviting: &Running, machine: &str, flags: &str) -> Running {
+    pub(crate) fn apply(&mut self, inviting: &RunningCommand, server: &str, flags: &str) -> RunningCommand {
         let mut joining =
-            self.spawn(machine, &format!("plantaod join {} {flags}", inviting.word_after("plantaod join")));
-        joining.answer(&self.address(machine));
+            self.spawn(server, &format!("plantaod join {} {flags}", inviting.word_after("plantaod join")));
+        joining.answer(&self.address(server));
         joining
     }
 
     /// Joins `machine` to the cluster, and returns the output of both sides.
-    pub(crate) fn join(&mut self, mut inviting: Running, machine: &str, flags: &str) -> String {
-        let mut joining = self.apply(&inviting, machine, flags);
+    pub(crate) fn join(&mut self, mut inviting: RunningCommand, server: &str, flags: &str) -> String {
+        let mut joining = self.apply(&inviting, server, flags);
         inviting.answer(&joining.word_after("Código"));
-        self.adopt(machine, &mut joining);
+        self.adopt(server, &mut joining);
         joining.succeed() + &inviting.succeed()
     }
 
     /// Takes over the processes that an installation has started.
-    pub(crate) fn adopt(&mut self, machine: &str, started: &mut Running) {
-        eventually(|| self.note_processes(machine, &started.text()).ok_or_else(|| started.text()));
-        self.note_processes(machine, &started.end().1);
+    pub(crate) fn adopt(&mut self, server: &str, started: &mut RunningCommand) {
+        eventually(|| self.note_processes(server, &started.text()).ok_or_else(|| started.text()));
+        self.note_processes(server, &started.end().1);
     }
 
     /// Takes over the processes that this output names, and returns that of the node.
-    pub(crate) fn note_processes(&mut self, machine: &str, output: &str) -> Option<i32> {
+    pub(crate) fn note_processes(&mut self, server: &str, output: &str) -> Option<i32> {
         let last_after = |text: &str, word: &str| {
             let number = |rest: &str| {
                 rest.trim_start().split_once(|letter: char| !letter.is_ascii_digit())?.0.parse::<i32>().ok()
             };
             text.split(word).skip(1).filter_map(number).last()
         };
-        self.unlockers.extend(last_after(output, UNLOCKER).map(|process| (machine.to_owned(), process)));
-        if let Some(page) = last_after(output, "PID").filter(|page| !self.pages.contains(page)) {
-            self.pages.push(page);
-            self.own_pages.insert(machine.to_owned(), page);
+        self.unlockers.extend(last_after(output, UNLOCKER).map(|process| (server.to_owned(), process)));
+        if let Some(page) = last_after(output, "PID").filter(|page| !self.web_apps.contains(page)) {
+            self.web_apps.push(page);
+            self.own_web_apps.insert(server.to_owned(), page);
         }
         let node = last_after(&output.replace(UNLOCKER, ""), "processo")?;
-        self.nodes.insert(machine.to_owned(), node);
+        self.nodes.insert(server.to_owned(), node);
         Some(node)
     }
 
     /// Returns the file with the unlock code of a server in `locked`. The file is outside that server.
-    pub(crate) fn card(&self, machine: &str) -> PathBuf {
-        self.path(&format!("cartao-{machine}.txt"))
+    pub(crate) fn unlock_code(&self, server: &str) -> PathBuf {
+        self.path(&format!("cartao-{server}.txt"))
     }
 
-    fn lock_flags(&self, machine: &str) -> String {
-        if self.locked.contains(&machine) {
-            format!("--lock --card-file {}", self.card(machine).display())
+    fn lock_flags(&self, server: &str) -> String {
+        if self.locked.contains(&server) {
+            format!("--lock --card-file {}", self.unlock_code(server).display())
         } else {
             String::new()
         }
     }
 
     /// Kills the node, the web app and the unlock service, and deletes the keys in memory.
-    pub(crate) fn cut_power(&mut self, machine: &str) {
+    pub(crate) fn cut_power(&mut self, server: &str) {
         let all =
-            [&mut self.unlockers, &mut self.nodes, &mut self.own_pages].map(|processes| processes.remove(machine));
-        self.pages.retain(|page| !all.contains(&Some(*page)));
+            [&mut self.unlockers, &mut self.nodes, &mut self.own_web_apps].map(|processes| processes.remove(server));
+        self.web_apps.retain(|page| !all.contains(&Some(*page)));
         all.into_iter().flatten().for_each(kill);
         all.into_iter().flatten().for_each(wait_for_end);
-        forget_keys(&self.path(machine));
+        forget_keys(&self.path(server));
     }
 
     /// Starts the server's node, web app and unlock service, as far as it has them, without waiting.
-    pub(crate) fn boot(&mut self, machine: &str) {
-        if self.path(machine).join("lock/memory").is_symlink() {
-            let process = self.in_background(machine, "plantaod unlock --config \"$PLANTAO_CONFIG_FILE\" >>unlock.log");
-            self.unlockers.insert(machine.to_owned(), process);
+    pub(crate) fn boot(&mut self, server: &str) {
+        if self.path(server).join("lock/memory").is_symlink() {
+            let process = self.in_background(server, "plantaod unlock --config \"$PLANTAO_CONFIG_FILE\" >>unlock.log");
+            self.unlockers.insert(server.to_owned(), process);
         }
-        self.start(machine);
-        if self.path(machine).join("web.env").exists() {
-            let page = self.in_background(machine, &format!("set -a; . ./web.env; {} >>web.log", page_program()));
-            self.pages.push(page);
-            self.own_pages.insert(machine.to_owned(), page);
+        self.start(server);
+        if self.path(server).join("web.env").exists() {
+            let page = self.in_background(server, &format!("set -a; . ./web.env; {} >>web.log", web_app_program()));
+            self.web_apps.push(page);
+            self.own_web_apps.insert(server.to_owned(), page);
         }
     }
 
-    pub(crate) fn start(&mut self, machine: &str) {
-        self.nodes.insert(machine.to_owned(), self.in_background(machine, "plantaod run >>plantaod.log"));
+    pub(crate) fn start(&mut self, server: &str) {
+        self.nodes.insert(server.to_owned(), self.in_background(server, "plantaod run >>plantaod.log"));
     }
 
-    fn in_background(&self, machine: &str, line: &str) -> i32 {
-        self.run(machine, &format!("{line} 2>&1 & echo $!")).trim().parse().unwrap()
+    fn in_background(&self, server: &str, line: &str) -> i32 {
+        self.run(server, &format!("{line} 2>&1 & echo $!")).trim().parse().unwrap()
     }
 
-    pub(crate) fn signal(&self, machine: &str, signal: Signal) {
-        let sent = kill_process(Pid::from_raw(self.nodes[machine]).unwrap(), signal);
-        assert!(sent.is_ok() || signal == Signal::KILL, "{machine}: {sent:?}");
+    pub(crate) fn signal(&self, server: &str, signal: Signal) {
+        let sent = kill_process(Pid::from_raw(self.nodes[server]).unwrap(), signal);
+        assert!(sent.is_ok() || signal == Signal::KILL, "{server}: {sent:?}");
     }
 
-    pub(crate) fn stop(&mut self, machine: &str, signal: Signal) {
-        self.signal(machine, signal);
-        wait_for_end(self.nodes.remove(machine).unwrap());
+    pub(crate) fn stop(&mut self, server: &str, signal: Signal) {
+        self.signal(server, signal);
+        wait_for_end(self.nodes.remove(server).unwrap());
     }
 
     /// Runs each command of a page on the server that its prompt names, and finds the printed lines in the output.
     /// Returns all output.
     pub(crate) fn follow(&mut self, page: &str) -> String {
         let (mut inviting, mut all) = (None, String::new());
-        for (machine, command, shown) in transcript(page) {
-            let address = self.address(machine);
+        for (server, command, shown) in transcript(page) {
+            let address = self.address(server);
             let text = match command {
                 "systemctl stop plantaod" => {
-                    self.stop(machine, Signal::TERM);
+                    self.stop(server, Signal::TERM);
                     continue;
                 }
                 "systemctl start plantaod" => {
-                    self.start(machine);
+                    self.start(server);
                     continue;
                 }
                 _ if command.starts_with("plantao member add") || command.contains("--invite") => {
-                    inviting = Some(self.spawn(machine, command));
+                    inviting = Some(self.spawn(server, command));
                     continue;
                 }
                 _ if command.starts_with("plantaod join") => {
-                    let paper =
+                    let recovery_key =
                         if shown.contains(&"Chave de recuperação:") { "--recovery-file papel.txt" } else { "" };
-                    self.join(inviting.take().unwrap(), machine, &format!("{paper} {}", self.lock_flags(machine)))
+                    self.join(inviting.take().unwrap(), server, &format!("{recovery_key} {}", self.lock_flags(server)))
                 }
-                _ if command.starts_with("plantaod setup") => self.set_up(machine, command, &shown, &address),
+                _ if command.starts_with("plantaod setup") => self.set_up(server, command, &shown, &address),
                 _ if command.starts_with("plantao status") || command == "plantao digest" => {
-                    self.until(machine, command, 0, "")
+                    self.until(server, command, 0, "")
                 }
-                _ => self.run(machine, command),
+                _ => self.run(server, command),
             };
             for line in shown.iter().filter(|line| !line.starts_with(' ') && **line != "Chave de recuperação:") {
                 let line = line.split(" [").next().unwrap();
@@ -345,39 +345,39 @@ impl Site {
         all
     }
 
-    fn set_up(&mut self, machine: &str, command: &str, shown: &[&str], address: &str) -> String {
+    fn set_up(&mut self, server: &str, command: &str, shown: &[&str], address: &str) -> String {
         let answers = shown.iter().filter_map(|line| line.split_once(" [")?.1.split_once("]:"));
         let answers = answers.map(|(default, typed)| format!(" {}\n", if typed.is_empty() { default } else { typed }));
-        let mut setup = self.spawn(machine, &format!("{command} {}", self.lock_flags(machine)));
+        let mut setup = self.spawn(server, &format!("{command} {}", self.lock_flags(server)));
         setup.answer(&(self.local(&answers.collect::<String>()) + address));
-        self.adopt(machine, &mut setup);
+        self.adopt(server, &mut setup);
         if !command.contains("--restore") {
             fs::write(self.path("papel.txt"), setup.word_after("de novo:")).unwrap();
         }
         setup.succeed()
     }
 
-    pub(crate) fn json(&self, machine: &str, line: &str) -> serde_json::Value {
-        serde_json::from_str(&self.run(machine, &format!("{line} -q -o json"))).unwrap()
+    pub(crate) fn json(&self, server: &str, line: &str) -> serde_json::Value {
+        serde_json::from_str(&self.run(server, &format!("{line} -q -o json"))).unwrap()
     }
 }
 
 impl Drop for Site {
     #[expect(clippy::print_stderr, reason = "what a failed test leaves")]
     fn drop(&mut self) {
-        self.pages.iter().chain(self.unlockers.values()).copied().for_each(kill);
+        self.web_apps.iter().chain(self.unlockers.values()).copied().for_each(kill);
         fs::read_dir(self.directory.path()).into_iter().flatten().flatten().for_each(|home| forget_keys(&home.path()));
-        for (machine, process) in &self.nodes {
+        for (server, process) in &self.nodes {
             kill(*process);
             if std::thread::panicking() {
-                let log = fs::read_to_string(self.path(machine).join("plantaod.log")).unwrap_or_default();
-                eprintln!("-- {machine}\n{}", log.lines().rev().take(8).collect::<Vec<_>>().join("\n"));
+                let log = fs::read_to_string(self.path(server).join("plantaod.log")).unwrap_or_default();
+                eprintln!("-- {server}\n{}", log.lines().rev().take(8).collect::<Vec<_>>().join("\n"));
             }
         }
     }
 }
 
-pub(crate) fn page_program() -> String {
+pub(crate) fn web_app_program() -> String {
     PROGRAM.replace("plantaod-", "plantao-web-")
 }
 
@@ -414,9 +414,9 @@ pub(crate) fn with_direct_numbers(page: &str) -> String {
 pub(crate) fn transcript(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
     let mut steps: Vec<(&str, &str, Vec<&str>)> = Vec::new();
     for line in page.split("```console\n").skip(1).flat_map(|block| block.split("```").next().unwrap().lines()) {
-        match line.split_once("# ").filter(|(machine, _)| !machine.contains(' ')) {
-            Some((machine, command)) => steps.push((machine, command, Vec::new())),
-            // Only a terminal gets this question, and these servers have none. `privacy/desk_commands.rs` answers it.
+        match line.split_once("# ").filter(|(server, _)| !server.contains(' ')) {
+            Some((server, command)) => steps.push((server, command, Vec::new())),
+            // Only a terminal gets this question, and these servers have none. `privacy/dpo_commands.rs` answers it.
             None if line.ends_with(" [BR]:") => {}
             None => steps.last_mut().unwrap().2.push(line),
         }

@@ -19,36 +19,41 @@ pub(super) fn the_runbook_works_as_written(site: &Site) {
              && plantao person invite julia --name 'Júlia Reis' --role reception --unit manaus"
         ),
     );
-    let desk = program(site, "balcao", "--role reception --unit manaus");
+    let reception = program(site, "balcao", "--role reception --unit manaus");
     let clock = |at: Timestamp, format: &str| at.in_tz(MANAUS).unwrap().strftime(format).to_string();
     let day = clock(Timestamp::now() + SignedDuration::from_hours(24 * 7), "%F");
     // In São Paulo, this is the next day.
     site.run(
         OFFICE,
         &format!(
-            "{desk} patient register --id maria --unit manaus --name Maria \
-             && {desk} agenda book --id tarde --patient maria --unit manaus --practitioner manaus-prof-1 \
+            "{reception} patient register --id maria --unit manaus --name Maria \
+             && {reception} agenda book --id tarde --patient maria --unit manaus --practitioner manaus-prof-1 \
              --room manaus-sala-1 --start '{day} 23:10' --end '{day} 23:40'"
         ),
     );
     // `--at` counts whole seconds.
     std::thread::sleep(Duration::from_millis(1_100));
     let at = clock(Timestamp::now(), "%F %T");
-    site.run(OFFICE, &format!("{desk} agenda cancel tarde --seen-version 1 --reason engano"));
+    site.run(OFFICE, &format!("{reception} agenda cancel tarde --seen-version 1 --reason engano"));
 
     let plan = |who: &str, scope: &str| format!("{who} undo plan {scope} --at '{at}'");
     for scope in
         ["--appointment tarde", "--patient maria", "--changed-by balcao", "--changed-by manaus/reception/balcao"]
     {
-        let found = site.json(OFFICE, &plan(&desk, scope));
+        let found = site.json(OFFICE, &plan(&reception, scope));
         assert_eq!((&found["zone"], &found["returns"]), (&MANAUS.into(), &1.into()), "{scope}: {found}");
         assert_eq!(found["items"][0]["changed_by"], "manaus/reception/balcao", "{found}");
     }
     for name in ["Julia", "manaus/reception/julia"] {
-        site.until(OFFICE, &plan(&desk, &format!("--changed-by {name}")), 0, "America/Manaus (-04)\nNada a desfazer");
+        site.until(
+            OFFICE,
+            &plan(&reception, &format!("--changed-by {name}")),
+            0,
+            "America/Manaus (-04)\nNada a desfazer",
+        );
     }
     for name in ["juliana", "centro/reception/julia", "manaus/clinician/julia"] {
-        site.until(OFFICE, &plan(&desk, &format!("--changed-by {name}")), 2, "PLT-9125");
+        site.until(OFFICE, &plan(&reception, &format!("--changed-by {name}")), 2, "PLT-9125");
     }
     site.until(OFFICE, &plan("plantao", "--unit manaus"), 8, "--role manager --days 1");
 
@@ -65,11 +70,11 @@ pub(super) fn the_runbook_works_as_written(site: &Site) {
         .replace("--unit centro", "--unit manaus")
         .replace("875ac127-ec8a-41b8-bb68-0c2161c61913", "tarde")
         .replace("rm desfazer", "cp desfazer.crt velho.crt; cp desfazer.key velho.key; rm desfazer");
-    let said = site.run(OFFICE, &format!("set -e\n{script}"));
+    let expected_text = site.run(OFFICE, &format!("set -e\n{script}"));
     for part in ["23:10 (-04) cancelado", "manaus/reception/balcao", "Restaurado: 1 agendamento", "Nada a desfazer."] {
-        assert!(said.contains(part), "no “{part}” in {said}");
+        assert!(expected_text.contains(part), "no “{part}” in {expected_text}");
     }
-    let history = site.json(OFFICE, &format!("{desk} agenda history tarde"));
+    let history = site.json(OFFICE, &format!("{reception} agenda history tarde"));
     let newest = &history["versions"][0];
     assert_eq!((&newest["state"], &newest["author"]), (&"booked".into(), &"rede/manager/desfazer".into()), "{history}");
     site.until(OFFICE, "plantao --cert velho.crt --key velho.key unit list 2>&1 | grep -i revogado", 0, "");

@@ -3,11 +3,11 @@
 use super::OFFICE;
 use super::internet::{Internet, PRIVATE};
 use super::nat::{BEHIND_NAT, both_work, set_up_clinic};
-use super::site::{Site, eventually, page_program};
+use super::site::{Site, eventually, web_app_program};
 use crate::support::world::PROGRAM;
 use plantao_test_needs::skip;
-use plantao_tests::benchmark::within;
-use plantao_tests::json_tables::Tables;
+use plantao_tests::benchmark::assert_within;
+use plantao_tests::json_tables::JsonSchema;
 use rustix::process::Signal;
 use serde_json::Value;
 use std::fs;
@@ -31,9 +31,9 @@ fn the_office_upgrades_units_behind_nat_under_load_and_stops_at_a_broken_program
     both_work(&site, &software, ["centro", "jardins"], 8);
 
     an_upgrade_loses_no_write(&site, &software.replace("--timeout 5", "--timeout 60"));
-    the_month_is_one_command(&site);
+    monthly_check_is_one_command(&site);
     a_relay_that_has_just_started_calls_no_unit_silent(&mut site);
-    a_dead_page_stops_the_restart(&site);
+    a_dead_web_app_stops_the_restart(&site);
     a_web_app_that_would_not_start_again_is_a_fault(&site);
 
     install_script(&site, "plantaod", "echo sem biblioteca >&2; exit 127");
@@ -44,7 +44,7 @@ fn the_office_upgrades_units_behind_nat_under_load_and_stops_at_a_broken_program
     install_packages(&site);
     assert_eq!(restart(&site, "centro", 6), ["refused", "untouched"], "it would cost the majority");
     // This web app reports once, and then exits.
-    install_script(&site, "plantao-web", &format!(r#"exec timeout 2.5 {} "$@""#, page_program()));
+    install_script(&site, "plantao-web", &format!(r#"exec timeout 2.5 {} "$@""#, web_app_program()));
     assert_eq!(restart(&site, "centro --page --wait 5", 10), ["missing"]);
     site.until(OFFICE, "plantao todo --check", 4, "jardins não responde");
     site.until(OFFICE, "rm -f parte.json; plantao support --to parte.json", 3, "jardins/logs");
@@ -82,8 +82,8 @@ pub(super) fn the_office_reads_the_list_and_the_logs(site: &Site) {
     document(site, "plantao support --to suporte.json", 0);
     let file = fs::read_to_string(site.path(OFFICE).join("suporte.json")).unwrap();
     assert_eq!(file.matches("node started").count(), 3);
-    let paper = fs::read_to_string(site.path("papel.txt")).unwrap();
-    for secret in ["Ana Prado", "Eduardo", "52998224725", "529.982", "PRIVATE KEY", paper.trim()] {
+    let recovery_key = fs::read_to_string(site.path("papel.txt")).unwrap();
+    for secret in ["Ana Prado", "Eduardo", "52998224725", "529.982", "PRIVATE KEY", recovery_key.trim()] {
         assert!(!file.contains(secret), "{secret}");
     }
     site.run(OFFICE, "plantao todo reopen d12-hub");
@@ -113,18 +113,18 @@ fn an_upgrade_loses_no_write(site: &Site, software: &str) {
 
     let times = ["centro", "jardins"].map(times);
     let pause_ms = times.iter().flat_map(|unit| unit.windows(2)).map(|pair| pair[1] - pair[0]).max().unwrap();
-    within("the longest pause of writes", Duration::from_millis(pause_ms), Duration::from_secs(15));
+    assert_within("the longest pause of writes", Duration::from_millis(pause_ms), Duration::from_secs(15));
     let stored = site.json("jardins", &format!("{software} record list --patient ana"));
     assert_eq!(stored["records"].as_array().unwrap().len(), times.concat().len());
     let installed = ["plantaod", "plantao-web"].map(|name| site.path(name).metadata().unwrap().ino());
-    for process in site.nodes.values().chain(&site.pages) {
+    for process in site.nodes.values().chain(&site.web_apps) {
         assert!(installed.contains(&fs::metadata(format!("/proc/{process}/exe")).unwrap().ino()), "{process}");
     }
     assert!(restart(site, "--outdated", 0).is_empty());
     assert_eq!(site.run(OFFICE, "plantao logs jardins -n 1000").matches("node started").count(), 2);
 }
 
-fn the_month_is_one_command(site: &Site) {
+fn monthly_check_is_one_command(site: &Site) {
     site.run(OFFICE, "plantao todo -o json | grep -q '\"id\": \"drill\"' && mkdir -p /media/backup");
     site.until(OFFICE, "plantao monthly /media/backup", 6, "--folder");
     assert_eq!(document(site, "plantao monthly /media/backup --folder", 0)["done"], true);
@@ -157,11 +157,11 @@ fn a_web_app_that_would_not_start_again_is_a_fault(site: &Site) {
     }
 }
 
-fn a_dead_page_stops_the_restart(site: &Site) {
-    site.run(OFFICE, &format!("kill -STOP {}", site.pages[1]));
+fn a_dead_web_app_stops_the_restart(site: &Site) {
+    site.run(OFFICE, &format!("kill -STOP {}", site.web_apps[1]));
     site.until(OFFICE, "plantao logs jardins --page; true", 0, "não responde");
     assert_eq!(restart(site, "", 6), ["refused", "untouched", "untouched", "untouched", "untouched"]);
-    site.run(OFFICE, &format!("kill -CONT {}", site.pages[1]));
+    site.run(OFFICE, &format!("kill -CONT {}", site.web_apps[1]));
     site.until(OFFICE, "! plantao logs jardins --page 2>&1 | grep 'não responde'", 0, "");
 }
 
@@ -178,13 +178,13 @@ fn document(site: &Site, line: &str, code: i32) -> Value {
     let (ended, text) = running.end();
     assert_eq!(ended, code, "{line}: {text}");
     let document = serde_json::from_str(&text).unwrap_or_else(|_| panic!("{text}"));
-    assert_eq!(Tables::read().faults(&document), [""; 0]);
+    assert_eq!(JsonSchema::read().violations(&document), [""; 0]);
     document
 }
 
 /// Installs the programs as a package does, by replacing each file with a new one.
 fn install_packages(site: &Site) {
-    for (program, name) in [(PROGRAM.to_owned(), "plantaod"), (page_program(), "plantao-web")] {
+    for (program, name) in [(PROGRAM.to_owned(), "plantaod"), (web_app_program(), "plantao-web")] {
         site.run(OFFICE, &format!("cp {program} new && mv new ../{name}"));
     }
 }

@@ -2,15 +2,15 @@
 
 #![allow(clippy::print_stdout, reason = "the figures of docs/performance.md")]
 
-use super::upload_steps::{lead, signal};
-use crate::support::gallery::{MIB, consent, dicom, image, put, read_request, reads_back};
+use super::upload_steps::{move_leadership_to, signal};
+use crate::support::gallery::{MIB, assert_reads_back, consent, dicom, image, put, read_request};
 use crate::support::world::{DAY, NOON, SOFTWARE, World, booking};
 use futures_util::StreamExt;
 use plantao_client::Cluster;
 use plantao_client::images::Progress;
 use plantao_client::services::WatchEvent;
 use plantao_proto::public::v1::{self as wire, MediaType};
-use plantao_tests::benchmark::within;
+use plantao_tests::benchmark::assert_within;
 use plantao_tests::wait::until;
 use rustix::process::Signal;
 use std::sync::{Arc, OnceLock};
@@ -30,11 +30,11 @@ struct Freeze<'a> {
 impl<'a> Freeze<'a> {
     async fn under_leader(world: &'a World, leader: &str) -> Self {
         until("working links", || async {
-            let links = world.network.status("centro").await.map_err(|error| error.to_string())?.links;
+            let links = world.cluster.status("centro").await.map_err(|error| error.to_string())?.links;
             if links.iter().all(|link| link.reachable) { Ok(()) } else { Err(format!("{links:?}")) }
         })
         .await;
-        lead(world, leader).await;
+        move_leadership_to(world, leader).await;
         Self { world, began: OnceLock::new() }
     }
 
@@ -51,12 +51,12 @@ impl<'a> Freeze<'a> {
         sleep_until(began + OUTAGE).await;
         signal(self.world, "jardins", Signal::CONT);
         println!("{what}: {took:.1?}");
-        within(what, took, WAIT_MAX);
+        assert_within(what, took, WAIT_MAX);
     }
 }
 
 fn at_jardins(world: &World) -> Cluster {
-    world.network.client(SOFTWARE, &["jardins", "centro"])
+    world.cluster.client(SOFTWARE, &["jardins", "centro"])
 }
 
 pub(crate) async fn an_upload_does_not_wait_for_a_frozen_holder(world: &World) {
@@ -65,7 +65,7 @@ pub(crate) async fn an_upload_does_not_wait_for_a_frozen_holder(world: &World) {
     let (bytes, new) = (dicom(200, 7 * MIB), image(world, world.patients[0], agreed, MediaType::Dicom));
     let freeze = Freeze::under_leader(world, "centro").await;
     freeze.begin();
-    let stored = put(&world.through("centro"), &new, &bytes).await.unwrap().image.unwrap();
+    let stored = put(&world.client_of("centro"), &new, &bytes).await.unwrap().image.unwrap();
     freeze.end("an upload with a frozen holder").await;
     assert!(stored.sites >= 2 && stored.off_site, "{stored:?}");
 }
@@ -83,7 +83,7 @@ pub(crate) async fn an_upload_leaves_its_frozen_node(world: &World) {
         let stored = at_jardins(world).put_image(&new, Arc::new(bytes.clone()), tell).await.unwrap();
         freeze.end(&format!("an upload of {size} bytes through a frozen node")).await;
         assert!(stored.image.unwrap().sites >= 2);
-        reads_back(world, new.image_id, &bytes, &["centro"]).await;
+        assert_reads_back(world, new.image_id, &bytes, &["centro"]).await;
     }
 }
 
@@ -91,7 +91,7 @@ pub(crate) async fn a_download_leaves_its_frozen_node(world: &World) {
     let agreed = consent(world, world.patients[0]).await;
     let (bytes, new) = (dicom(203, 5 * MIB), image(world, world.patients[0], agreed, MediaType::Dicom));
     let (freeze, mut found) = (Freeze::under_leader(world, "centro").await, Vec::new());
-    put(&world.through("centro"), &new, &bytes).await.unwrap();
+    put(&world.client_of("centro"), &new, &bytes).await.unwrap();
     let sink = |piece: bytes::Bytes| {
         freeze.begin();
         found.extend_from_slice(&piece);
@@ -109,7 +109,7 @@ pub(crate) async fn a_watch_leaves_its_frozen_node(world: &World) {
     assert!(matches!(watch.next().await, Some(Ok(WatchEvent::Started { .. }))));
     freeze.begin();
     let slot = world.jardins.slot(0, NOON + DAY, 30);
-    let booked = world.through("centro").book(booking(world.patients[0], slot)).await.unwrap();
+    let booked = world.client_of("centro").book(booking(world.patients[0], slot)).await.unwrap();
     let change = loop {
         if let WatchEvent::Change(change) = watch.next().await.unwrap().unwrap() {
             break change;

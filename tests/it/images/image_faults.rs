@@ -2,15 +2,15 @@
 //! acknowledged while only one site has it.
 
 use crate::support::gallery::{
-    MIB, begin, begin_request, chunk_files, chunks, client, consent, dicom, get, image, number, protected, put,
-    read_request, reads_back, send, shown,
+    MIB, assert_reads_back, begin, begin_request, chunk_files, chunks, client, consent, dicom, get, get_image, image,
+    number, put, read_request, send, wait_for_off_site_copy,
 };
-use crate::support::world::{SOFTWARE, World, code, id};
+use crate::support::world::{SOFTWARE, World, id, refusal_code};
 use bytes::Bytes;
 use futures_util::StreamExt;
 use plantao_client::images::{Progress, PutOptions};
 use plantao_proto::public::v1::{self as wire, MediaType};
-use plantao_tests::benchmark::within;
+use plantao_tests::benchmark::assert_within;
 use plantao_tests::wait::until;
 use std::fs;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ pub(crate) async fn an_upload_goes_on_where_it_was_cut_through_any_node(world: &
     begin(world, &new, bytes.len() as u64).await.unwrap();
     for (at, node) in (0..6_usize).zip(["centro", "jardins"].into_iter().cycle()) {
         let there = until("the chunks that were sent", || async {
-            let status = world.through(node).upload_status(new.upload_id).await.map_err(|error| error.to_string())?;
+            let status = world.client_of(node).upload_status(new.upload_id).await.map_err(|error| error.to_string())?;
             // The other node has the chunks that were replicated to it.
             if status.next_sequence as usize == at { Ok(status) } else { Err(format!("{at}: {status:?}")) }
         });
@@ -36,10 +36,10 @@ pub(crate) async fn an_upload_goes_on_where_it_was_cut_through_any_node(world: &
         let sent = send(&mut client(world, node), new.upload_id, vec![pieces[at].clone()]).await.unwrap();
         assert_eq!(sent.next_sequence as usize, at + 1);
     }
-    let mut told = Vec::new();
+    let mut output = Vec::new();
     let source = Arc::new(bytes.clone());
-    world.through("jardins").put_image(&new, source, |progress| told.push(progress)).await.unwrap();
-    reads_back(world, new.image_id, &bytes, &["centro", "jardins"]).await;
+    world.client_of("jardins").put_image(&new, source, |progress| output.push(progress)).await.unwrap();
+    assert_reads_back(world, new.image_id, &bytes, &["centro", "jardins"]).await;
 
     // The receiving node dies halfway, and the client continues through the other node by itself.
     let new = image(world, patient, agreed, MediaType::Dicom);
@@ -49,12 +49,13 @@ pub(crate) async fn an_upload_goes_on_where_it_was_cut_through_any_node(world: &
     assert_eq!(sent.next_sequence, 12);
     until("chunks on the other unit", || async {
         let files = chunk_files(world, "jardins").len();
-        let status = world.through("jardins").upload_status(new.upload_id).await.map_err(|error| error.to_string())?;
+        let status =
+            world.client_of("jardins").upload_status(new.upload_id).await.map_err(|error| error.to_string())?;
         if status.next_sequence >= 8 { Ok(()) } else { Err(format!("{files} files, {status:?}")) }
     })
     .await;
-    world.network.kill("centro").await;
-    let both = world.network.client(SOFTWARE, &["centro", "jardins"]);
+    world.cluster.kill("centro").await;
+    let both = world.cluster.client(SOFTWARE, &["centro", "jardins"]);
     let mut first = None;
     let committed = both
         .put_image(&new, Arc::new(bytes.clone()), |progress| {
@@ -67,10 +68,10 @@ pub(crate) async fn an_upload_goes_on_where_it_was_cut_through_any_node(world: &
     // One unit is down: the second site is the off-site node.
     let acknowledged = committed.image.unwrap();
     assert!(acknowledged.sites == 2 && acknowledged.off_site, "{acknowledged:?}");
-    reads_back(world, new.image_id, &bytes, &["jardins"]).await;
-    world.network.run_node("centro").await;
+    assert_reads_back(world, new.image_id, &bytes, &["jardins"]).await;
+    world.cluster.run_node("centro").await;
     // An image acknowledged while centro was down can be read through centro too.
-    let (_, found) = get(&world.through("centro"), read_request(new.image_id)).await.unwrap();
+    let (_, found) = get(&world.client_of("centro"), read_request(new.image_id)).await.unwrap();
     assert!(found == bytes);
 }
 
@@ -79,27 +80,27 @@ pub(crate) async fn an_acknowledged_image_survives_the_node_that_took_it(world: 
     let agreed = consent(world, patient).await;
     let new = image(world, patient, agreed, MediaType::Dicom);
     let bytes = dicom(60, 6 * MIB);
-    put(&world.through("centro"), &new, &bytes).await.unwrap();
-    world.network.kill("centro").await;
-    reads_back(world, new.image_id, &bytes, &["jardins"]).await;
-    world.network.run_node("centro").await;
-    world.network.kill("jardins").await;
-    reads_back(world, new.image_id, &bytes, &["centro"]).await;
-    world.network.run_node("jardins").await;
-    world.network.digests_agree().await;
+    put(&world.client_of("centro"), &new, &bytes).await.unwrap();
+    world.cluster.kill("centro").await;
+    assert_reads_back(world, new.image_id, &bytes, &["jardins"]).await;
+    world.cluster.run_node("centro").await;
+    world.cluster.kill("jardins").await;
+    assert_reads_back(world, new.image_id, &bytes, &["centro"]).await;
+    world.cluster.run_node("jardins").await;
+    world.cluster.digests_agree().await;
 }
 /// Restarts a node with or without room for chunks on its disk.
 async fn restart_with_room(world: &mut World, node: &str, has_room: bool) {
     const FULL: &str = "\n[chunks]\nreserve = \"500000 GiB\"\n";
-    world.network.stop(node).await;
-    let config = world.network.node(node).config().to_owned();
+    world.cluster.stop(node).await;
+    let config = world.cluster.node(node).config().to_owned();
     let text = fs::read_to_string(&config).unwrap().replace(FULL, "");
     fs::write(&config, if has_room { text } else { text + FULL }).unwrap();
-    world.network.run_node(node).await;
-    world.network.digests_agree().await;
+    world.cluster.run_node(node).await;
+    world.cluster.digests_agree().await;
 }
 
-pub(crate) async fn a_full_disk_is_told_and_costs_nothing_else(world: &mut World) {
+pub(crate) async fn full_disk_is_reported_and_harms_nothing_else(world: &mut World) {
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
     let bytes = dicom(90, 2 * MIB + 9);
@@ -112,17 +113,17 @@ pub(crate) async fn a_full_disk_is_told_and_costs_nothing_else(world: &mut World
     // The client gives up between two attempts, and still names the node's reason.
     let options = PutOptions { patience: Duration::from_secs(3), ..PutOptions::default() };
     let large = (image(world, patient, agreed, MediaType::Dicom), Arc::new(dicom(92, 9 * MIB)));
-    let stalled = world.through("jardins").put_image_with(&large.0, large.1, &options, |_| {}).await.unwrap_err();
+    let stalled = world.client_of("jardins").put_image_with(&large.0, large.1, &options, |_| {}).await.unwrap_err();
     assert_eq!(stalled.code(), Some(2402), "{stalled}");
     // The node keeps serving, and has no half-written file.
-    let incoming = world.network.node("jardins").data_dir().join("chunks/incoming");
+    let incoming = world.cluster.node("jardins").data_dir().join("chunks/incoming");
     assert_eq!(fs::read_dir(incoming).unwrap().count(), 0);
     assert_eq!(chunk_files(world, "jardins").len(), before);
-    world.through("jardins").add_record(world.record(id(), patient)).await.unwrap();
+    world.client_of("jardins").add_record(world.record(id(), patient)).await.unwrap();
     // The upload succeeds through the other unit, with the off-site node as the second site.
-    let committed = put(&world.through("centro"), &new, &bytes).await.unwrap();
+    let committed = put(&world.client_of("centro"), &new, &bytes).await.unwrap();
     assert!(committed.image.unwrap().off_site);
-    reads_back(world, new.image_id, &bytes, &["jardins", "centro"]).await;
+    assert_reads_back(world, new.image_id, &bytes, &["jardins", "centro"]).await;
     restart_with_room(world, "jardins", true).await;
 }
 
@@ -132,9 +133,9 @@ pub(crate) async fn on_one_site_nothing_is_acknowledged(world: &mut World) {
     let agreed = consent(world, patient).await;
     let bytes = dicom(91, MIB + 5);
     restart_with_room(world, "cofre", false).await;
-    world.network.kill("jardins").await;
+    world.cluster.kill("jardins").await;
     let new = image(world, patient, agreed, MediaType::Dicom);
-    let centro = world.through("centro");
+    let centro = world.client_of("centro");
     centro.begin_upload(begin_request(&new, bytes.len() as u64)).await.unwrap();
     let mut client = client(world, "centro");
     let sent = send(&mut client, new.upload_id, chunks(&bytes)).await.unwrap();
@@ -151,7 +152,7 @@ pub(crate) async fn on_one_site_nothing_is_acknowledged(world: &mut World) {
     assert_eq!(waiting.message, "waiting for off-site");
     assert!(waiting.upload.unwrap().waiting_for_off_site);
     let unseen = wire::GetImageRequest { read: None, image_id: new.image_id.to_wire() };
-    assert_eq!(code(centro.get_image(unseen).await), 1201);
+    assert_eq!(refusal_code(centro.get_image(unseen).await), 1201);
     let all = wire::ListImagesRequest { patient_id: patient.to_wire(), ..Default::default() };
     let seen: Vec<_> = centro.images(all).collect().await;
     assert!(seen.iter().all(|one| one.as_ref().unwrap().id != new.image_id.to_wire()));
@@ -167,17 +168,17 @@ pub(crate) async fn on_one_site_nothing_is_acknowledged(world: &mut World) {
     })
     .await;
     assert!(committed.off_site && committed.sites == 2, "{committed:?}");
-    reads_back(world, new.image_id, &bytes, &["centro"]).await;
-    world.network.run_node("jardins").await;
-    world.network.digests_agree().await;
+    assert_reads_back(world, new.image_id, &bytes, &["centro"]).await;
+    world.cluster.run_node("jardins").await;
+    world.cluster.digests_agree().await;
 }
 
 async fn restart_with_room_while_one_is_down(world: &mut World, node: &str) {
-    world.network.kill(node).await;
-    let config = world.network.node(node).config().to_owned();
+    world.cluster.kill(node).await;
+    let config = world.cluster.node(node).config().to_owned();
     let text = fs::read_to_string(&config).unwrap();
     fs::write(&config, text.replace("reserve = \"500000 GiB\"", "reserve = \"1 MiB\"")).unwrap();
-    world.network.run_node(node).await;
+    world.cluster.run_node(node).await;
 }
 
 // The node is killed during an upload, and the same call finishes through the other node. `upload_steps` covers a kill at each
@@ -190,7 +191,7 @@ pub(crate) async fn a_sender_whose_node_dies_goes_on_by_itself(world: &mut World
         let (bytes, new) = (dicom(seed, whole), image(world, patient, agreed, MediaType::Dicom));
         let reached = Arc::new(Notify::new());
         let mut sending = tokio::spawn({
-            let both = world.network.client(SOFTWARE, &["centro", "jardins"]);
+            let both = world.cluster.client(SOFTWARE, &["centro", "jardins"]);
             let (new, source, reached) = (new.clone(), Arc::new(bytes.clone()), Arc::clone(&reached));
             let tell = move |progress| match progress {
                 Progress::Sent { bytes } if bytes >= enough as u64 => reached.notify_one(),
@@ -202,56 +203,56 @@ pub(crate) async fn a_sender_whose_node_dies_goes_on_by_itself(world: &mut World
             () = reached.notified() => None,
             ended = &mut sending => Some(ended),
         };
-        world.network.kill("centro").await;
+        world.cluster.kill("centro").await;
         let ended = match ended {
             Some(ended) => ended,
             None => sending.await,
         };
         let committed = ended.unwrap().unwrap_or_else(|error| panic!("killed after {enough} bytes: {error}"));
         assert!(committed.image.unwrap().sites >= 2);
-        reads_back(world, new.image_id, &bytes, &["jardins"]).await;
-        world.network.run_node("centro").await;
-        world.network.digests_agree().await;
-        reads_back(world, new.image_id, &bytes, &["centro"]).await;
+        assert_reads_back(world, new.image_id, &bytes, &["jardins"]).await;
+        world.cluster.run_node("centro").await;
+        world.cluster.digests_agree().await;
+        assert_reads_back(world, new.image_id, &bytes, &["centro"]).await;
     }
 }
 
-pub(crate) async fn a_read_does_not_wait_for_a_node_that_stands_still(world: &World) {
+pub(crate) async fn a_read_does_not_wait_for_a_stalled_node(world: &World) {
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
     let bytes = dicom(120, 2 * MIB);
     let new = image(world, patient, agreed, MediaType::Dicom);
     let before = chunk_files(world, "jardins");
-    put(&world.through("centro"), &new, &bytes).await.unwrap();
-    protected(world, new.image_id).await;
+    put(&world.client_of("centro"), &new, &bytes).await.unwrap();
+    wait_for_off_site_copy(world, new.image_id).await;
     for file in chunk_files(world, "jardins").into_iter().filter(|path| !before.contains(path)) {
         fs::remove_file(file).unwrap();
     }
     // The nearest holder accepts connections but never responds.
-    let pid = i32::try_from(world.network.node("centro").pid().unwrap()).unwrap();
+    let pid = i32::try_from(world.cluster.node("centro").pid().unwrap()).unwrap();
     let pid = rustix::process::Pid::from_raw(pid).unwrap();
     rustix::process::kill_process(pid, rustix::process::Signal::STOP).unwrap();
     let request = wire::ReadImageRequest { read: Some(plantao_client::services::LOCAL), ..read_request(new.image_id) };
     let started = std::time::Instant::now();
-    let read = get(&world.through("jardins"), request).await;
+    let read = get(&world.client_of("jardins"), request).await;
     let took = started.elapsed();
     rustix::process::kill_process(pid, rustix::process::Signal::CONT).unwrap();
     let (_, found) = read.unwrap();
     assert!(found == bytes);
     // Waiting for the stalled node alone would take 30 s for one chunk, and then find no copy.
-    within("the read", took, Duration::from_secs(28));
-    world.network.leader().await;
+    assert_within("the read", took, Duration::from_secs(28));
+    world.cluster.leader().await;
 }
 
 pub(crate) async fn a_fourth_node_takes_the_place_of_one_that_is_away(world: &mut World) {
-    world.network.add(plantao_node_local::local_network::NodeSpec::unit("moema")).await;
+    world.cluster.add(plantao_node_local::local_cluster::NodeSpec::unit("moema")).await;
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
-    world.network.kill("jardins").await;
+    world.cluster.kill("jardins").await;
     // Link reports reveal the dead node within seconds. Until then, an image may still be placed on it.
-    let leader = world.network.leader().await;
+    let leader = world.cluster.leader().await;
     until("the dead node to be noticed", || async {
-        let status = world.network.status("centro").await.map_err(|error| error.to_string())?;
+        let status = world.cluster.status("centro").await.map_err(|error| error.to_string())?;
         let dead = status.links.iter().any(|link| link.from_node_id == status.node_id && !link.reachable);
         if dead { Ok(()) } else { Err(leader.clone()) }
     })
@@ -259,14 +260,14 @@ pub(crate) async fn a_fourth_node_takes_the_place_of_one_that_is_away(world: &mu
     for seed in 0..4_u8 {
         let bytes = dicom(seed, MIB + 50);
         let new = image(world, patient, agreed, MediaType::Dicom);
-        put(&world.through("centro"), &new, &bytes).await.unwrap();
+        put(&world.client_of("centro"), &new, &bytes).await.unwrap();
         until("three copies without the one that is away", || async {
-            let now = shown(&world.through("centro"), new.image_id).await;
+            let now = get_image(&world.client_of("centro"), new.image_id).await;
             if now.copies == 3 && now.off_site { Ok(()) } else { Err(format!("{} copies", now.copies)) }
         })
         .await;
-        reads_back(world, new.image_id, &bytes, &["moema"]).await;
+        assert_reads_back(world, new.image_id, &bytes, &["moema"]).await;
     }
-    world.network.run_node("jardins").await;
-    world.network.digests_agree().await;
+    world.cluster.run_node("jardins").await;
+    world.cluster.digests_agree().await;
 }

@@ -1,7 +1,7 @@
 //! A node regains the chunks that it should hold after bit rot, a removed file, a lost directory or days offline. Chunks that no
 //! image references are deleted.
 
-use crate::support::gallery::{begin, chunks, client, consent, dicom, image, put, reads_back, send};
+use crate::support::gallery::{assert_reads_back, begin, chunks, client, consent, dicom, image, put, send};
 use crate::support::world::World;
 use bytes::Bytes;
 use plantao_client::Id;
@@ -25,7 +25,7 @@ const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
 type Files = BTreeMap<PathBuf, Vec<u8>>;
 
 fn files(world: &World, node: &str) -> Files {
-    let root = world.network.node(node).data_dir().join("chunks");
+    let root = world.cluster.node(node).data_dir().join("chunks");
     // Directories and files come and go during the listing, so an unreadable one counts as absent.
     let entries = |path: &Path| fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
     let partitions = entries(&root).filter(|path| path.file_name().is_some_and(|name| name.len() == 2));
@@ -35,17 +35,17 @@ fn files(world: &World, node: &str) -> Files {
 }
 
 async fn copies(world: &World, through: &str) -> Result<ImageCopies, String> {
-    let status = world.network.status(through).await.map_err(|error| error.to_string())?;
+    let status = world.cluster.status(through).await.map_err(|error| error.to_string())?;
     status.images.ok_or_else(|| "no word of images".to_owned())
 }
 
 fn of_node(world: &World, copies: &ImageCopies, node: &str) -> NodeCopies {
-    let node = world.network.node(node).id();
+    let node = world.cluster.node(node).id();
     copies.nodes.iter().find(|copies| copies.node_id == node).unwrap().clone()
 }
 
 /// Waits until every node has a receipt for everything that is placed on it.
-async fn all_is_received(world: &World, chunks_min: u64) {
+async fn wait_for_receipts(world: &World, chunks_min: u64) {
     until("receipts of every node", || async {
         let copies = copies(world, "centro").await?;
         let done = copies.nodes.iter().all(|node| node.backlog_chunks == 0 && node.expected_chunks >= chunks_min);
@@ -65,14 +65,14 @@ async fn holds(world: &World, node: &str, wanted: &Files) {
 }
 
 /// Stores images of one and of three chunks, through both units.
-async fn bring(world: &World, first: u8, count: u8) -> Vec<(Id, Bytes)> {
+async fn store_images(world: &World, first: u8, count: u8) -> Vec<(Id, Bytes)> {
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
     let mut brought = Vec::new();
     for seed in first..first + count {
         let bytes = dicom(seed, if seed % 4 == 0 { 2_500_000 } else { 40_000 + usize::from(seed) });
         let new = image(world, patient, agreed, MediaType::Dicom);
-        put(&world.through("centro"), &new, &bytes).await.unwrap();
+        put(&world.client_of("centro"), &new, &bytes).await.unwrap();
         brought.push((new.image_id, bytes));
     }
     brought
@@ -80,8 +80,8 @@ async fn bring(world: &World, first: u8, count: u8) -> Vec<(Id, Bytes)> {
 
 pub(crate) async fn a_bit_that_flips_in_ten_files_is_found_and_healed(world: &World) {
     // The first image may arrive before the last node is eligible. It is then placed on that node later.
-    bring(world, 100, 12).await;
-    all_is_received(world, 18).await;
+    store_images(world, 100, 12).await;
+    wait_for_receipts(world, 18).await;
     let whole = files(world, "jardins");
     let before = of_node(world, &copies(world, "jardins").await.unwrap(), "jardins").held.unwrap().bad_total;
     for (n, (path, bytes)) in whole.iter().take(10).enumerate() {
@@ -91,17 +91,17 @@ pub(crate) async fn a_bit_that_flips_in_ten_files_is_found_and_healed(world: &Wo
         fs::write(path, flipped).unwrap();
     }
     holds(world, "jardins", &whole).await;
-    let aside = fs::read_dir(world.network.node("jardins").data_dir().join("chunks/quarantine")).unwrap().count();
+    let aside = fs::read_dir(world.cluster.node("jardins").data_dir().join("chunks/quarantine")).unwrap().count();
     assert!(aside >= 10, "{aside} were set aside");
     let held = of_node(world, &copies(world, "jardins").await.unwrap(), "jardins").held.unwrap();
     assert!(held.bad_total >= before + 10, "{held:?}");
     until("a warning", || async {
-        let status = world.network.status("jardins").await.map_err(|error| error.to_string())?;
+        let status = world.cluster.status("jardins").await.map_err(|error| error.to_string())?;
         let is_told = status.warnings.iter().any(|warning| warning.code == 3101);
         if is_told { Ok(()) } else { Err(format!("{:?}", status.warnings)) }
     })
     .await;
-    assert!(world.network.log("jardins").contains("a bad copy was found and set aside"));
+    assert!(world.cluster.log("jardins").contains("a bad copy was found and set aside"));
 }
 
 pub(crate) async fn a_file_that_somebody_removed_comes_back(world: &World) {
@@ -115,28 +115,28 @@ pub(crate) async fn a_file_that_somebody_removed_comes_back(world: &World) {
 pub(crate) async fn a_directory_that_is_lost_while_its_node_runs_is_filled_again(world: &World) {
     let whole = files(world, "cofre");
     assert!(whole.len() >= 18);
-    let data = world.network.node("cofre").data_dir();
+    let data = world.cluster.node("cofre").data_dir();
     // Rename the directory atomically. During a removal file by file, the node would already be recreating it.
     fs::rename(data.join("chunks"), data.join("lost")).unwrap();
     holds(world, "cofre", &whole).await;
-    all_is_received(world, 18).await;
+    wait_for_receipts(world, 18).await;
 }
 
 pub(crate) async fn a_node_that_was_away_and_lost_its_disk_catches_up(world: &mut World) {
     let whole = files(world, "jardins");
-    world.network.stop("jardins").await;
-    fs::remove_dir_all(world.network.node("jardins").data_dir().join("chunks")).unwrap();
-    let missed = bring(world, 150, 4).await;
-    world.network.run_node("jardins").await;
+    world.cluster.stop("jardins").await;
+    fs::remove_dir_all(world.cluster.node("jardins").data_dir().join("chunks")).unwrap();
+    let missed = store_images(world, 150, 4).await;
+    world.cluster.run_node("jardins").await;
     holds(world, "jardins", &whole).await;
-    all_is_received(world, 18).await;
+    wait_for_receipts(world, 18).await;
     for (image, bytes) in missed {
-        reads_back(world, image, &bytes, &["jardins"]).await;
+        assert_reads_back(world, image, &bytes, &["jardins"]).await;
     }
 }
 
-pub(crate) async fn what_no_image_names_is_deleted_and_nothing_else(world: &World) {
-    all_is_received(world, 18).await;
+pub(crate) async fn only_unreferenced_chunks_are_deleted(world: &World) {
+    wait_for_receipts(world, 18).await;
     let named: Vec<Files> = NODES.iter().map(|node| files(world, node)).collect();
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
@@ -147,7 +147,7 @@ pub(crate) async fn what_no_image_names_is_deleted_and_nothing_else(world: &Worl
     send(&mut client(world, "centro"), new.upload_id, some).await.unwrap();
     let left_over = || files(world, "centro").len() - named[0].len();
     assert!(left_over() >= 2, "chunks of the upload are there");
-    world.through("centro").abandon_upload(new.upload_id).await.unwrap();
+    world.client_of("centro").abandon_upload(new.upload_id).await.unwrap();
     until("its chunks to be deleted", || async {
         let counts: Vec<usize> = NODES.iter().map(|node| files(world, node).len()).collect();
         let wanted: Vec<usize> = named.iter().map(BTreeMap::len).collect();

@@ -1,10 +1,10 @@
 //! An invalid upload is refused and leaves nothing. Only permitted roles can read an image, and the audit trail records it.
 
 use crate::support::gallery::{
-    MIB, begin, chunk_files, chunks, client, consent, dicom, get, image, number, put, read_request, reads_back, send,
-    settled,
+    MIB, assert_reads_back, begin, chunk_files, chunks, client, consent, dicom, get, image, number, put, read_request,
+    send, wait_for_copies,
 };
-use crate::support::world::{World, code, id};
+use crate::support::world::{World, id, refusal_code};
 use bytes::Bytes;
 use plantao_client::Id;
 use plantao_client::images::{NewImage, PutError, ReadError};
@@ -12,28 +12,32 @@ use plantao_proto::public::v1::{self as wire, MediaType};
 use plantao_tests::wait::until;
 use tonic::Code;
 
-pub(crate) async fn what_is_no_image_is_refused(world: &World) {
+pub(crate) async fn invalid_upload_is_refused(world: &World) {
     let patient = world.patients[2];
     let agreed = consent(world, patient).await;
     let new = || image(world, patient, agreed, MediaType::Dicom);
     // Invalid requests to begin an upload.
-    assert_eq!(code(begin(world, &new(), 0).await), 1401, "0 bytes");
-    assert_eq!(code(begin(world, &new(), (2 << 30) + 1).await), 1401, "over 2 GiB");
-    assert_eq!(code(begin(world, &NewImage { patient_id: id(), ..new() }, 500).await), 1201, "nobody");
-    assert_eq!(code(begin(world, &NewImage { consent_id: id(), ..new() }, 500).await), 1201, "no consent");
-    assert_eq!(code(begin(world, &NewImage { unit_id: id(), ..new() }, 500).await), 1201, "no such unit");
-    assert_eq!(code(begin(world, &NewImage { kind: "a b".to_owned(), ..new() }, 500).await), 1401, "its kind");
-    assert_eq!(code(begin(world, &NewImage { name: "a\0b".to_owned(), ..new() }, 500).await), 1401, "its name");
-    assert_eq!(code(begin(world, &NewImage { media_type: MediaType::Unspecified, ..new() }, 500).await), 1401);
+    assert_eq!(refusal_code(begin(world, &new(), 0).await), 1401, "0 bytes");
+    assert_eq!(refusal_code(begin(world, &new(), (2 << 30) + 1).await), 1401, "over 2 GiB");
+    assert_eq!(refusal_code(begin(world, &NewImage { patient_id: id(), ..new() }, 500).await), 1201, "nobody");
+    assert_eq!(refusal_code(begin(world, &NewImage { consent_id: id(), ..new() }, 500).await), 1201, "no consent");
+    assert_eq!(refusal_code(begin(world, &NewImage { unit_id: id(), ..new() }, 500).await), 1201, "no such unit");
+    assert_eq!(refusal_code(begin(world, &NewImage { kind: "a b".to_owned(), ..new() }, 500).await), 1401, "its kind");
+    assert_eq!(refusal_code(begin(world, &NewImage { name: "a\0b".to_owned(), ..new() }, 500).await), 1401, "its name");
+    assert_eq!(refusal_code(begin(world, &NewImage { media_type: MediaType::Unspecified, ..new() }, 500).await), 1401);
     let long = NewImage { remarks: "é".repeat(2_000), ..new() };
-    assert_eq!(code(begin(world, &long, 500).await), 1401, "more than one frame holds");
+    assert_eq!(refusal_code(begin(world, &long, 500).await), 1401, "more than one frame holds");
     let other = consent(world, world.patients[0]).await;
-    assert_eq!(code(begin(world, &NewImage { consent_id: other, ..new() }, 500).await), 1302, "another's consent");
+    assert_eq!(
+        refusal_code(begin(world, &NewImage { consent_id: other, ..new() }, 500).await),
+        1302,
+        "another's consent"
+    );
 
     let mut centro = client(world, "centro");
     let bytes = dicom(1, 2 * MIB + 10);
     let pieces = chunks(&bytes);
-    let header = || Some(world.through("centro").new_header().unwrap());
+    let header = || Some(world.client_of("centro").new_header().unwrap());
     let finish = |upload: Id, sha256: Bytes, bytes: u64| wire::FinishUploadRequest {
         header: header(),
         upload_id: upload.to_wire(),
@@ -76,28 +80,32 @@ pub(crate) async fn what_is_no_image_is_refused(world: &World) {
     let other = centro.finish_upload(finish(upload.upload_id, sha256(&bytes), 1)).await.unwrap_err();
     assert_eq!(number(&other), Some("1625"), "{other}");
     let unseen = wire::GetImageRequest { read: None, image_id: upload.image_id.to_wire() };
-    assert_eq!(code(world.through("centro").get_image(unseen.clone()).await), 1201, "visible before its commit");
-    world.through("jardins").abandon_upload(upload.upload_id).await.unwrap();
+    assert_eq!(
+        refusal_code(world.client_of("centro").get_image(unseen.clone()).await),
+        1201,
+        "visible before its commit"
+    );
+    world.client_of("jardins").abandon_upload(upload.upload_id).await.unwrap();
     let gone = send(&mut centro, upload.upload_id, pieces.clone()).await.unwrap_err();
     assert!(matches!(number(&gone), Some("1201" | "1601")), "{gone}");
-    assert_eq!(code(world.through("centro").get_image(unseen).await), 1201);
+    assert_eq!(refusal_code(world.client_of("centro").get_image(unseen).await), 1201);
 
     // An upload with the wrong media type is refused, and none of it is kept.
     let upload = NewImage { media_type: MediaType::Jpeg, ..new() };
     begin(world, &upload, bytes.len() as u64).await.unwrap();
     let odd = send(&mut centro, upload.upload_id, pieces.clone()).await.unwrap_err();
     assert_eq!((odd.code(), number(&odd)), (Code::InvalidArgument, Some("1623")), "{odd}");
-    let refused = put(&world.through("centro"), &upload, &bytes).await;
+    let refused = put(&world.client_of("centro"), &upload, &bytes).await;
     assert!(matches!(&refused, Err(PutError::Call(error)) if error.code() == Some(1623)), "{refused:?}");
-    world.through("centro").abandon_upload(upload.upload_id).await.unwrap();
+    world.client_of("centro").abandon_upload(upload.upload_id).await.unwrap();
 }
 
-pub(crate) async fn a_consent_that_is_revoked_closes_the_image(world: &World) {
+pub(crate) async fn revoked_consent_blocks_the_image(world: &World) {
     let patient = world.patients[1];
     let agreed = consent(world, patient).await;
     // Consents from earlier tests would also cover this image.
     let all = wire::ListConsentsRequest { read: None, patient_id: patient.to_wire(), page: None, to_revoke: false };
-    let centro = world.through("centro");
+    let centro = world.client_of("centro");
     let bytes = dicom(3, 5_000);
     let new = image(world, patient, agreed, MediaType::Dicom);
     put(&centro, &new, &bytes).await.unwrap();
@@ -111,25 +119,25 @@ pub(crate) async fn a_consent_that_is_revoked_closes_the_image(world: &World) {
         centro.revoke_consent(request).await.unwrap();
     }
     for node in ["centro", "jardins"] {
-        let refused = get(&world.through(node), read_request(new.image_id)).await;
+        let refused = get(&world.client_of(node), read_request(new.image_id)).await;
         assert!(matches!(&refused, Err(ReadError::Call(error)) if error.code() == Some(1301)), "{node}: {refused:?}");
     }
-    settled(world).await;
+    wait_for_copies(world).await;
     let before = chunk_files(world, "centro").len();
     let refused = put(&centro, &image(world, patient, agreed, MediaType::Dicom), &dicom(4, 6_000)).await;
     assert!(matches!(&refused, Err(PutError::Call(error)) if error.code() == Some(1301)), "{refused:?}");
     assert_eq!(chunk_files(world, "centro").len(), before, "what nobody agreed to was written");
     // A new consent makes the image readable again.
     consent(world, patient).await;
-    reads_back(world, new.image_id, &bytes, &["jardins"]).await;
+    assert_reads_back(world, new.image_id, &bytes, &["jardins"]).await;
 }
 
-pub(crate) async fn only_whoever_may_sees_an_image(world: &World) {
+pub(crate) async fn only_permitted_roles_read_an_image(world: &World) {
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
     let bytes = dicom(6, 5_000);
     let new = image(world, patient, agreed, MediaType::Dicom);
-    let committed = put(&world.through("centro"), &new, &bytes).await.unwrap().image.unwrap();
+    let committed = put(&world.client_of("centro"), &new, &bytes).await.unwrap().image.unwrap();
     assert!(committed.name.is_empty() && !committed.sha256.is_empty(), "an acknowledgement is no read: {committed:?}");
     let begun = image(world, patient, agreed, MediaType::Dicom);
     begin(world, &begun, 5_000).await.unwrap();
@@ -137,34 +145,34 @@ pub(crate) async fn only_whoever_may_sees_an_image(world: &World) {
     for who in
         ["jardins/clinician/doutora", "centro/reception/recepcao", "rede/auditor/auditora", "centro/finance/caixa"]
     {
-        let other = world.network.client(who, &["centro"]);
+        let other = world.cluster.client(who, &["centro"]);
         let refused = get(&other, read_request(new.image_id)).await;
         assert!(matches!(&refused, Err(ReadError::Call(error)) if error.code() == Some(1001)), "{who}: {refused:?}");
         let shown = wire::GetImageRequest { read: None, image_id: new.image_id.to_wire() };
-        assert_eq!(code(other.get_image(shown).await), 1001, "{who}");
+        assert_eq!(refusal_code(other.get_image(shown).await), 1001, "{who}");
         let listed = wire::ListImagesRequest { patient_id: patient.to_wire(), ..Default::default() };
-        assert_eq!(code(other.list_images(listed).await), 1001, "{who}");
+        assert_eq!(refusal_code(other.list_images(listed).await), 1001, "{who}");
         let verified = wire::VerifyImageRequest { read: None, image_id: new.image_id.to_wire() };
-        assert_eq!(code(other.verify_image(verified).await), 1001, "{who}");
-        assert_eq!(code(other.upload_status(begun.upload_id).await), 1001, "{who}");
-        assert_eq!(code(other.abandon_upload(begun.upload_id).await), 1001, "{who}");
+        assert_eq!(refusal_code(other.verify_image(verified).await), 1001, "{who}");
+        assert_eq!(refusal_code(other.upload_status(begun.upload_id).await), 1001, "{who}");
+        assert_eq!(refusal_code(other.abandon_upload(begun.upload_id).await), 1001, "{who}");
         let sent = put(&other, &image(world, patient, agreed, MediaType::Dicom), &bytes).await;
         assert!(matches!(&sent, Err(PutError::Call(error)) if error.code() == Some(1001)), "{who}: {sent:?}");
     }
-    let doctor = world.network.client("centro/clinician/doutor", &["jardins"]);
+    let doctor = world.cluster.client("centro/clinician/doutor", &["jardins"]);
     let (_, found) = get(&doctor, read_request(new.image_id)).await.unwrap();
     assert!(found == bytes);
     doctor.abandon_upload(begun.upload_id).await.unwrap();
 }
 
-pub(crate) async fn whoever_reads_an_image_is_in_the_trail(world: &World) {
+pub(crate) async fn image_reads_are_audited(world: &World) {
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
     let new = image(world, patient, agreed, MediaType::Dicom);
     let bytes = dicom(4, 5_000);
-    put(&world.through("centro"), &new, &bytes).await.unwrap();
-    reads_back(world, new.image_id, &bytes, &["jardins"]).await;
-    let auditor = world.network.client("rede/auditor/auditora", &["centro"]);
+    put(&world.client_of("centro"), &new, &bytes).await.unwrap();
+    assert_reads_back(world, new.image_id, &bytes, &["jardins"]).await;
+    let auditor = world.cluster.client("rede/auditor/auditora", &["centro"]);
     until("the read in the trail", || async {
         let request = wire::ListEntriesRequest {
             patient_id: patient.to_wire(),

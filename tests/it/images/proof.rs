@@ -1,12 +1,12 @@
 //! The proof of 3-2-1: every node confirms it when it holds, and names the failing place when it does not.
 
 use crate::support::gallery::{chunk_files, consent, dicom, image, put};
-use crate::support::world::{TOOL, World, id};
+use crate::support::world::{CLI, World, id};
 use plantao_client::Id;
 use plantao_proto::admin::v1::list_copies_request::Of;
 use plantao_proto::admin::v1::{FindingKind, HolderAnswer, ListCopiesRequest, Proof, ProveRequest, Verdict};
 use plantao_proto::public::v1::MediaType;
-use plantao_tests::network::CLUSTER;
+use plantao_tests::cluster::CLUSTER;
 use plantao_tests::wait::until;
 use serde_json::Value;
 use std::fs;
@@ -17,7 +17,7 @@ use tokio::time::timeout;
 const ALL: [&str; 3] = ["centro", "jardins", "cofre"];
 
 async fn prove(world: &World, node: &str) -> Result<Proof, String> {
-    world.network.admin(node).prove(ProveRequest::default(), |_| {}).await.map_err(|error| error.to_string())
+    world.cluster.admin(node).prove(ProveRequest::default(), |_| {}).await.map_err(|error| error.to_string())
 }
 
 /// Repeats the proof until it gives `verdict`, because copies may still be in transfer.
@@ -37,7 +37,7 @@ async fn put_some(world: &World) -> Id {
         if all { Ok(()) } else { Err(format!("{proof:?}")) }
     })
     .await;
-    let (patient, software) = (world.patients[0], world.through("centro"));
+    let (patient, software) = (world.patients[0], world.client_of("centro"));
     let consent = consent(world, patient).await;
     let mut last = id();
     for seed in 0..3 {
@@ -50,16 +50,16 @@ async fn put_some(world: &World) -> Id {
 
 /// Runs `plantao compliance 321`, and returns its exit code and JSON output.
 async fn compliance(world: &World, node: &str) -> (Option<i32>, Value) {
-    let (certificate, key) = world.network.credentials("rede/operator/plantao");
-    let (node, roots) = (world.network.node(node), world.network.roots());
-    let mut tool = Command::new(TOOL);
-    tool.env_clear().args(["compliance", "321", "-o", "json", "--quiet", "--cluster", CLUSTER]);
-    tool.args(["--endpoint", &node.public(), "--admin-endpoint", &node.admin()]);
-    tool.arg("--ca").arg(roots).arg("--cert").arg(certificate).arg("--key").arg(key).kill_on_drop(true);
-    let output = timeout(Duration::from_secs(60), tool.output()).await.unwrap().unwrap();
+    let (certificate, key) = world.cluster.credentials("rede/operator/plantao");
+    let (node, roots) = (world.cluster.node(node), world.cluster.roots());
+    let mut cli = Command::new(CLI);
+    cli.env_clear().args(["compliance", "321", "-o", "json", "--quiet", "--cluster", CLUSTER]);
+    cli.args(["--endpoint", &node.public(), "--admin-endpoint", &node.admin()]);
+    cli.arg("--ca").arg(roots).arg("--cert").arg(certificate).arg("--key").arg(key).kill_on_drop(true);
+    let output = timeout(Duration::from_secs(60), cli.output()).await.unwrap().unwrap();
     let document = serde_json::from_slice(&output.stdout);
-    let document = document.unwrap_or_else(|error| panic!("{error}: {}", plantao_tests::network::text(&output)));
-    plantao_tests::json_tables::holds(&document);
+    let document = document.unwrap_or_else(|error| panic!("{error}: {}", plantao_tests::cluster::text(&output)));
+    plantao_tests::json_tables::assert_matches_schema(&document);
     (output.status.code(), document)
 }
 
@@ -83,7 +83,7 @@ pub(crate) async fn copies_on_one_disk_are_not_three(world: &World) {
 }
 
 /// The same three nodes pass once they declare simulated media.
-pub(crate) async fn what_holds_is_proven_by_every_node(world: &mut World) {
+pub(crate) async fn every_node_confirms_a_valid_proof(world: &mut World) {
     let last = put_some(world).await;
     for node in ALL {
         let proof = proven(world, node, Verdict::HoldsSimulated).await;
@@ -106,7 +106,7 @@ pub(crate) async fn what_holds_is_proven_by_every_node(world: &mut World) {
     assert_eq!(document["verdict"], "holds (simulated media)", "{document}");
     until("word of every copy", async || {
         let request = ListCopiesRequest { of: Some(Of::ImageId(last.to_wire())), ..Default::default() };
-        let answer = world.network.admin("jardins").list_copies(request).await;
+        let answer = world.cluster.admin("jardins").list_copies(request).await;
         let copies = answer.map_err(|error| error.to_string())?.objects;
         let [object] = &copies[..] else { return Err(format!("{copies:?}")) };
         let is_whole = object.copies.len() == 3 && object.copies.iter().all(|copy| (copy.chunks, copy.held) == (2, 2));
@@ -114,7 +114,7 @@ pub(crate) async fn what_holds_is_proven_by_every_node(world: &mut World) {
     })
     .await;
     let of = Some(Of::ImageId(id().to_wire()));
-    assert!(world.network.admin("jardins").list_copies(ListCopiesRequest { of, ..Default::default() }).await.is_err());
+    assert!(world.cluster.admin("jardins").list_copies(ListCopiesRequest { of, ..Default::default() }).await.is_err());
 }
 
 /// The node believes that it has all its files; the challenge finds that it has not.
@@ -135,9 +135,9 @@ pub(crate) async fn a_file_that_is_gone_is_found_and_named(world: &mut World) {
 }
 
 pub(crate) async fn a_node_that_is_silent_counts_for_nothing(world: &mut World) {
-    world.network.stop("cofre").await;
+    world.cluster.stop("cofre").await;
     let proof = proven(world, "centro", Verdict::DoesNotHold).await;
     assert_eq!(proof.objects[0].off_site_least, 0);
     assert!(proof.findings.iter().any(|finding| finding.kind() == FindingKind::Silent && finding.node_id == 3));
-    world.network.run_node("cofre").await;
+    world.cluster.run_node("cofre").await;
 }

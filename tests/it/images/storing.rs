@@ -1,33 +1,33 @@
 //! An acknowledged image is readable from each unit, byte for byte, and a read repairs a bad copy.
 
 use crate::support::gallery::{
-    MIB, begin_request, chunk_files, client, consent, dicom, get, image, number, png, protected, put, read_request,
-    reads_back, settled, shown,
+    MIB, assert_reads_back, begin_request, chunk_files, client, consent, dicom, get, get_image, image, number, png,
+    put, read_request, wait_for_copies, wait_for_off_site_copy,
 };
-use crate::support::world::{SOFTWARE, World, unhurried};
+use crate::support::world::{SOFTWARE, World, patient_retry_policy};
 use bytes::Bytes;
 use futures_util::StreamExt;
 use plantao_client::images::{PutError, ReadError};
-use plantao_domain::images::PART_CHUNKS_MAX;
+use plantao_node_rules::clinic::images::PART_CHUNKS_MAX;
 use plantao_proto::public::v1::{self as wire, ImageStatus, MediaType};
 use plantao_tests::wait::until;
 use std::fs;
 use std::path::PathBuf;
 
-pub(crate) async fn what_was_sent_is_read_back_byte_for_byte_from_each_unit(world: &World) {
+pub(crate) async fn image_is_read_back_unchanged_from_each_unit(world: &World) {
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
-    let centro = world.through("centro");
+    let centro = world.client_of("centro");
     for (seed, bytes) in [133, MIB - 1, MIB, MIB + 1, 3 * MIB + 500_000].into_iter().enumerate() {
         let bytes = dicom(u8::try_from(seed).unwrap(), bytes);
         let new = image(world, patient, agreed, MediaType::Dicom);
         let through = if seed % 2 == 0 { "centro" } else { "jardins" };
-        let committed = put(&world.through(through), &new, &bytes).await.unwrap();
+        let committed = put(&world.client_of(through), &new, &bytes).await.unwrap();
         let acknowledged = committed.image.unwrap();
         assert!(acknowledged.sites >= 2 && acknowledged.status() >= ImageStatus::Committed, "{acknowledged:?}");
-        reads_back(world, new.image_id, &bytes, &["centro", "jardins"]).await;
+        assert_reads_back(world, new.image_id, &bytes, &["centro", "jardins"]).await;
         // Repeating the upload changes nothing and returns the same result.
-        let again = put(&world.through("jardins"), &new, &bytes).await.unwrap();
+        let again = put(&world.client_of("jardins"), &new, &bytes).await.unwrap();
         assert_eq!(again.image.unwrap().committed_ms, acknowledged.committed_ms);
     }
     let bytes = dicom(9, 2 * MIB + 77);
@@ -37,13 +37,13 @@ pub(crate) async fn what_was_sent_is_read_back_byte_for_byte_from_each_unit(worl
         let request =
             wire::ReadImageRequest { offset: offset as u64, length: length as u64, ..read_request(new.image_id) };
         let end = if length == 0 { bytes.len() } else { bytes.len().min(offset + length) };
-        let (_, found) = get(&world.through("jardins"), request).await.unwrap();
+        let (_, found) = get(&world.client_of("jardins"), request).await.unwrap();
         assert!(found == bytes[offset..end], "{offset} and {length}");
     }
     let beyond = wire::ReadImageRequest { offset: bytes.len() as u64, ..read_request(new.image_id) };
     assert!(matches!(get(&centro, beyond).await, Err(ReadError::Call(error)) if error.code() == Some(1401)));
 
-    let known = shown(&centro, new.image_id).await;
+    let known = get_image(&centro, new.image_id).await;
     assert_eq!((known.name.as_str(), known.remarks.as_str()), ("joelho.dcm", "antes do tratamento"));
     assert_eq!(
         (known.bytes, known.media_type(), known.kind.as_str()),
@@ -58,47 +58,47 @@ pub(crate) async fn what_was_sent_is_read_back_byte_for_byte_from_each_unit(worl
     }
     // All copies are made automatically, including the off-site one, and each node proves what it has.
     until("the third copy", || async {
-        let now = shown(&centro, new.image_id).await;
+        let now = get_image(&centro, new.image_id).await;
         if now.status() == ImageStatus::Protected && now.copies == 3 { Ok(()) } else { Err(format!("{now:?}")) }
     })
     .await;
     let request = wire::VerifyImageRequest { read: None, image_id: new.image_id.to_wire() };
     until("proof of every copy", || async {
         let verified =
-            world.through("jardins").verify_image(request.clone()).await.map_err(|error| error.to_string())?;
+            world.client_of("jardins").verify_image(request.clone()).await.map_err(|error| error.to_string())?;
         let is_good = verified.copies.iter().all(|copy| (copy.good, copy.bad, copy.unknown) == (3, 0, 0));
         if verified.whole && verified.copies.len() == 3 && is_good { Ok(()) } else { Err(format!("{verified:?}")) }
     })
     .await;
     // A node without the root key stores its copy but cannot decrypt it.
-    let cofre = world.through("cofre").with_policy(unhurried());
+    let cofre = world.client_of("cofre").with_policy(patient_retry_policy());
     assert!(matches!(get(&cofre, read_request(new.image_id)).await, Err(ReadError::Call(e)) if e.code() == Some(2001)));
     let mut cofre = client(world, "cofre");
     let request = wire::BeginUploadRequest { header: Some(centro.new_header().unwrap()), ..begin_request(&new, 10) };
     assert_eq!(number(&cofre.begin_upload(request).await.unwrap_err()), Some("2001"));
 }
 
-pub(crate) async fn a_screen_gets_a_small_picture(world: &World) {
+pub(crate) async fn thumbnail_is_served(world: &World) {
     let agreed = consent(world, world.patients[1]).await;
     let new = image(world, world.patients[1], agreed, MediaType::Png);
     let bytes = png(900);
-    let committed = put(&world.through("centro"), &new, &bytes).await.unwrap();
+    let committed = put(&world.client_of("centro"), &new, &bytes).await.unwrap();
     assert!(committed.image.unwrap().thumbnail);
-    reads_back(world, new.image_id, &bytes, &["jardins"]).await;
+    assert_reads_back(world, new.image_id, &bytes, &["jardins"]).await;
     let request =
         wire::ReadImageRequest { variant: wire::ImageVariant::Thumbnail.into(), ..read_request(new.image_id) };
-    let (header, small) = get(&world.through("jardins"), request).await.unwrap();
+    let (header, small) = get(&world.client_of("jardins"), request).await.unwrap();
     assert_eq!(header.media_type(), MediaType::Jpeg);
     assert!(small.starts_with(b"\xff\xd8\xff") && small.len() < bytes.len() / 10, "{} bytes", small.len());
     // An image for which no thumbnail can be made is stored without one.
     let new = image(world, world.patients[1], agreed, MediaType::Png);
     let broken: Bytes = [&png(40)[..60], &[7; 900], &png(40)[960..]].concat().into();
-    let committed = put(&world.through("centro"), &new, &broken).await.unwrap();
+    let committed = put(&world.client_of("centro"), &new, &broken).await.unwrap();
     assert!(!committed.image.unwrap().thumbnail);
-    reads_back(world, new.image_id, &broken, &["jardins"]).await;
+    assert_reads_back(world, new.image_id, &broken, &["jardins"]).await;
     let request =
         wire::ReadImageRequest { variant: wire::ImageVariant::Thumbnail.into(), ..read_request(new.image_id) };
-    let refused = get(&world.through("jardins"), request).await;
+    let refused = get(&world.client_of("jardins"), request).await;
     assert!(matches!(refused, Err(ReadError::Call(error)) if error.code() == Some(1628)));
 }
 /// Returns the real leading bytes of each media type. The node checks no more than these.
@@ -112,10 +112,10 @@ fn heads() -> [(MediaType, &'static [u8]); 5] {
     ]
 }
 
-pub(crate) async fn each_kind_of_image_is_taken_as_what_it_is_and_as_nothing_else(world: &World) {
+pub(crate) async fn media_type_must_match_the_content(world: &World) {
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
-    let (centro, heads) = (world.through("centro"), heads());
+    let (centro, heads) = (world.client_of("centro"), heads());
     for (at, (kind, head)) in heads.into_iter().enumerate() {
         let mut bytes = dicom(u8::try_from(30 + at).unwrap(), 700).to_vec();
         if kind != MediaType::Dicom {
@@ -132,8 +132,8 @@ pub(crate) async fn each_kind_of_image_is_taken_as_what_it_is_and_as_nothing_els
         centro.abandon_upload(other.upload_id).await.unwrap();
         let new = image(world, patient, agreed, kind);
         put(&centro, &new, &bytes).await.unwrap();
-        assert_eq!(shown(&centro, new.image_id).await.media_type(), kind);
-        let (header, found) = get(&world.through("jardins"), read_request(new.image_id)).await.unwrap();
+        assert_eq!(get_image(&centro, new.image_id).await.media_type(), kind);
+        let (header, found) = get(&world.client_of("jardins"), read_request(new.image_id)).await.unwrap();
         assert!(found == bytes && header.media_type() == kind, "{kind:?}: {header:?}");
     }
 }
@@ -147,23 +147,23 @@ pub(crate) async fn an_image_of_several_parts_is_one_image(world: &World) {
     let chunk_count = PART_CHUNKS_MAX + 2;
     let whole: Vec<&[u8]> = (0..chunk_count).map(|at| &kinds[at % 3][..]).collect();
     let bytes = Bytes::from([&whole.concat(), &kinds[1][..77]].concat());
-    settled(world).await;
+    wait_for_copies(world).await;
     let before = chunk_files(world, "centro");
     let new = image(world, patient, agreed, MediaType::Dicom);
-    let centro = world.through("centro");
+    let centro = world.client_of("centro");
     put(&centro, &new, &bytes).await.unwrap();
     assert_eq!(chunk_files(world, "centro").len(), before.len() + 4);
-    let known = shown(&centro, new.image_id).await;
+    let known = get_image(&centro, new.image_id).await;
     assert!(known.bytes == bytes.len() as u64 && known.sites >= 2, "{known:?}");
     // Read the start, a range across the boundary between two parts, and the end.
     let border = PART_CHUNKS_MAX * MIB;
     for (from, to) in [(0, 5), (border - MIB - 7, border + MIB + 7), (bytes.len() - 100, bytes.len())] {
         let (offset, length) = (from as u64, (to - from) as u64);
         let request = wire::ReadImageRequest { offset, length, ..read_request(new.image_id) };
-        let (_, found) = get(&world.through("jardins"), request).await.unwrap();
+        let (_, found) = get(&world.client_of("jardins"), request).await.unwrap();
         assert!(found == bytes[from..to], "{from} to {to}");
     }
-    protected(world, new.image_id).await;
+    wait_for_off_site_copy(world, new.image_id).await;
 }
 
 pub(crate) async fn a_bad_copy_is_found_by_its_reader_and_healed(world: &World) {
@@ -171,9 +171,9 @@ pub(crate) async fn a_bad_copy_is_found_by_its_reader_and_healed(world: &World) 
     let agreed = consent(world, patient).await;
     let new = image(world, patient, agreed, MediaType::Dicom);
     let bytes = dicom(77, 4 * MIB);
-    settled(world).await;
+    wait_for_copies(world).await;
     let before = chunk_files(world, "jardins");
-    put(&world.through("centro"), &new, &bytes).await.unwrap();
+    put(&world.client_of("centro"), &new, &bytes).await.unwrap();
     // Wait for the copy: if this unit was too busy, the off-site node was the second site.
     let fresh = until("a copy on the other unit", || async {
         let files = chunk_files(world, "jardins").into_iter();
@@ -193,10 +193,10 @@ pub(crate) async fn a_bad_copy_is_found_by_its_reader_and_healed(world: &World) 
     fs::create_dir(&fresh[3]).unwrap();
     // The proof reports the damage before any repair.
     let request = wire::VerifyImageRequest { read: None, image_id: new.image_id.to_wire() };
-    let jardins = world.network.status("jardins").await.unwrap().node_id;
+    let jardins = world.cluster.status("jardins").await.unwrap().node_id;
     let (good, bad) = until("word of every copy, of which others are good", || async {
         let verified =
-            world.through("centro").verify_image(request.clone()).await.map_err(|error| error.to_string())?;
+            world.client_of("centro").verify_image(request.clone()).await.map_err(|error| error.to_string())?;
         let copy = verified.copies.iter().find(|copy| copy.node_id == jardins);
         match copy {
             Some(copy) if verified.whole && copy.unknown == 0 => Ok((copy.good, copy.bad)),
@@ -205,7 +205,7 @@ pub(crate) async fn a_bad_copy_is_found_by_its_reader_and_healed(world: &World) 
     })
     .await;
     assert_eq!((good, bad), (0, 4));
-    reads_back(world, new.image_id, &bytes, &["jardins"]).await;
+    assert_reads_back(world, new.image_id, &bytes, &["jardins"]).await;
     until("the copies to be good again", || async {
         let whole_files = fresh.iter().filter(|path| path.is_file()).count();
         let same = fs::read(&fresh[0]).is_ok_and(|bytes| bytes == whole);
@@ -217,7 +217,7 @@ pub(crate) async fn a_bad_copy_is_found_by_its_reader_and_healed(world: &World) 
 pub(crate) async fn many_uploads_at_once_end_well(world: &World) {
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
-    let both = world.network.client(SOFTWARE, &["centro", "jardins"]);
+    let both = world.cluster.client(SOFTWARE, &["centro", "jardins"]);
     let uploads = (0..100_u8).map(|seed| {
         let (cluster, new) = (both.spread(seed.into()), image(world, patient, agreed, MediaType::Dicom));
         async move {
@@ -228,6 +228,6 @@ pub(crate) async fn many_uploads_at_once_end_well(world: &World) {
     let stored: Vec<_> = futures_util::future::join_all(uploads).await;
     for one in stored.into_iter().step_by(9) {
         let (image_id, bytes) = one.unwrap();
-        reads_back(world, image_id, &bytes, &["jardins"]).await;
+        assert_reads_back(world, image_id, &bytes, &["jardins"]).await;
     }
 }

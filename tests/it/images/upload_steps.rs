@@ -2,7 +2,8 @@
 //! an unacknowledged upload finishes through another node.
 
 use crate::support::gallery::{
-    MIB, begin, chunk_files, chunks, client, consent, dicom, image, put, reads_back, send, settled, shown,
+    MIB, assert_reads_back, begin, chunk_files, chunks, client, consent, dicom, get_image, image, put, send,
+    wait_for_copies,
 };
 use crate::support::world::{SOFTWARE, World};
 use bytes::Bytes;
@@ -19,11 +20,11 @@ use tonic::transport::Channel;
 
 /// The step that an upload has reached when its node dies.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-enum Step {
+enum UploadStep {
     /// The intent is in the log, and nothing else.
     Announced,
     /// Some chunks are durable on the receiving node.
-    Begun,
+    ChunksOnOneNode,
     /// All chunks are durable on the receiving node and on the other unit.
     OnTwoSites,
     /// The commit entry is in the receiving node's log, and no other node has it.
@@ -32,18 +33,24 @@ enum Step {
     Committed,
 }
 
-const STEPS: [Step; 5] = [Step::Announced, Step::Begun, Step::OnTwoSites, Step::Proposed, Step::Committed];
+const STEPS: [UploadStep; 5] = [
+    UploadStep::Announced,
+    UploadStep::ChunksOnOneNode,
+    UploadStep::OnTwoSites,
+    UploadStep::Proposed,
+    UploadStep::Committed,
+];
 
 pub(super) fn signal(world: &World, node: &str, signal: Signal) {
-    let pid = world.network.node(node).pid().and_then(|pid| Pid::from_raw(pid.try_into().unwrap())).unwrap();
+    let pid = world.cluster.node(node).pid().and_then(|pid| Pid::from_raw(pid.try_into().unwrap())).unwrap();
     kill_process(pid, signal).unwrap();
 }
 
-pub(crate) async fn lead(world: &World, node: &str) {
-    let operator = world.network.client("rede/operator/plantao", &["centro", "jardins", "cofre"]);
-    let to_node_id = world.network.status(node).await.unwrap().node_id;
+pub(crate) async fn move_leadership_to(world: &World, node: &str) {
+    let operator = world.cluster.client("rede/operator/plantao", &["centro", "jardins", "cofre"]);
+    let to_node_id = world.cluster.status(node).await.unwrap().node_id;
     until("the lead of the node that takes it", || async {
-        if world.network.leader().await == node {
+        if world.cluster.leader().await == node {
             return Ok(());
         }
         let request = TransferLeadershipRequest { to_node_id, ..Default::default() };
@@ -67,7 +74,7 @@ fn finish(
     bytes: &Bytes,
 ) -> tokio::task::JoinHandle<()> {
     let request = wire::FinishUploadRequest {
-        header: Some(world.through("centro").new_header().unwrap()),
+        header: Some(world.client_of("centro").new_header().unwrap()),
         upload_id: new.upload_id.to_wire(),
         sha256: sha256_of(bytes).to_vec().into(),
         bytes: bytes.len() as u64,
@@ -82,14 +89,14 @@ pub(crate) async fn at_each_step_of_the_commit_the_ingress_may_die(world: &mut W
     let agreed = consent(world, patient).await;
     for (step, seed) in STEPS.into_iter().zip(170..) {
         // The receiving node must lead, so that its proposal reaches its own log first.
-        lead(world, "centro").await;
+        move_leadership_to(world, "centro").await;
         let bytes = dicom(seed, 3 * MIB + 7);
         let new = image(world, patient, agreed, MediaType::Dicom);
         let (here, there) = (chunk_files(world, "centro").len(), chunk_files(world, "jardins").len());
         begin(world, &new, bytes.len() as u64).await.unwrap();
         let sent = match step {
-            Step::Announced => Vec::new(),
-            Step::Begun => chunks(&bytes)[..2].to_vec(),
+            UploadStep::Announced => Vec::new(),
+            UploadStep::ChunksOnOneNode => chunks(&bytes)[..2].to_vec(),
             _ => chunks(&bytes),
         };
         let mut sender = client(world, "centro");
@@ -98,23 +105,23 @@ pub(crate) async fn at_each_step_of_the_commit_the_ingress_may_die(world: &mut W
             send(&mut sender, new.upload_id, sent.clone()).await.unwrap();
             assert!(chunk_files(world, "centro").len() >= here + sent.len(), "answered before they are durable");
         }
-        if step >= Step::OnTwoSites {
+        if step >= UploadStep::OnTwoSites {
             until("all chunks on the other unit", || async {
                 let files = chunk_files(world, "jardins").len();
                 if files >= there + sent.len() { Ok(()) } else { Err(files) }
             })
             .await;
         }
-        assert!(!is_seen(&world.through("centro"), &new).await, "{step:?}: seen before it is finished");
+        assert!(!is_seen(&world.client_of("centro"), &new).await, "{step:?}: seen before it is finished");
         match step {
-            Step::Proposed => {
+            UploadStep::Proposed => {
                 for node in ["jardins", "cofre"] {
                     signal(world, node, Signal::STOP);
                 }
-                let last = world.network.status("centro").await.unwrap().last_log_index;
+                let last = world.cluster.status("centro").await.unwrap().last_log_index;
                 let finishing = finish(world, sender, &new, &bytes);
                 until("the commit in the leader's log", || async {
-                    let status = world.network.status("centro").await.map_err(|error| error.to_string())?;
+                    let status = world.cluster.status("centro").await.map_err(|error| error.to_string())?;
                     // A leader that is alone for some seconds steps down, which can happen on a stalled machine.
                     let is_over = status.last_log_index > last || status.role() != NodeRole::Leader;
                     if is_over { Ok(()) } else { Err(format!("{}", status.last_log_index)) }
@@ -122,41 +129,43 @@ pub(crate) async fn at_each_step_of_the_commit_the_ingress_may_die(world: &mut W
                 .await;
                 finishing.abort();
             }
-            Step::Committed => {
+            UploadStep::Committed => {
                 let finishing = finish(world, sender, &new, &bytes);
                 until("the image on the other unit", || async {
-                    if is_seen(&world.through("jardins"), &new).await { Ok(()) } else { Err("not yet") }
+                    if is_seen(&world.client_of("jardins"), &new).await { Ok(()) } else { Err("not yet") }
                 })
                 .await;
                 finishing.abort();
             }
-            Step::Announced | Step::Begun | Step::OnTwoSites => {}
+            UploadStep::Announced | UploadStep::ChunksOnOneNode | UploadStep::OnTwoSites => {}
         }
-        world.network.kill("centro").await;
-        if step == Step::Proposed {
+        world.cluster.kill("centro").await;
+        if step == UploadStep::Proposed {
             for node in ["jardins", "cofre"] {
                 signal(world, node, Signal::CONT);
             }
         }
         // If the image is visible, its bytes must be readable.
-        let jardins = world.network.client(SOFTWARE, &["jardins"]);
+        let jardins = world.cluster.client(SOFTWARE, &["jardins"]);
         match step {
-            Step::Announced | Step::Begun | Step::OnTwoSites => {
+            UploadStep::Announced | UploadStep::ChunksOnOneNode | UploadStep::OnTwoSites => {
                 assert!(!is_seen(&jardins, &new).await, "{step:?}: seen, and nobody asked to commit it");
             }
             // The entry may still wait in the stalled nodes' sockets. No failure was reported, so either outcome is valid.
-            Step::Proposed if !is_seen(&jardins, &new).await => {}
-            Step::Proposed | Step::Committed => reads_back(world, new.image_id, &bytes, &["jardins"]).await,
+            UploadStep::Proposed if !is_seen(&jardins, &new).await => {}
+            UploadStep::Proposed | UploadStep::Committed => {
+                assert_reads_back(world, new.image_id, &bytes, &["jardins"]).await
+            }
         }
         let committed = put(&jardins, &new, &bytes).await.unwrap_or_else(|error| panic!("{step:?}: {error}"));
         assert!(committed.image.unwrap().sites >= 2, "{step:?}");
-        reads_back(world, new.image_id, &bytes, &["jardins"]).await;
-        world.network.run_node("centro").await;
-        world.network.digests_agree().await;
-        reads_back(world, new.image_id, &bytes, &["centro"]).await;
+        assert_reads_back(world, new.image_id, &bytes, &["jardins"]).await;
+        world.cluster.run_node("centro").await;
+        world.cluster.digests_agree().await;
+        assert_reads_back(world, new.image_id, &bytes, &["centro"]).await;
         // Wait for repair to finish, so that its files are not mistaken for the next upload's.
         until("three copies", || async {
-            let copies = shown(&world.through("centro"), new.image_id).await.copies;
+            let copies = get_image(&world.client_of("centro"), new.image_id).await.copies;
             if copies == 3 { Ok(()) } else { Err(copies) }
         })
         .await;
@@ -168,15 +177,15 @@ pub(crate) async fn at_each_step_of_the_commit_the_ingress_may_die(world: &mut W
 pub(crate) async fn chunks_do_not_wait_for_their_intent(world: &mut World) {
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
-    lead(world, "centro").await;
-    settled(world).await;
+    move_leadership_to(world, "centro").await;
+    wait_for_copies(world).await;
     let (bytes, before) = (dicom(190, 70_000), chunk_files(world, "centro"));
     let new = image(world, patient, agreed, MediaType::Dicom);
     for node in ["jardins", "cofre"] {
         signal(world, node, Signal::STOP);
     }
     let putting = tokio::spawn({
-        let (centro, new, bytes) = (world.through("centro"), new.clone(), bytes.clone());
+        let (centro, new, bytes) = (world.client_of("centro"), new.clone(), bytes.clone());
         async move { put(&centro, &new, &bytes).await }
     });
     let written = timeout(Duration::from_secs(20), async {
@@ -185,12 +194,12 @@ pub(crate) async fn chunks_do_not_wait_for_their_intent(world: &mut World) {
         }
     });
     let written = written.await;
-    let seen = is_seen(&world.through("centro"), &new).await;
+    let seen = is_seen(&world.client_of("centro"), &new).await;
     for node in ["jardins", "cofre"] {
         signal(world, node, Signal::CONT);
     }
     written.unwrap();
     assert!(!seen, "seen before anybody else knew of it");
     assert!(putting.await.unwrap().unwrap().image.unwrap().sites >= 2);
-    reads_back(world, new.image_id, &bytes, &["centro", "jardins"]).await;
+    assert_reads_back(world, new.image_id, &bytes, &["centro", "jardins"]).await;
 }

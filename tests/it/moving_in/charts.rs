@@ -1,24 +1,25 @@
 //! Which patient's chart a record goes to when sources disagree.
 
 use super::*;
-use plantao_client::import::Decision;
-use plantao_client::synthetic::cpf;
+use plantao_import::PatientDecision;
+use plantao_synthetic::cpf;
 use plantao_tests::benchmark::is_full_size;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 pub(super) async fn a_held_patient_is_decided_once_and_for_all(world: &World) {
-    let (software, options) = (world.through("centro"), of_source("duvida"));
+    let (software, options) = (world.client_of("centro"), of_source("duvida"));
     let export = |first: &str, second: &str| {
-        Folder::with(&[("p.csv", &format!("Código;Nome;Data de Nascimento;Alergias\n1;{first}\n2;{second}\n"))])
+        ExportFolder::with(&[("p.csv", &format!("Código;Nome;Data de Nascimento;Alergias\n1;{first}\n2;{second}\n"))])
     };
     export("Jandira Oiticica;01/01/1950;iodo", "Leôncio Paranhos;02/02/1952;sulfa").import(&software, &options).await;
     let later = export("Nair Oiticica;01/01/1950;camarão", "Otávia Rebouças;03/03/1993;látex");
     let report = later.import(&software, &options).await;
     assert_eq!((report.changes(), codes(&report)), (0, vec![9071, 9071, 9072, 9072]));
-    assert_eq!((report.held[0].key.as_str(), report.held[0].in_network.name.as_str()), ("p.csv:2", "Jandira Oiticica"));
+    assert_eq!((report.held[0].key.as_str(), report.held[0].in_cluster.name.as_str()), ("p.csv:2", "Jandira Oiticica"));
 
-    let decisions = [("p.csv:2".to_owned(), Decision::SamePerson), ("2".to_owned(), Decision::OtherPerson)].into();
+    let decisions =
+        [("p.csv:2".to_owned(), PatientDecision::SamePerson), ("2".to_owned(), PatientDecision::OtherPerson)].into();
     assert!(later.import(&software, &ImportOptions { decisions, ..options.clone() }).await.is_clean());
     assert!(later.import(&software, &options).await.nothing_changed(), "the decisions last");
     for (name, records) in [("Jandira", 2), ("Leôncio", 1), ("Otávia", 1)] {
@@ -26,7 +27,7 @@ pub(super) async fn a_held_patient_is_decided_once_and_for_all(world: &World) {
     }
     // The source has used number 1 twice for the same person, and number 2 for two different people.
     let notes = "Código;Código do paciente;Data;Evolução\na;1;20/02/2024;Retorno\nb;2;20/02/2024;Gestante\n";
-    let report = Folder::with(&[("evolucoes.csv", notes)]).import(&software, &options).await;
+    let report = ExportFolder::with(&[("evolucoes.csv", notes)]).import(&software, &options).await;
     assert_eq!((report.records.new, report.records.held_back, codes(&report)), (1, 1, vec![9290]), "{report:#?}");
     later.write("evolucoes.csv", notes);
     assert!(later.import(&software, &options).await.is_clean());
@@ -34,7 +35,7 @@ pub(super) async fn a_held_patient_is_decided_once_and_for_all(world: &World) {
         let documents = chart(&software, patient(&software, name).await.0).await;
         assert_eq!(documents.concat().contains("Gestante"), has_note, "{name}");
     }
-    let decisions = [("p.csv:9".to_owned(), Decision::SamePerson)].into();
+    let decisions = [("p.csv:9".to_owned(), PatientDecision::SamePerson)].into();
     assert_eq!(codes(&later.import(&software, &ImportOptions { decisions, ..options }).await), [9281]);
 }
 
@@ -42,16 +43,16 @@ const PEOPLE: u64 = 8;
 
 /// Generates a source that knows some of eight people, who share three names. Ids start at 1, and CPF and birth date may be
 /// missing. The last person is a child registered with the first person's CPF. A note and a column record the true identity.
-fn source(seed: u64, nth: u64, dice: &mut Dice) -> Folder {
+fn source(seed: u64, nth: u64, rng: &mut TestRng) -> ExportFolder {
     let (mut patients, mut notes) = (String::from("Código;Nome;CPF;Data de Nascimento;Marca\n"), String::new());
-    let (first, reference) = (dice.below(PEOPLE), dice.below(4));
-    let has_ids = reference == 0 || dice.below(2) == 0;
+    let (first, reference) = (rng.below(PEOPLE), rng.below(4));
+    let has_ids = reference == 0 || rng.below(2) == 0;
     for id in 1..=5 {
         let person = (first + id * 3) % PEOPLE;
         let name = format!("{} Sorteio {}", ["Maria", "José", "Ana"][(person % 3) as usize], letters(seed));
         let own_cpf = cpf(u32::try_from(710_000_000 + seed * 10 + person % (PEOPLE - 1)).unwrap());
-        let cpf = if dice.below(2) == 0 { own_cpf } else { String::new() };
-        let born = if dice.below(3) == 0 {
+        let cpf = if rng.below(2) == 0 { own_cpf } else { String::new() };
+        let born = if rng.below(3) == 0 {
             String::new()
         } else {
             format!("{:02}/{:02}/{}", 13 + person, 1 + person, 1950 + person)
@@ -62,7 +63,7 @@ fn source(seed: u64, nth: u64, dice: &mut Dice) -> Folder {
         writeln!(notes, "{};{};20/02/2024;pessoa-{person} origem-{nth}", id, who[reference as usize]).unwrap();
     }
     let notes = format!("Código;Código do paciente;Paciente;CPF;Data de Nascimento;Data;Evolução\n{notes}");
-    Folder::with(&[("pacientes.csv", &patients), ("evolucoes.csv", &notes)])
+    ExportFolder::with(&[("pacientes.csv", &patients), ("evolucoes.csv", &notes)])
 }
 
 fn person_in(document: &str) -> &str {
@@ -70,11 +71,11 @@ fn person_in(document: &str) -> &str {
 }
 
 pub(super) async fn no_pair_of_sources_puts_a_record_into_another_persons_chart(world: &World) {
-    let software = world.through("centro");
+    let software = world.client_of("centro");
     let (mut stored, mut held) = (0, 0);
     for seed in 0..if is_full_size() { 1_000 } else { 40 } {
-        let mut dice = Dice(seed);
-        let sources = [source(seed, 0, &mut dice), source(seed, 1, &mut dice)];
+        let mut rng = TestRng(seed);
+        let sources = [source(seed, 0, &mut rng), source(seed, 1, &mut rng)];
         // Import both sources under one name, as two unnamed sources would be, so that their ids collide.
         for folder in &sources {
             held += folder.run(&software, &of_source(&format!("sorteio-{seed}"))).await.records.held_back;

@@ -1,7 +1,7 @@
 //! A source that comes in several commands, such as one for each unit, and an export whose layout changes.
 
 use super::*;
-use plantao_client::import::MissingBookings;
+use plantao_import::MissingBookings;
 use v1::AppointmentState::Booked;
 
 const TITLES: &str = "Código;Data;Hora;Código do paciente;Profissional";
@@ -11,9 +11,9 @@ fn nightly(source: &str, unit: &str) -> ImportOptions {
     ImportOptions { is_update: true, missing: MissingBookings::Cancel, unit, ..of_source(source) }
 }
 
-fn export(names: &[&str], agenda: &str) -> Folder {
+fn export(names: &[&str], agenda: &str) -> ExportFolder {
     let rows = (1..).zip(names).map(|(id, name)| format!("{id};{name};0{id}/03/1971\n")).collect::<String>();
-    Folder::with(&[("pacientes.csv", &format!("Código;Nome;Nascimento\n{rows}")), ("agenda.csv", agenda)])
+    ExportFolder::with(&[("pacientes.csv", &format!("Código;Nome;Nascimento\n{rows}")), ("agenda.csv", agenda)])
 }
 
 /// The days of September 2077 on which the patient is booked.
@@ -24,7 +24,7 @@ async fn days(cluster: &Cluster, name: &str) -> Vec<i64> {
 }
 
 pub(super) async fn units_that_count_from_1_keep_their_bookings(world: &World) {
-    let software = world.network.client("rede/integration/contagem", &["centro"]);
+    let software = world.cluster.client("rede/integration/contagem", &["centro"]);
     let names = ["Anacleto Wanderley", "Belarmina Quaresma"];
     let [centro, jardins] = ["centro", "jardins"].map(|unit| nightly("contagem", unit));
     let first = export(&names, &format!("{TITLES}\n1;01/09/2077;09:00;1;Dr. Um\n2;02/09/2077;09:00;1;Dr. Um\n"));
@@ -64,7 +64,7 @@ pub(super) async fn units_that_count_from_1_keep_their_bookings(world: &World) {
 }
 
 pub(super) async fn a_transfer_moves_a_booking_or_reports_the_old_one(world: &World) {
-    let software = world.network.client("rede/integration/mudanca", &["centro"]);
+    let software = world.cluster.client("rede/integration/mudanca", &["centro"]);
     let options = nightly("mudanca", "centro");
     let folder = export(&["Ermelinda Vilhena"], &format!("{TITLES};Unidade\n1;05/09/2077;09:00;1;Dr. Três;centro\n"));
     assert!(folder.import(&software, &options).await.is_clean());
@@ -82,7 +82,7 @@ pub(super) async fn a_transfer_moves_a_booking_or_reports_the_old_one(world: &Wo
 }
 
 pub(super) async fn an_agenda_needs_the_columns_that_it_had(world: &World) {
-    let (software, options) = (world.through("centro"), nightly("leiaute", "centro"));
+    let (software, options) = (world.client_of("centro"), nightly("leiaute", "centro"));
     let titles = format!("{TITLES};Status;Unidade");
     let folder =
         export(&["Godofredo Sucupira"], &format!("{titles}\n1;13/09/2077;09:00;1;Dr. Quatro;Agendado;centro\n"));
@@ -104,9 +104,9 @@ pub(super) async fn an_agenda_needs_the_columns_that_it_had(world: &World) {
 }
 
 pub(super) async fn a_table_with_another_number_ends_no_warning(world: &World) {
-    let (software, options) = (world.through("centro"), nightly("algarismos", "centro"));
+    let (software, options) = (world.client_of("centro"), nightly("algarismos", "centro"));
     let left_out = async |name: &str, rows: &str| {
-        Folder::with(&[(name, &format!("Código;Nome;Nascimento\n{rows}"))]).import(&software, &options).await;
+        ExportFolder::with(&[(name, &format!("Código;Nome;Nascimento\n{rows}"))]).import(&software, &options).await;
         let source = v1::GetSourceRequest { name: "algarismos".to_owned(), ..Default::default() };
         software.get_source(source).await.unwrap().shortfall.unwrap_or_default().problems
     };

@@ -1,9 +1,9 @@
 //! A doubtful item waits for a person, and until then every chart that it may belong to shows a warning.
 
 use super::*;
-use plantao_client::import::MissingBookings;
-use plantao_client::import::intake::{self, Corrections, Export};
 use plantao_client::services::LINEARIZABLE;
+use plantao_import::MissingBookings;
+use plantao_import_read::{Corrections, Export};
 use plantao_tests::wait::until;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -14,11 +14,14 @@ const CLINICIAN: &str = "centro/clinician/eduardo";
 const MANAGER: &str = "rede/manager/renata";
 const ONE_DAY: Duration = Duration::from_hours(24);
 
-impl Folder {
+impl ExportFolder {
     async fn import_corrected(&self, cluster: &Cluster, options: &ImportOptions, corrections: &str) -> ImportReport {
-        let reading = intake::Options { corrections: Corrections::parse(corrections).unwrap(), ..Default::default() };
+        let reading = plantao_import_read::ExportOptions {
+            corrections: Corrections::parse(corrections).unwrap(),
+            ..Default::default()
+        };
         let export = Export::open(&[self.0.path().to_owned()], reading, &|_| {}).unwrap();
-        Importer::new(cluster).with(options.clone()).run_export(Arc::new(export), &|_| {}).await.unwrap()
+        Importer::new(cluster).with_options(options.clone()).run_export(Arc::new(export), &|_| {}).await.unwrap()
     }
 
     fn age(&self, name: &str, days: u32) {
@@ -48,10 +51,10 @@ async fn settle(cluster: &Cluster, verdict: v1::HeldVerdict, items: Vec<v1::Held
 }
 
 pub(super) async fn a_possible_allergy_warns_in_its_chart_until_the_source_is_explained(world: &World) {
-    let (software, options) = (world.through("centro"), of_source("formulario"));
+    let (software, options) = (world.client_of("centro"), of_source("formulario"));
     let form = "Código;Nome;Nascimento;Tem alergia a algum remédio?\n\
                 1;Anísia Bulhões;01/02/1971;Dipirona\n2;Basílio Bulhões;03/04/1969;Não\n";
-    let folder = Folder::with(&[("respostas 1.csv", form)]);
+    let folder = ExportFolder::with(&[("respostas 1.csv", form)]);
     assert_eq!(codes(&folder.import(&software, &options).await), [9320]);
     assert_eq!(
         [state(&software, "Anísia").await, state(&software, "Basílio").await],
@@ -63,16 +66,16 @@ pub(super) async fn a_possible_allergy_warns_in_its_chart_until_the_source_is_ex
     let answer = "colunas = { \"Tem alergia a algum remédio?\" = \"alergias\" }";
     assert!(folder.import_corrected(&software, &options, answer).await.is_clean());
     assert_eq!(state(&software, "Anísia").await, (1, vec![]));
-    let next = Folder::with(&[("respostas 2.csv", &format!("{form}3;Cândida Bulhões;05/06/1999;Iodo\n"))]);
+    let next = ExportFolder::with(&[("respostas 2.csv", &format!("{form}3;Cândida Bulhões;05/06/1999;Iodo\n"))]);
     assert!(next.import(&software, &options).await.is_clean(), "the question is asked once");
     assert_eq!(state(&software, "Cândida").await, (1, vec![]));
 }
 
 pub(super) async fn a_table_of_allergies_asks_once_until_a_column_has_them(world: &World) {
-    let (software, options) = (world.through("centro"), of_source("tabela"));
+    let (software, options) = (world.client_of("centro"), of_source("tabela"));
     let allergies =
         "Código do paciente;Data;Descrição;Reação\n1;01/02/2020;Dipirona;Urticária\n1;02/02/2020;Látex;Edema\n";
-    let folder = Folder::with(&[
+    let folder = ExportFolder::with(&[
         ("pacientes.csv", "Código;Nome;Nascimento\n1;Saturnino Bessa;01/02/1960\n"),
         ("alergias.csv", allergies),
     ]);
@@ -87,10 +90,11 @@ pub(super) async fn a_table_of_allergies_asks_once_until_a_column_has_them(world
 }
 
 pub(super) async fn a_source_of_the_last_release_keeps_its_exit_code_and_its_questions_wait(world: &World) {
-    let (software, options, name) = (world.through("centro"), of_source("antiga"), "antiga".to_owned());
+    let (software, options, name) = (world.client_of("centro"), of_source("antiga"), "antiga".to_owned());
     let notes = v1::NoteSourceRequest { name: name.clone(), notes: "{\"tables\":{}}".into(), ..Default::default() };
     software.note_source(notes).await.unwrap();
-    let folder = Folder::with(&[("pacientes.csv", "Código;Nome;Nascimento;Xpto\n1;Hildegarda Bessa;01/02/1960;✓\n")]);
+    let folder =
+        ExportFolder::with(&[("pacientes.csv", "Código;Nome;Nascimento;Xpto\n1;Hildegarda Bessa;01/02/1960;✓\n")]);
     let asked = v1::GetSourceRequest { read: Some(LINEARIZABLE), name, ..Default::default() };
     for _night in 0..2 {
         assert!(folder.import(&software, &options).await.is_clean());
@@ -106,8 +110,9 @@ pub(super) async fn a_source_of_the_last_release_keeps_its_exit_code_and_its_que
 }
 
 pub(super) async fn a_corrected_answer_is_no_success_while_its_false_allergies_stay(world: &World) {
-    let (software, options) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("vivos") });
-    let folder = Folder::with(&[("pacientes.csv", "Código;Nome;Nascimento;Vivo\n1;Oswaldina Prates;01/02/1941;✓\n")]);
+    let (software, options) = (world.client_of("centro"), ImportOptions { is_update: true, ..of_source("vivos") });
+    let folder =
+        ExportFolder::with(&[("pacientes.csv", "Código;Nome;Nascimento;Vivo\n1;Oswaldina Prates;01/02/1941;✓\n")]);
     assert!(folder.import_corrected(&software, &options, "colunas = { Vivo = \"alergias\" }").await.is_clean());
     for _night in 0..2 {
         assert_eq!(
@@ -121,8 +126,10 @@ pub(super) async fn a_corrected_answer_is_no_success_while_its_false_allergies_s
     // Following that message's advice withdraws a column's meaning, for both allergies and deaths.
     for (meaning, name) in [("alergias", "Leocádia"), ("obito", "Asdrúbal")] {
         let options = ImportOptions { is_update: true, ..of_source(&format!("vivos-{meaning}")) };
-        let folder =
-            Folder::with(&[("pacientes.csv", &format!("Código;Nome;Nascimento;Zq\n1;{name} Tavora;05/02/1942;✓\n"))]);
+        let folder = ExportFolder::with(&[(
+            "pacientes.csv",
+            &format!("Código;Nome;Nascimento;Zq\n1;{name} Tavora;05/02/1942;✓\n"),
+        )]);
         let wrong = folder.import_corrected(&software, &options, &format!("colunas = {{ Zq = '{meaning}' }}")).await;
         let corrected = folder.import_corrected(&software, &options, "colunas = { Zq = 'guardar' }").await;
         assert_eq!(codes(&corrected), [9341]);
@@ -131,14 +138,14 @@ pub(super) async fn a_corrected_answer_is_no_success_while_its_false_allergies_s
         }
         assert!(folder.import(&software, &options).await.is_clean());
         assert_eq!(state(&software, name).await, (0, vec![]));
-        assert_eq!(plantao_client::patients::death(&patient(&software, name).await.1), None);
+        assert_eq!(plantao_client::patients::death_date(&patient(&software, name).await.1), None);
     }
 }
 
 pub(super) async fn a_death_outlasts_an_export_that_has_lost_it(world: &World) {
-    let (software, options) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("obitos") });
+    let (software, options) = (world.client_of("centro"), ImportOptions { is_update: true, ..of_source("obitos") });
     for day in ["03/04/2025", ""] {
-        let folder = Folder::with(&[(
+        let folder = ExportFolder::with(&[(
             "pacientes.csv",
             &format!("Código;Nome;Nascimento;Xpto\n1;Nicanor Prates;01/02/1931;{day}\n"),
         )]);
@@ -147,21 +154,21 @@ pub(super) async fn a_death_outlasts_an_export_that_has_lost_it(world: &World) {
         let found =
             software.get_patient(v1::GetPatientRequest { read: Some(LINEARIZABLE), patient_id, version: 0 }).await;
         let who = found.unwrap().patient.unwrap().demographics.unwrap();
-        assert_eq!(plantao_client::patients::death(&who).unwrap(), "2025-04-03");
+        assert_eq!(plantao_client::patients::death_date(&who).unwrap(), "2025-04-03");
     }
 }
 
 pub(super) async fn a_note_that_is_stored_in_its_first_reading_stays_as_it_is(world: &World) {
-    let (software, options) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("aspas") });
+    let (software, options) = (world.client_of("centro"), ImportOptions { is_update: true, ..of_source("aspas") });
     let patients = "Código;Nome;Nascimento\n1;Leocádia Valadares;01/02/1950\n";
     let notes =
         |text: &str| format!("Código;Código do paciente;Data;Evolução\nn;1;20/02/2024;{text}\n;1;21/02/2024;{text}\n");
     // The plain text is the first reading of the RTF.
-    let folder = Folder::with(&[("pacientes.csv", patients), ("evolucoes.csv", &notes("Andou 5"))]);
+    let folder = ExportFolder::with(&[("pacientes.csv", patients), ("evolucoes.csv", &notes("Andou 5"))]);
     assert!(folder.import(&software, &options).await.is_clean());
     let rtf = r"{\rtf1 Andou 5\rquote}";
     let later = format!("{};1;22/02/2024;{rtf}\n", notes(rtf));
-    let folder = Folder::with(&[("pacientes.csv", patients), ("evolucoes.csv", &later)]);
+    let folder = ExportFolder::with(&[("pacientes.csv", patients), ("evolucoes.csv", &later)]);
     for counts in [(1, 2), (0, 3)] {
         let report = folder.import(&software, &options).await;
         assert!(report.is_clean() && report.stored_in_doubt.is_empty(), "{report:?}");
@@ -172,11 +179,11 @@ pub(super) async fn a_note_that_is_stored_in_its_first_reading_stays_as_it_is(wo
 }
 
 pub(super) async fn a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(world: &World) {
-    let (software, options) = (world.through("centro"), of_source("marias"));
+    let (software, options) = (world.client_of("centro"), of_source("marias"));
     let patients = "Código;Nome;Nascimento\n1042;Marieta Aparecida Queluz;01/02/1950\n\
                     1024;Marieta Helena Ourives;03/04/1960\n7;Deocleciano Ourives;05/06/1970\n";
     let notes = "Código;Código do paciente;Paciente;Data;Evolução\nn;1042;;20/02/2024;Varfarina\n";
-    let folder = Folder::with(&[("pacientes.csv", patients), ("evolucoes.csv", notes)]);
+    let folder = ExportFolder::with(&[("pacientes.csv", patients), ("evolucoes.csv", notes)]);
     assert!(folder.import(&software, &options).await.is_clean());
     // Released versions stored this row too.
     folder.replace("evolucoes.csv", "1042;;", "1042;Marieta Helena Ourives;");
@@ -206,15 +213,15 @@ pub(super) async fn a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(wo
 }
 
 pub(super) async fn a_name_under_an_unknown_title_counts_without_a_table_of_patients(world: &World) {
-    let (software, options) = (world.through("centro"), of_source("so-evolucoes"));
+    let (software, options) = (world.client_of("centro"), of_source("so-evolucoes"));
     let patients = "Código;Nome;Nascimento\n12;Gumercinda Valadão;01/02/1950\n21;Hermengarda Sá Valadão;03/04/1960\n";
-    assert!(Folder::with(&[("pacientes.csv", patients)]).import(&software, &options).await.is_clean());
+    assert!(ExportFolder::with(&[("pacientes.csv", patients)]).import(&software, &options).await.is_clean());
     let notes = "Código do paciente;Tipo Int;Pcte;Data;Evolução\n\
                  12;Primeira vez;Hermengarda Valadão;21/02/2024;Iodo\n12;Primeira vez;Gumercinda Valadão;22/02/2024;Alta\n";
-    let folder = Folder::with(&[("evolucoes.csv", notes)]);
+    let folder = ExportFolder::with(&[("evolucoes.csv", notes)]);
     assert_eq!(codes(&folder.import(&software, &options).await), [9323]);
     for name in ["Valadão, Hermengarda", "21 - Hermengarda Valadão", "Hermengarda Valadão (retorno)"] {
-        let other_form = Folder::with(&[("evolucoes.csv", &notes.replace("Hermengarda Valadão", name))]);
+        let other_form = ExportFolder::with(&[("evolucoes.csv", &notes.replace("Hermengarda Valadão", name))]);
         assert_eq!(codes(&other_form.import(&software, &options).await), [9323], "{name}");
     }
     // No patient has this name, but the other row, or else the title, shows that the column holds names.
@@ -222,7 +229,7 @@ pub(super) async fn a_name_under_an_unknown_title_counts_without_a_table_of_pati
     let alone = of_stranger.split_inclusive('\n').take(2).collect();
     for notes in [of_stranger.replace("Pcte", "Campo 3"), alone] {
         assert_eq!(
-            codes(&Folder::with(&[("evolucoes.csv", &notes)]).import(&software, &options).await),
+            codes(&ExportFolder::with(&[("evolucoes.csv", &notes)]).import(&software, &options).await),
             [9323],
             "{notes}"
         );
@@ -235,13 +242,13 @@ pub(super) async fn a_name_under_an_unknown_title_counts_without_a_table_of_pati
 }
 
 pub(super) async fn a_resource_that_cannot_be_read_warns_in_its_chart(world: &World) {
-    let (software, options) = (world.through("centro"), of_source("recursos"));
+    let (software, options) = (world.client_of("centro"), of_source("recursos"));
     let names = ["Ildefonsa", "Jacinta", "Laurinda"];
     let person = |name| format!(r#"{{"resourceType":"Patient","id":"{name}","name":[{{"text":"{name} Xexéo"}}]}}"#);
     let allergy = |id: &str, name: &str, end: &str| {
         format!(r#"{{"resourceType":"AllergyIntolerance","id":"{id}","patient":{{"reference":"Patient/{name}"}}{end}"#)
     };
-    let folder = Folder::with(&[("Patient.ndjson", &names.map(person).join("\n"))]);
+    let folder = ExportFolder::with(&[("Patient.ndjson", &names.map(person).join("\n"))]);
     let seen = async || futures_util::future::join_all(names.map(|name| state(&software, name))).await;
     let damaged = [allergy("c", names[2], "}"), allergy("a", names[0], ","), allergy(&"b".repeat(999), names[1], "}")];
     folder.write("AllergyIntolerance.ndjson", damaged.join("\n"));
@@ -270,9 +277,9 @@ pub(super) async fn a_resource_that_cannot_be_read_warns_in_its_chart(world: &Wo
 }
 
 pub(super) async fn a_dismissal_holds_for_every_importer_and_for_that_text_only(world: &World) {
-    let (software, options) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("recusada") });
-    let [manager, clinician] = [MANAGER, CLINICIAN].map(|who| world.network.client(who, &["centro"]));
-    let folder = Folder::with(&[
+    let (software, options) = (world.client_of("centro"), ImportOptions { is_update: true, ..of_source("recusada") });
+    let [manager, clinician] = [MANAGER, CLINICIAN].map(|who| world.cluster.client(who, &["centro"]));
+    let folder = ExportFolder::with(&[
         ("pacientes.csv", "Código;Nome;Nascimento\n1;Maximiliana Uchoa;01/02/1971\n"),
         ("evolucoes.csv", "Código;Código do paciente;Data;Evolução\n7;1;20/02/2024;Gestante\n"),
     ]);
@@ -291,11 +298,11 @@ pub(super) async fn a_dismissal_holds_for_every_importer_and_for_that_text_only(
 }
 
 pub(super) async fn the_clinical_part_of_a_managers_import_waits_for_a_clinician(world: &World) {
-    let (software, options) = (world.through("centro"), of_source("gestora"));
-    let [manager, clinician] = [MANAGER, CLINICIAN].map(|who| world.network.client(who, &["centro"]));
+    let (software, options) = (world.client_of("centro"), of_source("gestora"));
+    let [manager, clinician] = [MANAGER, CLINICIAN].map(|who| world.cluster.client(who, &["centro"]));
     let patients =
         "Código;Nome;Nascimento;Alergias\n1;Efigênia Taques;01/02/1971;látex\n2;Firmino Taques;03/04/1969;sulfa\n";
-    let folder = Folder::with(&[("pacientes.csv", patients)]);
+    let folder = ExportFolder::with(&[("pacientes.csv", patients)]);
     assert_eq!(folder.import(&manager, &options).await.awaiting_clinician, 2);
     assert_eq!(state(&software, "Efigênia").await, (0, vec![AwaitsClinician]));
 
@@ -312,13 +319,13 @@ pub(super) async fn the_clinical_part_of_a_managers_import_waits_for_a_clinician
     }
 }
 
-pub(super) async fn a_nightly_import_distrusts_its_export(world: &World) {
-    let software = world.through("centro");
+pub(super) async fn nightly_import_checks_its_export_for_anomalies(world: &World) {
+    let software = world.client_of("centro");
     let nightly = ImportOptions { is_update: true, every: Some(ONE_DAY), ..of_source("desconfiada") };
     let agenda = "Código;Data;Hora;Código do paciente;Profissional\na;07/06/2077;09:00;1;Dr. Cético\n";
     let notes = "Código;Código do paciente;Data;Evolução\nr;1;20/02/2024;Prednisona 5 mg\n";
     let patients = "Código;Nome;Nascimento\n1;Gumercindo Vilaça;01/02/1941\n";
-    let folder = Folder::with(&[
+    let folder = ExportFolder::with(&[
         ("pacientes.csv", patients),
         ("agenda.csv", &format!("{agenda}b;08/06/2077;09:00;1;Dr. Cético\n")),
         ("evolucoes.csv", notes),
@@ -328,7 +335,7 @@ pub(super) async fn a_nightly_import_distrusts_its_export(world: &World) {
     let (gumercindo, _) = patient(&software, "Gumercindo").await;
     let is_warned = async |expected: bool| {
         until("the status", || async {
-            let warnings = world.network.status("centro").await.unwrap().warnings;
+            let warnings = world.cluster.status("centro").await.unwrap().warnings;
             let is_there = warnings.iter().any(|it| it.code == 2348 && it.message.contains("desconfiada"));
             if is_there == expected { Ok(()) } else { Err(warnings) }
         })
@@ -340,7 +347,7 @@ pub(super) async fn a_nightly_import_distrusts_its_export(world: &World) {
     folder.age("evolucoes.csv", 30);
     let older = folder.run(&software, &nightly).await;
     assert_eq!((older.changes(), older.stopped_code), (0, Some(9328)), "{older:#?}");
-    let second_command = Folder::with(&[("pacientes.csv", patients)]);
+    let second_command = ExportFolder::with(&[("pacientes.csv", patients)]);
     second_command.age("pacientes.csv", 3);
     assert!(second_command.import(&software, &nightly).await.is_clean());
     let source = v1::GetSourceRequest { name: "desconfiada".to_owned(), ..Default::default() };

@@ -2,12 +2,12 @@
 
 use super::*;
 use crate::privacy::{People, QUICK, wait_for_report};
-use crate::support::world::code;
+use crate::support::world::refusal_code;
 use futures_util::StreamExt;
-use plantao_client::archive::{ErasedKey, ErasureList};
-use plantao_client::import::{Decision, UndoMode, undo_import};
 use plantao_client::services::WatchEvent;
-use plantao_client::synthetic::cpf;
+use plantao_import::{PatientDecision, UndoMode, undo_import};
+use plantao_net::archive::{ErasedKey, ErasureList};
+use plantao_synthetic::cpf;
 use plantao_tests::wait::{PATIENCE, until};
 
 const ERASED: u32 = 1212;
@@ -21,7 +21,7 @@ const AGENDA: &str = "Código;Data;Hora;Código do paciente;Profissional;Status\
 #[ignore = "tier long"]
 async fn an_erased_patient_stays_erased() {
     let world = World::start(&[QUICK, "outbox.after=2s"]).await;
-    let (software, people, options) = (world.through("centro"), People::of(&world).await, of_source("antigo"));
+    let (software, people, options) = (world.client_of("centro"), People::of(&world).await, of_source("antigo"));
     let began = software.list_units(v1::ListUnitsRequest::default()).await.unwrap().as_of.unwrap();
     // Reception has already registered number 2, so the import finds her by her CPF. The source has used number 4 for two people.
     let by_hand = register(&world, "Berta Quintela", cpf(720_000_002)).await;
@@ -31,11 +31,11 @@ async fn an_erased_patient_stays_erased() {
         cpf(720_000_001),
         cpf(720_000_002)
     );
-    let folder = Folder::with(&[("pacientes.csv", &patients), ("evolucoes.csv", NOTES), ("agenda.csv", AGENDA)]);
+    let folder = ExportFolder::with(&[("pacientes.csv", &patients), ("evolucoes.csv", NOTES), ("agenda.csv", AGENDA)]);
     let first = folder.import(&software, &options).await;
     assert!(first.is_clean() && (first.patients.new, first.records.new) == (3, 3), "{first:#?}");
-    let reused = Folder::with(&[("p.csv", "Código;Nome;Data de Nascimento\n4;Edgar Tamandaré;05/05/1995\n")]);
-    let decisions = [("4".to_owned(), Decision::OtherPerson)].into();
+    let reused = ExportFolder::with(&[("p.csv", "Código;Nome;Data de Nascimento\n4;Edgar Tamandaré;05/05/1995\n")]);
+    let decisions = [("4".to_owned(), PatientDecision::OtherPerson)].into();
     assert_eq!(reused.import(&software, &ImportOptions { decisions, ..options.clone() }).await.patients.new, 1);
 
     let (anselmo, dalva) = (patient(&software, "Anselmo").await.0, patient(&software, "Dalva").await.0);
@@ -63,7 +63,8 @@ async fn an_erased_patient_stays_erased() {
             assert!(report.nothing_changed() && report.of_erased_patients == 8, "{report:#?}");
         }
     }
-    let report = Folder::with(&[("evolucoes.csv", NOTES), ("agenda.csv", AGENDA)]).import(&software, &options).await;
+    let report =
+        ExportFolder::with(&[("evolucoes.csv", NOTES), ("agenda.csv", AGENDA)]).import(&software, &options).await;
     assert!(report.nothing_changed() && report.of_erased_patients == 3, "without the patients: {report:#?}");
     assert_eq!(report.erased_places.iter().filter(|place| place.starts_with("evolucoes.csv:")).count(), 2);
     let report = reused.import(&software, &options).await;
@@ -73,7 +74,7 @@ async fn an_erased_patient_stays_erased() {
     let other =
         format!("Código;Nome;CPF\n77;ANSELMO PIRAJA;{}\n78;Anselmo Tobias;{}\n", cpf(720_000_001), cpf(720_000_009));
     let elsewhere = ImportOptions { is_dry_run: true, ..of_source("outro") };
-    let report = Folder::with(&[("pacientes.csv", &other)]).run(&software, &elsewhere).await;
+    let report = ExportFolder::with(&[("pacientes.csv", &other)]).run(&software, &elsewhere).await;
     assert_eq!((report.patients.new, report.of_erased_patients), (1, 1), "{report:#?}");
 
     let returned = register(&world, "Berta Quintela", cpf(720_000_002)).await;
@@ -94,16 +95,16 @@ async fn an_erased_patient_stays_erased() {
     assert!(again != anselmo && chart(&software, again).await.len() == 2);
     assert!(reused.import(&software, &options).await.nothing_changed(), "the decision outlives the release");
     a_hidden_patient_counts_as_erased(&world, &officer, (&folder, &options)).await;
-    world.network.digests_agree().await;
+    world.cluster.digests_agree().await;
 }
 
 /// An erasure list that the cluster has not signed hides Anselmo, while a cut-off unit writes a note about him.
 async fn a_hidden_patient_counts_as_erased(
     world: &World,
     officer: &Cluster,
-    (folder, options): (&Folder, &ImportOptions),
+    (folder, options): (&ExportFolder, &ImportOptions),
 ) {
-    let (software, island) = (world.through("centro"), world.through("jardins").accepting_provisional());
+    let (software, island) = (world.client_of("centro"), world.client_of("jardins").accepting_provisional());
     let (anselmo, _) = patient(&software, "Anselmo").await;
     let text = officer.get_erasure_list(Default::default()).await.unwrap().list;
     let mut list = ErasureList::parse(text.as_bytes()).unwrap();
@@ -111,8 +112,8 @@ async fn a_hidden_patient_counts_as_erased(
         key: until("his file", || async { key_of_only_file(world).ok_or(()) }).await,
         at_ms: list.until_ms,
     });
-    world.network.digests_agree().await;
-    ["centro", "cofre"].iter().for_each(|other| world.network.links().cut("jardins", other));
+    world.cluster.digests_agree().await;
+    ["centro", "cofre"].iter().for_each(|other| world.cluster.links().cut("jardins", other));
     until("provisional work to be taken", || async {
         let outbox = island.get_condition(Default::default()).await.map(|condition| condition.outbox);
         if matches!(&outbox, Ok(Some(outbox)) if outbox.accepting) { Ok(()) } else { Err(outbox) }
@@ -126,7 +127,7 @@ async fn a_hidden_patient_counts_as_erased(
     let load = v1::LoadErasureListRequest { list: list.text().into() };
     let loaded = until("the majority to load it", || officer.load_erasure_list(load.clone())).await;
     assert!(!loaded.verified);
-    world.network.links().mend();
+    world.cluster.links().restore_all();
 
     let item = until("the note to be held", || async {
         let request = v1::ListPendingRequest { content: true, ..Default::default() };
@@ -140,7 +141,7 @@ async fn a_hidden_patient_counts_as_erased(
         discard,
         ..Default::default()
     };
-    assert_eq!(code(software.resolve_pending(resolve(false)).await), 1241);
+    assert_eq!(refusal_code(software.resolve_pending(resolve(false)).await), 1241);
     software.resolve_pending(resolve(true)).await.unwrap();
 
     is_unreadable(&software, anselmo).await;
@@ -153,7 +154,7 @@ async fn a_hidden_patient_counts_as_erased(
 
 /// A chunk begins with the id of its patient's key (docs/formats.md).
 fn key_of_only_file(world: &World) -> Option<[u8; 16]> {
-    let folders = fs::read_dir(world.network.node("centro").data_dir().join("chunks")).ok()?.flatten();
+    let folders = fs::read_dir(world.cluster.node("centro").data_dir().join("chunks")).ok()?.flatten();
     let mut files = folders.flat_map(|folder| fs::read_dir(folder.path()).into_iter().flatten().flatten());
     let chunk = fs::read(files.find(|file| file.file_name().len() == 64)?.path()).ok()?;
     chunk.get(6..22)?.try_into().ok()
@@ -164,18 +165,18 @@ async fn register(world: &World, name: &str, cpf: String) -> Id {
     let demographics = Some(v1::Demographics { name: name.to_owned(), cpf, birth_date, ..Default::default() });
     let (patient_id, unit_id) = (id.to_wire(), world.centro.unit.to_wire());
     let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics };
-    world.through("centro").register_patient(request).await.unwrap();
+    world.client_of("centro").register_patient(request).await.unwrap();
     id
 }
 
 async fn is_unreadable(software: &Cluster, anselmo: Id) {
     let id = || anselmo.to_wire();
     let get = v1::GetPatientRequest { patient_id: id(), ..Default::default() };
-    assert_eq!(code(software.get_patient(get).await), ERASED);
+    assert_eq!(refusal_code(software.get_patient(get).await), ERASED);
     let open = v1::OpenChartRequest { patient_id: id(), ..Default::default() };
-    assert_eq!(code(software.open_chart(open).await), ERASED);
+    assert_eq!(refusal_code(software.open_chart(open).await), ERASED);
     let consents = v1::ListConsentsRequest { patient_id: id(), ..Default::default() };
-    assert_eq!(code(software.list_consents(consents).await), ERASED);
+    assert_eq!(refusal_code(software.list_consents(consents).await), ERASED);
     assert!(named(software, "Anselmo").await.is_empty());
     let by_cpf = v1::FindPatientsRequest { read: None, by: Some(By::Cpf(cpf(720_000_001))) };
     assert!(software.find_patients(by_cpf).await.unwrap().patients.is_empty());
@@ -184,11 +185,11 @@ async fn is_unreadable(software: &Cluster, anselmo: Id) {
 async fn names_of_the_day(world: &World) -> Vec<String> {
     let from_ms = at("2001-02-20T00:00:00Z");
     let day = v1::OpenAgendaRequest { read: None, unit_id: world.centro.unit.to_wire(), from_ms, to_ms: from_ms + DAY };
-    world.through("centro").open_agenda(day).await.unwrap().items.into_iter().map(|item| item.patient_name).collect()
+    world.client_of("centro").open_agenda(day).await.unwrap().items.into_iter().map(|item| item.patient_name).collect()
 }
 
 async fn no_reader_fails(world: &World, (officer, erased): (&Cluster, Id), began: &v1::AsOf) {
-    let (software, unit_id, id) = (world.through("centro"), world.centro.unit.to_wire(), || erased.to_wire());
+    let (software, unit_id, id) = (world.client_of("centro"), world.centro.unit.to_wire(), || erased.to_wire());
     is_unreadable(&software, erased).await;
     assert_eq!(names_of_the_day(world).await, ["Cassiano Roriz"]);
     let accesses = v1::ListAccessesRequest { patient_id: id(), ..Default::default() };

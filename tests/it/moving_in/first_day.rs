@@ -2,14 +2,14 @@
 
 use super::*;
 use crate::support::gallery::png;
-use plantao_client::import::intake::Export;
-use plantao_client::import::{ImportError, IssueKind};
 use plantao_client::services::LINEARIZABLE;
-use plantao_client::synthetic::cpf;
+use plantao_import::{ImportError, IssueKind};
+use plantao_import_read::Export;
+use plantao_synthetic::cpf;
 use v1::AppointmentState::{Booked, Cancelled, Closed, NoShow};
 
-pub(super) async fn a_front_desks_spreadsheets_go_in_as_the_dry_run_said(world: &World) {
-    let (software, mother) = (world.through("centro"), cpf(700_000_101));
+pub(super) async fn reception_spreadsheets_import_as_the_dry_run_predicted(world: &World) {
+    let (software, mother) = (world.client_of("centro"), cpf(700_000_101));
     let patients = format!(
         "Código;Nome;CPF;Data de Nascimento;Celular;Time do coração\n\
          1;Odete Quaresma;{mother};15/03/1985;(11) 98888-0101 (recado);Vasco\n\
@@ -25,7 +25,7 @@ pub(super) async fn a_front_desks_spreadsheets_go_in_as_the_dry_run_said(world: 
                   12/01/2077;10:00;9;Dra. Zuleica Pontes;Agendado\n";
     let notes = "Paciente;Data;Evolução\nTéo Quaresma;20/02/2024;\"Febre,\nsem tosse\"\nUlisses Varanda;20/02/2024;De qual dos dois?\n";
     let dump = "-- MySQL dump 10.13\nCREATE TABLE `pacientes` (`id` int);\n";
-    let folder = Folder::with(&[("a.csv", &patients), ("b.txt", agenda), ("c.csv", notes), ("backup.sql", dump)]);
+    let folder = ExportFolder::with(&[("a.csv", &patients), ("b.txt", agenda), ("c.csv", notes), ("backup.sql", dump)]);
     let options = of_source("balcao");
     let foretold = folder.run(&software, &ImportOptions { is_dry_run: true, ..options.clone() }).await;
     assert_eq!((foretold.patients.new, foretold.duplicate_count, named(&software, "Quaresma").await.len()), (4, 1, 0));
@@ -55,7 +55,7 @@ pub(super) async fn a_front_desks_spreadsheets_go_in_as_the_dry_run_said(world: 
 }
 
 pub(super) async fn only_overlaps_within_one_source_become_encaixes_and_only_with_the_right(world: &World) {
-    let (software, manager) = (world.through("centro"), world.network.client("centro/manager/gerencia", &["centro"]));
+    let (software, manager) = (world.client_of("centro"), world.cluster.client("centro/manager/gerencia", &["centro"]));
     let staffs = world.centro.slot(0, at("2077-03-01T11:00:00-03:00"), 30);
     software.book(crate::support::world::booking(world.patients[0], staffs)).await.unwrap();
     let agenda = "Data;Início;Fim;Paciente;Profissional\n\
@@ -63,12 +63,13 @@ pub(super) async fn only_overlaps_within_one_source_become_encaixes_and_only_wit
                   01/03/2077;09:15;09:45;Yuri Zanetti;Profissional 0\n\
                   01/03/2077;11:15;11:45;Yuri Zanetti;Profissional 0\n\
                   01/03/2077;09:10;09:20;Wanda Xavier;Profissional 1\n";
-    let (folder, options) = (Folder::with(&[("agenda.csv", agenda)]), ImportOptions { source: None, ..of_source("") });
+    let (folder, options) =
+        (ExportFolder::with(&[("agenda.csv", agenda)]), ImportOptions { source: None, ..of_source("") });
     let report = folder.import(&software, &options).await;
     assert_eq!((report.appointments.new, report.patients_from_agenda, codes(&report)), (1, 2, vec![9263, 9277, 9278]));
 
     let options = ImportOptions { allows_encaixes: true, ..options };
-    let denied = Importer::new(&software).with(options.clone()).run(folder.0.path(), &|_| {}).await;
+    let denied = Importer::new(&software).with_options(options.clone()).run(folder.0.path(), &|_| {}).await;
     assert!(matches!(denied, Err(ImportError::NoRightToEncaixe)), "{denied:?}");
     let report = folder.import(&manager, &options).await;
     assert_eq!((report.appointments.new, report.encaixes, codes(&report)), (1, 1, vec![9277, 9278]));
@@ -77,25 +78,27 @@ pub(super) async fn only_overlaps_within_one_source_become_encaixes_and_only_wit
 
     // Another file without a name is another source.
     let other = "Data;Hora;Paciente;Profissional\n01/03/2077;09:00;Xênia Abreu;Profissional 0\n";
-    assert_eq!(codes(&Folder::with(&[("outra.csv", other)]).import(&manager, &options).await), [9278]);
+    assert_eq!(codes(&ExportFolder::with(&[("outra.csv", other)]).import(&manager, &options).await), [9278]);
     let notes = "Nome;Data de Nascimento;Alergias\nXerxes Abreu;01/01/1950;dipirona\n";
-    let report = Folder::with(&[("alergias.csv", notes)]).import(&manager, &options).await;
+    let report = ExportFolder::with(&[("alergias.csv", notes)]).import(&manager, &options).await;
     assert_eq!((report.patients.new, codes(&report)), (1, vec![9268]), "a manager writes into no chart");
 }
 
 pub(super) async fn times_are_those_of_the_units_clock(world: &World) {
-    let software = world.through("centro");
+    let software = world.client_of("centro");
     let zone = Some(v1::UnitZone { unit_id: world.jardins.unit.to_wire(), name: "America/Manaus".to_owned() });
     software.set_unit_zone(v1::SetUnitZoneRequest { header: None, zone }).await.unwrap();
     let agenda = "Data;Hora;Paciente;Profissional;Unidade\n01/04/2077;08:00;Iracema Tapajós;Profissional 0;Jardins\n";
-    assert!(Folder::with(&[("agenda.csv", agenda)]).import(&software, &of_source("norte")).await.is_clean());
+    assert!(ExportFolder::with(&[("agenda.csv", agenda)]).import(&software, &of_source("norte")).await.is_clean());
     let [booking] = bookings(&software, patient(&software, "Iracema Tapajós").await.0).await.try_into().unwrap();
     assert_eq!(start(&booking), at("2077-04-01T08:00:00-04:00"));
     assert_eq!(booking.slot.unwrap().practitioner_id, world.jardins.practitioners[0].to_wire());
 
     let mistyped = ImportOptions { unit: Some("cntro".to_owned()), ..ImportOptions::default() };
-    let refused =
-        Importer::new(&software).with(mistyped).run(Folder::with(&[("a.csv", agenda)]).0.path(), &|_| {}).await;
+    let refused = Importer::new(&software)
+        .with_options(mistyped)
+        .run(ExportFolder::with(&[("a.csv", agenda)]).0.path(), &|_| {})
+        .await;
     assert!(
         matches!(&refused, Err(ImportError::UnknownUnit { known }) if known == &["centro", "jardins"]),
         "{refused:?}"
@@ -103,16 +106,16 @@ pub(super) async fn times_are_those_of_the_units_clock(world: &World) {
 }
 
 pub(super) async fn old_photographs_go_in_unless_the_patient_ever_objected(world: &World) {
-    let (software, options) = (world.through("centro"), of_source("fotos"));
+    let (software, options) = (world.client_of("centro"), of_source("fotos"));
     let patients = "Código;Nome;Data de Nascimento\n101;Berenice Falcão;01/02/1970\n102;Clotilde Gouveia;02/03/1971\n";
     let refusal = r#"{"resourceType":"Consent","id":"c","status":"active","patient":{"reference":"Patient/102"},
         "dateTime":"2024-01-01","provision":{"type":"deny","purpose":[{"code":"HMARKT"}]}}"#;
     let report =
-        Folder::with(&[("pacientes.csv", patients), ("recusa.json", refusal)]).import(&software, &options).await;
+        ExportFolder::with(&[("pacientes.csv", patients), ("recusa.json", refusal)]).import(&software, &options).await;
     assert_eq!(codes(&report), [9075]);
 
     // The photographs come on another day, without the refusal.
-    let folder = Folder::with(&[]);
+    let folder = ExportFolder::with(&[]);
     folder.write("Berenice Falcão/antes.png", png(40));
     folder.write("Berenice Falcão/cópia/antes.png", png(40));
     folder.write("Berenice Falcão/laudo.pdf", b"%PDF-1.4\n%%EOF\n");
@@ -130,7 +133,7 @@ pub(super) async fn old_photographs_go_in_unless_the_patient_ever_objected(world
     assert_eq!(folder.import(&software, &options).await.changes(), 0);
 
     let export = Export::open(&[folder.0.path().to_owned()], Default::default(), &|_| {}).unwrap();
-    let importer = Importer::new(&software).with(options);
+    let importer = Importer::new(&software).with_options(options);
     let [_, files] = importer.read_back(export.into(), LINEARIZABLE, &|_| {}).await.unwrap();
-    assert!(files.holds(), "a photograph that stayed out is not missing: {files:#?}");
+    assert!(files.all_identical(), "a photograph that stayed out is not missing: {files:#?}");
 }

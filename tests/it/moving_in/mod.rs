@@ -1,5 +1,5 @@
 //! A clinic moves in with what it has, and goes on exporting every night. The readers have tests of their own in
-//! `client/intake`; these follow files into real nodes.
+//! `lib/import/read`; these follow files into real nodes.
 //!
 //! `.ci/run moving-in` sets `PLANTAO_FULL_SIZE`, which adds a million rows, and makes the random sources and clinics 1,000.
 
@@ -15,17 +15,17 @@ mod who_is_who;
 
 use crate::support::world::{DAY, World};
 use futures_util::TryStreamExt;
-use plantao_client::import::{ImportOptions, ImportReport, Importer, Tally};
 use plantao_client::{Cluster, Id};
+use plantao_import::{ImportOptions, ImportReport, Importer, ItemCounts};
 use plantao_proto::public::v1::{self, find_patients_request::By};
 use std::fs;
 use tempfile::TempDir;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_clinic_moves_in() {
+async fn clinic_imports_its_exports() {
     let world = World::start(&[]).await;
-    first_day::a_front_desks_spreadsheets_go_in_as_the_dry_run_said(&world).await;
+    first_day::reception_spreadsheets_import_as_the_dry_run_predicted(&world).await;
     first_day::only_overlaps_within_one_source_become_encaixes_and_only_with_the_right(&world).await;
     first_day::times_are_those_of_the_units_clock(&world).await;
     first_day::old_photographs_go_in_unless_the_patient_ever_objected(&world).await;
@@ -37,7 +37,7 @@ async fn a_clinic_moves_in() {
     nightly::two_tables_that_count_from_1_never_displace_each_other(&world).await;
     nightly::next_years_table_takes_no_record_out_of_a_chart(&world).await;
     nightly::each_program_keeps_its_professional_1(&world).await;
-    nightly::an_export_that_broke_off_shortens_nothing(&world).await;
+    nightly::truncated_export_removes_nothing(&world).await;
     commands::units_that_count_from_1_keep_their_bookings(&world).await;
     commands::a_transfer_moves_a_booking_or_reports_the_old_one(&world).await;
     commands::an_agenda_needs_the_columns_that_it_had(&world).await;
@@ -54,7 +54,7 @@ async fn a_clinic_moves_in() {
     doubts::a_resource_that_cannot_be_read_warns_in_its_chart(&world).await;
     doubts::a_dismissal_holds_for_every_importer_and_for_that_text_only(&world).await;
     doubts::the_clinical_part_of_a_managers_import_waits_for_a_clinician(&world).await;
-    doubts::a_nightly_import_distrusts_its_export(&world).await;
+    doubts::nightly_import_checks_its_export_for_anomalies(&world).await;
     rights::other_units_and_roles_neither_import_nor_undo(&world).await;
     rights::reception_does_not_take_back_the_diagnosis_of_anothers_import(&world).await;
     pressure::two_imports_at_once_store_everything_once(&world).await;
@@ -62,21 +62,21 @@ async fn a_clinic_moves_in() {
     pressure::a_million_rows_need_at_most_300_mib(&world).await;
     // At full size, this scenario uses up the cluster's limit on sources.
     charts::no_pair_of_sources_puts_a_record_into_another_persons_chart(&world).await;
-    world.network.digests_agree().await;
+    world.cluster.digests_agree().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn nobody_gets_anothers_note() {
+async fn import_never_puts_a_note_in_the_wrong_chart() {
     let world = World::start(&[]).await;
     who_is_who::in_five_nights_no_note_enters_a_chart_that_its_files_speak_against(&world).await;
     who_is_who::other_spellings_hold_back_at_most_25_of_5000_patients(&world).await;
 }
 
 /// An export that a test writes and rewrites.
-struct Folder(TempDir);
+struct ExportFolder(TempDir);
 
-impl Folder {
+impl ExportFolder {
     fn with(files: &[(&str, &str)]) -> Self {
         let folder = Self(tempfile::tempdir().unwrap());
         files.iter().for_each(|(name, text)| folder.write(name, text));
@@ -96,7 +96,7 @@ impl Folder {
     }
 
     async fn run(&self, cluster: &Cluster, options: &ImportOptions) -> ImportReport {
-        Importer::new(cluster).with(options.clone()).run(self.0.path(), &|_| {}).await.unwrap()
+        Importer::new(cluster).with_options(options.clone()).run(self.0.path(), &|_| {}).await.unwrap()
     }
 
     /// Runs a dry run and then the import, and checks that the dry run predicted the result.
@@ -113,7 +113,7 @@ impl Folder {
     }
 }
 
-fn tallies(report: &ImportReport) -> [Tally; 7] {
+fn tallies(report: &ImportReport) -> [ItemCounts; 7] {
     [
         report.practitioners,
         report.locations,
@@ -172,13 +172,13 @@ fn start(booking: &v1::Appointment) -> i64 {
 }
 
 fn at(time: &str) -> i64 {
-    plantao_client::time::parse_rfc3339(time).unwrap()
+    plantao_net::time::parse_rfc3339(time).unwrap()
 }
 
 /// SplitMix64.
-struct Dice(u64);
+struct TestRng(u64);
 
-impl Dice {
+impl TestRng {
     fn below(&mut self, bound: u64) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

@@ -1,8 +1,8 @@
 //! Repeated imports of the same source, and their undo.
 
 use super::*;
-use plantao_client::import::{Fault, MissingBookings, UndoMode, undo_import};
-use plantao_client::synthetic::cpf;
+use plantao_import::{Fault, MissingBookings, UndoMode, undo_import};
+use plantao_synthetic::cpf;
 use v1::AppointmentState::{Arrived, Booked, Cancelled};
 
 pub(super) async fn undo(cluster: &Cluster, report: &ImportReport) {
@@ -11,7 +11,7 @@ pub(super) async fn undo(cluster: &Cluster, report: &ImportReport) {
 }
 
 /// Imports three times and returns the fewest log entries added, because nodes occasionally write entries of their own.
-async fn entries_written(folder: &Folder, cluster: &Cluster, options: &ImportOptions) -> u64 {
+async fn entries_written(folder: &ExportFolder, cluster: &Cluster, options: &ImportOptions) -> u64 {
     let mut fewest = u64::MAX;
     for _ in 0..3 {
         let before = log_index(cluster).await;
@@ -22,7 +22,7 @@ async fn entries_written(folder: &Folder, cluster: &Cluster, options: &ImportOpt
 }
 
 pub(super) async fn an_update_follows_the_source_and_spares_the_staffs_work(world: &World) {
-    let (software, plain) = (world.through("centro"), of_source("noite"));
+    let (software, plain) = (world.client_of("centro"), of_source("noite"));
     let update = ImportOptions { is_update: true, ..plain.clone() };
     let patients = "Código;Nome;Data de Nascimento;Celular\n\
                     1;Dagoberto Ilhéus;15/03/1985;11 98888-0201\n\
@@ -35,7 +35,7 @@ pub(super) async fn an_update_follows_the_source_and_spares_the_staffs_work(worl
                   d;04/05/2077;09:00;3;Dr. Noturno;Agendado\n\
                   e;05/05/2077;09:00;3;Dr. Noturno;Agendado\n";
     let notes = "Código;Código do paciente;Data;Evolução\nr;1;20/02/2024;Pressão 12x8\n";
-    let folder = Folder::with(&[("pacientes.csv", patients), ("agenda.csv", agenda), ("evolucao.csv", notes)]);
+    let folder = ExportFolder::with(&[("pacientes.csv", patients), ("agenda.csv", agenda), ("evolucao.csv", notes)]);
     assert!(folder.import(&software, &plain).await.is_clean());
     assert_eq!(entries_written(&folder, &software, &plain).await, 0);
     assert_eq!(entries_written(&folder, &software, &update).await, 1, "the source's sign of life");
@@ -113,12 +113,12 @@ pub(super) async fn an_update_follows_the_source_and_spares_the_staffs_work(worl
 }
 
 pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &World) {
-    let (software, plain) = (world.through("centro"), of_source("convenios"));
+    let (software, plain) = (world.client_of("centro"), of_source("convenios"));
     let update = ImportOptions { is_update: true, ..plain.clone() };
     let agenda = "Código;Data;Hora;Código do paciente;Profissional;Convênio;Equipamento\n\
                   a;07/06/2077;09:00;1;Dr. Colunas;Unimed;Laser\n";
     let patients = "Código;Nome;Data de Nascimento\n1;Zoraide Lisboa;15/03/1985\n";
-    let folder = Folder::with(&[("pacientes.csv", patients), ("agenda.csv", agenda)]);
+    let folder = ExportFolder::with(&[("pacientes.csv", patients), ("agenda.csv", agenda)]);
     assert!(folder.import(&software, &plain).await.is_clean());
     let appointment_id = bookings(&software, patient(&software, "Zoraide").await.0).await[0].id.clone();
     let get = v1::GetAppointmentRequest { read: None, appointment_id, content: true };
@@ -133,20 +133,20 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
     assert_eq!((report.appointments.updated, stored().await), (1, [false, true, false, true, false]));
     assert!(folder.import(&software, &update).await.nothing_changed());
 
-    let desk = world.network.client("centro/reception/convenios", &["centro"]);
-    undo(&desk, &report).await;
+    let reception = world.cluster.client("centro/reception/convenios", &["centro"]);
+    undo(&reception, &report).await;
     assert_eq!(stored().await, [false, true, false, true, false], "reception reverts no hidden column");
     undo(&software, &report).await;
     assert_eq!(stored().await, [true, false, true, false, false]);
 
     folder.replace("agenda.csv", "09:00", "10:00");
-    let manager = world.network.client("rede/manager/convenios", &["centro"]);
+    let manager = world.cluster.client("rede/manager/convenios", &["centro"]);
     assert_eq!(folder.import(&manager, &update).await.appointments.updated, 1);
     assert_eq!(stored().await, [false, true, false, true, true]);
 
     let poorer =
         "Código;Data;Hora;Código do paciente;Profissional;Equipamento\na;07/06/2077;10:00;1;Dr. Colunas;Bisturi\n";
-    let renamed = Folder::with(&[("pacientes.csv", patients), ("agendamentos (1).csv", poorer)]);
+    let renamed = ExportFolder::with(&[("pacientes.csv", patients), ("agendamentos (1).csv", poorer)]);
     folder.write("agenda.csv", poorer);
     for export in [&folder, &renamed] {
         let held = export.run(&software, &update).await;
@@ -170,7 +170,7 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
     assert_eq!(codes(&folder.import(&software, &update).await), [9264], "the confirmation must stay the staff's");
 
     let rich = "Código;Data;Hora;Código do paciente;Profissional;Status;Serviço;Sala;Duração;CID\nb;07/06/2024;09:00;2;Dr. Colunas;Atendido;Laser;Sala Roxa;90;C49\n";
-    let folder = Folder::with(&[
+    let folder = ExportFolder::with(&[
         ("pacientes.csv", "Código;Nome;Nascimento;CID\n2;Zuleide Prata;02/02/1970;C49\n"),
         ("agenda.csv", rich),
     ]);
@@ -184,8 +184,8 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
 
     folder.write("pacientes.csv", "Código;Nome;Nascimento;Celular\n2;Zuleide Prata;02/02/1970;11 98888-0707\n");
     folder.write("agenda.csv", rich.replace(";CID", "").replace(";C49", "").replace("09:00", "11:00"));
-    assert_eq!(folder.import(&desk, &options).await.changes(), 2);
-    assert!(folder.import(&desk, &options).await.nothing_changed());
+    assert_eq!(folder.import(&reception, &options).await.changes(), 2);
+    assert!(folder.import(&reception, &options).await.nothing_changed());
     let (zuleide, who) = patient(&software, "Zuleide").await;
     let get =
         v1::GetAppointmentRequest { appointment_id: bookings(&software, zuleide).await[0].id.clone(), ..get.clone() };
@@ -195,12 +195,12 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
 }
 
 pub(super) async fn an_agenda_that_has_lost_its_ids_replaces_no_booking(world: &World) {
-    let software = world.through("centro");
+    let software = world.client_of("centro");
     let options = ImportOptions { is_update: true, missing: MissingBookings::Cancel, ..of_source("sem-codigo") };
     let first = "Código;Data;Hora;Código do paciente;Profissional;Serviço;Status\n\
                  a;14/06/2077;09:00;1;Dr. Numerado;Peeling;Cancelado\n";
     let patients = "Código;Nome;Nascimento\n1;Zenaide Bulhões;04/04/1974\n";
-    let folder = Folder::with(&[
+    let folder = ExportFolder::with(&[
         ("pacientes.csv", patients),
         ("agenda.csv", &format!("{first}b;15/06/2077;09:00;1;Dr. Numerado;Laser;Confirmado\n")),
     ]);
@@ -213,7 +213,7 @@ pub(super) async fn an_agenda_that_has_lost_its_ids_replaces_no_booking(world: &
         let held = folder.import(&software, &options).await;
         assert_eq!((held.changes(), codes(&held)), (0, vec![9342, 9342]), "{held:#?}");
     }
-    let other_table = Folder::with(&[("pacientes.csv", patients)]);
+    let other_table = ExportFolder::with(&[("pacientes.csv", patients)]);
     assert!(other_table.import(&software, &ImportOptions { trusts_export: true, ..options.clone() }).await.is_clean());
     let source = v1::GetSourceRequest { name: "sem-codigo".to_owned(), ..Default::default() };
     let shortfall = software.get_source(source).await.unwrap().shortfall.unwrap_or_default();
@@ -236,14 +236,14 @@ pub(super) async fn an_agenda_that_has_lost_its_ids_replaces_no_booking(world: &
 }
 
 pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(world: &World) {
-    let (software, plain) = (world.through("centro"), of_source("termos"));
+    let (software, plain) = (world.client_of("centro"), of_source("termos"));
     let update = ImportOptions { is_update: true, ..plain.clone() };
     let export = r#"{"resourceType":"Patient","id":"1","name":[{"text":"Genoveva Lacerda"}],"birthDate":"1955-05-05"}
 {"resourceType":"Consent","id":"1","status":"active","patient":{"reference":"Patient/1"},"dateTime":"2024-01-01","category":[{"coding":[{"code":"clinical-images"}]}]}
 {"resourceType":"Observation","id":"1","subject":{"reference":"Patient/1"}}
 {"resourceType":"AllergyIntolerance","id":"1","patient":{"reference":"Patient/1"}}
 "#;
-    let folder = Folder::with(&[("export.ndjson", export)]);
+    let folder = ExportFolder::with(&[("export.ndjson", export)]);
     let report = folder.import(&software, &plain).await;
     assert!(report.is_clean() && report.records.new == 3, "ids count within their kind: {report:#?}");
     let (genoveva, _) = patient(&software, "Genoveva").await;
@@ -301,11 +301,11 @@ pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(wo
 }
 
 pub(super) async fn the_wrong_file_is_undone_and_the_right_one_starts_afresh(world: &World) {
-    let (software, options) = (world.through("centro"), of_source("engano"));
+    let (software, options) = (world.client_of("centro"), of_source("engano"));
     let export = |name: &str, allergy: &str| {
         let patients = format!("Código;Nome;CPF;Alergias\n1;{name};{};{allergy}\n", cpf(700_000_301));
         let agenda = "Código;Data;Hora;Código do paciente;Profissional\n1;07/06/2077;09:00;1;Dr. Engano\n";
-        Folder::with(&[("pacientes.csv", &patients), ("agenda.csv", agenda)])
+        ExportFolder::with(&[("pacientes.csv", &patients), ("agenda.csv", agenda)])
     };
     let wrong = export("Hermínia Macedo", "penicilina").import(&software, &options).await;
     undo(&software, &wrong).await;
@@ -321,17 +321,18 @@ pub(super) async fn the_wrong_file_is_undone_and_the_right_one_starts_afresh(wor
 }
 
 pub(super) async fn two_tables_that_count_from_1_never_displace_each_other(world: &World) {
-    let (software, update) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("tabelas") });
+    let (software, update) = (world.client_of("centro"), ImportOptions { is_update: true, ..of_source("tabelas") });
     let notes = |title: &str, patient: u8| {
         format!(
             "Código;Código do paciente;Data;Evolução\n1;{patient};20/02/2024;{title} um\n2;1;21/02/2024;{title} dois\n"
         )
     };
     let patients = "Código;Nome;Data de Nascimento\n1;Nilo Trindade;01/01/1941\n2;Olga Uchoa;02/02/1942\n";
-    let all = Folder::with(&[("p.csv", patients), ("a.csv", &notes("Anamnese", 1)), ("e.csv", &notes("Retorno", 2))]);
+    let all =
+        ExportFolder::with(&[("p.csv", patients), ("a.csv", &notes("Anamnese", 1)), ("e.csv", &notes("Retorno", 2))]);
     let report = all.import(&software, &update).await;
     assert!(report.is_clean() && report.records.new == 4, "{report:#?}");
-    let partial = Folder::with(&[("p.csv", patients), ("e.csv", &notes("Retorno", 2))]);
+    let partial = ExportFolder::with(&[("p.csv", patients), ("e.csv", &notes("Retorno", 2))]);
     for night in [&partial, &all] {
         assert!(night.import(&software, &update).await.nothing_changed());
     }
@@ -349,10 +350,10 @@ pub(super) async fn two_tables_that_count_from_1_never_displace_each_other(world
 }
 
 pub(super) async fn next_years_table_takes_no_record_out_of_a_chart(world: &World) {
-    let (software, update) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("anos") });
+    let (software, update) = (world.client_of("centro"), ImportOptions { is_update: true, ..of_source("anos") });
     let export = |row: &str| {
         let notes = format!("Código;Código do paciente;Data;Evolução\n{row}\n");
-        Folder::with(&[("p.csv", "Código;Nome;Nascimento\n1;Tarsila Xavante;01/02/1949\n"), ("e.csv", &notes)])
+        ExportFolder::with(&[("p.csv", "Código;Nome;Nascimento\n1;Tarsila Xavante;01/02/1949\n"), ("e.csv", &notes)])
     };
     export("1;1;10/01/2025;Melanoma").import(&software, &update).await;
     let report = export("1;1;20/11/2026;Dieta").import(&software, &update).await;
@@ -369,12 +370,12 @@ pub(super) async fn next_years_table_takes_no_record_out_of_a_chart(world: &Worl
         );
     }
 
-    let titles = Folder::with(&[("p.csv", "Código;Nome;Nascimento\n")]);
+    let titles = ExportFolder::with(&[("p.csv", "Código;Nome;Nascimento\n")]);
     assert_eq!(codes(&titles.import(&software, &update).await), [Fault::Empty.number()]);
 }
 
 pub(super) async fn each_program_keeps_its_professional_1(world: &World) {
-    let software = world.through("centro");
+    let software = world.client_of("centro");
     let mut seen = Vec::new();
     for (source, name, doctor) in [("um", "Paulo Ximenes", "Dra. Elisa"), ("dois", "Pietra Yamada", "Dr. Fábio")] {
         let booking = |id: u8| {
@@ -387,24 +388,24 @@ pub(super) async fn each_program_keeps_its_professional_1(world: &World) {
 {{"resourceType":"Practitioner","id":"1","name":[{{"text":"{doctor}"}}]}}"#
         );
         let update = ImportOptions { is_update: true, ..of_source(source) };
-        let first = Folder::with(&[("p.ndjson", &people), ("a.json", &booking(1))]);
+        let first = ExportFolder::with(&[("p.ndjson", &people), ("a.json", &booking(1))]);
         assert_eq!(first.import(&software, &update).await.practitioners.new, 1);
         assert!(first.import(&software, &update).await.nothing_changed());
-        let renamed = Folder::with(&[("p.ndjson", &people.replace(doctor, &format!("{doctor} Lima")))]);
+        let renamed = ExportFolder::with(&[("p.ndjson", &people.replace(doctor, &format!("{doctor} Lima")))]);
         assert_eq!(renamed.import(&software, &update).await.practitioners.updated, 1, "{source}");
         let partial = ImportOptions { missing: MissingBookings::Keep, ..update };
-        assert!(Folder::with(&[("a.json", &booking(2))]).import(&software, &partial).await.is_clean());
+        assert!(ExportFolder::with(&[("a.json", &booking(2))]).import(&software, &partial).await.is_clean());
         let booked = bookings(&software, patient(&software, name).await.0).await;
         seen.extend(booked.into_iter().map(|one| one.slot.unwrap().practitioner_id));
     }
     assert!(seen[0] == seen[1] && seen[1] != seen[2] && seen[2] == seen[3], "{seen:?}");
 }
 
-pub(super) async fn an_export_that_broke_off_shortens_nothing(world: &World) {
-    let (software, update) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("cortado") });
+pub(super) async fn truncated_export_removes_nothing(world: &World) {
+    let (software, update) = (world.client_of("centro"), ImportOptions { is_update: true, ..of_source("cortado") });
     let patients = "Código;Data de Nascimento;Nome\n1;01/01/1951;Mirna Vasques de Oliveira\n";
     let notes = "Código;Código do paciente;Data;Evolução\n1;1;20/02/2024;Prednisona 100 mg. Não usar AAS.\n";
-    let folder = Folder::with(&[("p.csv", patients), ("e.csv", notes)]);
+    let folder = ExportFolder::with(&[("p.csv", patients), ("e.csv", notes)]);
     folder.import(&software, &update).await;
     folder.replace("p.csv", " Oliveira\n", "");
     folder.replace("e.csv", " mg. Não usar AAS.\n", "");

@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::support::world::SOFTWARE;
-use plantao_client::import::{Phase, Progress};
-use plantao_client::synthetic::cpf;
+use plantao_import::{ImportProgress, Phase};
+use plantao_synthetic::cpf;
 use plantao_tests::benchmark::is_full_size;
 use std::fmt::Write as _;
 use std::process::Stdio;
@@ -27,9 +27,11 @@ fn agenda(practitioner: &str, count: u32) -> String {
 }
 
 pub(super) async fn two_imports_at_once_store_everything_once(world: &World) {
-    let folder =
-        Folder::with(&[("p.csv", &patients("Simultâneo", 720_000_000, 200)), ("a.csv", &agenda("Dra. Dupla", 200))]);
-    let (centro, jardins, options) = (world.through("centro"), world.through("jardins"), of_source("dupla"));
+    let folder = ExportFolder::with(&[
+        ("p.csv", &patients("Simultâneo", 720_000_000, 200)),
+        ("a.csv", &agenda("Dra. Dupla", 200)),
+    ]);
+    let (centro, jardins, options) = (world.client_of("centro"), world.client_of("jardins"), of_source("dupla"));
     let (one, other) = tokio::join!(folder.run(&centro, &options), folder.run(&jardins, &options));
     assert!(one.is_clean() && other.is_clean(), "{:?} {:?}", one.issues.first(), other.issues.first());
     let new: Vec<u64> = tallies(&one).iter().zip(tallies(&other)).map(|(one, other)| one.new + other.new).collect();
@@ -37,16 +39,18 @@ pub(super) async fn two_imports_at_once_store_everything_once(world: &World) {
 }
 
 pub(super) async fn a_folder_that_changes_stops_its_import(world: &World) {
-    let software = world.through("centro");
+    let software = world.client_of("centro");
     let notes = |text: &str| format!("Código do paciente;Data;Evolução\n1;20/02/2024;{text}\n");
-    let folder = Folder::with(&[("p.csv", "Código;Nome\n1;Quitéria Salgado\n"), ("r.csv", &notes("de Quitéria"))]);
+    let folder =
+        ExportFolder::with(&[("p.csv", "Código;Nome\n1;Quitéria Salgado\n"), ("r.csv", &notes("de Quitéria"))]);
     // The next export uses number 1 for a different patient.
-    let export_again = |progress: Progress| {
+    let export_again = |progress: ImportProgress| {
         if progress.phase == Phase::Patients {
             folder.write("r.csv", notes("de outra pessoa"));
         }
     };
-    let report = Importer::new(&software).with(of_source("mutante")).run(folder.0.path(), &export_again).await.unwrap();
+    let report =
+        Importer::new(&software).with_options(of_source("mutante")).run(folder.0.path(), &export_again).await.unwrap();
     assert_eq!((report.stopped_code, report.issues[0].file.as_str()), (Some(9251), "r.csv"));
     assert_eq!(chart(&software, patient(&software, "Quitéria Salgado").await.0).await, Vec::<String>::new());
 }
@@ -54,8 +58,8 @@ pub(super) async fn a_folder_that_changes_stops_its_import(world: &World) {
 /// A dry run uses the most memory, because it cannot ask the cluster about what it would have written.
 pub(super) async fn a_million_rows_need_at_most_300_mib(world: &World) {
     let rows = if is_full_size() { 1_000_000 } else { 4_000 };
-    let only_patients = Folder::with(&[("p.csv", &patients("Milhão", 100_000_000, rows))]);
-    let both = Folder::with(&[
+    let only_patients = ExportFolder::with(&[("p.csv", &patients("Milhão", 100_000_000, rows))]);
+    let both = ExportFolder::with(&[
         ("p.csv", &patients("Milhão", 100_000_000, rows / 2)),
         ("a.csv", &agenda("Dra. Milhão", rows / 2)),
     ]);
@@ -71,8 +75,8 @@ pub(super) async fn a_million_rows_need_at_most_300_mib(world: &World) {
             "json",
             folder.0.path().to_str().unwrap(),
         ];
-        let mut tool = crate::clinic::undo::command(world, SOFTWARE, &words);
-        let (mut child, started) = (tool.stdout(Stdio::null()).spawn().unwrap(), Instant::now());
+        let mut cli = crate::clinic::undo::command(world, SOFTWARE, &words);
+        let (mut child, started) = (cli.stdout(Stdio::null()).spawn().unwrap(), Instant::now());
         let mut peak_kib = 0;
         let status = loop {
             let status = fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();

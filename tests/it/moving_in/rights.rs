@@ -1,7 +1,7 @@
 //! An import gives nobody a right that they lack in the web app.
 
 use super::*;
-use plantao_client::import::{UndoMode, undo_import};
+use plantao_import::{UndoMode, undo_import};
 
 const STRANGERS: [&str; 5] = [
     "jardins/clinician/helena",
@@ -12,8 +12,8 @@ const STRANGERS: [&str; 5] = [
 ];
 
 pub(super) async fn other_units_and_roles_neither_import_nor_undo(world: &World) {
-    let (software, update) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("direitos") });
-    let folder = Folder::with(&[
+    let (software, update) = (world.client_of("centro"), ImportOptions { is_update: true, ..of_source("direitos") });
+    let folder = ExportFolder::with(&[
         ("p.csv", "Código;Nome;Nascimento;Alergias\n1;Zuleica Wanderley;01/02/1949;látex\n"),
         ("a.csv", "Código;Data;Hora;Código do paciente;Profissional\n1;06/09/2077;09:00;1;Dr. Direito\n"),
     ]);
@@ -28,8 +28,8 @@ pub(super) async fn other_units_and_roles_neither_import_nor_undo(world: &World)
     folder.replace("p.csv", "látex\n", "iodo\n2;Zuleica Outra;03/04/1950;\n");
     folder.replace("a.csv", "09:00", "10:00");
     for who in STRANGERS {
-        let stranger = world.network.client(who, &["centro"]);
-        let tried = Importer::new(&stranger).with(update.clone()).run(folder.0.path(), &|_| {}).await;
+        let stranger = world.cluster.client(who, &["centro"]);
+        let tried = Importer::new(&stranger).with_options(update.clone()).run(folder.0.path(), &|_| {}).await;
         assert!(!tried.as_ref().is_ok_and(ImportReport::is_clean), "{who}: {tried:#?}");
         assert!(undo_import(&stranger, import, UndoMode::Apply, &|_| {}).await.is_err(), "{who}");
         assert_eq!(seen().await, before, "{who}");
@@ -37,14 +37,14 @@ pub(super) async fn other_units_and_roles_neither_import_nor_undo(world: &World)
 }
 
 pub(super) async fn reception_does_not_take_back_the_diagnosis_of_anothers_import(world: &World) {
-    let (software, update) = (world.through("centro"), ImportOptions { is_update: true, ..of_source("cid") });
-    let folder = Folder::with(&[("p.csv", "Código;Nome;Nascimento;CID\n1;Ondina Valverde;01/02/1949;M10\n")]);
+    let (software, update) = (world.client_of("centro"), ImportOptions { is_update: true, ..of_source("cid") });
+    let folder = ExportFolder::with(&[("p.csv", "Código;Nome;Nascimento;CID\n1;Ondina Valverde;01/02/1949;M10\n")]);
     folder.import(&software, &update).await;
     folder.replace("p.csv", "M10", "C50");
     let import = folder.import(&software, &update).await.id.unwrap();
     let imported = patient(&software, "Ondina Valverde").await;
-    let desk = world.network.client("centro/reception/totem", &["centro"]);
-    undo_import(&desk, import, UndoMode::Apply, &|_| {}).await.unwrap();
+    let reception = world.cluster.client("centro/reception/totem", &["centro"]);
+    undo_import(&reception, import, UndoMode::Apply, &|_| {}).await.unwrap();
     assert_eq!(patient(&software, "Ondina Valverde").await, imported);
     undo_import(&software, import, UndoMode::Apply, &|_| {}).await.unwrap();
     assert_ne!(patient(&software, "Ondina Valverde").await, imported);

@@ -2,7 +2,7 @@
 
 use super::*;
 use futures_util::{StreamExt as _, stream};
-use plantao_client::synthetic::cpf;
+use plantao_synthetic::cpf;
 use plantao_tests::benchmark::size;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -44,8 +44,8 @@ impl Person {
     }
 }
 
-struct Clinic {
-    dice: Dice,
+struct GeneratedClinic {
+    rng: TestRng,
     listed: Vec<Person>,
     to_come: Vec<Person>,
     notes: u64,
@@ -56,38 +56,38 @@ fn family(seed: u64) -> String {
 }
 
 /// Returns the same name, spelled as another person might type it.
-fn respelled(name: &str, dice: &mut Dice) -> String {
-    match (dice.below(3), &name.split(' ').collect::<Vec<_>>()[..]) {
+fn respelled(name: &str, rng: &mut TestRng) -> String {
+    match (rng.below(3), &name.split(' ').collect::<Vec<_>>()[..]) {
         (0, [first, middle, rest @ ..]) if !rest.is_empty() => {
             format!("{first} {}. {}", middle.chars().next().unwrap(), rest.join(" "))
         }
         (1, _) => name.to_uppercase(),
-        _ => plantao_client::words::fold(name),
+        _ => plantao_net::normalize::fold(name),
     }
 }
 
-impl Clinic {
+impl GeneratedClinic {
     fn new(seed: u64) -> Self {
-        let (mut dice, nth) = (Dice(seed), u32::try_from(seed).unwrap());
+        let (mut rng, nth) = (TestRng(seed), u32::try_from(seed).unwrap());
         let person = |(mark, (given, year, of_cpf, of_phone)): (usize, (&str, u32, u32, u32))| Person {
             mark,
             number: 1_000 + seed * 20 + mark as u64,
             name: format!("{given} {}", family(seed)),
-            cpf: if dice.below(3) == 0 { String::new() } else { cpf(720_000_000 + nth * 10 + of_cpf) },
+            cpf: if rng.below(3) == 0 { String::new() } else { cpf(720_000_000 + nth * 10 + of_cpf) },
             born: format!("{}/{:02}/{year}", 13 + year % 15, 1 + year % 11),
             phone: format!("11 97{nth:03}-000{of_phone}"),
         };
         let mut listed: Vec<Person> = CAST.into_iter().enumerate().map(person).collect();
-        Self { to_come: listed.split_off(AT_FIRST), listed, dice, notes: seed * 1_000 }
+        Self { to_come: listed.split_off(AT_FIRST), listed, rng, notes: seed * 1_000 }
     }
 
     fn anybody(&mut self) -> usize {
-        self.dice.below(self.listed.len() as u64) as usize
+        self.rng.below(self.listed.len() as u64) as usize
     }
 
     fn list_patients(&mut self, night: u64, table: &mut String) {
-        if night > 0 && self.dice.below(2) == 0 {
-            let (leaves, comes) = (self.anybody(), self.dice.below(self.to_come.len() as u64) as usize);
+        if night > 0 && self.rng.below(2) == 0 {
+            let (leaves, comes) = (self.anybody(), self.rng.below(self.to_come.len() as u64) as usize);
             self.listed[leaves] = Person { number: self.listed[leaves].number, ..self.to_come.swap_remove(comes) };
         }
         table.extend(self.listed.iter().map(|person| person.row(&person.name)));
@@ -96,9 +96,9 @@ impl Clinic {
     /// Writes a note. A wrong number or CPF always comes with contradicting data, because otherwise no importer could detect it.
     fn write_note(&mut self, table: &mut String) {
         let [person, other] = [self.anybody(), self.anybody()].map(|at| self.listed[at].clone());
-        let name = if self.dice.below(3) == 0 { respelled(&person.name, &mut self.dice) } else { person.name.clone() };
+        let name = if self.rng.below(3) == 0 { respelled(&person.name, &mut self.rng) } else { person.name.clone() };
         let Person { number, cpf, born, mark, .. } = &person;
-        let who = match self.dice.below(8) {
+        let who = match self.rng.below(8) {
             0 => format!("{number};;;"),
             1 => format!("{number};{name};;"),
             2 => format!(";{name};;"),
@@ -131,14 +131,14 @@ async fn read_back(software: &Cluster, seed: u64, files: &str) -> (u64, Vec<Stri
 }
 
 pub(super) async fn in_five_nights_no_note_enters_a_chart_that_its_files_speak_against(world: &World) {
-    let (software, mut written, mut stored, mut wrong) = (world.through("centro"), 0, 0, Vec::new());
+    let (software, mut written, mut stored, mut wrong) = (world.client_of("centro"), 0, 0, Vec::new());
     for source in 0..size(1, 20) as u64 {
         let seeds = source * CLINICS_OF_A_SOURCE..(source + 1) * CLINICS_OF_A_SOURCE;
-        let mut clinics: Vec<Clinic> = seeds.clone().map(Clinic::new).collect();
+        let mut clinics: Vec<GeneratedClinic> = seeds.clone().map(GeneratedClinic::new).collect();
         let (options, mut files) =
             (ImportOptions { is_update: true, ..of_source(&format!("quem-{source}")) }, String::new());
         for night in 0..NIGHTS {
-            let (mut patients, mut notes, folder) = (PATIENTS.to_owned(), NOTES.to_owned(), Folder::with(&[]));
+            let (mut patients, mut notes, folder) = (PATIENTS.to_owned(), NOTES.to_owned(), ExportFolder::with(&[]));
             // Every other night, the export has only the notes.
             if night % 2 == 0 {
                 clinics.iter_mut().for_each(|clinic| clinic.list_patients(night, &mut patients));
@@ -169,33 +169,33 @@ const FAMILY: &str = "da Silva,da Silva,da Silva,dos Santos,dos Santos,Oliveira,
                       Gomes,Araújo,Gonçalves,Magalhães,Simões,Brandão,Damião,Romão,Assunção,Galvão,Falcão,Guimarães,Sá";
 
 pub(super) async fn other_spellings_hold_back_at_most_25_of_5000_patients(world: &World) {
-    let (software, mut dice) = (world.through("centro"), Dice(66));
+    let (software, mut rng) = (world.client_of("centro"), TestRng(66));
     let pick =
-        |list: &'static str, dice: &mut Dice| list.split(',').nth(dice.below(list.split(',').count() as u64) as usize);
+        |list: &'static str, rng: &mut TestRng| list.split(',').nth(rng.below(list.split(',').count() as u64) as usize);
     let (mut first, mut second, mut notes) = (PATIENTS.to_owned(), PATIENTS.to_owned(), NOTES.to_owned());
     for nth in 0..5_000_u32 {
         let words =
-            [GIVEN, if dice.below(2) == 0 { GIVEN } else { FAMILY }, FAMILY].map(|list| pick(list, &mut dice).unwrap());
+            [GIVEN, if rng.below(2) == 0 { GIVEN } else { FAMILY }, FAMILY].map(|list| pick(list, &mut rng).unwrap());
         let person = Person {
             mark: 0,
             number: nth.into(),
             name: words.join(" "),
-            cpf: if dice.below(4) == 0 { String::new() } else { cpf(730_000_000 + nth) },
-            born: format!("{:02}/{:02}/{}", 1 + dice.below(28), 1 + dice.below(12), 1935 + dice.below(85)),
+            cpf: if rng.below(4) == 0 { String::new() } else { cpf(730_000_000 + nth) },
+            born: format!("{:02}/{:02}/{}", 1 + rng.below(28), 1 + rng.below(12), 1935 + rng.below(85)),
             phone: format!("11 96000-{nth:04}"),
         };
-        let name = if dice.below(20) == 0 { respelled(&person.name, &mut dice) } else { person.name.clone() };
+        let name = if rng.below(20) == 0 { respelled(&person.name, &mut rng) } else { person.name.clone() };
         first += &person.row(&person.name);
         second += &person.row(&name);
-        let who = match dice.below(4) {
+        let who = match rng.below(4) {
             0 => format!(";{name};{};{}", person.cpf, person.born),
             _ => format!("{nth};{name};;"),
         };
         writeln!(notes, "{nth};{who};20/02/2024;Retorno").unwrap();
     }
     let options = ImportOptions { is_update: true, ..of_source("grafias") };
-    assert_eq!(Folder::with(&[("pacientes.csv", &first)]).run(&software, &options).await.patients.new, 5_000);
-    let next = Folder::with(&[("pacientes.csv", &second), ("evolucoes.csv", &notes)]);
+    assert_eq!(ExportFolder::with(&[("pacientes.csv", &first)]).run(&software, &options).await.patients.new, 5_000);
+    let next = ExportFolder::with(&[("pacientes.csv", &second), ("evolucoes.csv", &notes)]);
     let report = next.run(&software, &ImportOptions { is_dry_run: true, ..options }).await;
     let held = report.patients.held_back + (5_000 - report.records.new);
     crate::cut_off::report(&format!("of 5,000 patients, {held} were held or had their note held"));

@@ -1,6 +1,6 @@
 //! The patients of these tests, and the checks that both an erasure and a rotation must pass.
 
-use crate::archive::Clinic;
+use crate::archive::BackupFixture;
 use crate::support::gallery;
 use crate::support::world::{DAY, NOON, World, id};
 use bytes::Bytes;
@@ -21,16 +21,16 @@ pub(super) const DRILLS: [&str; 5] = ["deletion", "corruption", "network-loss", 
 const CALLS_AT_ONCE: usize = 64;
 
 /// A record and a photograph of one patient.
-pub(super) struct Visit {
+pub(super) struct ChartEntry {
     pub(super) patient: Id,
     pub(super) record: Id,
     pub(super) image: Id,
     photograph: Bytes,
 }
 
-impl Visit {
+impl ChartEntry {
     pub(super) async fn add(world: &World, patient: Id, at_ms: i64) -> Self {
-        let (software, record) = (world.through("centro"), id());
+        let (software, record) = (world.client_of("centro"), id());
         let request =
             wire::AddRecordRequest { authored_ms: at_ms, document: note(record), ..world.record(record, patient) };
         software.add_record(request).await.unwrap();
@@ -42,9 +42,9 @@ impl Visit {
 
     pub(super) async fn reads_back(&self, world: &World) {
         for unit in UNITS {
-            assert_eq!(read_record(&world.through(unit), self.record).await.unwrap(), note(self.record));
+            assert_eq!(read_record(&world.client_of(unit), self.record).await.unwrap(), note(self.record));
         }
-        gallery::reads_back(world, self.image, &self.photograph, &UNITS).await;
+        gallery::assert_reads_back(world, self.image, &self.photograph, &UNITS).await;
     }
 }
 
@@ -65,7 +65,7 @@ pub(super) fn registration(unit: Id, patient: Id) -> wire::RegisterPatientReques
 }
 
 pub(super) async fn register(world: &World, count: usize) -> Vec<Id> {
-    let software = world.through("centro");
+    let software = world.client_of("centro");
     let one = async |patient| {
         software.register_patient(registration(world.centro.unit, patient)).await.unwrap();
         patient
@@ -89,18 +89,18 @@ pub(super) async fn all_read_back(software: &Cluster, patients: &[Id]) {
 }
 
 /// Builds an operator's command that also needs the public plane, because the terminal knows only admin endpoints.
-pub(super) fn tool(world: &World, words: &str) -> String {
-    format!("plantao --endpoint {} {words}", world.network.node("centro").public())
+pub(super) fn operator_command(world: &World, words: &str) -> String {
+    format!("plantao --endpoint {} {words}", world.cluster.node("centro").public())
 }
 
-pub(super) async fn copies_are_proven(clinic: &Clinic) {
+pub(super) async fn copies_are_proven(clinic: &BackupFixture) {
     for command in ["plantao digest", "plantao compliance 321"] {
-        clinic.desk.asks_until_done(&clinic.world, command).await;
+        clinic.terminal.run_with_retries(&clinic.world, command).await;
     }
 }
 
 /// How many of these patients an extract with these flags shows.
-pub(super) fn extracted(clinic: &Clinic, flags: &str, patients: &[Id]) -> usize {
+pub(super) fn extracted(clinic: &BackupFixture, flags: &str, patients: &[Id]) -> usize {
     clinic.output(0, &format!("rm -rf extrato && plantaod extract {flags} --out extrato"));
     let list = std::fs::read_to_string(clinic.path("extrato/pacientes.csv")).unwrap();
     patients.iter().filter(|patient| list.contains(&name(**patient))).count()

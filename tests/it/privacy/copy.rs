@@ -3,22 +3,22 @@
 
 use super::People;
 use super::charts::{UNITS, name, read_name, register, registration};
-use crate::archive::Clinic;
+use crate::archive::BackupFixture;
 use crate::support::gallery::{self, MIB};
-use crate::support::world::{DAY, MINUTE, NOON, PEOPLE, World, booking, code, id};
+use crate::support::world::{DAY, MINUTE, NOON, PEOPLE, World, booking, id, refusal_code};
 use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
-use plantao_client::archive::sha256;
-use plantao_client::desk::copy::{ExportError, Summary, export};
-use plantao_client::desk::{all_affected, sheets};
 use plantao_client::images::{NewDocument, PutOptions};
 use plantao_client::services::LINEARIZABLE;
-use plantao_client::time::format_rfc3339;
 use plantao_client::{Cluster, Id};
+use plantao_fhir::patient_copy::{CopySummary, ExportError, export};
+use plantao_net::archive::sha256;
+use plantao_net::time::format_rfc3339;
+use plantao_privacy::{list_affected_patients, spreadsheets};
 use plantao_proto::public::v1::{self as wire, CopyRequestStage, MediaType};
 use plantao_test_needs::has_python;
-use plantao_tests::benchmark::{is_full_size, within};
-use plantao_tests::network::text;
+use plantao_tests::benchmark::{assert_within, is_full_size};
+use plantao_tests::cluster::text;
 use plantao_tests::wait::until;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -61,7 +61,7 @@ impl Chart {
     async fn write(world: &World) -> Self {
         let is_full = is_full_size();
         let (records, images, image_bytes) = if is_full { (5_000, 128, 8 * MIB) } else { (300, 2, MIB + 7) };
-        let (software, main, duplicate) = (world.through("centro"), id(), id());
+        let (software, main, duplicate) = (world.client_of("centro"), id(), id());
         for (patient, place) in [(main, world.centro), (duplicate, world.jardins)] {
             software.register_patient(registration(place.unit, patient)).await.unwrap();
         }
@@ -88,7 +88,7 @@ impl Chart {
 
     /// Writes the records newest first, alternating between the units.
     async fn write_records(&self, world: &World) {
-        let software = world.through("centro");
+        let software = world.client_of("centro");
         let add = async |nth: usize| {
             let (patient, place) = [(self.main, world.centro), (self.duplicate, world.jardins)][nth % 2];
             let note = format!("«{nth}» {}", "Paciente sem queixas. ".repeat(90));
@@ -118,7 +118,7 @@ impl Chart {
 
     /// Writes images whose consent is then revoked, and a document in the other unit that is named after the patient.
     async fn write_files(&mut self, world: &World, images: u8, image_bytes: usize) {
-        let (software, consent) = (world.through("centro"), gallery::consent(world, self.main).await);
+        let (software, consent) = (world.client_of("centro"), gallery::consent(world, self.main).await);
         let hex = |bytes: &[u8]| sha256(bytes).map(|byte| format!("{byte:02x}")).concat();
         let pattern = gallery::dicom(1, image_bytes - 1);
         for nth in 0..images {
@@ -153,7 +153,7 @@ impl Chart {
         let chart = &entries["prontuario.html"];
         let notes = chart.split('«').skip(1).map(|rest| rest.split('»').next().unwrap().parse::<usize>().unwrap());
         assert!(notes.eq(0..self.records), "the chart lacks a record, or is out of order");
-        for (page, words) in [
+        for (web_app, words) in [
             ("prontuario.html", "dose de 5 mg"),
             ("prontuario.html", "Motivo: erro de digitação"),
             ("prontuario.html", "dose de &lt;b&gt;50&lt;/b&gt; mg"),
@@ -168,7 +168,7 @@ impl Chart {
             ("acessos.html", "registrou o pedido de cópia"),
             ("fhir/patients.ndjson", "replaced-by"),
         ] {
-            assert!(entries[page].contains(words), "{page} lacks {words}");
+            assert!(entries[web_app].contains(words), "{web_app} lacks {words}");
         }
         assert!(self.files.keys().all(|path| entries["arquivos.html"].contains(path)));
         let lists = entries.iter().filter(|(path, _)| path.starts_with("fhir/records"));
@@ -188,7 +188,7 @@ impl Chart {
 async fn actor(world: &World, officer: &Cluster, who: &str) -> Bytes {
     until("the network to know a certificate", || async {
         let request = wire::ListPatientsRequest { read: None, page: None };
-        world.network.client(who, &UNITS).list_patients(request).await.map_err(|error| error.to_string())?;
+        world.cluster.client(who, &UNITS).list_patients(request).await.map_err(|error| error.to_string())?;
         let actors = officer.list_actors(wire::ListActorsRequest { read: Some(LINEARIZABLE) }).await.unwrap().actors;
         actors.iter().find(|actor| actor.login == who).map(|actor| actor.id.clone()).ok_or(format!("{actors:?}"))
     })
@@ -201,10 +201,10 @@ async fn stage(officer: &Cluster) -> CopyRequestStage {
 }
 
 /// Exports with the CLI. Returns the elapsed time, and the CLI's peak memory in MiB.
-async fn export_with_tool(world: &World, number: u32, to: &Path) -> (Duration, u64) {
+async fn export_with_cli(world: &World, number: u32, to: &Path) -> (Duration, u64) {
     let words = ["privacy", "copy", "export", &number.to_string(), "--to", to.to_str().unwrap()];
-    let mut tool = crate::clinic::undo::command(world, CLINICIAN, &words);
-    let (mut child, started) = (tool.stdout(Stdio::null()).spawn().unwrap(), Instant::now());
+    let mut cli = crate::clinic::undo::command(world, CLINICIAN, &words);
+    let (mut child, started) = (cli.stdout(Stdio::null()).spawn().unwrap(), Instant::now());
     let mut peak_kib = 0;
     while child.try_wait().unwrap().is_none() {
         let status = std::fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();
@@ -220,7 +220,7 @@ async fn export_with_tool(world: &World, number: u32, to: &Path) -> (Duration, u
 async fn a_copy_is_whole_holds_nobody_else_and_is_exported_only_by_its_clinician() {
     let world = World::start(&[]).await;
     let (officer, chart) = (People::of(&world).await.officer().await, Chart::write(&world).await);
-    super::charts::Visit::add(&world, world.patients[0], NOON).await;
+    super::charts::ChartEntry::add(&world, world.patients[0], NOON).await;
     let request = wire::OpenCopyRequestRequest {
         id: id().to_wire(),
         patient_id: chart.duplicate.to_wire(),
@@ -228,13 +228,13 @@ async fn a_copy_is_whole_holds_nobody_else_and_is_exported_only_by_its_clinician
         ..Default::default()
     };
     let number = officer.open_copy_request(request).await.unwrap().version;
-    let (folder, clinician) = (tempfile::tempdir().unwrap(), world.network.client(CLINICIAN, &UNITS));
+    let (folder, clinician) = (tempfile::tempdir().unwrap(), world.cluster.client(CLINICIAN, &UNITS));
 
-    for stranger in [officer.clone(), world.network.client(COLLEAGUE, &UNITS)] {
+    for stranger in [officer.clone(), world.cluster.client(COLLEAGUE, &UNITS)] {
         let file = tempfile::tempfile().unwrap();
         let refused = export(stranger, number, file.try_clone().unwrap(), |_| {}).await;
         let Err(ExportError::Call(error)) = refused else { panic!("{refused:?}") };
-        assert_eq!((code::<()>(Err(error)), file.metadata().unwrap().len()), (1001, 0));
+        assert_eq!((refusal_code::<()>(Err(error)), file.metadata().unwrap().len()), (1001, 0));
     }
     let full_disk = io::Cursor::new(vec![0; MIB].into_boxed_slice());
     let failed = export(clinician.clone(), number, full_disk, |_| {}).await;
@@ -245,12 +245,12 @@ async fn a_copy_is_whole_holds_nobody_else_and_is_exported_only_by_its_clinician
     assert_eq!(stage(&officer).await, CopyRequestStage::AwaitsExport);
 
     let path = folder.path().join("copia.zip");
-    let (time, peak_mib) = export_with_tool(&world, number, &path).await;
+    let (time, peak_mib) = export_with_cli(&world, number, &path).await;
     let size_mib = path.metadata().unwrap().len() >> 20;
     let figures =
         format!("a copy of {} records and {size_mib} MiB: {time:.1?}, {peak_mib} MiB of memory", chart.records);
     writeln!(io::stderr(), "{figures}").unwrap();
-    within("the export", time, Duration::from_secs(60));
+    assert_within("the export", time, Duration::from_secs(60));
     assert!((1..=100).contains(&peak_mib), "{figures}");
     assert_eq!(stage(&officer).await, CopyRequestStage::AwaitsDelivery);
     if has_python("zipfile") {
@@ -263,7 +263,7 @@ async fn a_copy_is_whole_holds_nobody_else_and_is_exported_only_by_its_clinician
     let (records, images) = (chart.records as u64 + 1, chart.files.len() as u64 - 1);
     assert_eq!(
         summary,
-        Summary { registrations: 2, bookings: 1, records, consents: 1, images, documents: 1, ..summary }
+        CopySummary { registrations: 2, bookings: 1, records, consents: 1, images, documents: 1, ..summary }
     );
     // Each record was written once, and read by the exports before this one.
     assert!(summary.accesses > 2 * records, "{summary:?}");
@@ -275,23 +275,23 @@ async fn table_of_node(officer: &Cluster, number: u32, scope: wire::IncidentScop
         Some(wire::IncidentEntry { step: Some(wire::incident_entry::Step::Scope(scope)), ..Default::default() });
     let request = wire::AddIncidentEntryRequest { header: None, id: id().to_wire(), number, entry };
     officer.patiently().add_incident_entry(request).await.unwrap();
-    sheets::affected(&all_affected(officer, number).await.unwrap())
+    spreadsheets::affected_patients_csv(&list_affected_patients(officer, number).await.unwrap())
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_disk_gives_the_same_affected_patients_as_the_network_and_nothing_else() {
+async fn a_disk_gives_the_same_affected_patients_as_the_cluster_and_nothing_else() {
     const EXTRACT: &str = "plantaod extract --from disco --recovery-file papel.txt --affected";
-    let clinic = Clinic::start(&[]).await;
+    let clinic = BackupFixture::start(&[]).await;
     let (world, now_ms) = (&clinic.world, || jiff::Timestamp::now().as_millisecond());
     let (officer, patients) = (People::of(world).await.officer().await, register(world, 5).await);
     // The main registration has no contacts of its own.
     let (duplicate_id, main_id) = (world.patients[2].to_wire(), patients[0].to_wire());
     let merge = wire::MergePatientsRequest { duplicate_id, main_id, ..Default::default() };
-    world.through("centro").merge_patients(merge).await.unwrap();
+    world.client_of("centro").merge_patients(merge).await.unwrap();
     let (actor_ids, from_ms) = (vec![actor(world, &officer, CLINICIAN).await], now_ms() - DAY);
     for patient in [world.patients[0], world.patients[2], patients[1]] {
-        read_name(&world.network.client(CLINICIAN, &UNITS), patient).await.unwrap();
+        read_name(&world.cluster.client(CLINICIAN, &UNITS), patient).await.unwrap();
     }
     let request = wire::OpenIncidentRequest { id: id().to_wire(), title: "Senha exposta".into(), ..Default::default() };
     let (to_ms, number) = (now_ms() + 1, officer.open_incident(request).await.unwrap().version);
@@ -321,9 +321,12 @@ async fn a_disk_gives_the_same_affected_patients_as_the_network_and_nothing_else
         ),
         ("c", format!("--all-patients --until {until}"), &all, "without a date of birth: 4"),
     ] {
-        let said = text(&clinic.output(0, &format!("{EXTRACT} {flags} --out {folder}")));
-        assert!(said.contains(words) && said.contains("holds what happened up to 20"), "{said}");
-        assert_eq!(said.contains("warning: the period"), !flags.contains("--until"), "{said}");
+        let expected_text = text(&clinic.output(0, &format!("{EXTRACT} {flags} --out {folder}")));
+        assert!(
+            expected_text.contains(words) && expected_text.contains("holds what happened up to 20"),
+            "{expected_text}"
+        );
+        assert_eq!(expected_text.contains("warning: the period"), !flags.contains("--until"), "{expected_text}");
         assert_eq!(std::fs::read_to_string(clinic.path(folder).join("afetados.csv")).unwrap(), *table);
         assert_eq!(std::fs::read_dir(clinic.path(folder)).unwrap().count(), 1);
     }
@@ -334,9 +337,13 @@ async fn a_disk_gives_the_same_affected_patients_as_the_network_and_nothing_else
         (2, "--identity doutora".to_owned(), "--since"),
         (2, String::new(), "--all-patients"),
     ] {
-        clinic.says(exit, &format!("{EXTRACT} {flags} --out nada"), words);
+        clinic.assert_prints(exit, &format!("{EXTRACT} {flags} --out nada"), words);
         assert_eq!(std::fs::read_dir(clinic.path("nada")).unwrap().count(), 0);
     }
     // Without `--affected`, these flags must not write every chart.
-    clinic.says(2, "plantaod extract --from disco --recovery-file papel.txt --all-patients --out nada", "--affected");
+    clinic.assert_prints(
+        2,
+        "plantaod extract --from disco --recovery-file papel.txt --all-patients --out nada",
+        "--affected",
+    );
 }

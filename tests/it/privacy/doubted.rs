@@ -1,12 +1,12 @@
 //! Patients whom an unverified erasure list hides. This file makes the lists, and `tests/browser/doubted.js` decides them.
 
-use super::search::Opened;
-use crate::clinic::pages::{BROWSER, play_on};
+use super::search::DecryptedArchive;
+use crate::clinic::web_app::{BROWSER, play_on};
 use crate::first_day::site::Site;
 use crate::first_day::{OFFICE, program};
 use plantao_client::Id;
-use plantao_client::archive::{ErasedKey, ErasureList, Signer};
-use plantao_client::time::unix_ms;
+use plantao_net::archive::{ErasedKey, ErasureList, Signer};
+use plantao_net::time::unix_ms;
 use plantao_test_needs::has_tools;
 use serde_json::json;
 use std::time::SystemTime;
@@ -30,19 +30,19 @@ async fn two_people_keep_or_erase_hidden_patients_and_a_merged_registration_stay
 
     // An erasure list names keys, and only the holder of the recovery key can map them to patients.
     site.run(OFFICE, "mkdir ../disco && plantao backup attach ../disco --folder");
-    let opened = Opened::new(&site.path("disco"), &site.path("papel.txt"));
+    let opened = DecryptedArchive::new(&site.path("disco"), &site.path("papel.txt"));
     for (file, listed) in [("manter.txt", [ana, bruno]), ("eliminar.txt", [caio, dalva])] {
         std::fs::write(site.path(OFFICE).join(file), signed_by_a_stranger(&opened, &listed).text()).unwrap();
     }
     play_on(site, "doubted.js", json!({ "patients": patients.map(|patient| patient.to_string()) }));
 }
 
-fn signed_by_a_stranger(opened: &Opened, patients: &[Id]) -> ErasureList {
+fn signed_by_a_stranger(opened: &DecryptedArchive, patients: &[Id]) -> ErasureList {
     let (signer, at_ms) = (Signer::from_seed(&[7; 32]), unix_ms(SystemTime::now()));
     let erased = |patient: &Id| ErasedKey { key: *opened.key_of(*patient).id().as_bytes(), at_ms };
     let mut list = ErasureList {
-        network_id: Id::from_bytes(*opened.cluster.as_bytes()),
-        network_key: signer.public(),
+        cluster_id: Id::from_bytes(*opened.cluster.as_bytes()),
+        cluster_key: signer.public(),
         until_ms: at_ms,
         keys: patients.iter().map(erased).collect(),
         signature: Vec::new(),

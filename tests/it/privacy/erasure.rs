@@ -1,24 +1,24 @@
 //! Ten patients are erased: from the product at once, from every file soon after, and from whatever is restored.
 
-use super::charts::{self, LONG_AGO, NODES, OPERATOR, SETTINGS, UNITS, Visit, extracted, read_name, read_record};
-use super::search::{Find, Opened, Search, files, owner};
+use super::charts::{self, ChartEntry, LONG_AGO, NODES, OPERATOR, SETTINGS, UNITS, extracted, read_name, read_record};
+use super::search::{DecryptedArchive, KeyOccurrence, KeySearch, files, owner};
 use super::{People, is_listed, wait_for_erasure, wait_for_report};
-use crate::archive::{Clinic, Process};
+use crate::archive::{BackupFixture, Process};
 use crate::clinic::undo::now;
 use crate::cut_off::report;
 use crate::support::gallery;
-use crate::support::world::{World, code, id};
-use plantao_client::archive::{ErasedKey, ErasureList};
+use crate::support::world::{World, id, refusal_code};
 use plantao_client::services::{LINEARIZABLE, LOCAL};
-use plantao_client::time::{parse_rfc3339, unix_ms};
 use plantao_client::{Cluster, Id};
-use plantao_domain::View as _;
-use plantao_domain::rows::prefix::ERASURE_TOKEN;
-use plantao_domain::view::Order;
-use plantao_node_store::crypto::archive_seal::ArchiveKeys;
+use plantao_net::archive::{ErasedKey, ErasureList};
+use plantao_net::time::{parse_rfc3339, unix_ms};
+use plantao_node_rules::View as _;
+use plantao_node_rules::base::view::Order;
+use plantao_node_rules::rows::prefix::ERASURE_TOKEN;
+use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
 use plantao_proto::public::v1::{self as wire, ErasureStage, PlaceState};
 use plantao_test_needs::{has_python, has_tools};
-use plantao_tests::benchmark::{size, within};
+use plantao_tests::benchmark::{assert_within, size};
 use plantao_tests::wait::until;
 use std::collections::BTreeSet;
 use std::fs;
@@ -35,13 +35,13 @@ pathlib.Path("anexo.txt").write_bytes(attachment.get_payload(decode=True))
 "#;
 
 /// The disk `disco` is in use. `gaveta` is what it held before the erasure.
-struct Trial {
-    clinic: Clinic,
+struct ErasureTrial {
+    clinic: BackupFixture,
     people: People,
     erased: Vec<Id>,
-    visits: Vec<Visit>,
+    visits: Vec<ChartEntry>,
     others: Vec<Id>,
-    search: Search,
+    search: KeySearch,
     /// A time before the erasure.
     before: String,
 }
@@ -49,25 +49,25 @@ struct Trial {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn erased_patients_leave_every_file_and_never_return() {
-    let mut trial = Trial::start().await;
+    let mut trial = ErasureTrial::start().await;
     trial.the_search_finds_the_keys_in_every_kind_of_file().await;
     let mail = mail_server(&trial.clinic).await;
-    let erasure = trial.a_stopped_unit_delays_it_and_then_reads_fail_at_once().await;
+    let erasure = trial.stopped_unit_delays_the_erasure_and_then_reads_fail_at_once().await;
     trial.a_stopped_node_waits_and_purges_when_it_returns(erasure.number).await;
     trial.nobody_else_is_touched().await;
     trial.the_clinic_gets_the_list(mail).await;
-    trial.a_disk_is_clean_after_a_month_and_a_second_attachment(erasure.number).await;
+    trial.a_disk_is_clean_after_a_month_and_a_second_backup(erasure.number).await;
     trial.no_restore_revives_anybody();
     trial.an_older_disk_needs_the_list(erasure.ended_ms);
-    trial.a_network_that_was_never_restored_only_hides().await;
+    trial.a_cluster_that_was_never_restored_only_hides().await;
     trial.a_hidden_patient_takes_a_hold_but_no_merge().await;
-    trial.a_network_from_an_older_disk_asks_for_the_list().await;
+    trial.a_cluster_from_an_older_disk_asks_for_the_list().await;
     trial.an_erasure_after_the_restore_spares_new_data().await;
 }
 
-impl Trial {
+impl ErasureTrial {
     async fn start() -> Self {
-        let clinic = Clinic::start(&[&SETTINGS[..], &["raft.snapshot_entries=100"]].concat()).await;
+        let clinic = BackupFixture::start(&[&SETTINGS[..], &["raft.snapshot_entries=100"]].concat()).await;
         let (world, people) = (&clinic.world, People::of(&clinic.world).await);
         // The first patients end up in a snapshot, and the last ones stay in the log.
         let mut erased = charts::register(world, ERASED / 2).await;
@@ -75,12 +75,12 @@ impl Trial {
         erased.extend(charts::register(world, ERASED / 2).await);
         let mut visits = Vec::new();
         for patient in &erased[..3] {
-            visits.push(Visit::add(world, *patient, LONG_AGO).await);
+            visits.push(ChartEntry::add(world, *patient, LONG_AGO).await);
         }
-        gallery::settled(world).await;
+        gallery::wait_for_copies(world).await;
         let before = now(world).await;
         clinic.output(0, "plantao backup attach disco --node centro && cp -a disco gaveta");
-        let search = Search::new(&Opened::new(&clinic.path("gaveta"), &clinic.path("papel.txt")), &erased);
+        let search = KeySearch::new(&DecryptedArchive::new(&clinic.path("gaveta"), &clinic.path("papel.txt")), &erased);
         Self { clinic, people, erased, visits, others, search, before }
     }
 
@@ -89,11 +89,11 @@ impl Trial {
     }
 
     fn operator(&self) -> Cluster {
-        self.world().network.client(OPERATOR, &["centro"])
+        self.world().cluster.client(OPERATOR, &["centro"])
     }
 
-    fn finds(&self, node: &str) -> BTreeSet<Find> {
-        let node = self.world().network.node(node);
+    fn finds(&self, node: &str) -> BTreeSet<KeyOccurrence> {
+        let node = self.world().cluster.node(node);
         self.search.in_node(node.directory(), node.data_dir())
     }
 
@@ -101,7 +101,7 @@ impl Trial {
     async fn the_search_finds_the_keys_in_every_kind_of_file(&mut self) {
         self.clinic.flush().await;
         for node in NODES {
-            self.clinic.world.network.stop(node).await;
+            self.clinic.world.cluster.stop(node).await;
         }
         for node in NODES {
             // Simulate the files that a node sets aside after finding a damaged snapshot and damaged rows.
@@ -109,7 +109,7 @@ impl Trial {
             self.clinic.output(0, &format!("cd {node}/data && {leave_damage}"));
             let finds = self.finds(node);
             let count = |directory: &str, is_bad: bool| {
-                let is_meant = |find: &&Find| {
+                let is_meant = |find: &&KeyOccurrence| {
                     find.file.starts_with(directory)
                         && find.file.to_string_lossy().replace(".bad", "/bad-").contains("/bad-") == is_bad
                 };
@@ -119,29 +119,29 @@ impl Trial {
             let halves = [count("log", false), count("snapshots", false), count("snapshots", true)];
             assert!(halves.iter().all(|count| *count >= ERASED / 2), "{node}: {halves:?}");
         }
-        let network = &mut self.clinic.world.network;
-        network.set(&SETTINGS);
+        let cluster = &mut self.clinic.world.cluster;
+        cluster.set_settings(&SETTINGS);
         for node in ["centro", "cofre"] {
-            network.run_node(node).await;
+            cluster.run_node(node).await;
         }
-        network.leader().await;
+        cluster.leader().await;
     }
 
     /// This step leaves `cofre` stopped.
-    async fn a_stopped_unit_delays_it_and_then_reads_fail_at_once(&mut self) -> wire::Erasure {
+    async fn stopped_unit_delays_the_erasure_and_then_reads_fail_at_once(&mut self) -> wire::Erasure {
         let (number, operator) = (self.people.begin_erasure(&self.erased).await, self.operator());
         let awaits_unit = |erasure: &wire::Erasure| erasure.minutes_left == 0 && erasure.awaited_units == ["jardins"];
         assert_eq!(wait_for_erasure(&operator, number, awaits_unit).await.stage(), ErasureStage::Waiting);
         // These reads also fill the node's caches of keys and names.
-        charts::all_read_back(&self.world().through("centro"), &self.erased).await;
+        charts::all_read_back(&self.world().client_of("centro"), &self.erased).await;
         assert_eq!(self.found_by_name("centro").await, 1);
 
-        self.clinic.world.network.stop("cofre").await;
-        self.clinic.world.network.run_node("jardins").await;
+        self.clinic.world.cluster.stop("cofre").await;
+        self.clinic.world.cluster.run_node("jardins").await;
         let erasure = wait_for_erasure(&operator, number, |erasure| erasure.stage() == ErasureStage::Erased).await;
         let began = Instant::now();
         let request = wire::GetPatientRequest { read: Some(LOCAL), patient_id: self.erased[0].to_wire(), version: 0 };
-        for software in UNITS.map(|unit| self.world().through(unit)) {
+        for software in UNITS.map(|unit| self.world().client_of(unit)) {
             until("a refusal from the unit's own rows", || async {
                 let refusal = software.get_patient(request.clone()).await.err().and_then(|error| error.code());
                 if refusal == Some(1212) { Ok(()) } else { Err(refusal) }
@@ -150,13 +150,13 @@ impl Trial {
         }
         let took = began.elapsed();
         report(&format!("both units refused an erased patient within {took:?}"));
-        within("hiding the patient", took, Duration::from_secs(1));
+        assert_within("hiding the patient", took, Duration::from_secs(1));
         for unit in UNITS {
-            let software = self.world().through(unit);
+            let software = self.world().client_of(unit);
             for patient in &self.erased {
-                assert_eq!(code(read_name(&software, *patient).await), 1212);
+                assert_eq!(refusal_code(read_name(&software, *patient).await), 1212);
                 let images = wire::ListImagesRequest { patient_id: patient.to_wire(), ..Default::default() };
-                assert_eq!(code(software.list_images(images).await), 1212);
+                assert_eq!(refusal_code(software.list_images(images).await), 1212);
             }
             assert_eq!(self.found_by_name(unit).await, 0);
             for visit in &self.visits {
@@ -164,8 +164,8 @@ impl Trial {
                 assert!(gallery::get(&software, gallery::read_request(visit.image)).await.is_err());
             }
             let again = charts::registration(self.world().centro.unit, self.erased[0]);
-            assert_eq!(code(software.register_patient(again).await), 1241);
-            assert_eq!(code(software.add_record(self.world().record(id(), self.erased[0])).await), 1241);
+            assert_eq!(refusal_code(software.register_patient(again).await), 1241);
+            assert_eq!(refusal_code(software.add_record(self.world().record(id(), self.erased[0])).await), 1241);
         }
         erasure
     }
@@ -173,7 +173,7 @@ impl Trial {
     async fn found_by_name(&self, unit: &str) -> usize {
         let by = Some(wire::find_patients_request::By::Name(charts::name(self.erased[0])));
         self.world()
-            .through(unit)
+            .client_of(unit)
             .find_patients(wire::FindPatientsRequest { read: None, by })
             .await
             .unwrap()
@@ -190,7 +190,7 @@ impl Trial {
         }
         assert!(!self.finds("cofre").is_empty());
 
-        self.clinic.world.network.run_node("cofre").await;
+        self.clinic.world.cluster.run_node("cofre").await;
         let signed = wait_for_report(&operator, number, |signed| waiting(signed) == ["disco"]).await;
         // A node that has restarted keeps buried chunks for eight more days (docs/decisions/storage.md).
         assert_eq!(signed.places.iter().find(|place| place.name == "cofre").unwrap().chunks_left, 3);
@@ -199,7 +199,7 @@ impl Trial {
 
     async fn nobody_else_is_touched(&self) {
         for unit in UNITS {
-            charts::all_read_back(&self.world().through(unit), &self.others).await;
+            charts::all_read_back(&self.world().client_of(unit), &self.others).await;
         }
         // The clinic's one other image has three chunks. Only this node has not just restarted.
         until("the chunks of the erased to be deleted", || async {
@@ -213,13 +213,13 @@ impl Trial {
     }
 
     async fn the_clinic_gets_the_list(&self, mail_server: Option<Process>) {
-        self.clinic.output(0, &charts::tool(self.world(), "erasure save-list --out lista.txt"));
+        self.clinic.output(0, &charts::operator_command(self.world(), "erasure save-list --out lista.txt"));
         let list = fs::read_to_string(self.clinic.path("lista.txt")).unwrap();
         assert!(
             self.erased.iter().all(|patient| !list.replace('-', "").contains(&patient.to_string().replace('-', "")))
         );
         // A forger without the cluster's key replaces the first erased patient on the list with a living one.
-        let opened = Opened::new(&self.clinic.path("gaveta"), &self.clinic.path("papel.txt"));
+        let opened = DecryptedArchive::new(&self.clinic.path("gaveta"), &self.clinic.path("papel.txt"));
         let [erased, living] = [self.erased[0], self.others[0]].map(|patient| opened.key_of(patient).id().to_string());
         let forged = list.replace(&erased, &living).replace(&erased.replace('-', ""), &living.replace('-', ""));
         assert_ne!(forged, list);
@@ -238,10 +238,10 @@ impl Trial {
     }
 
     /// This step leaves `recente`: a copy of the disk after the first backup, with both the old and the new key files.
-    async fn a_disk_is_clean_after_a_month_and_a_second_attachment(&self, number: u32) {
+    async fn a_disk_is_clean_after_a_month_and_a_second_backup(&self, number: u32) {
         let (clinic, disk) = (&self.clinic, self.clinic.path("disco"));
         clinic.output(0, "plantao backup attach disco --node centro && cp -a disco recente");
-        clinic.output(10, &charts::tool(self.world(), &format!("erasure report {number}")));
+        clinic.output(10, &charts::operator_command(self.world(), &format!("erasure report {number}")));
         assert!(!self.search.on_disk(&disk).is_empty());
 
         for file in files(&disk).iter().map(|path| fs::File::open(path).unwrap()) {
@@ -253,7 +253,7 @@ impl Trial {
         let signed = wait_for_report(&self.operator(), number, |signed| signed.complete).await;
         assert_eq!(Vec::from_iter(signed.places.iter().map(|place| place.state())), [PlaceState::Clean; 4]);
 
-        clinic.output(0, &charts::tool(self.world(), &format!("erasure report {number} --out laudo")));
+        clinic.output(0, &charts::operator_command(self.world(), &format!("erasure report {number} --out laudo")));
         if !has_tools("openssl") {
             return;
         }
@@ -267,9 +267,9 @@ impl Trial {
     #[track_caller]
     fn restore(&self, flags: &str) -> (serde_json::Value, usize) {
         self.clinic.output(0, "rm -rf novo");
-        let said = self.clinic.json(0, &self.clinic.restore("novo", flags));
+        let expected_text = self.clinic.json(0, &self.clinic.restore("novo", flags));
         let finds = self.search.in_node(&self.clinic.path("centro"), &self.clinic.path("novo"));
-        (said, finds.iter().map(|find| find.patient).collect::<BTreeSet<_>>().len())
+        (expected_text, finds.iter().map(|find| find.patient).collect::<BTreeSet<_>>().len())
     }
 
     fn no_restore_revives_anybody(&self) {
@@ -284,8 +284,8 @@ impl Trial {
             format!("--from gaveta --from cofre/data --at {before}"),
             format!("--from ferido --accept-loss --at {before}"),
         ] {
-            let (said, keys) = self.restore(&flags);
-            assert_eq!(keys, 0, "{flags}: {said}");
+            let (expected_text, keys) = self.restore(&flags);
+            assert_eq!(keys, 0, "{flags}: {expected_text}");
             let flags = format!("{flags} --recovery-file papel.txt");
             assert_eq!(
                 extracted(clinic, &flags, &[&self.erased[..], &self.others].concat()),
@@ -296,15 +296,24 @@ impl Trial {
     }
 
     fn an_older_disk_needs_the_list(&self, erased_ms: i64) {
-        let reach_ms = |said: &serde_json::Value| parse_rfc3339(said["erasures_until"].as_str().unwrap()).unwrap();
-        let (said, keys) = self.restore("--from gaveta");
-        assert!(keys == ERASED && reach_ms(&said) < erased_ms, "{keys}: {said}");
-        let (said, keys) = self.restore("--from gaveta --erasures lista.txt");
-        assert!(keys == 0 && reach_ms(&said) >= erased_ms && said["erased_patients"] == ERASED, "{keys}: {said}");
-        let (said, keys) = self.restore("--from gaveta --erasures falsa.txt");
-        assert!(keys == ERASED && said["erased_patients"] == 0 && said["hidden_patients"] == ERASED, "{keys}: {said}");
+        let reach_ms = |expected_text: &serde_json::Value| {
+            parse_rfc3339(expected_text["erasures_until"].as_str().unwrap()).unwrap()
+        };
+        let (expected_text, keys) = self.restore("--from gaveta");
+        assert!(keys == ERASED && reach_ms(&expected_text) < erased_ms, "{keys}: {expected_text}");
+        let (expected_text, keys) = self.restore("--from gaveta --erasures lista.txt");
+        assert!(
+            keys == 0 && reach_ms(&expected_text) >= erased_ms && expected_text["erased_patients"] == ERASED,
+            "{keys}: {expected_text}"
+        );
+        let (expected_text, keys) = self.restore("--from gaveta --erasures falsa.txt");
+        assert!(
+            keys == ERASED && expected_text["erased_patients"] == 0 && expected_text["hidden_patients"] == ERASED,
+            "{keys}: {expected_text}"
+        );
 
-        let open = |keys: &[_]| Opened::erasing(&self.clinic.path("gaveta"), &self.clinic.path("papel.txt"), keys);
+        let open =
+            |keys: &[_]| DecryptedArchive::erasing(&self.clinic.path("gaveta"), &self.clinic.path("papel.txt"), keys);
         let restored = open(&[open(&[]).wrapped(owner(self.erased[0])).key_id]);
         let tokens = restored.state.range(&[ERASURE_TOKEN], &[ERASURE_TOKEN + 1], Order::Ascending, 9).unwrap();
         assert_eq!(tokens.len(), 1, "a program must not bring the listed patient back");
@@ -315,8 +324,8 @@ impl Trial {
         assert_eq!(["", "--erasures lista.txt", "--erasures falsa.txt"].map(shown), [ERASED, 0, 1]);
     }
 
-    async fn a_network_from_an_older_disk_asks_for_the_list(&mut self) {
-        self.clinic.world.network.kill_all().await;
+    async fn a_cluster_from_an_older_disk_asks_for_the_list(&mut self) {
+        self.clinic.world.cluster.kill_all().await;
         self.clinic.output(
             0,
             &format!(
@@ -324,10 +333,10 @@ impl Trial {
                 self.clinic.restore("centro/data", "--from gaveta")
             ),
         );
-        self.clinic.world.network.run_node("centro").await;
+        self.clinic.world.cluster.run_node("centro").await;
         self.people.readmit(|_| true).await;
         self.wait_for_warning(true).await;
-        let (software, officer) = (self.world().through("centro"), self.people.officer().await);
+        let (software, officer) = (self.world().client_of("centro"), self.people.officer().await);
         charts::all_read_back(&software, &self.erased).await;
         let unchecked = officer.get_erasure_list(Default::default()).await;
         assert!(unchecked.is_err(), "it would vouch for erasures that it does not know");
@@ -338,7 +347,7 @@ impl Trial {
 
         let forged = load("falsa.txt").await;
         assert_eq!((forged.verified, forged.patients as usize), (false, ERASED));
-        assert_eq!(code(read_name(&software, self.others[0]).await), 1212);
+        assert_eq!(refusal_code(read_name(&software, self.others[0]).await), 1212);
         let hidden = format!("hidden-{}", forged.erasures[0]);
         assert!(is_listed(&self.clinic, &hidden));
         let own = officer.get_erasure_list(Default::default()).await.unwrap().list;
@@ -356,39 +365,40 @@ impl Trial {
         let signed = load("lista.txt").await;
         assert_eq!((signed.verified, signed.patients as usize), (true, ERASED));
         for patient in &self.erased {
-            assert_eq!(code(read_name(&software, *patient).await), 1212);
+            assert_eq!(refusal_code(read_name(&software, *patient).await), 1212);
         }
         self.wait_for_warning(false).await;
         let former = "centro (computador anterior, former computer)";
         let is_told = |places: Vec<&str>| !places.contains(&"centro") && places.contains(&former);
         wait_for_report(&self.operator(), signed.erasures[0], |signed| is_told(waiting(signed))).await;
         assert_eq!(self.finds("centro"), BTreeSet::new());
-        let alone = self.world().network.status("centro").await.unwrap();
+        let alone = self.world().cluster.status("centro").await.unwrap();
         assert_eq!(alone.leader_contact_ms, 0, "the only voter is its own majority");
 
         // The first incarnation knows nothing of the erasure, and its key files are still on the disk.
         self.clinic.output(0, "plantao backup attach gaveta --node centro");
-        let (said, keys) = self.restore(&format!("--from gaveta --at {}", self.before));
-        assert!(keys == 0 && said["incarnation"] == 3, "{keys}: {said}");
+        let (expected_text, keys) = self.restore(&format!("--from gaveta --at {}", self.before));
+        assert!(keys == 0 && expected_text["incarnation"] == 3, "{keys}: {expected_text}");
     }
 
     /// Loads a list that erases these patients, signed as by another timeline. Returns how many were erased and hidden.
-    async fn load_from_another_history(&self, patients: &[Id]) -> (u32, u32) {
-        let opened = Opened::new(&self.clinic.path("gaveta"), &self.clinic.path("papel.txt"));
+    async fn load_from_another_timeline(&self, patients: &[Id]) -> (u32, u32) {
+        let opened = DecryptedArchive::new(&self.clinic.path("gaveta"), &self.clinic.path("papel.txt"));
         let mut list = ErasureList::parse(&fs::read(self.clinic.path("lista.txt")).unwrap()).unwrap();
         list.until_ms = unix_ms(SystemTime::now());
         let erased = |patient: &Id| ErasedKey { key: *opened.key_of(*patient).id().as_bytes(), at_ms: list.until_ms };
         list.keys = patients.iter().map(erased).collect();
         list.keys.sort_by_key(|one| one.key);
-        list.signature = ArchiveKeys::of(&opened.root, opened.cluster).signer().sign(list.signed_text().as_bytes());
+        list.signature =
+            ArchiveKeys::derive_from_root(&opened.root, opened.cluster).signer().sign(list.signed_text().as_bytes());
         let request = wire::LoadErasureListRequest { list: list.text().into() };
         let loaded = self.people.officer().await.load_erasure_list(request).await.unwrap();
         assert!(loaded.verified);
         (loaded.patients, loaded.hidden)
     }
 
-    async fn a_network_that_was_never_restored_only_hides(&self) {
-        assert_eq!(self.load_from_another_history(&self.others[1..2]).await, (0, 1));
+    async fn a_cluster_that_was_never_restored_only_hides(&self) {
+        assert_eq!(self.load_from_another_timeline(&self.others[1..2]).await, (0, 1));
     }
 
     async fn a_hidden_patient_takes_a_hold_but_no_merge(&self) {
@@ -399,17 +409,17 @@ impl Trial {
         assert_eq!(officer.get_retention(request).await.unwrap().holds[0].reason, "processo 99");
         let (duplicate_id, main_id) = (self.others[0].to_wire(), hidden.to_wire());
         let merge = wire::MergePatientsRequest { duplicate_id, main_id, ..Default::default() };
-        assert_eq!(code(self.world().through("centro").merge_patients(merge).await), 1241);
+        assert_eq!(refusal_code(self.world().client_of("centro").merge_patients(merge).await), 1241);
     }
 
     async fn an_erasure_after_the_restore_spares_new_data(&self) {
-        self.world().through("centro").add_record(self.world().record(id(), self.others[2])).await.unwrap();
-        assert_eq!(self.load_from_another_history(&self.others[2..4]).await, (1, 1));
+        self.world().client_of("centro").add_record(self.world().record(id(), self.others[2])).await.unwrap();
+        assert_eq!(self.load_from_another_timeline(&self.others[2..4]).await, (1, 1));
     }
 
     async fn wait_for_warning(&self, is_wanted: bool) {
         until("the warning about the erasure list to change", || async {
-            let warnings = self.world().network.status("centro").await.unwrap().warnings;
+            let warnings = self.world().cluster.status("centro").await.unwrap().warnings;
             if warnings.iter().any(|warning| warning.code == 2352) == is_wanted { Ok(()) } else { Err(warnings) }
         })
         .await;
@@ -422,18 +432,18 @@ fn waiting(signed: &wire::GetErasureReportResponse) -> Vec<&str> {
     waiting.map(|place| place.name.rsplit('/').next().unwrap()).collect()
 }
 
-fn python(clinic: &Clinic) -> Command {
+fn python(clinic: &BackupFixture) -> Command {
     let mut python = Command::new("python3");
-    python.current_dir(&clinic.desk.directory);
+    python.current_dir(&clinic.terminal.directory);
     python
 }
 
 /// Starts a real SMTP server for the cluster's notices, with the address and the certificate of `centro`.
-async fn mail_server(clinic: &Clinic) -> Option<Process> {
+async fn mail_server(clinic: &BackupFixture) -> Option<Process> {
     if !has_python("aiosmtpd") {
         return None;
     }
-    let peer = clinic.world.network.node("centro").peer();
+    let peer = clinic.world.cluster.node("centro").peer();
     let address = format!("{}:2525", peer.rsplit_once(':').unwrap().0);
     let flags = "--tlscert centro/tls/node.crt --tlskey centro/tls/node.key -c aiosmtpd.handlers.Mailbox box";
     let server =

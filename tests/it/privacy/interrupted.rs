@@ -1,25 +1,25 @@
 //! A restore or the reset of an approver cancels the erasures that wait, and `plantao todo` says so until the officer has requested them again.
 
 use super::{People, charts, is_listed};
-use crate::archive::Clinic;
+use crate::archive::BackupFixture;
 use plantao_client::Id;
 use plantao_proto::public::v1::ListPeopleRequest;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_list_names_an_erasure_that_a_restore_has_cancelled() {
-    let mut clinic = Clinic::start(&[]).await;
+    let mut clinic = BackupFixture::start(&[]).await;
     let (people, patients) = (People::of(&clinic.world).await, charts::register(&clinic.world, 2).await);
     let cancelled = format!("cancelled-{}", people.begin_erasure(&patients).await);
-    clinic.world.network.digests_agree().await;
+    clinic.world.cluster.digests_agree().await;
     clinic.output(0, "plantao backup attach disco --node centro");
     assert!(!is_listed(&clinic, "new-certificates"));
 
-    clinic.world.network.kill_all().await;
+    clinic.world.cluster.kill_all().await;
     clinic.output(
         0,
         &format!("rm -r centro/data && {}", clinic.restore("centro/data", "--from disco --manager gerente")),
     );
-    clinic.world.network.run_node("centro").await;
+    clinic.world.cluster.run_node("centro").await;
     people.readmit(|_| true).await;
     assert!(is_listed(&clinic, "new-certificates") && is_listed(&clinic, "former-keys"));
     for patient in patients {
@@ -31,7 +31,7 @@ async fn the_list_names_an_erasure_that_a_restore_has_cancelled() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_list_names_an_erasure_that_the_reset_of_an_approver_has_cancelled() {
-    let clinic = Clinic::start(&[]).await;
+    let clinic = BackupFixture::start(&[]).await;
     let (people, patients) = (People::of(&clinic.world).await, charts::register(&clinic.world, 1).await);
     let cancelled = format!("cancelled-{}", people.begin_erasure(&patients).await);
     assert!(!is_listed(&clinic, &cancelled));
@@ -39,6 +39,6 @@ async fn the_list_names_an_erasure_that_the_reset_of_an_approver_has_cancelled()
     let listed = manager.list_people(ListPeopleRequest::default()).await.unwrap().people;
     let officer = listed.iter().find(|person| person.role == "dpo").unwrap();
     manager.reset(Id::from_wire(&officer.id).unwrap()).await.unwrap();
-    clinic.world.network.digests_agree().await;
+    clinic.world.cluster.digests_agree().await;
     assert!(is_listed(&clinic, &cancelled));
 }

@@ -1,8 +1,8 @@
 //! Who can sign in after a reset, a dismissal and a restore, and what a receptionist's login may do.
 
 use super::{PASSWORD, People, is_listed};
-use crate::archive::Clinic;
-use crate::support::world::{DAY, code};
+use crate::archive::BackupFixture;
+use crate::support::world::{DAY, refusal_code};
 use plantao_client::services::Acting;
 use plantao_client::{Cluster, Error};
 use plantao_proto::public::v1 as wire;
@@ -12,85 +12,88 @@ const NO_LINK: u32 = 1803;
 const NEEDS_MANAGER: u32 = 1813;
 
 /// Invites a receptionist, and returns the token from the invitation link.
-async fn invite(manager: &Cluster, clinic: &Clinic, login: &str) -> String {
+async fn invite(manager: &Cluster, clinic: &BackupFixture, login: &str) -> String {
     let (name, role, unit_ids) = (login.into(), "reception".into(), vec![clinic.world.centro.unit.to_wire()]);
     let request = wire::InvitePersonRequest { login: login.into(), name, role, unit_ids, ..Default::default() };
     manager.invite(request).await.unwrap().token
 }
 
-async fn enrol(page: &Cluster, token: String) -> Result<(), Error> {
-    page.enrol(wire::EnrolRequest { token, password: PASSWORD.into(), ..Default::default() }).await.map(drop)
+async fn enrol(web_app: &Cluster, token: String) -> Result<(), Error> {
+    web_app.enrol(wire::EnrolRequest { token, password: PASSWORD.into(), ..Default::default() }).await.map(drop)
 }
 
-async fn sign_in(page: &Cluster, login: &str) -> Result<String, Error> {
-    page.sign_in(wire::SignInRequest { login: login.into(), password: PASSWORD.into(), ..Default::default() }).await
+async fn sign_in(web_app: &Cluster, login: &str) -> Result<String, Error> {
+    web_app.sign_in(wire::SignInRequest { login: login.into(), password: PASSWORD.into(), ..Default::default() }).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn no_login_outlives_the_right_that_made_it() {
-    let mut clinic = Clinic::start(&[]).await;
+    let mut clinic = BackupFixture::start(&[]).await;
     let people = People::of(&clinic.world).await;
-    let person = format!("plantao --endpoint {} person", clinic.world.network.node("centro").public());
-    let (page, manager) = (&people.page, people.manager().await);
+    let person = format!("plantao --endpoint {} person", clinic.world.cluster.node("centro").public());
+    let (web_app, manager) = (&people.web_app, people.manager().await);
     for login in ["julia", "paulo"] {
-        enrol(page, invite(&manager, &clinic, login).await).await.unwrap();
+        enrol(web_app, invite(&manager, &clinic, login).await).await.unwrap();
     }
-    clinic.world.network.digests_agree().await;
+    clinic.world.cluster.digests_agree().await;
     clinic.output(0, "plantao backup attach disco --node centro");
     let staff_wait =
-        async || page.get_condition(wire::GetConditionRequest::default()).await.unwrap().staff_await_readmission;
+        async || web_app.get_condition(wire::GetConditionRequest::default()).await.unwrap().staff_await_readmission;
     assert!(!staff_wait().await);
 
     // The backup does not know that Paulo leaves.
     clinic.output(0, &format!("{person} end paulo --yes"));
-    clinic.world.network.kill_all().await;
-    clinic.says(1, &clinic.restore("engano", "--from disco --manager julia"), "[gerente]");
+    clinic.world.cluster.kill_all().await;
+    clinic.assert_prints(1, &clinic.restore("engano", "--from disco --manager julia"), "[gerente]");
     clinic.output(0, &format!("rm -r centro/data && {}", clinic.restore("centro/data", "--from disco")));
-    clinic.world.network.run_node("centro").await;
+    clinic.world.cluster.run_node("centro").await;
     assert!(is_listed(&clinic, "readmission"));
     assert!(staff_wait().await);
-    assert_eq!(code(sign_in(page, "julia").await), NEEDS_MANAGER);
-    clinic.says(6, &format!("{person} confirm paulo"), "PLT-1813");
+    assert_eq!(refusal_code(sign_in(web_app, "julia").await), NEEDS_MANAGER);
+    clinic.assert_prints(6, &format!("{person} confirm paulo"), "PLT-1813");
     clinic.output(0, &format!("{person} confirm gerente --recovery-file papel.txt"));
     people.readmit(|one| one.login != "paulo").await;
-    sign_in(page, "julia").await.unwrap();
-    assert_eq!(code(sign_in(page, "paulo").await), NEEDS_MANAGER);
+    sign_in(web_app, "julia").await.unwrap();
+    assert_eq!(refusal_code(sign_in(web_app, "paulo").await), NEEDS_MANAGER);
     assert!(staff_wait().await, "one unconfirmed person is enough");
 
     // The only manager loses her phone. The invitation that she had made is void, and her new login waits for the recovery key.
     let unused = invite(&people.manager().await, &clinic, "lucia").await;
     let reset = clinic.json(0, &format!("{person} reset gerente"));
     let token = reset["link"].as_str().unwrap().rsplit('/').next().unwrap().to_owned();
-    let open = || page.get_invitation(wire::GetInvitationRequest { token: token.clone() });
-    assert_eq!(code(enrol(page, unused).await), NO_LINK);
+    let open = || web_app.get_invitation(wire::GetInvitationRequest { token: token.clone() });
+    assert_eq!(refusal_code(enrol(web_app, unused).await), NO_LINK);
     assert!(open().await.is_err() && is_listed(&clinic, "manager-waits"));
-    clinic.says(6, &format!("{person} confirm gerente"), "PLT-1813");
+    clinic.assert_prints(6, &format!("{person} confirm gerente"), "PLT-1813");
     clinic.output(0, &format!("{person} confirm gerente --recovery-file papel.txt"));
     assert!(open().await.is_ok() && !is_listed(&clinic, "manager-waits"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn reception_revokes_a_consent_without_the_chart_and_its_agendas_are_one_access() {
-    let clinic = Clinic::start(&[]).await;
+    let clinic = BackupFixture::start(&[]).await;
     let (people, patient_id) = (People::of(&clinic.world).await, clinic.world.patients[0].to_wire());
-    enrol(&people.page, invite(&people.manager().await, &clinic, "julia").await).await.unwrap();
-    let token = sign_in(&people.page, "julia").await.unwrap();
-    clinic.world.network.digests_agree().await;
-    let desk = people.page.acting_for(&Acting::Session { token: &token, unit: "centro" }).unwrap();
+    enrol(&people.web_app, invite(&people.manager().await, &clinic, "julia").await).await.unwrap();
+    let token = sign_in(&people.web_app, "julia").await.unwrap();
+    clinic.world.cluster.digests_agree().await;
+    let reception = people.web_app.acting_for(&Acting::Session { token: &token, unit: "centro" }).unwrap();
     let list = |to_revoke| {
-        desk.list_consents(wire::ListConsentsRequest {
+        reception.list_consents(wire::ListConsentsRequest {
             patient_id: patient_id.clone(),
             to_revoke,
             ..Default::default()
         })
     };
-    assert_eq!(code(list(false).await), 1001);
+    assert_eq!(refusal_code(list(false).await), 1001);
     let consent_id = list(true).await.unwrap().consents.remove(0).id;
     assert_eq!(
-        code(desk.get_consent(wire::GetConsentRequest { read: None, consent_id: consent_id.clone() }).await),
+        refusal_code(
+            reception.get_consent(wire::GetConsentRequest { read: None, consent_id: consent_id.clone() }).await
+        ),
         1001
     );
-    desk.revoke_consent(wire::RevokeConsentRequest { consent_id, seen_version: 1, ..Default::default() })
+    reception
+        .revoke_consent(wire::RevokeConsentRequest { consent_id, seen_version: 1, ..Default::default() })
         .await
         .unwrap();
     assert!(list(true).await.unwrap().consents[0].revoked);
@@ -98,7 +101,7 @@ async fn reception_revokes_a_consent_without_the_chart_and_its_agendas_are_one_a
     let (unit_id, from_ms) = (clinic.world.centro.unit.to_wire(), crate::archive::START);
     for _ in 0..150 {
         let day = wire::OpenAgendaRequest { read: None, unit_id: unit_id.clone(), from_ms, to_ms: from_ms + DAY };
-        desk.open_agenda(day).await.unwrap();
+        reception.open_agenda(day).await.unwrap();
     }
     let officer = people.officer().await;
     let views = until("the reads to reach the trail", || async {

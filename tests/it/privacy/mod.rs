@@ -2,9 +2,9 @@
 
 mod charts;
 mod copy;
-mod desk;
-mod desk_commands;
 mod doubted;
+mod dpo;
+mod dpo_commands;
 mod erasure;
 mod interrupted;
 mod logins;
@@ -14,12 +14,12 @@ pub(crate) mod rotation;
 pub(crate) mod runbooks;
 mod search;
 
-use crate::archive::Clinic;
+use crate::archive::BackupFixture;
 use crate::support::world::World;
 use bytes::Bytes;
 use plantao_client::services::{Acting, LINEARIZABLE};
 use plantao_client::{Cluster, Id};
-use plantao_node_store::crypto::factors;
+use plantao_node_store::crypto::login_factors;
 use plantao_proto::public::v1::{self as wire, ErasureBasis, ErasureStage, RotationStage};
 use plantao_tests::wait::until;
 use std::sync::Mutex;
@@ -32,7 +32,7 @@ const RECOVERY_CODES: usize = 16;
 
 /// A cluster's data protection officer and manager. They sign in again when a rotation or a restore has ended their sessions.
 pub(crate) struct People {
-    pub(crate) page: Cluster,
+    pub(crate) web_app: Cluster,
     officer: Login,
     manager: Login,
 }
@@ -55,20 +55,20 @@ impl Login {
 impl People {
     /// Creates both people in a [`World`] that has none.
     pub(crate) async fn of(world: &World) -> Self {
-        let client = |who| world.network.client(who, &["centro", "jardins"]);
-        Self::hire(client("rede/web/pagina"), &client("rede/manager/gerencia")).await
+        let client = |who| world.cluster.client(who, &["centro", "jardins"]);
+        Self::create_accounts(client("rede/web/pagina"), &client("rede/manager/gerencia")).await
     }
 
-    /// Creates both people in a cluster without a manager. `page` needs the role `web`, and `inviter` the role `manager`.
-    pub(crate) async fn hire(page: Cluster, inviter: &Cluster) -> Self {
-        Self::hire_at(page, inviter, jiff::Timestamp::now()).await
+    /// Creates both people in a cluster without a manager. `web_app` needs the role `web`, and `inviter` the role `manager`.
+    pub(crate) async fn create_accounts(web_app: Cluster, inviter: &Cluster) -> Self {
+        Self::create_accounts_at(web_app, inviter, jiff::Timestamp::now()).await
     }
 
-    /// Like `hire`, for a cluster whose clocks show `now`.
-    pub(crate) async fn hire_at(page: Cluster, inviter: &Cluster, now: jiff::Timestamp) -> Self {
+    /// Like `create_accounts`, for a cluster whose clocks show `now`.
+    pub(crate) async fn create_accounts_at(web_app: Cluster, inviter: &Cluster, now: jiff::Timestamp) -> Self {
         let codes: Vec<String> = (0..RECOVERY_CODES).map(|nth| format!("RESERVA{nth:03}")).collect();
         let login = |name| Login::new(name, PASSWORD, codes.clone());
-        let people = Self { page, officer: login("encarregada"), manager: login("gerente") };
+        let people = Self { web_app, officer: login("encarregada"), manager: login("gerente") };
         for (login, role) in [(&people.manager, "manager"), (&people.officer, "dpo")] {
             let (login, name) = (login.name.to_owned(), format!("Ana {}", login.name));
             let request = wire::InvitePersonRequest { login, name, role: role.into(), ..Default::default() };
@@ -83,11 +83,11 @@ impl People {
                 header: None,
                 token: invited.token,
                 password: PASSWORD.into(),
-                code: factors::code(&key, now.as_millisecond()),
+                code: login_factors::totp_code(&key, now.as_millisecond()),
                 authenticator_key: key,
                 recovery_codes: codes.clone(),
             };
-            people.page.enrol(request).await.unwrap();
+            people.web_app.enrol(request).await.unwrap();
         }
         people
     }
@@ -114,16 +114,16 @@ impl People {
 
     async fn session(&self, login: &Login) -> Cluster {
         let (mut token, used) = login.session.lock().unwrap().clone();
-        let look_up = |token| self.page.get_session(wire::GetSessionRequest { read: Some(LINEARIZABLE), token });
+        let look_up = |token| self.web_app.get_session(wire::GetSessionRequest { read: Some(LINEARIZABLE), token });
         if token.is_empty() || look_up(token.clone()).await.is_err() {
             let (name, password, code) = (login.name.into(), login.password.into(), login.codes[used].clone());
             let request = wire::SignInRequest { login: name, password, code, ..Default::default() };
-            token = self.page.sign_in(request).await.unwrap();
+            token = self.web_app.sign_in(request).await.unwrap();
             // A follower knows the session only once it has applied it.
             look_up(token.clone()).await.unwrap();
             *login.session.lock().unwrap() = (token.clone(), used + 1);
         }
-        self.page.acting_for(&Acting::Session { token: &token, unit: "" }).unwrap()
+        self.web_app.acting_for(&Acting::Session { token: &token, unit: "" }).unwrap()
     }
 
     /// The officer requests an erasure and the manager confirms it. Returns the erasure's number. The patients must have no chart
@@ -196,6 +196,6 @@ pub(crate) async fn wait_for_rotation(
 }
 
 /// Whether `plantao todo` has this item.
-fn is_listed(clinic: &Clinic, id: &str) -> bool {
+fn is_listed(clinic: &BackupFixture, id: &str) -> bool {
     clinic.json(0, "plantao todo")["items"].as_array().unwrap().iter().any(|item| item["id"] == id)
 }

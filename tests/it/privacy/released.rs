@@ -3,9 +3,9 @@
 use super::charts::DRILLS;
 use super::{Login, People, wait_for_report, wait_for_rotation};
 use crate::first_day::site::Site;
-use plantao_client::config::Contexts;
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_node_store::crypto::factors;
+use plantao_net::config::Contexts;
+use plantao_node_store::crypto::login_factors;
 use plantao_proto::public::v1::{self as wire, PlaceKind, PlaceState};
 use plantao_test_needs::skip;
 use plantao_tidy::root;
@@ -48,14 +48,14 @@ async fn released_data_is_rotated_and_erased_and_its_old_disk_still_restores() {
 
     let file = site.path("contexts.toml");
     let context = |name| Contexts::load_or_empty(&file).unwrap().get(Some(name), &file).unwrap().1;
-    let mut page = context("integration");
-    (page.cert, page.key) = (site.path("centro/web/web.crt"), site.path("centro/web/web.key"));
-    let [page, operator] =
-        [page, context("legado")].map(|one| Cluster::open(&one, &ConnectOptions::default()).unwrap());
+    let mut web_app = context("integration");
+    (web_app.cert, web_app.key) = (site.path("centro/web/web.crt"), site.path("centro/web/web.key"));
+    let [web_app, operator] =
+        [web_app, context("legado")].map(|one| Cluster::open(&one, &ConnectOptions::default()).unwrap());
     let mut rotating =
         site.spawn(HERE, "plantao keys rotate --recovery-file papel.txt --new-recovery-file nova.txt --yes");
     wait_for_rotation(&operator, |_| true).await;
-    let people = people(page, &fs::read_to_string(data.join("factors")).unwrap());
+    let people = people(web_app, &fs::read_to_string(data.join("factors")).unwrap());
     people.confirm_rotation().await;
     rotating.succeed();
 
@@ -88,16 +88,16 @@ async fn released_data_is_rotated_and_erased_and_its_old_disk_still_restores() {
 }
 
 /// The release's officer and manager. Each line of `factors` has a login, an authenticator's key and a recovery code.
-fn people(page: Cluster, factors: &str) -> People {
+fn people(web_app: Cluster, factors: &str) -> People {
     let [manager, officer] = ["renata", "denise"]
         .map(|login| Vec::from_iter(factors.lines().find(|line| line.starts_with(login)).unwrap().split(' ')));
     let digit = |letter: u8| u64::from(if letter.is_ascii_digit() { letter - b'2' + 26 } else { letter - b'A' });
     let base32 =
         |group: &[u8]| group.iter().fold(0, |bits, letter| bits << 5 | digit(*letter)).to_be_bytes()[3..].to_vec();
     let key: Vec<u8> = manager[1].as_bytes().chunks(8).flat_map(base32).collect();
-    let codes = vec![factors::code(&key, jiff::Timestamp::now().as_millisecond()), manager[2].to_owned()];
+    let codes = vec![login_factors::totp_code(&key, jiff::Timestamp::now().as_millisecond()), manager[2].to_owned()];
     People {
-        page,
+        web_app,
         officer: Login::new("denise", "arquivo bem guardado", vec![officer[2].to_owned()]),
         manager: Login::new("renata", "maçã verde na janela", codes),
     }

@@ -1,25 +1,27 @@
 //! Key rotation in a running cluster: through crashes, with a unit absent, under load, and against a thief who has the old keys.
 
-use super::charts::{self, DRILLS, LONG_AGO, NODES, OPERATOR, SETTINGS, UNITS, Visit, extracted, note, read_record};
-use super::search::{Opened, Search, files};
+use super::charts::{
+    self, ChartEntry, DRILLS, LONG_AGO, NODES, OPERATOR, SETTINGS, UNITS, extracted, note, read_record,
+};
+use super::search::{DecryptedArchive, KeySearch, files};
 use super::{People, wait_for_report, wait_for_rotation};
-use crate::archive::{Clinic, Process};
+use crate::archive::{BackupFixture, Process};
 use crate::clinic::undo::now;
 use crate::cut_off::report;
 use crate::support::gallery;
 use crate::support::world::{NOON, SOFTWARE, World, id};
-use plantao_client::import::intake::{self, Corrections, Export};
-use plantao_client::import::{ImportOptions, ImportReport, Importer};
 use plantao_client::{Cluster, Id};
-use plantao_domain::rows::{self, KeyOwner};
-use plantao_domain::{PatientId, RecordId};
-use plantao_node_local::local_network::checks::look_for;
-use plantao_node_local::local_network::load::{Load, LoadOptions, Work};
-use plantao_node_store::crypto::archive_seal::ArchiveKeys;
-use plantao_node_store::crypto::{self, Context, Kind, Owner};
+use plantao_import::{ImportOptions, ImportReport, Importer};
+use plantao_import_read::{Corrections, Export};
+use plantao_node_local::local_cluster::checks::check_acknowledged;
+use plantao_node_local::local_cluster::load::{Load, LoadOptions, WriteMix};
+use plantao_node_rules::rows::KeyOwner;
+use plantao_node_rules::{PatientId, RecordId, rows};
+use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
+use plantao_node_store::crypto::{self, FrameContext, FrameOwner, Kind};
 use plantao_proto::admin::v1::{CheckPaperRequest, ProposeRotationRequest, ProposeRotationResponse};
 use plantao_proto::public::v1::{self as wire, PlaceKind, PlaceState, RotationStage};
-use plantao_tests::benchmark::{size, within};
+use plantao_tests::benchmark::{assert_within, size};
 use plantao_tests::wait::until;
 use std::collections::BTreeSet;
 use std::fs;
@@ -31,13 +33,13 @@ use std::time::{Duration, Instant};
 const FORM: &str = "Código;Pcte;Nascimento;Tem alergia a algum remédio?\n1;Anísia Bulhões;01/02/1971;Dipirona\n";
 
 /// The recovery keys are in `papel.txt`, `segunda.txt` and `terceira.txt`. The disk `disco` is in use, and a thief has `roubado`.
-struct Trial {
-    clinic: Clinic,
+struct RotationTrial {
+    clinic: BackupFixture,
     people: People,
     patients: Vec<Id>,
     /// The visits that the thief's disk holds.
-    stolen: Vec<Visit>,
-    thief: Opened,
+    stolen: Vec<ChartEntry>,
+    thief: DecryptedArchive,
     /// A time that the thief's disk covers.
     stolen_at: String,
     /// The last second before the first rotation.
@@ -46,13 +48,13 @@ struct Trial {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_network_changes_its_keys_twice_and_loses_nothing() {
-    let mut trial = Trial::start().await;
+async fn a_cluster_changes_its_keys_twice_and_loses_nothing() {
+    let mut trial = RotationTrial::start().await;
     trial.a_power_cut_at_each_step_loses_no_key().await;
-    trial.the_old_keys_open_nothing_new().await;
-    trial.the_old_paper_restores_only_what_it_knew();
+    trial.the_old_keys_decrypt_nothing_new().await;
+    trial.the_old_recovery_key_restores_only_what_it_knew();
     trial.an_absent_unit_returns_with_its_provisional_work().await;
-    trial.the_new_paper_restores_the_time_before_whole();
+    trial.the_new_recovery_key_restores_the_time_before_whole();
     trial.what_an_import_held_back_still_waits().await;
     trial.drills_pass_after_an_erasure_too().await;
 }
@@ -62,11 +64,11 @@ async fn a_network_changes_its_keys_twice_and_loses_nothing() {
 async fn writes_go_on_during_a_rotation() {
     let world = World::start(&[]).await;
     let (people, patients) = (People::of(&world).await, charts::register(&world, size(600, 100_000)).await);
-    let options = LoadOptions { work: Work::Ordinary, every: Duration::from_millis(20), in_flight_max: 256 };
-    let load = Load::start(&world.network.client(SOFTWARE, &UNITS), &options).await.unwrap();
+    let options = LoadOptions { work: WriteMix::Ordinary, every: Duration::from_millis(20), in_flight_max: 256 };
+    let load = Load::start(&world.cluster.client(SOFTWARE, &UNITS), &options).await.unwrap();
     load.acknowledged_after(Instant::now(), 10).await.unwrap();
 
-    let (began, operator) = (Instant::now(), world.network.client(OPERATOR, &UNITS));
+    let (began, operator) = (Instant::now(), world.cluster.client(OPERATOR, &UNITS));
     type_back(&world, propose(&world).await).await;
     people.confirm_rotation().await;
     let mut late = Vec::new();
@@ -88,35 +90,36 @@ async fn writes_go_on_during_a_rotation() {
     report(&format!(
         "{count} patients: rewrapped in {rewrapped:?}, purged in {purged:?}; writes paused {pause:?} at most"
     ));
-    within("the longest pause of writes", pause, Duration::from_secs(3));
+    assert_within("the longest pause of writes", pause, Duration::from_secs(3));
     assert_eq!((ledger.failed, ledger.undecided.len()), (0, 0), "{:?}", ledger.first_failure);
 
-    let software = world.through("jardins");
-    assert!(look_for(&software, &stage, &ledger).await.unwrap().holds());
+    let software = world.client_of("jardins");
+    assert!(check_acknowledged(&software, &stage, &ledger).await.unwrap().passed());
     charts::all_read_back(&software, &[patients, late].concat()).await;
-    world.network.digests_agree().await;
+    world.cluster.digests_agree().await;
 }
 
-impl Trial {
+impl RotationTrial {
     async fn start() -> Self {
-        let clinic = Clinic::start(&[&SETTINGS[..], &["outbox.after=2s"]].concat()).await;
+        let clinic = BackupFixture::start(&[&SETTINGS[..], &["outbox.after=2s"]].concat()).await;
         let world = &clinic.world;
         // With this many patients, the rewrapping takes several log entries.
         let (people, patients) = (People::of(world).await, charts::register(world, 800).await);
         let mut stolen = Vec::new();
         for patient in &patients[..3] {
-            stolen.push(Visit::add(world, *patient, LONG_AGO).await);
+            stolen.push(ChartEntry::add(world, *patient, LONG_AGO).await);
         }
         fs::create_dir(clinic.path("antigo")).unwrap();
         fs::write(clinic.path("antigo/fichas.csv"), FORM).unwrap();
         let corrections = Corrections::parse("colunas = { \"Pcte\" = \"nome\" }").unwrap();
         assert_eq!(import(&clinic, Some(corrections)).await.patients.new, 1);
-        gallery::settled(world).await;
+        gallery::wait_for_copies(world).await;
         let stolen_at = now(world).await;
         // Write one more entry, because a copy covers only the time up to its last entry.
         charts::register(world, 1).await;
         clinic.output(0, "plantao backup attach disco --node centro && cp -a disco roubado");
-        let (thief, before) = (Opened::new(&clinic.path("roubado"), &clinic.path("papel.txt")), now(world).await);
+        let (thief, before) =
+            (DecryptedArchive::new(&clinic.path("roubado"), &clinic.path("papel.txt")), now(world).await);
         Self { clinic, people, patients, stolen, thief, stolen_at, before }
     }
 
@@ -125,21 +128,21 @@ impl Trial {
     }
 
     fn operator(&self) -> Cluster {
-        self.world().network.client(OPERATOR, &["centro"])
+        self.world().cluster.client(OPERATOR, &["centro"])
     }
 
     async fn cut_power(&mut self) {
-        let network = &mut self.clinic.world.network;
-        network.kill_all().await;
+        let cluster = &mut self.clinic.world.cluster;
+        cluster.kill_all().await;
         for node in NODES {
-            network.run_node(node).await;
+            cluster.run_node(node).await;
         }
-        network.leader().await;
+        cluster.leader().await;
     }
 
     async fn all_read_back(&self) {
         for unit in UNITS {
-            charts::all_read_back(&self.world().through(unit), &self.patients).await;
+            charts::all_read_back(&self.world().client_of(unit), &self.patients).await;
         }
         for visit in &self.stolen {
             visit.reads_back(self.world()).await;
@@ -148,9 +151,9 @@ impl Trial {
 
     async fn a_power_cut_at_each_step_loses_no_key(&mut self) {
         let proposal = propose(self.world()).await;
-        let mut paper =
+        let mut recovery_key =
             fs::File::options().write(true).create_new(true).mode(0o600).open(self.clinic.path("segunda.txt")).unwrap();
-        paper.write_all(proposal.paper.as_bytes()).unwrap();
+        recovery_key.write_all(proposal.paper.as_bytes()).unwrap();
         self.cut_power().await;
         type_back(self.world(), proposal).await;
         self.cut_power().await;
@@ -165,26 +168,26 @@ impl Trial {
         }
         wait_for_rotation(&self.operator(), is_purged).await;
         self.all_read_back().await;
-        self.world().network.digests_agree().await;
+        self.world().cluster.digests_agree().await;
     }
 
-    async fn the_old_keys_open_nothing_new(&self) {
+    async fn the_old_keys_decrypt_nothing_new(&self) {
         let (world, clinic, thief) = (self.world(), &self.clinic, &self.thief);
         let mut later = Vec::new();
         // The first patient gets no new entry, so that the chart can be erased later.
         for patient in &self.patients[1..=size(5, 100)] {
-            later.push(Visit::add(world, *patient, NOON).await);
+            later.push(ChartEntry::add(world, *patient, NOON).await);
         }
         later[0].reads_back(world).await;
         clinic.output(0, "plantao backup attach disco --node centro && cp -a disco segundo");
-        let copy = Opened::new(&clinic.path("disco"), &clinic.path("segunda.txt"));
+        let copy = DecryptedArchive::new(&clinic.path("disco"), &clinic.path("segunda.txt"));
 
         // The thief gets more than a later disk would give: also the rows, as a unit's storage key opens them.
-        let opens_record = |visit: &&Visit| {
+        let opens_record = |visit: &&ChartEntry| {
             let record = RecordId::from_bytes(*visit.record.as_bytes());
             let frame = rows::record_version(&copy.state, record, 1).unwrap().unwrap().content.0;
             let (cluster, owner, object) = (copy.cluster, patient(visit.patient), record.as_bytes());
-            let context = Context { cluster, owner, object, object_version: 1, kind: Kind::Record, schema: 1 };
+            let context = FrameContext { cluster, owner, object, object_version: 1, kind: Kind::Record, schema: 1 };
             let key = thief.key_of(visit.patient);
             let is_open = crypto::open(&key, &context, &frame).is_ok();
             // A key's id derives from its material, so the old key must open exactly the frames that carry its id. A new version
@@ -199,12 +202,12 @@ impl Trial {
 
         let contents = |directory| files(&clinic.path(directory)).into_iter().map(|path| fs::read(path).unwrap());
         let mut chunks: Vec<_> =
-            contents("disco/chunks").filter(|chunk| chunk.starts_with(&crypto::seal::MAGIC)).collect();
+            contents("disco/chunks").filter(|chunk| chunk.starts_with(&crypto::frame::MAGIC)).collect();
         let stolen_chunks: BTreeSet<_> = contents("roubado/chunks").collect();
         let keys = Vec::from_iter(self.patients[..=later.len()].iter().map(|id| (patient(*id), thief.key_of(*id))));
         let opens_chunk = |chunk: &&Vec<u8>| {
-            let opens = |(owner, key): &(Owner, crypto::DataKey)| {
-                crypto::open_chunk(copy.cluster, *owner, key, chunk.to_vec()).is_ok()
+            let opens = |(owner, key): &(FrameOwner, crypto::DataKey)| {
+                crypto::decrypt_chunk(copy.cluster, *owner, key, chunk.to_vec()).is_ok()
             };
             keys.iter().any(|one| opens(one) || crypto::frame_key_id(chunk).unwrap().0 == one.1.id())
         };
@@ -214,40 +217,40 @@ impl Trial {
 
         let generation = KeyOwner::Generation(copy.epoch.number());
         assert!(thief.epoch.unwrap(copy.cluster, generation, &copy.wrapped(generation)).is_err());
-        let old_archive = ArchiveKeys::of(&thief.root, thief.cluster);
-        for plaintext in contents("disco/archive").filter_map(|file| old_archive.open_file(&file)) {
+        let old_archive = ArchiveKeys::derive_from_root(&thief.root, thief.cluster);
+        for plaintext in contents("disco/archive").filter_map(|file| old_archive.decrypt_file(&file)) {
             assert!(!plaintext.windows(16).any(|bytes| bytes == later[0].record.as_bytes()));
         }
 
         // No node keeps a key that is wrapped by the old epoch key.
-        let mut search = Search::new(thief, &self.patients[..10]);
+        let mut search = KeySearch::new(thief, &self.patients[..10]);
         search.add_root(&copy);
-        for node in world.network.nodes() {
+        for node in world.cluster.nodes() {
             let finds = search.in_node(node.directory(), node.data_dir());
             let old: Vec<_> = finds.iter().filter(|find| find.wrapped_by != copy.epoch.id()).collect();
             assert!(old.is_empty() && !finds.is_empty(), "{}: {old:?}", node.name());
         }
     }
 
-    fn the_old_paper_restores_only_what_it_knew(&self) {
+    fn the_old_recovery_key_restores_only_what_it_knew(&self) {
         let clinic = &self.clinic;
         let records =
             |code, into, flags: &str| clinic.json(code, &clinic.restore(into, flags))["counts"]["records"].as_u64();
         // The extra record is the one that the clinic started with.
         let old = Some(self.stolen.len() as u64 + 1);
         assert_eq!(records(9, "recusado", "--from disco"), None);
-        clinic.says(9, "plantaod verify --from disco --recovery-file papel.txt", "recovery key 2, made at");
+        clinic.assert_prints(9, "plantaod verify --from disco --recovery-file papel.txt", "recovery key 2, made at");
         let later = "plantaod extract --from disco --recovery-file papel.txt --out depois --at $(date -u +%FT%TZ)";
-        clinic.says(9, later, "recovery key 2, made at");
+        clinic.assert_prints(9, later, "recovery key 2, made at");
         assert_eq!(records(0, "com-perda", "--from disco --accept-loss"), old);
         assert_eq!(records(0, "de-antes", &format!("--from disco --at {}", self.stolen_at)), old);
     }
 
     async fn an_absent_unit_returns_with_its_provisional_work(&self) {
         let (world, clinic) = (self.world(), &self.clinic);
-        world.network.digests_agree().await;
-        ["centro", "cofre"].iter().for_each(|other| world.network.links().cut("jardins", other));
-        let island = world.through("jardins").accepting_provisional();
+        world.cluster.digests_agree().await;
+        ["centro", "cofre"].iter().for_each(|other| world.cluster.links().cut("jardins", other));
+        let island = world.client_of("jardins").accepting_provisional();
         until("provisional work to be taken", || async {
             let outbox = island.get_condition(Default::default()).await.map(|condition| condition.outbox);
             if matches!(&outbox, Ok(Some(outbox)) if outbox.accepting) { Ok(()) } else { Err(outbox) }
@@ -265,9 +268,9 @@ impl Trial {
         let mut notes = vec![add_note(&island, newcomer).await, add_note(&island, self.patients[1]).await];
 
         // The operator's computer is on the side of the majority.
-        let endpoints = ["centro", "cofre"].map(|node| world.network.node(node).admin()).join(",");
+        let endpoints = ["centro", "cofre"].map(|node| world.cluster.node(node).admin()).join(",");
         let rotate = "keys rotate --recovery-file segunda.txt --new-recovery-file terceira.txt --absent jardins --yes";
-        let mut shell = clinic.desk.shell(world, &charts::tool(world, rotate));
+        let mut shell = clinic.terminal.shell(world, &charts::operator_command(world, rotate));
         shell.env("PLANTAO_ADMIN_ENDPOINTS", &endpoints).stdout(Stdio::null());
         let mut command = Process(shell.spawn().unwrap());
         self.people.confirm_rotation().await;
@@ -277,14 +280,14 @@ impl Trial {
         wait_for_rotation(&operator, |rotation| rotation.epoch == 3 && rotation.unpurged_nodes == ["jardins"]).await;
         notes.extend([
             add_note(&island, self.patients[2]).await,
-            add_note(&world.through("centro"), self.patients[2]).await,
+            add_note(&world.client_of("centro"), self.patients[2]).await,
         ]);
         assert_eq!(Vec::from_iter(notes.iter().map(|(_, is_provisional)| *is_provisional)), [true, true, true, false]);
 
-        world.network.links().mend();
+        world.cluster.links().restore_all();
         wait_for_rotation(&operator, is_purged).await;
-        notes.push(add_note(&world.through("jardins"), self.patients[2]).await);
-        for software in UNITS.map(|unit| world.through(unit)) {
+        notes.push(add_note(&world.client_of("jardins"), self.patients[2]).await);
+        for software in UNITS.map(|unit| world.client_of(unit)) {
             for (record, _) in &notes {
                 assert_eq!(until("a note", || read_record(&software, *record)).await, note(*record));
             }
@@ -293,7 +296,7 @@ impl Trial {
         self.all_read_back().await;
     }
 
-    fn the_new_paper_restores_the_time_before_whole(&self) {
+    fn the_new_recovery_key_restores_the_time_before_whole(&self) {
         let clinic = &self.clinic;
         clinic.output(0, "plantaod extract --from roubado --recovery-file papel.txt --out como-era");
         // One disk has archive series for all three recovery keys, and the other disk is new.
@@ -309,9 +312,10 @@ impl Trial {
                 clinic.json(0, &clinic.restore(&format!("de-{disk}"), &from).replace("papel.txt", "terceira.txt"));
             assert!(restored["lost"] == serde_json::json!([]) && restored["erased_patients"] == 0, "{restored}");
         }
-        for paper in ["papel.txt", "segunda.txt"] {
-            let extract = format!("plantaod extract --from virgem --recovery-file {paper} --accept-loss --out nada");
-            assert!(!clinic.desk.run(self.world(), &extract).status.success(), "{paper}");
+        for recovery_key in ["papel.txt", "segunda.txt"] {
+            let extract =
+                format!("plantaod extract --from virgem --recovery-file {recovery_key} --accept-loss --out nada");
+            assert!(!clinic.terminal.run(self.world(), &extract).status.success(), "{recovery_key}");
         }
     }
 
@@ -319,27 +323,27 @@ impl Trial {
         let report = import(&self.clinic, None).await;
         assert_eq!((report.patients.unchanged, report.changes()), (1, 0), "the source's answers are lost: {report:?}");
         let extract = "plantaod extract --from virgem --recovery-file terceira.txt --out retido";
-        self.clinic.says(0, extract, "held.ndjson");
-        self.clinic.says(0, "cat retido/held/*", "Dipirona");
+        self.clinic.assert_prints(0, extract, "held.ndjson");
+        self.clinic.assert_prints(0, "cat retido/held/*", "Dipirona");
         let line: serde_json::Value =
             serde_json::from_slice(&fs::read(self.clinic.path("retido/held.ndjson")).unwrap()).unwrap();
         let patient_id = line["patient"].as_str().unwrap().parse::<Id>().unwrap().to_wire();
         let request = wire::OpenChartRequest { patient_id, ..Default::default() };
-        let held = self.world().through("jardins").open_chart(request).await.unwrap().held;
+        let held = self.world().client_of("jardins").open_chart(request).await.unwrap().held;
         assert!(String::from_utf8_lossy(&held[0].record.as_ref().unwrap().document).contains("Dipirona"));
     }
 
     async fn drills_pass_after_an_erasure_too(&self) {
         let (clinic, erased) = (&self.clinic, &self.patients[..1]);
-        let mut search = Search::new(&self.thief, erased);
-        for (disk, paper) in [("segundo", "segunda.txt"), ("virgem", "terceira.txt")] {
-            search.add_root(&Opened::new(&clinic.path(disk), &clinic.path(paper)));
+        let mut search = KeySearch::new(&self.thief, erased);
+        for (disk, recovery_key) in [("segundo", "segunda.txt"), ("virgem", "terceira.txt")] {
+            search.add_root(&DecryptedArchive::new(&clinic.path(disk), &clinic.path(recovery_key)));
         }
         let number = self.people.erase(erased).await;
         let is_clean =
             |place: &wire::ErasurePlace| place.kind() != PlaceKind::Node || place.state() == PlaceState::Clean;
         wait_for_report(&self.operator(), number, |signed| signed.places.iter().all(is_clean)).await;
-        for node in self.world().network.nodes() {
+        for node in self.world().cluster.nodes() {
             assert_eq!(search.in_node(node.directory(), node.data_dir()), BTreeSet::new(), "{}", node.name());
         }
 
@@ -352,37 +356,40 @@ impl Trial {
         }
         charts::copies_are_proven(clinic).await;
         assert_eq!(
-            clinic.json(0, &charts::tool(self.world(), "keys status"))["keys"]["rotation"]["may_destroy_old_paper"],
+            clinic.json(0, &charts::operator_command(self.world(), "keys status"))["keys"]["rotation"]["may_destroy_old_paper"],
             true
         );
     }
 }
 
 /// Runs an import. Without `corrections`, it uses those that the cluster has stored.
-async fn import(clinic: &Clinic, corrections: Option<Corrections>) -> ImportReport {
+async fn import(clinic: &BackupFixture, corrections: Option<Corrections>) -> ImportReport {
     let options = ImportOptions { unit: Some("centro".into()), source: Some("antigo".into()), ..Default::default() };
-    let software = clinic.world.through("centro");
-    let importer = Importer::new(&software).with(options);
+    let software = clinic.world.client_of("centro");
+    let importer = Importer::new(&software).with_options(options);
     let corrections = corrections.unwrap_or(importer.remembered_corrections().await.unwrap());
-    let reading = intake::Options { corrections, ..Default::default() };
+    let reading = plantao_import_read::ExportOptions { corrections, ..Default::default() };
     let export = Export::open(&[clinic.path("antigo")], reading, &|_| {}).unwrap();
     importer.run_export(export.into(), &|_| {}).await.unwrap()
 }
 
-fn patient(id: Id) -> Owner {
-    Owner::Patient(PatientId::from_bytes(*id.as_bytes()))
+fn patient(id: Id) -> FrameOwner {
+    FrameOwner::Patient(PatientId::from_bytes(*id.as_bytes()))
 }
 
 pub(crate) async fn propose(world: &World) -> ProposeRotationResponse {
-    let paper = fs::read_to_string(world.network.recovery()).unwrap().trim().to_owned();
-    let units = UNITS.map(|unit| world.network.node(unit).id()).to_vec();
-    let request = ProposeRotationRequest { paper, stick_lost: false, not_exposed: false, units };
-    world.network.admin("centro").propose_rotation(request).await.unwrap()
+    let recovery_key = fs::read_to_string(world.cluster.recovery()).unwrap().trim().to_owned();
+    let units = UNITS.map(|unit| world.cluster.node(unit).id()).to_vec();
+    let request = ProposeRotationRequest { paper: recovery_key, stick_lost: false, not_exposed: false, units };
+    world.cluster.admin("centro").propose_rotation(request).await.unwrap()
 }
 
-pub(crate) async fn type_back(world: &World, ProposeRotationResponse { rotation_id, paper }: ProposeRotationResponse) {
+pub(crate) async fn type_back(
+    world: &World,
+    ProposeRotationResponse { rotation_id, paper: recovery_key }: ProposeRotationResponse,
+) {
     let (unit, request) =
-        (world.network.admin("centro"), CheckPaperRequest { paper, rotation_id, ..Default::default() });
+        (world.cluster.admin("centro"), CheckPaperRequest { paper: recovery_key, rotation_id, ..Default::default() });
     until("the unit to take the new paper", || unit.check_paper(request.clone())).await;
 }
 

@@ -7,10 +7,10 @@ use super::{People, wait_for_erasure};
 use crate::first_day::site::{Site, eventually, transcript, with_direct_numbers};
 use crate::first_day::{OFFICE, program};
 use crate::support::manual::sections;
-use plantao_client::config::Context;
 use plantao_client::connect::ConnectOptions;
-use plantao_client::transport::{Credentials, CredentialsPaths};
 use plantao_client::{Cluster, Id};
+use plantao_net::config::Context;
+use plantao_net::transport::{Credentials, CredentialsPaths};
 use plantao_proto::public::v1::ErasureStage;
 use plantao_test_needs::has_tools;
 use plantao_tests::benchmark::is_full_size;
@@ -33,7 +33,7 @@ const ROTATE: &str = "plantao keys rotate";
 /// The exit code of a command that must be repeated later.
 const NOT_FINISHED: i32 = 10;
 
-struct Clinic {
+struct RunbookFixture {
     site: Site,
     people: People,
     runtime: Runtime,
@@ -42,89 +42,89 @@ struct Clinic {
 #[test]
 #[ignore = "tier long"]
 fn the_runbooks_about_keys_and_old_disks_work_as_written() {
-    let mut clinic = Clinic::installed();
-    let erased = clinic.register("Ana Prado");
-    clinic.register("Bia Nunes");
-    clinic.site.until(OFFICE, "mkdir -p /media/backup && plantao backup attach /media/backup", 0, "");
+    let mut fixture = RunbookFixture::installed();
+    let erased = fixture.register("Ana Prado");
+    fixture.register("Bia Nunes");
+    fixture.site.until(OFFICE, "mkdir -p /media/backup && plantao backup attach /media/backup", 0, "");
     // The erasure's seven days pass during the next runbooks.
-    let erasure = clinic.runtime.block_on(clinic.people.begin_erasure(&[erased]));
+    let erasure = fixture.runtime.block_on(fixture.people.begin_erasure(&[erased]));
 
-    a_computer_is_stolen(&mut clinic);
-    an_operator_is_dismissed(&mut clinic);
+    a_server_is_stolen(&mut fixture);
+    an_operator_is_dismissed(&mut fixture);
     let lost = page!(
         "exposed-secrets": ["The recovery key or every CA drive is lost"],
         "segredos-expostos": ["Perda da chave de recuperação ou de todos os pendrives"]
     );
-    the_paper_and_the_stick_are_lost(&mut clinic, &lost);
+    the_recovery_key_and_the_ca_drive_are_lost(&mut fixture, &lost);
 
-    clinic.reach_page();
-    clinic.runtime.block_on(async {
-        wait_for_erasure(&clinic.people.officer().await, erasure, |one| one.stage() == ErasureStage::Erased).await
+    fixture.connect_to_web_app();
+    fixture.runtime.block_on(async {
+        wait_for_erasure(&fixture.people.officer().await, erasure, |one| one.stage() == ErasureStage::Erased).await
     });
-    old_disks_are_disposed_of(&mut clinic);
+    old_disks_are_disposed_of(&mut fixture);
 
     let own_computer =
         page!("exposed-secrets": ["Your own computer is lost"], "segredos-expostos": ["Perda do seu computador"]);
-    clinic.site.follow(&with_direct_numbers(&own_computer));
-    clinic.site.until(OFFICE, "plantao unit list", 12, "PLT-9042");
-    clinic.site.run("reserva", "plantao unit list");
+    fixture.site.follow(&with_direct_numbers(&own_computer));
+    fixture.site.until(OFFICE, "plantao unit list", 12, "PLT-9042");
+    fixture.site.run("reserva", "plantao unit list");
 }
 
-fn a_computer_is_stolen(clinic: &mut Clinic) {
-    clinic.site.stop("jardins", Signal::KILL);
-    clinic.site.until(OFFICE, "plantao member list", 0, "");
-    clinic.site.run(OFFICE, "cp papel.txt antigo");
+fn a_server_is_stolen(fixture: &mut RunbookFixture) {
+    fixture.site.stop("jardins", Signal::KILL);
+    fixture.site.until(OFFICE, "plantao member list", 0, "");
+    fixture.site.run(OFFICE, "cp papel.txt antigo");
     let stolen = page!("exposed-secrets": ["A stolen server"], "segredos-expostos": ["Furto de um servidor"]);
-    clinic.follow(&stolen);
+    fixture.follow(&stolen);
 
-    let keys = &clinic.site.json(OFFICE, "plantao keys status")["keys"];
+    let keys = &fixture.site.json(OFFICE, "plantao keys status")["keys"];
     assert!(keys["epoch"] == 2 && keys["rotation"]["may_destroy_old_paper"] == true, "{keys}");
-    clinic.site.until(OFFICE, "plantao keys check-paper --recovery-file antigo", 6, "PLT-1764");
-    clinic.site.until(OFFICE, "plantao pki list | grep node/2", 0, "revogado");
+    fixture.site.until(OFFICE, "plantao keys check-paper --recovery-file antigo", 6, "PLT-1764");
+    fixture.site.until(OFFICE, "plantao pki list | grep node/2", 0, "revogado");
 
     // The general page has the same commands, and then the yearly check.
     let general = page!("keys": ["Change the keys"], "chaves": ["Trocar as chaves"]);
     let yearly = page!("keys": ["Check the recovery key once a year"], "chaves": ["Confira a chave de recuperação uma vez por ano"]);
     let executed = transcript(&stolen);
     assert!(transcript(&general).iter().all(|step| executed.contains(step)));
-    clinic.site.follow(&yearly);
+    fixture.site.follow(&yearly);
 }
 
-fn an_operator_is_dismissed(clinic: &mut Clinic) {
-    let site = &clinic.site;
+fn an_operator_is_dismissed(fixture: &mut RunbookFixture) {
+    let site = &fixture.site;
     site.run(OFFICE, "plantao person invite otavio --name 'Otávio Dias' --role operator");
     site.run("notebook", "cp -r /media/autoridade copia && cp papel.txt antigo");
     let set_up = "plantao context setup 10.0.0.1 --dir copia --recovery-file antigo --timeout 2 --name";
     site.run("notebook", &format!("{set_up} notebook && plantao unit list"));
-    clinic.follow(
+    fixture.follow(
         &page!("exposed-secrets": ["A dismissed operator"], "segredos-expostos": ["Desligamento de um operador"]),
     );
 
-    let site = &clinic.site;
+    let site = &fixture.site;
     assert_eq!(site.json(OFFICE, "plantao keys status")["keys"]["epoch"], 3);
     site.run("notebook", "! plantao unit list --timeout 2");
     site.run("notebook", &format!("! ({set_up} outro && plantao unit list --timeout 2)"));
     site.run("centro", "! plantao unit list --timeout 2");
 }
 
-fn the_paper_and_the_stick_are_lost(clinic: &mut Clinic, page: &str) {
-    clinic.site.run(OFFICE, "rm -r papel.txt /media/autoridade/*");
-    clinic.follow(page);
-    assert!(clinic.site.run(OFFICE, "plantao member list").contains("moema"));
+fn the_recovery_key_and_the_ca_drive_are_lost(fixture: &mut RunbookFixture, page: &str) {
+    fixture.site.run(OFFICE, "rm -r papel.txt /media/autoridade/*");
+    fixture.follow(page);
+    assert!(fixture.site.run(OFFICE, "plantao member list").contains("moema"));
 
     // The loss of the CA drive alone runs only at full size, because it takes half a minute and differs only in a flag.
     if is_full_size() {
-        clinic.site.run(OFFICE, "rm -r /media/autoridade/*");
+        fixture.site.run(OFFICE, "rm -r /media/autoridade/*");
         let (until_finished, _) = page.split_once("### 4.").unwrap();
-        clinic.follow(&until_finished.replace("--paper-lost", "--stick-lost"));
-        assert_eq!(clinic.site.json(OFFICE, "plantao keys status")["keys"]["epoch"], 5);
+        fixture.follow(&until_finished.replace("--paper-lost", "--stick-lost"));
+        assert_eq!(fixture.site.json(OFFICE, "plantao keys status")["keys"]["epoch"], 5);
     }
-    let software = program(&clinic.site, "software", "--role integration");
-    clinic.site.until(OFFICE, &format!("{software} patient find --name nunes"), 0, "Bia Nunes");
+    let software = program(&fixture.site, "software", "--role integration");
+    fixture.site.until(OFFICE, &format!("{software} patient find --name nunes"), 0, "Bia Nunes");
 }
 
-fn old_disks_are_disposed_of(clinic: &mut Clinic) {
-    let site = &mut clinic.site;
+fn old_disks_are_disposed_of(fixture: &mut RunbookFixture) {
+    let site = &mut fixture.site;
     let copies = site.json(OFFICE, "plantao backup status");
     let old = copies["copies"].as_array().unwrap().iter().find(|copy| copy["medium"] != "node").unwrap();
     let page = page!(
@@ -158,7 +158,7 @@ fn old_disks_are_disposed_of(clinic: &mut Clinic) {
     assert!(patients.contains("Bia Nunes") && !patients.contains("Ana Prado"), "{patients}");
 }
 
-impl Clinic {
+impl RunbookFixture {
     fn installed() -> Self {
         let mut site = Site::new();
         site.environment = vec![("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
@@ -171,7 +171,8 @@ impl Clinic {
         program(&site, "gerencia", "--role manager");
         let runtime = Runtime::new().unwrap();
         let people = runtime.block_on(async {
-            People::hire(client(&mut site, "centro/web", "web"), &client(&mut site, OFFICE, "gerencia")).await
+            People::create_accounts(client(&mut site, "centro/web", "web"), &client(&mut site, OFFICE, "gerencia"))
+                .await
         });
         Self { site, people, runtime }
     }
@@ -183,9 +184,9 @@ impl Clinic {
     }
 
     /// Reconnects the people with the certificate of the first unit's web app, which each change of the root replaces.
-    fn reach_page(&mut self) {
+    fn connect_to_web_app(&mut self) {
         let _inside = self.runtime.enter();
-        self.people.page = client(&mut self.site, "centro/web", "web");
+        self.people.web_app = client(&mut self.site, "centro/web", "web");
     }
 
     /// As [`Site::follow`], with the operator's and the manager's part of each rotation.
@@ -196,7 +197,7 @@ impl Clinic {
                 self.rotate(steps[0].1, steps.len());
             } else {
                 let lines: Vec<String> =
-                    steps.iter().map(|(machine, command, _)| format!("{machine}# {command}")).collect();
+                    steps.iter().map(|(server, command, _)| format!("{server}# {command}")).collect();
                 self.site.follow(&format!("```console\n{}\n```", lines.join("\n")));
             }
         }
@@ -204,7 +205,7 @@ impl Clinic {
 
     /// Runs a rotation. The runbook has the command once if it waits for the manager, and twice if three days pass in between.
     fn rotate(&mut self, command: &str, times: usize) {
-        self.reach_page();
+        self.connect_to_web_app();
         let former = if command.contains("--paper-lost") { "" } else { "--recovery-file papel.txt" };
         let command = format!("{command} {former} --new-recovery-file nova --yes");
         let mut first = self.site.spawn(OFFICE, &command);

@@ -3,22 +3,23 @@
 //! It carves encrypted frames out of the raw bytes, so unlike an engine it also sees purged log records and overwritten values.
 
 use plantao_client::Id;
-use plantao_domain::rows::{self, KeyOwner, WrappedKey};
-use plantao_domain::{ClusterId, ClusterTime, KeyId, PatientId, codec};
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_data::archive::{Loss, Secret, Sources, replay, scratch_state};
-use plantao_node_store::crypto::archive_seal::ArchiveKeys;
-use plantao_node_store::crypto::light_seal;
-use plantao_node_store::crypto::seal::{ALGORITHM, MAGIC, OVERHEAD_BYTES};
+use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LossPolicy, replay, scratch_state};
+use plantao_node_rules::base::codec;
+use plantao_node_rules::rows::{KeyOwner, WrappedKey};
+use plantao_node_rules::{ClusterId, ClusterTime, KeyId, PatientId, rows};
+use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
+use plantao_node_store::crypto::frame::{ALGORITHM, MAGIC, OVERHEAD_BYTES};
 use plantao_node_store::crypto::{
-    DataKey, EpochKey, Kind, RecoveryPhrase, RootKey, SlotFile, SlotSecret, StorageSeal, frame_key_id,
+    DataKey, EpochKey, Kind, RecoveryKey, RootKey, SlotFile, SlotSecret, StorageCipher, compact_row_cipher,
+    frame_key_id,
 };
 use plantao_node_store::storage::fs::DataDir;
-use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_node_store::storage::keyspaces::snapshot_context;
-use plantao_node_store::storage::row_seal::RowSeal;
-use plantao_node_store::storage::seal::PayloadSeal;
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::state::StateStore;
+use plantao_node_store::storage::state::row_cipher::RowCipher;
+use plantao_node_store::storage::wal::payload_cipher::PayloadCipher;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -29,7 +30,7 @@ use tokio::task::block_in_place;
 const KEY_HEAD_BYTES: usize = 24;
 
 /// The newest rows of an archive, and the secrets that its recovery key decrypts.
-pub(super) struct Opened {
+pub(super) struct DecryptedArchive {
     pub(super) cluster: ClusterId,
     pub(super) root: RootKey,
     pub(super) epoch: EpochKey,
@@ -37,17 +38,19 @@ pub(super) struct Opened {
     _scratch: tempfile::TempDir,
 }
 
-impl Opened {
-    pub(super) fn new(place: &Path, paper: &Path) -> Self {
-        Self::erasing(place, paper, &[])
+impl DecryptedArchive {
+    pub(super) fn new(place: &Path, recovery_key: &Path) -> Self {
+        Self::erasing(place, recovery_key, &[])
     }
 
     /// Opens the archive as if an erasure list named these keys.
-    pub(super) fn erasing(place: &Path, paper: &Path, keys: &[KeyId]) -> Self {
-        let paper = RecoveryPhrase::parse(fs::read_to_string(paper).unwrap().trim()).unwrap();
+    pub(super) fn erasing(place: &Path, recovery_key: &Path, keys: &[KeyId]) -> Self {
+        let recovery_key = RecoveryKey::parse(fs::read_to_string(recovery_key).unwrap().trim()).unwrap();
         let (runtime, places) = (tokio::runtime::Handle::current(), [place.display().to_string()]);
         block_in_place(|| {
-            let mut sources = Sources::open(runtime, &places, Secret::Paper(paper), Loss::Refuse).unwrap();
+            let mut sources =
+                ArchiveSources::open(runtime, &places, ArchiveSecret::RecoveryKey(recovery_key), LossPolicy::Refuse)
+                    .unwrap();
             sources
                 .erasures_mut()
                 .verified
@@ -78,7 +81,7 @@ pub(super) fn owner(patient: Id) -> KeyOwner {
 
 /// One occurrence of a patient's key in a file.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct Find {
+pub(super) struct KeyOccurrence {
     /// The path relative to the searched directory.
     pub(super) file: PathBuf,
     pub(super) patient: Id,
@@ -86,55 +89,55 @@ pub(super) struct Find {
     pub(super) wrapped_by: KeyId,
 }
 
-pub(super) struct Search {
+pub(super) struct KeySearch {
     wanted: Vec<(Id, KeyId)>,
     /// The length of the row of a patient's key, before encryption.
     row_bytes: usize,
     archive_keys: Vec<ArchiveKeys>,
 }
 
-impl Search {
+impl KeySearch {
     /// Looks for the keys that these patients have in `opened`, under whatever epoch.
-    pub(super) fn new(opened: &Opened, patients: &[Id]) -> Self {
+    pub(super) fn new(opened: &DecryptedArchive, patients: &[Id]) -> Self {
         Self {
             wanted: patients.iter().map(|patient| (*patient, opened.key_of(*patient).id())).collect(),
             row_bytes: codec::encode_row(&opened.wrapped(owner(patients[0]))).len() + 1,
-            archive_keys: vec![ArchiveKeys::of(&opened.root, opened.cluster)],
+            archive_keys: vec![ArchiveKeys::derive_from_root(&opened.root, opened.cluster)],
         }
     }
 
     /// Lets the search also decrypt the archive files of another root key.
-    pub(super) fn add_root(&mut self, opened: &Opened) {
-        self.archive_keys.push(ArchiveKeys::of(&opened.root, opened.cluster));
+    pub(super) fn add_root(&mut self, opened: &DecryptedArchive) {
+        self.archive_keys.push(ArchiveKeys::derive_from_root(&opened.root, opened.cluster));
     }
 
     /// Searches a data directory. `node` is the directory with the node's key files.
-    pub(super) fn in_node(&self, node: &Path, data: &Path) -> BTreeSet<Find> {
+    pub(super) fn in_node(&self, node: &Path, data: &Path) -> BTreeSet<KeyOccurrence> {
         let directory = DataDir::new(data);
         let NodeIdentity { cluster, node: id, .. } = NodeIdentity::load(&directory.identity()).unwrap();
         let secret: [u8; 32] = fs::read(node.join("keys/storage.key")).unwrap().try_into().unwrap();
         let slot = SlotFile::new(&directory.slots(), "storage").load().unwrap().slot;
-        let key = slot.open_storage(cluster, id, &SlotSecret::Key(secret.into())).unwrap();
-        self.in_directory(data, Some(&StorageSeal::new(key, cluster, id, &SystemEntropy)))
+        let key = slot.unwrap_storage_key(cluster, id, &SlotSecret::Key(secret.into())).unwrap();
+        self.in_directory(data, Some(&StorageCipher::new(key, cluster, id, &SystemEntropy)))
     }
 
-    pub(super) fn on_disk(&self, disk: &Path) -> BTreeSet<Find> {
+    pub(super) fn on_disk(&self, disk: &Path) -> BTreeSet<KeyOccurrence> {
         self.in_directory(disk, None)
     }
 
-    fn in_directory(&self, directory: &Path, storage: Option<&StorageSeal>) -> BTreeSet<Find> {
+    fn in_directory(&self, directory: &Path, storage: Option<&StorageCipher>) -> BTreeSet<KeyOccurrence> {
         let mut finds = BTreeSet::new();
         for path in files(directory) {
             // A running node may remove a file meanwhile.
             let Ok(bytes) = fs::read(&path) else { continue };
             let file = path.strip_prefix(directory).unwrap();
-            for plaintext in self.open(file, &bytes, storage).iter().chain([&bytes]) {
+            for plaintext in self.decrypt_frames(file, &bytes, storage).iter().chain([&bytes]) {
                 for at in frames(plaintext, Kind::WrappedDataKey) {
                     let head = &plaintext[at.saturating_sub(KEY_HEAD_BYTES)..at];
                     let is_named = |key: &KeyId| head.windows(16).any(|bytes| bytes == key.as_bytes());
                     for (patient, _) in self.wanted.iter().filter(|(_, key)| is_named(key)) {
                         let wrapped_by = frame_key_id(&plaintext[at..]).unwrap().0;
-                        finds.insert(Find { file: file.to_owned(), patient: *patient, wrapped_by });
+                        finds.insert(KeyOccurrence { file: file.to_owned(), patient: *patient, wrapped_by });
                     }
                 }
             }
@@ -143,9 +146,9 @@ impl Search {
     }
 
     /// Decrypts all frames of one file. A complete frame that cannot be decrypted fails the test, because it could hide a key.
-    fn open(&self, file: &Path, bytes: &[u8], storage: Option<&StorageSeal>) -> Vec<Vec<u8>> {
+    fn decrypt_frames(&self, file: &Path, bytes: &[u8], storage: Option<&StorageCipher>) -> Vec<Vec<u8>> {
         if bytes.starts_with(b"PLTARCH1") {
-            let opened = self.archive_keys.iter().find_map(|keys| keys.open_file(bytes));
+            let opened = self.archive_keys.iter().find_map(|keys| keys.decrypt_file(bytes));
             assert!(opened.is_some() || file.extension().is_some_and(|end| end == "partial"), "{file:?} does not open");
             return opened.iter().map(|plaintext| plaintext.to_vec()).collect();
         }
@@ -156,7 +159,7 @@ impl Search {
             for (at, part) in frames(bytes, Kind::StateRow).into_iter().zip(0..) {
                 let Some(frame) = bytes.get(at..at + length_at(at - 4)) else { break };
                 let context = snapshot_context(bytes[8..24].try_into().unwrap(), part);
-                plaintexts.push(RowSeal::open(storage, &context, frame).expect("a part of a snapshot opens"));
+                plaintexts.push(RowCipher::decrypt(storage, &context, frame).expect("a part of a snapshot opens"));
             }
             return plaintexts;
         }
@@ -164,14 +167,15 @@ impl Search {
             // Before the frame: the index after its last entry (8 bytes), a tag, the count, the length and a check (4 each).
             let Some(frame) = bytes.get(at..at + length_at(at - 8)) else { break };
             let first = u64::from_be_bytes(bytes[at - 21..at - 13].try_into().unwrap()) - length_at(at - 12) as u64;
-            plaintexts.push(PayloadSeal::open(storage, first, frame).expect("a record of the log opens"));
+            plaintexts.push(PayloadCipher::decrypt(storage, first, frame).expect("a record of the log opens"));
         }
         let row_keys: Vec<_> = self.wanted.iter().map(|(patient, _)| rows::data_key_key(owner(*patient))).collect();
         let full = frames(bytes, Kind::StateRow).into_iter().map(|at| (at, OVERHEAD_BYTES));
-        let light =
-            (0..bytes.len()).filter(|at| bytes[*at] == light_seal::VERSION).map(|at| (at, light_seal::OVERHEAD_BYTES));
+        let light = (0..bytes.len())
+            .filter(|at| bytes[*at] == compact_row_cipher::VERSION)
+            .map(|at| (at, compact_row_cipher::OVERHEAD_BYTES));
         for frame in full.chain(light).filter_map(|(at, overhead)| bytes.get(at..at + self.row_bytes + overhead)) {
-            plaintexts.extend(row_keys.iter().find_map(|key| RowSeal::open(storage, key, frame).ok()));
+            plaintexts.extend(row_keys.iter().find_map(|key| RowCipher::decrypt(storage, key, frame).ok()));
         }
         plaintexts
     }

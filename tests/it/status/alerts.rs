@@ -1,7 +1,7 @@
 //! Alerts reach each recipient, cover the web apps, and report changes that could hide a takeover.
 
 use super::leader;
-use crate::first_day::site::{Running, Site, eventually};
+use crate::first_day::site::{RunningCommand, Site, eventually};
 use crate::first_day::{OFFICE, program};
 use plantao_test_needs::has_python;
 use rustix::process::{Pid, Signal, kill_process};
@@ -34,7 +34,7 @@ socketserver.ThreadingTCPServer((sys.argv[1], 2525), Session).serve_forever()
 "#;
 
 /// Starts the test's mail server on `centro`.
-pub(crate) fn mail_server(site: &Site) -> Running {
+pub(crate) fn mail_server(site: &Site) -> RunningCommand {
     std::fs::write(site.path("centro/server.py"), SERVER).unwrap();
     site.spawn("centro", "exec python3 server.py 10.0.0.1")
 }
@@ -57,13 +57,13 @@ pub(crate) fn expect(site: &Site, words: &str, expected: &str) {
     });
 }
 
-fn start_page(site: &mut Site) {
+fn start_web_app(site: &mut Site) {
     let process = site.run("jardins", "set -a; . ./web.env; $(readlink -f ../plantaod | sed 's|plantaod\\([^/]*\\)$|plantao-web\\1|') >>web.log 2>&1 & echo $!");
-    site.pages.push(process.trim().parse().unwrap());
+    site.web_apps.push(process.trim().parse().unwrap());
 }
 
-pub(super) fn kill_page(site: &mut Site) {
-    kill_process(Pid::from_raw(site.pages.pop().unwrap()).unwrap(), Signal::KILL).unwrap();
+pub(super) fn kill_web_app(site: &mut Site) {
+    kill_process(Pid::from_raw(site.web_apps.pop().unwrap()).unwrap(), Signal::KILL).unwrap();
 }
 
 fn a_late_source_warns_until_it_comes_or_is_given_up(site: &Site) {
@@ -86,7 +86,7 @@ fn a_late_source_warns_until_it_comes_or_is_given_up(site: &Site) {
 }
 
 #[test]
-fn every_recipient_hears_once_of_a_dead_page_a_reset_manager_and_the_end_of_mail() {
+fn every_recipient_hears_once_of_a_dead_web_app_a_reset_manager_and_the_end_of_mail() {
     if !has_python("socketserver") {
         return;
     }
@@ -106,7 +106,7 @@ fn every_recipient_hears_once_of_a_dead_page_a_reset_manager_and_the_end_of_mail
     site.until(OFFICE, "plantao notice retire-page jardins", 6, "PLT-2346");
 
     let next = if leader(&site) == "centro" { "jardins" } else { "centro" };
-    kill_page(&mut site);
+    kill_web_app(&mut site);
     site.until(OFFICE, "plantao status --check", 4, ":7443 parou");
     site.until(OFFICE, "plantao doctor", 4, "D26");
     expect(&site, "] a página de jardins", "dona");
@@ -119,7 +119,7 @@ fn every_recipient_hears_once_of_a_dead_page_a_reset_manager_and_the_end_of_mail
     site.run("centro", "rm full");
     expect(&site, "] a página de jardins", "dona rh ti");
     expect(&site, "gestor foi redefinida", "dona rh ti");
-    start_page(&mut site);
+    start_web_app(&mut site);
     expect(&site, "Resolvido: a página de jardins", "dona rh ti");
 
     a_late_source_warns_until_it_comes_or_is_given_up(&site);

@@ -2,7 +2,7 @@
 
 use super::alerts::mail_server;
 use super::leader;
-use crate::first_day::site::{Running, Site, eventually};
+use crate::first_day::site::{RunningCommand, Site, eventually};
 use crate::first_day::{OFFICE, program};
 use crate::support::gallery::png;
 use plantao_test_needs::has_python;
@@ -12,11 +12,11 @@ use std::os::unix::net::UnixDatagram;
 use std::thread::sleep;
 use std::time::Duration;
 
-fn clinic() -> Option<(Site, Running)> {
+fn clinic() -> Option<(Site, RunningCommand)> {
     with_mail(Site::installed())
 }
 
-fn with_mail(site: Site) -> Option<(Site, Running)> {
+fn with_mail(site: Site) -> Option<(Site, RunningCommand)> {
     let smtp = has_python("socketserver").then(|| mail_server(&site))?;
     site.run(OFFICE, "plantao notice set --smtp 10.0.0.1:2525 --security none --from p@c.example --to dona@c.example");
     expect(&site, "mail", &["holds"; 3]);
@@ -161,14 +161,14 @@ fn a_copy_that_a_check_found_damaged_does_not_count_until_it_is_repaired() {
 #[ignore = "tier long"]
 fn a_file_whose_other_image_disks_fail_has_one_site_until_they_return() {
     let site = Site::installed();
-    let tool = program(&site, "clinico", "--role integration");
-    site.run(OFFICE, &format!("{tool} patient register --id ana --unit centro --name 'Ana Prado'"));
+    let cli = program(&site, "clinico", "--role integration");
+    site.run(OFFICE, &format!("{cli} patient register --id ana --unit centro --name 'Ana Prado'"));
     let consent =
         "consent grant --patient ana --unit centro --purpose treatment --from 2026-01-01 --document termo.txt";
-    site.run(OFFICE, &format!("echo Autorizo >termo.txt && {tool} {consent}"));
+    site.run(OFFICE, &format!("echo Autorizo >termo.txt && {cli} {consent}"));
     std::fs::write(site.path(OFFICE).join("foto.png"), png(100)).unwrap();
-    site.run(OFFICE, &format!("{tool} {}", consent.replace("treatment", "clinical-images --id fotos")));
-    site.run(OFFICE, &format!("{tool} image put --patient ana --consent fotos foto.png"));
+    site.run(OFFICE, &format!("{cli} {}", consent.replace("treatment", "clinical-images --id fotos")));
+    site.run(OFFICE, &format!("{cli} image put --patient ana --consent fotos foto.png"));
     expect(&site, "two_sites", &["holds"]);
     for node in ["jardins", "cofre"] {
         site.run(node, "mv data/chunks kept && ln -s chunks data/chunks");

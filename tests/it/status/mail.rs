@@ -1,9 +1,9 @@
 //! E-mail, against a real SMTP server with STARTTLS or implicit TLS.
 
 use super::leader;
-use crate::cluster::machine::{FAKETIME, has_faketime};
+use crate::cluster::server::{FAKETIME, has_faketime};
 use crate::first_day::OFFICE;
-use crate::first_day::site::{Running, Site, eventually};
+use crate::first_day::site::{RunningCommand, Site, eventually};
 use plantao_test_needs::has_python;
 use rustix::process::Signal;
 use std::time::Duration;
@@ -41,7 +41,7 @@ print("listens now", flush=True)
 signal.pause()
 "#;
 
-fn server(site: &Site) -> Running {
+fn server(site: &Site) -> RunningCommand {
     std::fs::write(site.path("centro/handler.py"), HANDLER).unwrap();
     site.spawn(
         "centro",
@@ -109,7 +109,7 @@ fn port_465_speaks_tls_at_once_and_a_password_changes_alone() {
 
 #[test]
 #[ignore = "tier long"]
-fn an_incident_costs_one_message_and_its_end_another() {
+fn incident_sends_one_mail_at_start_and_one_at_end() {
     let mut site = Site::new();
     if !has_python("aiosmtpd") {
         return;

@@ -1,6 +1,6 @@
 //! One pair of commands services a server, and silences only that server's absence.
 
-use super::alerts::{expect, kill_page, mail_server, recipients};
+use super::alerts::{expect, kill_web_app, mail_server, recipients};
 use super::leader;
 use crate::first_day::OFFICE;
 use crate::first_day::site::Site;
@@ -31,7 +31,7 @@ fn the_leader_is_serviced_and_only_its_absence_is_silenced() {
     site.stop("centro", Signal::TERM);
     site.until(OFFICE, "plantao status --check", 4, "centro não responde");
     site.until(OFFICE, &start("jardins"), 6, "sem jardins, não sobra uma maioria");
-    kill_page(&mut site);
+    kill_web_app(&mut site);
     expect(&site, "] a página de jardins", "dona");
     site.until(OFFICE, "plantao maintenance stop --yes", 0, "plantao maintenance stop centro");
 

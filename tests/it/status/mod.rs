@@ -2,15 +2,15 @@
 
 pub(crate) mod alerts;
 mod claims;
-mod desk;
 mod mail;
 mod maintenance;
 mod pictures;
+mod reception;
 
-use crate::cluster::machine::{FAKETIME, has_faketime};
+use crate::cluster::server::{FAKETIME, has_faketime};
 use crate::first_day::site::{Site, eventually};
 use crate::first_day::{OFFICE, program};
-use plantao_tests::benchmark::within;
+use plantao_tests::benchmark::assert_within;
 use rustix::process::Signal;
 use serde_json::Value;
 use std::time::{Duration, Instant};
@@ -34,7 +34,7 @@ fn has_english(text: &str) -> bool {
 fn quickly<T>(what: &str, limit_ms: u64, work: impl FnOnce() -> T) -> T {
     let began = Instant::now();
     let result = work();
-    within(what, began.elapsed(), Duration::from_millis(limit_ms));
+    assert_within(what, began.elapsed(), Duration::from_millis(limit_ms));
     result
 }
 
@@ -93,14 +93,15 @@ fn status_says_nothing_false_during_twenty_kills_and_twenty_switchovers() {
 #[ignore = "tier long"]
 fn each_cause_has_its_own_code_and_comes_quickly() {
     let mut site = Site::installed();
-    let (desk, lost) = (program(&site, "balcao", "--role reception"), program(&site, "perdido", "--role reception"));
+    let (reception, lost) =
+        (program(&site, "balcao", "--role reception"), program(&site, "perdido", "--role reception"));
     let short = program(&site, "curto", "--role reception --days 1");
     site.run(OFFICE, "plantao pki revoke perdido --yes && plantao pki init --dir outra --network outra && plantao pki issue --dir outra --out o --name o --role operator");
     let foreign = "plantao --cluster outra --ca o/ca.crt --cert o/o.crt --key o/o.key";
     let at = |offset: &str| format!("env LD_PRELOAD={FAKETIME} FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME={offset}");
     let mut table = vec![
-        (format!("{desk} status"), 8, "PLT-9016"),
-        (format!("{desk} audit list"), 8, "PLT-9016"),
+        (format!("{reception} status"), 8, "PLT-9016"),
+        (format!("{reception} audit list"), 8, "PLT-9016"),
         ("plantao patient find maria".into(), 8, "PLT-9016"),
         (format!("{foreign} status"), 12, "PLT-9045"),
         (format!("{foreign} unit list"), 12, "PLT-9045"),
@@ -167,8 +168,8 @@ fn each_cause_has_its_own_code_and_comes_quickly() {
     site.stop("cofre", Signal::KILL);
     let lost = site.until(OFFICE, "plantao status --check", 5, "SEM QUÓRUM");
     assert_eq!(lost.matches("PLT-2303").count(), 2, "one line for each silent node: {lost}");
-    assert!(check(&site, (format!("{desk} unit list"), 5, "PLT-9023")).contains("--stale"));
-    assert!(site.run(OFFICE, &format!("{desk} unit list --stale")).contains("centro"));
+    assert!(check(&site, (format!("{reception} unit list"), 5, "PLT-9023")).contains("--stale"));
+    assert!(site.run(OFFICE, &format!("{reception} unit list --stale")).contains("centro"));
     site.start("cofre");
     let lasted_ms = began.elapsed().as_millis() as u64;
     let gaps = eventually(|| {
@@ -217,8 +218,8 @@ fn every_step_of_the_printed_runbooks_works() {
     let survivor = site.run("centro", r"grep -m1 -oP -- '--keep \K\w+' roteiros/maioria-perdida.md");
     ["centro", "novo", "cofre"]
         .into_iter()
-        .filter(|machine| *machine != survivor.trim())
-        .for_each(|machine| site.stop(machine, Signal::KILL));
+        .filter(|server| *server != survivor.trim())
+        .for_each(|server| site.stop(server, Signal::KILL));
     follow(&mut site, "maioria-perdida.md");
     site.until(
         OFFICE,
@@ -227,7 +228,7 @@ fn every_step_of_the_printed_runbooks_works() {
         "SEM RESERVA · 1 de 1 votante responde; nenhum servidor pode falhar",
     );
 
-    let tools = "verify; plantaod quorum show; plantaod quorum recover --keep jardins; plantaod extract --recovery-file papel.txt --out x";
-    let said = site.run("novo", &format!("export PLANTAO_LANG=pt-br; plantaod {tools}"));
-    assert!(!has_english(&said), "{said}");
+    let clis = "verify; plantaod quorum show; plantaod quorum recover --keep jardins; plantaod extract --recovery-file papel.txt --out x";
+    let expected_text = site.run("novo", &format!("export PLANTAO_LANG=pt-br; plantaod {clis}"));
+    assert!(!has_english(&expected_text), "{expected_text}");
 }

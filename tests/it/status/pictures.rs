@@ -22,12 +22,12 @@ fn exam(name: &str) -> Vec<u8> {
     encoded.concat()
 }
 
-struct Desk<'a> {
+struct ImageCli<'a> {
     site: &'a Site,
-    tool: &'a str,
+    cli: &'a str,
 }
 
-impl Desk<'_> {
+impl ImageCli<'_> {
     fn write(&self, name: &str, bytes: &[u8]) {
         let path = self.site.path(OFFICE).join(name);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -36,8 +36,8 @@ impl Desk<'_> {
 
     #[track_caller]
     fn ends(&self, line: &str, exit: i32, words: &str) {
-        let (found, said) = self.site.spawn(OFFICE, &format!("{} {line}", self.tool)).end();
-        assert!(found == exit && said.contains(words), "{line}: {found}: {said}");
+        let (found, expected_text) = self.site.spawn(OFFICE, &format!("{} {line}", self.cli)).end();
+        assert!(found == exit && expected_text.contains(words), "{line}: {found}: {expected_text}");
     }
 
     #[track_caller]
@@ -46,7 +46,7 @@ impl Desk<'_> {
     }
 
     fn list(&self, line: &str, key: &str) -> Vec<Value> {
-        self.site.json(OFFICE, &format!("{} {line}", self.tool))[key].as_array().unwrap().clone()
+        self.site.json(OFFICE, &format!("{} {line}", self.cli))[key].as_array().unwrap().clone()
     }
 
     /// One field of each image of a kind, by date.
@@ -57,87 +57,92 @@ impl Desk<'_> {
     }
 }
 
-/// `tool` has the role `integration`, and the unit `centro` is in Manaus.
-pub(super) fn check(site: &Site, tool: &str) {
-    let desk = Desk { site, tool };
-    desk.write("helena.json", "\u{feff}{\"name\": \"Helena Prado\", \"birth_date\": \"1980-03-04\"}".as_bytes());
-    desk.ends("patient register --id helena --unit centro --from helena.json", 0, "");
-    a_large_scan_becomes_the_term_of_its_consent(&desk);
-    a_photograph_has_the_cameras_date_unless_it_is_stored_already(&desk);
-    scanners_formats_go_in_and_others_get_advice(&desk);
-    a_cd_goes_in_only_if_it_is_the_patients(&desk);
-    an_imported_photograph_without_a_consent_is_for_treatment_only(&desk);
+/// `cli` has the role `integration`, and the unit `centro` is in Manaus.
+pub(super) fn check(site: &Site, cli: &str) {
+    let image_cli = ImageCli { site, cli };
+    image_cli.write("helena.json", "\u{feff}{\"name\": \"Helena Prado\", \"birth_date\": \"1980-03-04\"}".as_bytes());
+    image_cli.ends("patient register --id helena --unit centro --from helena.json", 0, "");
+    a_large_scan_becomes_the_consent_form(&image_cli);
+    a_photograph_has_the_cameras_date_unless_it_is_stored_already(&image_cli);
+    scanners_formats_go_in_and_others_get_advice(&image_cli);
+    a_cd_goes_in_only_if_it_is_the_patients(&image_cli);
+    an_imported_photograph_without_a_consent_is_for_treatment_only(&image_cli);
 }
 
-fn a_large_scan_becomes_the_term_of_its_consent(desk: &Desk<'_>) {
-    desk.write("termo.pdf", &b"%PDF-1.7".repeat(40_000));
+fn a_large_scan_becomes_the_consent_form(image_cli: &ImageCli<'_>) {
+    image_cli.write("termo.pdf", &b"%PDF-1.7".repeat(40_000));
     let grant = "consent grant --id h --patient helena --unit centro --purpose clinical-images --from 2026-01-01";
-    desk.ends(&format!("{grant} --document termo.pdf"), 0, "plantao file get");
-    let (files, consents) =
-        (desk.list("file list --patient helena", "files"), desk.list("consent list --patient helena", "consents"));
+    image_cli.ends(&format!("{grant} --document termo.pdf"), 0, "plantao file get");
+    let (files, consents) = (
+        image_cli.list("file list --patient helena", "files"),
+        image_cli.list("consent list --patient helena", "consents"),
+    );
     assert_eq!([&files[0]["consent_id"], &files[0]["bytes"]], [&consents[0]["id"], &320_000.into()]);
 }
 
-fn a_photograph_has_the_cameras_date_unless_it_is_stored_already(desk: &Desk<'_>) {
-    desk.write("foto.jpg", PHOTOGRAPH);
-    desk.put("--kind new foto.jpg", 0, "");
+fn a_photograph_has_the_cameras_date_unless_it_is_stored_already(image_cli: &ImageCli<'_>) {
+    image_cli.write("foto.jpg", PHOTOGRAPH);
+    image_cli.put("--kind new foto.jpg", 0, "");
     // Earlier versions took the date of the file.
-    desk.site.run(OFFICE, "touch -d 2026-02-01T12:00:00Z foto.jpg");
-    desk.put("--kind old foto.jpg --taken 2026-02-01T12:00:00Z", 0, "");
-    desk.put("--kind named foto.jpg --taken 2026-02-01T12:00:00Z --id foto", 0, "");
+    image_cli.site.run(OFFICE, "touch -d 2026-02-01T12:00:00Z foto.jpg");
+    image_cli.put("--kind old foto.jpg --taken 2026-02-01T12:00:00Z", 0, "");
+    image_cli.put("--kind named foto.jpg --taken 2026-02-01T12:00:00Z --id foto", 0, "");
     for rest in ["--kind new", "--kind old", "--kind named --id foto"] {
-        desk.put(&format!("{rest} foto.jpg"), 0, "");
+        image_cli.put(&format!("{rest} foto.jpg"), 0, "");
     }
-    assert_eq!(desk.stored("new", "taken"), ["2024-03-15T14:20:30.000Z"]);
-    assert_eq!([desk.stored("old", "taken"), desk.stored("named", "taken")], [["2026-02-01T12:00:00.000Z"]; 2]);
+    assert_eq!(image_cli.stored("new", "taken"), ["2024-03-15T14:20:30.000Z"]);
+    assert_eq!(
+        [image_cli.stored("old", "taken"), image_cli.stored("named", "taken")],
+        [["2026-02-01T12:00:00.000Z"]; 2]
+    );
 }
 
-fn scanners_formats_go_in_and_others_get_advice(desk: &Desk<'_>) {
+fn scanners_formats_go_in_and_others_get_advice(image_cli: &ImageCli<'_>) {
     for (name, bytes) in
         [("a.tif", TIFF), ("b.bmp", BMP), ("c.png", &crate::support::gallery::png(100)), ("d.gif", b"GIF89a....")]
     {
-        desk.write(name, bytes);
+        image_cli.write(name, bytes);
     }
-    desk.site.run(OFFICE, "touch -d 2026-01-01 a.tif; touch -d 2026-01-02 b.bmp; touch -d 2026-01-03 c.png");
-    desk.put("--kind scan a.tif b.bmp c.png", 0, "");
-    assert_eq!(desk.stored("scan", "media_type"), ["image/tiff", "image/bmp", "image/png"]);
-    desk.put("d.gif", 1, "converta a imagem");
-    desk.ends("file put a.tif --patient helena --kind other", 0, "");
+    image_cli.site.run(OFFICE, "touch -d 2026-01-01 a.tif; touch -d 2026-01-02 b.bmp; touch -d 2026-01-03 c.png");
+    image_cli.put("--kind scan a.tif b.bmp c.png", 0, "");
+    assert_eq!(image_cli.stored("scan", "media_type"), ["image/tiff", "image/bmp", "image/png"]);
+    image_cli.put("d.gif", 1, "converta a imagem");
+    image_cli.ends("file put a.tif --patient helena --kind other", 0, "");
 
-    let ids = desk.stored("scan", "id");
-    desk.ends(&format!("image get {} --thumbnail", ids.join(" ")), 7, "PLT-1628");
-    assert!(desk.site.path(OFFICE).join(format!("{}.thumbnail.jpg", ids[2])).exists());
-    desk.ends(&format!("image get {}", ids[0]), 0, "");
-    assert_eq!(std::fs::read(desk.site.path(OFFICE).join(format!("{}.tif", ids[0]))).unwrap(), TIFF);
+    let ids = image_cli.stored("scan", "id");
+    image_cli.ends(&format!("image get {} --thumbnail", ids.join(" ")), 7, "PLT-1628");
+    assert!(image_cli.site.path(OFFICE).join(format!("{}.thumbnail.jpg", ids[2])).exists());
+    image_cli.ends(&format!("image get {}", ids[0]), 0, "");
+    assert_eq!(std::fs::read(image_cli.site.path(OFFICE).join(format!("{}.tif", ids[0]))).unwrap(), TIFF);
 }
 
-fn a_cd_goes_in_only_if_it_is_the_patients(desk: &Desk<'_>) {
-    desk.write("cd/1/IM1", &exam("PRADO^HELENA"));
-    desk.write("cd/2/IM1", &exam("DIAS^RUI"));
-    desk.write("cd/1/DICOMDIR", &[[0; 128].as_slice(), b"DICM"].concat());
-    desk.put("--kind cd cd --ignore-dicom-patient", 6, "PLT-9121");
-    desk.put("--kind cd cd/1/IM1 cd/2/IM1", 6, "PLT-9122");
-    assert_eq!(desk.stored("cd", "id"), [""; 0]);
-    desk.put("--kind cd cd/1", 0, "índice do CD");
-    assert_eq!(desk.stored("cd", "taken"), ["2023-05-02T12:15:00.000Z"]);
-    desk.put("--kind cd cd/2 --ignore-dicom-patient", 0, "");
-    desk.write("coded", &exam("Samples^US12"));
-    desk.put("--kind cd coded", 0, "não confirma");
-    assert_eq!(desk.stored("cd", "media_type"), ["application/dicom"; 3]);
+fn a_cd_goes_in_only_if_it_is_the_patients(image_cli: &ImageCli<'_>) {
+    image_cli.write("cd/1/IM1", &exam("PRADO^HELENA"));
+    image_cli.write("cd/2/IM1", &exam("DIAS^RUI"));
+    image_cli.write("cd/1/DICOMDIR", &[[0; 128].as_slice(), b"DICM"].concat());
+    image_cli.put("--kind cd cd --ignore-dicom-patient", 6, "PLT-9121");
+    image_cli.put("--kind cd cd/1/IM1 cd/2/IM1", 6, "PLT-9122");
+    assert_eq!(image_cli.stored("cd", "id"), [""; 0]);
+    image_cli.put("--kind cd cd/1", 0, "índice do CD");
+    assert_eq!(image_cli.stored("cd", "taken"), ["2023-05-02T12:15:00.000Z"]);
+    image_cli.put("--kind cd cd/2 --ignore-dicom-patient", 0, "");
+    image_cli.write("coded", &exam("Samples^US12"));
+    image_cli.put("--kind cd coded", 0, "não confirma");
+    assert_eq!(image_cli.stored("cd", "media_type"), ["application/dicom"; 3]);
 }
 
-fn an_imported_photograph_without_a_consent_is_for_treatment_only(desk: &Desk<'_>) {
-    desk.write("old/patients.ndjson", br#"{"resourceType":"Patient","id":"olga","name":[{"text":"Olga Nunes"}]}"#);
-    desk.write("old/images.csv", b"path,patient_id\nfoto.jpg,olga\n");
-    desk.write("old/foto.jpg", PHOTOGRAPH);
-    desk.ends("import --unit centro old", 0, "");
-    let image = desk.list("image list --patient olga", "images").remove(0);
+fn an_imported_photograph_without_a_consent_is_for_treatment_only(image_cli: &ImageCli<'_>) {
+    image_cli.write("old/patients.ndjson", br#"{"resourceType":"Patient","id":"olga","name":[{"text":"Olga Nunes"}]}"#);
+    image_cli.write("old/images.csv", b"path,patient_id\nfoto.jpg,olga\n");
+    image_cli.write("old/foto.jpg", PHOTOGRAPH);
+    image_cli.ends("import --unit centro old", 0, "");
+    let image = image_cli.list("image list --patient olga", "images").remove(0);
     assert_eq!(image["treatment_only"], true);
-    desk.ends("image list --patient olga", 0, "sem consentimento registrado");
+    image_cli.ends("image list --patient olga", 0, "sem consentimento registrado");
     let get = format!("image get {} --force", image["id"].as_str().unwrap());
-    desk.ends(&get, 0, "só para o tratamento");
+    image_cli.ends(&get, 0, "só para o tratamento");
 
-    desk.ends("consent grant --id o --patient olga --unit centro --purpose clinical-images --from 2026-01-01 --term termo.pdf", 0, "");
-    desk.ends("consent revoke o --seen-version 1 --reason pedido", 0, "");
-    desk.ends(&get, 8, "PLT-1301");
+    image_cli.ends("consent grant --id o --patient olga --unit centro --purpose clinical-images --from 2026-01-01 --term termo.pdf", 0, "");
+    image_cli.ends("consent revoke o --seen-version 1 --reason pedido", 0, "");
+    image_cli.ends(&get, 8, "PLT-1301");
 }

@@ -69,7 +69,7 @@ pub(crate) async fn consent(world: &World, patient: Id) -> Id {
         valid_until_ms: 0,
         document: b"{}".to_vec().into(),
     };
-    world.through("centro").grant_consent(request).await.unwrap();
+    world.client_of("centro").grant_consent(request).await.unwrap();
     consent
 }
 
@@ -111,22 +111,22 @@ pub(crate) async fn get(
     Ok((header, all))
 }
 
-pub(crate) async fn reads_back(world: &World, image_id: Id, bytes: &Bytes, from: &[&str]) {
+pub(crate) async fn assert_reads_back(world: &World, image_id: Id, bytes: &Bytes, from: &[&str]) {
     for node in from {
-        let (header, found) = get(&world.through(node), read_request(image_id)).await.unwrap();
+        let (header, found) = get(&world.client_of(node), read_request(image_id)).await.unwrap();
         assert!(found == *bytes, "{node} gives other bytes");
         assert_eq!(header.bytes, bytes.len() as u64);
     }
 }
 
-pub(crate) async fn shown(cluster: &Cluster, image_id: Id) -> wire::Image {
+pub(crate) async fn get_image(cluster: &Cluster, image_id: Id) -> wire::Image {
     let request = wire::GetImageRequest { read: None, image_id: image_id.to_wire() };
     cluster.get_image(request).await.unwrap().image.unwrap()
 }
 
 pub(crate) fn client(world: &World, node: &str) -> ImageServiceClient<Channel> {
-    let (certificate, key) = world.network.credentials(SOFTWARE);
-    ImageServiceClient::new(raw::with_files(&world.network, &certificate, &key, &world.network.node(node).public()))
+    let (certificate, key) = world.cluster.credentials(SOFTWARE);
+    ImageServiceClient::new(raw::with_files(&world.cluster, &certificate, &key, &world.cluster.node(node).public()))
 }
 
 /// Sends these chunks unchanged in one call.
@@ -149,7 +149,7 @@ pub(crate) fn chunks(bytes: &Bytes) -> Vec<(u32, Bytes)> {
 }
 
 pub(crate) async fn begin(world: &World, new: &NewImage, bytes: u64) -> Result<wire::Upload, plantao_client::Error> {
-    world.through("centro").begin_upload(begin_request(new, bytes)).await
+    world.client_of("centro").begin_upload(begin_request(new, bytes)).await
 }
 
 pub(crate) fn begin_request(new: &NewImage, bytes: u64) -> wire::BeginUploadRequest {
@@ -176,7 +176,7 @@ pub(crate) fn number(status: &Status) -> Option<&str> {
     status.metadata().get(CODE_KEY)?.to_str().ok()
 }
 pub(crate) fn chunk_files(world: &World, node: &str) -> Vec<PathBuf> {
-    let root = world.network.node(node).data_dir().join("chunks");
+    let root = world.cluster.node(node).data_dir().join("chunks");
     let mut files = Vec::new();
     for partition in fs::read_dir(&root).unwrap().map(|entry| entry.unwrap().path()) {
         let is_partition = partition.file_name().is_some_and(|name| name.len() == 2);
@@ -192,9 +192,9 @@ pub(crate) fn chunk_files(world: &World, node: &str) -> Vec<PathBuf> {
     files
 }
 /// Waits until each node has all chunks that are placed on it, after which no new files appear.
-pub(crate) async fn settled(world: &World) {
+pub(crate) async fn wait_for_copies(world: &World) {
     until("every copy in its place", || async {
-        let status = world.network.status("centro").await.map_err(|error| error.to_string())?;
+        let status = world.cluster.status("centro").await.map_err(|error| error.to_string())?;
         let nodes = status.images.map(|images| images.nodes).unwrap_or_default();
         let done = !nodes.is_empty() && nodes.iter().all(|node| node.backlog_chunks == 0);
         if done { Ok(()) } else { Err(format!("{nodes:?}")) }
@@ -203,21 +203,21 @@ pub(crate) async fn settled(world: &World) {
 }
 
 /// Waits for the copy that is off-site, the last of the three.
-pub(crate) async fn protected(world: &World, image_id: Id) {
+pub(crate) async fn wait_for_off_site_copy(world: &World, image_id: Id) {
     until("the off-site copy", || async {
-        let now = shown(&world.through("centro"), image_id).await;
+        let now = get_image(&world.client_of("centro"), image_id).await;
         if now.status() == ImageStatus::Protected { Ok(()) } else { Err(format!("{:?}", now.status())) }
     })
     .await;
 }
 
 /// Stores an image whose bytes, name and remarks contain identifying text.
-pub(crate) async fn store_one_that_tells(world: &World, patient: Id, text: &str) {
+pub(crate) async fn store_identifying_image(world: &World, patient: Id, text: &str) {
     let agreed = consent(world, patient).await;
     let mut bytes = dicom(5, MIB + 300).to_vec();
     bytes[200..200 + text.len()].copy_from_slice(text.as_bytes());
     let new =
         NewImage { name: text.to_owned(), remarks: text.to_owned(), ..image(world, patient, agreed, MediaType::Dicom) };
-    put(&world.through("centro"), &new, &bytes.into()).await.unwrap();
-    protected(world, new.image_id).await;
+    put(&world.client_of("centro"), &new, &bytes.into()).await.unwrap();
+    wait_for_off_site_copy(world, new.image_id).await;
 }

@@ -1,11 +1,11 @@
 //! Calls as a broken or hostile program makes them: with any certificate, any bytes, and no retry.
 
 use bytes::{Buf, BufMut, Bytes};
-use plantao_client::pki::SignedLeaf;
-use plantao_client::transport::{
+use plantao_net::pki::SignedLeaf;
+use plantao_net::transport::{
     ChannelOptions, ClientTls, Credentials, CredentialsPaths, ExpectedServer, Target, TlsVersions, channel,
 };
-use plantao_tests::network::Network;
+use plantao_tests::cluster::TestCluster;
 use plantao_tests::wait::PATIENCE;
 use std::path::Path;
 use std::sync::Arc;
@@ -16,8 +16,8 @@ use tonic::transport::Channel;
 use tonic::{Request, Status};
 
 /// Opens a channel to `address` with this certificate and key.
-pub(crate) fn with_files(network: &Network, certificate: &Path, key: &Path, address: &str) -> Channel {
-    let paths = CredentialsPaths { certificate: certificate.into(), key: key.into(), roots: network.roots() };
+pub(crate) fn with_files(cluster: &TestCluster, certificate: &Path, key: &Path, address: &str) -> Channel {
+    let paths = CredentialsPaths { certificate: certificate.into(), key: key.into(), roots: cluster.roots() };
     let credentials = Credentials::load(&paths, SystemTime::now()).unwrap();
     let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13);
     let target = Target { address: address.to_owned(), expected: ExpectedServer::AnyNode };
@@ -40,15 +40,16 @@ pub(crate) fn write_leaf(directory: &Path, name: &str, leaf: &SignedLeaf) -> (st
 pub(crate) async fn call(channel: Channel, path: &'static str, body: Bytes) -> Result<Bytes, Status> {
     let mut grpc = Grpc::new(channel);
     grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
-    let answer = grpc.unary(Request::new(body), tonic::codegen::http::uri::PathAndQuery::from_static(path), Bare).await;
+    let answer =
+        grpc.unary(Request::new(body), tonic::codegen::http::uri::PathAndQuery::from_static(path), RawCodec).await;
     answer.map(tonic::Response::into_inner)
 }
 
 /// A codec that passes bytes through unchanged.
 #[derive(Clone, Copy, Default)]
-struct Bare;
+struct RawCodec;
 
-impl Codec for Bare {
+impl Codec for RawCodec {
     type Encode = Bytes;
     type Decode = Bytes;
     type Encoder = Self;
@@ -61,7 +62,7 @@ impl Codec for Bare {
     }
 }
 
-impl Encoder for Bare {
+impl Encoder for RawCodec {
     type Item = Bytes;
     type Error = Status;
     fn encode(&mut self, item: Bytes, into: &mut EncodeBuf<'_>) -> Result<(), Status> {
@@ -70,7 +71,7 @@ impl Encoder for Bare {
     }
 }
 
-impl Decoder for Bare {
+impl Decoder for RawCodec {
     type Item = Bytes;
     type Error = Status;
     fn decode(&mut self, from: &mut DecodeBuf<'_>) -> Result<Option<Bytes>, Status> {

@@ -1,18 +1,18 @@
 //! The fixture of most tests: a cluster of three nodes and a small clinic with two units.
 
 use plantao_client::{Cluster, Error, Id};
-use plantao_node_local::local_network::NodeSpec;
+use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::public::v1::{
     AddRecordRequest, BookRequest, Demographics, ListAppointmentsRequest, ListConsentsRequest, ListPatientsRequest,
     ListRecordsRequest, Practitioner, ReadOptions, RegisterPatientRequest, RegisterPractitionerRequest,
     RegisterRoomRequest, RegisterUnitRequest, Room, Slot, Unit, list_appointments_request,
 };
-use plantao_tests::network::Network;
+use plantao_tests::cluster::TestCluster;
 use plantao_tests::wait::until;
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_plantaod-under-test");
 /// The path of the CLI under test.
-pub(crate) const TOOL: &str = env!("CARGO_BIN_EXE_plantao-under-test");
+pub(crate) const CLI: &str = env!("CARGO_BIN_EXE_plantao-under-test");
 /// The identity of clinic software that may do everything except overbook, in both units.
 pub(crate) const SOFTWARE: &str = "rede/integration/software";
 pub(crate) const MINUTE: i64 = 60_000;
@@ -30,16 +30,16 @@ pub(crate) const PEOPLE: [(&str, &str, &str, &str); 3] = [
 
 /// One of the two units.
 #[derive(Clone, Copy)]
-pub(crate) struct Place {
+pub(crate) struct UnitFixture {
     pub(crate) unit: Id,
     pub(crate) practitioners: [Id; 2],
     pub(crate) rooms: [Id; 2],
 }
 
 pub(crate) struct World {
-    pub(crate) network: Network,
-    pub(crate) centro: Place,
-    pub(crate) jardins: Place,
+    pub(crate) cluster: TestCluster,
+    pub(crate) centro: UnitFixture,
+    pub(crate) jardins: UnitFixture,
     pub(crate) patients: [Id; 3],
 }
 
@@ -48,7 +48,7 @@ pub(crate) fn id() -> Id {
 }
 
 /// Returns the error code of a refusal.
-pub(crate) fn code<T: std::fmt::Debug>(result: Result<T, Error>) -> u32 {
+pub(crate) fn refusal_code<T: std::fmt::Debug>(result: Result<T, Error>) -> u32 {
     match result {
         Err(error) => error.code().unwrap_or_else(|| panic!("a refusal without a number: {error}")),
         Ok(done) => panic!("not refused: {done:?}"),
@@ -63,10 +63,10 @@ impl World {
     /// Starts the fixture with another `plantaod` program.
     pub(crate) async fn start_program(program: &str, settings: &[&str]) -> Self {
         let nodes = vec![NodeSpec::unit("centro"), NodeSpec::unit("jardins"), NodeSpec::off_site("cofre")];
-        let network = Network::start(program, nodes, settings).await;
-        let software = network.client(SOFTWARE, &["centro", "jardins"]);
-        let centro = Place::register(&software, "centro").await;
-        let jardins = Place::register(&software, "jardins").await;
+        let cluster = TestCluster::start(program, nodes, settings).await;
+        let software = cluster.client(SOFTWARE, &["centro", "jardins"]);
+        let centro = UnitFixture::register(&software, "centro").await;
+        let jardins = UnitFixture::register(&software, "jardins").await;
         let mut patients = [id(), id(), id()];
         for (patient, (name, cpf, phone, email)) in patients.iter_mut().zip(PEOPLE) {
             let demographics = Demographics {
@@ -89,20 +89,20 @@ impl World {
         }
         // A node registers its chunk directory and shows that it stores entries, a moment after it is a member.
         until("every node and chunk directory to count", || async {
-            let status = network.status("centro").await.map_err(|error| error.to_string())?;
+            let status = cluster.status("centro").await.map_err(|error| error.to_string())?;
             if status.members.iter().any(|member| member.lacks_evidence) {
                 return Err(format!("{:?}", status.members));
             }
             let count = status.images.map_or(0, |images| images.nodes.len());
-            if count == network.nodes().len() { Ok(()) } else { Err(format!("{count} directories")) }
+            if count == cluster.nodes().len() { Ok(()) } else { Err(format!("{count} directories")) }
         })
         .await;
-        Self { network, centro, jardins, patients }
+        Self { cluster, centro, jardins, patients }
     }
 
     /// Returns a client of the clinic's software that uses only this node.
-    pub(crate) fn through(&self, node: &str) -> Cluster {
-        self.network.client(SOFTWARE, &[node])
+    pub(crate) fn client_of(&self, node: &str) -> Cluster {
+        self.cluster.client(SOFTWARE, &[node])
     }
 
     /// A small record of a patient, written in the first unit.
@@ -120,7 +120,7 @@ impl World {
 
     /// Lists everything that a refused request could have changed, as the public plane shows it.
     pub(crate) async fn listing(&self) -> Vec<String> {
-        let software = self.through("centro");
+        let software = self.client_of("centro");
         let mut lines = Vec::new();
         for place in [self.centro, self.jardins] {
             lines.push(format!("{:?}", appointments(&software, place.unit).await));
@@ -149,7 +149,7 @@ pub(crate) async fn appointments(cluster: &Cluster, unit: Id) -> Vec<plantao_pro
     cluster.list_appointments(request).await.unwrap().appointments
 }
 
-impl Place {
+impl UnitFixture {
     pub(crate) async fn register(software: &Cluster, name: &str) -> Self {
         let place = Self { unit: id(), practitioners: [id(), id()], rooms: [id(), id()] };
         let unit = Unit {
@@ -207,7 +207,7 @@ pub(crate) fn booking(patient: Id, slot: Slot) -> BookRequest {
 
 /// A retry policy for calls that the only known node will refuse. Such a refusal is final, so the long deadline only allows for a
 /// slow machine.
-pub(crate) fn unhurried() -> plantao_client::retry::RetryPolicy {
+pub(crate) fn patient_retry_policy() -> plantao_client::retry::RetryPolicy {
     let patience = plantao_tests::wait::PATIENCE;
     plantao_client::retry::RetryPolicy { read_deadline: patience, attempt_timeout: patience, ..Default::default() }
 }

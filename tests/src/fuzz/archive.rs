@@ -1,7 +1,7 @@
 //! The text files of an archive, which come from any disk that somebody plugs in.
 
 use plantao_client::Id;
-use plantao_client::archive::{ErasedKey, ErasureList, FileName, Fork, Head, Signer, parse_chunk_path};
+use plantao_net::archive::{ErasedKey, ErasureList, FileName, Fork, Head, Signer, parse_chunk_path};
 
 /// Fuzzes file names in a series and lines of a head. Each must have exactly one meaning.
 pub(super) mod archive_text {
@@ -36,8 +36,8 @@ pub(super) mod erasure_list {
     fn signed(count: u8) -> ErasureList {
         let signer = Signer::from_seed(&[7; 32]);
         let keys = (0..count).map(|n| ErasedKey { key: [n; 16], at_ms: 1_797_000_000_250 + i64::from(n) }).collect();
-        let (network_id, network_key) = (Id::from_bytes([3; 16]), signer.public());
-        let list = ErasureList { network_id, network_key, until_ms: 1_798_000_000_000, keys, signature: Vec::new() };
+        let (cluster_id, cluster_key) = (Id::from_bytes([3; 16]), signer.public());
+        let list = ErasureList { cluster_id, cluster_key, until_ms: 1_798_000_000_000, keys, signature: Vec::new() };
         ErasureList { signature: signer.sign(list.signed_text().as_bytes()), ..list }
     }
 
@@ -52,6 +52,6 @@ pub(super) mod erasure_list {
         assert_eq!(ErasureList::parse(list.text().as_bytes()).as_ref(), Some(&list), "another list is read back");
         assert_eq!(ErasureList::parse(list.signed_text().as_bytes()), None, "a list without its end");
         let genuine = [signed(0), signed(3)];
-        assert_eq!(list.is_signed_by(&genuine[0].network_key), genuine.contains(&list), "{list:?}");
+        assert_eq!(list.is_signed_by(&genuine[0].cluster_key), genuine.contains(&list), "{list:?}");
     }
 }

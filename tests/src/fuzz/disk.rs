@@ -1,21 +1,22 @@
 //! Fuzz targets for the files of a data directory. If a format checks a checksum first, half of the inputs get a valid one, so
 //! that the rest of the parser is exercised too. A program of another version, or a forger, would write such files.
 
-use super::input::{Input, assert_canonical, assert_settled};
-use plantao_domain::{ClusterId, ClusterTime, JournalId, NodeId, codec, digest};
+use super::input::{Input, assert_canonical, assert_stable_round_trip};
 use plantao_node::fuzzing;
 use plantao_node_base::entropy::Entropy;
+use plantao_node_rules::base::{codec, digest};
+use plantao_node_rules::{ClusterId, ClusterTime, JournalId, NodeId};
 use plantao_node_store::crypto::keys::StorageKey;
-use plantao_node_store::crypto::{JournalSeal, StorageSeal};
+use plantao_node_store::crypto::{JournalCipher, StorageCipher};
 use std::sync::Arc;
 
 const CLUSTER: ClusterId = ClusterId::from_bytes([7; 16]);
 const NODE: NodeId = NodeId(3);
 
 /// An entropy source that always gives the same bytes, because an input must mean the same in every process.
-pub(super) struct Fixed;
+pub(super) struct FixedEntropy;
 
-impl Entropy for Fixed {
+impl Entropy for FixedEntropy {
     fn fill(&self, bytes: &mut [u8]) {
         for (n, byte) in (1_u8..).cycle().zip(bytes) {
             *byte = n;
@@ -23,8 +24,8 @@ impl Entropy for Fixed {
     }
 }
 
-fn storage_seal() -> Arc<StorageSeal> {
-    Arc::new(StorageSeal::new(StorageKey::generate(&Fixed), CLUSTER, NODE, &Fixed))
+fn storage_seal() -> Arc<StorageCipher> {
+    Arc::new(StorageCipher::new(StorageKey::generate(&FixedEntropy), CLUSTER, NODE, &FixedEntropy))
 }
 
 /// A line of JSON and its digest.
@@ -54,7 +55,7 @@ pub(super) mod identity_file {
     pub(crate) fn run(data: &[u8]) {
         let file = perhaps_framed(data);
         if let Some(made) = fuzzing::identity(&file) {
-            assert_settled(&made, fuzzing::identity);
+            assert_stable_round_trip(&made, fuzzing::identity);
             // A flipped bit must be detected as damage.
             for at in [0, made.len() / 3, made.len() - 2] {
                 let mut flipped = made.clone();
@@ -77,7 +78,7 @@ pub(super) mod mark_file {
 
     pub(crate) fn run(data: &[u8]) {
         if let Some(made) = fuzzing::mark(&perhaps_framed(data)) {
-            assert_settled(&made, fuzzing::mark);
+            assert_stable_round_trip(&made, fuzzing::mark);
         }
     }
 }
@@ -94,10 +95,10 @@ pub(super) mod double_file {
 
     pub(crate) fn run(data: &[u8]) {
         let file = perhaps_framed(data);
-        for again in [fuzzing::starts, fuzzing::peers] {
-            let first = |file: &[u8]| again(file)[0].clone();
+        for reencode in [fuzzing::starts, fuzzing::peers] {
+            let first = |file: &[u8]| reencode(file)[0].clone();
             if let Some(made) = first(&file) {
-                assert_settled(&made, first);
+                assert_stable_round_trip(&made, first);
             }
         }
     }
@@ -106,8 +107,8 @@ pub(super) mod double_file {
 /// Fuzzes the watermark, which records how far the log was synced.
 pub(super) mod watermark {
     use super::*;
-    use plantao_node_store::storage::wal::{Ballot, EntryId};
-    use plantao_node_store::storage::watermark::{LogIdentity, SyncedPosition, Watermark};
+    use plantao_node_store::storage::wal::watermark::{LogIdentity, SyncedPosition, Watermark};
+    use plantao_node_store::storage::wal::{EntryId, StoredVote};
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let directory = tempfile::tempdir().unwrap();
@@ -115,7 +116,7 @@ pub(super) mod watermark {
         let mut watermark = Watermark::create(&path, LogIdentity { cluster: CLUSTER, node: NODE }).unwrap();
         let new = std::fs::read(&path).unwrap();
         let id = |index| EntryId { term: 2, node: 1, index };
-        let vote = Some(Ballot { term: 2, node: 1, committed: true });
+        let vote = Some(StoredVote { term: 2, node: 1, committed: true });
         watermark.write(SyncedPosition { last: Some(id(9)), purged: Some(id(4)), vote }).unwrap();
         vec![new, std::fs::read(&path).unwrap()]
     }
@@ -245,8 +246,8 @@ pub(super) mod log_value {
 pub(super) mod log_file {
     use super::*;
     use plantao_node_store::storage::fs::DataDir;
-    use plantao_node_store::storage::wal::{Ballot, EntryId, LogEntry, Wal, WalOptions};
-    use plantao_node_store::storage::watermark::LogIdentity;
+    use plantao_node_store::storage::wal::watermark::LogIdentity;
+    use plantao_node_store::storage::wal::{EntryId, LogEntry, StoredVote, Wal, WalOptions};
     use std::path::{Path, PathBuf};
     use std::sync::{Mutex, OnceLock, PoisonError};
     use tokio::runtime::Runtime;
@@ -283,7 +284,7 @@ pub(super) mod log_file {
                     wal.append(vec![entry(index)], move |result| drop(sender.send(result))).await.unwrap();
                     synced.await.unwrap().unwrap();
                     if index % 8 == 3 {
-                        wal.save_vote(Ballot { term: 1 + index / 9, node: 1, committed: true }).await.unwrap();
+                        wal.save_vote(StoredVote { term: 1 + index / 9, node: 1, committed: true }).await.unwrap();
                     }
                 }
                 wal.close().await.unwrap();
@@ -374,7 +375,7 @@ pub(super) mod log_payload {
         }
         let payload = bytes::Bytes::copy_from_slice(data);
         if let Ok(Some(envelope)) = log_store::proposal_of(&payload) {
-            assert_eq!(offline::proposal(envelope).unwrap(), payload);
+            assert_eq!(offline::proposal_payload(envelope).unwrap(), payload);
         }
         if let Ok(Some(found)) = offline::membership_of(&payload) {
             held(&found);
@@ -397,9 +398,8 @@ pub(super) mod log_payload {
 /// Writes notes to a journal of reads and then damages them. The notes that are read must be a prefix of those written.
 pub(super) mod journal_of_reads {
     use super::*;
-    use plantao_domain::audit::Object;
-    use plantao_domain::audit::ReadNote;
-    use plantao_domain::{Actor, ActorId, PatientId, RecordId, Role, UnitId};
+    use plantao_node_rules::clinic::audit::{Object, ReadNote};
+    use plantao_node_rules::{Actor, ActorId, PatientId, RecordId, Role, UnitId};
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         vec![vec![3, 1, 2, 3], vec![5, 9, 9, 9, 9, 9, 1, 0, 7], [vec![0], vec![0; 40]].concat()]
@@ -412,7 +412,7 @@ pub(super) mod journal_of_reads {
                 id: ActorId::from_bytes([n; 16]),
                 role: Role::Clinician,
                 unit: Some(UnitId::from_bytes([1; 16])),
-                through: None,
+                via_program: None,
             },
             at: ClusterTime::MIN,
             object: if n.is_multiple_of(2) { Object::Record(RecordId::from_bytes([n; 16])) } else { Object::Many },
@@ -424,7 +424,7 @@ pub(super) mod journal_of_reads {
 
     pub(crate) fn run(data: &[u8]) {
         let mut input = Input(data);
-        let seal = || JournalSeal::new(storage_seal(), JournalId::from_bytes([9; 16]));
+        let seal = || JournalCipher::new(storage_seal(), JournalId::from_bytes([9; 16]));
         let first = 5;
         let notes: Vec<ReadNote> =
             (first..first + u64::from(input.byte() % 6)).map(|n| note(n, input.byte())).collect();

@@ -1,9 +1,9 @@
 //! Fuzz targets for other software's exports, read as an upload to the web app is. The targets differ in their seeds and file
 //! name, so that a search stays within one format. All check the same properties.
 
-use plantao_client::import::intake::{
-    APPOINTMENT_DOCUMENT_BYTES_MAX, Corrections, DOCUMENT_BYTES_MAX, Entry, Export, Item, Limits, Options, Phase,
-    Verdict, named_in, values,
+use plantao_import_read::{
+    APPOINTMENT_DOCUMENT_BYTES_MAX, Corrections, DOCUMENT_BYTES_MAX, Export, ExportEntry, ExportLimits, ExportOptions,
+    Item, Phase, ReadStatus, find_patient_in_title, values,
 };
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -13,26 +13,26 @@ const PATIENTS: &str = "Código;Nome;CPF;Nascimento;Celular;Alergias\r\n\
     1;Maria Silva;462.587.539-06;25/01/1981;(11) 91234-5678;\"dipirona;\nlátex\"\r\n2;João Souza;1;31/02/1990;;\r\n";
 
 /// Opens `data`, checks the properties that every export must have, and returns its entries.
-fn read(name: &str, data: &[u8], corrections: Corrections) -> (Export, Vec<Entry>) {
+fn read(name: &str, data: &[u8], corrections: Corrections) -> (Export, Vec<ExportEntry>) {
     let mut file = tempfile::tempfile_in("/dev/shm").or_else(|_| tempfile::tempfile()).unwrap();
     file.write_all(data).unwrap();
-    let limits = Limits { expanded_bytes_max: 1 << 20, workbook_bytes_max: 1 << 20, ..Limits::UPLOAD };
-    let export = Export::of_upload(name, file, Options { corrections, limits }).unwrap();
+    let limits = ExportLimits { expanded_bytes_max: 1 << 20, workbook_bytes_max: 1 << 20, ..ExportLimits::UPLOAD };
+    let export = Export::from_upload(name, file, ExportOptions { corrections, limits }).unwrap();
 
     let names: BTreeSet<&str> = export.outlines().iter().map(|outline| outline.name.as_str()).collect();
     assert!(!names.is_empty(), "no file is passed over in silence");
     assert_eq!(names.len(), export.outlines().len(), "each part has a name of its own");
     assert!(!names.iter().any(|name| name.contains(char::is_control)));
 
-    let all: Vec<Entry> = Phase::ALL.into_iter().flat_map(|phase| entries(&export, phase)).collect();
+    let all: Vec<ExportEntry> = Phase::ALL.into_iter().flat_map(|phase| entries(&export, phase)).collect();
     for entry in &all {
-        assert_eq!(export.outlines()[entry.place.part as usize].verdict, Verdict::Read);
+        assert_eq!(export.outlines()[entry.place.part as usize].verdict, ReadStatus::Read);
         entry.item.iter().for_each(|item| assert_acceptable(&export, item));
     }
     (export, all)
 }
 
-fn entries(export: &Export, phase: Phase) -> Vec<Entry> {
+fn entries(export: &Export, phase: Phase) -> Vec<ExportEntry> {
     let [first, second] = [(); 2].map(|()| {
         let mut entries = Vec::new();
         let mut keep = |entry| {
@@ -50,7 +50,7 @@ fn entries(export: &Export, phase: Phase) -> Vec<Entry> {
 /// Nothing in an item may fail the checks of a node.
 fn assert_acceptable(export: &Export, item: &Item) {
     let assert_name =
-        |name: &str| assert!(!name.is_empty() && name == values::line(name, values::NAME_CHARS_MAX), "{name:?}");
+        |name: &str| assert!(!name.is_empty() && name == values::single_line(name, values::NAME_CHARS_MAX), "{name:?}");
     let assert_document =
         |document: &[u8], bytes_max| assert!(document.len() <= bytes_max && str::from_utf8(document).is_ok());
     match item {
@@ -67,7 +67,7 @@ fn assert_acceptable(export: &Export, item: &Item) {
         Item::Consent(consent) => assert!(!consent.purposes.is_empty() && consent.purposes.is_sorted()),
         Item::Booking(booking) => {
             let title = booking.title.as_ref().map_or("", |title| &title.text);
-            let named = named_in(title, &|name| name.len() % 3 == 2);
+            let named = find_patient_in_title(title, &|name| name.len() % 3 == 2);
             assert!(named.is_none_or(|named| title.contains(&named.name)));
             assert!(
                 booking.service.chars().count() <= values::SERVICE_CHARS_MAX
@@ -94,7 +94,8 @@ fn good_seeds(name: &str, seeds: &[&str]) -> Vec<Vec<u8>> {
 /// FHIR as NDJSON, as an array and as a Bundle.
 pub(super) mod fhir {
     use super::*;
-    use plantao_client::import::intake::fhir::{Checked, read_alone};
+    use plantao_fhir::validation::ValidResource;
+    use plantao_import_read::fhir::read_resource;
 
     const NAME: &str = "records.ndjson";
 
@@ -117,9 +118,9 @@ pub(super) mod fhir {
     pub(crate) fn run(data: &[u8]) {
         read(NAME, data, Corrections::default());
         // Whatever /fhir accepts, it must accept again unchanged in its stored form.
-        if let Ok(checked) = Checked::new(data) {
-            assert_eq!(Checked::new(checked.json.as_bytes()).unwrap().json, checked.json);
-            drop(read_alone(checked.json.as_bytes()));
+        if let Ok(checked) = ValidResource::new(data) {
+            assert_eq!(ValidResource::new(checked.json.as_bytes()).unwrap().json, checked.json);
+            drop(read_resource(checked.json.as_bytes()));
         }
     }
 }
@@ -221,7 +222,7 @@ pub(super) mod corrections {
     pub(crate) fn run(data: &[u8]) {
         let Ok(corrections) = Corrections::parse(&String::from_utf8_lossy(data)) else { return };
         let written = written_with(corrections);
-        let again = Corrections::parse(&written).expect("what is written can be read");
-        assert_eq!(written_with(again), written, "and matches the columns in the same way");
+        let reencode = Corrections::parse(&written).expect("what is written can be read");
+        assert_eq!(written_with(reencode), written, "and matches the columns in the same way");
     }
 }

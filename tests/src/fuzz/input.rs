@@ -44,17 +44,17 @@ impl<'a> Input<'a> {
 }
 
 /// Asserts that re-encoded bytes survive another round trip unchanged. `again` decodes and re-encodes.
-pub(super) fn assert_settled(made: &[u8], again: impl Fn(&[u8]) -> Option<Vec<u8>>) {
-    assert_eq!(again(made).as_deref(), Some(made), "what was written for it is not read as it was written");
+pub(super) fn assert_stable_round_trip(made: &[u8], reencode: impl Fn(&[u8]) -> Option<Vec<u8>>) {
+    assert_eq!(reencode(made).as_deref(), Some(made), "what was written for it is not read as it was written");
 }
 
 /// Asserts that the encoding is canonical: accepted bytes re-encode to themselves.
-pub(super) fn assert_canonical(bytes: &[u8], again: impl Fn(&[u8]) -> Option<Vec<u8>>) -> bool {
-    let made = again(bytes);
+pub(super) fn assert_canonical(bytes: &[u8], reencode: impl Fn(&[u8]) -> Option<Vec<u8>>) -> bool {
+    let made = reencode(bytes);
     if let Some(made) = &made {
         assert_eq!(made, bytes, "other bytes than these were accepted for the same");
         for end in [0, bytes.len() / 2, bytes.len() - 1] {
-            assert_eq!(again(&bytes[..end]), None, "a part of it, {end} bytes, is accepted too");
+            assert_eq!(reencode(&bytes[..end]), None, "a part of it, {end} bytes, is accepted too");
         }
     }
     made.is_some()

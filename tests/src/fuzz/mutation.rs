@@ -1,9 +1,9 @@
 //! Deterministic mutations of corpus inputs, so that the replay test does a little searching without coverage feedback.
 
 /// A small generator (SplitMix64): the same numbers for the same seed, for ever.
-struct Draw(u64);
+struct MutationRng(u64);
 
-impl Draw {
+impl MutationRng {
     fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.0;
@@ -22,14 +22,14 @@ pub struct Mutations<'a> {
     of: &'a [u8],
     other: &'a [u8],
     bytes_max: usize,
-    draw: Draw,
+    draw: MutationRng,
 }
 
 impl<'a> Mutations<'a> {
     /// Mutates `of`, sometimes by crossing it with `other`. The same bytes and `seed` give the same copies.
     pub fn new(of: &'a [u8], other: &'a [u8], bytes_max: usize, seed: u64) -> Self {
         let folded = of.iter().fold(seed, |sum, byte| (sum ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3));
-        Self { of, other, bytes_max, draw: Draw(folded) }
+        Self { of, other, bytes_max, draw: MutationRng(folded) }
     }
 }
 

@@ -60,7 +60,7 @@ pub(super) mod node_configuration {
 /// Fuzzes the CLI's file of contexts.
 pub(super) mod contexts {
     use super::*;
-    use plantao_client::config::Contexts;
+    use plantao_net::config::Contexts;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let good = "current = \"a\"\n[contexts.a]\ncluster = \"rede\"\nendpoints = [\"localhost:7400\"]\nca = \"ca.pem\"\n\
@@ -83,7 +83,7 @@ pub(super) mod contexts {
 
 /// Fuzzes the schedule of how much of each link bulk transfers may use, by the hour.
 pub(super) mod calendar {
-    use plantao_node_store::chunks::calendar::{DayMinute, LinkCaps};
+    use plantao_node_store::chunks::bandwidth::calendar::{DayMinute, LinkCaps};
     use std::time::Duration;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
@@ -104,7 +104,7 @@ pub(super) mod calendar {
             Ok(caps) => caps,
             Err(faults) => return assert!(!faults.is_empty(), "refused without a reason"),
         };
-        let calendar = caps.of("cofre");
+        let calendar = caps.calendar_for("cofre");
         for minute in [0, 1, 359, 480, 719, 1_080, 1_439] {
             let at = DayMinute::new(minute).unwrap();
             let change = calendar.next_change(at);
@@ -112,7 +112,7 @@ pub(super) mod calendar {
             let until = u16::try_from(change.as_secs() / 60).unwrap();
             let just_before = DayMinute::new((minute + until - 1) % 1_440).unwrap();
             assert_eq!(calendar.cap(at), calendar.cap(just_before), "the cap changes earlier than that");
-            let time = |bytes| calendar.time_for(at, bytes, 1 << 20);
+            let time = |bytes| calendar.transfer_time(at, bytes, 1 << 20);
             assert_eq!(time(0), Some(Duration::ZERO));
             match (time(1 << 20), time(1 << 30)) {
                 (Some(few), Some(many)) => assert!(few <= many, "more bytes take less time"),
@@ -135,11 +135,11 @@ pub(super) mod numbers {
 
     pub(crate) fn run(data: &[u8]) {
         let Ok(text) = std::str::from_utf8(data) else { return };
-        let kept = fuzzing::normal(text);
+        let kept = fuzzing::normalize(text);
         let [cpf, phone, day] = &kept;
         for (place, kept) in kept.iter().enumerate() {
             let Some(kept) = kept else { continue };
-            assert_eq!(fuzzing::normal(kept)[place].as_ref(), Some(kept));
+            assert_eq!(fuzzing::normalize(kept)[place].as_ref(), Some(kept));
         }
         let digits = |text: &String, least, most| {
             (least..=most).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_digit())
@@ -149,7 +149,7 @@ pub(super) mod numbers {
         assert!(day.as_ref().is_none_or(|day| day.is_empty() || day.len() == 10), "{day:?}");
         // An accepted day must exist in the client library's calendar too.
         if let Some(day) = day.as_ref().filter(|day| !day.is_empty()) {
-            assert!(plantao_client::time::parse_fhir(day).is_ok(), "{day} is no day");
+            assert!(plantao_net::time::parse_fhir(day).is_ok(), "{day} is no day");
         }
         // A CPF with one wrong digit must be rejected.
         if let Some(cpf) = cpf.as_ref().filter(|cpf| !cpf.is_empty()) {
@@ -157,14 +157,14 @@ pub(super) mod numbers {
             let digit = cpf.as_bytes()[at];
             let mut wrong = cpf.clone();
             wrong.replace_range(at..=at, if digit == b'9' { "8" } else { "9" });
-            assert_eq!(fuzzing::normal(&wrong)[0], None, "{wrong} of {cpf}");
+            assert_eq!(fuzzing::normalize(&wrong)[0], None, "{wrong} of {cpf}");
         }
     }
 }
 
 /// Times in files and requests.
 pub(super) mod time {
-    use plantao_client::time::{TIME_MS_MAX, TIME_MS_MIN, format_rfc3339, parse_fhir, parse_rfc3339};
+    use plantao_net::time::{TIME_MS_MAX, TIME_MS_MIN, format_rfc3339, parse_fhir, parse_rfc3339};
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         [

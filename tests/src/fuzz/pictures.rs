@@ -31,7 +31,7 @@ pub(super) mod kind_of_image {
             kind,
             "more bytes than the first were needed"
         );
-        let guessed = plantao_client::images::guess(data).map(plantao_client::images::name);
+        let guessed = plantao_client::images::detect(data).map(plantao_client::images::name);
         assert_eq!(guessed, kind.map(ContentType::as_str), "program and node see another image");
         let mut exported = data.to_vec();
         zero_dicom_preamble(&mut exported);
@@ -55,7 +55,7 @@ pub(super) mod end_of_image {
 
     pub(crate) fn run(data: &[u8]) {
         let is_cut =
-            |bytes: &[u8]| plantao_client::images::is_cut_short(&bytes::Bytes::copy_from_slice(bytes)).unwrap();
+            |bytes: &[u8]| plantao_client::images::is_truncated(&bytes::Bytes::copy_from_slice(bytes)).unwrap();
         let (is_cut_short, kind) = (is_cut(data), ContentType::sniff(data));
         assert!(!is_cut_short || kind.is_some(), "what is no image lacks its end");
         // A Samsung panorama is recognised by its last bytes.

@@ -1,24 +1,24 @@
 //! Fuzz targets for log entries and rows: each value has one encoding, and the rules' invariants hold for any sequence of
 //! commands.
 
-use super::input::{Input, assert_settled};
+use super::input::{Input, assert_stable_round_trip};
 use super::world;
-use plantao_domain::audit::ReadNote;
-use plantao_domain::rows::{Reencoded, RowKind, prefix};
-use plantao_domain::*;
+use plantao_node_rules::clinic::audit::ReadNote;
+use plantao_node_rules::rows::{Reencoded, RowKind, prefix};
+use plantao_node_rules::*;
 
 /// Returns the lines `kind … hexadecimal` of the golden files that freeze the formats.
 fn golden(kind: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
     let files = [
-        include_str!("../../../domain/tests/formats.golden"),
-        include_str!("../../../domain/tests/images.golden"),
-        include_str!("../../../domain/tests/lead.golden"),
-        include_str!("../../../domain/tests/members.golden"),
-        include_str!("../../../domain/tests/upgrade.golden"),
-        include_str!("../../../domain/tests/archive.golden"),
-        include_str!("../../../domain/tests/privacy.golden"),
-        include_str!("../../../domain/tests/computers.golden"),
-        include_str!("../../../domain/tests/released.golden"),
+        include_str!("../../../node/rules/tests/formats.golden"),
+        include_str!("../../../node/rules/tests/images.golden"),
+        include_str!("../../../node/rules/tests/lead.golden"),
+        include_str!("../../../node/rules/tests/members.golden"),
+        include_str!("../../../node/rules/tests/upgrade.golden"),
+        include_str!("../../../node/rules/tests/archive.golden"),
+        include_str!("../../../node/rules/tests/privacy.golden"),
+        include_str!("../../../node/rules/tests/computers.golden"),
+        include_str!("../../../node/rules/tests/released.golden"),
     ];
     lines_of(&files, kind)
 }
@@ -39,7 +39,7 @@ fn on_each_path(command: Command, request: u64) -> Vec<Command> {
     let mut all = vec![command.clone()];
     all.extend(described.fits_a_batch.then(|| world::in_batch(command.clone())));
     all.extend(described.outbox.map(|_| world::from_outbox(request, command.clone())));
-    all.extend(described.deeds.iter().map(|deed| command.clone().for_import(import, *deed)));
+    all.extend(described.import_actions.iter().map(|deed| command.clone().for_import(import, *deed)));
     all
 }
 
@@ -50,32 +50,34 @@ pub(super) mod envelope {
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let mut world = world::World::empty();
         // Every command has a line in that golden file. A command is encoded as a row is, without the row's first byte.
-        let version = codec::encode_row(&0_u8)[0];
-        let released = lines_of(&[include_str!("../../../domain/tests/released.golden")], "command").into_iter();
-        let commands = released.map(|(_, bytes)| codec::decode_row(&[&[version], &bytes[..]].concat()).unwrap());
+        let version = base::codec::encode_row(&0_u8)[0];
+        let released = lines_of(&[include_str!("../../../node/rules/tests/released.golden")], "command").into_iter();
+        let commands = released.map(|(_, bytes)| base::codec::decode_row(&[&[version], &bytes[..]].concat()).unwrap());
         let carried = commands.flat_map(|command| on_each_path(command, 1));
-        let made = carried.map(|command| codec::encode_envelope(&world.envelope(command)));
+        let made = carried.map(|command| base::codec::encode_envelope(&world.envelope(command)));
         golden("envelope").into_iter().map(|(_, bytes)| bytes).chain(made).collect()
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let Ok(envelope) = codec::decode_envelope(data) else {
+        let Ok(envelope) = base::codec::decode_envelope(data) else {
             // The leader reads the timestamp before it decodes the rest, so that read must reject inputs that are too short.
-            assert!(codec::stamped_at(data).is_err() || data.len() > 8);
+            assert!(base::codec::stamped_at(data).is_err() || data.len() > 8);
             return;
         };
-        assert!(data.len() <= codec::ENTRY_BYTES_MAX);
-        let made = codec::encode_envelope(&envelope);
+        assert!(data.len() <= base::codec::ENTRY_BYTES_MAX);
+        let made = base::codec::encode_envelope(&envelope);
         assert!(made.len() <= data.len(), "it grew from {} to {} bytes", data.len(), made.len());
-        assert_settled(&made, |bytes| Some(codec::encode_envelope(&codec::decode_envelope(bytes).ok()?)));
+        assert_stable_round_trip(&made, |bytes| {
+            Some(base::codec::encode_envelope(&base::codec::decode_envelope(bytes).ok()?))
+        });
         for end in [0, 8, made.len() / 2, made.len() - 1] {
-            assert!(codec::decode_envelope(&made[..end]).is_err(), "{end} of {} bytes", made.len());
+            assert!(base::codec::decode_envelope(&made[..end]).is_err(), "{end} of {} bytes", made.len());
         }
         // The leader writes its timestamp in place, and nothing else in the envelope may change.
         let mut stamped = data.to_vec();
-        codec::stamp(&mut stamped, ClusterTime::MAX).unwrap();
+        base::codec::stamp(&mut stamped, ClusterTime::MAX).unwrap();
         let envelope = Envelope { proposed_at: ClusterTime::MAX, ..envelope };
-        assert_eq!(codec::decode_envelope(&stamped), Ok(envelope));
+        assert_eq!(base::codec::decode_envelope(&stamped), Ok(envelope));
     }
 }
 
@@ -88,10 +90,12 @@ pub(super) mod outcome {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let Ok(outcome) = codec::decode_outcome(data) else { return };
-        let made = codec::encode_outcome(&outcome);
+        let Ok(outcome) = base::codec::decode_outcome(data) else { return };
+        let made = base::codec::encode_outcome(&outcome);
         assert!(made.len() <= data.len(), "it grew from {} to {} bytes", data.len(), made.len());
-        assert_settled(&made, |bytes| Some(codec::encode_outcome(&codec::decode_outcome(bytes).ok()?)));
+        assert_stable_round_trip(&made, |bytes| {
+            Some(base::codec::encode_outcome(&base::codec::decode_outcome(bytes).ok()?))
+        });
         if let Outcome::Rejected(rejection) = outcome {
             assert!(rejection.code() > 1000, "a refusal has a number");
         }
@@ -116,7 +120,7 @@ pub(super) mod row {
         check(value, Reencoded::of::<ReadNote>);
     }
 
-    fn check(value: &[u8], reencode: impl Fn(&[u8]) -> Result<Reencoded, codec::DecodeError>) {
+    fn check(value: &[u8], reencode: impl Fn(&[u8]) -> Result<Reencoded, base::codec::DecodeError>) {
         let Ok(Reencoded { bytes: made, is_same_value }) = reencode(value) else { return };
         assert!(made.len() <= value.len(), "it grew from {} to {} bytes", value.len(), made.len());
         assert!(is_same_value, "another value is read back");
@@ -152,7 +156,7 @@ pub(super) mod apply {
     fn worlds() -> &'static [World; 3] {
         static WORLDS: OnceLock<[World; 3]> = OnceLock::new();
         WORLDS.get_or_init(|| {
-            [World::new(), world::imaging(), world::with_stores(World::begun_at(upgrade::LEVEL_NEWEST))]
+            [World::new(), world::image_world(), world::with_stores(World::at_level(ops::upgrade::LEVEL_NEWEST))]
         })
     }
 
@@ -169,7 +173,10 @@ pub(super) mod apply {
             (14, _) => {
                 let roles =
                     [Role::Reception, Role::Clinician, Role::Manager, Role::Auditor, Role::Node, Role::Operator];
-                let actor = world::who(roles[usize::from(what) % roles.len()], (what > 128).then_some(1 + what % 3));
+                let actor = world::actor_with_role(
+                    roles[usize::from(what) % roles.len()],
+                    (what > 128).then_some(1 + what % 3),
+                );
                 Envelope { actor, ..world.envelope(world::mixed_command_of(raw)) }
             }
             (15, _) => {
@@ -180,10 +187,10 @@ pub(super) mod apply {
             // Damage some bytes of the envelope, as if in transit from another node, and use it if it still decodes.
             (11, _) => {
                 let good = world.envelope(world::mixed_command_of(raw));
-                let mut bytes = codec::encode_envelope(&good);
+                let mut bytes = base::codec::encode_envelope(&good);
                 let at = (usize::from(what) * 7 + usize::from(raw[0])) % bytes.len();
                 bytes[at] ^= raw[7];
-                codec::decode_envelope(&bytes).unwrap_or(good)
+                base::codec::decode_envelope(&bytes).unwrap_or(good)
             }
             (10, _) => {
                 let mut paths = on_each_path(world::mixed_command_of(raw), what.into());
@@ -200,25 +207,25 @@ pub(super) mod apply {
         let start = world.rows.clone();
         let first = world.index + 1;
         let mut log: Vec<Envelope> = Vec::new();
-        let mut link = digest::CHAIN_START;
+        let mut link = base::digest::CHAIN_START;
         while !input.is_over() {
             let envelope = step(&mut world, &mut input, &log);
             let before = world.rows.clone();
             // Rows that the rules wrote must never cause a fault, so `apply` unwraps its result.
             let applied = world.apply(&envelope);
-            hold(&before, &envelope, &applied);
+            assert_invariants(&before, &envelope, &applied);
             link = chained(&link, world.index, &envelope, &applied.outcome);
             log.push(envelope);
         }
-        no_double_booking(&world.rows);
-        trail_is_whole(&world.rows);
+        assert_no_double_booking(&world.rows);
+        assert_audit_trail_is_chained(&world.rows);
         // Replay the encoded log on another replica, in groups of entries.
-        let (mut rows, mut other, mut index) = (start, digest::CHAIN_START, first);
+        let (mut rows, mut other, mut index) = (start, base::digest::CHAIN_START, first);
         for envelopes in log.chunks(group) {
             let mut overlay = Overlay::new(&rows);
             for envelope in envelopes {
-                let envelope = codec::decode_envelope(&codec::encode_envelope(envelope)).unwrap();
-                let applied = plantao_domain::apply(&overlay, LogId { term: 1, index }, &envelope).unwrap();
+                let envelope = base::codec::decode_envelope(&base::codec::encode_envelope(envelope)).unwrap();
+                let applied = plantao_node_rules::apply(&overlay, LogId { term: 1, index }, &envelope).unwrap();
                 other = chained(&other, index, &envelope, &applied.outcome);
                 overlay.write(applied.changes);
                 index += 1;
@@ -231,11 +238,11 @@ pub(super) mod apply {
 
     fn chained(link: &[u8; 32], index: u64, envelope: &Envelope, outcome: &Outcome) -> [u8; 32] {
         let at = LogId { term: 1, index };
-        digest::chain(link, at, &codec::encode_envelope(envelope), &codec::encode_outcome(outcome))
+        base::digest::chain(link, at, &base::codec::encode_envelope(envelope), &base::codec::encode_outcome(outcome))
     }
 
     /// Asserts that nothing written is taken back, and that a refusal changes only stored outcomes and the audit trail.
-    fn hold(before: &MemView, envelope: &Envelope, applied: &Applied) {
+    fn assert_invariants(before: &MemView, envelope: &Envelope, applied: &Applied) {
         let refused = matches!(applied.outcome, Outcome::Rejected(_));
         for (key, value) in &applied.changes {
             let kind = key.first().copied().unwrap_or(0);
@@ -287,20 +294,20 @@ pub(super) mod apply {
     macro_rules! versioned {
         ($($row:ident),*) => {$(impl Row for rows::$row {
             fn read(bytes: &[u8]) -> Self {
-                codec::decode_row(bytes).unwrap()
+                base::codec::decode_row(bytes).unwrap()
             }
         })*};
     }
     versioned!(RecordRow, PatientRow, ConsentRow, AppointmentRow);
 
     /// Asserts that no patient is in two places, and no professional or room is booked twice without an overbooking (encaixe).
-    fn no_double_booking(view: &MemView) {
+    fn assert_no_double_booking(view: &MemView) {
         use command::AppointmentState::{Arrived, Booked, Closed};
         let held: Vec<rows::AppointmentRow> = view
             .rows()
             .iter()
             .filter(|(key, _)| key.first() == Some(&prefix::APPOINTMENT))
-            .map(|(_, value)| codec::decode_row::<rows::AppointmentRow>(value).unwrap())
+            .map(|(_, value)| base::codec::decode_row::<rows::AppointmentRow>(value).unwrap())
             .filter(|row| matches!(row.state, Booked | Arrived | Closed))
             .collect();
         for (n, one) in held.iter().enumerate() {
@@ -317,14 +324,14 @@ pub(super) mod apply {
     }
 
     /// Asserts that each entry of the audit trail follows the one before.
-    fn trail_is_whole(view: &MemView) {
+    fn assert_audit_trail_is_chained(view: &MemView) {
         let entries: BTreeMap<_, _> =
             view.rows().iter().filter(|(key, _)| key.first() == Some(&prefix::AUDIT)).collect();
         let mut previous = [0; 32];
-        let runs = entries.values().map(|value| codec::decode_row::<audit::AuditRun>(value).unwrap().0);
+        let runs = entries.values().map(|value| base::codec::decode_row::<clinic::audit::AuditRun>(value).unwrap().0);
         for (sequence, entry) in (1..).zip(runs.flatten()) {
             assert_eq!((entry.sequence, entry.previous), (sequence, previous), "the trail has a gap");
-            previous = digest::of_bytes(&codec::encode_row(&entry));
+            previous = base::digest::of_bytes(&base::codec::encode_row(&entry));
         }
     }
 }

@@ -1,10 +1,10 @@
 //! Fuzz targets for encrypted frames, chunks and key slots: authentic data decrypts, and nothing else does.
 
-use super::disk::Fixed;
+use super::disk::FixedEntropy;
 use super::input::{Input, assert_canonical};
-use plantao_domain::{ClusterId, NodeId, PatientId, UnitId};
-use plantao_node_store::crypto::seal::{
-    Context, DataKey, Kind, OVERHEAD_BYTES, Owner, frame_bytes, frame_key_id, open, seal,
+use plantao_node_rules::{ClusterId, NodeId, PatientId, UnitId};
+use plantao_node_store::crypto::frame::{
+    DataKey, FrameContext, FrameOwner, Kind, OVERHEAD_BYTES, frame_bytes, frame_key_id, open, seal,
 };
 use std::sync::OnceLock;
 
@@ -12,7 +12,7 @@ const CLUSTER: ClusterId = ClusterId::from_bytes([7; 16]);
 
 fn key() -> &'static DataKey {
     static KEY: OnceLock<DataKey> = OnceLock::new();
-    KEY.get_or_init(|| DataKey::generate(&Fixed))
+    KEY.get_or_init(|| DataKey::generate(&FixedEntropy))
 }
 
 /// Encrypts bytes in some context, and checks that a damaged frame or a different context fails to decrypt.
@@ -35,7 +35,7 @@ pub(super) mod sealed_frame {
         let kind = input.byte();
         if kind == 255 {
             // Bytes that were never encrypted must not decrypt.
-            let context = context(Kind::Record, Owner::Cluster, &[], 0);
+            let context = context(Kind::Record, FrameOwner::Cluster, &[], 0);
             assert!(open(key(), &context, input.0).is_err());
             assert!(frame_key_id(input.0).is_err() || input.0.len() >= OVERHEAD_BYTES);
             return;
@@ -43,10 +43,10 @@ pub(super) mod sealed_frame {
         let kind = KINDS[usize::from(kind) % KINDS.len()];
         let whose = input.byte();
         let owner = match whose % 4 {
-            0 => Owner::Patient(PatientId::from_bytes([whose; 16])),
-            1 => Owner::Unit(UnitId::from_bytes([whose; 16])),
-            2 => Owner::Node(NodeId(u64::from(whose))),
-            _ => Owner::Search,
+            0 => FrameOwner::Patient(PatientId::from_bytes([whose; 16])),
+            1 => FrameOwner::Unit(UnitId::from_bytes([whose; 16])),
+            2 => FrameOwner::Node(NodeId(u64::from(whose))),
+            _ => FrameOwner::Search,
         };
         let object_bytes = usize::from(input.byte() % 40);
         let object = input.take(object_bytes);
@@ -62,12 +62,12 @@ pub(super) mod sealed_frame {
         // A frame is bound to its context, so changing any field of the context must fail.
         let longer = [object, &[0]].concat();
         for other in [
-            context(kind, Owner::Cluster, object, version),
+            context(kind, FrameOwner::Cluster, object, version),
             context(kind, owner, &longer, version),
             context(kind, owner, object, version + 1),
-            Context { schema: 2, ..place },
-            Context { cluster: ClusterId::from_bytes([8; 16]), ..place },
-            Context { kind: Kind::Chunk, ..place },
+            FrameContext { schema: 2, ..place },
+            FrameContext { cluster: ClusterId::from_bytes([8; 16]), ..place },
+            FrameContext { kind: Kind::Chunk, ..place },
         ] {
             assert!(open(key(), &other, &frame).is_err(), "it opens elsewhere: {other:?}");
         }
@@ -79,15 +79,15 @@ pub(super) mod sealed_frame {
         }
     }
 
-    fn context<'a>(kind: Kind, owner: Owner, object: &'a [u8], object_version: u64) -> Context<'a> {
-        Context { cluster: CLUSTER, owner, object, object_version, kind, schema: 1 }
+    fn context<'a>(kind: Kind, owner: FrameOwner, object: &'a [u8], object_version: u64) -> FrameContext<'a> {
+        FrameContext { cluster: CLUSTER, owner, object, object_version, kind, schema: 1 }
     }
 }
 
 /// Fuzzes an encrypted chunk, whose name is the digest of its ciphertext.
 pub(super) mod chunk_frame {
     use super::*;
-    use plantao_node_store::crypto::{chunk_id, open_chunk, seal_chunk};
+    use plantao_node_store::crypto::{chunk_id, decrypt_chunk, encrypt_chunk};
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         vec![[[8].as_slice(), b"a piece.", &[0, 50, 1]].concat(), vec![0], [vec![200], vec![3; 203]].concat()]
@@ -98,10 +98,10 @@ pub(super) mod chunk_frame {
         let length = usize::from(input.byte());
         let plaintext = input.take(length);
         let patient = PatientId::from_bytes([4; 16]);
-        let sealed = seal_chunk(CLUSTER, patient, key(), plaintext);
-        assert_eq!(sealed.id, seal_chunk(CLUSTER, patient, key(), plaintext).id, "equal bytes are one chunk");
+        let sealed = encrypt_chunk(CLUSTER, patient, key(), plaintext);
+        assert_eq!(sealed.id, encrypt_chunk(CLUSTER, patient, key(), plaintext).id, "equal bytes are one chunk");
         assert_eq!(sealed.id, chunk_id(&sealed.frame), "a chunk is named by what it became");
-        let open = |patient, frame: &[u8]| open_chunk(CLUSTER, patient, key(), frame.to_vec()).ok();
+        let open = |patient, frame: &[u8]| decrypt_chunk(CLUSTER, patient, key(), frame.to_vec()).ok();
         assert_eq!(open(patient, &sealed.frame).as_deref(), Some(plaintext));
         assert_eq!(open(PatientId::from_bytes([5; 16]), &sealed.frame), None, "it opens for another patient");
         let mut damaged = sealed.frame;
@@ -130,8 +130,11 @@ pub(super) mod slot {
         SLOTS.get_or_init(|| {
             let place = SlotOwner { cluster: CLUSTER, node: NodeId(3), serial: 1 };
             let cost = PassphraseCost::cheap_for_tests();
-            let root = Slot::seal_root(&RootKey::generate(&Fixed), place, &secret(), cost, &Fixed).unwrap();
-            let storage = Slot::seal_storage(&StorageKey::generate(&Fixed), place, &secret(), cost, &Fixed).unwrap();
+            let root =
+                Slot::wrap_root_key(&RootKey::generate(&FixedEntropy), place, &secret(), cost, &FixedEntropy).unwrap();
+            let storage =
+                Slot::wrap_storage_key(&StorageKey::generate(&FixedEntropy), place, &secret(), cost, &FixedEntropy)
+                    .unwrap();
             [root.encode(), storage.encode()]
         })
     }
@@ -144,16 +147,16 @@ pub(super) mod slot {
         let mut file = data.to_vec();
         if data.len() >= BODY_BYTES && data.last().is_some_and(|last| last.is_multiple_of(2)) {
             file.truncate(BODY_BYTES);
-            file.extend_from_slice(&plantao_domain::digest::of_bytes(&file));
+            file.extend_from_slice(&plantao_node_rules::base::digest::of_bytes(&file));
         }
         assert_canonical(&file, |bytes| Some(Slot::decode(bytes).ok()?.encode()));
         let Ok(slot) = Slot::decode(&file) else { return };
         // An altered slot must never decrypt. Passphrase slots are skipped, because their key derivation is too slow for fuzzing.
         if matches!(slot.secret_kind(), plantao_node_store::crypto::slots::SecretKind::Key) && !slots().contains(&file)
         {
-            let (cluster, node) = (slot.place().cluster, slot.place().node);
-            assert!(slot.open_root(cluster, node, &secret()).is_err(), "an altered slot opens");
-            assert!(slot.open_storage(cluster, node, &secret()).is_err(), "an altered slot opens");
+            let (cluster, node) = (slot.owner().cluster, slot.owner().node);
+            assert!(slot.unwrap_root_key(cluster, node, &secret()).is_err(), "an altered slot opens");
+            assert!(slot.unwrap_storage_key(cluster, node, &secret()).is_err(), "an altered slot opens");
         }
     }
 }
@@ -161,27 +164,27 @@ pub(super) mod slot {
 /// Fuzzes the recovery key as a person types it.
 pub(super) mod recovery_phrase {
     use super::*;
-    use plantao_node_store::crypto::RecoveryPhrase;
+    use plantao_node_store::crypto::RecoveryKey;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
-        let text = RecoveryPhrase::generate(&Fixed).to_text();
+        let text = RecoveryKey::generate(&FixedEntropy).to_text();
         let typed = text.to_lowercase().replace('-', " ").replace('0', "o").replace('1', "l");
         vec![text.as_bytes().to_vec(), typed.into_bytes(), b"AAAA-BBBB".to_vec(), "\u{2013}".as_bytes().to_vec()]
     }
 
     pub(crate) fn run(data: &[u8]) {
         let Ok(text) = std::str::from_utf8(data) else { return };
-        let Ok(phrase) = RecoveryPhrase::parse(text) else { return };
+        let Ok(phrase) = RecoveryKey::parse(text) else { return };
         let written = phrase.to_text();
-        let again = RecoveryPhrase::parse(&written).unwrap().to_text();
-        assert_eq!(*again, *written);
+        let reencode = RecoveryKey::parse(&written).unwrap().to_text();
+        assert_eq!(*reencode, *written);
         // One wrong symbol must be detected as a typing error, and never yield another key.
         let at = data.len() % written.len();
         let other = if written.as_bytes()[at] == b'Z' { "Y" } else { "Z" };
         if written.as_bytes()[at] != b'-' {
             let mut typed = written.to_string();
             typed.replace_range(at..=at, other);
-            assert!(RecoveryPhrase::parse(&typed).is_err());
+            assert!(RecoveryKey::parse(&typed).is_err());
         }
     }
 }

@@ -2,10 +2,11 @@
 //! creates one CA at a fixed time, so an input describes changes to what the CA signed, and not the signed bytes themselves.
 
 use super::input::Input;
-use plantao_client::identity::Identity;
-use plantao_client::pki::Terms;
-use plantao_client::pki::{Authority, RevocationReason, Signer, SubjectName, UncheckedLeaf, Usage};
-use plantao_client::transport::{CertificateId, Credentials, Leaf, RevocationList};
+use plantao_net::identity::Identity;
+use plantao_net::pki::{
+    CertificateAuthority, CertificateTerms, RevocationReason, Signer, SubjectName, UncheckedLeaf, Usage,
+};
+use plantao_net::transport::{CertificateId, Credentials, Leaf, RevocationList};
 use std::sync::OnceLock;
 use std::time::{Duration, SystemTime};
 
@@ -28,18 +29,18 @@ fn trust() -> &'static Trust {
     static TRUST: OnceLock<Trust> = OnceLock::new();
     TRUST.get_or_init(|| {
         let directory = tempfile::tempdir().unwrap();
-        let (authority_dir, leaf_dir) = (directory.path().join("authority"), directory.path().join("leaf"));
+        let (ca_dir, leaf_dir) = (directory.path().join("authority"), directory.path().join("leaf"));
         let cluster = "rede".parse().unwrap();
-        let authority = Authority::create(&cluster, &authority_dir, now()).unwrap();
-        let request = plantao_client::pki::Request {
+        let ca = CertificateAuthority::create(&cluster, &ca_dir, now()).unwrap();
+        let request = plantao_net::pki::Request {
             identity: "spiffe://rede/node/3".parse().unwrap(),
             names: vec![SubjectName::Dns("cofre.example".to_owned())],
-            terms: Terms::default(),
+            terms: CertificateTerms::default(),
         };
-        let issued = authority.issue(&request, &leaf_dir, &"node".parse().unwrap(), now()).unwrap();
+        let issued = ca.issue(&request, &leaf_dir, &"node".parse().unwrap(), now()).unwrap();
         let uri = issued.record.identity.to_string();
-        authority.revoke(&uri, RevocationReason::KeyCompromise, now()).unwrap();
-        let lists = authority.sign_lists(Duration::from_secs(86_400), now()).unwrap().pem.into_bytes();
+        ca.revoke(&uri, RevocationReason::KeyCompromise, now()).unwrap();
+        let lists = ca.sign_lists(Duration::from_secs(86_400), now()).unwrap().pem.into_bytes();
         let read = |path: &std::path::Path| std::fs::read(path).unwrap();
         let (leaf, key, roots) = (read(&issued.certificate), read(&issued.key), read(&issued.roots));
         let credentials = Credentials::from_pem(&leaf, &key, &roots, now()).unwrap();
@@ -48,7 +49,7 @@ fn trust() -> &'static Trust {
 }
 
 /// Replaces single characters of a PEM text with other Base64 characters, so that most changes reach the decoded bytes.
-fn repaint(mut input: Input<'_>, pem: &[u8]) -> Vec<u8> {
+fn mutate_pem(mut input: Input<'_>, pem: &[u8]) -> Vec<u8> {
     const SIGNS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     let mut changed = pem.to_vec();
     while !input.is_over() {
@@ -69,8 +70,8 @@ pub(super) mod certificate {
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let certified = trust().credentials.certified_key();
         let root = trust().credentials.root_certificates()[0].to_vec();
-        let authority_dir = tempfile::tempdir().unwrap();
-        let authority = Authority::create(&"rede".parse().unwrap(), authority_dir.path(), now()).unwrap();
+        let ca_dir = tempfile::tempdir().unwrap();
+        let ca = CertificateAuthority::create(&"rede".parse().unwrap(), ca_dir.path(), now()).unwrap();
         let uris: [&[&str]; 3] =
             [&["spiffe://rede/unit/centro/clinician/balcao-1"], &[], &["spiffe://a/node/1", "spiffe://a/node/2"]];
         let odd = uris.map(|uris| {
@@ -82,7 +83,7 @@ pub(super) mod certificate {
                 usages: vec![Usage::Client],
                 signer: Signer::Root,
             };
-            let signed = authority.sign_unchecked(&leaf).unwrap();
+            let signed = ca.sign_unchecked(&leaf).unwrap();
             der_of(signed.certificate_pem.as_bytes())
         });
         [vec![certified.cert[0].to_vec(), root], odd.to_vec()].concat()
@@ -146,9 +147,9 @@ pub(super) mod credentials {
         let mut input = Input(data);
         let (mut leaf, mut key, mut roots) = (made.leaf.clone(), made.key.clone(), made.roots.clone());
         match input.byte() % 6 {
-            0 => leaf = repaint(input, &leaf),
-            1 => key = repaint(input, &key),
-            2 => roots = repaint(input, &roots),
+            0 => leaf = mutate_pem(input, &leaf),
+            1 => key = mutate_pem(input, &key),
+            2 => roots = mutate_pem(input, &roots),
             3 => leaf = input.0.to_vec(),
             4 => key = input.0.to_vec(),
             _ => roots = [&roots, input.0].concat(),
@@ -181,7 +182,7 @@ pub(super) mod revocations {
     pub(crate) fn run(data: &[u8]) {
         let made = trust();
         let mut input = Input(data);
-        let file = if input.byte() == 0 { repaint(input, &made.lists) } else { input.0.to_vec() };
+        let file = if input.byte() == 0 { mutate_pem(input, &made.lists) } else { input.0.to_vec() };
         let roots = made.credentials.root_certificates();
         let Ok(list) = RevocationList::from_pem(&file, roots) else {
             return assert_ne!(file, made.lists, "a good list is refused");

@@ -1,6 +1,6 @@
 //! Messages of other programs and other nodes.
 
-use super::input::{Input, assert_settled};
+use super::input::{Input, assert_stable_round_trip};
 use plantao_node::fuzzing;
 use prost::Message;
 
@@ -39,7 +39,7 @@ pub(super) mod peer_call {
     pub(crate) fn run(data: &[u8]) {
         for (place, made) in fuzzing::peer_calls(data).into_iter().enumerate() {
             let Some(made) = made else { continue };
-            assert_settled(&made, |bytes| fuzzing::peer_calls(bytes)[place].clone());
+            assert_stable_round_trip(&made, |bytes| fuzzing::peer_calls(bytes)[place].clone());
         }
     }
 }
@@ -47,7 +47,7 @@ pub(super) mod peer_call {
 /// The first bytes of a caller that asks for a tunnel.
 pub(super) mod tunnel_message {
     use futures_util::FutureExt as _;
-    use plantao_client::transport::tunnel::{receive, send};
+    use plantao_net::transport::tunnel::{receive, send};
     use plantao_proto::peer::v1::tunnel_request::{Open, Purpose};
     use plantao_proto::peer::v1::{Port, TunnelRequest};
 
@@ -123,7 +123,7 @@ pub(super) mod request_form {
         let Some((number, bytes)) = data.split_first() else { return };
         let number = usize::from(*number);
         let Some(Ok(made)) = super::read(number, bytes) else { return };
-        assert_settled(&made, |bytes| super::read(number, bytes)?.ok());
+        assert_stable_round_trip(&made, |bytes| super::read(number, bytes)?.ok());
         assert!(made.len() <= bytes.len(), "it grew from {} to {} bytes", bytes.len(), made.len());
         // An unknown field must be refused, at the end or at the beginning, because it would be dropped silently.
         let unknown = [0xf8, 0xff, 0xff, 0xff, 0x0f, 1];
@@ -190,7 +190,7 @@ pub(super) mod typed_request {
 
     pub(crate) fn run(data: &[u8]) {
         let Some((number, bytes)) = data.split_first() else { return };
-        let Some((texts, documents)) = fuzzing::typed(*number % 12, bytes) else { return };
+        let Some((texts, documents)) = fuzzing::parse_request_texts(*number % 12, bytes) else { return };
         for text in texts {
             assert!(text.chars().count() <= 500, "a text beyond every bound");
             let deceptive = |c: char| {

@@ -29,7 +29,7 @@ impl Probe {
     /// # Errors
     /// The server did not respond. The error describes what it did instead.
     pub async fn first_bytes(&self, address: &str) -> Result<(), String> {
-        let provider = plantao_client::transport::provider();
+        let provider = plantao_net::transport::provider();
         let builder = ClientConfig::builder_with_provider(provider.clone())
             .with_protocol_versions(&[&rustls::version::TLS13])
             .unwrap()

@@ -5,16 +5,16 @@ use super::issue::Issue;
 use super::program::Program;
 use super::query::Query;
 use super::reply::FHIR_JSON;
-use crate::pages::images::range;
+use crate::pages::files::download::read_range;
 use axum::body::{Body, Bytes};
 use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
 use data_encoding::BASE64;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use plantao_client::Id;
-use plantao_client::fhir::served;
 use plantao_client::images::ReadError;
 use plantao_client::services::LINEARIZABLE;
+use plantao_fhir::served;
 use plantao_proto::public::v1;
 
 /// A multiple of three, so that the Base64 of the ranges can be joined.
@@ -25,7 +25,7 @@ pub(super) async fn download(
     program: &Program,
     id: &str,
     head: &Parts,
-    turn: impl Send + 'static,
+    permit: impl Send + 'static,
 ) -> Result<Response, Issue> {
     let (id, query) = (id.parse::<Id>().map_err(|_| Issue::not_found())?, head.uri.query().unwrap_or_default());
     Query::parse(query)?.allow(&[])?;
@@ -36,14 +36,14 @@ pub(super) async fn download(
         length: RANGE_BYTES.into(),
         ..Default::default()
     };
-    let cluster = program.cluster.clone();
-    let (file, first) = Box::pin(range(cluster.clone(), request.clone())).await.map_err(|error| match error {
+    let client = program.client.clone();
+    let (file, first) = Box::pin(read_range(client.clone(), request.clone())).await.map_err(|error| match error {
         ReadError::Call(error) => error.into(),
         _ => Issue::unavailable(),
     })?;
     let rest = stream::iter((file.length..file.bytes).step_by(RANGE_BYTES as usize)).then(move |offset| {
-        let _held = &turn;
-        range(cluster.clone(), v1::ReadImageRequest { offset, ..request.clone() })
+        let _held = &permit;
+        read_range(client.clone(), v1::ReadImageRequest { offset, ..request.clone() })
     });
     let once = |bytes: Bytes| stream::iter([Ok(bytes)]);
     let (ranges, media_type) =

@@ -5,8 +5,8 @@ use super::program::Program;
 use super::reply::{Reply, bundle};
 use super::route::Interaction;
 use super::write;
-use plantao_client::fhir::served::Members;
-use plantao_client::import::intake::fhir::Checked;
+use plantao_fhir::served::Members;
+use plantao_fhir::validation::ValidResource;
 use serde_json::json;
 use serde_json::value::RawValue;
 
@@ -15,13 +15,13 @@ const ENTRIES_MAX: usize = 256;
 /// Once the response to a batch exceeds this size, it includes no further resources.
 const ANSWER_BYTES_MAX: usize = 1 << 20;
 
-pub(super) async fn answer(program: &Program, sent: Checked) -> Result<Reply, Issue> {
-    let (kind, entries) = tokio::task::block_in_place(|| open(sent))?;
+pub(super) async fn answer(program: &Program, sent: ValidResource) -> Result<Reply, Issue> {
+    let (kind, entries) = tokio::task::block_in_place(|| parse_bundle(sent))?;
     let answers = if kind == "batch" { batch(program, entries).await } else { transaction(program, entries).await? };
     Ok(bundle(json!({ "type": format!("{kind}-response") }), &answers))
 }
 
-fn open(sent: Checked) -> Result<(&'static str, Vec<Members>), Issue> {
+fn parse_bundle(sent: ValidResource) -> Result<(&'static str, Vec<Members>), Issue> {
     let members = Members::parse(sent.json.as_bytes());
     drop(sent.json);
     let kind = ["batch", "transaction"].into_iter().find(|kind| members.get("type") == *kind);
@@ -45,17 +45,17 @@ fn interaction(program: &Program, entry: Members) -> Result<Interaction, Issue> 
     let (path, query) = address.split_once('?').unwrap_or((address, ""));
     let mut interaction = Interaction::new(text("method"), path.trim_matches('/'), query)?;
     (interaction.if_match, interaction.if_none_exist) = (text("ifMatch").to_owned(), text("ifNoneExist").to_owned());
-    interaction.resource = entry.raw("resource").map(|json| Checked::new(json.as_bytes())).transpose()?;
+    interaction.resource = entry.raw("resource").map(|json| ValidResource::new(json.as_bytes())).transpose()?;
     Ok(interaction)
 }
 
 async fn batch(program: &Program, entries: Vec<Members>) -> Vec<String> {
-    let (mut answers, mut bytes, mut is_network_lost) = (Vec::new(), 0, false);
+    let (mut answers, mut bytes, mut is_cluster_lost) = (Vec::new(), 0, false);
     for entry in entries {
         let is_full = bytes > ANSWER_BYTES_MAX;
         let answer = match interaction(program, entry) {
             // Once the cluster is unavailable, the remaining entries fail at once. Each would otherwise wait for its own timeout.
-            _ if is_network_lost => Err(Issue::unavailable()),
+            _ if is_cluster_lost => Err(Issue::unavailable()),
             Ok(asked) if is_full && !asked.is_write() => {
                 Err(Issue::new(413, "the answer is full", "ask for this in another batch"))
             }
@@ -71,7 +71,7 @@ async fn batch(program: &Program, entries: Vec<Members>) -> Vec<String> {
                 reply.entry()
             }
             Err(issue) => {
-                is_network_lost = issue.status >= 503;
+                is_cluster_lost = issue.status >= 503;
                 json!({ "response": { "status": issue.status.to_string(), "outcome": issue.outcome() } }).to_string()
             }
         });

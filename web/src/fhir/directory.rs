@@ -5,30 +5,30 @@ use super::program::Program;
 use super::query::Query;
 use super::reply::Reply;
 use super::search::SearchPage;
-use crate::fields::id_text;
+use crate::common::fields::id_text;
 use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
-use plantao_client::id::LabelKind;
+use plantao_client::Id;
 use plantao_client::services::LINEARIZABLE;
-use plantao_client::time::ZONE_DEFAULT;
-use plantao_client::words::fold;
-use plantao_client::{Id, fhir};
+use plantao_net::id::LabelKind;
+use plantao_net::normalize::fold;
+use plantao_net::time::ZONE_DEFAULT;
 use plantao_proto::public::v1;
 use serde_json::{Value, json};
 
 const ZONE_URL: &str = "urn:plantao:time-zone";
 const UNIT_URL: &str = "urn:plantao:unit";
 
-struct Entry {
+struct DirectoryResource {
     id: Bytes,
     unit: Bytes,
     name: String,
     resource: String,
 }
 
-impl Entry {
+impl DirectoryResource {
     fn new(resource: Value, id: Bytes, unit: Bytes, name: &str, retired_ms: i64) -> Self {
-        let resource = fhir::retired(resource, Some(retired_ms).filter(|ms| *ms != 0)).to_string();
+        let resource = plantao_fhir::with_retirement(resource, Some(retired_ms).filter(|ms| *ms != 0)).to_string();
         Self { id, unit, name: fold(name), resource }
     }
 }
@@ -54,38 +54,38 @@ pub(super) async fn search(program: &Program, name: &str, kind: LabelKind, query
 }
 
 /// Returns all entries of this kind, in the order of their ids.
-async fn all(program: &Program, kind: LabelKind) -> Result<Vec<Entry>, Issue> {
-    let (cluster, read) = (&program.cluster, Some(LINEARIZABLE));
+async fn all(program: &Program, kind: LabelKind) -> Result<Vec<DirectoryResource>, Issue> {
+    let (client, read) = (&program.client, Some(LINEARIZABLE));
     let unit = |one: v1::Unit| {
-        let resource = fhir::organization(&id_text(&one.id), &one.name, &one.document);
-        let zone = program.surroundings.zones.iter().find(|zone| zone.unit_id == one.id);
+        let resource = plantao_fhir::organization(&id_text(&one.id), &one.name, &one.document);
+        let zone = program.context.zones.iter().find(|zone| zone.unit_id == one.id);
         let resource =
-            extended(resource, json!({ "url": ZONE_URL, "valueCode": zone.map_or(ZONE_DEFAULT, |it| &it.name) }));
-        Entry::new(resource, one.id.clone(), one.id, &one.name, one.retired_ms)
+            with_extension(resource, json!({ "url": ZONE_URL, "valueCode": zone.map_or(ZONE_DEFAULT, |it| &it.name) }));
+        DirectoryResource::new(resource, one.id.clone(), one.id, &one.name, one.retired_ms)
     };
     let room = |one: v1::Room| {
-        let resource = fhir::location(&id_text(&one.id), &id_text(&one.unit_id), &one.name, &one.document);
-        Entry::new(resource, one.id, one.unit_id, &one.name, one.retired_ms)
+        let resource = plantao_fhir::location(&id_text(&one.id), &id_text(&one.unit_id), &one.name, &one.document);
+        DirectoryResource::new(resource, one.id, one.unit_id, &one.name, one.retired_ms)
     };
     let practitioner = |one: v1::Practitioner| {
-        let resource = fhir::practitioner(&id_text(&one.id), &one.name, &one.document);
+        let resource = plantao_fhir::practitioner(&id_text(&one.id), &one.name, &one.document);
         let unit = json!({ "reference": format!("Organization/{}", id_text(&one.unit_id)) });
-        let resource = extended(resource, json!({ "url": UNIT_URL, "valueReference": unit }));
-        Entry::new(resource, one.id, one.unit_id, &one.name, one.retired_ms)
+        let resource = with_extension(resource, json!({ "url": UNIT_URL, "valueReference": unit }));
+        DirectoryResource::new(resource, one.id, one.unit_id, &one.name, one.retired_ms)
     };
     Ok(match kind {
-        LabelKind::Unit => cluster.units(v1::ListUnitsRequest { read, page: None }).map_ok(unit).try_collect().await?,
+        LabelKind::Unit => client.units(v1::ListUnitsRequest { read, page: None }).map_ok(unit).try_collect().await?,
         LabelKind::Room => {
-            cluster.rooms(v1::ListRoomsRequest { read, ..Default::default() }).map_ok(room).try_collect().await?
+            client.rooms(v1::ListRoomsRequest { read, ..Default::default() }).map_ok(room).try_collect().await?
         }
         _ => {
             let request = v1::ListPractitionersRequest { read, ..Default::default() };
-            cluster.practitioners(request).map_ok(practitioner).try_collect().await?
+            client.practitioners(request).map_ok(practitioner).try_collect().await?
         }
     })
 }
 
-fn extended(mut resource: Value, extension: Value) -> Value {
+fn with_extension(mut resource: Value, extension: Value) -> Value {
     let others = resource["extension"].as_array().into_iter().flatten().filter(|one| one["url"] != extension["url"]);
     resource["extension"] = others.chain([&extension]).cloned().collect();
     resource

@@ -5,8 +5,8 @@ use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use plantao_client::Error;
 use plantao_client::images::PutError;
-use plantao_client::import::intake::fhir::Malformed;
-use plantao_message::code;
+use plantao_fhir::validation::ValidationError;
+use plantao_text::code;
 use serde_json::{Value, json};
 
 const CODE_SYSTEM: &str = "urn:plantao:error";
@@ -52,7 +52,7 @@ impl Issue {
         Self { status, code, what: what.into(), fix: fix.into(), path: String::new() }
     }
 
-    pub(super) fn coded(self, code: u32) -> Self {
+    pub(super) fn with_code(self, code: u32) -> Self {
         Self { code, ..self }
     }
 
@@ -118,8 +118,8 @@ impl Issue {
     }
 }
 
-impl From<Malformed> for Issue {
-    fn from(Malformed { path, why }: Malformed) -> Self {
+impl From<ValidationError> for Issue {
+    fn from(ValidationError { path, reason: why }: ValidationError) -> Self {
         let what = format!("{} {why}", if path.is_empty() { "the resource" } else { &path });
         Self { path, ..Self::new(400, what, "correct it; FHIR leaves out empty values, and gives each time an offset") }
     }
@@ -155,7 +155,7 @@ impl From<Error> for Issue {
             _ if code == plantao_client::error::CODE_SLOT_TAKEN => "choose another time",
             _ => error.help(),
         };
-        Self::new(status, what, fix).coded(code)
+        Self::new(status, what, fix).with_code(code)
     }
 }
 

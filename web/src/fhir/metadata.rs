@@ -1,6 +1,6 @@
 //! The resource types that `/fhir` serves, and the interactions of each. The routes and `/metadata` both read this module.
 
-use plantao_client::id::LabelKind;
+use plantao_net::id::LabelKind;
 use plantao_proto::fhir::RECORD_TYPES;
 use serde_json::{Value, json};
 
@@ -8,16 +8,16 @@ const OAUTH_ADDRESSES: &str = "http://fhir-registry.smarthealthit.org/StructureD
 /// The date on which the capability statement last changed.
 const DATE: &str = "2027-01-02";
 /// The unsupported parts of FHIR. The reference manual has the same list, and a test compares the two.
-const LEFT_OUT: &str = include_str!("left_out.txt");
+const UNSUPPORTED: &str = include_str!("left_out.txt");
 
 #[derive(Clone, Copy)]
-pub(super) struct Type {
+pub(super) struct ResourceType {
     pub(super) name: &'static str,
-    pub(super) family: Family,
+    pub(super) family: ResourceFamily,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Family {
+pub(super) enum ResourceFamily {
     Patient,
     Appointment,
     Consent,
@@ -26,19 +26,19 @@ pub(super) enum Family {
     Directory(LabelKind),
 }
 
-impl Type {
+impl ResourceType {
     fn all() -> impl Iterator<Item = Self> {
         let own = [
-            ("Patient", Family::Patient),
-            ("Appointment", Family::Appointment),
-            ("Consent", Family::Consent),
-            ("DocumentReference", Family::Document),
-            ("Organization", Family::Directory(LabelKind::Unit)),
-            ("Practitioner", Family::Directory(LabelKind::Practitioner)),
-            ("Location", Family::Directory(LabelKind::Room)),
+            ("Patient", ResourceFamily::Patient),
+            ("Appointment", ResourceFamily::Appointment),
+            ("Consent", ResourceFamily::Consent),
+            ("DocumentReference", ResourceFamily::Document),
+            ("Organization", ResourceFamily::Directory(LabelKind::Unit)),
+            ("Practitioner", ResourceFamily::Directory(LabelKind::Practitioner)),
+            ("Location", ResourceFamily::Directory(LabelKind::Room)),
         ];
         let records = RECORD_TYPES.into_iter().map(|(name, code, category)| {
-            (name, Family::Record { has_code: !code.is_empty(), has_category: !category.is_empty() })
+            (name, ResourceFamily::Record { has_code: !code.is_empty(), has_category: !category.is_empty() })
         });
         own.into_iter().chain(records).map(|(name, family)| Self { name, family })
     }
@@ -48,14 +48,14 @@ impl Type {
     }
 
     pub(super) const fn is_writable(self) -> bool {
-        !matches!(self.family, Family::Directory(_))
+        !matches!(self.family, ResourceFamily::Directory(_))
     }
 
     /// Returns the search parameters of this resource type.
     pub(super) fn filters(self) -> Vec<&'static str> {
         match self.family {
-            Family::Patient => vec!["_id", "identifier", "name", "given", "family", "phone", "birthdate"],
-            Family::Appointment => vec![
+            ResourceFamily::Patient => vec!["_id", "identifier", "name", "given", "family", "phone", "birthdate"],
+            ResourceFamily::Appointment => vec![
                 "_id",
                 "patient",
                 "practitioner",
@@ -65,28 +65,28 @@ impl Type {
                 "status",
                 "identifier",
             ],
-            Family::Consent => vec!["_id", "patient", "identifier", "status"],
-            Family::Document => vec!["_id", "patient", "subject", "identifier", "status", "date"],
-            Family::Record { has_code, has_category } => {
+            ResourceFamily::Consent => vec!["_id", "patient", "identifier", "status"],
+            ResourceFamily::Document => vec!["_id", "patient", "subject", "identifier", "status", "date"],
+            ResourceFamily::Record { has_code, has_category } => {
                 let coded = has_code.then_some("code").into_iter().chain(has_category.then_some("category"));
                 let status =
                     if matches!(self.name, "AllergyIntolerance" | "Condition") { "clinical-status" } else { "status" };
                 ["_id", "patient", "subject", "identifier", "date", status].into_iter().chain(coded).collect()
             }
-            Family::Directory(_) => vec!["_id", "name"],
+            ResourceFamily::Directory(_) => vec!["_id", "name"],
         }
     }
 
     const fn limits(self) -> &'static str {
         match self.family {
-            Family::Patient => "A conditional create names one identifier. Only staff merge patients.",
-            Family::Appointment => "A search needs date, identifier, patient, practitioner or location.",
-            Family::Consent => "A search needs patient. Only plain permissions. An update can only revoke.",
-            Family::Document => {
+            ResourceFamily::Patient => "A conditional create names one identifier. Only staff merge patients.",
+            ResourceFamily::Appointment => "A search needs date, identifier, patient, practitioner or location.",
+            ResourceFamily::Consent => "A search needs patient. Only plain permissions. An update can only revoke.",
+            ResourceFamily::Document => {
                 "A search needs patient or identifier. One inline file of at most 16 MiB. An update can only withdraw."
             }
-            Family::Record { .. } => "A search needs patient. At most 48 KiB. entered-in-error withdraws it.",
-            Family::Directory(_) => "Only staff change these.",
+            ResourceFamily::Record { .. } => "A search needs patient. At most 48 KiB. entered-in-error withdraws it.",
+            ResourceFamily::Directory(_) => "Only staff change these.",
         }
     }
 
@@ -108,10 +108,10 @@ impl Type {
             "versioning": if self.is_writable() { "versioned-update" } else { "no-version" },
             "readHistory": false,
             "updateCreate": self.is_writable(),
-            "conditionalCreate": self.family == Family::Patient,
+            "conditionalCreate": self.family == ResourceFamily::Patient,
             "searchParam": Vec::from_iter(self.filters().into_iter().map(filter)),
         });
-        if self.family == Family::Patient {
+        if self.family == ResourceFamily::Patient {
             let definition = "http://hl7.org/fhir/OperationDefinition/Patient-everything";
             capability["operation"] = json!([{ "name": "everything", "definition": definition }]);
         }
@@ -136,13 +136,13 @@ pub(super) fn statement(base: &str) -> Value {
         "format": ["json"],
         "rest": [{
             "mode": "server",
-            "documentation": LEFT_OUT,
+            "documentation": UNSUPPORTED,
             "security": {
                 "extension": [{ "url": OAUTH_ADDRESSES, "extension": [{ "url": "token", "valueUri": format!("{base}/token") }] }],
                 "service": [{ "coding": [oauth] }],
                 "description": "client_credentials with a client secret. The clinic sets the rights; scopes are ignored.",
             },
-            "resource": Vec::from_iter(Type::all().map(Type::capability).chain([binary])),
+            "resource": Vec::from_iter(ResourceType::all().map(ResourceType::capability).chain([binary])),
             "interaction": interactions(&["transaction", "batch", "history-system"]),
         }],
     })
@@ -152,6 +152,6 @@ pub(super) fn statement(base: &str) -> Value {
 mod tests {
     #[test]
     fn reference_manual_lists_the_unsupported_fhir_features() {
-        assert!(include_str!("../../../docs/integrate/fhir.md").contains(super::LEFT_OUT));
+        assert!(include_str!("../../../docs/integrate/fhir.md").contains(super::UNSUPPORTED));
     }
 }

@@ -20,10 +20,11 @@ mod search;
 mod token;
 mod write;
 
-pub(crate) use access::Access;
+pub(crate) use access::AccessControl;
 
-use crate::standing::Standing;
-use crate::{App, guard};
+use crate::App;
+use crate::cluster::service_state::ServiceState;
+use crate::server::middleware;
 use axum::Router;
 use axum::body::BodyDataStream;
 use axum::extract::{Request, State};
@@ -34,7 +35,7 @@ use axum::routing::any;
 use futures_util::StreamExt as _;
 use issue::Issue;
 use plantao_client::Cluster;
-use plantao_client::import::intake::fhir::Checked;
+use plantao_fhir::validation::ValidResource;
 use reply::Reply;
 use route::Interaction;
 use std::sync::Arc;
@@ -86,7 +87,7 @@ async fn serve(State(app): State<Arc<App>>, request: Request) -> Response {
 }
 
 async fn answer(app: &App, head: &Parts, body: &mut BodyDataStream) -> Result<Response, Issue> {
-    let base = format!("https://{}/fhir", guard::authority(&head.uri, &head.headers));
+    let base = format!("https://{}/fhir", middleware::authority(&head.uri, &head.headers));
     let path = head.uri.path().strip_prefix("/fhir").unwrap_or_default().trim_matches('/');
     match (&head.method, path) {
         (&Method::GET, "metadata") => return Ok(Reply::of(metadata::statement(&base).to_string()).respond(&base, ())),
@@ -94,13 +95,13 @@ async fn answer(app: &App, head: &Parts, body: &mut BodyDataStream) -> Result<Re
         _ => {}
     }
     let token = credentials(head, "bearer").ok_or_else(Issue::no_token)?;
-    let (program, turn) = app.fhir.admit(&nodes(app)?, token, base).await?;
+    let (program, permit) = app.fhir.admit(&nodes(app)?, token, base).await?;
     if let (&Method::GET, Some(id)) = (&head.method, path.strip_prefix("Binary/")) {
         return binary::download(
             &program,
             id,
             head,
-            (turn, app.fhir.downloads.enter(&program.surroundings.program_id).await?),
+            (permit, app.fhir.downloads.acquire(&program.context.program_id).await?),
         )
         .await;
     }
@@ -120,12 +121,12 @@ async fn answer(app: &App, head: &Parts, body: &mut BodyDataStream) -> Result<Re
     if head.method != Method::GET && !is_form {
         let mut bytes = Vec::new();
         interaction.resource = Some(if read_up_to(body, &mut bytes, SMALL_BODY_BYTES_MAX).await? {
-            Checked::new(&bytes)?
+            ValidResource::new(&bytes)?
         } else {
             let is_medium =
                 header(head, "content-length").parse().is_ok_and(|bytes: usize| bytes <= MEDIUM_BODY_BYTES_MAX);
-            let lanes = if is_medium { &app.fhir.medium_bodies } else { &app.fhir.large_bodies };
-            large = Some(lanes.enter(&program.surroundings.program_id).await?);
+            let queues = if is_medium { &app.fhir.medium_bodies } else { &app.fhir.large_bodies };
+            large = Some(queues.acquire(&program.context.program_id).await?);
             large_resource(head, body, bytes).await?
         });
     }
@@ -134,14 +135,14 @@ async fn answer(app: &App, head: &Parts, body: &mut BodyDataStream) -> Result<Re
         None => interaction.answer(&program).await?,
     };
     drop(large);
-    Ok(reply.respond(&program.base, turn))
+    Ok(reply.respond(&program.base, permit))
 }
 
 fn nodes(app: &App) -> Result<Cluster, Issue> {
-    let sight = app.sight.borrow();
-    match sight.standing {
-        Standing::Works | Standing::DisksFull => Ok(sight.nodes.spread(sight.best)),
-        Standing::Provisional | Standing::CutOff | Standing::Down => Err(Issue::unavailable()),
+    let cluster_view = app.cluster_view.borrow();
+    match cluster_view.service_state {
+        ServiceState::Works | ServiceState::DisksFull => Ok(cluster_view.nodes.spread(cluster_view.serving_node)),
+        ServiceState::Provisional | ServiceState::CutOff | ServiceState::Down => Err(Issue::unavailable()),
     }
 }
 
@@ -172,7 +173,7 @@ fn check_formats(head: &Parts, expected: &str) -> Result<(), Issue> {
     Ok(())
 }
 
-async fn large_resource(head: &Parts, body: &mut BodyDataStream, mut bytes: Vec<u8>) -> Result<Checked, Issue> {
+async fn large_resource(head: &Parts, body: &mut BodyDataStream, mut bytes: Vec<u8>) -> Result<ValidResource, Issue> {
     let announced = header(head, "content-length").parse().unwrap_or(0);
     if announced > BODY_BYTES_MAX || !read_up_to(body, &mut bytes, BODY_BYTES_MAX).await? {
         return Err(Issue::new(
@@ -181,7 +182,7 @@ async fn large_resource(head: &Parts, body: &mut BodyDataStream, mut bytes: Vec<
             "send files of at most 16 MiB, one in each request",
         ));
     }
-    Ok(tokio::task::block_in_place(|| Checked::new(&bytes))?)
+    Ok(tokio::task::block_in_place(|| ValidResource::new(&bytes))?)
 }
 
 /// Reads the body up to `limit`, and returns whether the body ended within the limit.

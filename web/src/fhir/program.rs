@@ -3,10 +3,10 @@
 use super::issue::Issue;
 use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
-use plantao_client::import::Zone;
 use plantao_client::services::{LINEARIZABLE, LOCAL};
-use plantao_client::time::ZONE_DEFAULT;
 use plantao_client::{Cluster, Id};
+use plantao_import::SourceZone;
+use plantao_net::time::ZONE_DEFAULT;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::select_request::Selection;
 use plantao_proto::public::v1::selected::Content;
@@ -18,8 +18,8 @@ pub(super) const PAGE_MAX: u32 = 500;
 
 pub(super) struct Program {
     /// A client whose calls carry the program's token.
-    pub(super) cluster: Cluster,
-    pub(super) surroundings: Arc<ProgramContext>,
+    pub(super) client: Cluster,
+    pub(super) context: Arc<ProgramContext>,
     /// The base URL of `/fhir`, as this program addresses it.
     pub(super) base: String,
 }
@@ -33,9 +33,9 @@ pub(super) struct ProgramContext {
 }
 
 impl ProgramContext {
-    pub(super) async fn ask(cluster: &Cluster) -> Result<Self, Issue> {
-        let v1::GetGrantResponse { program_id, grant, .. } = cluster.get_grant(v1::GetGrantRequest {}).await?;
-        let listed = cluster.list_units(v1::ListUnitsRequest { read: Some(LOCAL), page: largest_page() }).await?;
+    pub(super) async fn fetch(client: &Cluster) -> Result<Self, Issue> {
+        let v1::GetGrantResponse { program_id, grant, .. } = client.get_grant(v1::GetGrantRequest {}).await?;
+        let listed = client.list_units(v1::ListUnitsRequest { read: Some(LOCAL), page: largest_page() }).await?;
         let zone_of = |unit: v1::Unit| {
             let set = listed.zones.iter().find(|zone| zone.unit_id == unit.id);
             v1::UnitZone { name: set.map_or(ZONE_DEFAULT, |zone| &zone.name).to_owned(), unit_id: unit.id }
@@ -47,7 +47,7 @@ impl ProgramContext {
 
 /// The current version of a stored object.
 #[derive(Clone)]
-pub(super) struct Stored {
+pub(super) struct StoredObject {
     pub(super) content: Content,
     /// The time of the last change, or 0 if unknown.
     pub(super) changed_ms: i64,
@@ -60,21 +60,21 @@ fn largest_page() -> Option<v1::Page> {
 impl Program {
     /// Returns the program's unit, or `None` if the program has access to the whole cluster.
     pub(super) fn unit(&self) -> Option<Bytes> {
-        Some(self.surroundings.grant.unit_id.clone()).filter(|unit| !unit.is_empty())
+        Some(self.context.grant.unit_id.clone()).filter(|unit| !unit.is_empty())
     }
 
     pub(super) fn reads_charts(&self) -> bool {
-        self.surroundings.grant.role == "integration"
+        self.context.grant.role == "integration"
     }
 
-    pub(super) fn zone(&self, unit: &[u8]) -> Zone {
-        let set = self.surroundings.zones.iter().find(|zone| zone.unit_id == unit);
-        set.and_then(|zone| Zone::named(&zone.name)).unwrap_or_default()
+    pub(super) fn zone(&self, unit: &[u8]) -> SourceZone {
+        let set = self.context.zones.iter().find(|zone| zone.unit_id == unit);
+        set.and_then(|zone| SourceZone::named(&zone.name)).unwrap_or_default()
     }
 
     /// Returns the time zone for searches: that of the program's unit, or else the most common zone among the units.
-    pub(super) fn own_zone(&self) -> Zone {
-        let zones = &self.surroundings.zones;
+    pub(super) fn own_zone(&self) -> SourceZone {
+        let zones = &self.context.zones;
         let commonest = || zones.iter().max_by_key(|one| zones.iter().filter(|other| other.name == one.name).count());
         self.zone(&self.unit().or_else(|| Some(commonest()?.unit_id.clone())).unwrap_or_default())
     }
@@ -82,16 +82,16 @@ impl Program {
     /// Returns only the first page, so it suits only short selections.
     pub(super) async fn select(&self, selection: Selection) -> Result<Vec<v1::Selected>, Issue> {
         let request = v1::SelectRequest { selection: Some(selection), page: largest_page(), only_count: false };
-        Ok(self.cluster.select(request).await?.objects)
+        Ok(self.client.select(request).await?.objects)
     }
 
-    pub(super) async fn read(&self, kind: &str, id: Id) -> Result<Stored, Issue> {
+    pub(super) async fn read(&self, kind: &str, id: Id) -> Result<StoredObject, Issue> {
         let one = Selection::One(v1::OneSelection { r#type: kind.to_owned(), id: id.to_wire() });
         let found = self.select(one).await?.pop().ok_or_else(Issue::not_found)?;
-        Ok(Stored { content: found.content.ok_or_else(Issue::gone)?, changed_ms: found.changed_ms })
+        Ok(StoredObject { content: found.content.ok_or_else(Issue::gone)?, changed_ms: found.changed_ms })
     }
 
-    pub(super) async fn find(&self, kind: &str, id: Id) -> Result<Option<Stored>, Issue> {
+    pub(super) async fn find(&self, kind: &str, id: Id) -> Result<Option<StoredObject>, Issue> {
         match self.read(kind, id).await {
             Err(issue) if issue.status == 404 => Ok(None),
             found => found.map(Some),
@@ -102,16 +102,16 @@ impl Program {
         if let Some(own) = self.unit() {
             return Ok(own);
         }
-        let located = self.cluster.locate_chart(v1::LocateChartRequest { patient_id: patient.to_wire() }).await;
+        let located = self.client.locate_chart(v1::LocateChartRequest { patient_id: patient.to_wire() }).await;
         Ok(located.map_err(|error| Issue::from(error).of_reference())?.unit_id)
     }
 
     pub(super) async fn unit_of_room(&self, room: &Bytes) -> Result<Bytes, Issue> {
-        let known = || self.surroundings.units_of_rooms.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = || self.context.units_of_rooms.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(unit) = self.unit().or_else(|| known().get(room).cloned()) {
             return Ok(unit);
         }
-        let rooms = self.cluster.rooms(v1::ListRoomsRequest { read: Some(LINEARIZABLE), ..Default::default() });
+        let rooms = self.client.rooms(v1::ListRoomsRequest { read: Some(LINEARIZABLE), ..Default::default() });
         let rooms = rooms.map_ok(|room| (room.id, room.unit_id)).try_collect().await?;
         *known() = rooms;
         known()

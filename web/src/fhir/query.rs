@@ -4,11 +4,13 @@ use super::issue::Issue;
 use super::program::PAGE_MAX;
 use axum::body::Bytes;
 use data_encoding::HEXLOWER;
-use plantao_client::id::{LabelKind, id_of};
-use plantao_client::import::intake::fhir::{referenced_id, span_of};
-use plantao_client::import::intake::values;
-use plantao_client::import::{Zone, is_cpf_system};
-use plantao_client::{Id, time};
+use plantao_client::Id;
+use plantao_fhir::validation::search_interval;
+use plantao_import::{SourceZone, is_cpf_system};
+use plantao_import_read::fhir::referenced_id;
+use plantao_import_read::values;
+use plantao_net::id::{LabelKind, id_of};
+use plantao_net::time;
 use plantao_proto::public::v1;
 
 const PARAMETERS_MAX: usize = 32;
@@ -149,7 +151,7 @@ impl Query {
     }
 
     /// Returns the time range that satisfies all values of a date parameter.
-    pub(super) fn range(&self, name: &str, zone: &Zone) -> Result<Option<v1::TimeRange>, Issue> {
+    pub(super) fn range(&self, name: &str, zone: &SourceZone) -> Result<Option<v1::TimeRange>, Issue> {
         let no_date = || {
             invalid(name, "is no date", "give 2027-03-01 or 2027-03-01T09:00:00-03:00, perhaps after ge, gt, le or lt")
         };
@@ -157,8 +159,8 @@ impl Query {
         for (_, value) in self.0.iter().filter(|(known, _)| known == name) {
             let (prefix, date) = value.split_at(value.find(|c: char| c.is_ascii_digit()).unwrap_or(0));
             // An offset's + arrives as a space unless its sender has escaped it.
-            let (start, end) = span_of(&date.replace(' ', "+")).ok_or_else(no_date)?;
-            let (from_ms, to_ms) = match (prefix, zone.instant(start), zone.instant(end)) {
+            let (start, end) = search_interval(&date.replace(' ', "+")).ok_or_else(no_date)?;
+            let (from_ms, to_ms) = match (prefix, zone.to_utc_ms(start), zone.to_utc_ms(end)) {
                 ("" | "eq", start, end) => (start, end),
                 ("ge", from, _) | ("gt", _, from) => (from, time::TIME_MS_MAX),
                 ("lt", to, _) | ("le", _, to) => (time::TIME_MS_MIN, to),
@@ -178,7 +180,7 @@ impl Query {
             family: self.text("family")?,
             ..Default::default()
         };
-        if let Some(born) = self.range("birthdate", &Zone::named("UTC").unwrap_or_default())? {
+        if let Some(born) = self.range("birthdate", &SourceZone::named("UTC").unwrap_or_default())? {
             let day =
                 |ms| time::format_rfc3339(ms).map_or_else(|| "9999-12-31".into(), |at| at.chars().take(10).collect());
             (asked.born_from, asked.born_to) = (day(born.from_ms), day(born.to_ms - 1));
@@ -206,8 +208,11 @@ mod tests {
 
     #[test]
     fn date_filters_intersect_in_the_clinics_time_zone() {
-        let range =
-            Query::parse("date=gt2027-02&date=le2027-03-02").unwrap().range("date", &Zone::default()).unwrap().unwrap();
+        let range = Query::parse("date=gt2027-02&date=le2027-03-02")
+            .unwrap()
+            .range("date", &SourceZone::default())
+            .unwrap()
+            .unwrap();
         let expected =
             ["2027-03-01T00:00:00-03:00", "2027-03-03T00:00:00-03:00"].map(|at| time::parse_rfc3339(at).unwrap());
         assert_eq!([range.from_ms, range.to_ms], expected);

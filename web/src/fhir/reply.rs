@@ -1,12 +1,12 @@
 //! A successful response, alone or as an entry of a Bundle. Resources stay JSON text, so that decimals keep their digits.
 
-use super::program::{Program, Stored};
+use super::program::{Program, StoredObject};
 use axum::body::{Body, Bytes};
 use axum::http::StatusCode;
 use axum::response::{AppendHeaders, IntoResponse as _, Response};
 use futures_util::stream;
 use plantao_client::Id;
-use plantao_client::fhir::served;
+use plantao_fhir::served;
 use serde_json::{Value, json};
 use std::convert::Infallible;
 
@@ -27,16 +27,16 @@ impl Reply {
         Self { status: StatusCode::OK, resource, stored: None, changed_ms: 0 }
     }
 
-    pub(super) fn stored(program: &Program, kind: &str, id: Id, stored: &Stored) -> Self {
+    pub(super) fn stored(program: &Program, kind: &str, id: Id, stored: &StoredObject) -> Self {
         Self::versioned(program, kind, id, stored, served::version(&stored.content))
     }
 
-    pub(super) fn versioned(program: &Program, kind: &str, id: Id, stored: &Stored, version: u32) -> Self {
+    pub(super) fn versioned(program: &Program, kind: &str, id: Id, stored: &StoredObject, version: u32) -> Self {
         let mut members = served::members(kind, &stored.content);
         if !program.reads_charts() {
             members.hide_clinical();
         }
-        members.stamp(version, stored.changed_ms);
+        members.set_version(version, stored.changed_ms);
         Self {
             stored: Some((format!("{kind}/{id}"), version)),
             changed_ms: stored.changed_ms,
@@ -45,7 +45,7 @@ impl Reply {
     }
 
     /// Holds the permit `turn` until a large response is sent, so that a slow client cannot pile up responses in memory.
-    pub(super) fn respond(self, base: &str, turn: impl Send + 'static) -> Response {
+    pub(super) fn respond(self, base: &str, permit: impl Send + 'static) -> Response {
         let mut headers =
             vec![("content-type", FHIR_JSON.to_owned()), ("content-length", self.resource.len().to_string())];
         headers
@@ -58,7 +58,7 @@ impl Reply {
             Body::from(rest)
         } else {
             Body::from_stream(stream::iter(std::iter::from_fn(move || {
-                let _held = &turn;
+                let _held = &permit;
                 (!rest.is_empty()).then(|| Ok::<_, Infallible>(rest.split_to(PIECE_BYTES.min(rest.len()))))
             })))
         };

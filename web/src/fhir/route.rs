@@ -1,7 +1,7 @@
 //! Maps an HTTP method and a URL to a FHIR interaction, for a request or for an entry of a Bundle.
 
 use super::issue::Issue;
-use super::metadata::{Family, Type};
+use super::metadata::{ResourceFamily, ResourceType};
 use super::program::Program;
 use super::query::Query;
 use super::reply::Reply;
@@ -9,35 +9,35 @@ use super::write::{self, SubmittedResource};
 use super::{directory, search};
 use futures_util::future::BoxFuture;
 use plantao_client::Id;
-use plantao_client::fhir::served;
-use plantao_client::id::id_of;
-use plantao_client::import::intake::fhir::Checked;
+use plantao_fhir::served;
+use plantao_fhir::validation::ValidResource;
+use plantao_net::id::id_of;
 
 pub(super) struct Interaction {
     route: Route,
     query: Query,
     pub(super) if_match: String,
     pub(super) if_none_exist: String,
-    pub(super) resource: Option<Checked>,
+    pub(super) resource: Option<ValidResource>,
 }
 
 #[derive(Clone, Copy)]
 enum Route {
     /// A read may name a version, because clients follow the versioned URL in `Location`.
-    Read(Type, Id, Option<u32>),
-    Search(Type),
+    Read(ResourceType, Id, Option<u32>),
+    Search(ResourceType),
     Everything(Id),
     History,
     /// A PUT if there is an id, and a POST otherwise.
-    Write(Type, Option<Id>),
+    Write(ResourceType, Option<Id>),
     Bundle,
 }
 
 impl Route {
     fn of(method: &str, path: &str) -> Result<Self, Issue> {
-        let named = |name| Type::named(name).ok_or_else(Issue::not_found);
-        let read = |kind: Type, id: &str, version| match kind.family {
-            Family::Directory(label) => Ok(Self::Read(kind, id_of(label, id), version)),
+        let named = |name| ResourceType::named(name).ok_or_else(Issue::not_found);
+        let read = |kind: ResourceType, id: &str, version| match kind.family {
+            ResourceFamily::Directory(label) => Ok(Self::Read(kind, id_of(label, id), version)),
             _ => id.parse().map(|id| Self::Read(kind, id, version)).map_err(|_| Issue::not_found()),
         };
         match (method, &Vec::from_iter(path.splitn(5, '/'))[..]) {
@@ -84,7 +84,7 @@ impl Interaction {
     pub(super) fn answer(self, program: &Program) -> BoxFuture<'_, Result<Reply, Issue>> {
         Box::pin(async move {
             match self.route {
-                Route::Read(Type { family: Family::Directory(kind), .. }, id, _) => {
+                Route::Read(ResourceType { family: ResourceFamily::Directory(kind), .. }, id, _) => {
                     directory::read(program, kind, id).await
                 }
                 Route::Read(kind, id, version) => {
@@ -97,7 +97,7 @@ impl Interaction {
                 Route::Search(kind) => search::of_type(program, kind, &self.query).await,
                 Route::Everything(patient) => search::everything(program, patient, &self.query).await,
                 Route::History => search::history(program, &self.query).await,
-                Route::Write(..) | Route::Bundle => write::one(program, self.into_write()?).await,
+                Route::Write(..) | Route::Bundle => write::write_one(program, self.into_write()?).await,
             }
         })
     }

@@ -2,20 +2,20 @@
 
 use super::directory;
 use super::issue::Issue;
-use super::metadata::{Family, Type};
-use super::program::{Program, Stored};
+use super::metadata::{ResourceFamily, ResourceType};
+use super::program::{Program, StoredObject};
 use super::query::Query;
 use super::reply::{Reply, bundle, entry};
 use axum::body::Bytes;
 use plantao_client::Id;
-use plantao_client::id::LabelKind;
-use plantao_client::readable::gap_sentences;
-use plantao_client::time::{format_rfc3339, parse_rfc3339};
-use plantao_message::code;
+use plantao_fhir::readable::gap_sentences;
+use plantao_messages::Lang;
+use plantao_net::id::LabelKind;
+use plantao_net::time::{format_rfc3339, parse_rfc3339};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState;
 use plantao_proto::public::v1::select_request::Selection;
-use plantao_text::Lang;
+use plantao_text::code;
 use serde_json::json;
 
 /// Clients take an empty page for the end of the results, so the web app skips up to this many empty pages.
@@ -32,14 +32,14 @@ pub(super) struct SearchPage {
     pub(super) warnings: Vec<String>,
 }
 
-pub(super) async fn of_type(program: &Program, kind: Type, query: &Query) -> Result<Reply, Issue> {
+pub(super) async fn of_type(program: &Program, kind: ResourceType, query: &Query) -> Result<Reply, Issue> {
     let sort = kind.filters().contains(&"patient").then_some("_sort");
     query.allow_with_paging(&Vec::from_iter(kind.filters().into_iter().chain(sort)))?;
     let found = match kind.family {
-        Family::Directory(label) => directory::search(program, kind.name, label, query).await?,
+        ResourceFamily::Directory(label) => directory::search(program, kind.name, label, query).await?,
         _ if query.get("_id").is_some() => by_id(program, kind.name, query).await?,
-        Family::Patient => select(program, Selection::Patients(query.patients()?), query).await?,
-        Family::Appointment => select(program, bookings(program, query)?, query).await?,
+        ResourceFamily::Patient => select(program, Selection::Patients(query.patients()?), query).await?,
+        ResourceFamily::Appointment => select(program, bookings(program, query)?, query).await?,
         _ => select(program, chart(program, kind.name, query)?, query).await?,
     };
     found.searchset(program, kind.name, query)
@@ -86,7 +86,7 @@ fn bookings(program: &Program, query: &Query) -> Result<Selection, Issue> {
         start_by_unit: Vec::new(),
     };
     let unit = Some(asked.unit_id.clone()).filter(|id| !id.is_empty()).or(program.unit());
-    let units = program.surroundings.zones.iter().map(|zone| &zone.unit_id);
+    let units = program.context.zones.iter().map(|zone| &zone.unit_id);
     for id in units.filter(|id| unit.as_ref().is_none_or(|only| only == *id)) {
         let range = query.range("date", &program.zone(id))?;
         asked.start_by_unit.extend(range.is_some().then(|| v1::UnitTimeRange { unit_id: id.clone(), range }));
@@ -139,7 +139,7 @@ async fn select(program: &Program, selection: Selection, query: &Query) -> Resul
     let v1::Page { size, token } = query.page()?;
     let ask = |token| {
         let page = Some(v1::Page { size, token });
-        program.cluster.select(v1::SelectRequest { selection: Some(selection.clone()), page, only_count: size == 0 })
+        program.client.select(v1::SelectRequest { selection: Some(selection.clone()), page, only_count: size == 0 })
     };
     let mut page = ask(token).await?;
     // Use the first page's time. With a later time, a client would miss changes made behind the cursor meanwhile.
@@ -151,9 +151,8 @@ async fn select(program: &Program, selection: Selection, query: &Query) -> Resul
     }
     if page.recovered_since {
         let what = "the cluster was restored after _since, so some changes may have been undone";
-        return Err(
-            Issue::new(410, what, "copy the clinic again, and compare it with your copy").coded(code::INVALID_VALUE)
-        );
+        return Err(Issue::new(410, what, "copy the clinic again, and compare it with your copy")
+            .with_code(code::INVALID_VALUE));
     }
     if size == 0 && page.total.is_none() {
         return Err(Issue::new(400, "this search has too many candidates to count", "narrow it, or count its pages"));
@@ -181,7 +180,7 @@ fn resources(program: &Program, objects: Vec<v1::Selected>) -> Vec<(String, Stri
     let resource = |v1::Selected { r#type: kind, id, changed_ms, content }| {
         let id = Id::from_wire(&id).ok()?;
         let resource =
-            content.map(|content| Reply::stored(program, &kind, id, &Stored { content, changed_ms }).resource);
+            content.map(|content| Reply::stored(program, &kind, id, &StoredObject { content, changed_ms }).resource);
         Some((format!("{kind}/{id}"), resource.unwrap_or_default()))
     };
     objects.into_iter().filter_map(resource).collect()

@@ -1,9 +1,9 @@
 //! OAuth's `client_credentials`. Refusals have the form of RFC 6749, which OAuth libraries read.
 
-use super::access::Access;
+use super::access::AccessControl;
 use super::issue::Issue;
 use super::{credentials, read_up_to};
-use crate::fields::Fields;
+use crate::common::fields::FormFields;
 use axum::body::BodyDataStream;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 const FORM_BYTES_MAX: usize = 4 << 10;
 
 pub(super) async fn answer(
-    access: &Access,
+    access: &AccessControl,
     nodes: &Cluster,
     head: &Parts,
     body: &mut BodyDataStream,
@@ -26,7 +26,7 @@ pub(super) async fn answer(
     if !read_up_to(body, &mut form, FORM_BYTES_MAX).await? {
         return Ok(refusal(StatusCode::BAD_REQUEST, "invalid_request", "the form is larger than 4 KiB"));
     }
-    let fields = Fields::parse(&form, "");
+    let fields = FormFields::parse(&form, "");
     if fields.get("grant_type") != "client_credentials" {
         return Ok(refusal(
             StatusCode::BAD_REQUEST,
@@ -38,10 +38,10 @@ pub(super) async fn answer(
         credentials(head, "basic").and_then(|text| String::from_utf8(BASE64.decode(text.as_bytes()).ok()?).ok());
     // RFC 6749 form-encodes both parts.
     let basic = basic.map(|pair| format!("client_id={}", pair.replacen(':', "&client_secret=", 1)));
-    let fields = basic.map_or(fields, |form| Fields::parse(form.as_bytes(), ""));
+    let fields = basic.map_or(fields, |form| FormFields::parse(form.as_bytes(), ""));
     let (id, sent) = (fields.get("client_id"), fields.get("client_secret"));
     let token = format!("{id}.{}", secret()?);
-    let _turn = access.strangers.enter(id.as_bytes()).await?;
+    let _permit = access.unverified.acquire(id.as_bytes()).await?;
     let request = v1::IssueTokenRequest { secret: format!("{id}.{sent}"), token: token.clone() };
     match nodes.issue_token(request).await.map_err(Issue::from) {
         Ok(issued) => {

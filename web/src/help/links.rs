@@ -2,7 +2,7 @@
 
 use super::ROOT;
 use plantao_manual::CODES_PAGE;
-use plantao_text::codes;
+use plantao_messages::codes;
 use std::fmt::Display;
 
 /// Maps each route to its section of the manual. An unlisted route takes the section of its parent path.

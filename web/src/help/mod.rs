@@ -4,16 +4,16 @@ mod links;
 
 pub(crate) use links::{code_address, code_link, section_of, with_code_links};
 
-use crate::call::Answer;
-use crate::fields::Fields;
-use crate::problem::Problem;
+use crate::common::fields::FormFields;
+use crate::common::problem::Problem;
+use crate::session::browser_request::PageResult;
 use askama::Template;
 use axum::Router;
 use axum::http::{StatusCode, Uri};
 use axum::response::{Html, IntoResponse as _};
 use axum::routing::get;
-use plantao_manual::{Embedded, Explanation, Files, Hit, Manual, Page, QUERY_CHARS_MAX};
-use plantao_text::{Lang, codes};
+use plantao_manual::{CodeExplanation, Embedded, Files, Manual, Page, QUERY_CHARS_MAX, SearchHit};
+use plantao_messages::{Lang, codes};
 use std::borrow::Cow;
 use std::sync::{LazyLock, OnceLock};
 use std::time::Duration;
@@ -29,19 +29,19 @@ const ASSETS: [(&str, &[u8]); 3] = [
     ("icon.svg", include_bytes!("../../assets/icon.svg")),
 ];
 /// Long enough to wait for the first search, which builds the index.
-const TURN_TIME_MAX: Duration = Duration::from_secs(15);
+const PERMIT_TIMEOUT: Duration = Duration::from_secs(15);
 
 static FILES: OnceLock<Embedded> = OnceLock::new();
 static MANUAL: LazyLock<Manual> =
     LazyLock::new(|| manual_of(files().iter().map(|&(path, bytes)| (path.to_owned(), Cow::Borrowed(bytes))).collect()));
 /// Readers need no password, so all of them share one thread, and never take a thread from the agenda.
-static TURN: Semaphore = Semaphore::const_new(1);
+static PERMIT: Semaphore = Semaphore::const_new(1);
 
 #[derive(Template)]
 #[template(path = "help.html")]
-struct Screen {
+struct HelpPage {
     query: String,
-    hits: Vec<Hit>,
+    hits: Vec<SearchHit>,
     /// `None` for a search, and for a path that the manual does not have.
     page: Option<Page>,
     /// The table of contents without its second section, which is the staff's.
@@ -56,23 +56,23 @@ pub(crate) fn routes<S: Clone + Send + Sync + 'static>() -> Router<S> {
     Router::new().route("/ajuda", get(show)).route(ROOT, get(show)).route("/ajuda/{*path}", get(show))
 }
 
-async fn show(uri: Uri) -> Answer {
+async fn show(uri: Uri) -> PageResult {
     let path = uri.path().strip_prefix(ROOT).unwrap_or_default().to_owned();
     if let Some((_, bytes)) = ASSETS.into_iter().chain(files().iter().copied()).find(|(name, _)| *name == path) {
         return Ok(([("content-type", media_type(&path))], bytes).into_response());
     }
-    let fields = Fields::parse(b"", uri.query().unwrap_or_default());
+    let fields = FormFields::parse(b"", uri.query().unwrap_or_default());
     let query: String = fields.get("busca").chars().take(QUERY_CHARS_MAX).collect();
-    let Ok(Ok(turn)) = timeout(TURN_TIME_MAX, TURN.acquire()).await else { return Err(busy()) };
+    let Ok(Ok(permit)) = timeout(PERMIT_TIMEOUT, PERMIT.acquire()).await else { return Err(busy()) };
     // The blocking task holds the permit, because the task continues if the browser disconnects.
-    let screen = spawn_blocking(move || (Screen::of(&path, query), turn).0).await.map_err(|_| busy())?;
+    let screen = spawn_blocking(move || (HelpPage::of(&path, query), permit).0).await.map_err(|_| busy())?;
     let status = if screen.page.is_none() && screen.query.is_empty() { StatusCode::NOT_FOUND } else { StatusCode::OK };
     Ok((status, Html(screen.render()?)).into_response())
 }
 
-impl Screen {
+impl HelpPage {
     /// Splits the search hits into those in the staff's pages and all others.
-    fn groups(&self) -> (&[Hit], &[Hit]) {
+    fn groups(&self) -> (&[SearchHit], &[SearchHit]) {
         self.hits.split_at(self.hits.partition_point(|hit| hit.is_for_staff))
     }
 
@@ -99,7 +99,7 @@ fn files() -> Embedded {
 }
 
 fn manual_of(sources: Files) -> Manual {
-    let explanations = codes::all().map(|code| Explanation {
+    let explanations = codes::all().map(|code| CodeExplanation {
         number: code.number,
         what: code.what(Lang::PtBr),
         why: code.why(Lang::PtBr),

@@ -8,20 +8,21 @@
 
 mod screen;
 
-use crate::guard::{self, Attempts};
+use crate::cluster::service_state::ServiceState;
+use crate::cluster::view::ClusterView;
 use crate::help;
-use crate::options::Options;
 use crate::pages::asset;
-use crate::sight::ClusterView;
-use crate::standing::Standing;
+use crate::server::middleware;
+use crate::server::middleware::PasswordAttempts;
+use crate::server::options::Options;
 use axum::Router;
 use axum::extract::Request;
 use axum::http::StatusCode;
 use axum::middleware::{from_fn, map_response};
 use axum::response::Response;
 use axum::routing::{any, get};
-use plantao_client::lock::{CardVerdict, KeyFolder};
-use plantao_text::lock::Closure;
+use plantao_messages::lock::LockReason;
+use plantao_net::system::key_store::{KeyFolder, UnlockCodeResult};
 use std::io;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -31,33 +32,33 @@ use tokio::time::{sleep, timeout};
 use tower::ServiceExt as _;
 
 /// `door.js` never sends a request at or below this path through the gateway.
-pub(crate) const CARD_PATH: &str = "/cartao";
+pub(crate) const UNLOCK_CODE_PATH: &str = "/cartao";
 /// A locked server sets this header: it executed nothing. The service worker forwards it for the serving unit's banner.
-pub(crate) const LOCKED: &str = "plantao-locked";
-const ASK_EVERY: Duration = Duration::from_millis(500);
+pub(crate) const LOCKED_HEADER: &str = "plantao-locked";
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The node starts after the key store is unlocked. For this long, a silent node is no reason to call IT.
 const NODE_START_MAX: Duration = Duration::from_secs(30);
 /// The longest wait for the permit to try an unlock code. The service tries one code at a time.
-const TURN_TIME_MAX: Duration = Duration::from_secs(15);
+const PERMIT_TIMEOUT: Duration = Duration::from_secs(15);
 const CSS: &str = "text/css; charset=utf-8";
 const STYLE: &str = include_str!("../../assets/style.css");
 
-pub(crate) struct Lock {
+pub(crate) struct ServerLock {
     options: Arc<Options>,
-    phase: watch::Sender<Phase>,
+    phase: watch::Sender<LockPhase>,
     /// The routers of the unlocked web app, indexed by [`Scheme`].
     pages: OnceLock<[Router; 2]>,
-    attempts: Attempts,
-    turn: Arc<Semaphore>,
+    attempts: PasswordAttempts,
+    permit: Arc<Semaphore>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Phase {
+enum LockPhase {
     /// The server is locked for this reason. `None` if `plantaod unlock` does not answer.
-    Closed(Option<Closure>),
-    Opening,
+    Locked(Option<LockReason>),
+    Unlocking,
     /// The server is unlocked, or has no lock.
-    Open,
+    Unlocked,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -66,70 +67,81 @@ pub(crate) enum Scheme {
     Https,
 }
 
-impl Lock {
+impl ServerLock {
     pub(crate) fn new(options: Arc<Options>) -> Arc<Self> {
-        let (phase, turn) = (watch::Sender::new(Phase::Open), Arc::new(Semaphore::new(1)));
-        let lock = Self { options, phase, pages: OnceLock::new(), attempts: Attempts::default(), turn };
+        let (phase, permit) = (watch::Sender::new(LockPhase::Unlocked), Arc::new(Semaphore::new(1)));
+        let lock = Self { options, phase, pages: OnceLock::new(), attempts: PasswordAttempts::default(), permit };
         if lock.folder_without_key().is_some() {
-            lock.phase.send_replace(Phase::Closed(None));
+            lock.phase.send_replace(LockPhase::Locked(None));
         }
         Arc::new(lock)
     }
 
-    pub(crate) fn is_closed(&self) -> bool {
-        matches!(self.phase(), Phase::Closed(_))
+    pub(crate) fn is_locked(&self) -> bool {
+        matches!(self.phase(), LockPhase::Locked(_))
     }
 
     /// Waits until the web app's key appears, and meanwhile polls the reason why the server is locked.
     pub(crate) async fn wait_for_key(&self) {
         crate::log(format_args!(
-            "this server is locked; type its unlock code at {}{CARD_PATH}",
+            "this server is locked; type its unlock code at {}{UNLOCK_CODE_PATH}",
             self.options.origin("")
         ));
         while let Some(folder) = self.folder_without_key() {
-            self.phase.send_replace(match spawn_blocking(move || folder.closure()).await {
-                Ok(Ok(None)) => Phase::Opening,
-                Ok(Ok(Some(word))) => Phase::Closed(Some(Closure::named(&word))),
-                _ => Phase::Closed(None),
+            self.phase.send_replace(match spawn_blocking(move || folder.lock_reason()).await {
+                Ok(Ok(None)) => LockPhase::Unlocking,
+                Ok(Ok(Some(word))) => LockPhase::Locked(Some(LockReason::named(&word))),
+                _ => LockPhase::Locked(None),
             });
-            sleep(ASK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
-        self.phase.send_replace(Phase::Opening);
+        self.phase.send_replace(LockPhase::Unlocking);
         crate::log(format_args!("this server is unlocked"));
     }
 
     /// Installs the routers of the unlocked web app. They answer all requests once this function returns.
-    pub(crate) async fn hand_over(&self, mut sight: watch::Receiver<ClusterView>, plain: Router, secure: Router) {
-        if self.phase() != Phase::Open {
-            drop(timeout(NODE_START_MAX, sight.wait_for(|sight| sight.standing != Standing::Down)).await);
+    pub(crate) async fn install_routers(
+        &self,
+        mut cluster_view: watch::Receiver<ClusterView>,
+        plain: Router,
+        secure: Router,
+    ) {
+        if self.phase() != LockPhase::Unlocked {
+            drop(
+                timeout(
+                    NODE_START_MAX,
+                    cluster_view.wait_for(|cluster_view| cluster_view.service_state != ServiceState::Down),
+                )
+                .await,
+            );
         }
         self.pages.get_or_init(|| [plain, secure]);
-        self.phase.send_replace(Phase::Open);
+        self.phase.send_replace(LockPhase::Unlocked);
     }
 
     /// Returns a listener's router. It checks the phase on each request, because a browser's connection outlasts the unlocking.
-    pub(crate) fn front(self: &Arc<Self>, scheme: Scheme, root_pem: Option<String>) -> Router {
-        let (lock, closed) = (Arc::clone(self), self.closed_routes(scheme, root_pem));
+    pub(crate) fn router(self: &Arc<Self>, scheme: Scheme, root_pem: Option<String>) -> Router {
+        let (lock, locked) = (Arc::clone(self), self.locked_routes(scheme, root_pem));
         Router::new().fallback(async move |request: Request| {
             let Ok(response) =
-                lock.pages.get().map_or(closed, |pages| pages[scheme as usize].clone()).oneshot(request).await;
+                lock.pages.get().map_or(locked, |pages| pages[scheme as usize].clone()).oneshot(request).await;
             response
         })
     }
 
     /// Returns the routes of the unlock code's form and of its assets.
-    pub(crate) fn card_routes<S: Clone + Send + Sync + 'static>(self: &Arc<Self>, scheme: Scheme) -> Router<S> {
+    pub(crate) fn unlock_code_routes<S: Clone + Send + Sync + 'static>(self: &Arc<Self>, scheme: Scheme) -> Router<S> {
         Router::new()
-            .route(CARD_PATH, get(screen::show).post(screen::take_card))
+            .route(UNLOCK_CODE_PATH, get(screen::show).post(screen::submit_unlock_code))
             .route("/cartao/style.css", asset(CSS, STYLE))
             .route("/cartao/icon.svg", asset("image/svg+xml", include_str!("../../assets/icon.svg")))
             .route("/cartao/card.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/card.js")))
             .with_state((Arc::clone(self), scheme))
     }
 
-    fn closed_routes(self: &Arc<Self>, scheme: Scheme, root_pem: Option<String>) -> Router {
+    fn locked_routes(self: &Arc<Self>, scheme: Scheme, root_pem: Option<String>) -> Router {
         // `/door.js` fails on a locked server, so a browser keeps its current service worker.
-        let mut pages = self.card_routes(scheme).route("/style.css", asset(CSS, STYLE)).fallback(screen::show);
+        let mut pages = self.unlock_code_routes(scheme).route("/style.css", asset(CSS, STYLE)).fallback(screen::show);
         pages = pages.merge(help::routes::<(Arc<Self>, Scheme)>());
         if let Some(pem) = root_pem {
             // Offer the root certificate, because the unlock code may have to be typed on a device that does not trust it yet.
@@ -137,26 +149,28 @@ impl Lock {
             pages = pages.route("/raiz.crt", get((headers, pem)));
         }
         if scheme == Scheme::Http {
-            pages = pages.layer(from_fn(guard::only_inside));
+            pages = pages.layer(from_fn(middleware::only_inside));
         }
         // restic sends no origin, and would take the 403 of that check as final.
         let no_backups =
             (StatusCode::SERVICE_UNAVAILABLE, "this unit's server is locked; its web app says how to unlock it\n");
         pages
-            .layer(from_fn(guard::protect))
+            .layer(from_fn(middleware::check_origin_and_add_headers))
             .route("/restic/{*path}", any(no_backups))
             .merge(crate::fhir::routes_while_locked())
-            .layer(map_response(async |response: Response| ([("plantao-desk", "down"), (LOCKED, "1")], response)))
+            .layer(map_response(async |response: Response| {
+                ([("plantao-desk", "down"), (LOCKED_HEADER, "1")], response)
+            }))
             .with_state((Arc::clone(self), scheme))
     }
 
     /// Tries an unlock code. The blocking task holds the permit, because the task continues if the browser disconnects.
-    async fn try_card(&self, folder: KeyFolder, typed: String) -> io::Result<CardVerdict> {
-        let turn = timeout(TURN_TIME_MAX, Arc::clone(&self.turn).acquire_owned()).await?;
-        spawn_blocking(move || (folder.try_card(&typed), turn).0).await?
+    async fn try_unlock_code(&self, folder: KeyFolder, typed: String) -> io::Result<UnlockCodeResult> {
+        let permit = timeout(PERMIT_TIMEOUT, Arc::clone(&self.permit).acquire_owned()).await?;
+        spawn_blocking(move || (folder.try_unlock_code(&typed), permit).0).await?
     }
 
-    fn phase(&self) -> Phase {
+    fn phase(&self) -> LockPhase {
         *self.phase.borrow()
     }
 

@@ -1,34 +1,34 @@
 //! *Computador trancado*, and the form for the unit's unlock code. The typed code appears in no response and in no log line.
 
-use super::{CARD_PATH, Lock, Phase, Scheme};
-use crate::call::{Answer, FORM_MAX};
-use crate::fields::Fields;
-use crate::guard::{authority, is_outside};
-use crate::monitor::remembered;
-use crate::networks::Peer;
-use crate::problem::Problem;
+use super::{LockPhase, Scheme, ServerLock, UNLOCK_CODE_PATH};
+use crate::cluster::monitor::cached_info;
+use crate::common::fields::FormFields;
+use crate::common::problem::Problem;
+use crate::server::middleware::{authority, is_outside};
+use crate::server::networks::Peer;
+use crate::session::browser_request::{FORM_LIMITS, PageResult};
 use askama::Template;
 use axum::body::{Body, to_bytes};
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::{Html, IntoResponse as _, Redirect};
-use plantao_client::lock::CardVerdict;
-use plantao_text::Lang;
-use plantao_text::lock::Closure;
+use plantao_messages::Lang;
+use plantao_messages::lock::LockReason;
+use plantao_net::system::key_store::UnlockCodeResult;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::time::timeout;
 
 /// Several times the length of an unlock code with all its spaces.
 const TYPED_BYTES_MAX: usize = 256;
-/// [`Lock::wait_for_key`] notices an unlocked key store well within this time.
+/// [`ServerLock::wait_for_key`] notices an unlocked key store well within this time.
 const NOTICE_TIME_MAX: Duration = Duration::from_secs(3);
 
 #[derive(Template)]
 #[template(path = "card.html")]
-struct Screen {
-    phase: Phase,
+struct LockScreen {
+    phase: LockPhase,
     has_lock: bool,
     is_inside: bool,
     is_secure: bool,
@@ -37,51 +37,62 @@ struct Screen {
     name: String,
     contact: String,
     problem: Option<Problem>,
-    is_right: bool,
+    is_code_correct: bool,
     /// The page does not reload by itself, because somebody has to read that a form was not saved.
-    stays: bool,
+    stays_open: bool,
 }
 
-pub(super) async fn show(State((lock, scheme)): State<(Arc<Lock>, Scheme)>, head: Parts) -> Answer {
-    let screen = Screen::of(&lock, scheme, &head);
+pub(super) async fn show(State((lock, scheme)): State<(Arc<ServerLock>, Scheme)>, head: Parts) -> PageResult {
+    let screen = LockScreen::of(&lock, scheme, &head);
     if !head.method.is_safe() {
         let unsaved = Problem::new(
             StatusCode::SERVICE_UNAVAILABLE,
             "Isto não foi salvo.",
             "Repita depois que o computador for desbloqueado.",
         );
-        return Screen { problem: Some(unsaved), stays: true, ..screen }.answer();
+        return LockScreen { problem: Some(unsaved), stays_open: true, ..screen }.answer();
     }
-    if screen.phase == Phase::Open && head.uri.query() == Some("aberto") {
+    if screen.phase == LockPhase::Unlocked && head.uri.query() == Some("aberto") {
         return Ok(Redirect::to("/").into_response());
     }
     screen.answer()
 }
 
-pub(super) async fn take_card(State((lock, scheme)): State<(Arc<Lock>, Scheme)>, head: Parts, body: Body) -> Answer {
-    let screen = Screen::of(&lock, scheme, &head);
+pub(super) async fn submit_unlock_code(
+    State((lock, scheme)): State<(Arc<ServerLock>, Scheme)>,
+    head: Parts,
+    body: Body,
+) -> PageResult {
+    let screen = LockScreen::of(&lock, scheme, &head);
     let refusal = |what, fix| Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
-    let problem = match judge(&lock, &screen, &head, body).await {
-        Ok(CardVerdict::Right) if screen.phase == Phase::Open => return Screen { is_right: true, ..screen }.answer(),
-        Ok(CardVerdict::Opened | CardVerdict::Right) => {
-            let mut phase = lock.phase.subscribe();
-            drop(timeout(NOTICE_TIME_MAX, phase.wait_for(|phase| !matches!(phase, Phase::Closed(_)))).await);
-            // After a redirect, the browser's history cannot submit the unlock code again.
-            return Ok(Redirect::to(&format!("{CARD_PATH}?aberto")).into_response());
+    let problem = match check_unlock_code(&lock, &screen, &head, body).await {
+        Ok(UnlockCodeResult::Right) if screen.phase == LockPhase::Unlocked => {
+            return LockScreen { is_code_correct: true, ..screen }.answer();
         }
-        Ok(CardVerdict::Mistyped) => {
+        Ok(UnlockCodeResult::Opened | UnlockCodeResult::Right) => {
+            let mut phase = lock.phase.subscribe();
+            drop(timeout(NOTICE_TIME_MAX, phase.wait_for(|phase| !matches!(phase, LockPhase::Locked(_)))).await);
+            // After a redirect, the browser's history cannot submit the unlock code again.
+            return Ok(Redirect::to(&format!("{UNLOCK_CODE_PATH}?aberto")).into_response());
+        }
+        Ok(UnlockCodeResult::Mistyped) => {
             refusal("Há um erro de digitação.", "Confira cada grupo do código e digite de novo.")
         }
-        Ok(CardVerdict::Foreign) => refusal(
+        Ok(UnlockCodeResult::Foreign) => refusal(
             "Este não é o código de desbloqueio deste computador.",
             "Você digitou certo, mas isto é o código de outra unidade, um código antigo ou a chave de recuperação.",
         ),
         Err(problem) => problem,
     };
-    Screen { problem: Some(problem), ..screen }.answer()
+    LockScreen { problem: Some(problem), ..screen }.answer()
 }
 
-async fn judge(lock: &Lock, screen: &Screen, head: &Parts, body: Body) -> Result<CardVerdict, Problem> {
+async fn check_unlock_code(
+    lock: &ServerLock,
+    screen: &LockScreen,
+    head: &Parts,
+    body: Body,
+) -> Result<UnlockCodeResult, Problem> {
     let unchecked = |status, why| Problem::new(status, "O código de desbloqueio não foi conferido.", why);
     let Some(peer) = head.extensions.get::<Peer>().filter(|_| screen.is_inside && screen.is_secure) else {
         return Err(unchecked(
@@ -93,15 +104,15 @@ async fn judge(lock: &Lock, screen: &Screen, head: &Parts, body: Body) -> Result
         .folder()
         .ok_or_else(|| unchecked(StatusCode::CONFLICT, "Este computador não usa código de desbloqueio."))?;
     lock.attempts.count(*peer, &head.headers, Instant::now())?;
-    let Ok(Ok(body)) = timeout(FORM_MAX.1, to_bytes(body, FORM_MAX.0)).await else {
+    let Ok(Ok(body)) = timeout(FORM_LIMITS.1, to_bytes(body, FORM_LIMITS.0)).await else {
         return Err(Problem::invalid("O formulário é grande demais ou chegou incompleto."));
     };
     // An unlock code in the URL is ignored, because it would stay in the browser's history.
-    let typed = Fields::parse(&body, "").get("cartao").to_owned();
+    let typed = FormFields::parse(&body, "").get("cartao").to_owned();
     if !(1..=TYPED_BYTES_MAX).contains(&typed.len()) {
-        return Ok(CardVerdict::Mistyped);
+        return Ok(UnlockCodeResult::Mistyped);
     }
-    lock.try_card(folder, typed).await.map_err(|_| {
+    lock.try_unlock_code(folder, typed).await.map_err(|_| {
         unchecked(
             StatusCode::SERVICE_UNAVAILABLE,
             "O serviço plantao-unlock falhou ou não respondeu. Tente de novo. Se continuar, avise a TI.",
@@ -109,61 +120,61 @@ async fn judge(lock: &Lock, screen: &Screen, head: &Parts, body: Body) -> Result
     })
 }
 
-impl Screen {
-    fn of(lock: &Lock, scheme: Scheme, head: &Parts) -> Self {
-        let (name, contact, _) = remembered(&lock.options);
+impl LockScreen {
+    fn of(lock: &ServerLock, scheme: Scheme, head: &Parts) -> Self {
+        let (name, contact, _) = cached_info(&lock.options);
         Self {
             phase: lock.phase(),
             has_lock: lock.folder().is_some(),
             is_inside: head.extensions.get::<Peer>().is_some_and(|peer| !is_outside(*peer, &head.headers)),
             is_secure: scheme == Scheme::Https,
-            address: format!("{}{CARD_PATH}", lock.options.origin(authority(&head.uri, &head.headers))),
+            address: format!("{}{UNLOCK_CODE_PATH}", lock.options.origin(authority(&head.uri, &head.headers))),
             name,
             contact,
             problem: None,
-            is_right: false,
-            stays: false,
+            is_code_correct: false,
+            stays_open: false,
         }
     }
 
-    fn answer(self) -> Answer {
-        let usual = if self.phase == Phase::Open { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
+    fn answer(self) -> PageResult {
+        let usual = if self.phase == LockPhase::Unlocked { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
         Ok((self.problem.as_ref().map_or(usual, |problem| problem.status), Html(self.render()?)).into_response())
     }
 
     /// Returns the heading's CSS class and title.
     const fn heading(&self) -> (&'static str, &'static str) {
         match self.phase {
-            Phase::Closed(_) => ("bad", "Computador trancado"),
-            Phase::Opening => ("good", "O computador foi desbloqueado"),
-            Phase::Open if self.is_right => ("good", "O código de desbloqueio está certo"),
-            Phase::Open => ("booked", "Conferir o código de desbloqueio"),
+            LockPhase::Locked(_) => ("bad", "Computador trancado"),
+            LockPhase::Unlocking => ("good", "O computador foi desbloqueado"),
+            LockPhase::Unlocked if self.is_code_correct => ("good", "O código de desbloqueio está certo"),
+            LockPhase::Unlocked => ("booked", "Conferir o código de desbloqueio"),
         }
     }
 
     /// Returns the cause and the next step. Outside clients learn neither the cause nor whether an unlocked server has a lock.
     fn sentences(&self) -> [String; 2] {
         match self.phase {
-            Phase::Opening => ["O Plantão está iniciando, e esta página segue sozinha.", "Se demorar mais de dois minutos, avise a TI."],
+            LockPhase::Unlocking => ["O Plantão está iniciando, e esta página segue sozinha.", "Se demorar mais de dois minutos, avise a TI."],
             _ if !self.is_inside => ["O código de desbloqueio só pode ser digitado dentro da clínica.", "Fale com alguém que esteja na unidade."],
-            Phase::Closed(Some(closure)) => return [closure.why(Lang::PtBr).to_owned(), closure.remedy(Lang::PtBr).replace("na página dela", "abaixo")],
-            Phase::Closed(None) => [
+            LockPhase::Locked(Some(closure)) => return [closure.why(Lang::PtBr).to_owned(), closure.remedy(Lang::PtBr).replace("na página dela", "abaixo")],
+            LockPhase::Locked(None) => [
                 "O serviço de desbloqueio não está funcionando.",
                 "Espere um minuto. Se continuar assim, reinicie o computador, ou peça à TI: systemctl restart plantao-unlock",
             ],
-            Phase::Open if !self.has_lock => ["Este computador não tem tranca, e por isso não tem código de desbloqueio.", "A TI pode trancá-lo com plantaod lock."],
-            Phase::Open if self.is_right => ["Ele desbloqueia este computador.", "Guarde-o longe daqui, e confira de novo em seis meses."],
-            Phase::Open => ["Este computador está desbloqueado.", "A cada seis meses, digite o código de desbloqueio para ter certeza de que ele ainda serve."],
+            LockPhase::Unlocked if !self.has_lock => ["Este computador não tem tranca, e por isso não tem código de desbloqueio.", "A TI pode trancá-lo com plantaod lock."],
+            LockPhase::Unlocked if self.is_code_correct => ["Ele desbloqueia este computador.", "Guarde-o longe daqui, e confira de novo em seis meses."],
+            LockPhase::Unlocked => ["Este computador está desbloqueado.", "A cada seis meses, digite o código de desbloqueio para ter certeza de que ele ainda serve."],
         }
         .map(str::to_owned)
     }
 
-    fn wants_card(&self) -> bool {
-        let is_of_use = !matches!(self.phase, Phase::Opening | Phase::Closed(Some(Closure::Damaged)));
-        self.has_lock && self.is_inside && !self.is_right && is_of_use
+    fn wants_unlock_code(&self) -> bool {
+        let is_of_use = !matches!(self.phase, LockPhase::Unlocking | LockPhase::Locked(Some(LockReason::Damaged)));
+        self.has_lock && self.is_inside && !self.is_code_correct && is_of_use
     }
 
-    fn moves_on(&self) -> bool {
-        self.phase != Phase::Open && !self.stays
+    fn reloads_itself(&self) -> bool {
+        self.phase != LockPhase::Unlocked && !self.stays_open
     }
 }

@@ -15,7 +15,7 @@ const VERSION_2: &str = "application/vnd.x.restic.rest.v2";
 const BINARY: &str = "application/octet-stream";
 const CHUNK_BYTES: u64 = 1 << 20;
 /// The number of chunks that are prefetched for each file. restic reads several files at a time.
-const AHEAD: usize = 2;
+const PREFETCHED_CHUNKS: usize = 2;
 
 impl Repository {
     /// Version 1 of the protocol lists only names, and version 2 sizes too.
@@ -75,7 +75,7 @@ impl Repository {
         }
         let further = stream::iter((start + first.data.len() as u64..end).step_by(CHUNK_BYTES as usize))
             .map(move |offset| self.clone().read(file.clone(), offset, end - offset))
-            .buffered(AHEAD)
+            .buffered(PREFETCHED_CHUNKS)
             .map_ok(|read| read.data);
         let body = Body::from_stream(stream::iter([Ok(first.data)]).chain(further));
         let head = [("content-type", BINARY.to_owned()), ("content-length", (end - start).to_string())];

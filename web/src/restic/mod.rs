@@ -8,17 +8,17 @@
 //! The body is read before the node is called, so a slow client holds none of the node's resources. Only this unit's node is
 //! used, because another node would receive the backup over the internet, bypassing the limit `links.bulk`.
 
+mod announce;
 mod download;
-mod offer;
 mod refusal;
 mod request;
 mod upload;
 
-pub(crate) use offer::offer;
-pub(crate) use upload::Memory;
+pub(crate) use announce::announce;
+pub(crate) use upload::UploadMemory;
 
 use crate::App;
-use crate::networks::Peer;
+use crate::server::networks::Peer;
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
@@ -27,7 +27,7 @@ use axum::routing::any;
 use plantao_client::Cluster;
 use plantao_proto::public::v1;
 use refusal::Refusal;
-use request::Target;
+use request::RepositoryTarget;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -74,27 +74,31 @@ async fn answer(app: &App, request: Request) -> Result<Response, Refusal> {
         head.headers.get("plantao-installation").map(|id| id.as_bytes().to_vec()).unwrap_or_default().into();
     let access =
         v1::RepositoryAccess { repository: repository.to_owned(), user, password, as_of_ms, reports, installation };
-    let repository = Repository { node: app.sight.borrow().own_node.clone(), access };
+    let repository = Repository { node: app.cluster_view.borrow().own_node.clone(), access };
     match (head.method, target) {
-        (Method::GET, Target::List(kind)) => return repository.list(kind, &head.headers).await,
-        (Method::HEAD, Target::File(file)) => return repository.size(file).await,
-        (Method::GET, Target::File(file)) => return repository.download(file, &head.headers).await,
-        (Method::POST, Target::File(file)) => repository.upload(&app.restic, file, &head.headers, body).await?,
-        (Method::DELETE, Target::File(file)) => {
+        (Method::GET, RepositoryTarget::List(kind)) => return repository.list(kind, &head.headers).await,
+        (Method::HEAD, RepositoryTarget::File(file)) => return repository.size(file).await,
+        (Method::GET, RepositoryTarget::File(file)) => return repository.download(file, &head.headers).await,
+        (Method::POST, RepositoryTarget::File(file)) => {
+            repository.upload(&app.restic, file, &head.headers, body).await?
+        }
+        (Method::DELETE, RepositoryTarget::File(file)) => {
             let request = v1::DeleteRepositoryFileRequest { access: Some(repository.access), file: Some(file) };
             repository.node.delete_repository_file(request).await?;
         }
         // The repository exists as soon as its account does.
-        (Method::POST, Target::Root) => drop(repository.page(v1::RepositoryFileKind::Lock, Default::default()).await?),
-        (Method::POST, Target::Failure) => return repository.report_failure(&head.headers).await,
-        (Method::POST, Target::Complete(snapshot)) => repository.report_complete(snapshot).await?,
-        (Method::POST, Target::Installation) => {
+        (Method::POST, RepositoryTarget::Root) => {
+            drop(repository.page(v1::RepositoryFileKind::Lock, Default::default()).await?)
+        }
+        (Method::POST, RepositoryTarget::Failure) => return repository.report_failure(&head.headers).await,
+        (Method::POST, RepositoryTarget::Complete(snapshot)) => repository.report_complete(snapshot).await?,
+        (Method::POST, RepositoryTarget::Installation) => {
             repository
                 .node
                 .report_installation(v1::ReportInstallationRequest { access: Some(repository.access) })
                 .await?;
         }
-        (Method::DELETE, Target::Root) => return Err(Refusal::WHOLE_REPOSITORY),
+        (Method::DELETE, RepositoryTarget::Root) => return Err(Refusal::WHOLE_REPOSITORY),
         _ => return Err(Refusal::OTHER_METHOD),
     }
     Ok(StatusCode::OK.into_response())

@@ -3,7 +3,7 @@
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use plantao_client::Error;
-use plantao_message::code;
+use plantao_text::code;
 use std::borrow::Cow;
 
 /// From 0.18.1 on, restic gives up at once on 401, 403, 404, 416 and 507, and retries after any other status.

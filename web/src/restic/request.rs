@@ -8,7 +8,7 @@ use std::ops::Range;
 
 /// The object that a path names within its repository.
 #[derive(Clone, PartialEq, Debug)]
-pub(super) enum Target {
+pub(super) enum RepositoryTarget {
     Root,
     /// An extension of restic's protocol: the backup script reports a failed backup.
     Failure,
@@ -40,19 +40,19 @@ pub(super) fn strip_reported(path: &str) -> (Cow<'_, str>, bool) {
 }
 
 /// Splits a path into the repository's name and the target within the repository.
-pub(super) fn target(path: &str) -> Option<(&str, Target)> {
+pub(super) fn target(path: &str) -> Option<(&str, RepositoryTarget)> {
     let path = path.strip_prefix("/restic/")?;
     let (repository, rest) = path.split_once('/').unwrap_or((path, ""));
     let (directory, name) = rest.split_once('/').unwrap_or((rest, ""));
     let kind = match directory {
-        "" if rest.is_empty() => return Some((repository, Target::Root)),
-        "failed" if rest == directory => return Some((repository, Target::Failure)),
-        "installed" if rest == directory => return Some((repository, Target::Installation)),
-        "complete" => return Some((repository, Target::Complete(HEXLOWER.decode(name.as_bytes()).ok()?))),
+        "" if rest.is_empty() => return Some((repository, RepositoryTarget::Root)),
+        "failed" if rest == directory => return Some((repository, RepositoryTarget::Failure)),
+        "installed" if rest == directory => return Some((repository, RepositoryTarget::Installation)),
+        "complete" => return Some((repository, RepositoryTarget::Complete(HEXLOWER.decode(name.as_bytes()).ok()?))),
         "config" if rest == directory => {
             return Some((
                 repository,
-                Target::File(RepositoryFile { kind: Kind::Config.into(), name: Default::default() }),
+                RepositoryTarget::File(RepositoryFile { kind: Kind::Config.into(), name: Default::default() }),
             ));
         }
         "keys" => Kind::Key,
@@ -63,10 +63,10 @@ pub(super) fn target(path: &str) -> Option<(&str, Target)> {
         _ => return None,
     };
     if name.is_empty() {
-        return Some((repository, Target::List(kind)));
+        return Some((repository, RepositoryTarget::List(kind)));
     }
     let name = HEXLOWER.decode(name.as_bytes()).ok().filter(|name| name.len() == 32)?;
-    Some((repository, Target::File(RepositoryFile { kind: kind.into(), name: name.into() })))
+    Some((repository, RepositoryTarget::File(RepositoryFile { kind: kind.into(), name: name.into() })))
 }
 
 /// Returns the user and password of HTTP basic authentication.
@@ -117,9 +117,9 @@ mod tests {
     fn path_parses_to_one_target_in_one_repository_or_is_rejected() {
         let name = "ab".repeat(32);
         let pack = RepositoryFile { kind: Kind::Pack.into(), name: vec![0xab; 32].into() };
-        assert_eq!(target(&format!("/restic/caixa/data/{name}")), Some(("caixa", Target::File(pack))));
-        assert_eq!(target("/restic/caixa/"), Some(("caixa", Target::Root)));
-        assert_eq!(target("/restic/caixa/keys/"), Some(("caixa", Target::List(Kind::Key))));
+        assert_eq!(target(&format!("/restic/caixa/data/{name}")), Some(("caixa", RepositoryTarget::File(pack))));
+        assert_eq!(target("/restic/caixa/"), Some(("caixa", RepositoryTarget::Root)));
+        assert_eq!(target("/restic/caixa/keys/"), Some(("caixa", RepositoryTarget::List(Kind::Key))));
         let (upper, nested) = (format!("data/{}", name.to_uppercase()), format!("../outro/data/{name}"));
         for bad in ["config/", "data/ab", "data/../config", "/config", "other/", &upper, &nested] {
             assert_eq!(target(&format!("/restic/caixa/{bad}")), None, "{bad}");
@@ -138,7 +138,7 @@ mod tests {
     #[test]
     fn reported_segment_is_detected_and_stripped_from_the_path() {
         let (path, reports) = strip_reported("/restic/caixa/reported/complete/0a1b2c3d");
-        assert_eq!((target(&path), reports), (Some(("caixa", Target::Complete(vec![10, 27, 44, 61]))), true));
+        assert_eq!((target(&path), reports), (Some(("caixa", RepositoryTarget::Complete(vec![10, 27, 44, 61]))), true));
         assert_eq!(strip_reported("/restic/reported/keys/"), ("/restic/reported/keys/".into(), false));
     }
 
@@ -163,7 +163,7 @@ mod tests {
         ) {
             if let Some((repository, target)) = target(&strip_reported(&without_time(&format!("/restic/{path}")).0).0) {
                 prop_assert!(!repository.contains('/'));
-                prop_assert!(!matches!(target, Target::File(file) if ![0, 32].contains(&file.name.len())));
+                prop_assert!(!matches!(target, RepositoryTarget::File(file) if ![0, 32].contains(&file.name.len())));
             }
             let wanted = RequestedRange::parse(&format!("bytes={range}"));
             prop_assert!(wanted.is_none_or(|wanted| wanted.within(bytes).end <= bytes));

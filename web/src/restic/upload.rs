@@ -12,7 +12,7 @@ use tokio::time::timeout;
 
 const PIECE_BYTES: usize = 1 << 20;
 /// The longest wait for memory. Newer versions of restic abandon a request after five minutes without progress.
-const TURN_TIME_MAX: Duration = Duration::from_secs(4 * 60);
+const PERMIT_TIMEOUT: Duration = Duration::from_secs(4 * 60);
 /// Five concurrent packs take this long at 1 Mbit/s.
 const BODY_TIME_MAX: Duration = Duration::from_secs(12 * 60);
 /// An upload that is silent for this long is dropped, so that an unplugged computer releases its memory soon.
@@ -21,9 +21,9 @@ const SILENCE_MAX: Duration = Duration::from_secs(30);
 const DISCARD_TIME_MAX: Duration = Duration::from_secs(8);
 
 /// A permit for each byte of the uploads in flight. The budget fits one file of the largest size, or four usual packs.
-pub(crate) struct Memory(Semaphore);
+pub(crate) struct UploadMemory(Semaphore);
 
-impl Default for Memory {
+impl Default for UploadMemory {
     fn default() -> Self {
         Self(Semaphore::new(REPOSITORY_FILE_BYTES_MAX as usize))
     }
@@ -32,7 +32,7 @@ impl Default for Memory {
 impl Repository {
     pub(super) async fn upload(
         &self,
-        memory: &Memory,
+        memory: &UploadMemory,
         file: v1::RepositoryFile,
         headers: &HeaderMap,
         body: Body,
@@ -44,10 +44,10 @@ impl Repository {
         };
         let head = match admitted {
             Ok(head) => head,
-            Err(refusal) => return Err(after(body, refusal).await),
+            Err(refusal) => return Err(drain_then_refuse(body, refusal).await),
         };
         let bytes = u32::try_from(head.bytes).map_err(|_| Refusal::BROKEN_BODY)?;
-        let Ok(Ok(_permit)) = timeout(TURN_TIME_MAX, memory.0.acquire_many(bytes)).await else {
+        let Ok(Ok(_permit)) = timeout(PERMIT_TIMEOUT, memory.0.acquire_many(bytes)).await else {
             return Err(Refusal::BUSY);
         };
         let pieces = timeout(BODY_TIME_MAX, pieces(body, bytes as usize)).await.ok().flatten();
@@ -67,7 +67,7 @@ impl Repository {
 }
 
 /// Drains the body for a while, then returns `refusal`. A client that is cut off while sending reports only a broken connection.
-async fn after(body: Body, refusal: Refusal) -> Refusal {
+async fn drain_then_refuse(body: Body, refusal: Refusal) -> Refusal {
     let mut frames = body.into_data_stream();
     let _ = timeout(DISCARD_TIME_MAX, async { while matches!(frames.next().await, Some(Ok(_))) {} }).await;
     refusal

@@ -1,7 +1,7 @@
 //! Reads the date that a camera or a device wrote into an uploaded file.
 
 use plantao_client::images::ImageSource;
-use plantao_client::import::intake::{self, Moment};
+use plantao_import_read::Moment;
 use rustix::fs::{MemfdFlags, memfd_create};
 use std::fs::File;
 use std::io::Write as _;
@@ -14,5 +14,5 @@ pub(super) fn date(source: &dyn ImageSource) -> Option<Moment> {
     let head = source.read(0, source.bytes().min(HEAD_BYTES_MAX) as usize).ok()?;
     let mut file = File::from(memfd_create("photograph", MemfdFlags::CLOEXEC).ok()?);
     file.write_all(&head).ok()?;
-    intake::examine("photograph", file).ok()?.taken
+    plantao_import_read::read_image_file("photograph", file).ok()?.taken
 }

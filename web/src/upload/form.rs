@@ -1,8 +1,8 @@
 //! Reads a multipart form piece by piece: texts into memory, files into spools. Every buffer and every wait is bounded.
 
 use super::spool::{BLOCK_BYTES, Spool};
-use crate::fields::visible;
-use crate::problem::Problem;
+use crate::common::fields::visible_char;
+use crate::common::problem::Problem;
 use axum::body::{Body, Bytes};
 use axum::http::StatusCode;
 use futures_util::{Stream, StreamExt as _, stream};
@@ -43,7 +43,7 @@ pub(super) struct Form {
 pub(super) async fn read(body: Body, boundary: String, directory: &Path) -> Result<Form, Problem> {
     let unparsed = Arc::new(AtomicUsize::new(0));
     let limits = Constraints::new().size_limit(SizeLimit::new().whole_stream(BODY_BYTES_MAX));
-    let mut parts = Multipart::with_constraints(paced(body, Arc::clone(&unparsed)), boundary, limits);
+    let mut parts = Multipart::with_constraints(yield_between_pieces(body, Arc::clone(&unparsed)), boundary, limits);
     let (mut texts, mut files) = (Vec::new(), Vec::new());
     while let Some(field) = parts.next_field().await.map_err(incomplete)? {
         if files.len() == FILES_MAX && field.file_name().is_some() || field.index() == FIELDS_MAX {
@@ -64,7 +64,7 @@ pub(super) async fn read(body: Body, boundary: String, directory: &Path) -> Resu
 }
 
 /// Yields before each piece of the body, because the parser would otherwise buffer all data that is ready.
-fn paced(body: Body, unparsed: Arc<AtomicUsize>) -> impl Stream<Item = io::Result<Bytes>> + Send {
+fn yield_between_pieces(body: Body, unparsed: Arc<AtomicUsize>) -> impl Stream<Item = io::Result<Bytes>> + Send {
     stream::try_unfold((body.into_data_stream(), unparsed), |(mut pieces, unparsed)| async move {
         tokio::task::yield_now().await;
         let Some(piece) = tokio::time::timeout(SILENCE_MAX, pieces.next()).await? else { return Ok(None) };
@@ -88,7 +88,7 @@ async fn text(mut field: Field<'_>) -> Result<String, Problem> {
 }
 
 async fn spool(mut field: Field<'_>, directory: &Path, unparsed: &AtomicUsize) -> Result<Spool, Problem> {
-    let mut spool = Spool::create(directory).map_err(no_room)?;
+    let mut spool = Spool::create(directory).map_err(disk_full)?;
     let mut block = Vec::with_capacity(BLOCK_BYTES);
     while let Some(mut piece) = field.chunk().await.map_err(incomplete)? {
         unparsed.store(0, Ordering::Relaxed);
@@ -104,14 +104,14 @@ async fn spool(mut field: Field<'_>, directory: &Path, unparsed: &AtomicUsize) -
 
 async fn append(mut spool: Spool, block: Vec<u8>) -> Result<Spool, Problem> {
     let writing = tokio::task::spawn_blocking(move || spool.append(block).map(|()| spool));
-    writing.await.map_err(io::Error::other).flatten().map_err(no_room)
+    writing.await.map_err(io::Error::other).flatten().map_err(disk_full)
 }
 
 /// Strips folders and invisible characters from a file name. A long name keeps its end, which has the extension.
 fn file_name(sent: &str) -> String {
     let last = sent.rsplit(['/', '\\']).next().unwrap_or_default();
     // Browsers escape quotes in this way, and leave every other percent sign as it is.
-    let name: Vec<char> = last.replace("%22", "\"").chars().filter_map(visible).collect();
+    let name: Vec<char> = last.replace("%22", "\"").chars().filter_map(visible_char).collect();
     String::from_iter(&name[name.len().saturating_sub(NAME_CHARS_MAX)..]).trim().to_owned()
 }
 
@@ -127,7 +127,7 @@ pub(super) fn too_large() -> Problem {
     )
 }
 
-pub(super) fn no_room(error: io::Error) -> Problem {
+pub(super) fn disk_full(error: io::Error) -> Problem {
     crate::log(format_args!("warning: an upload cannot be held in --dir: {error}"));
     let what = "O computador desta unidade não tem espaço para receber o arquivo.";
     Problem::new(StatusCode::INSUFFICIENT_STORAGE, what, "Nada foi guardado. Avise a TI.")

@@ -12,22 +12,23 @@ mod spool;
 pub(crate) use form::UploadedFile;
 
 use crate::App;
-use crate::call::Answer;
-use crate::fields::Fields;
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
+use crate::common::fields::FormFields;
+use crate::common::problem::Problem;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
 use axum::body::Body;
 use axum::extract::{FromRequest, Request};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use plantao_client::Id;
-use plantao_client::exams::{self, Likeness};
-use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::images::{self, IMAGE_BYTES_MAX, NewDocument, NewImage, PutError, PutOptions, SourceError};
-use plantao_client::import::intake::Moment;
 use plantao_client::services::LOCAL;
-use plantao_message::code;
+use plantao_import::matching::dicom_header;
+use plantao_import::matching::dicom_header::HeaderMatch;
+use plantao_import_read::Moment;
+use plantao_net::id::{LabelKind, id_for_label};
 use plantao_proto::public::v1::{GetPatientRequest, ImageCommitted};
+use plantao_text::code;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -35,7 +36,7 @@ use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
 /// The header that marks a request from `upload.js`.
-const SCRIPTED: &str = "plantao-upload";
+const SCRIPT_HEADER: &str = "plantao-upload";
 /// Each upload reserves its size in slots, so the spools hold at most 5 GiB, of at most 40 uploads.
 const SLOTS: usize = 40;
 const SLOT_BYTES: u64 = 128 << 20;
@@ -44,15 +45,15 @@ const FREE_BYTES_MIN: u64 = 1 << 30;
 /// Few files are stored at once, because each takes several MiB of memory, and the node makes one preview at a time.
 const STORING_AT_ONCE: usize = 3;
 /// The timeout for storing a file: longer than a failover, and short enough for a person who waits.
-const PATIENCE: Duration = Duration::from_secs(45);
+const TIMEOUT: Duration = Duration::from_secs(45);
 
 /// The limits that all uploads share.
-pub(crate) struct Limits {
+pub(crate) struct UploadLimits {
     slots: Arc<Semaphore>,
     storing: Semaphore,
 }
 
-impl Default for Limits {
+impl Default for UploadLimits {
     fn default() -> Self {
         Self { slots: Arc::new(Semaphore::new(SLOTS)), storing: Semaphore::new(STORING_AT_ONCE) }
     }
@@ -64,7 +65,7 @@ pub(crate) struct Upload(pub(crate) StaffRequest, pub(crate) UnreadBody);
 pub(crate) struct UnreadBody(Body);
 
 /// The files of one form. Dropping the value releases their reserved disk space.
-pub(crate) struct Files {
+pub(crate) struct UploadedFiles {
     all: Vec<UploadedFile>,
     slots: OwnedSemaphorePermit,
 }
@@ -80,19 +81,19 @@ impl FromRequest<Arc<App>> for Upload {
 
 impl UnreadBody {
     /// Reads the form. Its text fields become the fields of the request.
-    pub(crate) async fn read(self, visit: &mut StaffRequest) -> Result<Files, Problem> {
-        let (call, headers) = (&visit.call, &visit.call.head.headers);
+    pub(crate) async fn read(self, req: &mut StaffRequest) -> Result<UploadedFiles, Problem> {
+        let (http, headers) = (&req.http, &req.http.head.headers);
         let boundary = multer::parse_boundary(header(headers, "content-type")).map_err(form::incomplete)?;
-        let bytes = announced_bytes(visit).unwrap_or(IMAGE_BYTES_MAX);
-        let slots = reserve(&call.app.uploads, bytes)?;
-        check_free_space(&call.app.options.dir, bytes).map_err(form::no_room)?;
-        let form = form::read(self.0, boundary, &call.app.options.dir).await?;
-        visit.call.fields = Fields::parse(form.texts.as_bytes(), visit.call.head.uri.query().unwrap_or_default());
-        Ok(Files { all: form.files, slots })
+        let bytes = announced_bytes(req).unwrap_or(IMAGE_BYTES_MAX);
+        let slots = reserve(&http.app.uploads, bytes)?;
+        check_free_space(&http.app.options.dir, bytes).map_err(form::disk_full)?;
+        let form = form::read(self.0, boundary, &http.app.options.dir).await?;
+        req.http.fields = FormFields::parse(form.texts.as_bytes(), req.http.head.uri.query().unwrap_or_default());
+        Ok(UploadedFiles { all: form.files, slots })
     }
 }
 
-impl Files {
+impl UploadedFiles {
     pub(crate) fn of(&self, field: &str) -> Vec<&UploadedFile> {
         self.all.iter().filter(|file| file.field == field).collect()
     }
@@ -109,15 +110,15 @@ impl Files {
 }
 
 /// Returns the form's announced size. A proxy may leave it out.
-pub(crate) fn announced_bytes(visit: &StaffRequest) -> Option<u64> {
-    header(&visit.call.head.headers, "content-length").parse().ok()
+pub(crate) fn announced_bytes(req: &StaffRequest) -> Option<u64> {
+    header(&req.http.head.headers, "content-length").parse().ok()
 }
 
 fn header<'a>(headers: &'a HeaderMap, name: &str) -> &'a str {
     headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
 }
 
-fn reserve(limits: &Limits, bytes: u64) -> Result<OwnedSemaphorePermit, Problem> {
+fn reserve(limits: &UploadLimits, bytes: u64) -> Result<OwnedSemaphorePermit, Problem> {
     if bytes > form::BODY_BYTES_MAX {
         return Err(form::too_large());
     }
@@ -140,40 +141,40 @@ fn check_free_space(directory: &Path, bytes: u64) -> io::Result<()> {
 impl UploadedFile {
     /// Derives the file's id from the form's random id, the content and `description`. So resubmitting a form stores nothing
     /// twice, and resubmitting it with another file stores that file.
-    pub(crate) async fn id(&self, visit: &StaffRequest, description: &str) -> Result<Id, Problem> {
-        Ok(self.id_by_description(visit).await?(description))
+    pub(crate) async fn id(&self, req: &StaffRequest, description: &str) -> Result<Id, Problem> {
+        Ok(self.id_by_description(req).await?(description))
     }
 
     /// As [`Self::id`], for trying several descriptions.
-    pub(crate) async fn id_by_description(&self, visit: &StaffRequest) -> Result<impl Fn(&str) -> Id + use<>, Problem> {
-        let form: Id = visit.call.fields.parsed("novo")?;
-        let _turn = turn(visit).await?;
+    pub(crate) async fn id_by_description(&self, req: &StaffRequest) -> Result<impl Fn(&str) -> Id + use<>, Problem> {
+        let form: Id = req.http.fields.parsed("novo")?;
+        let _permit = acquire_permit(req).await?;
         let digest = images::digest(&self.source).await.map_err(PutError::from)?;
         Ok(move |description: &str| id_for_label(LabelKind::Image, &format!("{form} {digest:?} {description}")))
     }
 
     /// Refuses a file that storing would refuse, and another patient's exam, so that a form can check all files before it saves
     /// any. Returns the name in a DICOM header if the header neither confirms nor contradicts the patient.
-    pub(crate) async fn check(&self, visit: &StaffRequest, is_image: bool) -> Result<Option<String>, Problem> {
-        let (_turn, source) = (turn(visit).await?, Arc::clone(&self.source));
+    pub(crate) async fn check(&self, req: &StaffRequest, is_image: bool) -> Result<Option<String>, Problem> {
+        let (_permit, source) = (acquire_permit(req).await?, Arc::clone(&self.source));
         let read = move || -> Result<_, PutError> {
             let head =
                 source.read(0, source.bytes().min(images::HEAD_BYTES as u64) as usize).map_err(SourceError::from)?;
-            match images::guess(&head) {
+            match images::detect(&head) {
                 _ if head.is_empty() => Err(PutError::Empty),
                 None if is_image => Err(PutError::UnknownType),
-                _ if images::is_cut_short(&*source).map_err(SourceError::from)? => Err(PutError::CutShort),
-                _ => Ok(exams::patient_in(&*source)),
+                _ if images::is_truncated(&*source).map_err(SourceError::from)? => Err(PutError::CutShort),
+                _ => Ok(dicom_header::read_header_patient(&*source)),
             }
         };
         let header = tokio::task::spawn_blocking(read).await.map_err(form::incomplete)??;
-        let (Some(header), Ok(patient_id)) = (header, visit.call.fields.id("paciente")) else { return Ok(None) };
+        let (Some(header), Ok(patient_id)) = (header, req.http.fields.id("paciente")) else { return Ok(None) };
         let request = GetPatientRequest { read: Some(LOCAL), patient_id, version: 0 };
-        let patient = visit.cluster.get_patient(request).await?.patient.unwrap_or_default();
-        match Likeness::of(&header, &patient.combined.or(patient.demographics).unwrap_or_default()) {
-            Likeness::Same => Ok(None),
-            Likeness::Unconfirmed => Ok(Some(header.name).filter(|name| !name.is_empty())),
-            Likeness::Other => {
+        let patient = req.client.get_patient(request).await?.patient.unwrap_or_default();
+        match HeaderMatch::compare(&header, &patient.combined.or(patient.demographics).unwrap_or_default()) {
+            HeaderMatch::Same => Ok(None),
+            HeaderMatch::Unconfirmed => Ok(Some(header.name).filter(|name| !name.is_empty())),
+            HeaderMatch::Other => {
                 let what = format!(
                     "O cabeçalho deste exame é de outra pessoa: {}",
                     if header.name.is_empty() { "o CPF é outro" } else { &header.name }
@@ -188,32 +189,32 @@ impl UploadedFile {
     }
 
     /// Returns when the camera or the device created the file. A time without a zone is read in the unit's time zone.
-    pub(crate) async fn taken_ms(&self, visit: &StaffRequest) -> Result<Option<i64>, Problem> {
-        let (_turn, source) = (turn(visit).await?, Arc::clone(&self.source));
+    pub(crate) async fn taken_ms(&self, req: &StaffRequest) -> Result<Option<i64>, Problem> {
+        let (_permit, source) = (acquire_permit(req).await?, Arc::clone(&self.source));
         Ok(match tokio::task::spawn_blocking(move || camera::date(&*source)).await.unwrap_or_default() {
             Some(Moment::Instant(ms)) => Some(ms),
-            Some(Moment::Local(shown)) => visit.zone.instant(shown.date(), shown.time()).ok(),
+            Some(Moment::Local(shown)) => req.zone.instant(shown.date(), shown.time()).ok(),
             None => None,
         })
     }
 
-    pub(crate) async fn store_as_image(&self, visit: &StaffRequest, image: &NewImage) -> Result<(), Problem> {
-        let _turn = turn(visit).await?;
-        let stored = visit.cluster.put_image_with(image, Arc::clone(&self.source), &options(), |_| {}).await?;
-        visit.note_provisional(is_only_in_outbox(&stored));
+    pub(crate) async fn store_as_image(&self, req: &StaffRequest, image: &NewImage) -> Result<(), Problem> {
+        let _permit = acquire_permit(req).await?;
+        let stored = req.client.put_image_with(image, Arc::clone(&self.source), &options(), |_| {}).await?;
+        req.note_provisional(is_only_in_outbox(&stored));
         Ok(())
     }
 
-    pub(crate) async fn store_as_document(&self, visit: &StaffRequest, document: &NewDocument) -> Result<(), Problem> {
-        let _turn = turn(visit).await?;
-        let stored = visit.cluster.put_document(document, Arc::clone(&self.source), &options(), |_| {}).await?;
-        visit.note_provisional(is_only_in_outbox(&stored));
+    pub(crate) async fn store_as_document(&self, req: &StaffRequest, document: &NewDocument) -> Result<(), Problem> {
+        let _permit = acquire_permit(req).await?;
+        let stored = req.client.put_document(document, Arc::clone(&self.source), &options(), |_| {}).await?;
+        req.note_provisional(is_only_in_outbox(&stored));
         Ok(())
     }
 }
 
 /// The form's remark, with the name that [`UploadedFile::check`] has found in the file's header.
-pub(crate) fn remarks(fields: &Fields, header: Option<String>) -> String {
+pub(crate) fn remarks(fields: &FormFields, header: Option<String>) -> String {
     let header = header.map(|name| format!("Nome no cabeçalho do exame: {name}"));
     let typed = Some(fields.get("observacao").to_owned()).filter(|text| !text.is_empty());
     Vec::from_iter(header.into_iter().chain(typed)).join(" · ").chars().take(500).collect()
@@ -232,20 +233,20 @@ fn is_only_in_outbox(stored: &ImageCommitted) -> bool {
     stored.image.as_ref().is_some_and(|image| image.provisional)
 }
 
-async fn turn(visit: &StaffRequest) -> Result<SemaphorePermit<'_>, Problem> {
-    visit.call.app.uploads.storing.acquire().await.map_err(|_| Problem::unavailable())
+async fn acquire_permit(req: &StaffRequest) -> Result<SemaphorePermit<'_>, Problem> {
+    req.http.app.uploads.storing.acquire().await.map_err(|_| Problem::unavailable())
 }
 
 pub(crate) fn options() -> PutOptions {
-    PutOptions { patience: PATIENCE, ..PutOptions::default() }
+    PutOptions { patience: TIMEOUT, ..PutOptions::default() }
 }
 
 /// Converts the response to JSON for `upload.js`. For any other client, returns `done` unchanged.
-pub(crate) fn answer_script(visit: &StaffRequest, done: Answer) -> Answer {
-    if !visit.call.head.headers.contains_key(SCRIPTED) {
+pub(crate) fn answer_script(req: &StaffRequest, done: PageResult) -> PageResult {
+    if !req.http.head.headers.contains_key(SCRIPT_HEADER) {
         return done;
     }
-    let (status, told) = match done {
+    let (status, message) = match done {
         Ok(redirect) => (StatusCode::OK, serde_json::json!({ "next": header(redirect.headers(), "location") })),
         Err(Problem { status, what, fix, code }) => {
             let help = code.and_then(crate::help::code_address);
@@ -256,7 +257,7 @@ pub(crate) fn answer_script(visit: &StaffRequest, done: Answer) -> Answer {
             )
         }
     };
-    Ok((status, [("content-type", "application/json")], told.to_string()).into_response())
+    Ok((status, [("content-type", "application/json")], message.to_string()).into_response())
 }
 
 impl From<PutError> for Problem {

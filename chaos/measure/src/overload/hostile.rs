@@ -1,7 +1,7 @@
 //! A client with a valid certificate that ignores the rules of HTTP/2. It writes raw frames, including those that a library would
 //! refuse to send. RFC 9113, section 6, defines the frames, and RFC 7541 the header compression.
 
-use plantao_client::transport::{ClientConnection, ClientTls, ConnectError, ExpectedServer, Target, connect};
+use plantao_net::transport::{ClientConnection, ClientTls, ConnectError, ExpectedServer, Target, connect};
 use prost::Message;
 use std::io;
 use std::time::Duration;
@@ -28,13 +28,13 @@ const PATH: &[u8] = b"/plantao.public.v1.ImageService/ReadImage";
 
 /// The node's address and the client's TLS identity.
 #[derive(Clone)]
-pub(super) struct Door {
+pub(super) struct TargetNode {
     pub(super) tls: ClientTls,
     /// `host:port`.
     pub(super) address: String,
 }
 
-impl Door {
+impl TargetNode {
     /// Connects and completes the TLS handshake, without sending anything else.
     pub(super) async fn open(&self) -> Result<ClientConnection, ConnectError> {
         let target = Target { address: self.address.clone(), expected: ExpectedServer::AnyNode };
@@ -42,27 +42,27 @@ impl Door {
     }
 
     /// Opens an HTTP/2 connection that reads and discards all incoming data until the node closes it.
-    pub(super) async fn speak(&self) -> Result<FrameWriter<WriteHalf<ClientConnection>>, Fault> {
+    pub(super) async fn open_http2(&self) -> Result<FrameWriter<WriteHalf<ClientConnection>>, ConnectionError> {
         let (mut answers, out) = split(self.open().await?);
         tokio::spawn(async move { tokio::io::copy(&mut answers, &mut tokio::io::sink()).await });
         FrameWriter::begin(out).await
     }
 
     /// Opens an HTTP/2 connection that never reads.
-    pub(super) async fn speak_only(&self) -> Result<FrameWriter<ClientConnection>, Fault> {
+    pub(super) async fn open_http2_write_only(&self) -> Result<FrameWriter<ClientConnection>, ConnectionError> {
         FrameWriter::begin(self.open().await?).await
     }
 }
 
 /// The reason why a connection failed or ended.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Fault {
+pub(super) enum ConnectionError {
     #[error("not let in")]
     Connect(#[from] ConnectError),
     #[error("the connection was ended")]
     Ended(#[from] io::Error),
     #[error("no stream is left")]
-    Used,
+    StreamsExhausted,
 }
 
 /// Writes raw HTTP/2 frames.
@@ -73,7 +73,7 @@ pub(super) struct FrameWriter<W> {
 }
 
 impl<W: AsyncWrite + Unpin> FrameWriter<W> {
-    async fn begin(out: W) -> Result<Self, Fault> {
+    async fn begin(out: W) -> Result<Self, ConnectionError> {
         let mut speaker = Self { out, frames: PREFACE.to_vec(), next: 1 };
         let mut window = INITIAL_WINDOW_SIZE.to_be_bytes().to_vec();
         window.extend(WINDOW_MAX.to_be_bytes());
@@ -102,10 +102,10 @@ impl<W: AsyncWrite + Unpin> FrameWriter<W> {
         sent
     }
 
-    fn call(&mut self) -> Result<u32, Fault> {
+    fn call(&mut self) -> Result<u32, ConnectionError> {
         let stream = self.next;
         if stream >= STREAM_MAX {
-            return Err(Fault::Used);
+            return Err(ConnectionError::StreamsExhausted);
         }
         self.next += 2;
         self.frame(HEADERS, END_HEADERS, stream, &headers());
@@ -113,7 +113,7 @@ impl<W: AsyncWrite + Unpin> FrameWriter<W> {
     }
 
     /// Opens a stream and resets it at once, `times` times.
-    pub(super) async fn reset(&mut self, times: u32) -> Result<(), Fault> {
+    pub(super) async fn reset(&mut self, times: u32) -> Result<(), ConnectionError> {
         for _ in 0..times {
             let stream = self.call()?;
             self.frame(RST_STREAM, 0, stream, &CANCEL.to_be_bytes());
@@ -122,18 +122,18 @@ impl<W: AsyncWrite + Unpin> FrameWriter<W> {
     }
 
     /// Opens a stream that will carry only empty frames.
-    pub(super) fn begin_empty(&mut self) -> Result<u32, Fault> {
+    pub(super) fn begin_empty(&mut self) -> Result<u32, ConnectionError> {
         self.call()
     }
 
     /// Sends `times` empty DATA frames on `stream`.
-    pub(super) async fn empty(&mut self, stream: u32, times: u32) -> Result<(), Fault> {
+    pub(super) async fn empty(&mut self, stream: u32, times: u32) -> Result<(), ConnectionError> {
         (0..times).for_each(|_| self.frame(DATA, 0, stream, &[]));
         Ok(self.send().await?)
     }
 
     /// Sends `times` requests that each carry `message`.
-    pub(super) async fn ask(&mut self, message: &impl Message, times: u32) -> Result<(), Fault> {
+    pub(super) async fn send_requests(&mut self, message: &impl Message, times: u32) -> Result<(), ConnectionError> {
         let message = message.encode_to_vec();
         // The gRPC prefix: a zero for "not compressed", then the message length.
         let mut body = vec![0];

@@ -1,20 +1,20 @@
 //! Measures a cluster that was filled visit by visit, once with a tenth of the visits and once with all. Unlike an import, visits
 //! produce random ids, updates and audited reads.
 
-use super::{clinic, discard, mebibytes, network, settle, wait_for_snapshot, weeks};
+use super::{clinic, create_cluster, discard, mebibytes, settle, wait_for_snapshot, weeks};
 use futures_util::future::try_join_all;
-use plantao_chaos_common::desk::BookingClient;
-use plantao_chaos_common::ground::{Workspace, say};
+use plantao_chaos_common::booking_client::BookingClient;
+use plantao_chaos_common::command::{Workspace, print_line};
 use plantao_chaos_common::operator::resident_peak;
 use plantao_client::ConnectOptions;
-use plantao_node_local::local_network::LocalNetwork;
+use plantao_node_local::local_cluster::LocalCluster;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_proto::public::v1::Demographics;
 use serde_json::{Map, Value, json};
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
 
-const DESKS: u32 = 20;
+const CLIENTS: u32 = 20;
 const VISITS_OF_PATIENT: u32 = 10;
 /// The visits represent ten years of work.
 const DAYS: u32 = 3_650;
@@ -25,42 +25,48 @@ const NOTE_BYTES: usize = 700;
 const REST: Duration = Duration::from_secs(45);
 
 pub(super) async fn measure(workspace: &Workspace, visits: u32) -> anyhow::Result<Value> {
-    let (small, tenth) = Box::pin(after(workspace, visits / 10)).await?;
+    let (small, tenth) = Box::pin(measure_after(workspace, visits / 10)).await?;
     discard(small).await?;
-    let (mut large, mut all) = Box::pin(after(workspace, visits)).await?;
-    let day = async |desk: BookingClient| {
+    let (mut large, mut all) = Box::pin(measure_after(workspace, visits)).await?;
+    let day = async |booking_client: BookingClient| {
         for _ in 0..visits.div_ceil(DAYS) {
-            desk.visit(OPENINGS, NOTE_BYTES).await?;
+            booking_client.visit(OPENINGS, NOTE_BYTES).await?;
         }
         Ok(())
     };
-    all["four_weeks"] = Box::pin(weeks::pass(&mut large, day)).await?;
+    all["four_weeks"] = Box::pin(weeks::simulate_weeks(&mut large, day)).await?;
     discard(large).await?;
     Ok(json!([tenth, all]))
 }
 
-async fn after(workspace: &Workspace, visits: u32) -> anyhow::Result<(LocalNetwork, Value)> {
-    let ((mut network, _), began) = (network(workspace, "aged").await?, Instant::now());
+async fn measure_after(workspace: &Workspace, visits: u32) -> anyhow::Result<(LocalCluster, Value)> {
+    let ((mut cluster, _), began) = (create_cluster(workspace, "aged").await?, Instant::now());
     let patients = visits / VISITS_OF_PATIENT;
-    try_join_all((0..DESKS).map(|desk| work(&network, (desk..patients).step_by(DESKS as usize)))).await?;
-    settle(&network).await?;
-    say(&format!("aged: {visits} visits of {patients} patients, made in {:.0} s", began.elapsed().as_secs_f64()));
+    try_join_all(
+        (0..CLIENTS).map(|booking_client| work(&cluster, (booking_client..patients).step_by(CLIENTS as usize))),
+    )
+    .await?;
+    settle(&cluster).await?;
+    print_line(&format!(
+        "aged: {visits} visits of {patients} patients, made in {:.0} s",
+        began.elapsed().as_secs_f64()
+    ));
     sleep(REST).await;
-    let memory = network.nodes().iter().map(resident_peak).collect::<Result<Vec<_>, _>>()?;
+    let memory = cluster.nodes().iter().map(resident_peak).collect::<Result<Vec<_>, _>>()?;
 
-    network.kill_all().await?;
-    network.set(vec!["raft.snapshot_entries=100".to_owned()]);
+    cluster.kill_all().await?;
+    cluster.set_settings(vec!["raft.snapshot_entries=100".to_owned()]);
     let restarted = Instant::now();
-    network.start_all().await?;
+    cluster.start_all().await?;
     let restart = restarted.elapsed().as_secs_f64();
     let mut nodes = Map::new();
-    for (node, memory) in network.nodes().iter().zip(memory) {
+    for (node, memory) in cluster.nodes().iter().zip(memory) {
         wait_for_snapshot(node).await?;
         let data = DataDir::new(node.data_dir());
         let parts = [data.state(), data.snapshots(), node.data_dir().join("archive")];
         let [rows, snapshot, archive] =
             parts.map(|part| (mebibytes(&part) * f64::from(1 << 20) / f64::from(visits)).round());
-        say(&format!(
+        print_line(&format!(
             "  {}: a visit takes {rows} bytes of rows, {snapshot} of a snapshot and {archive} of the archive; memory {} MiB",
             node.name(),
             memory >> 20
@@ -68,21 +74,22 @@ async fn after(workspace: &Workspace, visits: u32) -> anyhow::Result<(LocalNetwo
         let of_visit = json!({ "rows": rows, "snapshot": snapshot, "archive": archive });
         nodes.insert(node.name().to_owned(), json!({ "bytes_of_visit": of_visit, "memory_mebibytes": memory >> 20 }));
     }
-    say(&format!("  all nodes restart: {restart:.1} s"));
-    Ok((network, json!({ "visits": visits, "nodes": nodes, "restart_seconds": restart })))
+    print_line(&format!("  all nodes restart: {restart:.1} s"));
+    Ok((cluster, json!({ "visits": visits, "nodes": nodes, "restart_seconds": restart })))
 }
 
-async fn work(network: &LocalNetwork, patients: impl Iterator<Item = u32>) -> anyhow::Result<()> {
-    let mut desk = BookingClient::open(network.connect(&ConnectOptions::default())?).await?;
+async fn work(cluster: &LocalCluster, patients: impl Iterator<Item = u32>) -> anyhow::Result<()> {
+    let mut booking_client = BookingClient::open(cluster.connect(&ConnectOptions::default())?).await?;
     for number in patients {
-        desk.take_patient(Demographics {
-            name: clinic::name(number),
-            phones: vec![clinic::phone(number)],
-            ..Default::default()
-        })
-        .await?;
+        booking_client
+            .take_patient(Demographics {
+                name: clinic::name(number),
+                phones: vec![clinic::phone(number)],
+                ..Default::default()
+            })
+            .await?;
         for _ in 0..VISITS_OF_PATIENT {
-            desk.visit(OPENINGS, NOTE_BYTES).await?;
+            booking_client.visit(OPENINGS, NOTE_BYTES).await?;
         }
     }
     Ok(())

@@ -1,8 +1,8 @@
 //! Generates a large synthetic clinic of three units as FHIR files. `client::synthetic` suits only small clinics, because it
 //! holds the clinic in memory and compares each booking with all others.
 
-use plantao_client::synthetic::cpf;
-use plantao_client::time::format_rfc3339;
+use plantao_net::time::format_rfc3339;
+use plantao_synthetic::cpf;
 use serde_json::{Value, json};
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write as _};
@@ -10,7 +10,7 @@ use std::path::Path;
 
 const UNITS: [&str; 3] = ["centro", "jardins", "moema"];
 /// Each agenda column has one practitioner and one room.
-const DESKS: u32 = 24;
+const COLUMNS: u32 = 24;
 const GIVEN: &str = "Maria Ana Francisca Antônia Adriana Juliana Márcia Fernanda Patrícia Aline José João Antônio Francisco \
     Carlos Paulo Pedro Lucas Luiz Marcos Camila Bruna Letícia Jéssica Beatriz";
 const FAMILY: &str = "Silva Santos Oliveira Souza Rodrigues Ferreira Alves Pereira Lima Gomes Costa Ribeiro Martins Carvalho \
@@ -22,14 +22,14 @@ const DAY_MS: i64 = 48 * HALF_HOUR_MS;
 
 /// The size of the clinic to generate.
 #[derive(Clone, Copy)]
-pub(super) struct Clinic {
+pub(super) struct ClinicSize {
     pub(super) patients: u32,
     pub(super) bookings: u32,
     pub(super) records: u32,
 }
 
 /// Returns pseudo-random bits that depend only on the arguments (SplitMix64).
-fn drawn(purpose: u32, number: u32) -> u64 {
+fn random_bits(purpose: u32, number: u32) -> u64 {
     let mut bits = (u64::from(purpose) << 32 | u64::from(number)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
@@ -38,7 +38,7 @@ fn drawn(purpose: u32, number: u32) -> u64 {
 
 /// Returns a deterministic id. The ids are unordered, like those exported from a legacy system.
 fn id(kind: u32, number: u32) -> String {
-    let bits = u128::from(drawn(kind, number)) << 64 | u128::from(drawn(kind + 1, number));
+    let bits = u128::from(random_bits(kind, number)) << 64 | u128::from(random_bits(kind + 1, number));
     plantao_client::Id::from_bytes(bits.to_be_bytes()).to_string()
 }
 
@@ -48,19 +48,20 @@ fn patient(number: u32) -> String {
 
 /// Returns a name with three family names, so that few of half a million people share a name.
 pub(super) fn name(number: u32) -> String {
-    let pick = |purpose, names: &'static str| names.split(' ').cycle().nth((drawn(purpose, number) % 150) as usize);
+    let pick =
+        |purpose, names: &'static str| names.split(' ').cycle().nth((random_bits(purpose, number) % 150) as usize);
     [pick(1, GIVEN), pick(2, FAMILY), pick(3, FAMILY), pick(4, FAMILY)].map(Option::unwrap_or_default).join(" ")
 }
 
 pub(super) fn phone(number: u32) -> String {
-    format!("119{:08}", drawn(5, number) % 100_000_000)
+    format!("119{:08}", random_bits(5, number) % 100_000_000)
 }
 
 fn time(ms: i64) -> String {
     format_rfc3339(ms).unwrap_or_default()
 }
 
-impl Clinic {
+impl ClinicSize {
     pub(super) fn write(self, directory: &Path) -> io::Result<()> {
         fs::create_dir_all(directory)?;
         let write = |file: &str, count: u32, resource: &dyn Fn(u32) -> Value| {
@@ -70,16 +71,17 @@ impl Clinic {
         };
         let unit = |number: u32| UNITS[number as usize % UNITS.len()];
         let of_unit = |number| json!({ "reference": format!("Organization/{}", unit(number)) });
-        let [professional, room] = ["prof", "sala"].map(|kind| move |desk| format!("{}-{kind}-{desk}", unit(desk)));
+        let [professional, room] =
+            ["prof", "sala"].map(|kind| move |column| format!("{}-{kind}-{column}", unit(column)));
         write("organizations", 3, &|n| json!({ "resourceType": "Organization", "id": unit(n), "name": unit(n) }))?;
         write(
             "practitioners",
-            DESKS,
+            COLUMNS,
             &|n| json!({ "resourceType": "Practitioner", "id": professional(n), "name": [{ "text": name(n) }] }),
         )?;
         write(
             "locations",
-            DESKS,
+            COLUMNS,
             &|n| json!({ "resourceType": "Location", "id": room(n), "name": format!("Sala {n}"), "managingOrganization": of_unit(n) }),
         )?;
         write("patients", self.patients, &|n| {
@@ -87,17 +89,17 @@ impl Clinic {
                 "resourceType": "Patient", "id": id(10, n), "name": [{ "text": name(n) }],
                 "identifier": [{ "system": "urn:oid:2.16.840.1.113883.13.237", "value": cpf(100_000_000 + n * 7) }],
                 "telecom": [{ "system": "phone", "value": phone(n) }], "managingOrganization": of_unit(n),
-                "birthDate": time(FIRST_MS - (drawn(6, n) % 25_000) as i64 * DAY_MS)[..10],
+                "birthDate": time(FIRST_MS - (random_bits(6, n) % 25_000) as i64 * DAY_MS)[..10],
             })
         })?;
         if self.bookings > 0 {
             write("appointments", self.bookings, &|n| {
-                let (desk, slot) = (n % DESKS, i64::from(n / DESKS));
+                let (column, slot) = (n % COLUMNS, i64::from(n / COLUMNS));
                 let start = FIRST_MS + slot / 20 * DAY_MS + slot % 20 * HALF_HOUR_MS;
                 let actors = [
                     patient(n % self.patients),
-                    format!("Practitioner/{}", professional(desk)),
-                    format!("Location/{}", room(desk)),
+                    format!("Practitioner/{}", professional(column)),
+                    format!("Location/{}", room(column)),
                 ];
                 json!({
                     "resourceType": "Appointment", "id": id(20, n), "status": "booked",

@@ -1,11 +1,11 @@
 //! Compares an import with the same load into PostgreSQL, in time and disk space, and measures its effect on booking latency.
 
-use super::clinic::Clinic;
-use super::{discard, mebibytes, median, network, postgres};
-use plantao_chaos_common::desk::BookingClient;
-use plantao_chaos_common::ground::{Workspace, micros, percentile, say};
+use super::clinic::ClinicSize;
+use super::{create_cluster, discard, mebibytes, median, postgres};
+use plantao_chaos_common::booking_client::BookingClient;
+use plantao_chaos_common::command::{Workspace, micros, percentile, print_line};
 use plantao_client::ConnectOptions;
-use plantao_node_local::local_network::{LocalNetwork, Node};
+use plantao_node_local::local_cluster::{LocalCluster, Node};
 use plantao_node_store::storage::fs::DataDir;
 use serde_json::{Value, json};
 use std::path::Path;
@@ -19,59 +19,63 @@ const REST: Duration = Duration::from_secs(45);
 
 pub(super) async fn measure(workspace: &Workspace, patients: u32, runs: usize) -> anyhow::Result<Value> {
     let files = workspace.directory.join("import-files");
-    Clinic { patients, bookings: 3 * patients, records: 3 * patients }.write(&files)?;
-    say(&format!("import: {} rows, {:.0} MiB", 7 * patients, mebibytes(&files)));
+    ClinicSize { patients, bookings: 3 * patients, records: 3 * patients }.write(&files)?;
+    print_line(&format!("import: {} rows, {:.0} MiB", 7 * patients, mebibytes(&files)));
     let (mut theirs, mut ours, mut disk) = (Vec::new(), Vec::new(), Value::Null);
     for run in 1..=runs {
         let loaded = postgres::load(&files).await?;
-        let (network, operator) = network(workspace, "import").await?;
-        let took = operator.done(&[Path::new("import"), &files]).await?.took.as_secs_f64();
-        say(&format!("  run {run}: PostgreSQL {:.1} s, Plantão {took:.1} s", loaded.seconds));
+        let (cluster, operator) = create_cluster(workspace, "import").await?;
+        let took = operator.run_ok(&[Path::new("import"), &files]).await?.took.as_secs_f64();
+        print_line(&format!("  run {run}: PostgreSQL {:.1} s, Plantão {took:.1} s", loaded.seconds));
         if run == runs {
-            let at_once = disk_space(&network);
+            let at_once = disk_space(&cluster);
             sleep(REST).await;
-            disk = json!({ "postgres": loaded.mebibytes.round(), "at_once": at_once, "at_rest": disk_space(&network) });
-            say(&format!("  rows and indexes in MiB: {disk}"));
+            disk = json!({ "postgres": loaded.mebibytes.round(), "at_once": at_once, "at_rest": disk_space(&cluster) });
+            print_line(&format!("  rows and indexes in MiB: {disk}"));
         }
         theirs.push(loaded.seconds);
         ours.push(took);
-        discard(network).await?;
+        discard(cluster).await?;
     }
     let (theirs, ours) = (median(theirs), median(ours));
-    say(&format!("  medians: PostgreSQL {theirs:.1} s, Plantão {ours:.1} s, {:.1} times as long", ours / theirs));
+    print_line(&format!(
+        "  medians: PostgreSQL {theirs:.1} s, Plantão {ours:.1} s, {:.1} times as long",
+        ours / theirs
+    ));
 
-    let (network, operator) = network(workspace, "import").await?;
-    let desk = BookingClient::open(network.connect(&ConnectOptions::default())?).await?;
-    let alone = slowest_percent_ms(&desk, async {
+    let (cluster, operator) = create_cluster(workspace, "import").await?;
+    let booking_client = BookingClient::open(cluster.connect(&ConnectOptions::default())?).await?;
+    let alone = booking_p99_ms(&booking_client, async {
         sleep(UNDISTURBED).await;
         Ok(())
     })
     .await?;
     let meanwhile =
-        slowest_percent_ms(&desk, async { operator.done(&[Path::new("import"), &files]).await.map(drop) }).await?;
-    say(&format!("  slowest 1 % of bookings: {alone:.1} ms alone, {meanwhile:.1} ms during an import"));
-    discard(network).await?;
+        booking_p99_ms(&booking_client, async { operator.run_ok(&[Path::new("import"), &files]).await.map(drop) })
+            .await?;
+    print_line(&format!("  slowest 1 % of bookings: {alone:.1} ms alone, {meanwhile:.1} ms during an import"));
+    discard(cluster).await?;
     Ok(json!({
         "rows": 7 * patients, "postgres_seconds": theirs, "seconds": ours, "mebibytes": disk,
         "booking_p99_ms": { "alone": alone, "during_import": meanwhile },
     }))
 }
 
-fn disk_space(network: &LocalNetwork) -> Value {
+fn disk_space(cluster: &LocalCluster) -> Value {
     let rows = |node: &Node| (node.name().to_owned(), json!(mebibytes(&DataDir::new(node.data_dir()).state()).round()));
-    Value::Object(network.nodes().iter().map(rows).collect())
+    Value::Object(cluster.nodes().iter().map(rows).collect())
 }
 
 /// Books repeatedly until `work` ends, and returns the p99 latency in milliseconds.
-async fn slowest_percent_ms(
-    desk: &BookingClient,
+async fn booking_p99_ms(
+    booking_client: &BookingClient,
     work: impl Future<Output = anyhow::Result<()>>,
 ) -> anyhow::Result<f64> {
     let mut times = Vec::new();
     let booking = async {
         loop {
             let began = Instant::now();
-            desk.book().await?;
+            booking_client.book().await?;
             times.push(micros(began.elapsed()));
             sleep(BOOKING_PAUSE).await;
         }

@@ -18,9 +18,10 @@ mod search;
 mod weeks;
 
 use anyhow::{Context as _, ensure};
-use plantao_chaos_common::ground::{self, CommandRun, CommonOptions, Workspace, find_program, say, until_signal};
-use plantao_chaos_common::operator::Operator;
-use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Node, Timers};
+use plantao_chaos_common::command;
+use plantao_chaos_common::command::{CommandRun, CommonOptions, Workspace, find_program, print_line, until_signal};
+use plantao_chaos_common::operator::OperatorCli;
+use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Timers};
 use plantao_node_store::storage::fs::DataDir;
 use serde_json::{Map, Value, json};
 use std::os::unix::fs::MetadataExt as _;
@@ -71,10 +72,10 @@ pub struct Scale {
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(10..=100_000_000))]
     records: u32,
     /// Recover: images. The directory needs four times as much space.
-    #[arg(long, value_name = "BYTES", default_value = "20GB", value_parser = ground::bytes)]
+    #[arg(long, value_name = "BYTES", default_value = "20GB", value_parser = command::parse_bytes)]
     images: u64,
     /// Memory: the limit of each node. This part needs root.
-    #[arg(long, value_name = "BYTES", default_value = "512MiB", value_parser = ground::bytes)]
+    #[arg(long, value_name = "BYTES", default_value = "512MiB", value_parser = command::parse_bytes)]
     memory: u64,
     /// Units: the sizes of the simulated clusters.
     #[arg(long, value_name = "N,…", value_delimiter = ',', default_value = "3,10,25,50",
@@ -126,7 +127,7 @@ async fn etcd(workspace: &Workspace, runs: u8) -> anyhow::Result<Value> {
 }
 
 async fn units(sizes: &[u8], line_kbit: u64) -> anyhow::Result<Value> {
-    say(&format!("units: the leader's uplink, on simulated lines of {line_kbit} kbit/s"));
+    print_line(&format!("units: the leader's uplink, on simulated lines of {line_kbit} kbit/s"));
     let mut rows = Vec::new();
     for nodes in sizes {
         let (directory, mut sim) =
@@ -134,7 +135,7 @@ async fn units(sizes: &[u8], line_kbit: u64) -> anyhow::Result<Value> {
         // An even seed selects internet timers and delays. The pace makes image maintenance as rare as in a real clinic.
         sim.args(["--seed", "0", "--pace", "1000", "--nodes", &nodes.to_string(), "--uplink", &line_kbit.to_string()]);
         let row: Value = serde_json::from_str(&output_of(sim.arg("--dir").arg(directory.path())).await?)?;
-        say(&format!(
+        print_line(&format!(
             "  {nodes:>2} nodes: idle {} kbit/s, two writes a second {} kbit/s, {} bytes a write and node, a write takes {} ms",
             row["idle_kbit"], row["busy_kbit"], row["bytes_per_write_and_node"], row["write_median_ms"]
         ));
@@ -145,19 +146,19 @@ async fn units(sizes: &[u8], line_kbit: u64) -> anyhow::Result<Value> {
 }
 
 /// Creates a cluster of two units and an off-site node, and returns it with the CLI that is next to the measured `plantaod`.
-async fn network(workspace: &Workspace, name: &str) -> anyhow::Result<(LocalNetwork, Operator)> {
-    let options = NetworkOptions::clinic(workspace.program.clone(), name.parse()?, Timers::Wan);
-    let network = LocalNetwork::create(&workspace.directory.join(name), &options).await?;
-    let operator = Operator::of(&network, &workspace.program.with_file_name("plantao"));
-    Ok((network, operator))
+async fn create_cluster(workspace: &Workspace, name: &str) -> anyhow::Result<(LocalCluster, OperatorCli)> {
+    let options = ClusterOptions::clinic(workspace.program.clone(), name.parse()?, Timers::Wan);
+    let create_cluster = LocalCluster::create(&workspace.directory.join(name), &options).await?;
+    let operator = OperatorCli::of(&create_cluster, &workspace.program.with_file_name("plantao"));
+    Ok((create_cluster, operator))
 }
 
 /// Waits until every node has applied all entries.
-async fn settle(network: &LocalNetwork) -> anyhow::Result<()> {
+async fn settle(create_cluster: &LocalCluster) -> anyhow::Result<()> {
     let began = Instant::now();
-    while let Err(error) = network.settle().await {
+    while let Err(error) = create_cluster.settle().await {
         ensure!(began.elapsed() < CATCHING_UP_MAX, error);
-        say("  a node is still catching up");
+        print_line("  a node is still catching up");
     }
     Ok(())
 }
@@ -177,9 +178,9 @@ fn has_snapshot(node: &Node) -> bool {
 }
 
 /// Kills the cluster's nodes and deletes its directory.
-async fn discard(mut network: LocalNetwork) -> anyhow::Result<()> {
-    network.kill_all().await?;
-    Ok(std::fs::remove_dir_all(network.directory())?)
+async fn discard(mut create_cluster: LocalCluster) -> anyhow::Result<()> {
+    create_cluster.kill_all().await?;
+    Ok(std::fs::remove_dir_all(create_cluster.directory())?)
 }
 
 async fn output_of(command: &mut Command) -> anyhow::Result<String> {

@@ -36,7 +36,7 @@ const LOAD: [&str; 8] = [
 /// Each server listens only on a Unix socket in the temporary directory. The server's number is the port in that socket's name.
 const SERVERS: [&str; 3] = ["1", "2", "3"];
 
-pub(super) struct Loaded {
+pub(super) struct LoadResult {
     pub(super) seconds: f64,
     /// The size of the tables and indexes on each server.
     pub(super) mebibytes: f64,
@@ -47,7 +47,7 @@ struct Servers {
     directory: tempfile::TempDir,
 }
 
-pub(super) async fn load(clinic: &Path) -> anyhow::Result<Loaded> {
+pub(super) async fn load(clinic: &Path) -> anyhow::Result<LoadResult> {
     let versions = std::fs::read_dir("/usr/lib/postgresql").context("install Debian's package postgresql")?;
     let programs =
         versions.flatten().map(|entry| entry.path().join("bin")).max().context("PostgreSQL has no programs")?;
@@ -72,7 +72,7 @@ pub(super) async fn load(clinic: &Path) -> anyhow::Result<Loaded> {
     let (before, began) = (size().await?, Instant::now());
     servers.sql(&LOAD).await?;
     let seconds = began.elapsed().as_secs_f64();
-    Ok(Loaded { seconds, mebibytes: (size().await? - before) / f64::from(1 << 20) })
+    Ok(LoadResult { seconds, mebibytes: (size().await? - before) / f64::from(1 << 20) })
 }
 
 impl Servers {

@@ -1,12 +1,13 @@
 //! Measures how a large cluster recovers: all nodes after a power cut, and one node from a backup disk and the recovery key.
 
-use super::clinic::Clinic;
-use super::{discard, mebibytes, median, network, output_of, settle};
-use plantao_chaos_common::desk::BookingClient;
-use plantao_chaos_common::ground::{Workspace, say};
-use plantao_client::bench::{self, BenchKind, BenchOptions};
+use super::clinic::ClinicSize;
+use super::{create_cluster, discard, mebibytes, median, output_of, settle};
+use plantao_chaos_common::booking_client::BookingClient;
+use plantao_chaos_common::command::{Workspace, print_line};
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_node_local::local_network::{LocalNetwork, Node};
+use plantao_node_local::local_cluster::{LocalCluster, Node};
+use plantao_synthetic::bench;
+use plantao_synthetic::bench::{BenchKind, BenchOptions};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -24,21 +25,21 @@ pub(super) async fn measure(
     runs: usize,
 ) -> anyhow::Result<Value> {
     let [files, disk] = ["recover-files", "disk"].map(|name| workspace.directory.join(name));
-    Clinic { patients: records / 10, bookings: records / 10, records }.write(&files)?;
-    let (mut network, operator) = network(workspace, "recover").await?;
-    let import = operator.done(&[Path::new("import"), &files]).await?.took;
+    ClinicSize { patients: records / 10, bookings: records / 10, records }.write(&files)?;
+    let (mut cluster, operator) = create_cluster(workspace, "recover").await?;
+    let import = operator.run_ok(&[Path::new("import"), &files]).await?.took;
     let imported = Instant::now();
-    settle(&network).await?;
+    settle(&cluster).await?;
     let lag = imported.elapsed().as_secs_f64();
-    say(&format!("recover: all nodes have applied the import {lag:.1} s after its end"));
+    print_line(&format!("recover: all nodes have applied the import {lag:.1} s after its end"));
     std::fs::remove_dir_all(&files)?;
-    put_images(&network, image_bytes).await?;
-    settle(&network).await?;
-    wait_for_snapshots(&network).await;
+    put_images(&cluster, image_bytes).await?;
+    settle(&cluster).await?;
+    wait_for_snapshots(&cluster).await;
     std::fs::create_dir(&disk)?;
-    operator.done(&[Path::new("backup"), Path::new("attach"), &disk]).await?;
-    let age = Age::of(&disk)?;
-    say(&format!(
+    operator.run_ok(&[Path::new("backup"), Path::new("attach"), &disk]).await?;
+    let age = SnapshotAge::of(&disk)?;
+    print_line(&format!(
         "recover: {records} records, imported in {:.0} s; the disk has {:.0} MiB, and {:.0} MiB of entries after its snapshot",
         import.as_secs_f64(),
         mebibytes(&disk),
@@ -47,37 +48,41 @@ pub(super) async fn measure(
 
     let mut restarts = Vec::new();
     for _ in 0..runs {
-        network.kill_all().await?;
+        cluster.kill_all().await?;
         let began = Instant::now();
-        network.start_all().await?;
-        book(&network).await?;
+        cluster.start_all().await?;
+        book(&cluster).await?;
         restarts.push(began.elapsed().as_secs_f64());
-        say(&format!("  all nodes restart: {:.1} s until the first booking", began.elapsed().as_secs_f64()));
+        print_line(&format!("  all nodes restart: {:.1} s until the first booking", began.elapsed().as_secs_f64()));
     }
-    network.kill_all().await?;
-    network.nodes().iter().skip(1).try_for_each(|node| std::fs::remove_dir_all(node.data_dir()))?;
+    cluster.kill_all().await?;
+    cluster.nodes().iter().skip(1).try_for_each(|node| std::fs::remove_dir_all(node.data_dir()))?;
 
     let mut restores = Vec::new();
     for _ in 0..runs {
-        network.kill_all().await?;
-        std::fs::remove_dir_all(network.nodes()[0].data_dir())?;
+        cluster.kill_all().await?;
+        std::fs::remove_dir_all(cluster.nodes()[0].data_dir())?;
         let (began, mut restore) = (Instant::now(), Command::new(&workspace.program));
-        restore.arg("restore").arg("--config").arg(network.nodes()[0].config()).arg("--from").arg(&disk);
-        restore.arg("--recovery-file").arg(network.recovery_file()).args((image_bytes > 0).then_some("--images-later"));
+        restore.arg("restore").arg("--config").arg(cluster.nodes()[0].config()).arg("--from").arg(&disk);
+        restore.arg("--recovery-file").arg(cluster.recovery_file()).args((image_bytes > 0).then_some("--images-later"));
         output_of(&mut restore).await?;
         let restored = began.elapsed().as_secs_f64();
-        network.start(0).await?;
-        book(&network).await?;
+        cluster.start(0).await?;
+        book(&cluster).await?;
         restores.push(began.elapsed().as_secs_f64());
-        say(&format!("  restore: {restored:.1} s, and {:.1} s until the first booking", began.elapsed().as_secs_f64()));
+        print_line(&format!(
+            "  restore: {restored:.1} s, and {:.1} s until the first booking",
+            began.elapsed().as_secs_f64()
+        ));
     }
     let mut images = None;
     if image_bytes > 0 {
-        let took = operator.done(&[Path::new("backup"), Path::new("restore-images"), &disk]).await?.took.as_secs_f64();
-        say(&format!("  the images follow in {took:.1} s"));
+        let took =
+            operator.run_ok(&[Path::new("backup"), Path::new("restore-images"), &disk]).await?.took.as_secs_f64();
+        print_line(&format!("  the images follow in {took:.1} s"));
         images = Some(took);
     }
-    discard(network).await?;
+    discard(cluster).await?;
     std::fs::remove_dir_all(disk)?;
     Ok(json!({
         "records": records, "lag_seconds": lag, "image_bytes": image_bytes, "entry_mebibytes_after_snapshot": age.entry_mebibytes,
@@ -85,43 +90,44 @@ pub(super) async fn measure(
     }))
 }
 
-async fn put_images(network: &LocalNetwork, bytes: u64) -> anyhow::Result<()> {
+async fn put_images(cluster: &LocalCluster, bytes: u64) -> anyhow::Result<()> {
     let options = BenchOptions {
         clients: 4,
         duration: PUTTING,
         warmup: Duration::ZERO,
         ..BenchOptions::new(BenchKind::ImagePut)
     };
-    let (cluster, mut stored) = (network.connect(&ConnectOptions::default())?, 0);
+    let (client, mut stored) = (cluster.connect(&ConnectOptions::default())?, 0);
     while stored < bytes {
-        stored += bench::run(&cluster, &options).await?.ops * options.image_bytes as u64;
+        stored += bench::run(&client, &options).await?.ops * options.image_bytes as u64;
     }
     Ok(())
 }
 
 /// Waits for the nodes to archive a snapshot, as they would in the night after an import. After a timeout the restore takes
 /// longer, and the printed age shows why.
-async fn wait_for_snapshots(network: &LocalNetwork) {
-    let (began, is_old) =
-        (Instant::now(), |node: &Node| Age::of(node.data_dir()).is_ok_and(|age| age.entry_mebibytes > FEW_MEBIBYTES));
-    while network.nodes().iter().any(is_old) && began.elapsed() < SNAPSHOTS_WAIT_MAX {
+async fn wait_for_snapshots(cluster: &LocalCluster) {
+    let (began, is_old) = (Instant::now(), |node: &Node| {
+        SnapshotAge::of(node.data_dir()).is_ok_and(|age| age.entry_mebibytes > FEW_MEBIBYTES)
+    });
+    while cluster.nodes().iter().any(is_old) && began.elapsed() < SNAPSHOTS_WAIT_MAX {
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
 }
 
 /// Books through the first node, which is the only node of a restored cluster.
-async fn book(network: &LocalNetwork) -> anyhow::Result<()> {
-    let mut context = network.context("sistema");
-    context.endpoints = vec![network.nodes()[0].public()];
+async fn book(cluster: &LocalCluster) -> anyhow::Result<()> {
+    let mut context = cluster.context("sistema");
+    context.endpoints = vec![cluster.nodes()[0].public()];
     BookingClient::open(Cluster::open(&context, &ConnectOptions::default())?).await?.book().await
 }
 
 /// The age of a disk's newest snapshot, measured as the size of the entries that a restore must replay.
-struct Age {
+struct SnapshotAge {
     entry_mebibytes: f64,
 }
 
-impl Age {
+impl SnapshotAge {
     /// Archive file names begin with their time, so comparing names finds the log files after the snapshot.
     fn of(disk: &Path) -> anyhow::Result<Self> {
         let series = Vec::from_iter(std::fs::read_dir(disk.join("archive"))?.flatten().map(|entry| entry.path()));

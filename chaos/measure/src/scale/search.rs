@@ -1,9 +1,9 @@
 //! Measures patient searches, once with a tenth of the patients and once with all.
 
-use super::clinic::{self, Clinic};
-use super::{discard, median, network, settle};
+use super::clinic::{self, ClinicSize};
+use super::{create_cluster, discard, median, settle};
 use anyhow::ensure;
-use plantao_chaos_common::ground::{Workspace, say};
+use plantao_chaos_common::command::{Workspace, print_line};
 use plantao_chaos_common::operator::resident_peak;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_proto::public::v1::FindPatientsRequest;
@@ -24,26 +24,26 @@ type Query = fn(u32) -> By;
 pub(super) async fn measure(workspace: &Workspace, patients: u32) -> anyhow::Result<Value> {
     let mut rows = Vec::new();
     for patients in [patients / 10, patients] {
-        rows.push(Box::pin(among(workspace, patients)).await?);
+        rows.push(Box::pin(measure_among(workspace, patients)).await?);
     }
     Ok(rows.into())
 }
 
-async fn among(workspace: &Workspace, patients: u32) -> anyhow::Result<Value> {
+async fn measure_among(workspace: &Workspace, patients: u32) -> anyhow::Result<Value> {
     let files = workspace.directory.join("search-files");
-    Clinic { patients, bookings: 0, records: 0 }.write(&files)?;
-    let (mut network, operator) = network(workspace, "search").await?;
-    let import = operator.done(&[Path::new("import"), &files]).await?.took;
-    settle(&network).await?;
-    say(&format!("search: {patients} patients, imported in {:.0} s", import.as_secs_f64()));
-    let filled = resident_peak(&network.nodes()[0])? >> 20;
+    ClinicSize { patients, bookings: 0, records: 0 }.write(&files)?;
+    let (mut cluster, operator) = create_cluster(workspace, "search").await?;
+    let import = operator.run_ok(&[Path::new("import"), &files]).await?.took;
+    settle(&cluster).await?;
+    print_line(&format!("search: {patients} patients, imported in {:.0} s", import.as_secs_f64()));
+    let filled = resident_peak(&cluster.nodes()[0])? >> 20;
 
-    network.stop(0).await?;
-    network.start(0).await?;
-    let mut context = network.context("sistema");
-    context.endpoints = vec![network.nodes()[0].public()];
-    let cluster = Cluster::open(&context, &ConnectOptions::default())?;
-    let first = first_search(&cluster).await?;
+    cluster.stop(0).await?;
+    cluster.start(0).await?;
+    let mut context = cluster.context("sistema");
+    context.endpoints = vec![cluster.nodes()[0].public()];
+    let client = Cluster::open(&context, &ConnectOptions::default())?;
+    let first = first_search(&client).await?;
 
     let kinds: [(&str, Query, bool); 4] = [
         ("name", |number| By::Name(clinic::name(number)), true),
@@ -55,15 +55,17 @@ async fn among(workspace: &Workspace, patients: u32) -> anyhow::Result<Value> {
     for (kind, by, is_there) in kinds {
         let mut times = Vec::new();
         for nth in 0..SEARCHES {
-            times.push(search(&cluster, by(patients / SEARCHES * nth), is_there).await?);
+            times.push(search(&client, by(patients / SEARCHES * nth), is_there).await?);
         }
         let worst = times.iter().copied().fold(0.0, f64::max);
-        say(&format!("  {kind}: {:.1} ms, at worst {worst:.1} ms", median(times.clone())));
+        print_line(&format!("  {kind}: {:.1} ms, at worst {worst:.1} ms", median(times.clone())));
         medians.insert(kind.to_owned(), json!(median(times)));
     }
-    let memory = resident_peak(&network.nodes()[0])? >> 20;
-    say(&format!("  first search after a start: {first:.0} ms; memory: {memory} MiB, during the import {filled} MiB"));
-    discard(network).await?;
+    let memory = resident_peak(&cluster.nodes()[0])? >> 20;
+    print_line(&format!(
+        "  first search after a start: {first:.0} ms; memory: {memory} MiB, during the import {filled} MiB"
+    ));
+    discard(cluster).await?;
     Ok(json!({
         "patients": patients, "median_ms": medians, "first_after_start_ms": first,
         "memory_mebibytes": memory, "import_memory_mebibytes": filled,
@@ -71,9 +73,9 @@ async fn among(workspace: &Workspace, patients: u32) -> anyhow::Result<Value> {
 }
 
 /// Returns the milliseconds until a node that has just started finds a patient.
-async fn first_search(cluster: &Cluster) -> anyhow::Result<f64> {
+async fn first_search(client: &Cluster) -> anyhow::Result<f64> {
     let began = Instant::now();
-    while let Err(error) = search(cluster, By::Phone(clinic::phone(0)), true).await {
+    while let Err(error) = search(client, By::Phone(clinic::phone(0)), true).await {
         let code = error.downcast_ref().and_then(plantao_client::Error::code);
         ensure!(code == Some(STILL_INDEXING) && began.elapsed() < INDEXING_MAX, error);
     }
@@ -81,9 +83,9 @@ async fn first_search(cluster: &Cluster) -> anyhow::Result<f64> {
 }
 
 /// Runs one search, checks whether it finds a patient, and returns its latency in milliseconds.
-async fn search(cluster: &Cluster, by: By, is_there: bool) -> anyhow::Result<f64> {
+async fn search(client: &Cluster, by: By, is_there: bool) -> anyhow::Result<f64> {
     let began = Instant::now();
-    let found = cluster.find_patients(FindPatientsRequest { read: None, by: Some(by) }).await?;
+    let found = client.find_patients(FindPatientsRequest { read: None, by: Some(by) }).await?;
     ensure!(found.patients.is_empty() != is_there, "a search gave a wrong answer");
     Ok(began.elapsed().as_secs_f64() * 1_000.0)
 }

@@ -2,12 +2,12 @@
 
 use super::{mebibytes, settle};
 use anyhow::{Context as _, ensure};
+use plantao_chaos_common::booking_client::BookingClient;
 use plantao_chaos_common::clocks;
-use plantao_chaos_common::desk::BookingClient;
-use plantao_chaos_common::ground::say;
-use plantao_client::transport::{ClientTls, Credentials, CredentialsPaths, TimeFloor};
+use plantao_chaos_common::command::print_line;
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_node_local::local_network::LocalNetwork;
+use plantao_net::transport::{ClientTls, Credentials, CredentialsPaths, TimeFloor};
+use plantao_node_local::local_cluster::LocalCluster;
 use plantao_node_store::storage::fs::DataDir;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -27,17 +27,17 @@ const ARCHIVING_MAX: Duration = Duration::from_secs(600);
 type Files = BTreeMap<PathBuf, u64>;
 
 /// Runs the four weeks, and calls `work` once per day.
-pub(super) async fn pass(
-    network: &mut LocalNetwork,
+pub(super) async fn simulate_weeks(
+    cluster: &mut LocalCluster,
     work: impl AsyncFn(BookingClient) -> anyhow::Result<()>,
 ) -> anyhow::Result<Value> {
     let library = clocks::library().context("the four weeks need Debian's libfaketime")?;
-    let (clock, unit) = (network.directory().join("clock"), network.nodes()[0].data_dir().to_owned());
-    for at in 0..network.nodes().len() {
-        network.start_through(at, clocks::words(library, &clock))?;
+    let (clock, unit) = (cluster.directory().join("clock"), cluster.nodes()[0].data_dir().to_owned());
+    for at in 0..cluster.nodes().len() {
+        cluster.set_wrapper(at, clocks::command_prefix(library, &clock))?;
     }
     // Restores the default interval of Raft snapshots. Drills are off, because a drill keeps a second copy on disk for a while.
-    network.set(vec!["archive.interval=1s".to_owned(), "drills.monthly=false".to_owned()]);
+    cluster.set_settings(vec!["archive.interval=1s".to_owned(), "drills.monthly=false".to_owned()]);
     let archive = unit.join("archive");
     let (mut known, mut uploaded_bytes) = (files(&archive), 0);
     // These files are left out of the disk usage: a ten-year-old cluster would have pruned the entries that filled it.
@@ -45,26 +45,26 @@ pub(super) async fn pass(
     let filling = Vec::from_iter(known.keys().filter(|path| is_entries(path)).cloned());
     for day in 1..=DAYS {
         // A running cluster does not follow a clock jump, so the nodes are stopped first.
-        network.stop_all().await?;
-        clocks::set(&clock, day * DAY_MS)?;
-        network.start_all().await?;
-        work(BookingClient::open(connect_on(day, network)?).await?).await?;
-        settle(network).await?;
-        let files = archived(&archive, &known).await?;
+        cluster.stop_all().await?;
+        clocks::set_offset(&clock, day * DAY_MS)?;
+        cluster.start_all().await?;
+        work(BookingClient::open(connect_on(day, cluster)?).await?).await?;
+        settle(cluster).await?;
+        let files = wait_for_archive(&archive, &known).await?;
         uploaded_bytes += files.iter().filter(|(path, _)| !known.contains_key(*path)).map(|it| it.1).sum::<u64>();
         known = files;
     }
     let (data, upload) = (DataDir::new(&unit), uploaded_bytes as f64 / f64::from(1 << 20));
     let disk = [data.state(), data.snapshots(), archive].iter().map(|part| mebibytes(part)).sum::<f64>()
         - filling.iter().map(|path| mebibytes(path)).sum::<f64>();
-    say(&format!("  in four weeks, the archive gets {upload:.1} MiB of new files"));
-    say(&format!("  a unit then has {disk:.0} MiB of rows, snapshots and archive"));
+    print_line(&format!("  in four weeks, the archive gets {upload:.1} MiB of new files"));
+    print_line(&format!("  a unit then has {disk:.0} MiB of rows, snapshots and archive"));
     Ok(json!({ "upload_mebibytes": upload, "disk_mebibytes": disk }))
 }
 
 /// Returns a client that dates its requests with the simulated `day`.
-fn connect_on(day: i64, network: &LocalNetwork) -> anyhow::Result<Cluster> {
-    let (context, options, floor) = (network.context("sistema"), ConnectOptions::default(), TimeFloor::default());
+fn connect_on(day: i64, cluster: &LocalCluster) -> anyhow::Result<Cluster> {
+    let (context, options, floor) = (cluster.context("sistema"), ConnectOptions::default(), TimeFloor::default());
     floor.set(Some(SystemTime::now() + Duration::from_millis((day * DAY_MS).unsigned_abs())));
     let paths = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
     let tls =
@@ -73,7 +73,7 @@ fn connect_on(day: i64, network: &LocalNetwork) -> anyhow::Result<Cluster> {
 }
 
 /// Waits until the archive has changed and then stopped changing.
-async fn archived(archive: &Path, before: &Files) -> anyhow::Result<Files> {
+async fn wait_for_archive(archive: &Path, before: &Files) -> anyhow::Result<Files> {
     let (began, mut last) = (Instant::now(), before.clone());
     loop {
         sleep(QUIET).await;

@@ -1,8 +1,8 @@
 //! Plays the data protection officer and the manager in erasures, and checks what every node returns for the patients afterwards.
 
-use super::{KeyWatch, PrivacyClients, now};
+use super::{KeyCheck, PrivacyClients, now};
 use crate::checks::Findings;
-use crate::workload::NEEDLE;
+use crate::workload::PLAINTEXT_MARKER;
 use anyhow::{Context, ensure};
 use bytes::Bytes;
 use futures_util::future::join_all;
@@ -37,37 +37,37 @@ struct Chart {
 pub(super) struct Erasures {
     rng: SeededRng,
     unit: Id,
-    watch: KeyWatch,
+    watch: KeyCheck,
     charts: Vec<Chart>,
     due: Duration,
 }
 
 impl Erasures {
-    pub(super) fn new(office: &PrivacyClients, mut rng: SeededRng, unit: Id, watch: KeyWatch) -> Self {
-        Self { due: office.later(&mut rng, 0, 10), rng, unit, watch, charts: Vec::new() }
+    pub(super) fn new(clients: &PrivacyClients, mut rng: SeededRng, unit: Id, watch: KeyCheck) -> Self {
+        Self { due: clients.random_due_time(&mut rng, 0, 10), rng, unit, watch, charts: Vec::new() }
     }
 
     /// If a step is due, checks that the latest erased patient is unreadable, and requests another erasure.
     pub(super) async fn step(
         &mut self,
-        office: &mut PrivacyClients,
+        clients: &mut PrivacyClients,
         findings: &RefCell<Findings>,
     ) -> anyhow::Result<()> {
         if now() < self.due {
             return Ok(());
         }
-        let erasures = self.look(office).await?;
+        let erasures = self.list_erasures(clients).await?;
         let mut unconfirmed = erasures.iter().filter(|erasure| erasure.stage() == ErasureStage::AwaitsManager);
         if let Some(v1::Erasure { number, .. }) = unconfirmed.nth(UNCONFIRMED_MAX) {
-            office.operator.cancel_erasure(v1::CancelErasureRequest { header: None, number: *number }).await?;
+            clients.operator.cancel_erasure(v1::CancelErasureRequest { header: None, number: *number }).await?;
         }
         if let Some(chart) = self.charts.iter().rfind(|chart| chart.is_erased) {
-            let is_shown = read(&office.programs, chart).await.iter().any(Result::is_ok);
+            let is_shown = read(&clients.software, chart).await.iter().any(Result::is_ok);
             findings.borrow_mut().require(!is_shown, "erased", || format!("patient {} was shown", chart.patient));
         }
-        let officer = office.people.officer().await?;
-        self.register(office).await?;
-        let patient = self.register(office).await?;
+        let officer = clients.people.officer().await?;
+        self.register(clients).await?;
+        let patient = self.register(clients).await?;
         let (patient_ids, basis) = (vec![patient.to_wire()], v1::ErasureBasis::Expired.into());
         let number =
             officer.request_erasure(v1::RequestErasureRequest { header: None, patient_ids, basis }).await?.version;
@@ -75,21 +75,21 @@ impl Erasures {
         if self.rng.percent(UNCONFIRMED_PERCENT) {
             return Ok(());
         }
-        let manager = office.people.manager().await?;
+        let manager = clients.people.manager().await?;
         self.watch.allow(patient);
         manager.confirm_erasure(v1::ConfirmErasureRequest { header: None, number }).await?;
         if self.rng.percent(CANCELLED_PERCENT) {
-            office.operator.cancel_erasure(v1::CancelErasureRequest { header: None, number }).await?;
+            clients.operator.cancel_erasure(v1::CancelErasureRequest { header: None, number }).await?;
             self.watch.forbid(patient);
             return Ok(());
         }
-        self.due = office.later(&mut self.rng, 10, 30);
+        self.due = clients.random_due_time(&mut self.rng, 10, 30);
         Ok(())
     }
 
     /// Fails until each confirmed erasure is carried out, and every member has purged its data after the newest erasure.
-    pub(super) async fn finish(&mut self, office: &PrivacyClients) -> anyhow::Result<()> {
-        let erasures = self.look(office).await?;
+    pub(super) async fn finish(&mut self, clients: &PrivacyClients) -> anyhow::Result<()> {
+        let erasures = self.list_erasures(clients).await?;
         if let Some(open) = erasures.iter().find(|erasure| erasure.stage() == ErasureStage::Waiting) {
             let v1::Erasure { number, minutes_left, awaited_units, .. } = open;
             anyhow::bail!("erasure {number} waits for {minutes_left} minutes and for {awaited_units:?}");
@@ -98,7 +98,7 @@ impl Erasures {
             return Ok(());
         };
         let request = v1::GetErasureReportRequest { read: Some(LINEARIZABLE), number: newest.number };
-        for place in office.operator.get_erasure_report(request).await?.places {
+        for place in clients.operator.get_erasure_report(request).await?.places {
             let is_clean = !place.in_use || place.state() == v1::PlaceState::Clean;
             ensure!(is_clean, "{} has not purged after erasure {}", place.name, newest.number);
         }
@@ -108,15 +108,15 @@ impl Erasures {
     /// Checks that each node returns every chart that was not erased, and no erased chart.
     pub(super) async fn check_nodes(
         &self,
-        office: &PrivacyClients,
+        clients: &PrivacyClients,
         findings: &RefCell<Findings>,
     ) -> anyhow::Result<()> {
         let mut nodes = Vec::new();
-        for address in office.programs.addresses() {
-            nodes.push((address, office.programs.only(address).context("a node is not among the endpoints")?));
+        for address in clients.software.addresses() {
+            nodes.push((address, clients.software.only(address).context("a node is not among the endpoints")?));
         }
         let pairs = || nodes.iter().flat_map(|node| self.charts.iter().map(move |chart| (node, chart)));
-        let answers = join_all(pairs().map(|((_, way), chart)| read(way, chart))).await;
+        let answers = join_all(pairs().map(|((_, client), chart)| read(client, chart))).await;
         for (((address, _), chart), answers) in pairs().zip(answers) {
             let (check, is_right) = match &answers {
                 [Err(patient), Err(record)] if chart.is_erased => {
@@ -133,9 +133,9 @@ impl Erasures {
     }
 
     /// Lists the newest erasures, and marks the charts of those that were carried out.
-    async fn look(&mut self, office: &PrivacyClients) -> anyhow::Result<Vec<v1::Erasure>> {
+    async fn list_erasures(&mut self, clients: &PrivacyClients) -> anyhow::Result<Vec<v1::Erasure>> {
         let request = v1::ListErasuresRequest { read: Some(LINEARIZABLE), page: None };
-        let erasures = office.operator.list_erasures(request).await?.erasures;
+        let erasures = clients.operator.list_erasures(request).await?.erasures;
         for erasure in erasures.iter().filter(|erasure| erasure.stage() == ErasureStage::Erased) {
             self.charts.iter_mut().for_each(|chart| chart.is_erased |= chart.erasure == Some(erasure.number));
         }
@@ -143,16 +143,16 @@ impl Erasures {
     }
 
     /// Registers a patient with an expired chart.
-    async fn register(&mut self, office: &PrivacyClients) -> anyhow::Result<Id> {
+    async fn register(&mut self, clients: &PrivacyClients) -> anyhow::Result<Id> {
         let (patient, record) = (self.rng.id(), self.rng.id());
         let (patient_id, unit_id) = (patient.to_wire(), self.unit.to_wire());
         let registration = v1::RegisterPatientRequest {
             header: None,
             patient_id: patient_id.clone(),
             unit_id: unit_id.clone(),
-            demographics: Some(v1::Demographics { name: NEEDLE.to_owned(), ..Default::default() }),
+            demographics: Some(v1::Demographics { name: PLAINTEXT_MARKER.to_owned(), ..Default::default() }),
         };
-        office.programs.register_patient(registration).await?;
+        clients.software.register_patient(registration).await?;
         let note = v1::AddRecordRequest {
             header: None,
             record_id: record.to_wire(),
@@ -162,21 +162,21 @@ impl Erasures {
             authored_ms: LONG_AGO_MS,
             document: document(record),
         };
-        office.programs.add_record(note).await?;
+        clients.software.add_record(note).await?;
         self.charts.push(Chart { patient, record, erasure: None, is_erased: false });
         Ok(patient)
     }
 }
 
 /// Whether the patient and the record read back as they were written.
-async fn read(way: &Way, chart: &Chart) -> [Result<bool, Error>; 2] {
+async fn read(client: &Way, chart: &Chart) -> [Result<bool, Error>; 2] {
     let (read, patient_id, record_id) = (Some(LINEARIZABLE), chart.patient.to_wire(), chart.record.to_wire());
-    let patient = way.get_patient(v1::GetPatientRequest { read, patient_id, version: 0 }).await;
-    let record = way.get_record(v1::GetRecordRequest { read, record_id, version: 0 }).await;
+    let patient = client.get_patient(v1::GetPatientRequest { read, patient_id, version: 0 }).await;
+    let record = client.get_record(v1::GetRecordRequest { read, record_id, version: 0 }).await;
     let name = patient.map(|answer| answer.patient.and_then(|patient| patient.demographics).unwrap_or_default().name);
-    [name.map(|name| name == NEEDLE), record.map(|answer| answer.document == document(chart.record))]
+    [name.map(|name| name == PLAINTEXT_MARKER), record.map(|answer| answer.document == document(chart.record))]
 }
 
 fn document(record: Id) -> Bytes {
-    format!("{{\"resourceType\":\"Observation\",\"id\":\"{record}\",\"note\":\"{NEEDLE}\"}}").into()
+    format!("{{\"resourceType\":\"Observation\",\"id\":\"{record}\",\"note\":\"{PLAINTEXT_MARKER}\"}}").into()
 }

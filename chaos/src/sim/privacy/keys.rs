@@ -1,10 +1,10 @@
 //! Checks an invariant of the key rows: every key can still be unwrapped, unless two people agreed to destroy it.
 
 use crate::checks::Findings;
-use crate::sim::cluster::Cluster;
+use crate::sim::cluster::SimCluster;
 use plantao_client::Id;
-use plantao_domain::rows::KeyOwner;
-use plantao_domain::{PatientId, View, ViewFault, rows};
+use plantao_node_rules::rows::KeyOwner;
+use plantao_node_rules::{PatientId, View, ViewFault, rows};
 use serde::Serialize;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -12,7 +12,7 @@ use std::rc::Rc;
 
 /// Counts the key rotations and erasures that the cluster has carried out.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
-pub(crate) struct Tally {
+pub(crate) struct PrivacyCounts {
     rotations: u32,
     /// Patients whose keys were destroyed.
     erasures: u64,
@@ -20,18 +20,18 @@ pub(crate) struct Tally {
 
 /// Checks the key rows during a run. Clones share their state.
 #[derive(Clone, Default)]
-pub(crate) struct KeyWatch(Rc<RefCell<KeyWatchState>>);
+pub(crate) struct KeyCheck(Rc<RefCell<KeyCheckState>>);
 
 #[derive(Default)]
-struct KeyWatchState {
+struct KeyCheckState {
     /// The patients whose erasure a manager may have confirmed, unless the erasure is known to be cancelled.
     allowed: BTreeSet<PatientId>,
     /// The keys already reported as violations. A lost key stays lost, so it is reported only once.
     reported: BTreeSet<KeyOwner>,
-    tally: Tally,
+    tally: PrivacyCounts,
 }
 
-impl KeyWatch {
+impl KeyCheck {
     /// Permits this patient's erasure. Call this before sending the confirmation, because the response may be lost.
     pub(super) fn allow(&self, patient: Id) {
         self.0.borrow_mut().allowed.insert(PatientId::from_bytes(*patient.as_bytes()));
@@ -41,23 +41,23 @@ impl KeyWatch {
         self.0.borrow_mut().allowed.remove(&PatientId::from_bytes(*patient.as_bytes()));
     }
 
-    pub(crate) fn tally(&self) -> Tally {
+    pub(crate) fn tally(&self) -> PrivacyCounts {
         self.0.borrow().tally
     }
 
     /// Checks the node with the highest applied index. The digest check ensures that the other nodes have the same rows.
-    pub(crate) fn look(&self, cluster: &Cluster, findings: &mut Findings) -> Result<(), ViewFault> {
+    pub(crate) fn check(&self, cluster: &SimCluster, findings: &mut Findings) -> Result<(), ViewFault> {
         let running = cluster.running.borrow();
         let newest = running.values().max_by_key(|node| node.digests().0);
-        newest.map_or(Ok(()), |node| self.0.borrow_mut().look(node.view(), findings))
+        newest.map_or(Ok(()), |node| self.0.borrow_mut().check(node.view(), findings))
     }
 }
 
-impl KeyWatchState {
-    fn look(&mut self, view: &dyn View, findings: &mut Findings) -> Result<(), ViewFault> {
+impl KeyCheckState {
+    fn check(&mut self, view: &dyn View, findings: &mut Findings) -> Result<(), ViewFault> {
         let Some(epoch) = rows::cluster(view)?.map(|row| row.epoch) else { return Ok(()) };
         self.tally.rotations = self.tally.rotations.max(epoch - 1);
-        self.tally.erasures = self.tally.erasures.max(rows::privacy_head(view)?.listed);
+        self.tally.erasures = self.tally.erasures.max(rows::privacy_head(view)?.list_length);
         if epoch == 1 && self.tally.erasures == 0 {
             return Ok(());
         }
@@ -87,10 +87,10 @@ impl KeyWatchState {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use plantao_domain::cluster::ClusterRow;
-    use plantao_domain::codec::encode_row;
-    use plantao_domain::rows::WrappedKey;
-    use plantao_domain::{Changes, ClusterId, ClusterTime, KeyId, MemView, NodeId, Sealed};
+    use plantao_node_rules::base::codec::encode_row;
+    use plantao_node_rules::cluster::ClusterRow;
+    use plantao_node_rules::rows::WrappedKey;
+    use plantao_node_rules::{Changes, ClusterId, ClusterTime, KeyId, MemView, NodeId, Sealed};
 
     #[test]
     fn key_with_a_lost_epoch_and_key_erased_without_confirmation_are_reported() {
@@ -102,7 +102,9 @@ mod tests {
             let keys = keys.iter().map(|(owner, key)| (rows::data_key_key(*owner), Some(encode_row(key))));
             let (mut view, mut findings) = (MemView::default(), Findings::default());
             view.write(&Changes::from_iter(keys.chain([(rows::cluster_key(), Some(encode_row(&row)))])));
-            KeyWatchState { allowed: [allowed].into(), ..KeyWatchState::default() }.look(&view, &mut findings).unwrap();
+            KeyCheckState { allowed: [allowed].into(), ..KeyCheckState::default() }
+                .check(&view, &mut findings)
+                .unwrap();
             findings.violations.iter().map(|violation| violation.check).collect::<Vec<_>>()
         };
         let (allowed, other) = (KeyOwner::Patient(allowed), KeyOwner::Patient(other));

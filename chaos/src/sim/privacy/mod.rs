@@ -13,16 +13,16 @@ mod keys;
 mod people;
 mod rotations;
 
-pub(super) use keys::{KeyWatch, Tally};
+pub(super) use keys::{KeyCheck, PrivacyCounts};
 
-use super::cluster::Cluster;
+use super::cluster::SimCluster;
 use super::operator::OperatorQueue;
 use crate::checks::Findings;
 use erasures::Erasures;
 use people::People;
 use plantao_chaos_common::seed::SeededRng;
-use plantao_client::identity::Kind;
 use plantao_client::{Cluster as Way, Id};
+use plantao_net::identity::Kind;
 use rotations::Rotations;
 use std::cell::RefCell;
 use std::time::Duration;
@@ -36,63 +36,63 @@ const STREAMS: u64 = 1 << 40;
 
 /// The clients and accounts that rotations and erasures share.
 struct PrivacyClients {
-    cluster: Cluster,
+    cluster: SimCluster,
     operator: Way,
-    programs: Way,
+    software: Way,
     people: People,
 }
 
 impl PrivacyClients {
     /// A time between `least` and `most` seconds from now, at the pace of the run.
-    fn later(&self, rng: &mut SeededRng, least: u64, most: u64) -> Duration {
+    fn random_due_time(&self, rng: &mut SeededRng, least: u64, most: u64) -> Duration {
         now() + rng.between(Duration::from_secs(least), Duration::from_secs(most)) * self.cluster.options.pace
     }
 }
 
 /// The rotations and erasures of one run. Must be used on a simulated host.
-pub(super) struct Privacy {
-    office: PrivacyClients,
+pub(super) struct PrivacyWorkload {
+    clients: PrivacyClients,
     rotations: Rotations,
     erasures: Erasures,
 }
 
-impl Privacy {
+impl PrivacyWorkload {
     /// Creates the officer's and the manager's accounts, before any fault. Patients will be registered in `unit`.
-    pub(super) async fn prepare(cluster: &Cluster, unit: Id, watch: KeyWatch) -> anyhow::Result<Self> {
-        let (operator, programs) = (cluster.way(Kind::Operator, 1)?, cluster.way(Kind::Integration, 2)?);
-        let people = People::hire(cluster.way(Kind::Web, 0)?, &operator).await?;
-        let office = PrivacyClients { cluster: cluster.clone(), operator, programs, people };
-        let rng = |stream| SeededRng::of(cluster.options.seed, STREAMS + stream);
-        let rotations = Rotations::new(&office, rng(0))?;
-        Ok(Self { rotations, erasures: Erasures::new(&office, rng(1), unit, watch), office })
+    pub(super) async fn prepare(cluster: &SimCluster, unit: Id, watch: KeyCheck) -> anyhow::Result<Self> {
+        let (operator, software) = (cluster.client(Kind::Operator, 1)?, cluster.client(Kind::Integration, 2)?);
+        let people = People::create_accounts(cluster.client(Kind::Web, 0)?, &operator).await?;
+        let clients = PrivacyClients { cluster: cluster.clone(), operator, software, people };
+        let rng = |stream| SeededRng::new(cluster.options.seed, STREAMS + stream);
+        let rotations = Rotations::new(&clients, rng(0))?;
+        Ok(Self { rotations, erasures: Erasures::new(&clients, rng(1), unit, watch), clients })
     }
 
     /// Runs until the future is dropped. A step that a fault interrupts is retried or abandoned, as a person would do.
-    pub(super) async fn work(&mut self, desk: &OperatorQueue, findings: &RefCell<Findings>) {
+    pub(super) async fn work(&mut self, operator_queue: &OperatorQueue, findings: &RefCell<Findings>) {
         loop {
-            let _ = self.rotations.step(&mut self.office, desk).await;
-            let _ = self.erasures.step(&mut self.office, findings).await;
-            tokio::time::sleep(PAUSE * self.office.cluster.options.pace).await;
+            let _ = self.rotations.step(&mut self.clients, operator_queue).await;
+            let _ = self.erasures.step(&mut self.clients, findings).await;
+            tokio::time::sleep(PAUSE * self.clients.cluster.options.pace).await;
         }
     }
 
     /// Waits until the cluster has finished all confirmed work, then checks the recovery key and the patients on every node.
     pub(super) async fn finish(&mut self, findings: &RefCell<Findings>) -> anyhow::Result<()> {
-        let finished_max = FINISHED_MAX * self.office.cluster.options.pace;
+        let finished_max = FINISHED_MAX * self.clients.cluster.options.pace;
         let until = now() + finished_max;
         loop {
-            let rotation = self.rotations.finish(&self.office).await;
-            match rotation.and(self.erasures.finish(&self.office).await) {
+            let rotation = self.rotations.finish(&self.clients).await;
+            match rotation.and(self.erasures.finish(&self.clients).await) {
                 Ok(()) => break,
                 Err(error) if now() > until => {
                     findings.borrow_mut().add("privacy stuck", format!("{finished_max:?} after the end: {error:#}"));
                     break;
                 }
-                Err(_) => tokio::time::sleep(PAUSE * self.office.cluster.options.pace).await,
+                Err(_) => tokio::time::sleep(PAUSE * self.clients.cluster.options.pace).await,
             }
         }
-        self.rotations.check_paper(&self.office, findings).await;
-        self.erasures.check_nodes(&self.office, findings).await
+        self.rotations.check_recovery_key(&self.clients, findings).await;
+        self.erasures.check_nodes(&self.clients, findings).await
     }
 }
 

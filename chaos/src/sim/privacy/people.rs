@@ -5,7 +5,7 @@ use anyhow::ensure;
 use bytes::Bytes;
 use plantao_client::Cluster as Way;
 use plantao_client::services::{Acting, LINEARIZABLE};
-use plantao_node_store::crypto::factors;
+use plantao_node_store::crypto::login_factors;
 use plantao_proto::public::v1;
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ const CODE_EVERY: Duration = Duration::from_secs(30);
 const NO_SESSION: u32 = 1803;
 
 pub(super) struct People {
-    page: Way,
+    web_app: Way,
     officer: Login,
     manager: Login,
 }
@@ -33,9 +33,9 @@ struct Login {
 
 impl People {
     /// Creates both accounts: the operator invites them, and the manager confirms the officer.
-    pub(super) async fn hire(page: Way, operator: &Way) -> anyhow::Result<Self> {
+    pub(super) async fn create_accounts(web_app: Way, operator: &Way) -> anyhow::Result<Self> {
         let login = |name| Login { name, token: None, used_codes: 0, next_code: now() + CODE_EVERY };
-        let mut people = Self { page, officer: login("encarregada"), manager: login("gerente") };
+        let mut people = Self { web_app, officer: login("encarregada"), manager: login("gerente") };
         for (login, role) in [(people.manager.name, "manager"), (people.officer.name, "dpo")] {
             let (login, name) = (login.to_owned(), format!("Ana {login}"));
             let request = v1::InvitePersonRequest { login, name, role: role.into(), ..Default::default() };
@@ -53,25 +53,25 @@ impl People {
                 authenticator_key: Bytes::from_static(AUTHENTICATOR),
                 recovery_codes: (0..RECOVERY_CODES).map(recovery_code).collect(),
             };
-            people.page.enrol(request).await?;
+            people.web_app.enrol(request).await?;
         }
         Ok(people)
     }
 
     pub(super) async fn officer(&mut self) -> anyhow::Result<Way> {
-        self.officer.session(&self.page).await
+        self.officer.session(&self.web_app).await
     }
 
     pub(super) async fn manager(&mut self) -> anyhow::Result<Way> {
-        self.manager.session(&self.page).await
+        self.manager.session(&self.web_app).await
     }
 }
 
 impl Login {
     /// Returns a client that acts for this person. Signs in first, unless the last session is still valid.
-    async fn session(&mut self, page: &Way) -> anyhow::Result<Way> {
+    async fn session(&mut self, web_app: &Way) -> anyhow::Result<Way> {
         if let Some(token) = self.token.clone() {
-            match page.get_session(v1::GetSessionRequest { read: Some(LINEARIZABLE), token }).await {
+            match web_app.get_session(v1::GetSessionRequest { read: Some(LINEARIZABLE), token }).await {
                 Err(error) if error.code() == Some(NO_SESSION) => self.token = None,
                 answer => drop(answer?),
             }
@@ -80,12 +80,12 @@ impl Login {
             Some(token) => token,
             None => {
                 let (login, password, code) = (self.name.into(), PASSWORD.into(), self.code()?);
-                page.sign_in(v1::SignInRequest { login, password, code, ..Default::default() }).await?
+                web_app.sign_in(v1::SignInRequest { login, password, code, ..Default::default() }).await?
             }
         };
-        let way = page.acting_for(&Acting::Session { token: &token, unit: "" })?;
+        let client = web_app.acting_for(&Acting::Session { token: &token, unit: "" })?;
         self.token = Some(token);
-        Ok(way)
+        Ok(client)
     }
 
     /// Returns an unused second-factor code.
@@ -101,7 +101,7 @@ impl Login {
 }
 
 fn current_code() -> String {
-    factors::code(AUTHENTICATOR, i64::try_from(now().as_millis()).unwrap_or(i64::MAX))
+    login_factors::totp_code(AUTHENTICATOR, i64::try_from(now().as_millis()).unwrap_or(i64::MAX))
 }
 
 fn recovery_code(nth: usize) -> String {

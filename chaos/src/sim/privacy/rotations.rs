@@ -15,15 +15,15 @@ use std::cell::RefCell;
 use std::time::Duration;
 
 /// Timeout of the operator's request to one node. The next attempt picks a node again.
-const ANSWER_MAX: Duration = Duration::from_secs(4);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(4);
 /// The share of proposals made without the recovery key. Such a proposal waits for three days.
-const PAPER_LOST_PERCENT: u64 = 25;
+const RECOVERY_KEY_LOST_PERCENT: u64 = 25;
 const CANCELLED_PERCENT: u64 = 10;
 
 pub(super) struct Rotations {
     rng: SeededRng,
     /// The recovery key of the last key switch that the operator has seen.
-    paper: String,
+    recovery_key: String,
     /// The id and the new recovery key of the last proposal that got a response.
     proposed: Option<(Bytes, String)>,
     /// When the next rotation is due. Rotations are rare, because each derives three keys from a passphrase, which is slow.
@@ -31,47 +31,51 @@ pub(super) struct Rotations {
 }
 
 impl Rotations {
-    pub(super) fn new(office: &PrivacyClients, mut rng: SeededRng) -> anyhow::Result<Self> {
-        let paper = std::fs::read_to_string(office.cluster.paper_file())?.trim().to_owned();
-        Ok(Self { due: office.later(&mut rng, 0, 20), rng, paper, proposed: None })
+    pub(super) fn new(clients: &PrivacyClients, mut rng: SeededRng) -> anyhow::Result<Self> {
+        let recovery_key = std::fs::read_to_string(clients.cluster.recovery_key_file())?.trim().to_owned();
+        Ok(Self { due: clients.random_due_time(&mut rng, 0, 20), rng, recovery_key, proposed: None })
     }
 
     /// Takes the next step, if one is due.
-    pub(super) async fn step(&mut self, office: &mut PrivacyClients, desk: &OperatorQueue) -> anyhow::Result<()> {
+    pub(super) async fn step(
+        &mut self,
+        clients: &mut PrivacyClients,
+        operator_queue: &OperatorQueue,
+    ) -> anyhow::Result<()> {
         if now() < self.due {
             return Ok(());
         }
-        let keys = self.look(office).await?;
+        let keys = self.read_keys(clients).await?;
         let rotation = keys.rotation.clone().unwrap_or_default();
         match rotation.stage() {
             RotationStage::Unspecified | RotationStage::Done | RotationStage::Cancelled => {
                 if self.proposed.take().is_some() && rotation.stage() == RotationStage::Done {
-                    self.due = office.later(&mut self.rng, 15, 45);
-                } else if !desk.is_mending() {
+                    self.due = clients.random_due_time(&mut self.rng, 15, 45);
+                } else if !operator_queue.is_repairing() {
                     // A proposal revokes all join tokens, so the operator first finishes replacing a node.
-                    self.propose(office, &keys).await?;
+                    self.propose(clients, &keys).await?;
                 }
             }
-            RotationStage::AwaitsPaper => self.type_paper(office, rotation.id).await?,
-            RotationStage::AwaitsManager if self.rng.percent(CANCELLED_PERCENT) => cancel(office, rotation.id).await?,
+            RotationStage::AwaitsPaper => self.enter_recovery_key(clients, rotation.id).await?,
+            RotationStage::AwaitsManager if self.rng.percent(CANCELLED_PERCENT) => cancel(clients, rotation.id).await?,
             RotationStage::AwaitsManager => {
                 let request = v1::ConfirmRotationRequest { header: None, rotation_id: rotation.id };
-                office.people.manager().await?.confirm_rotation(request).await?;
+                clients.people.manager().await?.confirm_rotation(request).await?;
             }
-            RotationStage::Waiting if is_root_lost(&keys) => self.type_paper(office, rotation.id).await?,
+            RotationStage::Waiting if is_root_lost(&keys) => self.enter_recovery_key(clients, rotation.id).await?,
             RotationStage::Waiting | RotationStage::Rewrapping => {}
         }
         Ok(())
     }
 
     /// Cancels an unconfirmed rotation. Fails until a confirmed rotation has switched, rewrapped and purged the keys.
-    pub(super) async fn finish(&mut self, office: &PrivacyClients) -> anyhow::Result<()> {
-        let keys = self.look(office).await?;
+    pub(super) async fn finish(&mut self, clients: &PrivacyClients) -> anyhow::Result<()> {
+        let keys = self.read_keys(clients).await?;
         let Some(rotation) = keys.rotation.clone() else { return Ok(()) };
         let (stage, unpurged) = (rotation.stage(), &rotation.unpurged_nodes);
         match stage {
-            RotationStage::AwaitsPaper | RotationStage::AwaitsManager => cancel(office, rotation.id).await?,
-            RotationStage::Waiting if is_root_lost(&keys) => self.type_paper(office, rotation.id).await?,
+            RotationStage::AwaitsPaper | RotationStage::AwaitsManager => cancel(clients, rotation.id).await?,
+            RotationStage::Waiting if is_root_lost(&keys) => self.enter_recovery_key(clients, rotation.id).await?,
             _ => {}
         }
         let is_over = stage == RotationStage::Cancelled || stage == RotationStage::Done && unpurged.is_empty();
@@ -80,11 +84,14 @@ impl Rotations {
     }
 
     /// Checks that the newest recovery key opens the cluster's recovery slot.
-    pub(super) async fn check_paper(&mut self, office: &PrivacyClients, findings: &RefCell<Findings>) {
-        let request =
-            admin::CheckPaperRequest { paper: self.paper.clone(), rotation_id: Bytes::new(), ..Default::default() };
+    pub(super) async fn check_recovery_key(&mut self, clients: &PrivacyClients, findings: &RefCell<Findings>) {
+        let request = admin::CheckPaperRequest {
+            paper: self.recovery_key.clone(),
+            rotation_id: Bytes::new(),
+            ..Default::default()
+        };
         let checked = async {
-            let node = self.node(office)?;
+            let node = self.node(clients)?;
             // The end of the faults cancels a call, whose half-made connection fails the next call to that node.
             let _ = node.get_status().await;
             anyhow::Ok(node.check_paper(request).await?)
@@ -95,40 +102,42 @@ impl Rotations {
     }
 
     /// Reads the state of the keys. Once the state shows the key switch, the operator adopts the new recovery key.
-    async fn look(&mut self, office: &PrivacyClients) -> anyhow::Result<v1::Keys> {
-        let answer = office.operator.get_privacy(v1::GetPrivacyRequest { read: Some(LINEARIZABLE) }).await?;
+    async fn read_keys(&mut self, clients: &PrivacyClients) -> anyhow::Result<v1::Keys> {
+        let answer = clients.operator.get_privacy(v1::GetPrivacyRequest { read: Some(LINEARIZABLE) }).await?;
         let keys = answer.keys.context("the answer has no keys")?;
-        if let Some((rotation, (id, paper))) = keys.rotation.as_ref().zip(self.proposed.as_ref())
+        if let Some((rotation, (id, recovery_key))) = keys.rotation.as_ref().zip(self.proposed.as_ref())
             && rotation.id == id
             && rotation.epoch == keys.epoch
         {
-            self.paper.clone_from(paper);
+            self.recovery_key.clone_from(recovery_key);
         }
         Ok(keys)
     }
 
-    async fn propose(&mut self, office: &PrivacyClients, keys: &v1::Keys) -> anyhow::Result<()> {
-        let paper = if self.rng.percent(PAPER_LOST_PERCENT) { String::new() } else { self.paper.clone() };
+    async fn propose(&mut self, clients: &PrivacyClients, keys: &v1::Keys) -> anyhow::Result<()> {
+        let recovery_key =
+            if self.rng.percent(RECOVERY_KEY_LOST_PERCENT) { String::new() } else { self.recovery_key.clone() };
         let units = keys.units.iter().map(|unit| unit.node_id).collect();
-        let request = admin::ProposeRotationRequest { paper, stick_lost: false, not_exposed: false, units };
-        let answer = tokio::time::timeout(ANSWER_MAX, self.node(office)?.propose_rotation(request)).await??;
+        let request =
+            admin::ProposeRotationRequest { paper: recovery_key, stick_lost: false, not_exposed: false, units };
+        let answer = tokio::time::timeout(REQUEST_TIMEOUT, self.node(clients)?.propose_rotation(request)).await??;
         self.proposed = Some((answer.rotation_id, answer.paper));
         Ok(())
     }
 
     /// Enters the proposal's new recovery key. If the response with that key was lost, cancels the proposal instead.
-    async fn type_paper(&mut self, office: &PrivacyClients, rotation_id: Bytes) -> anyhow::Result<()> {
-        let Some((_, paper)) = self.proposed.clone().filter(|(id, _)| *id == rotation_id) else {
-            return cancel(office, rotation_id).await;
+    async fn enter_recovery_key(&mut self, clients: &PrivacyClients, rotation_id: Bytes) -> anyhow::Result<()> {
+        let Some((_, recovery_key)) = self.proposed.clone().filter(|(id, _)| *id == rotation_id) else {
+            return cancel(clients, rotation_id).await;
         };
-        let request = admin::CheckPaperRequest { paper, rotation_id, ..Default::default() };
-        tokio::time::timeout(ANSWER_MAX, self.node(office)?.check_paper(request)).await??;
+        let request = admin::CheckPaperRequest { paper: recovery_key, rotation_id, ..Default::default() };
+        tokio::time::timeout(REQUEST_TIMEOUT, self.node(clients)?.check_paper(request)).await??;
         Ok(())
     }
 
     /// Picks a random node. In the simulation every node is a unit.
-    fn node<'a>(&mut self, office: &'a PrivacyClients) -> anyhow::Result<&'a AdminNode> {
-        self.rng.one_of(office.operator.admin_nodes()).context("there is no node to ask")
+    fn node<'a>(&mut self, clients: &'a PrivacyClients) -> anyhow::Result<&'a AdminNode> {
+        self.rng.one_of(clients.operator.admin_nodes()).context("there is no node to ask")
     }
 }
 
@@ -137,7 +146,7 @@ fn is_root_lost(keys: &v1::Keys) -> bool {
     keys.units.iter().all(|unit| !unit.has_new_root)
 }
 
-async fn cancel(office: &PrivacyClients, rotation_id: Bytes) -> anyhow::Result<()> {
-    office.operator.cancel_rotation(v1::CancelRotationRequest { header: None, rotation_id }).await?;
+async fn cancel(clients: &PrivacyClients, rotation_id: Bytes) -> anyhow::Result<()> {
+    clients.operator.cancel_rotation(v1::CancelRotationRequest { header: None, rotation_id }).await?;
     Ok(())
 }

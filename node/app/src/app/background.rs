@@ -4,26 +4,26 @@ use super::storage::run_deferred_checks;
 use super::{App, Core, passphrase_cost, slot_secret};
 use crate::config::Config;
 use futures_util::FutureExt as _;
-use plantao_client_core::identity::Identity;
-use plantao_node_data::images::deliver_files;
-use plantao_node_data::images::keeping::{self, FINDINGS_MAX};
-use plantao_node_data::requests::outbox::deliver_requests;
-use plantao_node_data::requests::{index_patients, submit_reads};
+use plantao_net::identity::Identity;
+use plantao_node_clinic::images::maintenance::FINDINGS_MAX;
+use plantao_node_clinic::images::{deliver_files, maintenance};
+use plantao_node_clinic::outbox::deliver_requests;
+use plantao_node_clinic::pipeline::handle::{index_patients, submit_reads};
+use plantao_node_clinic::privacy::dpo::AuditMonitor;
+use plantao_node_ops::erasure::{ErasureDriver, Purger};
+use plantao_node_ops::keys::RotationFollower;
+use plantao_node_ops::leadership::{LeadershipPolicyDriver, record_leader_changes};
+use plantao_node_ops::maintenance::compact::Compactor;
+use plantao_node_ops::maintenance::dns_cache;
+use plantao_node_ops::members::join::{RootKeyPeers, RootSlotOptions, fetch_root_key, seeds};
+use plantao_node_ops::tasks::{Supervisor, Task};
+use plantao_node_ops::telemetry::metrics;
 use plantao_node_raft::consensus::leader_tasks::{ClockWarning, LeaderTasks};
 use plantao_node_raft::consensus::{
-    PeerAddresses, Tenures, checkpoints, snapshots, watch_for_stalled_leader, watch_links,
+    PeerAddresses, TenureWatcher, run_checkpoints, run_snapshots, watch_for_stalled_leader, watch_links,
 };
 use plantao_node_raft::disk_probe::probe_disk;
-use plantao_node_raft::disk_space::watch_disk_space;
-use plantao_node_services::compact::Compactor;
-use plantao_node_services::join::{RootKeyPeers, Unseal, fetch_root_key, seeds};
-use plantao_node_services::keys::KeyKeeper;
-use plantao_node_services::lead::{LeadPolicyDriver, note_tenures};
-use plantao_node_services::names;
-use plantao_node_services::oversight::Overseer;
-use plantao_node_services::privacy::{Purger, Steward};
-use plantao_node_services::tasks::{Supervisor, Task};
-use plantao_node_services::telemetry::metrics;
+use plantao_node_raft::disk_space_monitor::watch_disk_space;
 use plantao_node_store::crypto::SlotFile;
 use plantao_node_store::crypto::slots::SlotOwner;
 use plantao_node_store::storage::fs::DataDir;
@@ -41,10 +41,10 @@ pub(super) fn start_peer_tasks(tasks: &mut Supervisor, core: &Core, config: &Con
         seeds: seeds::read(&core.data),
         hints: config.node.search_addresses.clone(),
     };
-    let parts = (core.consensus.clone(), core.affiliation(), core.channels.clone(), about);
+    let parts = (core.consensus.clone(), core.cluster_identity(), core.channels.clone(), about);
     tasks.supervise(Task::Links, move || {
-        let (consensus, us, channels, about) = parts.clone();
-        watch_links(consensus, us, channels, about)
+        let (consensus, local_identity, channels, about) = parts.clone();
+        watch_links(consensus, local_identity, channels, about)
     });
     let rollback_detector = core.consensus.rollback_detector().clone();
     tasks.supervise(Task::Peers, move || rollback_detector.clone().keep_saving_peers());
@@ -52,12 +52,16 @@ pub(super) fn start_peer_tasks(tasks: &mut Supervisor, core: &Core, config: &Con
         (config.node.data_dir.clone(), config.storage.reserve_bytes, core.consensus.disk_space().clone());
     tasks.supervise(Task::DiskSpace, move || watch_disk_space(directory.clone(), reserve, space.clone()));
     // A simulated node has no disk to time, and no name to look up.
-    if !plantao_client_core::work::is_inline() {
-        let (probe, consensus, names) = (core.data.disk_probe(), core.consensus.clone(), core.data.names());
+    if !plantao_net::system::work::is_inline() {
+        let (probe, consensus, names) = (core.data.disk_probe(), core.consensus.clone(), core.data.resolved_names());
         tasks.supervise(Task::DiskProbe, move || probe_disk(probe.clone(), consensus.clone()));
         let (data, members) = (core.data.clone(), core.consensus.clone());
         tasks.supervise(Task::Names, move || {
-            futures_util::future::join(names::keep(names.clone()), seeds::keep(data.clone(), members.clone())).map(drop)
+            futures_util::future::join(
+                dns_cache::save_continuously(names.clone()),
+                seeds::save_continuously(data.clone(), members.clone()),
+            )
+            .map(drop)
         });
     }
     let (tls, interval) = (Arc::clone(&core.tls), config.tls.reload_interval);
@@ -68,59 +72,63 @@ impl App {
     pub(super) fn start_tasks(&mut self, config: &Config, started: Instant) -> anyhow::Result<()> {
         let identity = self.core.tls.identity();
         start_peer_tasks(&mut self.tasks, &self.core, config);
-        self.lead(&identity);
+        self.start_leadership_tasks(&identity);
         self.start_storage_tasks(config);
         self.start_image_tasks();
-        self.deliver_outbox(&identity);
+        self.start_outbox_tasks(&identity);
         self.start_metrics_tasks(config, started);
-        self.keep_keys(&identity, config);
-        let overseer = Overseer { requests: self.requests.clone(), identity, zone: config.links.zone.clone() };
-        self.tasks.supervise(Task::Oversight, move || overseer.clone().run());
+        self.start_key_tasks(&identity, config);
+        let audit_monitor = AuditMonitor { requests: self.requests.clone(), identity, zone: config.links.zone.clone() };
+        self.tasks.supervise(Task::Oversight, move || audit_monitor.clone().run());
         let slot = SlotFile::new(&DataDir::new(&config.node.data_dir).slots(), "root");
         if let Some(source) = config.slots.root.as_ref().filter(|_| self.core.identity.keyed && !slot.exists()) {
-            let keep = Unseal {
-                place: SlotOwner { cluster: self.core.identity.cluster, node: self.core.identity.node, serial: 1 },
+            let options = RootSlotOptions {
+                owner: SlotOwner { cluster: self.core.identity.cluster, node: self.core.identity.node, serial: 1 },
                 slot,
                 secret: slot_secret(config, source)?,
                 cost: passphrase_cost(config)?,
                 entropy: self.core.entropy.clone(),
             };
-            let fetch =
-                fetch_root_key(self.requests.clone(), self.core.affiliation(), self.core.channels.clone(), keep);
-            self.tasks.once(Task::Unseal, fetch);
+            let fetch = fetch_root_key(
+                self.requests.clone(),
+                self.core.cluster_identity(),
+                self.core.channels.clone(),
+                options,
+            );
+            self.tasks.run_once(Task::Unseal, fetch);
         }
         Ok(())
     }
 
     /// Starts the tasks for root keys, key rotations and erasures.
-    fn keep_keys(&mut self, identity: &Identity, config: &Config) {
+    fn start_key_tasks(&mut self, identity: &Identity, config: &Config) {
         let (requests, identity) = (self.requests.clone(), identity.clone());
         if let Some(slots) = self.core.root_slots.clone() {
             let peers = RootKeyPeers {
                 requests: requests.clone(),
-                us: self.core.affiliation(),
+                local_identity: self.core.cluster_identity(),
                 channels: self.core.channels.clone(),
             };
-            let keeper = KeyKeeper {
+            let chunk_maintenance = RotationFollower {
                 requests: requests.clone(),
                 identity: identity.clone(),
                 slots,
                 fetch: peers.for_rotations(),
             };
-            self.tasks.supervise(Task::Keys, move || keeper.clone().run());
+            self.tasks.supervise(Task::Keys, move || chunk_maintenance.clone().run());
         }
-        let steward = Steward {
+        let driver = ErasureDriver {
             requests: requests.clone(),
             identity: identity.clone(),
             is_unit: self.core.identity.keyed,
             minute: config.privacy.minute,
             is_trial: self.core.is_trial,
         };
-        self.tasks.supervise(Task::Erasures, move || steward.clone().run());
+        self.tasks.supervise(Task::Erasures, move || driver.clone().run());
         let purger = Purger {
             requests,
             identity,
-            archiver: self.giver.archiver().clone(),
+            archiver: self.archive_sender.archiver().clone(),
             log: self.core.log.clone(),
             snapshots: Arc::clone(&self.core.snapshots),
             data: self.core.data.clone(),
@@ -130,26 +138,26 @@ impl App {
     }
 
     /// Starts the tasks for leadership, health status and membership.
-    fn lead(&mut self, identity: &Identity) {
-        let (requests, identity, forced) = (self.requests.clone(), identity.clone(), self.forced.clone());
+    fn start_leadership_tasks(&mut self, identity: &Identity) {
+        let (requests, identity, forced) = (self.requests.clone(), identity.clone(), self.forced_election.clone());
         let parts = (requests.clone(), identity.clone(), forced, self.core.consensus.clone());
-        self.tasks.supervise(Task::LeadHistory, move || {
+        self.tasks.supervise(Task::LeadershipHistory, move || {
             let (requests, identity, forced, consensus) = parts.clone();
-            note_tenures(requests, identity, forced, Tenures::watch(consensus))
+            record_leader_changes(requests, identity, forced, TenureWatcher::watch(consensus))
         });
-        let (serving, about) = (self.serving.clone(), requests.clone());
-        self.tasks.supervise(Task::Health, move || serving.clone().follow(about.clone()));
+        let (serving, about) = (self.health_publisher.clone(), requests.clone());
+        self.tasks.supervise(Task::Health, move || serving.clone().publish_continuously(about.clone()));
         let consensus = self.core.consensus.clone();
         self.tasks.supervise(Task::Leader, move || {
-            let steward = LeadPolicyDriver::new(requests.clone(), identity.clone());
-            let (leader, clock) = LeaderTasks::new(consensus.clone(), steward);
+            let driver = LeadershipPolicyDriver::new(requests.clone(), identity.clone());
+            let (leader, clock) = LeaderTasks::new(consensus.clone(), driver);
             async move {
                 tokio::join!(leader.run(), log_clock_warnings(clock));
             }
         });
         let consensus = self.core.consensus.clone();
-        self.tasks.supervise(Task::StalledLead, move || watch_for_stalled_leader(consensus.clone()));
-        let succession = self.core.succession.clone();
+        self.tasks.supervise(Task::StalledLeader, move || watch_for_stalled_leader(consensus.clone()));
+        let succession = self.core.fast_failover.clone();
         self.tasks.supervise(Task::Succession, move || succession.clone().watch());
         let members = self.members.clone();
         self.tasks.supervise(Task::Members, move || members.clone().run());
@@ -163,15 +171,16 @@ impl App {
             submit_reads(requests.clone(), identity.clone(), Arc::clone(&has_begun))
         });
         let (state, consensus) = (Arc::clone(&self.core.state), self.core.consensus.clone());
-        self.tasks.supervise(Task::Checkpoints, move || checkpoints(Arc::clone(&state), consensus.watch_progress()));
+        self.tasks
+            .supervise(Task::Checkpoints, move || run_checkpoints(Arc::clone(&state), consensus.watch_progress()));
         let parts = (self.core.consensus.clone(), Arc::clone(&self.core.state), Arc::clone(&self.core.snapshots));
         let entries = config.raft.snapshot_entries;
         self.tasks.supervise(Task::Snapshots, move || {
             let (consensus, state, kept) = parts.clone();
-            snapshots(consensus, state, kept, entries)
+            run_snapshots(consensus, state, kept, entries)
         });
         let Core { snapshots, state, .. } = &self.core;
-        self.tasks.once(Task::HistoryCheck, run_deferred_checks(Arc::clone(snapshots), Arc::clone(state)));
+        self.tasks.run_once(Task::HistoryCheck, run_deferred_checks(Arc::clone(snapshots), Arc::clone(state)));
         let compactor = Compactor {
             state: Arc::clone(&self.core.state),
             directory: self.core.data.state(),
@@ -181,7 +190,7 @@ impl App {
         self.tasks.supervise(Task::Compact, move || compactor.clone().run());
         let requests = self.requests.clone();
         self.tasks.supervise(Task::Search, move || index_patients(requests.clone()));
-        let (archiver, drills) = (self.giver.archiver().clone(), self.drills.clone());
+        let (archiver, drills) = (self.archive_sender.archiver().clone(), self.drills.clone());
         self.tasks.supervise(Task::Archive, move || archiver.clone().run());
         self.tasks.supervise(Task::Drills, move || drills.clone().run());
     }
@@ -191,27 +200,29 @@ impl App {
         let registration = self.registration.clone();
         self.tasks.supervise(Task::RegisterStore, move || registration.clone().run());
         let images = self.images.clone();
-        self.tasks.supervise(Task::Uploads, move || images.clone().tend());
+        self.tasks.supervise(Task::Uploads, move || images.clone().sweep_sessions());
         let (findings, found) = mpsc::channel(FINDINGS_MAX);
         // The mutex only passes the receiver from a failed repair task to its restart, so it is never contended.
-        let (keeper, found) = (self.keeper.clone(), Arc::new(Mutex::new(found)));
+        let (chunk_maintenance, found) = (self.chunk_maintenance.clone(), Arc::new(Mutex::new(found)));
         self.tasks.supervise(Task::Repair, move || {
-            let (keeper, found) = (keeper.clone(), Arc::clone(&found));
-            async move { keeping::repair(keeper, &mut *found.lock().await).await }
+            let (chunk_maintenance, found) = (chunk_maintenance.clone(), Arc::clone(&found));
+            async move { maintenance::repair(chunk_maintenance, &mut *found.lock().await).await }
         });
-        let (keeper, stopping) = (self.keeper.clone(), self.stopping.clone());
-        self.tasks.supervise(Task::Scrub, move || keeping::scrub(keeper.clone(), findings.clone(), stopping.clone()));
-        let keeper = self.keeper.clone();
-        self.tasks.supervise(Task::Collect, move || keeping::collect(keeper.clone()));
-        let keeper = self.keeper.clone();
-        self.tasks.supervise(Task::PlaceAnew, move || keeping::place_anew(keeper.clone()));
-        let keeper = self.keeper.clone();
-        self.tasks.supervise(Task::EndUploads, move || keeping::end_uploads(keeper.clone()));
-        let keeper = self.keeper.clone();
-        self.tasks.supervise(Task::Repositories, move || keeping::tend_repositories(keeper.clone()));
+        let (chunk_maintenance, stopping) = (self.chunk_maintenance.clone(), self.stopping.clone());
+        self.tasks.supervise(Task::Scrub, move || {
+            maintenance::scrub(chunk_maintenance.clone(), findings.clone(), stopping.clone())
+        });
+        let chunk_maintenance = self.chunk_maintenance.clone();
+        self.tasks.supervise(Task::Collect, move || maintenance::collect_garbage(chunk_maintenance.clone()));
+        let chunk_maintenance = self.chunk_maintenance.clone();
+        self.tasks.supervise(Task::PlaceAnew, move || maintenance::rebalance_images(chunk_maintenance.clone()));
+        let chunk_maintenance = self.chunk_maintenance.clone();
+        self.tasks.supervise(Task::EndUploads, move || maintenance::expire_uploads(chunk_maintenance.clone()));
+        let chunk_maintenance = self.chunk_maintenance.clone();
+        self.tasks.supervise(Task::Repositories, move || maintenance::maintain_repositories(chunk_maintenance.clone()));
     }
 
-    fn deliver_outbox(&mut self, identity: &Identity) {
+    fn start_outbox_tasks(&mut self, identity: &Identity) {
         let (requests, identity, images) = (self.requests.clone(), identity.clone(), self.images.clone());
         self.tasks.supervise(Task::DeliverRequests, move || deliver_requests(requests.clone(), identity.clone()));
         self.tasks.supervise(Task::DeliverFiles, move || deliver_files(images.clone()));
@@ -223,8 +234,8 @@ impl App {
             .supervise(Task::NodeMetrics, move || metrics::watch_node(requests.clone(), certificate.clone(), started));
         let disks = [("data", config.node.data_dir.clone()), ("chunks", config.chunk_dir())];
         self.tasks.supervise(Task::DiskMetrics, move || metrics::watch_disks(disks.clone()));
-        let keeper = self.keeper.clone();
-        self.tasks.supervise(Task::CopyMetrics, move || metrics::watch_copies(keeper.clone()));
+        let chunk_maintenance = self.chunk_maintenance.clone();
+        self.tasks.supervise(Task::CopyMetrics, move || metrics::watch_copies(chunk_maintenance.clone()));
     }
 }
 

@@ -2,7 +2,7 @@
 
 use http::Request;
 use plantao_node_base::memory;
-use plantao_node_raft::transport::{Budget, BudgetLimits, PeerIdentity, Plane};
+use plantao_node_raft::transport::{BudgetLimits, PeerIdentity, Plane, RequestMemoryBudget};
 use tonic::Status;
 use tonic::body::Body;
 
@@ -12,7 +12,7 @@ const CONSENSUS_SERVICES: [&str; 3] =
     ["/plantao.peer.v1.RaftService/", "/plantao.peer.v1.ForwardService/", "/plantao.peer.v1.SuccessionService/"];
 
 /// Streams between nodes that stay open for as long as their connection.
-const LASTING_STREAMS: [&str; 4] = [
+const LONG_LIVED_STREAMS: [&str; 4] = [
     "/plantao.peer.v1.RaftService/Appends",
     "/plantao.peer.v1.ForwardService/Hellos",
     "/plantao.peer.v1.ForwardService/Proposals",
@@ -22,22 +22,22 @@ const LASTING_STREAMS: [&str; 4] = [
 /// The memory budgets of all ports. Clones share their charges.
 #[derive(Clone)]
 pub(super) struct Budgets {
-    public: Budget,
-    admin: Budget,
-    consensus: Budget,
+    public: RequestMemoryBudget,
+    admin: RequestMemoryBudget,
+    consensus: RequestMemoryBudget,
     /// The budget for chunks and all other traffic between nodes.
-    bulk: Budget,
+    bulk: RequestMemoryBudget,
 }
 
 impl Budgets {
     pub(super) fn new() -> Self {
         let budget = |identity_mib: u64, total_mib: u64| {
             let [identity_bytes, total_bytes] = [identity_mib, total_mib].map(|mib| (mib << 20) as usize);
-            Budget::new(BudgetLimits { identity_bytes, total_bytes })
+            RequestMemoryBudget::new(BudgetLimits { identity_bytes, total_bytes })
         };
         // Only the public budget scales with memory. The other ports need their room for the largest message of an operator or a
         // node.
-        let public = budget(memory::scaled(64), memory::scaled(96));
+        let public = budget(memory::scale_to_memory_limit(64), memory::scale_to_memory_limit(96));
         Self { public, admin: budget(6, 12), consensus: budget(16, 32), bulk: budget(32, 56) }
     }
 
@@ -55,7 +55,7 @@ impl Budgets {
             Plane::Peer => &self.bulk,
         };
         let caller = head.extensions.get::<PeerIdentity>().map(|peer| peer.actor_id).unwrap_or_default();
-        let is_lasting = LASTING_STREAMS.contains(&head.uri.path());
+        let is_lasting = LONG_LIVED_STREAMS.contains(&head.uri.path());
         let body = if is_lasting { budget.meter_long_lived(caller, body) } else { budget.meter(caller, body) }?;
         Ok(Request::from_parts(head, body))
     }

@@ -4,12 +4,12 @@
 use super::budgets::Budgets;
 use futures_util::future::BoxFuture;
 use http::{Request, Response};
-use plantao_message::code;
+use plantao_node_ops::tasks::{Supervisor, Task, TaskReport};
+use plantao_node_ops::telemetry::{RequestCounts, RequestMeter};
 use plantao_node_raft::transport::{Acceptor, Plane, PlaneLayer, ServerLimits, server};
-use plantao_node_services::tasks::{Supervisor, Task, TaskReport};
-use plantao_node_services::telemetry::{RequestCounts, RequestMeter};
 use plantao_proto::refusal::coded_status;
 use plantao_proto::rpc::Router;
+use plantao_text::code;
 use std::convert::Infallible;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::task::{Context, Poll};
@@ -73,19 +73,19 @@ impl Listeners {
     }
 
     /// Drops all handlers. Until new ones are set, each request is refused with the advice to try another node.
-    pub(super) fn close(&self) {
+    pub(super) fn clear_handlers(&self) {
         for listener in [&self.public, &self.admin, &self.peer] {
             *listener.handler.0.write().unwrap_or_else(PoisonError::into_inner) = None;
         }
     }
 
     /// Waits until all requests have ended.
-    pub(super) async fn drained(&mut self) {
+    pub(super) async fn wait_until_drained(&mut self) {
         self.servers.ended().await;
     }
 
     /// Aborts the servers without waiting for open requests.
-    pub(super) async fn shut(&mut self) {
+    pub(super) async fn abort(&mut self) {
         self.servers.shutdown().await;
     }
 }
@@ -116,7 +116,7 @@ impl Listener {
             Plane::Admin => Task::AdminPort,
             Plane::Peer => Task::PeerPort,
         };
-        servers.once(task, async move {
+        servers.run_once(task, async move {
             if let Err(error) = serving.await {
                 error!(task = task.name(), %error, "a port cannot be served");
             }
@@ -133,7 +133,7 @@ fn metered(budgets: &Budgets, plane: Plane, handler: Handler) -> Handler {
 }
 
 /// Wraps the services of a plane in a handler.
-pub(super) fn services(router: Router) -> Handler {
+pub(super) fn handler_for(router: Router) -> Handler {
     Arc::new(move |request| {
         let answer = router.clone().call(request);
         Box::pin(async move {
@@ -163,7 +163,7 @@ impl Service<Request<Body>> for SwappableService {
         Box::pin(async move {
             Ok(match answer {
                 Some(answer) => answer.await,
-                None => not_yet("this node is starting".to_owned()).into_http(),
+                None => starting_status("this node is starting".to_owned()).into_http(),
             })
         })
     }
@@ -171,6 +171,6 @@ impl Service<Request<Body>> for SwappableService {
 
 /// Builds the refusal of a node that cannot serve yet. It tells clients that nothing was done, and that they may try another
 /// node.
-pub(super) fn not_yet(text: String) -> Status {
+pub(super) fn starting_status(text: String) -> Status {
     coded_status(Code::Unavailable, text, code::MEMBER_VERIFIES, true)
 }

@@ -1,30 +1,30 @@
 //! A node's dependencies on its environment: time, randomness, sockets, and storage for the log and rows. The daemon uses the
 //! operating system's; a simulation supplies its own (docs/testing.md).
 
-use super::opening::log_identity;
+use super::node_core::log_identity;
 use anyhow::Context;
-use plantao_client_core::transport::Network;
-use plantao_message::Phrase;
+use plantao_net::transport::Network;
 use plantao_node_base::clock::{SharedClock, SystemClock};
 use plantao_node_base::entropy::{SharedEntropy, SystemEntropy};
 use plantao_node_store::chunks::FileObserver;
 use plantao_node_store::chunks::thumbnail::Thumbnailer;
-use plantao_node_store::crypto::StorageSeal;
+use plantao_node_store::crypto::StorageCipher;
 use plantao_node_store::storage::fs::DataDir;
-use plantao_node_store::storage::identity::NodeIdentity;
-use plantao_node_store::storage::log::{ForeignLog, Log};
-use plantao_node_store::storage::state::{OpenEngine, engines};
+use plantao_node_store::storage::log::{ExternalLog, RaftLog};
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
+use plantao_node_store::storage::state::{EngineOpener, default_engine_opener};
 use plantao_node_store::storage::wal::{Wal, WalOptions};
+use plantao_text::Phrase;
 use std::fmt;
 use std::sync::Arc;
 
 /// Storage for one node that the caller supplies, such as a simulation's.
 pub trait Store: Send + Sync + 'static {
     /// Returns the log as it survived on the node's disk. It is empty for a new node.
-    fn log(&self) -> Arc<dyn ForeignLog>;
+    fn log(&self) -> Arc<dyn ExternalLog>;
 
     /// Returns the function that opens the state's storage engines.
-    fn engines(&self) -> OpenEngine;
+    fn engines(&self) -> EngineOpener;
 
     /// Returns the observer of changes to the files of chunks and the outbox, which stay in the data directory.
     fn chunks(&self) -> Arc<dyn FileObserver>;
@@ -37,7 +37,7 @@ pub enum Storage {
     #[default]
     Disk,
     /// The log is in the data directory, and the rows are in supplied engines, through which tests inject delays and faults.
-    Engines(OpenEngine),
+    Engines(EngineOpener),
     /// The log and the rows are in a supplied store.
     Foreign(Arc<dyn Store>),
 }
@@ -85,7 +85,7 @@ impl Storage {
     ///
     /// # Errors
     /// A log already exists, or cannot be created.
-    pub fn create_log(&self, data: &DataDir, identity: &NodeIdentity, seal: Arc<StorageSeal>) -> anyhow::Result<()> {
+    pub fn create_log(&self, data: &DataDir, identity: &NodeIdentity, seal: Arc<StorageCipher>) -> anyhow::Result<()> {
         match self {
             Self::Disk | Self::Engines(_) => {
                 let wal = Wal::create(data, log_identity(identity), seal, WalOptions::default());
@@ -97,12 +97,19 @@ impl Storage {
     }
 
     /// Opens the log. Blocking.
-    pub(super) fn open_log(&self, data: &DataDir, us: &NodeIdentity, seal: &Arc<StorageSeal>) -> anyhow::Result<Log> {
+    pub(super) fn open_log(
+        &self,
+        data: &DataDir,
+        local_identity: &NodeIdentity,
+        seal: &Arc<StorageCipher>,
+    ) -> anyhow::Result<RaftLog> {
         match self {
-            Self::Disk | Self::Engines(_) => Wal::open(data, log_identity(us), seal.clone(), WalOptions::default())
-                .map(Log::Wal)
-                .context(Phrase("startup-log-untrusted")),
-            Self::Foreign(store) => Ok(Log::Foreign(store.log())),
+            Self::Disk | Self::Engines(_) => {
+                Wal::open(data, log_identity(local_identity), seal.clone(), WalOptions::default())
+                    .map(RaftLog::Wal)
+                    .context(Phrase("startup-log-untrusted"))
+            }
+            Self::Foreign(store) => Ok(RaftLog::External(store.log())),
         }
     }
 
@@ -114,9 +121,9 @@ impl Storage {
         }
     }
 
-    pub(super) fn engines(&self) -> OpenEngine {
+    pub(super) fn engines(&self) -> EngineOpener {
         match self {
-            Self::Disk => engines(),
+            Self::Disk => default_engine_opener(),
             Self::Engines(engines) => Arc::clone(engines),
             Self::Foreign(store) => store.engines(),
         }

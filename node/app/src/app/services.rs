@@ -1,54 +1,53 @@
 //! Puts the services behind the three ports, and starts the tasks that they rely on.
 
 use super::App;
-use super::listeners::services as services_of;
-use super::relay::{Relay, Relayed, find_stand_in, forward_while_disk_is_bad};
-use super::unserved::refuse_until_served;
+use super::format_level::refuse_until_served;
+use super::forwarding::{ForwardedRequests, RequestForwarder, find_forward_target, forward_while_disk_is_bad};
+use super::listeners::handler_for as services_of;
 use crate::config::Config;
 use anyhow::Context;
-use plantao_client_core::transport::Stream;
-use plantao_message::Phrase;
-use plantao_node_data::archive::PeerArchiveService;
-use plantao_node_data::images::chunk_service::PeerChunkService;
-use plantao_node_data::images::repositories::Repositories;
-use plantao_node_data::proof::evidence::convert::PeerEvidenceService;
-use plantao_node_data::proof::{ClusterCopySource, EvidencePeers, Prover};
-use plantao_node_data::requests::node_actor;
+use plantao_net::transport::Stream;
+use plantao_node_clinic::computers::repositories::Repositories;
+use plantao_node_clinic::grpc;
+use plantao_node_clinic::grpc::{ImageServices, PrivacyOfficerServices, PublicServices, RepositoryServices};
+use plantao_node_clinic::images::chunks::service::PeerChunkService;
+use plantao_node_clinic::pipeline::handle::node_actor;
+use plantao_node_ops::backup::archive::PeerArchiveService;
+use plantao_node_ops::backup::proof::evidence::service::PeerEvidenceService;
+use plantao_node_ops::backup::proof::{ClusterCopySource, EvidencePeers, Prover};
+use plantao_node_ops::certificates::leases::Leases;
+use plantao_node_ops::cluster::{
+    AdminServices, ArchiveServices, CertificateServices, KeyServices, LeadershipServices, MembersServices,
+    OutboxServices, ProofServices, QuorumServices, UpgradeServices,
+};
+use plantao_node_ops::computers::service::ComputerServices;
+use plantao_node_ops::gateway::{Gateway, GatewayParts};
+use plantao_node_ops::health::about::NodeComponents;
+use plantao_node_ops::health::claims::{ClaimParts, Claims};
+use plantao_node_ops::health::condition::service::ConditionServices;
+use plantao_node_ops::health::deadlines::Deadlines;
+use plantao_node_ops::health::diagnosis::{EventRing, HealthParts, HealthServices, LogAges, watch_events};
+use plantao_node_ops::health::findings::{CheckedSettings, FindingParts, Findings, ServerSurvey};
+use plantao_node_ops::health::protection::Protection;
+use plantao_node_ops::health::todo::{FindingsCollector, Todo};
+use plantao_node_ops::lock::{LockParts, Locks};
+use plantao_node_ops::maintenance::{time_floor, time_of_day};
+use plantao_node_ops::members::join::{Invitations, JoinServer};
+use plantao_node_ops::members::quorum::recovery::QuorumRecoverer;
+use plantao_node_ops::notices::Notices;
+use plantao_node_ops::privacy::service::PrivacyServices;
+use plantao_node_ops::processes::control::Processes;
+use plantao_node_ops::signals::mail_check::MailCheck;
+use plantao_node_ops::signals::outages::Outages;
+use plantao_node_ops::signals::web_apps::WebApps;
+use plantao_node_ops::tasks::Task;
+use plantao_node_ops::telemetry::RequestMeter;
+use plantao_node_ops::telemetry::grpc_health::add_reflection;
+use plantao_node_ops::upgrade::level::Upgrades;
 use plantao_node_raft::peer::{PeerAuthorizer, PeerForwardService, PeerRaftService, PeerSuccessionService};
 use plantao_node_raft::transport::{Plane, PlaneLayer};
-use plantao_node_services::about::About;
-use plantao_node_services::admin::{
-    AdminServices, ArchiveServices, CertificateServices, KeyServices, LeadServices, MembersServices, OutboxServices,
-    ProofServices, QuorumServices, UpgradeServices,
-};
-use plantao_node_services::api::ConditionServices;
-use plantao_node_services::api::{
-    self, ComputerServices, ImageServices, OversightServices, PublicServices, RepositoryServices, add_reflection,
-};
-use plantao_node_services::door::{Door, Parts as DoorParts};
-use plantao_node_services::join::Invitations;
-use plantao_node_services::join::JoinServer;
-use plantao_node_services::leases::Leases;
-use plantao_node_services::lock::{Locks, Parts as LockParts};
-use plantao_node_services::monitoring::claims::{Claims, Parts as ClaimParts};
-use plantao_node_services::monitoring::deadlines::Deadlines;
-use plantao_node_services::monitoring::findings::{Findings, Parts as FindingParts, Setup, Survey};
-use plantao_node_services::monitoring::health::{
-    EventRing, HealthServices, Parts as HealthParts, Timeline, watch_events,
-};
-use plantao_node_services::monitoring::mail_check::MailCheck;
-use plantao_node_services::monitoring::notices::Notices;
-use plantao_node_services::monitoring::outages::Outages;
-use plantao_node_services::monitoring::pages::Pages;
-use plantao_node_services::monitoring::protection::Protection;
-use plantao_node_services::monitoring::todo::{Collector, Todo};
-use plantao_node_services::processes::Processes;
-use plantao_node_services::survivor::QuorumRecoverer;
-use plantao_node_services::tasks::Task;
-use plantao_node_services::telemetry::RequestMeter;
-use plantao_node_services::upgrade::Upgrades;
-use plantao_node_services::{time_floor, time_of_day};
 use plantao_proto::rpc::{Router, admin, peer, public};
+use plantao_text::Phrase;
 use std::sync::Arc;
 use tokio::sync::{mpsc, watch};
 use tonic::service::Routes;
@@ -56,7 +55,7 @@ use tonic_health::pb::health_server::HealthServer;
 use tonic_health::server::{HealthReporter, HealthService};
 
 /// The connections that arrive from the gateway through tunnels.
-pub(super) struct Doorway {
+pub(super) struct GatewayIntake {
     pub(super) visitors: mpsc::Receiver<Stream>,
     pub(super) takes_programs: bool,
 }
@@ -66,49 +65,50 @@ impl App {
         &mut self,
         config: &Config,
         health: HealthReporter,
-        survivors: QuorumRecoverer,
+        recoverer: QuorumRecoverer,
         invitations: Invitations,
-        doorway: Doorway,
+        intake: GatewayIntake,
         started: std::time::Instant,
     ) -> anyhow::Result<()> {
         let leases = Leases::new(self.requests.clone(), Arc::clone(&self.core.tls));
         leases.load(None).context(Phrase("startup-leases-unreadable"))?;
         self.tasks.supervise(Task::Leases, move || leases.clone().run());
         let join = JoinServer::new(
-            self.gate(),
+            self.authorizer(),
             self.requests.clone(),
             self.core.forwarder.clone(),
             Arc::clone(&self.core.identity),
             invitations,
         );
-        let outages = Outages::new(self.requests.clone(), self.core.tls.identity(), self.core.data.confirmed());
+        let outages =
+            Outages::new(self.requests.clone(), self.core.tls.identity(), self.core.data.last_confirmed_read());
         let certificates = CertificateServices::new(self.requests.clone(), Arc::clone(&self.core.tls));
-        let pages = Pages::load(self.core.data.pages(), config.notices.page_silence);
-        let door = self.keep_door(doorway, outages.clone(), pages.clone());
-        let survey = Survey::new(Setup::of(config, self.addresses.peer), self.core.consensus.clone());
-        let claims = self.keep_claims(config, outages.clone(), pages.clone(), door.clone(), survey.clone());
-        let locks = self.keep_locks(config, outages.clone(), pages.clone());
-        let about = self.about(started, pages, door.clone(), locks.clone(), claims);
+        let web_apps = WebApps::load(self.core.data.expected_web_apps(), config.notices.page_silence);
+        let gateway = self.start_gateway(intake, outages.clone(), web_apps.clone());
+        let survey = ServerSurvey::new(CheckedSettings::new(config, self.addresses.peer), self.core.consensus.clone());
+        let claims = self.start_claims(config, outages.clone(), web_apps.clone(), gateway.clone(), survey.clone());
+        let locks = self.start_locks(config, outages.clone(), web_apps.clone());
+        let about = self.about(started, web_apps, gateway.clone(), locks.clone(), claims);
         let findings = Findings::new(FindingParts {
             requests: self.requests.clone(),
             about: about.clone(),
-            keeper: self.keeper.clone(),
+            chunk_maintenance: self.chunk_maintenance.clone(),
             outages: outages.clone(),
             survey,
             has_explanations: config.notices.explanations,
         });
         let todo = self.todo(config, &about, findings, outages.clone());
         let notices =
-            self.serve_admin(survivors, join.clone(), certificates.clone(), (todo, outages.clone()), config, about)?;
-        let public = self.serve_public(config, health, &notices, certificates, door)?;
+            self.serve_admin(recoverer, join.clone(), certificates.clone(), (todo, outages.clone()), config, about)?;
+        let public = self.serve_public(config, health, &notices, certificates, gateway)?;
         let parts =
             (self.core.consensus.clone(), outages.clone(), Arc::clone(&self.core.tls), self.core.data.time_floor());
         self.tasks.supervise(Task::TimeFloor, move || {
             let (consensus, outages, tls, file) = parts.clone();
-            time_floor::keep(consensus, outages, tls, file)
+            time_floor::save_continuously(consensus, outages, tls, file)
         });
         let (requests, identity) = (self.requests.clone(), self.core.tls.identity());
-        self.tasks.supervise(Task::TimeOfDay, move || time_of_day::keep(requests.clone(), identity.clone()));
+        self.tasks.supervise(Task::TimeOfDay, move || time_of_day::run(requests.clone(), identity.clone()));
         self.tasks.supervise(Task::Outages, move || outages.clone().run());
         let collector = notices.todo.collector.clone();
         self.tasks.supervise(Task::Notices, move || notices.clone().run());
@@ -116,34 +116,34 @@ impl App {
         Ok(())
     }
 
-    fn keep_door(&mut self, doorway: Doorway, outages: Outages, pages: Pages) -> Door {
-        let door = Door::new(DoorParts {
+    fn start_gateway(&mut self, intake: GatewayIntake, outages: Outages, web_apps: WebApps) -> Gateway {
+        let gateway = Gateway::new(GatewayParts {
             requests: self.requests.clone(),
             identity: self.core.tls.identity(),
             outages,
-            pages,
+            web_apps,
             tunnels: self.core.channels.tunnels().clone(),
             admissions: self.core.tls.server().admissions().clone(),
             is_unit: self.core.identity.keyed,
             listen: self.addresses.peer.ip(),
-            takes_programs: doorway.takes_programs,
-            visitors: doorway.visitors.into(),
+            takes_programs: intake.takes_programs,
+            visitors: intake.visitors.into(),
         });
         // A simulated node has no web app and no host name.
-        if !plantao_client_core::work::is_inline() {
-            let door = door.clone();
-            self.tasks.supervise(Task::Door, move || door.clone().run());
+        if !plantao_net::system::work::is_inline() {
+            let gateway = gateway.clone();
+            self.tasks.supervise(Task::Gateway, move || gateway.clone().run());
         }
-        door
+        gateway
     }
 
-    fn keep_locks(&mut self, config: &Config, outages: Outages, pages: Pages) -> Locks {
+    fn start_locks(&mut self, config: &Config, outages: Outages, web_apps: WebApps) -> Locks {
         let parts = LockParts {
-            pages,
+            web_apps,
             requests: self.requests.clone(),
             outages,
-            us: self.core.affiliation(),
-            gate: self.gate(),
+            local_identity: self.core.cluster_identity(),
+            authorizer: self.authorizer(),
             channels: self.core.channels.clone(),
             tls: Arc::clone(&self.core.tls),
             roots: config.tls.roots.clone(),
@@ -152,33 +152,40 @@ impl App {
             zone: config.links.zone.clone(),
             key_files: config.slots.storage.file().into_iter().chain([&config.tls.key]).cloned().collect(),
         };
-        let locks = Locks::open(parts, self.core.data.kept_locks(), Arc::clone(&self.core.storage_seal));
+        let locks = Locks::open(parts, self.core.data.unlock_server_data(), Arc::clone(&self.core.storage_seal));
         self.locks = Some(locks.clone());
         // A simulated node has no key store.
-        if !plantao_client_core::work::is_inline() {
+        if !plantao_net::system::work::is_inline() {
             let (others, own) = (locks.clone(), locks.clone());
-            self.tasks.supervise(Task::Keeper, move || others.clone().run_unlock_server());
+            self.tasks.supervise(Task::UnlockServer, move || others.clone().run_unlock_server());
             self.tasks.supervise(Task::OwnLock, move || own.clone().maintain_own_lock());
         }
         locks
     }
 
-    fn keep_claims(&mut self, config: &Config, outages: Outages, pages: Pages, door: Door, survey: Survey) -> Claims {
+    fn start_claims(
+        &mut self,
+        config: &Config,
+        outages: Outages,
+        web_apps: WebApps,
+        gateway: Gateway,
+        survey: ServerSurvey,
+    ) -> Claims {
         let keys = survey.clone();
         let claims = Claims::new(ClaimParts {
             requests: self.requests.clone(),
             outages,
-            pages,
+            web_apps,
             chunks: self.images.chunks().clone(),
             log: self.core.data.log(),
             start_check: self.start_check(),
             mail: MailCheck::load(self.core.data.mail_check()),
-            door,
+            gateway,
             after: config.notices.after,
             has_keys_in_memory: Box::new(move || keys.has_keys_in_memory()),
         });
         // Nobody reads the claims of a simulated node.
-        if !plantao_client_core::work::is_inline() {
+        if !plantao_net::system::work::is_inline() {
             let claims = claims.clone();
             self.tasks.supervise(Task::Claims, move || claims.clone().run());
             self.tasks.supervise(Task::Survey, move || survey.clone().run());
@@ -186,18 +193,25 @@ impl App {
         claims
     }
 
-    fn about(&self, started: std::time::Instant, pages: Pages, door: Door, locks: Locks, claims: Claims) -> About {
-        About {
+    fn about(
+        &self,
+        started: std::time::Instant,
+        web_apps: WebApps,
+        gateway: Gateway,
+        locks: Locks,
+        claims: Claims,
+    ) -> NodeComponents {
+        NodeComponents {
             node: Arc::clone(&self.core.identity),
             engine: self.core.engine,
             started,
             certificate: self.core.tls.status(),
             tasks: self.report.clone(),
-            archiver: self.giver.archiver().clone(),
+            archiver: self.archive_sender.archiver().clone(),
             snapshots: Arc::clone(&self.core.snapshots),
-            pages,
+            web_apps,
             claims,
-            door,
+            gateway,
             locks,
         }
     }
@@ -209,29 +223,29 @@ impl App {
         health: HealthReporter,
         notices: &Notices,
         certificates: CertificateServices,
-        door: Door,
+        gateway: Gateway,
     ) -> anyhow::Result<Router> {
-        let services = PublicServices::new(self.requests.clone()).until(self.stopping.clone());
+        let services = PublicServices::new(self.requests.clone()).with_shutdown(self.stopping.clone());
         let condition = ConditionServices {
             requests: self.requests.clone(),
             node: Arc::clone(&self.core.identity),
             todo: notices.todo.clone(),
             outages: notices.outages.clone(),
-            pages: None,
+            web_apps: None,
         };
         let computers = ComputerServices {
             requests: self.requests.clone(),
-            keeper: self.keeper.clone(),
+            chunk_maintenance: self.chunk_maintenance.clone(),
             confirms_handovers: config.privacy.confirms_handovers,
         };
         let repositories = Repositories::new(self.images.clone(), config.chunks.backup_free_bytes_min());
         let mut about = Routes::builder();
         add_reflection(&mut about, &[plantao_proto::PUBLIC_DESCRIPTORS, tonic_health::pb::FILE_DESCRIPTOR_SET])?;
-        let limit = plantao_client_core::transport::MESSAGE_BYTES_MAX;
+        let limit = plantao_net::transport::MESSAGE_BYTES_MAX;
         let routes =
             Router::new(about.routes().add_service(HealthServer::new(HealthService::from_health_reporter(health))))
                 .with(public::page(certificates))
-                .with(public::browser(door.clone()))
+                .with(public::browser(gateway.clone()))
                 .with(public::lock(notices.locks.clone()))
                 .with(public::people(services.clone()))
                 .with(public::session(services.clone()))
@@ -246,59 +260,59 @@ impl App {
                 .with(public::import(services.clone()))
                 .with(public::batch(services.clone()))
                 .with(public::program(services.clone()))
-                .with(public::privacy(services.clone()))
-                .with(public::oversight(OversightServices::new(services.clone(), notices.zone.clone())))
+                .with(public::privacy(PrivacyServices(services.clone())))
+                .with(public::oversight(PrivacyOfficerServices::new(services.clone(), notices.zone.clone())))
                 .with(public::computer(computers))
                 .with(public::repository(RepositoryServices(repositories)))
                 .with(public::image(ImageServices::new(self.images.clone())).request_bytes_max(limit))
-                .with(public::outbox(api::OutboxServices::new(self.images.clone())).request_bytes_max(limit))
+                .with(public::outbox(grpc::OutboxServices::new(self.images.clone())).request_bytes_max(limit))
                 .with(public::change(services));
-        let direct = ConditionServices { pages: Some(notices.pages.clone()), ..condition.clone() };
+        let direct = ConditionServices { web_apps: Some(notices.web_apps.clone()), ..condition.clone() };
         let local = services_of(
             routes
                 .clone()
                 .with(public::condition(direct))
                 .with(public::page_process(notices.todo.collector.processes.clone()))
-                .with(public::door_page(door)),
+                .with(public::door_page(gateway)),
         );
-        let relay = self.find_stand_in();
+        let forwarder = self.find_forward_target();
         let local = refuse_until_served(&self.core.consensus, local);
-        self.listeners.public(forward_while_disk_is_bad(local, self.core.consensus.clone(), relay));
+        self.listeners.public(forward_while_disk_is_bad(local, self.core.consensus.clone(), forwarder));
         Ok(routes.with(public::condition(condition)))
     }
 
     /// Returns the forwarder that sends client requests to another node while this node's disk is faulty.
-    fn find_stand_in(&mut self) -> Relay {
-        let (us, channels, (found, target)) =
-            (self.core.affiliation(), self.core.channels.clone(), watch::channel(None));
+    fn find_forward_target(&mut self) -> RequestForwarder {
+        let (local_identity, channels, (found, target)) =
+            (self.core.cluster_identity(), self.core.channels.clone(), watch::channel(None));
         // Other nodes refuse requests forwarded by a node without the root key.
         if self.core.identity.keyed {
             let (consensus, channels) = (self.core.consensus.clone(), channels.clone());
-            self.tasks.supervise(Task::StandIn, move || {
-                find_stand_in(consensus.clone(), us, channels.clone(), found.clone())
+            self.tasks.supervise(Task::ForwardTarget, move || {
+                find_forward_target(consensus.clone(), local_identity, channels.clone(), found.clone())
             });
         }
-        Relay::new(us, channels, target, self.core.state.trust())
+        RequestForwarder::new(local_identity, channels, target, self.core.state.verification())
     }
 
     fn serve_admin(
         &mut self,
-        survivors: QuorumRecoverer,
+        recoverer: QuorumRecoverer,
         join: JoinServer,
         certificates: CertificateServices,
         (todo, outages): (Todo, Outages),
         config: &Config,
-        about: About,
+        about: NodeComponents,
     ) -> anyhow::Result<Notices> {
-        let door = about.door.clone();
-        let (timeline, findings) = (Timeline::default(), &todo.collector.findings);
+        let gateway = about.gateway.clone();
+        let (timeline, findings) = (LogAges::default(), &todo.collector.findings);
         let services = AdminServices::new(findings.clone(), self.core.entropy.clone(), timeline.clone());
         let health = self.watch_health(findings.clone(), timeline);
         let notices = Notices {
             requests: self.requests.clone(),
             identity: self.core.tls.identity(),
             outages,
-            pages: about.pages.clone(),
+            web_apps: about.web_apps.clone(),
             locks: about.locks.clone(),
             claims: about.claims.clone(),
             todo: todo.clone(),
@@ -308,19 +322,23 @@ impl App {
         };
         let members =
             MembersServices::new(self.requests.clone(), self.members.clone(), about.clone(), self.core.entropy.clone());
-        let lead =
-            LeadServices::new(self.requests.clone(), self.forced.clone(), self.members.clone(), about.claims.clone());
-        let upgrades = Upgrades::new(self.requests.clone(), self.core.affiliation(), self.core.channels.clone());
+        let leadership = LeadershipServices::new(
+            self.requests.clone(),
+            self.forced_election.clone(),
+            self.members.clone(),
+            about.claims.clone(),
+        );
+        let upgrades = Upgrades::new(self.requests.clone(), self.core.cluster_identity(), self.core.channels.clone());
         let (raising, node) = (upgrades.clone(), node_actor(&self.core.tls.identity()));
         self.tasks.supervise(Task::Upgrade, move || raising.clone().raise_until_served(node));
         let upgrades = UpgradeServices::new(self.requests.clone(), upgrades, about.clone());
-        let quorum = QuorumServices::new(self.requests.clone(), survivors);
+        let quorum = QuorumServices::new(self.requests.clone(), recoverer);
         let archive = ArchiveServices::new(
             self.requests.clone(),
             about.clone(),
-            self.giver.clone(),
+            self.archive_sender.clone(),
             self.drills.clone(),
-            self.keeper.clone(),
+            self.chunk_maintenance.clone(),
         );
         let local =
             archive.clone().for_backup_service(&self.core.tls.identity(), notices.todo.protection.disk().clone());
@@ -336,7 +354,7 @@ impl App {
             .with(admin::cluster(services))
             .with(admin::members(members))
             .with(admin::invitation(join))
-            .with(admin::door(door))
+            .with(admin::door(gateway))
             .with(public::lock(notices.locks.clone()))
             .with(admin::notice(notices.clone()))
             .with(admin::process(todo.collector.processes.clone()))
@@ -348,21 +366,21 @@ impl App {
             .with(admin::quorum(quorum))
             .with(admin::key(KeyServices::new(self.requests.clone(), self.core.root_slots.clone())))
             .with(admin::health(health))
-            .with(admin::lead(lead))
+            .with(admin::lead(leadership))
             .with(admin::certificate(certificates));
         self.listeners.admin(refuse_until_served(&self.core.consensus, services_of(routes)));
         Ok(notices)
     }
 
-    fn todo(&self, config: &Config, about: &About, findings: Findings, outages: Outages) -> Todo {
-        let collector = Collector {
-            us: self.core.affiliation(),
-            gate: self.gate(),
+    fn todo(&self, config: &Config, about: &NodeComponents, findings: Findings, outages: Outages) -> Todo {
+        let collector = FindingsCollector {
+            local_identity: self.core.cluster_identity(),
+            authorizer: self.authorizer(),
             channels: self.core.channels.clone(),
             findings,
             processes: Processes::new(
                 self.requests.clone(),
-                about.pages.clone(),
+                about.web_apps.clone(),
                 self.restart.clone(),
                 self.web_settings.subscribe(),
             ),
@@ -378,7 +396,7 @@ impl App {
     }
 
     /// Starts the task that records this node's events, and returns the health services that report them.
-    fn watch_health(&mut self, findings: Findings, timeline: Timeline) -> HealthServices {
+    fn watch_health(&mut self, findings: Findings, timeline: LogAges) -> HealthServices {
         let ring = EventRing::new(self.core.clock.now().millis());
         let parts = (findings.clone(), timeline, ring.clone());
         self.tasks.supervise(Task::Events, move || {
@@ -389,24 +407,25 @@ impl App {
         HealthServices::new(HealthParts { findings, ring, request_counts, stopping })
     }
 
-    fn serve_peer(&mut self, public: Router, join: JoinServer, locks: Locks, collector: Collector) {
-        let gate = self.gate();
-        let succession = self.core.succession.clone();
+    fn serve_peer(&mut self, public: Router, join: JoinServer, locks: Locks, collector: FindingsCollector) {
+        let authorizer = self.authorizer();
+        let succession = self.core.fast_failover.clone();
         let raft = PeerRaftService::new(
-            gate.clone(),
+            authorizer.clone(),
             self.core.consensus.clone(),
             Arc::clone(&self.core.snapshots),
             self.stopping.clone(),
         )
-        .with_succession(succession.clone());
-        let succession = PeerSuccessionService::new(gate.clone(), succession);
-        let forward = PeerForwardService::new(gate.clone(), self.core.forwarder.clone(), self.stopping.clone());
+        .with_failover(succession.clone());
+        let succession = PeerSuccessionService::new(authorizer.clone(), succession);
+        let forward = PeerForwardService::new(authorizer.clone(), self.core.forwarder.clone(), self.stopping.clone());
         let clock = self.core.clock.clone();
         let bandwidth = self.images.peers().bandwidth().clone();
-        let chunks = PeerChunkService::new(gate.clone(), self.images.chunks().clone(), clock, bandwidth);
-        let evidence = PeerEvidenceService::new(gate.clone(), self.evidence.clone());
-        let archive = PeerArchiveService::new(gate.clone(), self.archive_peers.clone(), self.giver.clone());
-        let limit = plantao_client_core::transport::MESSAGE_BYTES_MAX;
+        let chunks = PeerChunkService::new(authorizer.clone(), self.images.chunks().clone(), clock, bandwidth);
+        let evidence = PeerEvidenceService::new(authorizer.clone(), self.evidence.clone());
+        let archive =
+            PeerArchiveService::new(authorizer.clone(), self.archive_peers.clone(), self.archive_sender.clone());
+        let limit = plantao_net::transport::MESSAGE_BYTES_MAX;
         let routes = Router::default()
             .with(peer::raft(raft).request_bytes_max(limit))
             .with(peer::succession(succession))
@@ -418,21 +437,22 @@ impl App {
             .with(peer::keeper(locks).request_bytes_max(Locks::REQUEST_BYTES_MAX))
             .with(peer::join(join));
         let meter = RequestMeter::for_plane(Plane::Public).counting(Arc::clone(&self.request_counts.0));
-        let relayed = Relayed::new(gate, self.core.consensus.clone(), (self.layer(Plane::Public), meter), public);
-        self.listeners.peer(refuse_until_served(&self.core.consensus, relayed.beside(services_of(routes))));
+        let forwarded =
+            ForwardedRequests::new(authorizer, self.core.consensus.clone(), (self.layer(Plane::Public), meter), public);
+        self.listeners.peer(refuse_until_served(&self.core.consensus, forwarded.wrap(services_of(routes))));
     }
 
     fn prover(&self) -> Prover {
-        let (us, consensus, channels) =
-            (self.core.affiliation(), self.core.consensus.clone(), self.core.channels.clone());
+        let (local_identity, consensus, channels) =
+            (self.core.cluster_identity(), self.core.consensus.clone(), self.core.channels.clone());
         let (chunks, peers) = (self.images.chunks().clone(), self.images.peers().clone());
         let witnesses = ClusterCopySource::new(chunks, peers, self.core.clock.clone());
-        let evidence = EvidencePeers::new(self.evidence.clone(), us, consensus, channels);
+        let evidence = EvidencePeers::new(self.evidence.clone(), local_identity, consensus, channels);
         Prover::new(Arc::clone(&self.core.state), Arc::new(witnesses), evidence)
     }
 
-    fn gate(&self) -> PeerAuthorizer {
-        PeerAuthorizer::new(self.core.affiliation(), self.core.consensus.clone())
+    fn authorizer(&self) -> PeerAuthorizer {
+        PeerAuthorizer::new(self.core.cluster_identity(), self.core.consensus.clone())
             .with_rows(Arc::clone(&self.core.state))
     }
 

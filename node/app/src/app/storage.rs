@@ -9,40 +9,41 @@
 //! again
 //! ```
 
-use super::opening::owner;
+use super::node_core::owner;
 use super::platform::Storage;
 use anyhow::Context;
-use plantao_domain::upgrade;
-use plantao_message::Phrase;
 use plantao_node_base::work::TaskHandle;
 use plantao_node_raft::consensus::offline;
-use plantao_node_store::crypto::StorageSeal;
+use plantao_node_rules::ops::upgrade;
+use plantao_node_store::crypto::StorageCipher;
 use plantao_node_store::storage::fs::DataDir;
-use plantao_node_store::storage::identity::NodeIdentity;
-use plantao_node_store::storage::log::Log;
-use plantao_node_store::storage::rebuild::{
-    self, Opened as OpenedState, OpenedUnverified, Options, RebuildReason, Start, Unverified, VerifyError,
+use plantao_node_store::storage::log::RaftLog;
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
+use plantao_node_store::storage::open_state;
+use plantao_node_store::storage::open_state::{
+    OpenedState, OpenedUnverified, RebuildReason, StateOptions, StateOrigin, UnverifiedState, VerifyError,
 };
-use plantao_node_store::storage::snapshot::Snapshots;
+use plantao_node_store::storage::snapshot::SnapshotStore;
 use plantao_node_store::storage::state::{EngineKind, StateStore};
+use plantao_text::Phrase;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::timeout;
 use tracing::{error, info, warn};
 
 /// How long a start waits for row verification before Raft starts anyway. A few hundred thousand rows are read in that time.
-const PATIENCE: Duration = Duration::from_millis(700);
+const VERIFY_WAIT: Duration = Duration::from_millis(700);
 
 /// With more rows, the history and the snapshot are checked while the node works. Fewer are read in about the time above, and
 /// damage that the start finds needs no restart.
 const ROWS_AT_ONCE_MAX: u64 = 200_000;
 
 /// How a start treats the rows.
-pub(super) enum Rows {
+pub(super) enum RowVerification {
     /// The rows are verified before Raft starts.
-    First,
+    BeforeRaft,
     /// Raft starts during verification if that takes long.
-    Meanwhile,
+    Concurrent,
     /// The rows failed verification, and are rebuilt.
     Rebuild(RebuildReason),
 }
@@ -52,18 +53,18 @@ pub(super) type Verification = TaskHandle<Result<(), VerifyError>>;
 
 /// The location, owner and encryption key of a node's storage.
 #[derive(Clone)]
-pub(super) struct Place {
+pub(super) struct StorageLocation {
     pub(super) parts: Storage,
     pub(super) data: DataDir,
     pub(super) identity: NodeIdentity,
-    pub(super) seal: Arc<StorageSeal>,
+    pub(super) seal: Arc<StorageCipher>,
 }
 
 /// A node's opened log, snapshots and state.
 pub(super) struct OpenedStorage {
-    pub(super) snapshots: Arc<Snapshots>,
+    pub(super) snapshots: Arc<SnapshotStore>,
     pub(super) state: Arc<dyn StateStore>,
-    pub(super) log: Log,
+    pub(super) log: RaftLog,
     /// The format level of the rows.
     pub(super) level: u32,
     /// `Some` while the rows are still being verified.
@@ -71,82 +72,91 @@ pub(super) struct OpenedStorage {
 }
 
 /// Opens the log, snapshots and state, and verifies or rebuilds the rows as `rows` says.
-pub(super) async fn open(place: Place, engine: EngineKind, rows: Rows) -> anyhow::Result<OpenedStorage> {
-    let Place { parts, data, identity, seal } = place;
-    let options = Options { dir: data.state(), owner: owner(&identity), engine, seal: seal.clone() };
+pub(super) async fn open(
+    place: StorageLocation,
+    engine: EngineKind,
+    rows: RowVerification,
+) -> anyhow::Result<OpenedStorage> {
+    let StorageLocation { parts, data, identity, seal } = place;
+    let options = StateOptions { dir: data.state(), owner: owner(&identity), engine, cipher: seal.clone() };
     let engines = parts.engines();
     let (can_wait, distrust) = match rows {
-        Rows::First => (false, None),
-        Rows::Meanwhile => (true, None),
-        Rows::Rebuild(reason) => (false, Some(reason)),
+        RowVerification::BeforeRaft => (false, None),
+        RowVerification::Concurrent => (true, None),
+        RowVerification::Rebuild(reason) => (false, Some(reason)),
     };
     let opening = {
         let (options, engines) = (options.clone(), Arc::clone(&engines));
         move || {
             let log = parts.open_log(&data, &identity, &seal)?;
-            let snapshots = Snapshots::find(&data.snapshots(), seal).context(Phrase("server-snapshots-cannot-read"))?;
+            let snapshots = SnapshotStore::open_unverified(&data.snapshots(), seal)
+                .context(Phrase("server-snapshots-cannot-read"))?;
             let found = match distrust {
-                Some(reason) => rebuild::rebuild(&options, &snapshots, engines, reason).map(OpenedUnverified::Opened),
-                None => rebuild::find(&options, &snapshots, engines),
+                Some(reason) => {
+                    open_state::rebuild(&options, &snapshots, engines, reason).map(OpenedUnverified::OpenedState)
+                }
+                None => open_state::open_unverified(&options, &snapshots, engines),
             };
             anyhow::Ok((log, Arc::new(snapshots), found.context(UNUSABLE)?))
         }
     };
-    let (log, snapshots, mut found) = plantao_node_base::work::blocking(opening).await.context(CUT_OFF)??;
-    if let OpenedUnverified::Unverified(found) = &mut found
+    let (log, snapshots, mut found) = plantao_node_base::work::blocking(opening).await.context(INTERRUPTED)??;
+    if let OpenedUnverified::UnverifiedState(found) = &mut found
         && found.store.count() > ROWS_AT_ONCE_MAX
     {
         found.defer_history();
     }
     let opened = match found {
-        OpenedUnverified::Opened(opened) => opened,
-        OpenedUnverified::Unverified(found) if can_wait && has_all(&found, &log, &snapshots) => {
+        OpenedUnverified::OpenedState(opened) => opened,
+        OpenedUnverified::UnverifiedState(found) if can_wait && can_start_unverified(&found, &log, &snapshots) => {
             let (state, level) = (Arc::clone(&found.store), found.level());
             let kept = Arc::clone(&snapshots);
             let mut verification = plantao_node_base::work::blocking(move || found.verify(&kept));
-            match (timeout(PATIENCE, &mut verification).await, level) {
+            match (timeout(VERIFY_WAIT, &mut verification).await, level) {
                 (Err(_), Ok(level)) => {
                     return Ok(OpenedStorage { snapshots, state, log, level, verification: Some(verification) });
                 }
-                (Err(_), Err(_)) => settle(verification.await, state, &options, &snapshots, engines).await?,
-                (Ok(verified), _) => settle(verified, state, &options, &snapshots, engines).await?,
+                (Err(_), Err(_)) => {
+                    finish_verification(verification.await, state, &options, &snapshots, engines).await?
+                }
+                (Ok(verified), _) => finish_verification(verified, state, &options, &snapshots, engines).await?,
             }
         }
-        OpenedUnverified::Unverified(found) => {
+        OpenedUnverified::UnverifiedState(found) => {
             let kept = Arc::clone(&snapshots);
-            plantao_node_base::work::blocking(move || rebuild::finish(*found, &kept, engines))
+            plantao_node_base::work::blocking(move || open_state::verify_or_rebuild(*found, &kept, engines))
                 .await
-                .context(CUT_OFF)?
+                .context(INTERRUPTED)?
                 .context(UNUSABLE)?
         }
     };
-    match &opened.start {
-        Start::Created | Start::Verified => {}
-        Start::Converted { from } => info!(?from, to = ?engine, "the state was moved into another engine"),
-        Start::Rebuilt { reason, from } => {
+    match &opened.origin {
+        StateOrigin::Created | StateOrigin::Verified => {}
+        StateOrigin::Converted { from } => info!(?from, to = ?engine, "the state was moved into another engine"),
+        StateOrigin::Rebuilt { reason, from } => {
             warn!(%reason, from = from.map_or(0, |id| id.index), "the state was set aside and is rebuilt from the log");
         }
     }
     let reaching = {
         let (log, snapshots, state) = (log.clone(), Arc::clone(&snapshots), Arc::clone(&opened.store));
         move || {
-            reach_log(&log, &snapshots, &*state);
+            snapshot_missing_entries(&log, &snapshots, &*state);
             upgrade::level(&*state)
         }
     };
     let level = plantao_node_base::work::blocking(reaching)
         .await
-        .context(CUT_OFF)?
+        .context(INTERRUPTED)?
         .context(Phrase("startup-database-unreadable"))?;
     Ok(OpenedStorage { snapshots, state: opened.store, log, level, verification: None })
 }
 
-const CUT_OFF: Phrase = Phrase("startup-opening-interrupted");
+const INTERRUPTED: Phrase = Phrase("startup-opening-interrupted");
 const UNUSABLE: Phrase = Phrase("startup-state-unusable");
 
 /// Whether Raft can start before any row is verified: the state needs no conversion, snapshot installation or new snapshot, and
 /// another member exists to lead and to serve requests.
-fn has_all(found: &Unverified, log: &Log, snapshots: &Snapshots) -> bool {
+fn can_start_unverified(found: &UnverifiedState, log: &RaftLog, snapshots: &SnapshotStore) -> bool {
     let meta = found.store.meta();
     let Some(applied) = meta.applied.map(|entry| entry.index) else { return false };
     let (log, snapshot) = (log.state(), snapshots.current().and_then(|snapshot| snapshot.meta().applied));
@@ -161,36 +171,36 @@ fn has_all(found: &Unverified, log: &Log, snapshots: &Snapshots) -> bool {
 }
 
 /// Returns the state after a finished verification, and rebuilds it if the verification failed.
-async fn settle(
+async fn finish_verification(
     verified: Result<Result<(), VerifyError>, tokio::task::JoinError>,
     store: Arc<dyn StateStore>,
-    options: &Options,
-    snapshots: &Arc<Snapshots>,
-    engines: plantao_node_store::storage::state::OpenEngine,
+    options: &StateOptions,
+    snapshots: &Arc<SnapshotStore>,
+    engines: plantao_node_store::storage::state::EngineOpener,
 ) -> anyhow::Result<OpenedState> {
-    match verified.context(CUT_OFF)? {
-        Ok(()) => Ok(OpenedState { store, start: Start::Verified }),
+    match verified.context(INTERRUPTED)? {
+        Ok(()) => Ok(OpenedState { store, origin: StateOrigin::Verified }),
         Err(VerifyError::File(error)) => Err(error).context(UNUSABLE),
-        Err(VerifyError::Distrust(reason)) => {
+        Err(VerifyError::Untrusted(reason)) => {
             // Dropping the store closes the engine before the rebuild.
             drop(store);
             let (options, snapshots) = (options.clone(), Arc::clone(snapshots));
             let rebuilding =
-                plantao_node_base::work::blocking(move || rebuild::rebuild(&options, &snapshots, engines, reason));
-            rebuilding.await.context(CUT_OFF)?.context(UNUSABLE)
+                plantao_node_base::work::blocking(move || open_state::rebuild(&options, &snapshots, engines, reason));
+            rebuilding.await.context(INTERRUPTED)?.context(UNUSABLE)
         }
     }
 }
 
 /// Checks the history and the snapshot, if the start deferred that. Returns only if they are damaged: the node then stops, and
 /// its next start rebuilds the rows.
-pub(super) async fn run_deferred_checks(snapshots: Arc<Snapshots>, state: Arc<dyn StateStore>) {
+pub(super) async fn run_deferred_checks(snapshots: Arc<SnapshotStore>, state: Arc<dyn StateStore>) {
     let checking = plantao_node_base::work::blocking(move || {
         state.check_history()?;
-        snapshots.check_while_serving()?;
+        snapshots.verify_newest_while_serving()?;
         anyhow::Ok(())
     });
-    match checking.await.context(CUT_OFF).flatten() {
+    match checking.await.context(INTERRUPTED).flatten() {
         Ok(()) => std::future::pending().await,
         Err(error) => error!(error = format!("{error:#}"), "the history or the snapshot failed its check"),
     }
@@ -198,10 +208,10 @@ pub(super) async fn run_deferred_checks(snapshots: Arc<Snapshots>, state: Arc<dy
 
 /// Ensures that a snapshot covers the applied entries that the log lacks. Call it after rows and snapshots are verified.
 /// Blocking.
-pub(super) fn reach_log(log: &Log, snapshots: &Snapshots, state: &dyn StateStore) {
-    if snapshots.set_aside() > 0 {
+pub(super) fn snapshot_missing_entries(log: &RaftLog, snapshots: &SnapshotStore, state: &dyn StateStore) {
+    if snapshots.damaged_file_count() > 0 {
         warn!(
-            files = snapshots.set_aside(),
+            files = snapshots.damaged_file_count(),
             "snapshots did not verify and were set aside; an older one, or the log, counts"
         );
     }

@@ -1,9 +1,9 @@
 //! Loads a [`Config`] from its sources, or reports all their faults. Checks that span several components belong here.
 
-use super::{Config, Fault, Values, address, keys};
-use plantao_message::text;
-use plantao_node_base::config::forms::{address as socket, path};
+use super::{Config, ConfigFault, SettingValues, address, keys};
+use plantao_node_base::config::parsers::{address as socket, path};
 use plantao_node_store::crypto::{SlotSource, slot_form};
+use plantao_text::text;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -35,11 +35,11 @@ pub enum LoadError {
     #[error("{}", text!("server-load-faults", count = faults.len(), faults = list(faults)))]
     Faults {
         /// Unknown keys come first, then the other faults in the order of the reference configuration.
-        faults: Vec<Fault>,
+        faults: Vec<ConfigFault>,
     },
 }
 
-fn list(faults: &[Fault]) -> String {
+fn list(faults: &[ConfigFault]) -> String {
     faults.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n  ")
 }
 
@@ -61,25 +61,26 @@ pub fn load(sources: &Sources<'_>) -> Result<Config, LoadError> {
     let bytes = plantao_node_store::storage::fs::read_bounded(&path, FILE_BYTES_MAX)
         .map_err(|source| LoadError::Read { path: path.clone(), source })?;
     let text = String::from_utf8(bytes).map_err(|_| LoadError::NotText { path: path.clone() })?;
-    let mut values = Values::new(keys());
-    values.file(&text).map_err(|message| LoadError::Syntax { path, message })?;
-    values.environment(sources.environment);
-    values.flags(sources.flags);
+    let mut values = SettingValues::new(keys());
+    values.add_file(&text).map_err(|message| LoadError::Syntax { path, message })?;
+    values.add_environment(sources.environment);
+    values.add_flags(sources.flags);
     let config = Config::read(&mut values);
-    ports_differ(&mut values);
+    check_distinct_ports(&mut values);
     check_directory_separation(&mut values);
     let origin = values.origin(PEER_ADDRESS);
     let faults = values.into_faults();
     let Some(mut config) = config.filter(|_| faults.is_empty()) else { return Err(LoadError::Faults { faults }) };
-    let doubt = address::check(&config.node.peer_address).err();
-    let doubt = doubt.map(|doubt| Fault { key: PEER_ADDRESS.to_owned(), origin, message: doubt.to_string() });
-    config.doubts.extend(doubt);
+    let warning = address::check(&config.node.peer_address).err();
+    let warning =
+        warning.map(|warning| ConfigFault { key: PEER_ADDRESS.to_owned(), origin, message: warning.to_string() });
+    config.doubts.extend(warning);
     Ok(config)
 }
 
-fn ports_differ(values: &mut Values) {
+fn check_distinct_ports(values: &mut SettingValues) {
     let names = ["listen.public", "listen.admin", "listen.peer", "listen.metrics"];
-    let ports = names.map(|name| values.look(name, &socket()).map(|address: SocketAddr| address.port()));
+    let ports = names.map(|name| values.peek(name, &socket()).map(|address: SocketAddr| address.port()));
     for (at, (name, port)) in names.iter().zip(ports).enumerate() {
         // Port 0 selects a different free port each time, so it never conflicts.
         let Some(port) = port.filter(|port| *port != 0) else { continue };
@@ -90,9 +91,9 @@ fn ports_differ(values: &mut Values) {
 }
 
 /// Checks that the data and chunk directories do not overlap, and that neither contains a secret that decrypts it.
-fn check_directory_separation(values: &mut Values) {
-    let data = values.look(DATA_DIR, &path());
-    let mut chunks = values.look(CHUNK_DIR, &path());
+fn check_directory_separation(values: &mut SettingValues) {
+    let data = values.peek(DATA_DIR, &path());
+    let mut chunks = values.peek(CHUNK_DIR, &path());
     if let (Some(data), Some(apart)) = (&data, &chunks)
         && (apart.starts_with(data) || data.starts_with(apart))
     {
@@ -105,7 +106,7 @@ fn check_directory_separation(values: &mut Values) {
         let Some(directory) = directory else { continue };
         for slot_name in ["slots.storage", "slots.root"] {
             let Some(SlotSource::KeyFile(secret) | SlotSource::PassphraseFile(secret)) =
-                values.look(slot_name, &slot_form())
+                values.peek(slot_name, &slot_form())
             else {
                 continue;
             };
@@ -123,10 +124,10 @@ fn check_directory_separation(values: &mut Values) {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use plantao_node_raft::consensus::profile::Timers;
-    use plantao_node_services::telemetry::LogFormat;
-    use plantao_node_store::chunks::calendar::LinkCaps;
-    use plantao_node_store::chunks::zone::Zone;
+    use plantao_node_ops::telemetry::LogFormat;
+    use plantao_node_raft::consensus::raft_config::Timers;
+    use plantao_node_store::chunks::bandwidth::calendar::LinkCaps;
+    use plantao_node_store::chunks::bandwidth::zone::Zone;
     use plantao_node_store::storage::state::EngineKind;
     use std::time::Duration;
 
@@ -301,8 +302,8 @@ mod tests {
     fn unreachable_peer_address_is_a_warning_and_a_malformed_one_a_fault() {
         let doubts = |address: &str| read(&with("centro.example:7402", address)).unwrap().doubts;
         assert!(doubts("10.0.0.2:7402").is_empty());
-        let doubt = doubts("0.0.0.0:7402").remove(0).to_string();
-        assert!(doubt.starts_with("node.peer_address (line ") && doubt.contains("\"0.0.0.0:7402\""), "{doubt}");
+        let warning = doubts("0.0.0.0:7402").remove(0).to_string();
+        assert!(warning.starts_with("node.peer_address (line ") && warning.contains("\"0.0.0.0:7402\""), "{warning}");
         let fault = faults(&with("centro.example:7402", "centro.example")).remove(0);
         assert!(fault.contains("write it as \"centro.example:7402\""), "{fault}");
         assert!(faults(&with("\"centro.example:7402\"", "7402")).remove(0).contains("host:port"));
@@ -316,7 +317,7 @@ mod tests {
         assert_eq!((config.chunk_dir(), config.chunks.reserve_bytes), (PathBuf::from("/srv/chunks"), 0));
         let text = "\"cofre = 07:00-20:00 1 Mbit/s, else unlimited\"";
         let config = read(&with("\"else unlimited\"", text)).unwrap();
-        assert_ne!(config.links.caps.of("cofre"), config.links.caps.of("jardins"));
+        assert_ne!(config.links.caps.calendar_for("cofre"), config.links.caps.calendar_for("jardins"));
         let all = faults(&with("\"else unlimited\"", "\"a = else fast; B = 7-8 none\""));
         assert_eq!(all.len(), 3, "{all:?}");
     }

@@ -9,24 +9,24 @@
 //! ```
 //! Unknown keys are refused. Nothing here opens a port or a directory; secrets are named here, never held here.
 
-mod load;
+pub mod load;
 mod options;
 
 pub use load::{LoadError, Sources, load};
-pub use plantao_node_base::config::{Fault, LimitSettings, ListenSettings, NodeSettings, Origin, address};
+pub use plantao_node_base::config::{ConfigFault, LimitSettings, ListenSettings, NodeSettings, ValueOrigin, address};
 
-use plantao_node_base::config::{Key, Presence, Values};
-use plantao_node_data::archive::ArchiveSettings;
-use plantao_node_data::drill::DrillSettings;
-use plantao_node_data::requests::PeopleSettings;
-use plantao_node_data::requests::outbox::OutboxSettings;
+use plantao_node_base::config::{Presence, SettingKey, SettingValues};
+use plantao_node_clinic::outbox::OutboxSettings;
+use plantao_node_clinic::pipeline::handle::PeopleSettings;
+use plantao_node_ops::backup::archive::ArchiveSettings;
+use plantao_node_ops::backup::drill::DrillSettings;
+use plantao_node_ops::erasure::PrivacySettings;
+use plantao_node_ops::lock::LockSettings;
+use plantao_node_ops::members::MemberSettings;
+use plantao_node_ops::notices::NoticeSettings;
+use plantao_node_ops::telemetry::LogSettings;
 use plantao_node_raft::consensus::RaftSettings;
 use plantao_node_raft::transport::TlsSettings;
-use plantao_node_services::lock::LockSettings;
-use plantao_node_services::members::MemberSettings;
-use plantao_node_services::monitoring::notices::NoticeSettings;
-use plantao_node_services::privacy::PrivacySettings;
-use plantao_node_services::telemetry::LogSettings;
 use plantao_node_store::chunks::{ChunkSettings, LinkSettings};
 use plantao_node_store::crypto::SlotSettings;
 use plantao_node_store::storage::{StorageSettings, UpgradeSettings};
@@ -40,17 +40,17 @@ macro_rules! components {
             $(#[doc = concat!("`[", stringify!($field), "]`")] pub $field: $settings,)+
             /// Faults that stop a new node from being set up. An existing node that has them from an older version runs, with a
             /// warning.
-            pub doubts: Vec<Fault>,
+            pub doubts: Vec<ConfigFault>,
         }
 
         /// Every key, in the order of the reference configuration.
-        fn keys() -> Vec<Key> {
+        fn keys() -> Vec<SettingKey> {
             [$(<$settings>::KEYS),+].concat()
         }
 
         impl Config {
             /// Reads all components, so that every fault is recorded. Returns `None` if there was a fault.
-            fn read(values: &mut Values) -> Option<Self> {
+            fn read(values: &mut SettingValues) -> Option<Self> {
                 $(let $field = <$settings>::read(values);)+
                 Some(Self { $($field: $field?,)+ doubts: Vec::new() })
             }

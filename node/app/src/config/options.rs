@@ -1,9 +1,9 @@
 //! The options of components that need settings from several sections. The components do not know [`Config`].
 
 use super::Config;
-use plantao_node_data::archive::ArchiverOptions;
-use plantao_node_data::drill::DrillOptions;
-use plantao_node_services::monitoring::findings::Setup;
+use plantao_node_ops::backup::archive::ArchiverOptions;
+use plantao_node_ops::backup::drill::DrillOptions;
+use plantao_node_ops::health::findings::CheckedSettings;
 
 impl From<&Config> for ArchiverOptions {
     fn from(config: &Config) -> Self {
@@ -28,7 +28,7 @@ impl From<&Config> for DrillOptions {
     }
 }
 
-impl From<&Config> for Setup {
+impl From<&Config> for CheckedSettings {
     fn from(config: &Config) -> Self {
         let root = config.slots.root.iter().map(|source| ("root", source.clone()));
         Self {

@@ -8,73 +8,73 @@ use std::net::{IpAddr, Ipv6Addr};
 const NAME_BYTES_MAX: usize = 253;
 const LABEL_BYTES_MAX: usize = 63;
 /// The port in a suggested address when the input has none.
-const PORT: u16 = 7402;
+const DEFAULT_PEER_PORT: u16 = 7402;
 
 /// Why peers cannot connect to an address, with a suggested correction.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct AddressFault {
+pub struct AddressError {
     given: String,
-    why: &'static str,
-    right: String,
+    reason: &'static str,
+    suggestion: String,
 }
 
-impl fmt::Display for AddressFault {
+impl fmt::Display for AddressError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:?} is not a usable address: {}; write it as {:?}", self.given, self.why, self.right)
+        write!(f, "{:?} is not a usable address: {}; write it as {:?}", self.given, self.reason, self.suggestion)
     }
 }
 
-impl std::error::Error for AddressFault {}
+impl std::error::Error for AddressError {}
 
 /// Checks the syntax of an address that other nodes will connect to.
 ///
 /// # Errors
 /// The error has the reason and a valid address as a suggestion.
-pub fn check(text: &str) -> Result<(), AddressFault> {
-    find(text).map_err(|(why, remedy)| {
-        let right = match remedy {
-            Remedy::Exactly(right) => right,
-            Remedy::Like(text) => example(&text),
+pub fn check(text: &str) -> Result<(), AddressError> {
+    find_problem(text).map_err(|(reason, hint)| {
+        let suggestion = match hint {
+            Suggestion::Exactly(suggestion) => suggestion,
+            Suggestion::Like(text) => suggest_address(&text),
         };
-        AddressFault { given: text.to_owned(), why, right }
+        AddressError { given: text.to_owned(), reason, suggestion }
     })
 }
 
 /// The address to suggest instead of an invalid one.
-enum Remedy {
+enum Suggestion {
     Exactly(String),
     /// Suggest this text, with a port added if it has none.
     Like(String),
 }
 
-fn find(text: &str) -> Result<(), (&'static str, Remedy)> {
-    let fault = |why, right| Err((why, Remedy::Exactly(right)));
-    let near = |why, text: &str| Err((why, Remedy::Like(text.to_owned())));
+fn find_problem(text: &str) -> Result<(), (&'static str, Suggestion)> {
+    let fault = |reason, suggestion| Err((reason, Suggestion::Exactly(suggestion)));
+    let similar = |reason, text: &str| Err((reason, Suggestion::Like(text.to_owned())));
     if text.chars().any(|letter| letter.is_whitespace() || letter.is_control()) {
         let bare: String = text.chars().filter(|letter| !letter.is_whitespace() && !letter.is_control()).collect();
-        return near("it contains a space", &bare);
+        return similar("it contains a space", &bare);
     }
     if text.contains('/') || text.contains('@') {
-        return near("it is a URL, and not host:port", bare_host(text));
+        return similar("it is a URL, and not host:port", bare_host(text));
     }
     if text.parse::<Ipv6Addr>().is_ok() {
         // `::1:7402` is also a valid IPv6 address, but the operator almost certainly means a port.
         return fault("an IPv6 address needs brackets", in_brackets(text));
     }
     let Some((host, port)) = text.rsplit_once(':') else {
-        return near("it has no port", text);
+        return similar("it has no port", text);
     };
     let port = port.parse::<u16>().ok().filter(|port| *port > 0);
     let Some(port) = port else {
-        return near("its port is not a number from 1 to 65535", text);
+        return similar("its port is not a number from 1 to 65535", text);
     };
-    let nobodys = format!("centro.example:{port}");
+    let example_address = format!("centro.example:{port}");
     if let Some(inner) = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')) {
         let Ok(address) = inner.parse::<Ipv6Addr>() else {
             return fault("there is no IPv6 address in the brackets", format!("[fd00::2]:{port}"));
         };
-        return match whole(IpAddr::V6(address)) {
-            Some(why) => fault(why, nobodys),
+        return match unusable_reason(IpAddr::V6(address)) {
+            Some(reason) => fault(reason, example_address),
             None => Ok(()),
         };
     }
@@ -82,8 +82,8 @@ fn find(text: &str) -> Result<(), (&'static str, Remedy)> {
         return fault("an IPv6 address needs brackets", format!("[{host}]:{port}"));
     }
     if let Ok(address) = host.parse::<IpAddr>() {
-        return match whole(address) {
-            Some(why) => fault(why, nobodys),
+        return match unusable_reason(address) {
+            Some(reason) => fault(reason, example_address),
             None => Ok(()),
         };
     }
@@ -94,14 +94,14 @@ fn find(text: &str) -> Result<(), (&'static str, Remedy)> {
     {
         return fault("it is not an IPv4 address", format!("10.0.0.2:{port}"));
     }
-    if !is_name(host) {
-        return fault("a name has letters, digits, hyphens and dots", nobodys);
+    if !is_host_name(host) {
+        return fault("a name has letters, digits, hyphens and dots", example_address);
     }
     Ok(())
 }
 
 /// Returns why `address` cannot identify one server to all its peers, or `None` if it can.
-pub fn whole(address: IpAddr) -> Option<&'static str> {
+pub fn unusable_reason(address: IpAddr) -> Option<&'static str> {
     let is_broadcast = matches!(address, IpAddr::V4(address) if address.is_broadcast());
     let is_link_local = match address {
         IpAddr::V4(address) => address.is_link_local(),
@@ -118,7 +118,7 @@ pub fn whole(address: IpAddr) -> Option<&'static str> {
     }
 }
 
-fn is_name(host: &str) -> bool {
+fn is_host_name(host: &str) -> bool {
     let host = host.strip_suffix('.').unwrap_or(host);
     let is_label = |label: &str| {
         (1..=LABEL_BYTES_MAX).contains(&label.len())
@@ -139,7 +139,7 @@ pub fn is_bare_name(text: &str) -> bool {
     !host(text).contains(['.', ':'])
 }
 
-/// Whether the host name ends in `example`, which RFC 2606 reserves for documentation such as the reference configuration.
+/// Whether the host name ends in `suggest_address`, which RFC 2606 reserves for documentation such as the reference configuration.
 pub fn is_example(text: &str) -> bool {
     host(text).rsplit('.').next() == Some("example")
 }
@@ -158,9 +158,12 @@ fn bare_host(text: &str) -> &str {
 }
 
 /// Returns a valid address to suggest: `text` itself, `text` with the default port, or a generic example.
-fn example(text: &str) -> String {
-    let with_port = format!("{}:{PORT}", text.rsplit_once(':').map_or(text, |(host, _)| host));
-    [text.to_owned(), with_port].into_iter().find(|text| find(text).is_ok()).unwrap_or(format!("centro.example:{PORT}"))
+fn suggest_address(text: &str) -> String {
+    let with_port = format!("{}:{DEFAULT_PEER_PORT}", text.rsplit_once(':').map_or(text, |(host, _)| host));
+    [text.to_owned(), with_port]
+        .into_iter()
+        .find(|text| find_problem(text).is_ok())
+        .unwrap_or(format!("centro.example:{DEFAULT_PEER_PORT}"))
 }
 
 /// Adds brackets to an IPv6 address, and treats its last group as the port if it looks like one.
@@ -170,7 +173,7 @@ fn in_brackets(text: &str) -> String {
         let port = port.parse::<u16>().ok().filter(|port| *port >= 1000)?;
         host.parse::<Ipv6Addr>().ok().filter(|host| !host.is_unspecified()).map(|host| format!("[{host}]:{port}"))
     });
-    split.unwrap_or_else(|| format!("[{text}]:{PORT}"))
+    split.unwrap_or_else(|| format!("[{text}]:{DEFAULT_PEER_PORT}"))
 }
 
 #[cfg(test)]
@@ -196,7 +199,7 @@ mod tests {
 
     #[test]
     fn bare_example_and_loopback_hosts_are_recognised() {
-        for (text, bare, example, loopback) in [
+        for (text, bare, suggest_address, loopback) in [
             ("jardins:7402", true, false, false),
             ("jardins.:7402", true, false, false),
             ("jardins.rede:7402", false, false, false),
@@ -206,13 +209,17 @@ mod tests {
             ("[::1]:7402", false, false, true),
             ("[fd00::2]:7402", false, false, false),
         ] {
-            assert_eq!((is_bare_name(text), is_example(text), is_loopback(text)), (bare, example, loopback), "{text}");
+            assert_eq!(
+                (is_bare_name(text), is_example(text), is_loopback(text)),
+                (bare, suggest_address, loopback),
+                "{text}"
+            );
         }
     }
 
     #[test]
     fn a_refusal_suggests_a_valid_address() {
-        for (text, why, right) in [
+        for (text, reason, suggestion) in [
             ("::1:7402", "brackets", "[::1]:7402"),
             ("fd00::2", "brackets", "[fd00::2]:7402"),
             ("fd00:1:2:3:4:5:6:7:7402", "brackets", "[fd00:1:2:3:4:5:6:7]:7402"),
@@ -238,9 +245,9 @@ mod tests {
             ("", "no port", "centro.example:7402"),
         ] {
             let fault = check(text).expect_err(text);
-            assert!(fault.why.contains(why), "{fault}");
-            assert_eq!(fault.right, right, "{fault}");
-            assert_eq!(check(&fault.right), Ok(()), "{fault}");
+            assert!(fault.reason.contains(reason), "{fault}");
+            assert_eq!(fault.suggestion, suggestion, "{fault}");
+            assert_eq!(check(&fault.suggestion), Ok(()), "{fault}");
         }
     }
 }

@@ -6,11 +6,11 @@
 //! The list of all components, `Config`, is in `plantao-node-app`.
 
 pub mod address;
-pub mod forms;
 mod node;
+pub mod parsers;
 mod setting;
 mod values;
 
 pub use node::{LimitSettings, ListenSettings, NodeSettings};
-pub use setting::{Key, Presence, settings};
-pub use values::{Fault, Origin, Value, Values};
+pub use setting::{Presence, SettingKey, settings};
+pub use values::{ConfigFault, SettingValue, SettingValues, ValueOrigin};

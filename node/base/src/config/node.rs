@@ -1,7 +1,7 @@
 //! Settings of the node as a whole: its name and location, its listen addresses and its limits.
 
 use super::address;
-use super::forms::{Form, address, bytes, explained_text, number, path, slug, text};
+use super::parsers::{SettingParser, address, bytes, explained_text, number, path, slug, text};
 use super::settings;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -50,14 +50,14 @@ settings! {
     }
 }
 
-fn country() -> Form<String> {
+fn country() -> SettingParser<String> {
     text("two capital letters, as \"BR\"", |text| {
         (text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_uppercase())).then(|| text.to_owned())
     })
 }
 
 /// Refuses only text that is not `host:port`. Other problems with the address are left to `Config::doubts`.
-fn peer_address() -> Form<String> {
+fn peer_address() -> SettingParser<String> {
     explained_text("host:port, as \"centro.example:7402\"", |text| {
         let is_host_port = text.rsplit_once(':').is_some_and(|(host, port)| {
             !host.is_empty() && host.len() <= 255 && port.parse::<u16>().is_ok_and(|port| port > 0)
@@ -69,7 +69,7 @@ fn peer_address() -> Form<String> {
     })
 }
 
-fn search_addresses() -> Form<Vec<String>> {
+fn search_addresses() -> SettingParser<Vec<String>> {
     explained_text("host:port, separated by commas, as \"centro.example:7402\"", |text| {
         let listed = text.split(',').map(str::trim).filter(|one| !one.is_empty());
         let checked = listed.map(|one| address::check(one).map(|()| one.to_owned()));

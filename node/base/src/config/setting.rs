@@ -17,7 +17,7 @@
 /// Whether a key is required, has a default or is optional.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Presence {
-    Given,
+    Required,
     /// The key's example is its default value.
     Default,
     Optional,
@@ -25,7 +25,7 @@ pub enum Presence {
 
 /// The declaration of one configuration key.
 #[derive(Clone, Copy, Debug)]
-pub struct Key {
+pub struct SettingKey {
     /// `section.key`.
     pub name: &'static str,
     pub presence: Presence,
@@ -35,10 +35,10 @@ pub struct Key {
     pub meaning: &'static str,
 }
 
-impl Key {
+impl SettingKey {
     /// Declares a required key.
     pub const fn given(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
-        Self { name, presence: Presence::Given, example, meaning }
+        Self { name, presence: Presence::Required, example, meaning }
     }
 
     /// Declares a key whose example is its default value.
@@ -74,13 +74,13 @@ macro_rules! declare_settings {
         impl $name {
             /// The section's keys, in the order of the reference configuration.
             #[doc(hidden)]
-            pub const KEYS: &'static [$crate::config::Key] = &[
-                $($crate::config::Key::$presence(concat!($section, ".", $key), $example, concat!($($meaning),+)),)+
+            pub const KEYS: &'static [$crate::config::SettingKey] = &[
+                $($crate::config::SettingKey::$presence(concat!($section, ".", $key), $example, concat!($($meaning),+)),)+
             ];
 
             /// Reads every key, even after a fault, so that `values` records all faults. Returns `None` if there was any.
             #[doc(hidden)]
-            pub fn read(values: &mut $crate::config::Values) -> Option<Self> {
+            pub fn read(values: &mut $crate::config::SettingValues) -> Option<Self> {
                 $(let $field = values.$presence(concat!($section, ".", $key), &$form);)+
                 Some(Self { $($field: $field?,)+ })
             }

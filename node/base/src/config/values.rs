@@ -1,15 +1,15 @@
 //! Collects the given values by key: first the file, then the environment, then flags. It records every fault, not only
 //! the first.
 
-use super::forms::Form;
-use super::setting::{Key, Presence};
+use super::parsers::SettingParser;
+use super::setting::{Presence, SettingKey};
 use std::collections::BTreeMap;
 use std::fmt;
 use toml::de::{DeTable, DeValue};
 
 /// Where a value came from.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Origin {
+pub enum ValueOrigin {
     /// 1-based line of the file.
     Line(usize),
     /// The name of an environment variable.
@@ -20,7 +20,7 @@ pub enum Origin {
     Absent,
 }
 
-impl fmt::Display for Origin {
+impl fmt::Display for ValueOrigin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Line(line) => write!(f, "line {line}"),
@@ -33,15 +33,15 @@ impl fmt::Display for Origin {
 
 /// One error in the configuration.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Fault {
+pub struct ConfigFault {
     /// `section.key`.
     pub key: String,
-    pub origin: Origin,
+    pub origin: ValueOrigin,
     /// Describes the error and the expected value. It never quotes a secret: values of keys in `slots` are not shown.
     pub message: String,
 }
 
-impl fmt::Display for Fault {
+impl fmt::Display for ConfigFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} ({}): {}", self.key, self.origin, self.message)
     }
@@ -49,38 +49,38 @@ impl fmt::Display for Fault {
 
 /// A setting's value as a TOML type, before a form parses it.
 #[derive(Clone, Debug)]
-pub enum Value {
+pub enum SettingValue {
     Text(String),
     Integer(u64),
     Boolean(bool),
     /// An inline table with one string, such as `{ key = "text" }`.
-    Choice(String, String),
+    InlineTable(String, String),
     /// A TOML value that no key accepts.
-    Wrong,
+    Unsupported,
 }
 
-impl Value {
-    fn of(value: &DeValue<'_>) -> Self {
+impl SettingValue {
+    fn from_toml(value: &DeValue<'_>) -> Self {
         match value {
             DeValue::String(text) => Self::Text(text.to_string()),
             DeValue::Boolean(value) => Self::Boolean(*value),
             DeValue::Integer(number) => match u64::from_str_radix(number.as_str(), number.radix()) {
                 Ok(number) => Self::Integer(number),
-                Err(_) => Self::Wrong,
+                Err(_) => Self::Unsupported,
             },
             DeValue::Table(table) if table.len() == 1 => match table.iter().next() {
                 Some((name, inner)) => match inner.get_ref() {
-                    DeValue::String(text) => Self::Choice(name.get_ref().to_string(), text.to_string()),
-                    _ => Self::Wrong,
+                    DeValue::String(text) => Self::InlineTable(name.get_ref().to_string(), text.to_string()),
+                    _ => Self::Unsupported,
                 },
-                None => Self::Wrong,
+                None => Self::Unsupported,
             },
-            DeValue::Float(_) | DeValue::Datetime(_) | DeValue::Array(_) | DeValue::Table(_) => Self::Wrong,
+            DeValue::Float(_) | DeValue::Datetime(_) | DeValue::Array(_) | DeValue::Table(_) => Self::Unsupported,
         }
     }
 
     /// Parses the value of a flag or an environment variable: as TOML if possible, otherwise as plain text.
-    fn of_text(text: &str) -> Self {
+    fn from_text(text: &str) -> Self {
         match text {
             "true" => return Self::Boolean(true),
             "false" => return Self::Boolean(false),
@@ -92,44 +92,44 @@ impl Value {
         if text.starts_with('{')
             && let Ok(value) = DeValue::parse(text)
         {
-            return Self::of(value.get_ref());
+            return Self::from_toml(value.get_ref());
         }
         Self::Text(text.to_string())
     }
 }
 
 /// The configured values by key, and the faults found so far.
-pub struct Values {
-    keys: Vec<Key>,
-    given: BTreeMap<String, (Value, Origin)>,
-    faults: Vec<Fault>,
+pub struct SettingValues {
+    keys: Vec<SettingKey>,
+    given: BTreeMap<String, (SettingValue, ValueOrigin)>,
+    faults: Vec<ConfigFault>,
 }
 
-impl Values {
+impl SettingValues {
     /// Creates an empty set of values for the declared `keys`.
-    pub fn new(keys: Vec<Key>) -> Self {
+    pub fn new(keys: Vec<SettingKey>) -> Self {
         Self { keys, given: BTreeMap::new(), faults: Vec::new() }
     }
 
-    fn find(&self, name: &str) -> Option<Key> {
+    fn find_key(&self, name: &str) -> Option<SettingKey> {
         self.keys.iter().find(|key| key.name == name).copied()
     }
 
     /// Adds the values from the text of the configuration file. Fails only on a TOML syntax error.
-    pub fn file(&mut self, text: &str) -> Result<(), String> {
+    pub fn add_file(&mut self, text: &str) -> Result<(), String> {
         let line_at = |offset: usize| text.as_bytes().iter().take(offset).filter(|b| **b == b'\n').count() + 1;
         let document = DeTable::parse(text).map_err(|error| error.to_string())?;
         for (section, table) in document.get_ref() {
             let line = line_at(section.span().start);
             let DeValue::Table(table) = table.get_ref() else {
-                self.fault(section.get_ref(), Origin::Line(line), "keys must be inside a section, such as [node]");
+                self.fault(section.get_ref(), ValueOrigin::Line(line), "keys must be inside a section, such as [node]");
                 continue;
             };
             for (key, value) in table {
                 let name = format!("{}.{}", section.get_ref(), key.get_ref());
-                let origin = Origin::Line(line_at(key.span().start));
-                if self.find(&name).is_some() {
-                    self.given.insert(name, (Value::of(value.get_ref()), origin));
+                let origin = ValueOrigin::Line(line_at(key.span().start));
+                if self.find_key(&name).is_some() {
+                    self.given.insert(name, (SettingValue::from_toml(value.get_ref()), origin));
                 } else {
                     self.fault(&name, origin, "no such key; `plantaod check-config --reference` lists them");
                 }
@@ -139,49 +139,50 @@ impl Values {
     }
 
     /// Adds the value of the variable `PLANTAO_SECTION_KEY` for each key, and ignores all other variables.
-    pub fn environment(&mut self, environment: &BTreeMap<String, String>) {
+    pub fn add_environment(&mut self, environment: &BTreeMap<String, String>) {
         for key in &self.keys {
             let name = format!("PLANTAO_{}", key.name.replace('.', "_").to_uppercase());
             if let Some(text) = environment.get(&name) {
-                self.given.insert(key.name.to_string(), (Value::of_text(text), Origin::Environment(name)));
+                self.given
+                    .insert(key.name.to_string(), (SettingValue::from_text(text), ValueOrigin::Environment(name)));
             }
         }
     }
 
     /// Adds the `section.key=value` pairs of `--set` flags.
-    pub fn flags(&mut self, flags: &[String]) {
+    pub fn add_flags(&mut self, flags: &[String]) {
         for flag in flags {
             match flag.split_once('=') {
-                Some((name, text)) if self.find(name).is_some() => {
-                    self.given.insert(name.to_string(), (Value::of_text(text), Origin::Flag));
+                Some((name, text)) if self.find_key(name).is_some() => {
+                    self.given.insert(name.to_string(), (SettingValue::from_text(text), ValueOrigin::Flag));
                 }
-                Some((name, _)) => self.fault(name, Origin::Flag, "no such key"),
-                None => self.fault(flag, Origin::Flag, "write it as section.key=value"),
+                Some((name, _)) => self.fault(name, ValueOrigin::Flag, "no such key"),
+                None => self.fault(flag, ValueOrigin::Flag, "write it as section.key=value"),
             }
         }
     }
 
     /// Reads a required key, and records a fault if it is missing.
-    pub fn given<T: 'static>(&mut self, name: &str, form: &Form<T>) -> Option<T> {
+    pub fn given<T: 'static>(&mut self, name: &str, form: &SettingParser<T>) -> Option<T> {
         let found = self.optional(name, form)?;
         if found.is_none() {
-            self.fault(name, Origin::Absent, &format!("it must be given: {}", form.wanted));
+            self.fault(name, ValueOrigin::Absent, &format!("it must be given: {}", form.expected));
         }
         found
     }
 
     /// Reads a key that has a default value.
-    pub fn default<T: 'static>(&mut self, name: &str, form: &Form<T>) -> Option<T> {
+    pub fn default<T: 'static>(&mut self, name: &str, form: &SettingParser<T>) -> Option<T> {
         self.optional(name, form)?
     }
 
     /// Reads an optional key. Returns `None` after a fault, and `Some(None)` if the key is not set.
-    pub fn optional<T: 'static>(&mut self, name: &str, form: &Form<T>) -> Option<Option<T>> {
+    pub fn optional<T: 'static>(&mut self, name: &str, form: &SettingParser<T>) -> Option<Option<T>> {
         let Some((value, origin)) = self.value(name) else { return Some(None) };
         match form.read(&value) {
             Ok(read) => Some(Some(read)),
             Err(faults) if faults.is_empty() => {
-                self.fault(name, origin, &format!("not {}", form.wanted));
+                self.fault(name, origin, &format!("not {}", form.expected));
                 None
             }
             Err(faults) => {
@@ -192,31 +193,31 @@ impl Values {
     }
 
     /// Reads a key without recording faults, for checks across components. The key's own component has already recorded them.
-    pub fn look<T: 'static>(&self, name: &str, form: &Form<T>) -> Option<T> {
+    pub fn peek<T: 'static>(&self, name: &str, form: &SettingParser<T>) -> Option<T> {
         form.read(&self.value(name)?.0).ok()
     }
 
     /// Returns the configured value of a key, or else its default.
-    fn value(&self, name: &str) -> Option<(Value, Origin)> {
-        let key = self.find(name)?;
+    fn value(&self, name: &str) -> Option<(SettingValue, ValueOrigin)> {
+        let key = self.find_key(name)?;
         let default = || {
             let text = (key.presence == Presence::Default).then(|| key.example.trim_matches('"'))?;
-            Some((Value::of_text(text), Origin::Absent))
+            Some((SettingValue::from_text(text), ValueOrigin::Absent))
         };
         self.given.get(name).cloned().or_else(default)
     }
 
-    pub fn origin(&self, name: &str) -> Origin {
-        self.given.get(name).map_or(Origin::Absent, |(_, origin)| origin.clone())
+    pub fn origin(&self, name: &str) -> ValueOrigin {
+        self.given.get(name).map_or(ValueOrigin::Absent, |(_, origin)| origin.clone())
     }
 
     /// Records a fault of `key`.
-    pub fn fault(&mut self, key: &str, origin: Origin, message: &str) {
-        self.faults.push(Fault { key: key.to_string(), origin, message: message.to_string() });
+    pub fn fault(&mut self, key: &str, origin: ValueOrigin, message: &str) {
+        self.faults.push(ConfigFault { key: key.to_string(), origin, message: message.to_string() });
     }
 
     /// Returns all faults: unknown keys first, then the others in the order of the reference configuration.
-    pub fn into_faults(self) -> Vec<Fault> {
+    pub fn into_faults(self) -> Vec<ConfigFault> {
         let Self { keys, mut faults, .. } = self;
         faults.sort_by_key(|fault| keys.iter().position(|key| key.name == fault.key));
         faults

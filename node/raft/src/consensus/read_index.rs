@@ -7,7 +7,8 @@
 //! A round may only serve readers that arrived before it began. Several rounds may be in flight, so that a reader
 //! seldom waits for a round that cannot serve it.
 
-use plantao_message::Phrase;
+use plantao_node_rules::base::planted::{Bug, planted};
+use plantao_text::Phrase;
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
@@ -17,7 +18,6 @@ use futures_util::stream::FuturesUnordered;
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{LinearizableReadError, RaftError};
 use openraft::{LinearizerOption, ReadPolicy};
-use plantao_domain::planted::{Bug, planted};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
@@ -34,7 +34,7 @@ const ROUNDS_MAX: usize = 2;
 
 /// Why there is no read index.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum ReadError {
+pub enum ReadIndexError {
     /// This node is not the leader, so the caller must ask the leader.
     #[error("{}", Phrase("raft-propose-not-leader"))]
     NotLeader {
@@ -55,40 +55,40 @@ pub enum ReadError {
     Stopped,
 }
 
-type Index = Result<u64, ReadError>;
+type ReadIndexResult = Result<u64, ReadIndexError>;
 
 /// Handle of the task that runs the ReadIndex rounds.
-pub(super) struct ReadRounds {
-    queue: mpsc::Sender<oneshot::Sender<Index>>,
+pub(super) struct ReadIndexBatcher {
+    queue: mpsc::Sender<oneshot::Sender<ReadIndexResult>>,
     task: AbortHandle,
 }
 
-impl ReadRounds {
+impl ReadIndexBatcher {
     /// Starts the task. Each round calls `ask`, which must have its own timeout.
-    pub(super) fn start(ask: impl Fn() -> BoxFuture<'static, Index> + Send + 'static) -> Self {
+    pub(super) fn start(fetch_index: impl Fn() -> BoxFuture<'static, ReadIndexResult> + Send + 'static) -> Self {
         let (queue, waiting) = mpsc::channel(WAITING_MAX);
-        let task = work::spawn(run(ask, waiting)).abort_handle();
+        let task = work::spawn(run(fetch_index, waiting)).abort_handle();
         Self { queue, task }
     }
 
     /// Starts the leader's heartbeat rounds. The timeout grows by two round trips: a round waits for the heartbeat in flight,
     /// then for its own.
-    pub(super) fn of_leader(raft: Raft<StateMachine>, round_max: Duration, round_trips: RoundTrips) -> Self {
+    pub(super) fn start_on_leader(raft: Raft<StateMachine>, round_max: Duration, round_trips: RoundTrips) -> Self {
         Self::start(move || {
             let raft = raft.clone();
             let round_max = round_max + round_trips.longest() * 2;
-            Box::pin(async move { confirm(&raft, round_max).await })
+            Box::pin(async move { confirm_leadership(&raft, round_max).await })
         })
     }
 
     /// Returns the read index from a round that begins after this call. Cancel safe.
-    pub(super) async fn index(&self) -> Index {
+    pub(super) async fn index(&self) -> ReadIndexResult {
         let (reply, answer) = oneshot::channel();
         self.queue.try_send(reply).map_err(|refused| match refused {
-            mpsc::error::TrySendError::Full(_) => ReadError::Busy,
-            mpsc::error::TrySendError::Closed(_) => ReadError::Stopped,
+            mpsc::error::TrySendError::Full(_) => ReadIndexError::Busy,
+            mpsc::error::TrySendError::Closed(_) => ReadIndexError::Stopped,
         })?;
-        answer.await.unwrap_or(Err(ReadError::Stopped))
+        answer.await.unwrap_or(Err(ReadIndexError::Stopped))
     }
 
     /// Ends the task, which may hold a handle of openraft.
@@ -97,13 +97,16 @@ impl ReadRounds {
     }
 }
 
-impl Drop for ReadRounds {
+impl Drop for ReadIndexBatcher {
     fn drop(&mut self) {
         self.stop();
     }
 }
 
-async fn run(ask: impl Fn() -> BoxFuture<'static, Index>, mut waiting: mpsc::Receiver<oneshot::Sender<Index>>) {
+async fn run(
+    fetch_index: impl Fn() -> BoxFuture<'static, ReadIndexResult>,
+    mut waiting: mpsc::Receiver<oneshot::Sender<ReadIndexResult>>,
+) {
     let mut rounds = FuturesUnordered::new();
     loop {
         let mut readers = Vec::new();
@@ -112,10 +115,10 @@ async fn run(ask: impl Fn() -> BoxFuture<'static, Index>, mut waiting: mpsc::Rec
                 if count == 0 {
                     return;
                 }
-                let asked = ask();
+                let round = fetch_index();
                 rounds.push(async move {
                     // A panic fails only this round's readers; the task survives for later ones.
-                    let answer = AssertUnwindSafe(asked).catch_unwind().await.unwrap_or(Err(ReadError::Unreachable));
+                    let answer = AssertUnwindSafe(round).catch_unwind().await.unwrap_or(Err(ReadIndexError::Unreachable));
                     for reader in readers {
                         // A reader that went away needs no answer.
                         let _ = reader.send(answer.clone());
@@ -127,10 +130,10 @@ async fn run(ask: impl Fn() -> BoxFuture<'static, Index>, mut waiting: mpsc::Rec
     }
 }
 
-async fn confirm(raft: &Raft<StateMachine>, round_max: Duration) -> Index {
+async fn confirm_leadership(raft: &Raft<StateMachine>, round_max: Duration) -> ReadIndexResult {
     // This check is cheaper than a request to openraft's core, and followers are asked often.
     if let Err(forward) = raft.as_leader() {
-        return Err(ReadError::NotLeader { leader: forward.leader_id });
+        return Err(ReadIndexError::NotLeader { leader: forward.leader_id });
     }
     if planted(Bug::ReadOnOwnWord) {
         return Ok(raft.metrics().borrow_watched().last_applied.map_or(0, |applied| applied.index));
@@ -139,10 +142,12 @@ async fn confirm(raft: &Raft<StateMachine>, round_max: Duration) -> Index {
     match timeout(round_max, raft.get_read_log_id(policy)).await {
         Ok(Ok((read, _))) => Ok(read.index()),
         Ok(Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward)))) => {
-            Err(ReadError::NotLeader { leader: forward.leader_id })
+            Err(ReadIndexError::NotLeader { leader: forward.leader_id })
         }
-        Ok(Err(RaftError::APIError(LinearizableReadError::QuorumNotEnough(_)))) | Err(_) => Err(ReadError::NoQuorum),
-        Ok(Err(RaftError::Fatal(_))) => Err(ReadError::Stopped),
+        Ok(Err(RaftError::APIError(LinearizableReadError::QuorumNotEnough(_)))) | Err(_) => {
+            Err(ReadIndexError::NoQuorum)
+        }
+        Ok(Err(RaftError::Fatal(_))) => Err(ReadIndexError::Stopped),
     }
 }
 
@@ -157,11 +162,11 @@ mod tests {
     /// A read is linearizable only if its round began after the reader arrived.
     #[tokio::test]
     async fn readers_share_rounds_and_no_round_serves_a_reader_that_came_later() {
-        let (asked, gate) = (Arc::new(AtomicU64::new(0)), Arc::new(Semaphore::new(0)));
-        let rounds = Arc::new(ReadRounds::start({
-            let (asked, gate) = (Arc::clone(&asked), Arc::clone(&gate));
+        let (round, gate) = (Arc::new(AtomicU64::new(0)), Arc::new(Semaphore::new(0)));
+        let rounds = Arc::new(ReadIndexBatcher::start({
+            let (round, gate) = (Arc::clone(&round), Arc::clone(&gate));
             move || {
-                let number = asked.fetch_add(1, Ordering::SeqCst);
+                let number = round.fetch_add(1, Ordering::SeqCst);
                 let gate = Arc::clone(&gate);
                 Box::pin(async move {
                     gate.acquire().await.unwrap().forget();
@@ -179,7 +184,7 @@ mod tests {
         let mut first = Vec::new();
         for number in 1..=ROUNDS_MAX as u64 {
             first.push(spawn());
-            while asked.load(Ordering::SeqCst) < number {
+            while round.load(Ordering::SeqCst) < number {
                 tokio::task::yield_now().await;
             }
         }
@@ -187,7 +192,7 @@ mod tests {
         while rounds.queue.capacity() > WAITING_MAX - 100 {
             tokio::task::yield_now().await;
         }
-        assert_eq!(asked.load(Ordering::SeqCst), ROUNDS_MAX as u64, "no further round starts");
+        assert_eq!(round.load(Ordering::SeqCst), ROUNDS_MAX as u64, "no further round starts");
         gate.add_permits(ROUNDS_MAX + 100);
         for (number, reader) in first.into_iter().enumerate() {
             assert_eq!(reader.await.unwrap(), Ok(number as u64));
@@ -195,19 +200,19 @@ mod tests {
         for reader in late {
             assert!(reader.await.unwrap().unwrap() >= ROUNDS_MAX as u64);
         }
-        assert_eq!(asked.load(Ordering::SeqCst), ROUNDS_MAX as u64 + 1, "a hundred share one round");
+        assert_eq!(round.load(Ordering::SeqCst), ROUNDS_MAX as u64 + 1, "a hundred share one round");
     }
     #[tokio::test]
     async fn panic_in_one_round_does_not_affect_later_readers() {
-        let asked = Arc::new(AtomicU64::new(0));
-        let rounds = ReadRounds::start(move || {
-            let number = asked.fetch_add(1, Ordering::SeqCst);
+        let round = Arc::new(AtomicU64::new(0));
+        let rounds = ReadIndexBatcher::start(move || {
+            let number = round.fetch_add(1, Ordering::SeqCst);
             Box::pin(async move {
                 assert_ne!(number, 0, "as the test wants");
                 Ok(number)
             })
         });
-        assert_eq!(rounds.index().await, Err(ReadError::Unreachable));
+        assert_eq!(rounds.index().await, Err(ReadIndexError::Unreachable));
         assert_eq!(rounds.index().await, Ok(1));
     }
 }

@@ -1,7 +1,7 @@
 //! Settings of Raft.
 
-use super::profile::Timers;
-use plantao_node_base::config::forms::{boolean, duration, number, word};
+use super::raft_config::Timers;
+use plantao_node_base::config::parsers::{boolean, duration, number, word};
 use plantao_node_base::config::settings;
 use std::time::Duration;
 

@@ -9,7 +9,7 @@ use super::types::{LogId, Member, Metrics};
 
 /// This node's role in the Raft group.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Role {
+pub enum RaftRole {
     /// The node leads, and a majority has responded to it recently.
     Leader,
     Follower,
@@ -35,9 +35,9 @@ pub struct MemberStatus {
 
 /// A snapshot of what openraft reports, and of the clocks.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Status {
+pub struct RaftStatus {
     pub node: u64,
-    pub role: Role,
+    pub role: RaftRole,
     pub term: u64,
     /// The current leader. `None` also if the leader has been silent too long or, on the leader itself, if its majority has.
     pub leader: Option<u64>,
@@ -55,16 +55,21 @@ pub struct Status {
     /// All members, ordered by id.
     pub members: Vec<MemberStatus>,
     /// A membership change is under way.
-    pub changing: bool,
+    pub is_membership_changing: bool,
     /// Whether Raft is running. Once this is `false`, the process must exit.
-    pub running: bool,
+    pub is_running: bool,
 }
 
-impl Status {
+impl RaftStatus {
     /// openraft never unseats a leader that lost its majority, and with pre-vote a follower keeps naming a dead leader. So a
     /// leader counts only while it is heard. `contact` is the time since this node heard its leader. `silence` limits both
     /// `contact` and the time that a leader may go without a response from a majority.
-    pub(super) fn of(metrics: &Metrics, clocks: &PeerClocks, contact: Option<Duration>, silence: Duration) -> Self {
+    pub(super) fn from_metrics(
+        metrics: &Metrics,
+        clocks: &PeerClocks,
+        contact: Option<Duration>,
+        silence: Duration,
+    ) -> Self {
         let index = |id: &Option<LogId>| id.as_ref().map_or(0, |id| id.index);
         let membership = metrics.membership_config.membership();
         let voters: Vec<u64> = membership.voter_ids().collect();
@@ -99,12 +104,12 @@ impl Status {
         Self {
             node: metrics.id,
             role: match metrics.state {
-                ServerState::Leader if !heard => Role::Candidate,
-                ServerState::Leader => Role::Leader,
-                ServerState::Follower => Role::Follower,
-                ServerState::Candidate => Role::Candidate,
-                ServerState::Learner => Role::Learner,
-                ServerState::Shutdown => Role::Stopped,
+                ServerState::Leader if !heard => RaftRole::Candidate,
+                ServerState::Leader => RaftRole::Leader,
+                ServerState::Follower => RaftRole::Follower,
+                ServerState::Candidate => RaftRole::Candidate,
+                ServerState::Learner => RaftRole::Learner,
+                ServerState::Shutdown => RaftRole::Stopped,
             },
             term: metrics.current_term,
             leader: metrics.current_leader.filter(|_| heard),
@@ -115,20 +120,20 @@ impl Status {
             purged_index: index(&metrics.purged),
             quorum_silent_for,
             members: members.collect(),
-            changing: membership.get_joint_config().len() > 1
+            is_membership_changing: membership.get_joint_config().len() > 1
                 || metrics.membership_config.log_id() != metrics.committed_membership_config.log_id(),
-            running: metrics.running_state.is_ok(),
+            is_running: metrics.running_state.is_ok(),
         }
     }
 
     /// Adjusts the status for a suspended node, which neither leads nor follows a leader.
-    pub(super) fn of_suspended(self) -> Self {
-        let role = if self.role == Role::Leader { Role::Candidate } else { self.role };
+    pub(super) fn as_suspended(self) -> Self {
+        let role = if self.role == RaftRole::Leader { RaftRole::Candidate } else { self.role };
         Self { role, leader: None, ..self }
     }
 
-    pub fn leads(&self) -> bool {
-        self.role == Role::Leader
+    pub fn is_leader(&self) -> bool {
+        self.role == RaftRole::Leader
     }
 
     pub fn member(&self, id: u64) -> Option<&MemberStatus> {

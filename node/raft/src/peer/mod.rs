@@ -1,15 +1,15 @@
 //! The peer plane: the services that nodes call on each other. Each service authorizes the call, converts it,
 //! and hands it to `consensus`. The services decide nothing.
 
+mod authorizer;
+mod failover_service;
 pub mod forward_service;
-mod gate;
-mod in_turn;
 pub mod raft_service;
-mod stand_in;
-mod succession_service;
+mod streaming;
+mod temporary_relay;
 
+pub use authorizer::{CallerNode, PeerAuthorizer};
+pub use failover_service::PeerSuccessionService;
 pub use forward_service::PeerForwardService;
-pub use gate::{Caller, PeerAuthorizer};
 pub use raft_service::PeerRaftService;
-pub use stand_in::StandIn;
-pub use succession_service::PeerSuccessionService;
+pub use temporary_relay::TemporaryRelay;

@@ -10,20 +10,20 @@ use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::gate::{Caller, PeerAuthorizer};
-use super::in_turn::{Answers, answer_in_order_abridged};
+use super::authorizer::{CallerNode, PeerAuthorizer};
+use super::streaming::{ResponseStream, respond_in_order_abridged};
 use crate::consensus::{Consensus, FastFailover, InboundError};
-use plantao_node_store::storage::snapshot::{self, SnapshotId, SnapshotReceiver, Snapshots, VerifiedSnapshot};
+use plantao_node_store::storage::snapshot::{self, SnapshotId, SnapshotReceiver, SnapshotStore, VerifiedSnapshot};
 
 #[derive(Clone)]
 pub struct PeerRaftService {
     authorizer: PeerAuthorizer,
     consensus: Consensus,
-    snapshots: Arc<Snapshots>,
+    snapshots: Arc<SnapshotStore>,
     /// Allows one incoming snapshot at a time, because a second sender would write into the same file.
     receiving: Arc<Mutex<()>>,
     stopping: CancellationToken,
-    succession: Option<FastFailover>,
+    failover: Option<FastFailover>,
 }
 
 impl PeerRaftService {
@@ -32,21 +32,21 @@ impl PeerRaftService {
     pub fn new(
         authorizer: PeerAuthorizer,
         consensus: Consensus,
-        snapshots: Arc<Snapshots>,
+        snapshots: Arc<SnapshotStore>,
         stopping: CancellationToken,
     ) -> Self {
-        Self { authorizer, consensus, snapshots, receiving: Arc::default(), stopping, succession: None }
+        Self { authorizer, consensus, snapshots, receiving: Arc::default(), stopping, failover: None }
     }
 
-    /// Reports to `succession` which nodes have open streams of entries or heartbeats.
+    /// Reports to `failover` which nodes have open streams of entries or heartbeats.
     #[must_use]
-    pub fn with_succession(self, succession: FastFailover) -> Self {
-        Self { succession: Some(succession), ..self }
+    pub fn with_failover(self, failover: FastFailover) -> Self {
+        Self { failover: Some(failover), ..self }
     }
 
-    async fn answer(&self, caller: Caller, request: wire::AppendRequest) -> Result<wire::AppendResponse, Status> {
+    async fn answer(&self, caller: CallerNode, request: wire::AppendRequest) -> Result<wire::AppendResponse, Status> {
         let from = self.authorizer.admit(caller, request.header.as_ref())?;
-        self.consensus.on_append(from, request).await.map_err(failed)
+        self.consensus.on_append(from, request).await.map_err(inbound_status)
     }
 
     #[allow(clippy::result_large_err)]
@@ -57,19 +57,19 @@ impl PeerRaftService {
     }
 }
 
-fn failed(error: InboundError) -> Status {
+fn inbound_status(error: InboundError) -> Status {
     match &error {
         InboundError::Malformed(cause) => Status::invalid_argument(format!("{error}: {cause}")),
         InboundError::Impostor { .. } => Status::permission_denied(error.to_string()),
-        InboundError::Objected { objection, .. } => Status::failed_precondition(format!("{error}: {objection}")),
-        InboundError::Suspended(_) | InboundError::Contradicts { .. } => Status::failed_precondition(error.to_string()),
+        InboundError::SenderRefused { objection, .. } => Status::failed_precondition(format!("{error}: {objection}")),
+        InboundError::Suspended(_) | InboundError::LogConflict { .. } => Status::failed_precondition(error.to_string()),
         InboundError::Snapshot(_) => Status::data_loss(error.to_string()),
         InboundError::DiskFull => Status::resource_exhausted(error.to_string()),
         InboundError::Verifying | InboundError::Stopped => Status::unavailable(error.to_string()),
     }
 }
 
-fn snapshot_failed(error: snapshot::Error) -> Status {
+fn snapshot_status(error: snapshot::Error) -> Status {
     match error {
         snapshot::Error::Damaged { .. } | snapshot::Error::OutOfOrder { .. } | snapshot::Error::Incomplete { .. } => {
             Status::data_loss(error.to_string())
@@ -77,7 +77,7 @@ fn snapshot_failed(error: snapshot::Error) -> Status {
         snapshot::Error::File(_) | snapshot::Error::State(_) => {
             Status::internal("the snapshot cannot be stored on this node's disk")
         }
-        snapshot::Error::GivenUp => Status::unavailable(error.to_string()),
+        snapshot::Error::Cancelled => Status::unavailable(error.to_string()),
     }
 }
 
@@ -93,85 +93,85 @@ async fn blocking<T: Send + 'static>(
     plantao_node_base::work::blocking(work)
         .await
         .map_err(|_| Status::internal("the snapshot cannot be stored"))?
-        .map_err(snapshot_failed)
+        .map_err(snapshot_status)
 }
 
 impl RaftService for PeerRaftService {
-    type AppendsStream = Answers<wire::AppendResponse>;
+    type AppendsStream = ResponseStream<wire::AppendResponse>;
 
     async fn appends(
         &self,
         request: Request<Streaming<wire::AppendRequest>>,
     ) -> Result<Response<Self::AppendsStream>, Status> {
-        let caller = Caller::of(&request)?;
+        let caller = CallerNode::from_request(&request)?;
         let open = Arc::new((self.clone(), OnceLock::new()));
-        Ok(answer_in_order_abridged(request.into_inner(), &self.stopping, move |request| {
+        Ok(respond_in_order_abridged(request.into_inner(), &self.stopping, move |request| {
             let open = Arc::clone(&open);
             async move {
                 let (service, call) = &*open;
                 let answer = service.answer(caller, request).await?;
                 // The stream counts as open from its first valid request until it ends and drops `open`.
-                call.get_or_init(|| service.succession.as_ref().map(|succession| succession.begin_call(caller.node())));
+                call.get_or_init(|| service.failover.as_ref().map(|failover| failover.begin_call(caller.node())));
                 Ok(answer)
             }
         }))
     }
 
     async fn vote(&self, request: Request<wire::VoteRequest>) -> Result<Response<wire::VoteResponse>, Status> {
-        let caller = Caller::of(&request)?;
+        let caller = CallerNode::from_request(&request)?;
         let request = request.into_inner();
         let from = self.authorizer.admit(caller, request.header.as_ref())?;
-        self.consensus.on_vote(from, request).await.map(Response::new).map_err(failed)
+        self.consensus.on_vote(from, request).await.map(Response::new).map_err(inbound_status)
     }
 
     async fn pre_vote(&self, request: Request<wire::VoteRequest>) -> Result<Response<wire::VoteResponse>, Status> {
-        let caller = Caller::of(&request)?;
+        let caller = CallerNode::from_request(&request)?;
         let request = request.into_inner();
         let from = self.authorizer.admit(caller, request.header.as_ref())?;
-        self.consensus.on_pre_vote(from, request).await.map(Response::new).map_err(failed)
+        self.consensus.on_pre_vote(from, request).await.map(Response::new).map_err(inbound_status)
     }
 
     async fn transfer_leader(
         &self,
         request: Request<wire::TransferLeaderRequest>,
     ) -> Result<Response<wire::TransferLeaderResponse>, Status> {
-        let caller = Caller::of(&request)?;
+        let caller = CallerNode::from_request(&request)?;
         let request = request.into_inner();
         let from = self.authorizer.admit(caller, request.header.as_ref())?;
-        self.consensus.on_transfer(from, request).await.map(Response::new).map_err(failed)
+        self.consensus.on_transfer(from, request).await.map(Response::new).map_err(inbound_status)
     }
 
     async fn install_snapshot(
         &self,
         request: Request<Streaming<wire::SnapshotPart>>,
     ) -> Result<Response<wire::InstallSnapshotResponse>, Status> {
-        let caller = Caller::of(&request)?;
+        let caller = CallerNode::from_request(&request)?;
         let mut parts = request.into_inner();
         let Some(wire::SnapshotPart { part: Some(Part::Header(header)) }) = parts.message().await? else {
             return Err(Status::invalid_argument("a snapshot begins with its header"));
         };
         let from = self.authorizer.admit(caller, header.header.as_ref())?;
-        self.consensus.check_snapshot(from, &header).await.map_err(failed)?;
+        self.consensus.check_snapshot(from, &header).await.map_err(inbound_status)?;
         let id = snapshot_id(&header.description)?;
-        let _one = self.receiving()?;
+        let _guard = self.receiving()?;
         let snapshots = Arc::clone(&self.snapshots);
         let receiver = blocking(move || snapshots.receive(id)).await?;
-        let received = receive(receiver, &mut parts).await?;
+        let received = receive_parts(receiver, &mut parts).await?;
         let snapshots = Arc::clone(&self.snapshots);
         let verified: Arc<VerifiedSnapshot> = blocking(move || snapshots.adopt(received)).await?;
         let installed = self.consensus.on_snapshot(from, header.vote, verified).await;
-        installed.map(Response::new).map_err(failed)
+        installed.map(Response::new).map_err(inbound_status)
     }
 
     async fn snapshot_progress(
         &self,
         request: Request<wire::SnapshotProgressRequest>,
     ) -> Result<Response<wire::SnapshotProgressResponse>, Status> {
-        let caller = Caller::of(&request)?;
+        let caller = CallerNode::from_request(&request)?;
         let request = request.into_inner();
         self.authorizer.admit(caller, request.header.as_ref())?;
         let id = snapshot_id(&request.description)?;
-        let _one = self.receiving()?;
+        let _guard = self.receiving()?;
         let snapshots = Arc::clone(&self.snapshots);
         let next_part = blocking(move || Ok(snapshots.receive(id)?.next_part())).await?;
         Ok(Response::new(wire::SnapshotProgressResponse { next_part: u64::from(next_part) }))
@@ -179,7 +179,7 @@ impl RaftService for PeerRaftService {
 }
 
 /// Stores snapshot parts until the end marker. Parts received before a failure stay on disk for the next attempt.
-async fn receive(
+async fn receive_parts(
     mut receiver: SnapshotReceiver,
     parts: &mut Streaming<wire::SnapshotPart>,
 ) -> Result<SnapshotReceiver, Status> {
@@ -189,7 +189,7 @@ async fn receive(
                 let number =
                     u32::try_from(data.part).map_err(|_| Status::invalid_argument("no snapshot has so many parts"))?;
                 receiver = blocking(move || {
-                    receiver.take(number, &data.rows)?;
+                    receiver.accept_part(number, &data.rows)?;
                     Ok(receiver)
                 })
                 .await?;

@@ -8,14 +8,14 @@
 //! ```
 
 use super::plane::Plane;
-use super::shares::{Share, Shares};
+use super::quota::{QuotaPermit, Quotas};
 use super::tls::ServerTls;
-use plantao_client_core::identity::Identity;
-use plantao_client_core::transport::tunnel::ALPN_TUNNEL;
-use plantao_client_core::transport::{
-    ALPN_H2, CoalescingStream, Fingerprint, Guarded, Leaf, Listener, Network, Socket, Stream,
+use plantao_net::identity::Identity;
+use plantao_net::transport::tunnel::ALPN_TUNNEL;
+use plantao_net::transport::{
+    ALPN_H2, CoalescingStream, Fingerprint, Leaf, Listener, Network, RevocableStream, Socket, Stream,
 };
-use plantao_message::text;
+use plantao_text::text;
 use rustls::pki_types::CertificateDer;
 use std::fmt;
 use std::io::{self, IoSlice};
@@ -101,7 +101,7 @@ pub struct AcceptorCounts {
     pub refused: u64,
     pub timed_out: u64,
     /// Connections that were closed because a per-caller or total limit was reached.
-    pub crowded: u64,
+    pub over_limit: u64,
 }
 
 #[derive(Default)]
@@ -109,7 +109,7 @@ struct Counters {
     accepted: AtomicU64,
     refused: AtomicU64,
     timed_out: AtomicU64,
-    crowded: AtomicU64,
+    over_limit: AtomicU64,
 }
 
 /// Reads an acceptor's counts while it runs.
@@ -122,7 +122,7 @@ impl AcceptorMeter {
             accepted: self.0.accepted.load(Ordering::Relaxed),
             refused: self.0.refused.load(Ordering::Relaxed),
             timed_out: self.0.timed_out.load(Ordering::Relaxed),
-            crowded: self.0.crowded.load(Ordering::Relaxed),
+            over_limit: self.0.over_limit.load(Ordering::Relaxed),
         }
     }
 }
@@ -141,8 +141,8 @@ pub struct Acceptor {
     options: AcceptorOptions,
     tls: ServerTls,
     meter: AcceptorMeter,
-    inlet: ConnectionSender,
-    from_inlet: mpsc::Receiver<Stream>,
+    connection_sender: ConnectionSender,
+    injected: mpsc::Receiver<Stream>,
     tunnels: Option<mpsc::Sender<TunnelCall>>,
 }
 
@@ -154,8 +154,8 @@ pub struct ConnectionSender(mpsc::Sender<Stream>);
 impl ConnectionSender {
     /// Creates a sender, and the queue in which its connections arrive.
     pub fn new() -> (Self, mpsc::Receiver<Stream>) {
-        let (inlet, queue) = mpsc::channel(READY_MAX);
-        (Self(inlet), queue)
+        let (connection_sender, queue) = mpsc::channel(READY_MAX);
+        (Self(connection_sender), queue)
     }
 
     /// Waits for room in the acceptor's queue. The stream is closed if the acceptor has ended.
@@ -181,13 +181,13 @@ impl Acceptor {
         let failed = |source| BindError { address: options.address, source };
         let listener = network.listen(options.address).await.map_err(failed)?;
         let local_addr = listener.local_addr().map_err(failed)?;
-        let (meter, (inlet, from_inlet)) = (AcceptorMeter(Arc::default()), ConnectionSender::new());
-        Ok(Self { listener, local_addr, options, tls, meter, inlet, from_inlet, tunnels: None })
+        let (meter, (connection_sender, injected)) = (AcceptorMeter(Arc::default()), ConnectionSender::new());
+        Ok(Self { listener, local_addr, options, tls, meter, connection_sender, injected, tunnels: None })
     }
 
     /// Returns the sender for connections that do not come through the port.
-    pub fn inlet(&self) -> ConnectionSender {
-        self.inlet.clone()
+    pub fn connection_sender(&self) -> ConnectionSender {
+        self.connection_sender.clone()
     }
 
     /// Returns the queue of callers that ask for a tunnel. Unless this is called, the acceptor closes their connections.
@@ -245,7 +245,7 @@ pub struct PeerIdentity {
     pub leaf: Arc<Leaf>,
     /// The caller's address, which is no evidence of its identity.
     pub remote_addr: SocketAddr,
-    pub(super) proof: Arc<PresentedChain>,
+    pub(super) presented_chain: Arc<PresentedChain>,
     pub(super) open: Weak<()>,
 }
 
@@ -275,12 +275,12 @@ pub(super) struct PresentedChain {
 /// A connection that has finished its handshake. It closes when the caller's certificate is revoked, and at the end of its
 /// lifetime.
 pub struct TlsConnection {
-    stream: CoalescingStream<Guarded<TlsStream<Stream>>>,
+    stream: CoalescingStream<RevocableStream<TlsStream<Stream>>>,
     peer: PeerIdentity,
     end: Option<Pin<Box<Sleep>>>,
     _open: Arc<()>,
-    _place: OwnedSemaphorePermit,
-    _share: Share<[u8; 16]>,
+    _permit: OwnedSemaphorePermit,
+    _quota_permit: QuotaPermit<[u8; 16]>,
 }
 
 impl fmt::Debug for TlsConnection {
@@ -338,36 +338,36 @@ struct HandshakeContext {
     timeout: Duration,
     lifetime: Option<Duration>,
     counters: Arc<Counters>,
-    addresses: Arc<Shares<IpAddr>>,
-    identities: Arc<Shares<[u8; 16]>>,
+    addresses: Arc<Quotas<IpAddr>>,
+    identities: Arc<Quotas<[u8; 16]>>,
     ready: mpsc::Sender<TlsConnection>,
     tunnels: Option<mpsc::Sender<TunnelCall>>,
 }
 
 async fn accept(acceptor: Acceptor, ready: mpsc::Sender<TlsConnection>) {
-    let Acceptor { listener, options, tls, meter, mut from_inlet, tunnels, .. } = acceptor;
-    let places = Arc::new(Semaphore::new(options.connections_max.min(Semaphore::MAX_PERMITS)));
-    let door = Arc::new(HandshakeContext {
+    let Acceptor { listener, options, tls, meter, mut injected, tunnels, .. } = acceptor;
+    let connection_permits = Arc::new(Semaphore::new(options.connections_max.min(Semaphore::MAX_PERMITS)));
+    let context = Arc::new(HandshakeContext {
         tls,
         timeout: options.handshake_timeout,
         lifetime: options.lifetime,
         counters: meter.0,
-        addresses: Shares::new(options.handshakes_per_address_max),
-        identities: Shares::new(options.connections_per_identity_max),
+        addresses: Quotas::new(options.handshakes_per_address_max),
+        identities: Quotas::new(options.connections_per_identity_max),
         ready,
         tunnels,
     });
     let mut handshakes = JoinSet::new();
     loop {
         tokio::select! {
-            accepted = next(&listener, &mut from_inlet), if handshakes.len() < options.handshakes_max.max(1) => match accepted {
+            accepted = next_connection(&listener, &mut injected), if handshakes.len() < options.handshakes_max.max(1) => match accepted {
                 Ok((tcp, remote_addr)) => {
-                    let place = Arc::clone(&places).try_acquire_owned().ok();
-                    let share = Shares::take(&door.addresses, remote_addr.ip());
-                    if let (Some(place), Some(share)) = (place, share) {
-                        handshakes.spawn(Arc::clone(&door).admit(tcp, remote_addr, place, share));
+                    let permit = Arc::clone(&connection_permits).try_acquire_owned().ok();
+                    let quota_permit = Quotas::try_acquire(&context.addresses, remote_addr.ip());
+                    if let (Some(permit), Some(quota_permit)) = (permit, quota_permit) {
+                        handshakes.spawn(Arc::clone(&context).admit(tcp, remote_addr, permit, quota_permit));
                     } else {
-                        door.counters.crowded.fetch_add(1, Ordering::Relaxed);
+                        context.counters.over_limit.fetch_add(1, Ordering::Relaxed);
                     }
                 }
                 Err(error) => {
@@ -376,16 +376,19 @@ async fn accept(acceptor: Acceptor, ready: mpsc::Sender<TlsConnection>) {
                 }
             },
             Some(_) = handshakes.join_next() => {}
-            () = door.ready.closed() => return,
+            () = context.ready.closed() => return,
         }
     }
 }
 
 /// Waits for the next connection from the port or from a [`ConnectionSender`]. Cancel safe.
-async fn next(listener: &Listener, from_inlet: &mut mpsc::Receiver<Stream>) -> io::Result<(Stream, SocketAddr)> {
+async fn next_connection(
+    listener: &Listener,
+    injected: &mut mpsc::Receiver<Stream>,
+) -> io::Result<(Stream, SocketAddr)> {
     tokio::select! {
         biased;
-        Some(stream) = from_inlet.recv() => stream.peer_addr().map(|from| (stream, from)),
+        Some(stream) = injected.recv() => stream.peer_addr().map(|from| (stream, from)),
         accepted = listener.accept() => accepted,
     }
 }
@@ -395,8 +398,8 @@ impl HandshakeContext {
         self: Arc<Self>,
         tcp: Stream,
         remote_addr: SocketAddr,
-        place: OwnedSemaphorePermit,
-        share: Share<IpAddr>,
+        permit: OwnedSemaphorePermit,
+        quota_permit: QuotaPermit<IpAddr>,
     ) {
         let connection = match tokio::time::timeout(self.timeout, self.handshake(tcp, remote_addr)).await {
             Err(_) => {
@@ -413,7 +416,7 @@ impl HandshakeContext {
         };
         let (stream, mut peer) = connection;
         let wants_tunnel = stream.get_ref().1.alpn_protocol() == Some(ALPN_TUNNEL);
-        let guarded = Guarded::new(stream, peer.proof.chain.first(), self.tls.revocations());
+        let guarded = RevocableStream::new(stream, peer.presented_chain.chain.first(), self.tls.revocations());
         if wants_tunnel {
             // Tunnels have limits of their own, so that they leave room for this node's own callers.
             if let Some(tunnels) = &self.tunnels {
@@ -421,19 +424,19 @@ impl HandshakeContext {
             }
             return;
         }
-        let Some(of_identity) = Shares::take(&self.identities, peer.actor_id) else {
-            self.counters.crowded.fetch_add(1, Ordering::Relaxed);
+        let Some(of_identity) = Quotas::try_acquire(&self.identities, peer.actor_id) else {
+            self.counters.over_limit.fetch_add(1, Ordering::Relaxed);
             debug!(identity = %peer.identity, "too many connections of one identity");
             return;
         };
-        drop(share);
+        drop(quota_permit);
         self.counters.accepted.fetch_add(1, Ordering::Relaxed);
-        self.tls.opened(&peer.proof);
+        self.tls.note_open_connection(&peer.presented_chain);
         let stream = CoalescingStream::new(guarded);
         let open = Arc::new(());
         peer.open = Arc::downgrade(&open);
         let end = self.lifetime.map(|lifetime| Box::pin(sleep(lifetime)));
-        let connection = TlsConnection { stream, peer, end, _open: open, _place: place, _share: of_identity };
+        let connection = TlsConnection { stream, peer, end, _open: open, _permit: permit, _quota_permit: of_identity };
         // Sending fails only when the server is gone, so the connection can be dropped too.
         let _ = self.ready.send(connection).await;
     }
@@ -457,7 +460,7 @@ impl HandshakeContext {
             fingerprint: leaf.fingerprint,
             leaf: Arc::new(leaf),
             remote_addr,
-            proof: Arc::new(PresentedChain { chain, generation: AtomicU64::new(generation) }),
+            presented_chain: Arc::new(PresentedChain { chain, generation: AtomicU64::new(generation) }),
             open: Weak::new(),
         };
         Ok((stream, peer))

@@ -9,9 +9,9 @@
 
 use bytes::Bytes;
 use http_body::{Body as HttpBody, Frame};
-use plantao_client_core::transport::MESSAGE_BYTES_MAX;
-use plantao_message::code;
+use plantao_net::transport::MESSAGE_BYTES_MAX;
 use plantao_proto::refusal::coded_status;
+use plantao_text::code;
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -28,7 +28,7 @@ const STREAMS_MAX: usize = 20;
 /// Size of a gRPC message's prefix: one byte for the compression flag and four for the length.
 const PREFIX_BYTES: usize = 5;
 
-type Caller = [u8; 16];
+type CallerId = [u8; 16];
 
 /// Limits on the memory that unfinished requests may hold.
 #[derive(Clone, Copy, Debug)]
@@ -39,20 +39,20 @@ pub struct BudgetLimits {
 
 /// Tracks the bytes that are currently charged to each caller. Cheap to clone.
 #[derive(Clone)]
-pub struct Budget {
+pub struct RequestMemoryBudget {
     limits: BudgetLimits,
-    used: Arc<Mutex<Used>>,
+    used: Arc<Mutex<BudgetUsage>>,
     /// Each long-lived stream holds a clone of its caller's token, so the reference count counts the streams.
-    streams: Arc<Mutex<BTreeMap<Caller, Arc<()>>>>,
+    streams: Arc<Mutex<BTreeMap<CallerId, Arc<()>>>>,
 }
 
 #[derive(Default)]
-struct Used {
+struct BudgetUsage {
     total: usize,
-    by_caller: BTreeMap<Caller, usize>,
+    by_caller: BTreeMap<CallerId, usize>,
 }
 
-impl Budget {
+impl RequestMemoryBudget {
     pub fn new(limits: BudgetLimits) -> Self {
         Self { limits, used: Arc::default(), streams: Arc::default() }
     }
@@ -62,7 +62,7 @@ impl Budget {
     /// # Errors
     /// There is no room for one more request.
     #[allow(clippy::result_large_err)]
-    pub fn meter(&self, caller: Caller, body: Body) -> Result<Body, Status> {
+    pub fn meter(&self, caller: CallerId, body: Body) -> Result<Body, Status> {
         self.metered(caller, body, None)
     }
 
@@ -72,29 +72,29 @@ impl Budget {
     /// # Errors
     /// The caller has too many streams, or the budget is exhausted.
     #[allow(clippy::result_large_err)]
-    pub fn meter_long_lived(&self, caller: Caller, body: Body) -> Result<Body, Status> {
+    pub fn meter_long_lived(&self, caller: CallerId, body: Body) -> Result<Body, Status> {
         let mut streams = self.streams.lock().unwrap_or_else(PoisonError::into_inner);
         streams.retain(|_, token| Arc::strong_count(token) > 1);
         let token = streams.entry(caller).or_default();
         if Arc::strong_count(token) > STREAMS_MAX {
-            return Err(exhausted(0));
+            return Err(exhausted_status(0));
         }
         self.metered(caller, body, Some(token.clone()))
     }
 
     #[allow(clippy::result_large_err)]
-    fn metered(&self, caller: Caller, body: Body, lasting: Option<Arc<()>>) -> Result<Body, Status> {
+    fn metered(&self, caller: CallerId, body: Body, stream_token: Option<Arc<()>>) -> Result<Body, Status> {
         let mut charge = Charge { budget: self.clone(), caller, bytes: 0 };
         if !charge.set(BASE_BYTES) {
-            return Err(exhausted(0));
+            return Err(exhausted_status(0));
         }
-        Ok(Body::new(Metered { body, charge, framing: Framing::default(), lasting }))
+        Ok(Body::new(MeteredBody { body, charge, framing: MessageFraming::default(), stream_token }))
     }
 }
 
 struct Charge {
-    budget: Budget,
-    caller: Caller,
+    budget: RequestMemoryBudget,
+    caller: CallerId,
     bytes: usize,
 }
 
@@ -105,9 +105,9 @@ impl Charge {
         let mut used = self.budget.used.lock().unwrap_or_else(PoisonError::into_inner);
         let own = used.by_caller.get(&self.caller).copied().unwrap_or(0) - self.bytes + bytes;
         let total = used.total - self.bytes + bytes;
-        let room =
+        let usable_limit =
             |limit: usize| if bytes > BASE_BYTES { limit - limit / SMALL_MESSAGE_RESERVE_DIVISOR } else { limit };
-        if bytes > self.bytes && (own > room(identity_bytes) || total > room(total_bytes)) {
+        if bytes > self.bytes && (own > usable_limit(identity_bytes) || total > usable_limit(total_bytes)) {
             return false;
         }
         if own == 0 {
@@ -128,16 +128,16 @@ impl Drop for Charge {
 
 /// Follows the lengths of gRPC messages through the frames of a body.
 #[derive(Default, Debug)]
-struct Framing {
+struct MessageFraming {
     prefix: Vec<u8>,
     /// Bytes that the current message still lacks.
     missing_bytes: usize,
-    begun: usize,
+    messages_started: usize,
 }
 
-impl Framing {
+impl MessageFraming {
     /// Returns the length of the longest message that begins in `data`.
-    fn take(&mut self, mut data: &[u8]) -> usize {
+    fn consume(&mut self, mut data: &[u8]) -> usize {
         let mut longest = 0;
         loop {
             let skipped = self.missing_bytes.min(data.len());
@@ -148,38 +148,38 @@ impl Framing {
             let [_, a, b, c, d] = self.prefix[..] else { return longest };
             self.prefix.clear();
             self.missing_bytes = usize::try_from(u32::from_be_bytes([a, b, c, d])).unwrap_or(usize::MAX);
-            self.begun = self.begun.saturating_add(1);
+            self.messages_started = self.messages_started.saturating_add(1);
             (longest, data) = (longest.max(self.missing_bytes), rest);
         }
     }
 }
 
-struct Metered {
+struct MeteredBody {
     body: Body,
     charge: Charge,
-    framing: Framing,
-    lasting: Option<Arc<()>>,
+    framing: MessageFraming,
+    stream_token: Option<Arc<()>>,
 }
 
-impl HttpBody for Metered {
+impl HttpBody for MeteredBody {
     type Data = Bytes;
     type Error = Status;
 
     fn poll_frame(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
-        let Self { body, charge, framing, lasting } = self.get_mut();
-        if framing.missing_bytes == 0 && charge.bytes > BASE_BYTES && lasting.is_some() {
+        let Self { body, charge, framing, stream_token } = self.get_mut();
+        if framing.missing_bytes == 0 && charge.bytes > BASE_BYTES && stream_token.is_some() {
             charge.set(BASE_BYTES);
         }
         let frame = ready!(Pin::new(body).poll_frame(context));
         if let Some(Ok(frame)) = &frame
             && let Some(data) = frame.data_ref()
         {
-            let begun = framing.begun;
-            let longest = framing.take(data);
+            let messages_started = framing.messages_started;
+            let longest = framing.consume(data);
             // The decoder refuses an oversized message before it reserves memory, and that refusal is final, so nothing is
             // charged.
             if (charge.bytes + 1..=MESSAGE_BYTES_MAX).contains(&longest) && !charge.set(longest) {
-                return Poll::Ready(Some(Err(exhausted(begun))));
+                return Poll::Ready(Some(Err(exhausted_status(messages_started))));
             }
         }
         Poll::Ready(frame)
@@ -191,7 +191,7 @@ impl HttpBody for Metered {
 }
 
 /// Builds the refusal. A service may already have acted on the request's `earlier` messages.
-fn exhausted(earlier: usize) -> Status {
+fn exhausted_status(earlier: usize) -> Status {
     coded_status(
         Code::ResourceExhausted,
         "too many unfinished requests are open at this node",
@@ -213,10 +213,10 @@ mod tests {
         let message = |length: u32| [&[0][..], &length.to_be_bytes(), &vec![0xff; length as usize]].concat();
         let bytes = lengths.map(message).concat();
         for size in 1..bytes.len() + 1 {
-            let mut framing = Framing::default();
-            let longest = bytes.chunks(size).map(|frame| framing.take(frame)).max();
+            let mut framing = MessageFraming::default();
+            let longest = bytes.chunks(size).map(|frame| framing.consume(frame)).max();
             assert_eq!(
-                (longest, framing.begun, framing.missing_bytes),
+                (longest, framing.messages_started, framing.missing_bytes),
                 (Some(700), lengths.len(), 0),
                 "frames of {size}"
             );
@@ -225,11 +225,11 @@ mod tests {
 
     #[test]
     fn framing_never_panics_on_arbitrary_bytes() {
-        let (mut framing, mut seed) = (Framing::default(), 1_u32);
+        let (mut framing, mut seed) = (MessageFraming::default(), 1_u32);
         for _ in 0..20_000 {
             seed = seed.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
             let bytes = [0, 0, 0, 0, (seed >> 24) as u8 % 9, 0, 0, (seed >> 16) as u8];
-            framing.take(&bytes[..(seed >> 8) as usize % 9]);
+            framing.consume(&bytes[..(seed >> 8) as usize % 9]);
             assert!(framing.prefix.len() < PREFIX_BYTES);
             framing.missing_bytes %= 64;
         }
@@ -237,7 +237,7 @@ mod tests {
 
     #[test]
     fn long_lived_streams_count_against_their_caller_until_they_end() {
-        let budget = Budget::new(BudgetLimits { identity_bytes: 16 * MIB, total_bytes: 24 * MIB });
+        let budget = RequestMemoryBudget::new(BudgetLimits { identity_bytes: 16 * MIB, total_bytes: 24 * MIB });
         let fill = |caller| {
             Vec::from_iter(std::iter::from_fn(|| {
                 budget.meter_long_lived([caller; 16], Body::new(String::from("open"))).ok()
@@ -252,15 +252,15 @@ mod tests {
     #[test]
     fn large_requests_are_limited_per_caller_and_leave_room_for_small_ones() {
         let limits = BudgetLimits { identity_bytes: 16 * MIB, total_bytes: 24 * MIB };
-        let budget = Budget::new(limits);
-        let take = |caller: u8, bytes| {
+        let budget = RequestMemoryBudget::new(limits);
+        let consume = |caller: u8, bytes| {
             let mut charge = Charge { budget: budget.clone(), caller: [caller; 16], bytes: 0 };
             charge.set(bytes).then_some(charge)
         };
-        let fill = |caller| Vec::from_iter(std::iter::from_fn(|| take(caller, 4 * MIB)));
+        let fill = |caller| Vec::from_iter(std::iter::from_fn(|| consume(caller, 4 * MIB)));
         let (first, second) = (fill(1), fill(2));
         assert_eq!([first.len(), second.len(), fill(3).len()], [3, 2, 0]);
-        assert!(take(1, BASE_BYTES).is_some() && take(3, BASE_BYTES).is_some());
+        assert!(consume(1, BASE_BYTES).is_some() && consume(3, BASE_BYTES).is_some());
         drop((first, second));
         assert_eq!(fill(3).len(), 3);
         assert!(budget.used.lock().unwrap().by_caller.is_empty());

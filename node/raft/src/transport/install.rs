@@ -8,13 +8,14 @@
 //! ```
 //! This module knows nothing of callers or RPCs.
 
-use super::reload::{Part, ReloadError, TlsReloader};
+use super::reload::{ReloadError, ReloadPart, TlsReloader};
 use super::tls::prepare;
-use plantao_client_core::lock;
-use plantao_client_core::pki::KeyRequest;
-use plantao_client_core::transport::{Credentials, CredentialsError, CredentialsPaths, Leaf, RevocationError};
-use plantao_client_core::transport::{RevocationList, Revocations, unix_seconds};
-use plantao_message::{Phrase, code, text};
+use plantao_net::pki::KeyRequest;
+use plantao_net::system::key_store;
+use plantao_net::transport::{
+    Credentials, CredentialsError, CredentialsPaths, Leaf, RevocationError, RevocationList, Revocations, unix_seconds,
+};
+use plantao_text::{Phrase, code, text};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt, fchown};
@@ -29,13 +30,13 @@ pub enum InstallError {
     NotRequested,
     /// The key or the certificate request could not be generated.
     #[error("{}", Phrase("code-CERTIFICATE_NOT_SAVED.key"))]
-    Key(#[source] plantao_client_core::pki::Error),
+    Key(#[source] plantao_net::pki::Error),
     /// The certificate is invalid, or is not this node's.
     #[error("{}", Phrase("code-CERTIFICATE_REFUSED.certificate"))]
     Certificate(#[source] ReloadError),
     /// The new certificate expires no later than the current one.
     #[error("{}", Phrase("code-CERTIFICATE_REFUSED.not-longer"))]
-    NotLonger,
+    NoLaterExpiry,
     /// The current revocation list names the new certificate.
     #[error("{}", Phrase("code-CERTIFICATE_REFUSED.revoked"))]
     Revoked,
@@ -45,7 +46,7 @@ pub enum InstallError {
     /// A node is connected whose certificate these roots do not verify.
     #[error(
         "{}", text!("code-ROOTS_WOULD_CUT_OFF.detail", node))]
-    CutsOff {
+    WouldDisconnectNode {
         /// The first connected node whose certificate fails.
         node: u64,
     },
@@ -82,9 +83,9 @@ impl InstallError {
     pub const fn code(&self) -> u32 {
         match self {
             Self::NotRequested => code::NOT_REQUESTED,
-            Self::Certificate(_) | Self::NotLonger | Self::Revoked => code::CERTIFICATE_REFUSED,
+            Self::Certificate(_) | Self::NoLaterExpiry | Self::Revoked => code::CERTIFICATE_REFUSED,
             Self::Roots(_) => code::ROOTS_REFUSED,
-            Self::CutsOff { .. } => code::ROOTS_WOULD_CUT_OFF,
+            Self::WouldDisconnectNode { .. } => code::ROOTS_WOULD_CUT_OFF,
             Self::Revocations(_) => code::REVOCATION_LIST_REFUSED,
             Self::Key(_) | Self::Write { .. } | Self::Read { .. } | Self::Reload(_) => code::CERTIFICATE_NOT_SAVED,
         }
@@ -106,7 +107,7 @@ impl TlsReloader {
     /// The certificate has another key or identity, is revoked, fails under the current roots, or does not outlast the current
     /// one.
     pub fn install_certificate(&self, request: &KeyRequest, certificate: &[u8]) -> Result<Leaf, InstallError> {
-        self.change(Part::Credentials, || {
+        self.change_and_reload(ReloadPart::Credentials, || {
             let now = self.now();
             let roots = read(&self.paths.roots)?;
             let key = request.key_pem().as_bytes();
@@ -118,7 +119,7 @@ impl TlsReloader {
                 return Err(InstallError::Certificate(ReloadError::IdentityChanged));
             }
             if new.not_after <= current.leaf().not_after {
-                return Err(InstallError::NotLonger);
+                return Err(InstallError::NoLaterExpiry);
             }
             if credentials.certified_key().cert.first().is_some_and(|leaf| self.revocations.refuses(leaf)) {
                 return Err(InstallError::Revoked);
@@ -135,7 +136,7 @@ impl TlsReloader {
     /// # Errors
     /// This node's certificate, or that of a connected node, does not verify under the new roots.
     pub fn install_roots(&self, roots: &[u8]) -> Result<(), InstallError> {
-        self.change(Part::Credentials, || {
+        self.change_and_reload(ReloadPart::Credentials, || {
             let now = self.now();
             let certificate = read(&self.paths.certificate)?;
             let key = zeroize::Zeroizing::new(read(&self.paths.key)?);
@@ -143,10 +144,10 @@ impl TlsReloader {
             let prepared =
                 prepare(&credentials, self.versions, &Revocations::default(), &super::Admissions::default(), now)
                     .map_err(|error| InstallError::Certificate(ReloadError::Server(error)))?;
-            if let Some(node) = self.server().first_cut_off(&prepared, now) {
-                return Err(InstallError::CutsOff { node });
+            if let Some(node) = self.server().first_node_rejected_by(&prepared, now) {
+                return Err(InstallError::WouldDisconnectNode { node });
             }
-            let path = next(&self.paths.roots);
+            let path = pending_path(&self.paths.roots);
             write(&path, roots, 0o644)?;
             rename(&path, &self.paths.roots)
         })
@@ -157,13 +158,13 @@ impl TlsReloader {
     /// # Errors
     /// The lists are not signed by the current roots, are not valid yet, or are not newer.
     pub fn install_revocations(&self, lists: &[u8]) -> Result<Arc<RevocationList>, InstallError> {
-        self.change(Part::List, || {
+        self.change_and_reload(ReloadPart::RevocationList, || {
             let credentials = self.client.credentials();
             let roots = credentials.root_certificates();
             let list = RevocationList::from_pem(lists, roots).map_err(InstallError::Revocations)?;
             list.check_time(unix_seconds(self.now())).map_err(InstallError::Revocations)?;
             list.check_succeeds(&self.revocations.current(), roots).map_err(InstallError::Revocations)?;
-            let path = next(&self.revoked);
+            let path = pending_path(&self.revoked);
             write(&path, lists, 0o644)?;
             rename(&path, &self.revoked)?;
             Ok(Arc::new(list))
@@ -177,17 +178,17 @@ impl TlsReloader {
 /// A file, or the key store of a locked server, cannot be written.
 pub fn replace_credentials(paths: &CredentialsPaths, key: &[u8], certificate: &[u8]) -> Result<(), InstallError> {
     // An earlier attempt may have failed between its two renames.
-    finish(paths).map_err(|source| InstallError::Write { path: paths.key.clone(), source })?;
-    let (key_next, certificate_next) = (next(&paths.key), next(&paths.certificate));
+    finish_interrupted_replacement(paths).map_err(|source| InstallError::Write { path: paths.key.clone(), source })?;
+    let (key_next, certificate_next) = (pending_path(&paths.key), pending_path(&paths.certificate));
     write(&key_next, key, 0o600)?;
     write(&certificate_next, certificate, 0o644)?;
-    rename(&key_next, &lock::place_of(&paths.key))?;
+    rename(&key_next, &key_store::write_path(&paths.key))?;
     rename(&certificate_next, &paths.certificate)
 }
 
 /// Completes or rolls back a replacement of key and certificate that a crash interrupted.
-pub(super) fn finish(paths: &CredentialsPaths) -> io::Result<()> {
-    let (key_next, certificate_next) = (next(&paths.key), next(&paths.certificate));
+pub(super) fn finish_interrupted_replacement(paths: &CredentialsPaths) -> io::Result<()> {
+    let (key_next, certificate_next) = (pending_path(&paths.key), pending_path(&paths.certificate));
     let (key, certificate) = (key_next.try_exists()?, certificate_next.try_exists()?);
     match (key, certificate) {
         (false, false) => Ok(()),
@@ -209,8 +210,8 @@ pub(super) fn finish(paths: &CredentialsPaths) -> io::Result<()> {
     }
 }
 
-fn next(path: &Path) -> PathBuf {
-    let mut name = lock::place_of(path).into_os_string();
+fn pending_path(path: &Path) -> PathBuf {
+    let mut name = key_store::write_path(path).into_os_string();
     name.push(".next");
     PathBuf::from(name)
 }
@@ -250,5 +251,5 @@ fn rename(from: &Path, to: &Path) -> Result<(), InstallError> {
 fn sync_directory(path: &Path) -> io::Result<()> {
     let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     File::open(directory)?.sync_all()?;
-    lock::save(path)
+    key_store::save(path)
 }

@@ -2,7 +2,7 @@
 //! the load of clients does not affect them.
 
 use super::plane::{Plane, PlaneLayer};
-use plantao_client_core::transport::{FRAME_BYTES_MAX, HEADER_BYTES_MAX};
+use plantao_net::transport::{FRAME_BYTES_MAX, HEADER_BYTES_MAX};
 use std::time::Duration;
 use tonic::transport::Server;
 use tower::layer::util::{Identity, Stack};
@@ -77,7 +77,7 @@ impl ServerLimits {
 }
 
 /// Builds a server with `limits` for the plane that `layer` guards. It serves nothing yet. Add services with
-/// [`plantao_client_core::transport::MESSAGE_BYTES_MAX`] as their decoding limit (tonic's default, 4 MiB, is the same) and
+/// [`plantao_net::transport::MESSAGE_BYTES_MAX`] as their decoding limit (tonic's default, 4 MiB, is the same) and
 /// serve it with [`super::Incoming`].
 pub fn server(limits: &ServerLimits, layer: PlaneLayer) -> Server<Stack<PlaneLayer, Identity>> {
     let mut server = Server::builder()

@@ -13,13 +13,13 @@ mod admissions;
 mod budget;
 mod install;
 mod limits;
-mod peers;
+mod peer_channels;
 mod plane;
+mod quota;
 mod relayed_identity;
 mod reload;
 mod round_trips;
 mod settings;
-mod shares;
 mod tls;
 mod tunnels;
 
@@ -32,19 +32,19 @@ pub use acceptor::{
     TlsConnection, TunnelCall,
 };
 pub use admissions::Admissions;
-pub use budget::{Budget, BudgetLimits};
+pub use budget::{BudgetLimits, RequestMemoryBudget};
 pub use install::{InstallError, replace_credentials};
 pub use limits::{ServerLimits, server};
-pub use peers::{Lane, PeerChannels};
+pub use peer_channels::{Lane, PeerChannels};
 pub use plane::{Plane, PlaneLayer, PlaneService, peer_identity};
+pub use quota::{QuotaPermit, Quotas};
 pub use reload::{REVOKED_FILE, ReloadError, ReloadOutcome, ReloadStatus, TlsReloader};
 pub use round_trips::{ROUND_TRIP_MAX, RoundTrips};
 pub use settings::TlsSettings;
-pub use shares::{Share, Shares};
 pub use tls::{ServerTls, ServerTlsError};
 pub use tunnels::{Port as TunnelPort, RouteKind, TunnelMap, TunnelTargets, Tunnels, splice};
 
-use plantao_domain::ClusterTime;
+use plantao_node_rules::ClusterTime;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// Converts cluster time to `SystemTime`, which the certificate code uses.

@@ -6,12 +6,12 @@ use super::acceptor::PeerIdentity;
 use super::system_time;
 use super::tls::ServerTls;
 use futures_util::future::{Either, Ready, ready};
-use plantao_client_core::identity::{Identity, Kind};
-use plantao_client_core::transport::unix_seconds;
-use plantao_message::{Phrase, code, text};
+use plantao_net::identity::{Identity, Kind};
+use plantao_net::transport::unix_seconds;
 use plantao_node_base::clock::SharedClock;
-use plantao_proto::refusal::worded_status;
+use plantao_proto::refusal::localized_status;
 use plantao_proto::refusal::{coded_status, error_status};
+use plantao_text::{Phrase, code, text};
 use std::fmt;
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -88,17 +88,17 @@ impl fmt::Display for Plane {
 // A status is large, and tonic's handlers return it by value everywhere.
 #[allow(clippy::result_large_err)]
 pub fn peer_identity<T>(request: &Request<T>) -> Result<&PeerIdentity, Status> {
-    request.extensions().get().ok_or_else(no_identity)
+    request.extensions().get().ok_or_else(no_identity_status)
 }
 
 /// Builds the refusal for a certificate without a lease. It is not final, because another node may already have the lease's row.
-fn without_lease(peer: &PeerIdentity) -> Status {
+fn no_lease_status(peer: &PeerIdentity) -> Status {
     let help = text!("raft-operator-admits-again", serial = peer.leaf.serial);
     error_status(Code::FailedPrecondition, Phrase("raft-certificate-never-admitted"), code::NOT_ADMITTED, help, true)
 }
 
-fn no_identity() -> Status {
-    worded_status(tonic::Code::Unauthenticated, Phrase("raft-connection-no-identity"))
+fn no_identity_status() -> Status {
+    localized_status(tonic::Code::Unauthenticated, Phrase("raft-connection-no-identity"))
 }
 
 /// Checks each request. It refuses an identity of the wrong plane, and a certificate that has expired or whose root was withdrawn
@@ -131,7 +131,7 @@ impl PlaneLayer {
     pub(super) fn check_certificate(&self, peer: &PeerIdentity) -> Result<(), Status> {
         let now = self.tls.admissions().floor().raise(system_time(self.clock.now()));
         if unix_seconds(now) > peer.not_after {
-            return Err(worded_status(
+            return Err(localized_status(
                 tonic::Code::Unauthenticated,
                 Phrase("raft-certificate-expired-while-connected"),
             ));
@@ -142,12 +142,12 @@ impl PlaneLayer {
                  connect again",
             )
         })?;
-        if self.tls.admissions().admit(&peer.leaf) { Ok(()) } else { Err(without_lease(peer)) }
+        if self.tls.admissions().admit(&peer.leaf) { Ok(()) } else { Err(no_lease_status(peer)) }
     }
 
     #[allow(clippy::result_large_err)]
     fn check(&self, peer: Option<&PeerIdentity>, path: &str) -> Result<(), Status> {
-        let peer = peer.ok_or_else(no_identity)?;
+        let peer = peer.ok_or_else(no_identity_status)?;
         self.check_certificate(peer)?;
         if !self.plane.admits(&peer.identity) {
             return Err(coded_status(Code::PermissionDenied, self.plane.refusal(), code::DENIED, true));

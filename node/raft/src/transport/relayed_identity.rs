@@ -3,7 +3,7 @@
 //! proves that the caller has the key, so the relaying node vouches for that.
 
 use super::acceptor::{PeerIdentity, PresentedChain};
-use plantao_client_core::transport::{Leaf, LeafError};
+use plantao_net::transport::{Leaf, LeafError};
 use rustls::pki_types::CertificateDer;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Weak};
@@ -14,7 +14,7 @@ const NEVER_CHECKED: u64 = u64::MAX;
 impl PeerIdentity {
     /// Returns the certificate chain that the caller presented, in DER, with its own certificate first.
     pub fn presented_chain(&self) -> impl Iterator<Item = &[u8]> {
-        self.proof.chain.iter().map(AsRef::as_ref)
+        self.presented_chain.chain.iter().map(AsRef::as_ref)
     }
 
     /// Builds the identity of a caller that presented `chain` to the relaying node, whose identity is `self`. Nothing is verified
@@ -33,7 +33,7 @@ impl PeerIdentity {
             fingerprint: leaf.fingerprint,
             leaf: Arc::new(leaf),
             remote_addr: self.remote_addr,
-            proof: Arc::new(PresentedChain { chain, generation: AtomicU64::new(NEVER_CHECKED) }),
+            presented_chain: Arc::new(PresentedChain { chain, generation: AtomicU64::new(NEVER_CHECKED) }),
             open: Weak::clone(&self.open),
         })
     }

@@ -7,14 +7,14 @@
 //! ```
 
 use super::system_time;
-use super::tls::{Prepared, ServerTls, ServerTlsError, prepare};
-use plantao_client_core::identity::Identity;
-use plantao_client_core::transport::{
+use super::tls::{PreparedServerTls, ServerTls, ServerTlsError, prepare};
+use plantao_net::identity::Identity;
+use plantao_net::transport::{
     ClientTls, Credentials, CredentialsError, CredentialsPaths, REVOCATION_BYTES_MAX, RevocationError, RevocationList,
     Revocations, TimeFloor, TlsVersions, unix_seconds,
 };
-use plantao_message::{Phrase, chain};
 use plantao_node_base::clock::SharedClock;
+use plantao_text::{Phrase, error_chain_text};
 use std::fmt;
 use std::fs::File;
 use std::io::{self, Read};
@@ -86,12 +86,12 @@ pub struct ReloadStatus {
 impl ReloadStatus {
     /// Whether at most a third of the certificate's lifetime is left at `now` (Unix seconds). `status`, `doctor`, renewal and
     /// alerts all use this threshold.
-    pub fn is_due(&self, now: i64) -> bool {
+    pub fn is_renewal_due(&self, now: i64) -> bool {
         now >= self.renewal_due
     }
 
     /// Returns the fraction of the certificate's lifetime that is left at `now` (Unix seconds), from 1 down to 0.
-    pub fn life_left(&self, now: i64) -> f64 {
+    pub fn remaining_lifetime_share(&self, now: i64) -> f64 {
         let seconds = |from: i64| self.not_after.saturating_sub(from).max(0) as f64;
         (seconds(now) / seconds(self.not_before).max(1.0)).min(1.0)
     }
@@ -102,15 +102,15 @@ impl ReloadStatus {
     }
 }
 
-type Outcome = Result<ReloadOutcome, Arc<ReloadError>>;
+type ReloadResult = Result<ReloadOutcome, Arc<ReloadError>>;
 
 /// The two parts that are reloaded independently of each other.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Part {
+pub(super) enum ReloadPart {
     /// Certificate, key and roots.
     Credentials,
     /// The revocation list.
-    List,
+    RevocationList,
 }
 
 /// The failures of the previous reload.
@@ -157,18 +157,18 @@ impl TlsReloader {
         versions: TlsVersions,
         clock: SharedClock,
     ) -> Result<Arc<Self>, ReloadError> {
-        Self::start_after(None, paths, revoked, versions, clock)
+        Self::start_with_time_floor(None, paths, revoked, versions, clock)
     }
 
     /// As [`Self::start_with`], for a node that has saved a time which a majority `confirmed`.
-    pub fn start_after(
+    pub fn start_with_time_floor(
         confirmed: Option<SystemTime>,
         paths: CredentialsPaths,
         revoked: PathBuf,
         versions: TlsVersions,
         clock: SharedClock,
     ) -> Result<Arc<Self>, ReloadError> {
-        super::install::finish(&paths).map_err(ReloadError::Installation)?;
+        super::install::finish_interrupted_replacement(&paths).map_err(ReloadError::Installation)?;
         let (credentials, now, confirmed) =
             Credentials::load_after(confirmed, &paths, system_time(clock.now())).map_err(ReloadError::Credentials)?;
         let credentials = Arc::new(credentials);
@@ -244,43 +244,47 @@ impl TlsReloader {
     /// Reads the files, and swaps them in if they are new and valid. Blocks for four small reads. The credentials and the
     /// revocation list are reloaded independently, and each keeps its current value after an error.
     pub fn reload(&self) -> Result<ReloadOutcome, Arc<ReloadError>> {
-        let mut memory = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
-        let (credentials, list) = self.reload_both(&mut memory);
+        let mut history = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
+        let (credentials, list) = self.reload_both(&mut history);
         match (credentials?, list?) {
             (ReloadOutcome::Unchanged, ReloadOutcome::Unchanged) => Ok(ReloadOutcome::Unchanged),
             _ => Ok(ReloadOutcome::Swapped),
         }
     }
 
-    /// Runs `change` while no reload runs, then reloads. Returns the result of `change` only if the reload accepted `part`.
-    pub(super) fn change<T, E>(&self, part: Part, change: impl FnOnce() -> Result<T, E>) -> Result<T, E>
+    /// Runs `change_and_reload` while no reload runs, then reloads. Returns the result of `change_and_reload` only if the reload accepted `part`.
+    pub(super) fn change_and_reload<T, E>(
+        &self,
+        part: ReloadPart,
+        change: impl FnOnce() -> Result<T, E>,
+    ) -> Result<T, E>
     where
         E: From<Arc<ReloadError>>,
     {
-        let mut memory = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut history = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
         let changed = change()?;
-        let (credentials, list) = self.reload_both(&mut memory);
+        let (credentials, list) = self.reload_both(&mut history);
         match part {
-            Part::Credentials => credentials?,
-            Part::List => list?,
+            ReloadPart::Credentials => credentials?,
+            ReloadPart::RevocationList => list?,
         };
         Ok(changed)
     }
 
-    fn reload_both(&self, memory: &mut ReloadHistory) -> (Outcome, Outcome) {
-        let credentials = self.reload_credentials(memory);
-        let list = self.reload_list(memory);
+    fn reload_both(&self, history: &mut ReloadHistory) -> (ReloadResult, ReloadResult) {
+        let credentials = self.reload_credentials(history);
+        let list = self.reload_list(history);
         let revoked = is_revoked(&self.client.credentials(), &self.revocations);
         self.status.send_if_modified(|status| std::mem::replace(&mut status.revoked, revoked) != revoked);
         (credentials, list)
     }
 
-    fn reload_credentials(&self, memory: &mut ReloadHistory) -> Result<ReloadOutcome, Arc<ReloadError>> {
+    fn reload_credentials(&self, history: &mut ReloadHistory) -> Result<ReloadOutcome, Arc<ReloadError>> {
         match self.prepare() {
             Err(error) => {
                 let error = Arc::new(error);
-                if is_new_failure(&mut memory.failure, &error) {
-                    error!(error = %chain(error.as_ref()), "credentials not reloaded, the old ones stay in use");
+                if is_new_failure(&mut history.failure, &error) {
+                    error!(error = %error_chain_text(error.as_ref()), "credentials not reloaded, the old ones stay in use");
                 }
                 self.status.send_modify(|status| {
                     status.failure = Some(Arc::clone(&error));
@@ -289,12 +293,12 @@ impl TlsReloader {
                 Err(error)
             }
             Ok(None) => {
-                memory.failure = None;
+                history.failure = None;
                 self.status.send_if_modified(|status| status.failure.take().is_some());
                 Ok(ReloadOutcome::Unchanged)
             }
             Ok(Some((credentials, prepared))) => {
-                memory.failure = None;
+                history.failure = None;
                 let leaf = credentials.leaf().clone();
                 self.server.replace(prepared);
                 self.client.replace(Arc::new(credentials));
@@ -311,12 +315,12 @@ impl TlsReloader {
         }
     }
 
-    fn reload_list(&self, memory: &mut ReloadHistory) -> Result<ReloadOutcome, Arc<ReloadError>> {
-        match self.take_list() {
+    fn reload_list(&self, history: &mut ReloadHistory) -> Result<ReloadOutcome, Arc<ReloadError>> {
+        match self.load_revocation_list() {
             Err(error) => {
                 let error = Arc::new(error);
-                if is_new_failure(&mut memory.list_failure, &error) {
-                    error!(error = %chain(error.as_ref()), "the revocation list needs attention; what it said last holds");
+                if is_new_failure(&mut history.list_failure, &error) {
+                    error!(error = %error_chain_text(error.as_ref()), "the revocation list needs attention; what it said last holds");
                 }
                 self.status.send_modify(|status| {
                     status.list_failure = Some(Arc::clone(&error));
@@ -325,7 +329,7 @@ impl TlsReloader {
                 Err(error)
             }
             Ok(taken) => {
-                memory.list_failure = None;
+                history.list_failure = None;
                 self.status.send_if_modified(|status| status.list_failure.take().is_some());
                 Ok(taken)
             }
@@ -333,7 +337,7 @@ impl TlsReloader {
     }
 
     /// Validates the revocation list on disk, even if it is unchanged, and puts it in force if it is newer.
-    fn take_list(&self) -> Result<ReloadOutcome, ReloadError> {
+    fn load_revocation_list(&self) -> Result<ReloadOutcome, ReloadError> {
         let current = self.revocations.current();
         let Some(bytes) = read_list(&self.revoked)? else {
             return if current.number() == 0 {
@@ -368,7 +372,7 @@ impl TlsReloader {
         }
     }
 
-    fn prepare(&self) -> Result<Option<(Credentials, Prepared)>, ReloadError> {
+    fn prepare(&self) -> Result<Option<(Credentials, PreparedServerTls)>, ReloadError> {
         let now = self.now();
         let credentials = Credentials::load(&self.paths, now).map_err(ReloadError::Credentials)?;
         let current = self.client.credentials();
@@ -411,7 +415,7 @@ fn is_revoked(credentials: &Credentials, revocations: &Revocations) -> bool {
 /// Records `error` in `last`, and returns whether it differs from the previous failure.
 fn is_new_failure(last: &mut Option<String>, error: &ReloadError) -> bool {
     let text = format!("{error:?}");
-    let news = last.as_ref() != Some(&text);
+    let is_new = last.as_ref() != Some(&text);
     *last = Some(text);
-    news
+    is_new
 }

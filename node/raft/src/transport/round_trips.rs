@@ -8,9 +8,9 @@ use tokio::time::Instant;
 /// Round trips are capped at this value, so that timeouts cannot grow without bound.
 pub const ROUND_TRIP_MAX: Duration = Duration::from_secs(2);
 /// The default timeouts already allow for a round trip of this length.
-const SHORT: Duration = Duration::from_millis(100);
+const NEGLIGIBLE_ROUND_TRIP: Duration = Duration::from_millis(100);
 /// Measurements are kept this long, because reconnecting after an outage of a high-latency link needs the longer timeouts.
-const KEPT_FOR: Duration = Duration::from_secs(600);
+const MEASUREMENT_TTL: Duration = Duration::from_secs(600);
 
 #[derive(Clone, Copy, Default, Debug)]
 struct PeerRoundTrips {
@@ -43,26 +43,26 @@ impl RoundTrips {
     }
 
     /// Returns the round trip to `peer`, or zero on a low-latency link.
-    pub fn to(&self, peer: u64) -> Duration {
-        long(self.table().get(&peer).map(|(trips, _)| trips.own))
+    pub fn to_peer(&self, peer: u64) -> Duration {
+        zero_if_negligible(self.table().get(&peer).map(|(trips, _)| trips.own))
     }
 
     /// Returns the earliest time at which `peer` may have sent a message that arrives `now`. Without this correction, two nodes
     /// would keep a dead node's report fresh by passing it back and forth.
     pub fn sent_at(&self, peer: u64, now: std::time::Instant) -> std::time::Instant {
-        now.checked_sub(self.to(peer)).unwrap_or(now)
+        now.checked_sub(self.to_peer(peer)).unwrap_or(now)
     }
 
     /// Returns the longest round trip between any two nodes, or zero if all links have low latency.
     pub fn longest(&self) -> Duration {
-        long(self.table().values().map(|(trips, _)| trips.own.max(trips.reported)).max())
+        zero_if_negligible(self.table().values().map(|(trips, _)| trips.own.max(trips.reported)).max())
     }
 
     fn change(&self, peer: u64, change: impl FnOnce(&mut PeerRoundTrips)) {
         let mut table = self.table();
         let now = Instant::now();
-        table.retain(|_, (_, at)| now < *at + KEPT_FOR);
-        if table.len() < plantao_domain::bounds::MEMBERS_MAX || table.contains_key(&peer) {
+        table.retain(|_, (_, at)| now < *at + MEASUREMENT_TTL);
+        if table.len() < plantao_node_rules::model::limits::MEMBERS_MAX || table.contains_key(&peer) {
             let (trips, at) = table.entry(peer).or_insert((PeerRoundTrips::default(), now));
             change(trips);
             *at = now;
@@ -74,8 +74,8 @@ impl RoundTrips {
     }
 }
 
-fn long(round_trip: Option<Duration>) -> Duration {
-    round_trip.filter(|trip| *trip > SHORT).unwrap_or_default()
+fn zero_if_negligible(round_trip: Option<Duration>) -> Duration {
+    round_trip.filter(|trip| *trip > NEGLIGIBLE_ROUND_TRIP).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -87,11 +87,11 @@ mod tests {
         let (trips, ms) = (RoundTrips::default(), Duration::from_millis);
         trips.note(2, ms(40));
         trips.note(2, ms(1_900));
-        assert_eq!([trips.to(2), trips.to(3), trips.longest()], [Duration::ZERO; 3]);
+        assert_eq!([trips.to_peer(2), trips.to_peer(3), trips.longest()], [Duration::ZERO; 3]);
         trips.note_reported(2, 800);
-        assert_eq!((trips.to(2), trips.longest(), trips.longest_own_ms()), (Duration::ZERO, ms(800), 40));
+        assert_eq!((trips.to_peer(2), trips.longest(), trips.longest_own_ms()), (Duration::ZERO, ms(800), 40));
         trips.note(3, ms(60_000));
         trips.note(3, ms(60_000));
-        assert_eq!([trips.to(3), trips.longest()], [ROUND_TRIP_MAX; 2]);
+        assert_eq!([trips.to_peer(3), trips.longest()], [ROUND_TRIP_MAX; 2]);
     }
 }

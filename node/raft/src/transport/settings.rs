@@ -1,7 +1,7 @@
 //! Settings of certificates.
 
 use super::REVOKED_FILE;
-use plantao_node_base::config::forms::{duration, path};
+use plantao_node_base::config::parsers::{duration, path};
 use plantao_node_base::config::settings;
 use std::path::PathBuf;
 use std::time::Duration;

@@ -1,10 +1,11 @@
 //! Tests with real sockets and certificates which callers are admitted and, above all, which are refused.
 
 use super::*;
-use plantao_client_core::identity::{Identity, Kind};
-use plantao_client_core::pki::Terms;
-use plantao_client_core::pki::{Authority, RenewWhen, Request as Wanted, SignedLeaf, Signer, UncheckedLeaf, Usage};
-use plantao_client_core::transport::{
+use plantao_net::identity::{Identity, Kind};
+use plantao_net::pki::{
+    CertificateAuthority, CertificateTerms, RenewWhen, Request as Wanted, SignedLeaf, Signer, UncheckedLeaf, Usage,
+};
+use plantao_net::transport::{
     ChannelOptions, ClientTls, Credentials, CredentialsError, CredentialsPaths, ExpectedServer, Fingerprint,
     Revocations, Target, TlsVersions, channel, provider, unix_seconds,
 };
@@ -35,17 +36,18 @@ const DEADLINE: Duration = Duration::from_secs(30);
 const HOUR: i64 = 3600;
 
 /// A CA, and a directory for the certificates that it issues.
-struct Network {
+struct TestPki {
     directory: TempDir,
-    authority: Authority,
+    ca: CertificateAuthority,
 }
 
-impl Network {
+impl TestPki {
     fn new() -> Self {
         let directory = tempfile::tempdir().unwrap();
-        let authority =
-            Authority::create(&"clinica".parse().unwrap(), &directory.path().join("pki"), SystemTime::now()).unwrap();
-        Self { directory, authority }
+        let ca =
+            CertificateAuthority::create(&"clinica".parse().unwrap(), &directory.path().join("pki"), SystemTime::now())
+                .unwrap();
+        Self { directory, ca }
     }
 
     /// Issues a valid certificate for `spiffe://clinica/<path>`, and returns its files.
@@ -54,8 +56,8 @@ impl Network {
         let names = if identity.is_node() { vec!["localhost".parse().unwrap()] } else { Vec::new() };
         let into = self.directory.path().join(path.replace('/', "-"));
         let name = "leaf".parse().unwrap();
-        let wanted = Wanted { identity, names, terms: Terms::default() };
-        self.authority.issue(&wanted, &into, &name, SystemTime::now()).unwrap();
+        let wanted = Wanted { identity, names, terms: CertificateTerms::default() };
+        self.ca.issue(&wanted, &into, &name, SystemTime::now()).unwrap();
         CredentialsPaths::in_directory(&into, "leaf")
     }
 
@@ -69,7 +71,7 @@ impl Network {
     }
 
     fn sign(&self, leaf: &UncheckedLeaf) -> SignedLeaf {
-        self.authority.sign_unchecked(leaf).unwrap()
+        self.ca.sign_unchecked(leaf).unwrap()
     }
 }
 
@@ -87,14 +89,14 @@ fn leaf() -> UncheckedLeaf {
 }
 
 /// A health service on a plane.
-struct Served {
+struct TestServer {
     address: SocketAddr,
     meter: AcceptorMeter,
     seen: Arc<Mutex<Vec<(Identity, Fingerprint)>>>,
     _task: JoinSet<()>,
 }
 
-impl Served {
+impl TestServer {
     fn fingerprint(&self) -> Fingerprint {
         self.seen.lock().unwrap().last().unwrap().1
     }
@@ -112,11 +114,11 @@ fn options(plane: Plane) -> AcceptorOptions {
     AcceptorOptions::for_plane(plane, "127.0.0.1:0".parse().unwrap())
 }
 
-async fn serve(tls: ServerTls, plane: Plane) -> Served {
+async fn serve(tls: ServerTls, plane: Plane) -> TestServer {
     serve_with(tls, plane, options(plane), Arc::new(SystemClock)).await
 }
 
-async fn serve_with(tls: ServerTls, plane: Plane, options: AcceptorOptions, clock: SharedClock) -> Served {
+async fn serve_with(tls: ServerTls, plane: Plane, options: AcceptorOptions, clock: SharedClock) -> TestServer {
     let connection_age = options.lifetime.map(|lifetime| lifetime / 2);
     let acceptor = Acceptor::bind(options, tls.clone()).await.unwrap();
     let (address, meter) = (acceptor.local_addr(), acceptor.meter());
@@ -137,7 +139,7 @@ async fn serve_with(tls: ServerTls, plane: Plane, options: AcceptorOptions, cloc
             .await
             .unwrap();
     });
-    Served { address, meter, seen, _task: task }
+    TestServer { address, meter, seen, _task: task }
 }
 
 fn dial(tls: &ClientTls, address: SocketAddr, expected: ExpectedServer) -> Channel {
@@ -152,14 +154,14 @@ async fn check(channel: Channel) -> Result<(), Status> {
 }
 
 /// Connects with a plain TLS client that has none of our checks. The server sends SETTINGS first, so a read shows admission.
-async fn knock(
+async fn raw_handshake(
     address: SocketAddr,
-    network: &Network,
+    pki: &TestPki,
     certificate: Option<&SignedLeaf>,
     versions: TlsVersions,
 ) -> io::Result<usize> {
     let mut roots = RootCertStore::empty();
-    for root in CertificateDer::pem_slice_iter(network.authority.roots_pem().as_bytes()) {
+    for root in CertificateDer::pem_slice_iter(pki.ca.roots_pem().as_bytes()) {
         roots.add(root.unwrap()).unwrap();
     }
     let version = match versions {
@@ -193,9 +195,9 @@ async fn knock(
 
 #[tokio::test]
 async fn a_good_certificate_reaches_the_service_under_its_identity() {
-    let network = Network::new();
-    let served = serve(network.reloader("node/1").server(), Plane::Public).await;
-    let client = network.client("unit/centro/reception/balcao-1");
+    let pki = TestPki::new();
+    let served = serve(pki.reloader("node/1").server(), Plane::Public).await;
+    let client = pki.client("unit/centro/reception/balcao-1");
     check(dial(&client, served.address, ExpectedServer::AnyNode)).await.unwrap();
     check(dial(&client, served.address, ExpectedServer::Node(1))).await.unwrap();
     let (identity, fingerprint) = served.seen.lock().unwrap().last().unwrap().clone();
@@ -212,27 +214,27 @@ fn request_that_bypassed_the_acceptor_has_no_identity() {
 
 #[tokio::test]
 async fn bad_certificates_are_refused_in_the_handshake() {
-    let network = Network::new();
-    let foreign = Network::new();
-    let served = serve(network.reloader("node/1").server(), Plane::Public).await;
+    let pki = TestPki::new();
+    let foreign = TestPki::new();
+    let served = serve(pki.reloader("node/1").server(), Plane::Public).await;
     let now = unix_seconds(SystemTime::now());
     let uris = |uris: &[&str]| uris.iter().map(|uri| (*uri).to_owned()).collect::<Vec<_>>();
     let cases: Vec<(&str, Option<SignedLeaf>, &str)> = vec![
         ("none", None, "CertificateRequired"),
-        ("expired", Some(network.sign(&UncheckedLeaf { not_after: now - 60, ..leaf() })), "CertificateExpired"),
-        ("not yet valid", Some(network.sign(&UncheckedLeaf { not_before: now + 600, ..leaf() })), "alert"),
+        ("expired", Some(pki.sign(&UncheckedLeaf { not_after: now - 60, ..leaf() })), "CertificateExpired"),
+        ("not yet valid", Some(pki.sign(&UncheckedLeaf { not_before: now + 600, ..leaf() })), "alert"),
         ("of a foreign authority", Some(foreign.sign(&leaf())), "UnknownCA"),
-        ("self-signed", Some(network.sign(&UncheckedLeaf { signer: Signer::Itself, ..leaf() })), "UnknownCA"),
-        ("for servers only", Some(network.sign(&UncheckedLeaf { usages: vec![Usage::Server], ..leaf() })), "alert"),
-        ("without a URI", Some(network.sign(&UncheckedLeaf { uris: Vec::new(), ..leaf() })), "alert"),
+        ("self-signed", Some(pki.sign(&UncheckedLeaf { signer: Signer::Itself, ..leaf() })), "UnknownCA"),
+        ("for servers only", Some(pki.sign(&UncheckedLeaf { usages: vec![Usage::Server], ..leaf() })), "alert"),
+        ("without a URI", Some(pki.sign(&UncheckedLeaf { uris: Vec::new(), ..leaf() })), "alert"),
         (
             "with a URI that is no identity",
-            Some(network.sign(&UncheckedLeaf { uris: uris(&["spiffe://clinica/node/0"]), ..leaf() })),
+            Some(pki.sign(&UncheckedLeaf { uris: uris(&["spiffe://clinica/node/0"]), ..leaf() })),
             "alert",
         ),
         (
             "with two identities",
-            Some(network.sign(&UncheckedLeaf {
+            Some(pki.sign(&UncheckedLeaf {
                 uris: uris(&["spiffe://clinica/node/1", "spiffe://clinica/node/2"]),
                 ..leaf()
             })),
@@ -240,33 +242,30 @@ async fn bad_certificates_are_refused_in_the_handshake() {
         ),
         (
             "of another cluster",
-            Some(
-                network
-                    .sign(&UncheckedLeaf { uris: uris(&["spiffe://outra/unit/centro/integration/agenda"]), ..leaf() }),
-            ),
+            Some(pki.sign(&UncheckedLeaf { uris: uris(&["spiffe://outra/unit/centro/integration/agenda"]), ..leaf() })),
             "alert",
         ),
     ];
     let count = cases.len() as u64;
     for (what, certificate, alert) in cases {
-        let error = knock(served.address, &network, certificate.as_ref(), TlsVersions::Only13).await.unwrap_err();
+        let error = raw_handshake(served.address, &pki, certificate.as_ref(), TlsVersions::Only13).await.unwrap_err();
         let text = format!("{error:?} {error}");
         assert!(text.contains(alert), "{what}: {text}");
     }
     served.wait_for(|counts| counts.refused == count).await;
     assert_eq!(served.meter.counts().accepted, 0);
     // The same client is admitted with a valid certificate, so the certificates caused the refusals.
-    let good = network.sign(&leaf());
-    knock(served.address, &network, Some(&good), TlsVersions::Only13).await.unwrap();
+    let good = pki.sign(&leaf());
+    raw_handshake(served.address, &pki, Some(&good), TlsVersions::Only13).await.unwrap();
     // TLS 1.2 is refused unless the server enables it.
-    let error = knock(served.address, &network, Some(&good), TlsVersions::From12).await.unwrap_err();
+    let error = raw_handshake(served.address, &pki, Some(&good), TlsVersions::From12).await.unwrap_err();
     assert!(format!("{error:?}").contains("ProtocolVersion"), "{error:?}");
 }
 
 #[tokio::test]
 async fn plaintext_on_the_tls_port_is_closed() {
-    let network = Network::new();
-    let served = serve(network.reloader("node/1").server(), Plane::Public).await;
+    let pki = TestPki::new();
+    let served = serve(pki.reloader("node/1").server(), Plane::Public).await;
     for text in ["PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "GET / HTTP/1.1\r\nhost: localhost\r\n\r\n"] {
         let mut tcp = TcpStream::connect(served.address).await.unwrap();
         tcp.write_all(text.as_bytes()).await.unwrap();
@@ -280,12 +279,12 @@ async fn plaintext_on_the_tls_port_is_closed() {
 
 #[tokio::test]
 async fn silent_caller_times_out_without_blocking_other_callers() {
-    let network = Network::new();
+    let pki = TestPki::new();
     let options = AcceptorOptions { handshake_timeout: Duration::from_secs(10), ..options(Plane::Public) };
-    let tls = network.reloader("node/1").server();
+    let tls = pki.reloader("node/1").server();
     let served = serve_with(tls, Plane::Public, options, Arc::new(SystemClock)).await;
     let mut silent = TcpStream::connect(served.address).await.unwrap();
-    check(dial(&network.client("unit/centro/reception/b"), served.address, ExpectedServer::AnyNode)).await.unwrap();
+    check(dial(&pki.client("unit/centro/reception/b"), served.address, ExpectedServer::AnyNode)).await.unwrap();
     let read = tokio::time::timeout(DEADLINE, silent.read(&mut [0; 1])).await.expect("dropped within the deadline");
     assert!(matches!(read, Ok(0) | Err(_)));
     served.wait_for(|counts| counts.timed_out == 1).await;
@@ -293,10 +292,10 @@ async fn silent_caller_times_out_without_blocking_other_callers() {
 
 #[tokio::test]
 async fn an_old_connection_takes_no_new_calls_and_is_closed_later() {
-    let network = Network::new();
+    let pki = TestPki::new();
     let options = AcceptorOptions { lifetime: Some(Duration::from_secs(8)), ..options(Plane::Public) };
-    let served = serve_with(network.reloader("node/1").server(), Plane::Public, options, Arc::new(SystemClock)).await;
-    let channel = dial(&network.client("unit/centro/reception/b"), served.address, ExpectedServer::AnyNode);
+    let served = serve_with(pki.reloader("node/1").server(), Plane::Public, options, Arc::new(SystemClock)).await;
+    let channel = dial(&pki.client("unit/centro/reception/b"), served.address, ExpectedServer::AnyNode);
     let mut endless =
         HealthClient::new(channel.clone()).watch(HealthCheckRequest::default()).await.unwrap().into_inner();
     endless.message().await.unwrap();
@@ -318,17 +317,17 @@ async fn an_old_connection_takes_no_new_calls_and_is_closed_later() {
 
 #[tokio::test]
 async fn connections_are_limited_per_address_and_per_identity() {
-    let network = Network::new();
-    let tls = network.reloader("node/1").server();
+    let pki = TestPki::new();
+    let tls = pki.reloader("node/1").server();
     let limited = AcceptorOptions { connections_per_identity_max: 1, ..options(Plane::Public) };
     let served = serve_with(tls.clone(), Plane::Public, limited, Arc::new(SystemClock)).await;
-    let reception = network.client("unit/centro/reception/b");
+    let reception = pki.client("unit/centro/reception/b");
     let first = dial(&reception, served.address, ExpectedServer::AnyNode);
     check(first.clone()).await.unwrap();
     check(dial(&reception, served.address, ExpectedServer::AnyNode)).await.unwrap_err();
-    check(dial(&network.client("unit/centro/finance/f"), served.address, ExpectedServer::AnyNode)).await.unwrap();
+    check(dial(&pki.client("unit/centro/finance/f"), served.address, ExpectedServer::AnyNode)).await.unwrap();
     check(first).await.unwrap();
-    assert!(served.meter.counts().crowded >= 1);
+    assert!(served.meter.counts().over_limit >= 1);
 
     let limited = AcceptorOptions { handshakes_per_address_max: 1, ..options(Plane::Public) };
     let served = serve_with(tls, Plane::Public, limited, Arc::new(SystemClock)).await;
@@ -336,13 +335,13 @@ async fn connections_are_limited_per_address_and_per_identity() {
     let mut second = TcpStream::connect(served.address).await.unwrap();
     let read = tokio::time::timeout(DEADLINE, second.read(&mut [0; 1])).await.expect("closed within the deadline");
     assert!(matches!(read, Ok(0) | Err(_)));
-    assert_eq!(served.meter.counts().crowded, 1);
+    assert_eq!(served.meter.counts().over_limit, 1);
 }
 
 #[tokio::test]
 async fn each_plane_admits_only_its_own_roles_and_explains_refusals() {
-    let network = Network::new();
-    let tls = network.reloader("node/1").server();
+    let pki = TestPki::new();
+    let tls = pki.reloader("node/1").server();
     for (plane, path, refusal) in [
         (Plane::Public, "node/2", Some("may-not-use-public")),
         (Plane::Public, "unit/rede/operator/o1", None),
@@ -358,7 +357,7 @@ async fn each_plane_admits_only_its_own_roles_and_explains_refusals() {
         (Plane::Peer, "node/new/cofre", Some("only ask to join")),
     ] {
         let served = serve(tls.clone(), plane).await;
-        let result = check(dial(&network.client(path), served.address, ExpectedServer::Node(1))).await;
+        let result = check(dial(&pki.client(path), served.address, ExpectedServer::Node(1))).await;
         match refusal {
             None => result.unwrap(),
             Some(words) => {
@@ -377,9 +376,9 @@ async fn each_plane_admits_only_its_own_roles_and_explains_refusals() {
 
 #[tokio::test]
 async fn dialer_accepts_only_the_expected_node() {
-    let network = Network::new();
-    let served = serve(network.reloader("node/2").server(), Plane::Peer).await;
-    let caller = network.client("node/1");
+    let pki = TestPki::new();
+    let served = serve(pki.reloader("node/2").server(), Plane::Peer).await;
+    let caller = pki.client("node/1");
     check(dial(&caller, served.address, ExpectedServer::Node(2))).await.unwrap();
     let status = check(dial(&caller, served.address, ExpectedServer::Node(3))).await.unwrap_err();
     assert_eq!(status.code(), Code::Unavailable);
@@ -387,8 +386,8 @@ async fn dialer_accepts_only_the_expected_node() {
 
     let now = SystemTime::now();
     let server_of = |uri: &str, usages: Vec<Usage>| {
-        let signed = network.sign(&UncheckedLeaf { uris: vec![uri.to_owned()], usages, ..leaf() });
-        let roots = network.authority.roots_pem().as_bytes();
+        let signed = pki.sign(&UncheckedLeaf { uris: vec![uri.to_owned()], usages, ..leaf() });
+        let roots = pki.ca.roots_pem().as_bytes();
         Credentials::from_pem(signed.certificate_pem.as_bytes(), signed.key_pem.as_bytes(), roots, now).unwrap()
     };
     let both = || vec![Usage::Server, Usage::Client];
@@ -399,7 +398,7 @@ async fn dialer_accepts_only_the_expected_node() {
         assert!(format!("{status:?}").contains(why), "{uri}: {status:?}");
     }
     // The right identity is still refused under a foreign root.
-    let foreign = Network::new();
+    let foreign = TestPki::new();
     let served = serve(foreign.reloader("node/2").server(), Plane::Peer).await;
     let status = check(dial(&caller, served.address, ExpectedServer::Node(2))).await.unwrap_err();
     assert!(format!("{status:?}").contains("UnknownIssuer"), "{status:?}");
@@ -413,11 +412,11 @@ async fn dialer_accepts_only_the_expected_node() {
 
 #[tokio::test]
 async fn a_certificate_that_expires_while_connected_is_refused_at_the_next_request() {
-    let network = Network::new();
+    let pki = TestPki::new();
     let clock = Arc::new(ScriptedClock::new(SystemClock.now().millis()));
-    let tls = network.reloader("node/1").server();
+    let tls = pki.reloader("node/1").server();
     let served = serve_with(tls, Plane::Public, options(Plane::Public), Arc::<ScriptedClock>::clone(&clock)).await;
-    let client = network.client("unit/centro/reception/b");
+    let client = pki.client("unit/centro/reception/b");
     let channel = dial(&client, served.address, ExpectedServer::AnyNode);
     let last_second = client.credentials().leaf().not_after;
     clock.set(last_second * 1000 + 999);
@@ -430,28 +429,28 @@ async fn a_certificate_that_expires_while_connected_is_refused_at_the_next_reque
 }
 
 #[tokio::test]
-async fn roots_rotate_side_by_side_and_a_withdrawn_one_ends_open_connections() {
-    let mut network = Network::new();
-    let paths = network.issue("node/1");
+async fn withdrawing_a_root_after_rotation_ends_its_open_connections() {
+    let mut pki = TestPki::new();
+    let paths = pki.issue("node/1");
     let reloader = TlsReloader::start(paths.clone(), TlsVersions::Only13, Arc::new(SystemClock)).unwrap();
     let served = serve(reloader.server(), Plane::Public).await;
-    let old_client = network.client("unit/centro/reception/antiga");
+    let old_client = pki.client("unit/centro/reception/antiga");
     let old_channel = dial(&old_client, served.address, ExpectedServer::Node(1));
     check(old_channel.clone()).await.unwrap();
 
-    network.authority.rotate_root(SystemTime::now()).unwrap();
-    let new_client = network.client("unit/centro/reception/nova");
+    pki.ca.rotate_root(SystemTime::now()).unwrap();
+    let new_client = pki.client("unit/centro/reception/nova");
     check(dial(&new_client, served.address, ExpectedServer::Node(1))).await.expect_err("its root is not known yet");
-    fs::write(&paths.roots, network.authority.roots_pem()).unwrap();
+    fs::write(&paths.roots, pki.ca.roots_pem()).unwrap();
     assert_eq!(reloader.reload().unwrap(), ReloadOutcome::Swapped);
     check(dial(&new_client, served.address, ExpectedServer::Node(1))).await.unwrap();
     check(old_channel.clone()).await.unwrap();
     check(dial(&old_client, served.address, ExpectedServer::Node(1))).await.unwrap();
 
     let directory = paths.certificate.parent().unwrap();
-    network.authority.renew(directory, &"leaf".parse().unwrap(), RenewWhen::Now, SystemTime::now()).unwrap();
-    network.authority.retire_old_roots().unwrap();
-    fs::write(&paths.roots, network.authority.roots_pem()).unwrap();
+    pki.ca.renew(directory, &"leaf".parse().unwrap(), RenewWhen::Now, SystemTime::now()).unwrap();
+    pki.ca.retire_old_roots().unwrap();
+    fs::write(&paths.roots, pki.ca.roots_pem()).unwrap();
     assert_eq!(reloader.reload().unwrap(), ReloadOutcome::Swapped);
     check(dial(&new_client, served.address, ExpectedServer::Node(1))).await.unwrap();
     let status = check(old_channel).await.unwrap_err();
@@ -462,13 +461,13 @@ async fn roots_rotate_side_by_side_and_a_withdrawn_one_ends_open_connections() {
 
 #[tokio::test]
 async fn failed_reload_keeps_the_old_credentials_and_is_reported_until_fixed() {
-    let network = Network::new();
-    let paths = network.issue("node/1");
+    let pki = TestPki::new();
+    let paths = pki.issue("node/1");
     let reloader = TlsReloader::start(paths.clone(), TlsVersions::Only13, Arc::new(SystemClock)).unwrap();
     let status = reloader.status();
     let served = serve(reloader.server(), Plane::Public).await;
-    let client = network.client("unit/centro/reception/b");
-    let other = network.issue("node/2");
+    let client = pki.client("unit/centro/reception/b");
+    let other = pki.issue("node/2");
     let good = [&paths.certificate, &paths.key, &paths.roots].map(|path| fs::read(path).unwrap());
     let restore = || {
         for (path, bytes) in [&paths.certificate, &paths.key, &paths.roots].into_iter().zip(&good) {
@@ -476,8 +475,8 @@ async fn failed_reload_keeps_the_old_credentials_and_is_reported_until_fixed() {
         }
         fs::set_permissions(&paths.key, fs::Permissions::from_mode(0o600)).unwrap();
     };
-    type Spoil<'a> = Box<dyn Fn() + 'a>;
-    let cases: Vec<(&str, Spoil<'_>)> = vec![
+    type CorruptFiles<'a> = Box<dyn Fn() + 'a>;
+    let cases: Vec<(&str, CorruptFiles<'_>)> = vec![
         ("Damaged", Box::new(|| fs::write(&paths.certificate, &good[0][..good[0].len() / 2]).unwrap())),
         ("Empty", Box::new(|| fs::write(&paths.roots, "lixo").unwrap())),
         ("KeyOfAnotherCertificate", Box::new(|| assert_ne!(fs::copy(&other.key, &paths.key).unwrap(), 0))),
@@ -509,9 +508,9 @@ async fn failed_reload_keeps_the_old_credentials_and_is_reported_until_fixed() {
 
 #[tokio::test]
 async fn renewed_certificate_is_reloaded_automatically_and_new_channels_present_it() {
-    let network = Network::new();
-    let served = serve(network.reloader("node/2").server(), Plane::Peer).await;
-    let paths = network.issue("node/1");
+    let pki = TestPki::new();
+    let served = serve(pki.reloader("node/2").server(), Plane::Peer).await;
+    let paths = pki.issue("node/1");
     let reloader = TlsReloader::start(paths.clone(), TlsVersions::Only13, Arc::new(SystemClock)).unwrap();
     let mut status = reloader.status();
     let mut task = JoinSet::new();
@@ -526,7 +525,7 @@ async fn renewed_certificate_is_reloaded_automatically_and_new_channels_present_
     assert!(asked.ptr_eq(&kept(Lane::Heartbeat)) && !asked.ptr_eq(&idle));
 
     let directory = paths.certificate.parent().unwrap();
-    network.authority.renew(directory, &"leaf".parse().unwrap(), RenewWhen::Now, SystemTime::now()).unwrap();
+    pki.ca.renew(directory, &"leaf".parse().unwrap(), RenewWhen::Now, SystemTime::now()).unwrap();
     let swapped = status.wait_for(|status| status.generation == 1);
     let _ = tokio::time::timeout(DEADLINE, swapped).await.expect("reloaded within the deadline").unwrap().clone();
     call(Lane::Heartbeat).await.unwrap();
@@ -538,9 +537,9 @@ async fn renewed_certificate_is_reloaded_automatically_and_new_channels_present_
 
 #[tokio::test]
 async fn each_lane_has_a_connection_of_its_own_and_follows_the_address() {
-    let network = Network::new();
-    let first = serve(network.reloader("node/2").server(), Plane::Peer).await;
-    let peers = PeerChannels::new(network.client("node/1"));
+    let pki = TestPki::new();
+    let first = serve(pki.reloader("node/2").server(), Plane::Peer).await;
+    let peers = PeerChannels::new(pki.client("node/1"));
     let address = first.address.to_string();
     for _ in 0..2 {
         for lane in Lane::ALL {
@@ -550,7 +549,7 @@ async fn each_lane_has_a_connection_of_its_own_and_follows_the_address() {
     assert_eq!(first.meter.counts().accepted, Lane::ALL.len() as u64);
 
     // The node moved, and its old address is another node's now.
-    let tls = network.reloader("node/3").server();
+    let tls = pki.reloader("node/3").server();
     let moved = serve(tls, Plane::Peer).await;
     let status = check(peers.channel(2, &moved.address.to_string(), Lane::Entries).unwrap()).await.unwrap_err();
     assert!(format!("{status:?}").contains("UnexpectedNode"), "{status:?}");
@@ -562,8 +561,8 @@ async fn each_lane_has_a_connection_of_its_own_and_follows_the_address() {
 
 #[test]
 fn a_node_does_not_start_with_a_key_that_others_can_read() {
-    let network = Network::new();
-    let paths = network.issue("node/1");
+    let pki = TestPki::new();
+    let paths = pki.issue("node/1");
     fs::set_permissions(&paths.key, fs::Permissions::from_mode(0o604)).unwrap();
     let error = TlsReloader::start(paths, TlsVersions::Only13, Arc::new(SystemClock)).unwrap_err();
     let ReloadError::Credentials(CredentialsError::KeyReadableByOthers { mode, .. }) = error else {

@@ -4,11 +4,9 @@
 
 use super::Admissions;
 use super::acceptor::{PeerIdentity, PresentedChain};
-use plantao_client_core::identity::Slug;
-use plantao_client_core::transport::tunnel::ALPN_TUNNEL;
-use plantao_client_core::transport::{
-    ALPN_H2, Credentials, DoorKey, Leaf, LeafError, Revocations, TlsVersions, provider,
-};
+use plantao_net::identity::Slug;
+use plantao_net::transport::tunnel::ALPN_TUNNEL;
+use plantao_net::transport::{ALPN_H2, Credentials, GatewayKey, Leaf, LeafError, Revocations, TlsVersions, provider};
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::pki_types::{CertificateDer, UnixTime};
@@ -44,7 +42,7 @@ pub enum ServerTlsError {
 
 /// Why a caller with a valid chain is refused in the handshake.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-enum CallerRefused {
+enum CallerRefusal {
     #[error("the caller's certificate carries no identity")]
     Leaf(#[source] LeafError),
     #[error("the caller belongs to another cluster")]
@@ -52,17 +50,17 @@ enum CallerRefused {
 }
 
 /// The TLS configuration and the verifier, which a reload swaps together.
-pub(super) struct Prepared {
+pub(super) struct PreparedServerTls {
     configuration: Arc<ServerConfig>,
     verifier: Arc<dyn ClientCertVerifier>,
 }
 
 /// The server's current TLS configuration, shared by the acceptors and the layers of all planes.
 #[derive(Clone)]
-pub struct ServerTls(Arc<Shared>);
+pub struct ServerTls(Arc<ServerTlsState>);
 
-struct Shared {
-    current: RwLock<Prepared>,
+struct ServerTlsState {
+    current: RwLock<PreparedServerTls>,
     generation: AtomicU64,
     revocations: Revocations,
     /// The certificate chains of open connections. Entries of closed connections are pruned lazily.
@@ -87,7 +85,7 @@ impl ServerTls {
     ) -> Result<Self, ServerTlsError> {
         let admissions = Admissions::default();
         let current = RwLock::new(prepare(credentials, versions, &revocations, &admissions, now)?);
-        Ok(Self(Arc::new(Shared {
+        Ok(Self(Arc::new(ServerTlsState {
             current,
             generation: AtomicU64::new(0),
             revocations,
@@ -109,7 +107,7 @@ impl ServerTls {
         self.0.generation.load(Ordering::Acquire)
     }
 
-    pub(super) fn replace(&self, prepared: Prepared) {
+    pub(super) fn replace(&self, prepared: PreparedServerTls) {
         *self.0.current.write().unwrap_or_else(PoisonError::into_inner) = prepared;
         self.0.generation.fetch_add(1, Ordering::AcqRel);
     }
@@ -122,29 +120,29 @@ impl ServerTls {
     }
 
     /// Remembers a connection's certificate chain for as long as the connection is open.
-    pub(super) fn opened(&self, proof: &Arc<PresentedChain>) {
+    pub(super) fn note_open_connection(&self, presented: &Arc<PresentedChain>) {
         let mut open = self.0.open.lock().unwrap_or_else(PoisonError::into_inner);
         // Prune only when the vector is full and about to double. This bounds it by twice the connections of all planes.
         if open.len() == open.capacity() {
-            open.retain(|proof| proof.strong_count() > 0);
+            open.retain(|presented| presented.strong_count() > 0);
         }
-        open.push(Arc::downgrade(proof));
+        open.push(Arc::downgrade(presented));
     }
 
     /// Returns a connected node whose certificate is valid under the current configuration, but not under `prepared`.
-    pub(super) fn first_cut_off(&self, prepared: &Prepared, now: SystemTime) -> Option<u64> {
+    pub(super) fn first_node_rejected_by(&self, prepared: &PreparedServerTls, now: SystemTime) -> Option<u64> {
         let open: Vec<Arc<PresentedChain>> = {
             let open = self.0.open.lock().unwrap_or_else(PoisonError::into_inner);
             open.iter().filter_map(Weak::upgrade).collect()
         };
         let verifier = Arc::clone(&self.0.current.read().unwrap_or_else(PoisonError::into_inner).verifier);
-        open.iter().find_map(|proof| {
-            let (leaf, intermediates) = proof.chain.split_first()?;
+        open.iter().find_map(|presented| {
+            let (leaf, intermediates) = presented.chain.split_first()?;
             let node = Leaf::from_der(leaf).ok()?.identity.node_id()?;
-            let good = |verifier: &Arc<dyn ClientCertVerifier>| {
+            let is_accepted_by = |verifier: &Arc<dyn ClientCertVerifier>| {
                 verifier.verify_client_cert(leaf, intermediates, unix_time(now)).is_ok()
             };
-            (good(&verifier) && !good(&prepared.verifier)).then_some(node)
+            (is_accepted_by(&verifier) && !is_accepted_by(&prepared.verifier)).then_some(node)
         })
     }
 
@@ -152,13 +150,13 @@ impl ServerTls {
     /// stay trusted on connections that never close.
     pub(super) fn recheck(&self, peer: &PeerIdentity, now: SystemTime) -> Result<(), Error> {
         let generation = self.generation();
-        if peer.proof.generation.load(Ordering::Acquire) == generation {
+        if peer.presented_chain.generation.load(Ordering::Acquire) == generation {
             return Ok(());
         }
         let verifier = Arc::clone(&self.0.current.read().unwrap_or_else(PoisonError::into_inner).verifier);
-        let (leaf, intermediates) = peer.proof.chain.split_first().ok_or(Error::NoCertificatesPresented)?;
+        let (leaf, intermediates) = peer.presented_chain.chain.split_first().ok_or(Error::NoCertificatesPresented)?;
         verifier.verify_client_cert(leaf, intermediates, unix_time(now))?;
-        peer.proof.generation.store(generation, Ordering::Release);
+        peer.presented_chain.generation.store(generation, Ordering::Release);
         Ok(())
     }
 }
@@ -170,7 +168,7 @@ pub(super) fn prepare(
     revocations: &Revocations,
     admissions: &Admissions,
     now: SystemTime,
-) -> Result<Prepared, ServerTlsError> {
+) -> Result<PreparedServerTls, ServerTlsError> {
     if !credentials.leaf().identity.is_node() {
         return Err(ServerTlsError::NotANode);
     }
@@ -191,7 +189,7 @@ pub(super) fn prepare(
     // A resumed session would skip the look at the caller's certificate (RFC 8446 section 2.2).
     configuration.send_tls13_tickets = 0;
     configuration.session_storage = Arc::new(NoServerSessionStorage {});
-    Ok(Prepared { configuration: Arc::new(configuration), verifier })
+    Ok(PreparedServerTls { configuration: Arc::new(configuration), verifier })
 }
 
 /// Selects the certificate by SNI. Stock clients check the name that they called, so the gateway's name gets the gateway's
@@ -204,8 +202,15 @@ struct SniCertResolver {
 
 impl ResolvesServerCert for SniCertResolver {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        let is_called = |door: &DoorKey| hello.server_name().is_some_and(|name| name.eq_ignore_ascii_case(&door.name));
-        Some(self.admissions.door().filter(is_called).map_or_else(|| Arc::clone(&self.own), |door| door.certified))
+        let is_called = |gateway_key: &GatewayKey| {
+            hello.server_name().is_some_and(|name| name.eq_ignore_ascii_case(&gateway_key.name))
+        };
+        Some(
+            self.admissions
+                .gateway_key()
+                .filter(is_called)
+                .map_or_else(|| Arc::clone(&self.own), |gateway_key| gateway_key.certified),
+        )
     }
 }
 
@@ -252,8 +257,8 @@ impl ClientCertVerifier for CallerVerifier {
         }
         let refused = match Leaf::from_der(end_entity) {
             Ok(leaf) if *leaf.identity.cluster() == self.cluster => return Ok(verified),
-            Ok(_) => CallerRefused::OtherCluster,
-            Err(error) => CallerRefused::Leaf(error),
+            Ok(_) => CallerRefusal::OtherCluster,
+            Err(error) => CallerRefusal::Leaf(error),
         };
         Err(Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(refused)))))
     }

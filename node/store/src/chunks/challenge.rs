@@ -11,8 +11,8 @@
 use super::directory::ChunkDirectory;
 use super::error::GetError;
 use super::store::ChunkStore;
-use plantao_domain::ChunkId;
-use plantao_message::text;
+use plantao_node_rules::ChunkId;
+use plantao_text::text;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Maximum number of chunks in a challenge: a disk of 100 MB/s reads them within a second. Larger samples are split.
@@ -22,12 +22,12 @@ pub const SAMPLE_CHUNKS: usize = 460;
 
 /// A holder's answer to a challenge, for one chunk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Possession {
+pub enum PossessionAnswer {
     Proof([u8; 32]),
     /// The holder has no good copy.
     None,
     /// The holder could not read the copy this time. The copy may still be good.
-    Unsure,
+    ReadFailed,
 }
 
 /// A challenge names more chunks than the limit allows.
@@ -49,42 +49,42 @@ pub fn proof(nonce: &[u8; 32], id: &ChunkId, bytes: &[u8]) -> [u8; 32] {
 ///
 /// # Errors
 /// Fails without reading anything if there are too many chunks.
-pub async fn answer(
+pub async fn answer_challenge(
     store: &ChunkStore,
     nonce: [u8; 32],
     chunks: Vec<ChunkId>,
-) -> Result<Vec<Possession>, TooManyChunks> {
+) -> Result<Vec<PossessionAnswer>, TooManyChunks> {
     if chunks.len() > CHALLENGE_CHUNKS_MAX {
         return Err(TooManyChunks { chunks: chunks.len() });
     }
     let mut answers = Vec::with_capacity(chunks.len());
     for id in chunks {
         let possession = store.on_worker(store.readers(), move |directory| possession(directory, &nonce, id)).await;
-        answers.push(possession.unwrap_or(Possession::Unsure));
+        answers.push(possession.unwrap_or(PossessionAnswer::ReadFailed));
     }
     Ok(answers)
 }
 
-fn possession(directory: &ChunkDirectory, nonce: &[u8; 32], id: ChunkId) -> Possession {
+fn possession(directory: &ChunkDirectory, nonce: &[u8; 32], id: ChunkId) -> PossessionAnswer {
     // Bypass the page cache: a copy that is good only in memory does not count.
     match directory.check(id) {
-        Ok(bytes) => Possession::Proof(proof(nonce, &id, &bytes)),
-        Err(GetError::Missing { .. } | GetError::SetAside { .. }) => Possession::None,
-        Err(GetError::Read { .. } | GetError::Stopped) => Possession::Unsure,
+        Ok(bytes) => PossessionAnswer::Proof(proof(nonce, &id, &bytes)),
+        Err(GetError::Missing { .. } | GetError::Quarantined { .. }) => PossessionAnswer::None,
+        Err(GetError::Read { .. } | GetError::Stopped) => PossessionAnswer::ReadFailed,
     }
 }
 
 /// Draws a sample of distinct chunks in one pass. Nobody can predict it without `seed`, which must be fresh. The same
 /// seed and set give the same sample, so holders of the same chunks get the same challenge.
 #[derive(Clone, Debug)]
-pub struct Sample {
+pub struct ChunkSample {
     seed: [u8; 32],
     count: usize,
     /// The chunks with the smallest keyed digests.
     chosen: BTreeMap<[u8; 32], ChunkId>,
 }
 
-impl Sample {
+impl ChunkSample {
     /// Starts a sample of at most `count` chunks.
     pub fn new(seed: [u8; 32], count: usize) -> Self {
         Self { seed, count, chosen: BTreeMap::new() }
@@ -104,7 +104,7 @@ impl Sample {
     }
 
     /// Returns the sample, ordered by id. If at most `count` chunks were offered, it contains all of them.
-    pub fn take(self) -> BTreeSet<ChunkId> {
+    pub fn into_chunks(self) -> BTreeSet<ChunkId> {
         self.chosen.into_values().collect()
     }
 }
@@ -128,14 +128,17 @@ mod tests {
         let path = testing::path_of(home.path(), &chunk_id(&rotten));
         std::fs::write(path, vec![3; 900]).unwrap();
         let asked = vec![chunk_id(&good), chunk_id(&rotten), chunk_id(b"never here")];
-        let answers = answer(&store, [7; 32], asked.clone()).await.unwrap();
-        let expected = Possession::Proof(proof(&[7; 32], &chunk_id(&good), &good));
-        assert_eq!(answers, [expected, Possession::None, Possession::None]);
+        let answers = answer_challenge(&store, [7; 32], asked.clone()).await.unwrap();
+        let expected = PossessionAnswer::Proof(proof(&[7; 32], &chunk_id(&good), &good));
+        assert_eq!(answers, [expected, PossessionAnswer::None, PossessionAnswer::None]);
         // A new nonce gives a different proof, and the bad copy is in quarantine.
-        assert_ne!(answer(&store, [8; 32], asked).await.unwrap()[0], expected);
-        assert_eq!(store.directory().figures().bad.iter().sum::<u64>(), 1);
+        assert_ne!(answer_challenge(&store, [8; 32], asked).await.unwrap()[0], expected);
+        assert_eq!(store.directory().stats().bad.iter().sum::<u64>(), 1);
         let many = vec![chunk_id(&good); CHALLENGE_CHUNKS_MAX + 1];
-        assert_eq!(answer(&store, [7; 32], many).await, Err(TooManyChunks { chunks: CHALLENGE_CHUNKS_MAX + 1 }));
+        assert_eq!(
+            answer_challenge(&store, [7; 32], many).await,
+            Err(TooManyChunks { chunks: CHALLENGE_CHUNKS_MAX + 1 })
+        );
     }
 
     #[test]
@@ -158,9 +161,9 @@ mod tests {
         let chosen = |seed: u16, ids: &mut dyn Iterator<Item = &ChunkId>| {
             let mut key = [0; 32];
             key[..2].copy_from_slice(&seed.to_le_bytes());
-            let mut sample = Sample::new(key, SAMPLE_CHUNKS);
+            let mut sample = ChunkSample::new(key, SAMPLE_CHUNKS);
             ids.for_each(|id| sample.offer(*id));
-            sample.take()
+            sample.into_chunks()
         };
         let mut found = 0;
         for seed in 0..100 {

@@ -4,11 +4,11 @@
 //! The preamble of a DICOM file may hold anything, even the header of a program or of another image (PS3.10, 7.1). The node
 //! stores the preamble unchanged, because the bytes are evidence. Only an export may zero it.
 
-use plantao_client_core::images;
+use plantao_net::media_type;
 use std::fmt;
 
 /// Bytes that [`ContentType::sniff`] looks at.
-pub const SNIFFED_BYTES: usize = images::HEAD_BYTES;
+pub const SNIFFED_BYTES: usize = media_type::HEAD_BYTES;
 pub const DICOM_PREAMBLE_BYTES: usize = 128;
 
 /// The file types that a node accepts.
@@ -64,7 +64,7 @@ impl ContentType {
 
     /// Detects a supported type from the start of a file. The first [`SNIFFED_BYTES`] are enough.
     pub fn sniff(head: &[u8]) -> Option<Self> {
-        images::guess(head).and_then(|found| Self::from_media_type(images::name(found)))
+        media_type::detect(head).and_then(|found| Self::from_media_type(media_type::name(found)))
     }
 }
 
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn each_type_is_known_by_its_first_bytes() {
+    fn content_type_is_detected_from_the_first_bytes() {
         for (head, wanted) in [
             (b"\xff\xd8\xff\xe1rest".to_vec(), Some(ContentType::Jpeg)),
             (b"\x89PNG\r\n\x1a\n\0\0\0\x0d".to_vec(), Some(ContentType::Png)),
@@ -136,7 +136,7 @@ mod tests {
     /// A file that is a program or a photograph to one reader and DICOM to another counts as DICOM, whose preamble an
     /// export zeroes.
     #[test]
-    fn a_preamble_that_is_another_file_does_not_hide_dicom() {
+    fn dicom_is_detected_whatever_its_preamble_holds() {
         for preamble in [b"MZ\x90\0".as_slice(), b"\xff\xd8\xff\xe0", b"\x89PNG\r\n\x1a\n", b"II*\0"] {
             let mut bytes = dicom(preamble);
             assert_eq!(ContentType::sniff(&bytes), Some(ContentType::Dicom));

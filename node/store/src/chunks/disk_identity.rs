@@ -8,7 +8,7 @@
 //! Two partitions or logical volumes of one disk are the same disk. Where the system hides its disks (a container, a
 //! network file system), the server's machine id and the file system identify the disk.
 
-use plantao_domain::DiskId;
+use plantao_node_rules::DiskId;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io;
@@ -22,20 +22,20 @@ const DEVICES_MAX: usize = 64;
 ///
 /// # Errors
 /// Fails if the path's metadata cannot be read.
-pub fn disk_of(path: &Path) -> io::Result<DiskId> {
-    disk_seen_from(path, Path::new("/sys"), Path::new("/etc/machine-id"))
+pub fn disk_id_of(path: &Path) -> io::Result<DiskId> {
+    disk_id_with_roots(path, Path::new("/sys"), Path::new("/etc/machine-id"))
 }
 
-fn disk_seen_from(path: &Path, sys: &Path, machine_id: &Path) -> io::Result<DiskId> {
+fn disk_id_with_roots(path: &Path, sys: &Path, machine_id: &Path) -> io::Result<DiskId> {
     let device = fs::metadata(path)?.dev();
     let (major, minor) = (rustix::fs::major(device), rustix::fs::minor(device));
     let mut names = BTreeSet::new();
     let block = sys.join(format!("dev/block/{major}:{minor}"));
-    let known = fs::canonicalize(&block).is_ok_and(|device| collect(&device, &mut names, &mut 0));
+    let known = fs::canonicalize(&block).is_ok_and(|device| collect_serials(&device, &mut names, &mut 0));
     if !known || names.is_empty() {
-        let figures = rustix::fs::statvfs(path)?;
+        let stats = rustix::fs::statvfs(path)?;
         let machine = fs::read(machine_id).unwrap_or_default();
-        names = BTreeSet::from([b"machine ".to_vec(), machine, figures.f_fsid.to_be_bytes().to_vec()]);
+        names = BTreeSet::from([b"machine ".to_vec(), machine, stats.f_fsid.to_be_bytes().to_vec()]);
         names.insert(device.to_be_bytes().to_vec());
     }
     let mut hasher = blake3::Hasher::new();
@@ -48,9 +48,9 @@ fn disk_seen_from(path: &Path, sys: &Path, machine_id: &Path) -> io::Result<Disk
 }
 
 /// Adds the WWIDs or serial numbers of the disks below a block device to `names`. Returns `false` if a disk has neither.
-fn collect(device: &Path, names: &mut BTreeSet<Vec<u8>>, looked_at: &mut usize) -> bool {
-    *looked_at += 1;
-    if *looked_at > DEVICES_MAX {
+fn collect_serials(device: &Path, names: &mut BTreeSet<Vec<u8>>, visited: &mut usize) -> bool {
+    *visited += 1;
+    if *visited > DEVICES_MAX {
         return false;
     }
     // Mapped and mirrored devices list their underlying devices in `slaves`.
@@ -58,10 +58,10 @@ fn collect(device: &Path, names: &mut BTreeSet<Vec<u8>>, looked_at: &mut usize) 
         .map(|entries| entries.filter_map(|entry| fs::canonicalize(entry.ok()?.path()).ok()).collect())
         .unwrap_or_default();
     if !below.is_empty() {
-        return below.iter().all(|device| collect(device, names, looked_at));
+        return below.iter().all(|device| collect_serials(device, names, visited));
     }
     if device.join("partition").exists() {
-        return device.parent().is_some_and(|disk| collect(disk, names, looked_at));
+        return device.parent().is_some_and(|disk| collect_serials(disk, names, visited));
     }
     let name = ["wwid", "device/wwid", "device/serial", "serial"].iter().find_map(|file| {
         let name = fs::read(device.join(file)).ok()?.trim_ascii().to_vec();
@@ -80,12 +80,12 @@ mod tests {
     use std::os::unix::fs::symlink;
 
     /// A fake `/sys` in which the device of `home` is a partition of one disk, or a volume over two disks.
-    struct Sys {
+    struct FakeSysfs {
         home: tempfile::TempDir,
         block: PathBuf,
     }
 
-    impl Sys {
+    impl FakeSysfs {
         fn new() -> Self {
             let home = tempfile::tempdir().unwrap();
             let device = fs::metadata(home.path()).unwrap().dev();
@@ -109,13 +109,13 @@ mod tests {
 
         fn identity(&self) -> DiskId {
             let machine = self.home.path().join("machine-id");
-            disk_seen_from(self.home.path(), &self.home.path().join("sys"), &machine).unwrap()
+            disk_id_with_roots(self.home.path(), &self.home.path().join("sys"), &machine).unwrap()
         }
     }
 
     #[test]
     fn partitions_of_one_disk_are_one_disk_and_two_disks_are_two() {
-        let sys = Sys::new();
+        let sys = FakeSysfs::new();
         let (first, second) = (sys.disk("sda", "SERIAL-1\n"), sys.disk("sdb", "SERIAL-2\n"));
         let mut seen = Vec::new();
         for partition in [first.join("sda1"), first.join("sda2"), second.join("sdb1")] {
@@ -138,13 +138,13 @@ mod tests {
 
     #[test]
     fn a_disk_without_a_serial_number_falls_back_to_the_machine_id() {
-        let sys = Sys::new();
+        let sys = FakeSysfs::new();
         let hidden = sys.identity();
         sys.point_to(&sys.disk("vda", " \n"));
         assert!(sys.identity() == hidden, "an empty serial number is none");
         fs::write(sys.home.path().join("machine-id"), "another machine").unwrap();
         assert!(sys.identity() != hidden);
-        assert!(disk_of(sys.home.path()).unwrap() == disk_of(&sys.home.path().join("sys")).unwrap());
-        assert!(disk_of(&sys.home.path().join("none")).is_err());
+        assert!(disk_id_of(sys.home.path()).unwrap() == disk_id_of(&sys.home.path().join("sys")).unwrap());
+        assert!(disk_id_of(&sys.home.path().join("none")).is_err());
     }
 }

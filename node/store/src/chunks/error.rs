@@ -1,10 +1,10 @@
 //! Errors of the chunk directory, with one variant per decision of the caller. No error names a patient or an image: a chunk's id
 //! is a digest of encrypted bytes.
 
+use crate::storage::directory_lock::LockError;
 use crate::storage::fs::FsError;
-use crate::storage::lock::LockError;
-use plantao_domain::ChunkId;
-use plantao_message::{Phrase, text};
+use plantao_node_rules::ChunkId;
+use plantao_text::{Phrase, text};
 use std::io;
 
 /// Why the chunk directory could not be opened.
@@ -26,7 +26,7 @@ pub enum PutError {
     Size { bytes: usize, bytes_max: usize },
     /// The bytes do not hash to the given chunk id.
     #[error("the bytes are not chunk {id}")]
-    OtherBytes { id: ChunkId },
+    DigestMismatch { id: ChunkId },
     /// The disk is full, or its free space is reserved for the Raft log and the database. Nothing was stored, and the node keeps
     /// serving.
     #[error("the disk of the chunk directory is full: {free_bytes} bytes are free and {reserve_bytes} are reserved")]
@@ -51,7 +51,7 @@ pub enum PutError {
     Poisoned,
     /// The chunk directory was removed while the node runs.
     #[error("the chunk directory is gone")]
-    Lost,
+    DirectoryLost,
     /// The worker thread ended without a result. The chunk may or may not be stored, and a retry is safe.
     #[error("the worker that wrote the chunk was stopped")]
     Stopped,
@@ -61,12 +61,12 @@ impl PutError {
     /// Returns advice for the operator.
     pub fn help(&self) -> &'static str {
         match self {
-            Self::Size { .. } | Self::OtherBytes { .. } => "send the chunk again, whole",
+            Self::Size { .. } | Self::DigestMismatch { .. } => "send the chunk again, whole",
             Self::Full { .. } => "free space on the disk of chunks.directory, or move the directory to a larger disk",
             Self::Write { .. } | Self::Sync(_) | Self::Poisoned => {
                 "look for disk errors in the system's journal, then restart the node"
             }
-            Self::Lost => "put the chunk directory back or let the node make a new one; repair fills it",
+            Self::DirectoryLost => "put the chunk directory back or let the node make a new one; repair fills it",
             Self::Stopped => Phrase("store-try-again").local(),
         }
     }
@@ -74,7 +74,7 @@ impl PutError {
 
 /// The kind of damage in a bad copy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Fault {
+pub enum ChunkFault {
     /// The file is empty or larger than a chunk.
     Length,
     /// The file does not hash to its name: it is corrupted, truncated or swapped.
@@ -85,11 +85,11 @@ pub enum Fault {
     Unreadable,
 }
 
-impl Fault {
+impl ChunkFault {
     pub const ALL: [Self; 4] = [Self::Length, Self::Digest, Self::NotAFile, Self::Unreadable];
 
     /// One lowercase word, for metrics and reports.
-    pub const fn word(self) -> &'static str {
+    pub const fn label(self) -> &'static str {
         match self {
             Self::Length => "length",
             Self::Digest => "digest",
@@ -107,7 +107,7 @@ pub enum GetError {
     Missing { id: ChunkId },
     /// The copy was bad and is quarantined, so repair will fetch the chunk again.
     #[error("the copy of chunk {id} was bad and is set aside")]
-    SetAside { id: ChunkId, fault: Fault },
+    Quarantined { id: ChunkId, fault: ChunkFault },
     /// A transient error, such as too many open files or no memory. The copy may be good, so the caller can retry.
     #[error("{}", text!("store-get-read", id))]
     Read {
@@ -122,8 +122,8 @@ pub enum GetError {
 
 impl GetError {
     /// Whether this node has no good copy, so that the caller must ask another node and repair has work to do.
-    pub fn is_missing_here(&self) -> bool {
-        matches!(self, Self::Missing { .. } | Self::SetAside { .. })
+    pub fn needs_other_copy(&self) -> bool {
+        matches!(self, Self::Missing { .. } | Self::Quarantined { .. })
     }
 }
 

@@ -9,13 +9,13 @@
 //! which the store already has. If the client does not resend those bytes, the ingress node reads its own copies.
 
 use super::content_type::{ContentType, DICOM_PREAMBLE_BYTES, SNIFFED_BYTES, describe, has_dicom_preamble};
-use crate::crypto::chunk_seal::CHUNK_PLAINTEXT_BYTES_MAX;
-use plantao_message::{Phrase, text};
+use crate::crypto::chunk_cipher::CHUNK_PLAINTEXT_BYTES_MAX;
+use plantao_text::{Phrase, text};
 use sha2::{Digest, Sha256};
 use std::ops::Range;
 use zeroize::Zeroizing;
 
-pub use plantao_domain::images::IMAGE_BYTES_MAX;
+pub use plantao_node_rules::clinic::images::IMAGE_BYTES_MAX;
 /// Bytes of each chunk but the last.
 pub const CHUNK_PLAINTEXT_BYTES: u64 = CHUNK_PLAINTEXT_BYTES_MAX as u64;
 
@@ -57,28 +57,28 @@ pub enum IngestError {
     TooShort { bytes: u64, declared: u64 },
     /// The first bytes do not match the declared type.
     #[error("{}", text!("code-OTHER_TYPE.detail", declared, found = describe(*found)))]
-    OtherType {
+    TypeMismatch {
         declared: ContentType,
         /// The detected type, or `None` for an unsupported format.
         found: Option<ContentType>,
     },
     /// The image does not match the client's SHA-256.
     #[error("{}", Phrase("store-ingest-other-digest"))]
-    OtherDigest,
+    DigestMismatch,
     /// An earlier error has ended this upload.
     #[error("this upload was refused already")]
-    Refused,
+    AlreadyFailed,
 }
 
 /// Splits one image into chunks. Buffers at most one chunk, and zeroes the buffer on drop.
 pub struct Chunker {
     declared: DeclaredImage,
-    held: Zeroizing<Vec<u8>>,
+    buffer: Zeroizing<Vec<u8>>,
     bytes: u64,
     chunks: u32,
     sha256: Sha256,
     export_sha256: Option<Sha256>,
-    refused: bool,
+    has_failed: bool,
 }
 
 impl Chunker {
@@ -94,12 +94,12 @@ impl Chunker {
                 let room = usize::try_from(bytes.min(CHUNK_PLAINTEXT_BYTES)).unwrap_or(CHUNK_PLAINTEXT_BYTES_MAX);
                 Ok(Self {
                     declared,
-                    held: Zeroizing::new(Vec::with_capacity(room)),
+                    buffer: Zeroizing::new(Vec::with_capacity(room)),
                     bytes: 0,
                     chunks: 0,
                     sha256: Sha256::new(),
                     export_sha256: None,
-                    refused: false,
+                    has_failed: false,
                 })
             }
         }
@@ -119,29 +119,29 @@ impl Chunker {
         mut piece: &[u8],
         mut chunk: impl FnMut(&[u8]) -> Result<(), E>,
     ) -> Result<(), E> {
-        if self.refused {
-            return Err(IngestError::Refused.into());
+        if self.has_failed {
+            return Err(IngestError::AlreadyFailed.into());
         }
         // Set the flag first and clear it on success, so that every early return ends the upload.
-        self.refused = true;
+        self.has_failed = true;
         if self.bytes + piece.len() as u64 > self.declared.bytes {
             return Err(IngestError::TooLong { declared: self.declared.bytes }.into());
         }
         self.bytes += piece.len() as u64;
         while !piece.is_empty() {
-            let room = CHUNK_PLAINTEXT_BYTES_MAX - self.held.len();
+            let room = CHUNK_PLAINTEXT_BYTES_MAX - self.buffer.len();
             let (now, later) = piece.split_at(room.min(piece.len()));
-            self.held.extend_from_slice(now);
+            self.buffer.extend_from_slice(now);
             piece = later;
-            if self.held.len() == CHUNK_PLAINTEXT_BYTES_MAX {
-                self.cut(&mut chunk)?;
+            if self.buffer.len() == CHUNK_PLAINTEXT_BYTES_MAX {
+                self.emit_chunk(&mut chunk)?;
             }
         }
         // The declared length identifies the final chunk, so that chunk need not wait for `finish`.
-        if self.bytes == self.declared.bytes && !self.held.is_empty() {
-            self.cut(&mut chunk)?;
+        if self.bytes == self.declared.bytes && !self.buffer.is_empty() {
+            self.emit_chunk(&mut chunk)?;
         }
-        self.refused = false;
+        self.has_failed = false;
         Ok(())
     }
 
@@ -150,46 +150,46 @@ impl Chunker {
     /// # Errors
     /// Fails if the image is too short or its digest differs. The chunks produced so far are then garbage.
     pub fn finish(self, sha256: Option<[u8; 32]>) -> Result<ReceivedImage, IngestError> {
-        if self.refused {
-            return Err(IngestError::Refused);
+        if self.has_failed {
+            return Err(IngestError::AlreadyFailed);
         }
         if self.bytes < self.declared.bytes {
             return Err(IngestError::TooShort { bytes: self.bytes, declared: self.declared.bytes });
         }
         let found: [u8; 32] = self.sha256.finalize().into();
         if [self.declared.sha256, sha256].into_iter().flatten().any(|wanted| wanted != found) {
-            return Err(IngestError::OtherDigest);
+            return Err(IngestError::DigestMismatch);
         }
         let export_sha256 = self.export_sha256.map(|hasher| hasher.finalize().into());
         Ok(ReceivedImage { bytes: self.bytes, chunks: self.chunks, sha256: found, export_sha256 })
     }
 
-    fn cut<E: From<IngestError>>(&mut self, chunk: &mut impl FnMut(&[u8]) -> Result<(), E>) -> Result<(), E> {
+    fn emit_chunk<E: From<IngestError>>(&mut self, chunk: &mut impl FnMut(&[u8]) -> Result<(), E>) -> Result<(), E> {
         if self.chunks == 0 && self.declared.content_type != ContentType::Document {
-            let head = &self.held[..self.held.len().min(SNIFFED_BYTES)];
+            let head = &self.buffer[..self.buffer.len().min(SNIFFED_BYTES)];
             let found = ContentType::sniff(head);
             if found != Some(self.declared.content_type) {
-                return Err(IngestError::OtherType { declared: self.declared.content_type, found }.into());
+                return Err(IngestError::TypeMismatch { declared: self.declared.content_type, found }.into());
             }
             if has_dicom_preamble(head) {
                 let zeros = [0; DICOM_PREAMBLE_BYTES];
-                let rest = &self.held[DICOM_PREAMBLE_BYTES..];
+                let rest = &self.buffer[DICOM_PREAMBLE_BYTES..];
                 self.export_sha256 = Some(Sha256::new().chain_update(zeros).chain_update(rest));
             }
         } else if let Some(hasher) = &mut self.export_sha256 {
-            hasher.update(&*self.held);
+            hasher.update(&*self.buffer);
         }
-        self.sha256.update(&*self.held);
-        chunk(&self.held)?;
+        self.sha256.update(&*self.buffer);
+        chunk(&self.buffer)?;
         self.chunks += 1;
-        self.held.clear();
+        self.buffer.clear();
         Ok(())
     }
 }
 
 /// The part of one chunk that a range of an image needs.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Slice {
+pub struct ChunkSlice {
     /// Index of the chunk, from 0.
     pub chunk: u32,
     /// The range within the chunk's plaintext.
@@ -197,7 +197,7 @@ pub struct Slice {
 }
 
 /// Maps `range` of an image of `image_bytes` to consecutive slices of chunks. The range is clipped to the image's end.
-pub fn slices(image_bytes: u64, range: Range<u64>) -> impl Iterator<Item = Slice> {
+pub fn chunk_slices(image_bytes: u64, range: Range<u64>) -> impl Iterator<Item = ChunkSlice> {
     let end = range.end.min(image_bytes).min(IMAGE_BYTES_MAX);
     let start = range.start.min(end);
     let chunks = start / CHUNK_PLAINTEXT_BYTES..end.div_ceil(CHUNK_PLAINTEXT_BYTES);
@@ -205,7 +205,7 @@ pub fn slices(image_bytes: u64, range: Range<u64>) -> impl Iterator<Item = Slice
     chunks.map(move |chunk| {
         let base = chunk * CHUNK_PLAINTEXT_BYTES;
         let within = |at: u64| usize::try_from(at.clamp(base, base + CHUNK_PLAINTEXT_BYTES) - base).unwrap_or_default();
-        Slice { chunk: u32::try_from(chunk).unwrap_or_default(), bytes: within(start)..within(end) }
+        ChunkSlice { chunk: u32::try_from(chunk).unwrap_or_default(), bytes: within(start)..within(end) }
     })
 }
 

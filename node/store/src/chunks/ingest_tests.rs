@@ -42,7 +42,7 @@ proptest! {
 
     /// However the stream is split into pieces, the chunks are the same, and together they equal the image.
     #[test]
-    fn chunks_do_not_depend_on_pieces(
+    fn chunks_do_not_depend_on_how_the_stream_is_split(
         bytes in prop_oneof![3..2_000_usize, MIB - 2..MIB + 3, 2 * MIB - 1..2 * MIB + 2],
         pieces in proptest::collection::vec(1..700_000_usize, 1..5),
     ) {
@@ -61,7 +61,7 @@ proptest! {
     fn the_slices_cover_exactly_the_requested_range(image in 0..5 * MIB as u64, start in 0..6 * MIB as u64, length in 0..3 * MIB as u64) {
         let range = start..start + length;
         let mut at = range.start.min(image);
-        for slice in slices(image, range.clone()) {
+        for slice in chunk_slices(image, range.clone()) {
             prop_assert_eq!(u64::from(slice.chunk) * CHUNK_PLAINTEXT_BYTES + slice.bytes.start as u64, at);
             prop_assert!(slice.bytes.start < slice.bytes.end && slice.bytes.end <= MIB);
             at += slice.bytes.len() as u64;
@@ -89,7 +89,7 @@ fn wrong_lengths_are_refused() {
 fn a_wrong_digest_is_refused_whether_sent_first_or_last() {
     let image = jpeg(5_000);
     let wrong = DeclaredImage { sha256: Some([1; 32]), ..declared(&image) };
-    assert_eq!(cut(wrong, &image, &[100]).unwrap_err(), IngestError::OtherDigest);
+    assert_eq!(cut(wrong, &image, &[100]).unwrap_err(), IngestError::DigestMismatch);
     for (at_the_end, taken) in [(Some([1; 32]), false), (declared(&image).sha256, true), (None, true)] {
         let mut cutter = Chunker::new(DeclaredImage { sha256: None, ..declared(&image) }).unwrap();
         cutter.push(&image, |_| Ok::<_, IngestError>(())).unwrap();
@@ -104,12 +104,12 @@ fn a_file_of_another_type_than_declared_is_refused_before_it_is_stored() {
     image[..8].copy_from_slice(b"\x89PNG\r\n\x1a\n");
     let mut cutter = Chunker::new(declared(&image)).unwrap();
     let pushed = cutter.push(&image, |_| -> Result<(), IngestError> { panic!("a chunk was given on") });
-    let other = IngestError::OtherType { declared: ContentType::Jpeg, found: Some(ContentType::Png) };
+    let other = IngestError::TypeMismatch { declared: ContentType::Jpeg, found: Some(ContentType::Png) };
     assert_eq!(pushed, Err(other));
-    assert_eq!(cutter.push(b"more", |_| Ok::<_, IngestError>(())), Err(IngestError::Refused));
-    assert_eq!(cutter.finish(None), Err(IngestError::Refused));
+    assert_eq!(cutter.push(b"more", |_| Ok::<_, IngestError>(())), Err(IngestError::AlreadyFailed));
+    assert_eq!(cutter.finish(None), Err(IngestError::AlreadyFailed));
     let text = b"not an image".to_vec();
-    let nothing = IngestError::OtherType { declared: ContentType::Jpeg, found: None };
+    let nothing = IngestError::TypeMismatch { declared: ContentType::Jpeg, found: None };
     assert_eq!(cut(declared(&text), &text, &[5]).unwrap_err(), nothing);
     assert!(nothing.to_string().contains("an unsupported format"));
 }
@@ -127,7 +127,7 @@ fn upload_fails_when_the_store_refuses_a_chunk() {
     let image = jpeg(MIB);
     let mut cutter = Chunker::new(declared(&image)).unwrap();
     assert_eq!(cutter.push(&image, |_| Err(Full)), Err(Full));
-    assert_eq!(cutter.finish(None), Err(IngestError::Refused));
+    assert_eq!(cutter.finish(None), Err(IngestError::AlreadyFailed));
 }
 
 #[test]
@@ -146,6 +146,6 @@ fn a_dicom_preamble_is_kept_and_its_export_has_a_digest() {
         let zeroed = DeclaredImage { sha256: Some(digest), ..dicom };
         assert_eq!(cut(zeroed, &exported, &[333_333]).unwrap().1.export_sha256, None);
         let as_jpeg = declared(&image);
-        assert!(matches!(cut(as_jpeg, &image, &[333_333]), Err(IngestError::OtherType { .. })));
+        assert!(matches!(cut(as_jpeg, &image, &[333_333]), Err(IngestError::TypeMismatch { .. })));
     }
 }

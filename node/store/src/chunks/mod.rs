@@ -56,20 +56,13 @@
 //! Recreating a lost directory ([`ChunkDirectory::renew`]) waits for puts in progress and assigns a new incarnation, so that no
 //! receipt of the old directory counts for the new one.
 
-pub mod bucket;
-pub mod calendar;
+pub mod bandwidth;
 pub mod challenge;
-pub mod checks;
 pub mod content_type;
 pub mod directory;
-mod disk;
 pub mod disk_identity;
 mod error;
-mod group_sync;
-mod held;
 pub mod ingest;
-pub mod lanes;
-pub mod layout;
 pub mod placement;
 pub mod scrub;
 pub mod set_digest;
@@ -78,14 +71,13 @@ pub mod store;
 #[cfg(test)]
 mod testing;
 pub mod thumbnail;
-pub mod zone;
 
 pub use content_type::ContentType;
-pub use directory::{ChunkDirectory, DirectoryOptions, DirectoryStats, Receipt, Removal, RemovalFacts};
-pub use disk::FileObserver;
-pub use error::{Fault, GetError, OpenStoreError, PutError, RemoveError};
-pub use held::{ChunkTotals, HeldChunk};
-pub use layout::OpenFindings;
+pub use directory::index::{ChunkTotals, StoredChunk};
+pub use directory::layout::OpenFindings;
+pub use directory::syscalls::FileObserver;
+pub use directory::{ChunkDirectory, DirectoryOptions, DirectoryStats, Receipt, RemovalFacts, RemovalOutcome};
+pub use error::{ChunkFault, GetError, OpenStoreError, PutError, RemoveError};
 pub use set_digest::{PARTITIONS, SetDigest, partition_of};
 pub use settings::{ChunkSettings, LinkSettings};
 pub use store::ChunkStore;

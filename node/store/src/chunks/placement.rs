@@ -10,18 +10,18 @@
 //! were not chosen. When a node leaves, only its own copies move. If a rule cannot be kept, the function returns that
 //! rule instead of fewer copies. The caller leaves out unreachable nodes.
 
-use plantao_domain::NodeId;
+use plantao_node_rules::NodeId;
 use std::collections::BTreeSet;
 
 /// Maximum number of copies of a chunk. It keeps the search small: 64 nodes have 635,376 sets of four.
 pub const COPIES_MAX: usize = 4;
 pub const CANDIDATES_MAX: usize = 64;
 /// Two sites must hold a chunk before the cluster reports it as safe.
-pub const SITES_MIN: usize = plantao_domain::images::SITES_MIN as usize;
+pub const SITES_MIN: usize = plantao_node_rules::clinic::images::SITES_MIN as usize;
 
 /// A node that may hold copies.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Candidate {
+pub struct PlacementCandidate {
     pub node: NodeId,
     pub site: String,
     /// ISO 3166-1 alpha-2.
@@ -34,7 +34,7 @@ pub struct Candidate {
 
 /// The constraints that a placement must satisfy.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Rules {
+pub struct PlacementRules {
     /// Number of copies, 2 to [`COPIES_MAX`]. If there are fewer nodes, every node holds a copy.
     pub copies: usize,
     /// Minimum number of copies on off-site nodes.
@@ -45,7 +45,7 @@ pub struct Rules {
     pub media: usize,
 }
 
-impl Default for Rules {
+impl Default for PlacementRules {
     /// 3-2-1: three copies on two media, one of them off-site; any country.
     fn default() -> Self {
         Self { copies: 3, off_site_min: 1, countries: BTreeSet::new(), media: 2 }
@@ -54,10 +54,10 @@ impl Default for Rules {
 
 /// The rule that makes a placement impossible.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum Refusal {
+pub enum PlacementError {
     /// The rules contradict each other, or a limit is exceeded.
     #[error("a placement has 2 to {COPIES_MAX} copies on at most {CANDIDATES_MAX} nodes, off-site ones among them")]
-    Rules,
+    PlacementRules,
     /// No node is in a country that may hold copies.
     #[error("no node stands in a country that may hold copies")]
     NoCountry,
@@ -76,24 +76,29 @@ pub enum Refusal {
 ///
 /// # Errors
 /// Returns the rule that cannot be satisfied.
-pub fn place(key: &[u8], candidates: &[Candidate], rules: &Rules) -> Result<Vec<NodeId>, Refusal> {
+pub fn place_copies(
+    key: &[u8],
+    candidates: &[PlacementCandidate],
+    rules: &PlacementRules,
+) -> Result<Vec<NodeId>, PlacementError> {
     let bounded = (SITES_MIN..=COPIES_MAX).contains(&rules.copies) && rules.off_site_min <= rules.copies;
     if !bounded || candidates.len() > CANDIDATES_MAX {
-        return Err(Refusal::Rules);
+        return Err(PlacementError::PlacementRules);
     }
     let is_allowed = |country: &String| rules.countries.is_empty() || rules.countries.contains(country);
-    let mut ranked: Vec<&Candidate> = candidates.iter().filter(|candidate| is_allowed(&candidate.country)).collect();
+    let mut ranked: Vec<&PlacementCandidate> =
+        candidates.iter().filter(|candidate| is_allowed(&candidate.country)).collect();
     if ranked.is_empty() {
-        return Err(Refusal::NoCountry);
+        return Err(PlacementError::NoCountry);
     }
     ranked.sort_by_key(|candidate| (std::cmp::Reverse(score(key, candidate.node)), candidate.node));
     let sites = ranked.iter().map(|candidate| &candidate.site).collect::<BTreeSet<_>>().len();
     if sites < SITES_MIN {
-        return Err(Refusal::TooFewSites { sites });
+        return Err(PlacementError::TooFewSites { sites });
     }
     let off_site = ranked.iter().filter(|candidate| candidate.is_off_site).count();
     if off_site < rules.off_site_min {
-        return Err(Refusal::TooFewOffSite { needed: rules.off_site_min, nodes: off_site });
+        return Err(PlacementError::TooFewOffSite { needed: rules.off_site_min, nodes: off_site });
     }
     let copies = rules.copies.min(ranked.len());
     let media = ranked.iter().map(|candidate| &candidate.medium).collect::<BTreeSet<_>>().len();
@@ -107,7 +112,7 @@ pub fn place(key: &[u8], candidates: &[Candidate], rules: &Rules) -> Result<Vec<
         }
     }
     // Only one case remains: every copy must be off-site, and all off-site nodes are at one site.
-    Err(Refusal::TooFewSites { sites: 1 })
+    Err(PlacementError::TooFewSites { sites: 1 })
 }
 
 struct PlacementTarget {
@@ -117,10 +122,10 @@ struct PlacementTarget {
     off_site: usize,
 }
 
-fn distinct<'a>(set: &[&'a Candidate], of: impl Fn(&'a Candidate) -> &'a String) -> usize {
+fn distinct<'a>(set: &[&'a PlacementCandidate], attribute: impl Fn(&'a PlacementCandidate) -> &'a String) -> usize {
     let mut seen: [Option<&String>; COPIES_MAX] = [None; COPIES_MAX];
     let mut count = 0;
-    for value in set.iter().map(|candidate| of(candidate)) {
+    for value in set.iter().map(|candidate| attribute(candidate)) {
         if !seen[..count].contains(&Some(value)) {
             seen[count] = Some(value);
             count += 1;
@@ -130,14 +135,18 @@ fn distinct<'a>(set: &[&'a Candidate], of: impl Fn(&'a Candidate) -> &'a String)
 }
 
 /// Returns the first set, in ranking order, that satisfies `wanted`. The search prunes partial sets that cannot satisfy it.
-fn first_set<'a>(ranked: &[&'a Candidate], wanted: &PlacementTarget) -> Option<Vec<&'a Candidate>> {
-    fn extend<'a>(set: &mut Vec<&'a Candidate>, rest: &[&'a Candidate], wanted: &PlacementTarget) -> bool {
+fn first_set<'a>(ranked: &[&'a PlacementCandidate], wanted: &PlacementTarget) -> Option<Vec<&'a PlacementCandidate>> {
+    fn extend<'a>(
+        set: &mut Vec<&'a PlacementCandidate>,
+        rest: &[&'a PlacementCandidate],
+        wanted: &PlacementTarget,
+    ) -> bool {
         let missing = wanted.copies - set.len();
         let off_site = set.iter().filter(|candidate| candidate.is_off_site).count();
-        let can_still = off_site + missing >= wanted.off_site
+        let is_feasible = off_site + missing >= wanted.off_site
             && distinct(set, |candidate| &candidate.site) + missing >= wanted.sites
             && distinct(set, |candidate| &candidate.medium) + missing >= wanted.media;
-        if !can_still || rest.len() < missing {
+        if !is_feasible || rest.len() < missing {
             return false;
         }
         if missing == 0 {

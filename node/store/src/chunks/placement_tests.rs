@@ -4,8 +4,8 @@ use super::*;
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 
-fn candidate(node: u64, site: u8, country: u8, medium: u8, is_off_site: bool) -> Candidate {
-    Candidate {
+fn candidate(node: u64, site: u8, country: u8, medium: u8, is_off_site: bool) -> PlacementCandidate {
+    PlacementCandidate {
         node: NodeId(node),
         site: format!("site-{site}"),
         country: if country == 0 { "BR".to_owned() } else { "PT".to_owned() },
@@ -14,7 +14,7 @@ fn candidate(node: u64, site: u8, country: u8, medium: u8, is_off_site: bool) ->
     }
 }
 
-fn networks() -> impl Strategy<Value = Vec<Candidate>> {
+fn clusters() -> impl Strategy<Value = Vec<PlacementCandidate>> {
     let node =
         (0..6_u8, prop_oneof![4 => Just(0_u8), 1 => Just(1)], 0..3_u8, prop_oneof![3 => Just(false), 1 => Just(true)]);
     proptest::collection::vec(node, 0..12).prop_map(|nodes| {
@@ -23,9 +23,9 @@ fn networks() -> impl Strategy<Value = Vec<Candidate>> {
     })
 }
 
-fn rules() -> impl Strategy<Value = Rules> {
+fn rules() -> impl Strategy<Value = PlacementRules> {
     (2..=COPIES_MAX, 0..2_usize, any::<bool>(), 1..3_usize).prop_map(|(copies, off_site_min, only_brazil, media)| {
-        Rules {
+        PlacementRules {
             copies,
             off_site_min,
             countries: if only_brazil { BTreeSet::from(["BR".to_owned()]) } else { BTreeSet::new() },
@@ -39,8 +39,12 @@ fn set_of(places: &[NodeId]) -> BTreeSet<NodeId> {
 }
 
 /// A brute-force model that tries every set of the right size. [`place`] must agree with it.
-fn best_by_trying_all(key: &[u8], candidates: &[Candidate], rules: &Rules) -> Option<BTreeSet<NodeId>> {
-    let allowed: Vec<&Candidate> = {
+fn best_by_trying_all(
+    key: &[u8],
+    candidates: &[PlacementCandidate],
+    rules: &PlacementRules,
+) -> Option<BTreeSet<NodeId>> {
+    let allowed: Vec<&PlacementCandidate> = {
         let mut allowed: Vec<_> =
             candidates.iter().filter(|c| rules.countries.is_empty() || rules.countries.contains(&c.country)).collect();
         allowed.sort_by_key(|c| (std::cmp::Reverse(score(key, c.node)), c.node));
@@ -53,7 +57,7 @@ fn best_by_trying_all(key: &[u8], candidates: &[Candidate], rules: &Rules) -> Op
             continue;
         }
         let members: Vec<usize> = (0..allowed.len()).filter(|at| mask >> at & 1 == 1).collect();
-        let count = |of: &dyn Fn(&Candidate) -> String| {
+        let count = |of: &dyn Fn(&PlacementCandidate) -> String| {
             members.iter().map(|at| of(allowed[*at])).collect::<BTreeSet<_>>().len()
         };
         let off_site = members.iter().filter(|at| allowed[**at].is_off_site).count();
@@ -75,8 +79,8 @@ proptest! {
 
     /// A placement satisfies every rule and no better set exists, or the error names a rule.
     #[test]
-    fn places_are_the_best_that_keep_every_rule(nodes in networks(), rules in rules(), key: [u8; 16]) {
-        let placed = place(&key, &nodes, &rules);
+    fn placement_is_the_best_set_that_meets_every_rule(nodes in clusters(), rules in rules(), key: [u8; 16]) {
+        let placed = place_copies(&key, &nodes, &rules);
         let best = best_by_trying_all(&key, &nodes, &rules);
         match placed {
             Ok(places) => {
@@ -91,30 +95,30 @@ proptest! {
     }
 
     #[test]
-    fn the_order_of_candidates_does_not_matter(nodes in networks(), rules in rules(), key: [u8; 16]) {
+    fn the_order_of_candidates_does_not_matter(nodes in clusters(), rules in rules(), key: [u8; 16]) {
         let mut turned = nodes.clone();
         turned.reverse();
-        prop_assert_eq!(place(&key, &nodes, &rules), place(&key, &turned, &rules));
+        prop_assert_eq!(place_copies(&key, &nodes, &rules), place_copies(&key, &turned, &rules));
     }
 
     #[test]
-    fn removing_an_unchosen_node_does_not_change_the_placement(nodes in networks(), rules in rules(), key: [u8; 16]) {
-        let Ok(places) = place(&key, &nodes, &rules) else { return Ok(()) };
+    fn removing_an_unchosen_node_does_not_change_the_placement(nodes in clusters(), rules in rules(), key: [u8; 16]) {
+        let Ok(places) = place_copies(&key, &nodes, &rules) else { return Ok(()) };
         for gone in nodes.iter().filter(|c| !places.contains(&c.node)) {
-            let rest: Vec<Candidate> = nodes.iter().filter(|c| c.node != gone.node).cloned().collect();
+            let rest: Vec<PlacementCandidate> = nodes.iter().filter(|c| c.node != gone.node).cloned().collect();
             // An unchosen node added no site or medium to the chosen set, so that set is still the best.
-            prop_assert_eq!(place(&key, &rest, &rules), Ok(places.clone()));
+            prop_assert_eq!(place_copies(&key, &rest, &rules), Ok(places.clone()));
         }
     }
 
     #[test]
     fn a_new_node_takes_a_copy_or_changes_nothing(
-        nodes in networks(), rules in rules(), key: [u8; 16], site in 0..8_u8, medium in 0..3_u8, off_site: bool,
+        nodes in clusters(), rules in rules(), key: [u8; 16], site in 0..8_u8, medium in 0..3_u8, off_site: bool,
     ) {
-        let Ok(before) = place(&key, &nodes, &rules) else { return Ok(()) };
+        let Ok(before) = place_copies(&key, &nodes, &rules) else { return Ok(()) };
         let mut more = nodes.clone();
         more.push(candidate(99, site, 0, medium, off_site));
-        let after = place(&key, &more, &rules).unwrap();
+        let after = place_copies(&key, &more, &rules).unwrap();
         prop_assert!(after == before || after.contains(&NodeId(99)), "{before:?} {after:?}");
     }
 }
@@ -122,19 +126,20 @@ proptest! {
 /// With ten equal units, two off-site nodes and 3,000 images, each unit holds an equal share. When a unit leaves, only its share
 /// moves.
 #[test]
-fn copies_are_balanced_and_few_move() {
-    let mut nodes: Vec<Candidate> = (1..=10).map(|n| candidate(n, u8::try_from(n).unwrap(), 0, 0, false)).collect();
+fn copies_are_balanced_and_only_a_leaving_nodes_copies_move() {
+    let mut nodes: Vec<PlacementCandidate> =
+        (1..=10).map(|n| candidate(n, u8::try_from(n).unwrap(), 0, 0, false)).collect();
     nodes.extend([candidate(11, 100, 0, 1, true), candidate(12, 101, 0, 1, true)]);
-    let rules = Rules::default();
+    let rules = PlacementRules::default();
     let images: Vec<[u8; 16]> = (0..3_000_u128).map(u128::to_be_bytes).collect();
     let mut counts: BTreeMap<NodeId, usize> = BTreeMap::new();
-    let rest: Vec<Candidate> = nodes.iter().filter(|c| c.node != NodeId(4)).cloned().collect();
+    let rest: Vec<PlacementCandidate> = nodes.iter().filter(|c| c.node != NodeId(4)).cloned().collect();
     let mut moved = 0;
     for image in &images {
-        let before = place(image, &nodes, &rules).unwrap();
+        let before = place_copies(image, &nodes, &rules).unwrap();
         assert!(before.iter().any(|node| node.0 > 10), "no copy is off-site: {before:?}");
         before.iter().for_each(|node| *counts.entry(*node).or_default() += 1);
-        let after = place(image, &rest, &rules).unwrap();
+        let after = place_copies(image, &rest, &rules).unwrap();
         moved += set_of(&after).difference(&set_of(&before)).count();
     }
     // One copy in three is off-site, which leaves 600 for each of ten units. A unit holds slightly fewer, because some images get
@@ -149,39 +154,46 @@ fn copies_are_balanced_and_few_move() {
 
 #[test]
 fn placement_error_names_the_rule_that_cannot_be_met() {
-    let refusal = |nodes: &[Candidate], rules: &Rules| place(b"key", nodes, rules).unwrap_err();
+    let refusal =
+        |nodes: &[PlacementCandidate], rules: &PlacementRules| place_copies(b"key", nodes, rules).unwrap_err();
     let one_site = [candidate(1, 1, 0, 0, false), candidate(2, 1, 0, 0, true)];
-    assert_eq!(refusal(&one_site, &Rules::default()), Refusal::TooFewSites { sites: 1 });
+    assert_eq!(refusal(&one_site, &PlacementRules::default()), PlacementError::TooFewSites { sites: 1 });
     let no_cellar = [candidate(1, 1, 0, 0, false), candidate(2, 2, 0, 0, false)];
-    assert_eq!(refusal(&no_cellar, &Rules::default()), Refusal::TooFewOffSite { needed: 1, nodes: 0 });
-    assert_eq!(refusal(&[], &Rules::default()), Refusal::NoCountry);
+    assert_eq!(refusal(&no_cellar, &PlacementRules::default()), PlacementError::TooFewOffSite { needed: 1, nodes: 0 });
+    assert_eq!(refusal(&[], &PlacementRules::default()), PlacementError::NoCountry);
     let abroad = [candidate(1, 1, 1, 0, false), candidate(2, 2, 1, 0, true)];
-    let only_brazil = Rules { countries: BTreeSet::from(["BR".to_owned()]), ..Rules::default() };
-    assert_eq!(refusal(&abroad, &only_brazil), Refusal::NoCountry);
-    assert_eq!(refusal(&no_cellar, &Rules { copies: 1, ..Rules::default() }), Refusal::Rules);
+    let only_brazil = PlacementRules { countries: BTreeSet::from(["BR".to_owned()]), ..PlacementRules::default() };
+    assert_eq!(refusal(&abroad, &only_brazil), PlacementError::NoCountry);
+    assert_eq!(
+        refusal(&no_cellar, &PlacementRules { copies: 1, ..PlacementRules::default() }),
+        PlacementError::PlacementRules
+    );
     let off_site_together = [candidate(1, 1, 0, 0, true), candidate(2, 1, 0, 0, true), candidate(3, 2, 0, 0, false)];
-    let both_off_site = Rules { copies: 2, off_site_min: 2, ..Rules::default() };
-    assert_eq!(refusal(&off_site_together, &both_off_site), Refusal::TooFewSites { sites: 1 });
+    let both_off_site = PlacementRules { copies: 2, off_site_min: 2, ..PlacementRules::default() };
+    assert_eq!(refusal(&off_site_together, &both_off_site), PlacementError::TooFewSites { sites: 1 });
 }
 
 /// In the typical cluster of two units and an off-site node, every node holds every chunk.
 #[test]
 fn three_nodes_hold_all_copies_and_two_when_one_is_down() {
     let all = [candidate(1, 1, 0, 0, false), candidate(2, 2, 0, 0, false), candidate(3, 3, 0, 1, true)];
-    assert_eq!(set_of(&place(b"key", &all, &Rules::default()).unwrap()).len(), 3);
+    assert_eq!(set_of(&place_copies(b"key", &all, &PlacementRules::default()).unwrap()).len(), 3);
     let one_down = [all[0].clone(), all[2].clone()];
-    assert_eq!(set_of(&place(b"key", &one_down, &Rules::default()).unwrap()), BTreeSet::from([NodeId(1), NodeId(3)]));
+    assert_eq!(
+        set_of(&place_copies(b"key", &one_down, &PlacementRules::default()).unwrap()),
+        BTreeSet::from([NodeId(1), NodeId(3)])
+    );
 }
 
 /// The worst case within the limits: the copies cannot be spread, so the search tries every set.
 #[test]
 fn placement_in_the_largest_cluster_is_fast() {
-    let nodes: Vec<Candidate> = (0..64).map(|n| candidate(n, u8::from(n > 60), 0, 0, n == 63)).collect();
-    let rules = Rules { copies: COPIES_MAX, ..Rules::default() };
+    let nodes: Vec<PlacementCandidate> = (0..64).map(|n| candidate(n, u8::from(n > 60), 0, 0, n == 63)).collect();
+    let rules = PlacementRules { copies: COPIES_MAX, ..PlacementRules::default() };
     // Take the fastest of many runs, because other load on the machine only adds time.
     let once = || {
         let started = std::time::Instant::now();
-        let places = place(b"key", &nodes, &rules).unwrap();
+        let places = place_copies(b"key", &nodes, &rules).unwrap();
         assert!(places.contains(&NodeId(63)));
         started.elapsed()
     };

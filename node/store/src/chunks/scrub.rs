@@ -8,10 +8,10 @@
 //! budget and skips copies that were checked within the interval. It sets a bad copy aside, and repair then sees that
 //! it is missing.
 
-use super::bucket::TokenBucket;
+use super::bandwidth::token_bucket::TokenBucket;
 use super::directory::ChunkDirectory;
-use super::error::{Fault, GetError};
-use plantao_domain::ChunkId;
+use super::error::{ChunkFault, GetError};
+use plantao_node_rules::ChunkId;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -35,50 +35,50 @@ pub struct ScrubOptions {
 
 /// The result of one step of the scrub.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Step {
+pub enum ScrubStep {
     Checked {
         id: ChunkId,
         /// The damage found, if any.
-        fault: Option<Fault>,
+        fault: Option<ChunkFault>,
     },
     /// The scrub must wait this long: the budget is spent, no copy is due, or a read failed transiently.
     Wait(Duration),
 }
 
 /// The scrub of one chunk directory.
-pub struct Scrub {
+pub struct Scrubber {
     directory: Arc<ChunkDirectory>,
     interval: Duration,
     bucket: TokenBucket,
     partition: Option<u8>,
     due: VecDeque<ChunkId>,
-    saved: Instant,
+    saved_at: Instant,
 }
 
-impl Scrub {
+impl Scrubber {
     /// Creates a scrub whose read budget starts full.
     pub fn new(directory: Arc<ChunkDirectory>, options: ScrubOptions, now: Instant) -> Self {
         // The burst is one second of budget, but at least one whole chunk.
         let burst = options.bytes_per_second.max(1 << 20);
         let bucket = TokenBucket::new(Some(options.bytes_per_second.max(1)), burst, now);
-        Self { directory, interval: options.interval, bucket, partition: None, due: VecDeque::new(), saved: now }
+        Self { directory, interval: options.interval, bucket, partition: None, due: VecDeque::new(), saved_at: now }
     }
 
     /// Checks the next due copy if the budget allows. Blocks while it reads one chunk.
-    pub fn step(&mut self, now: Instant) -> Step {
-        if let Some(wait) = self.bucket.wait(now) {
-            return Step::Wait(wait);
+    pub fn step(&mut self, now: Instant) -> ScrubStep {
+        if let Some(wait) = self.bucket.wait_time(now) {
+            return ScrubStep::Wait(wait);
         }
-        if now.saturating_duration_since(self.saved) >= SAVE_INTERVAL {
+        if now.saturating_duration_since(self.saved_at) >= SAVE_INTERVAL {
             self.save();
-            self.saved = now;
+            self.saved_at = now;
         }
         loop {
             let Some(id) = self.due.pop_front() else {
                 self.save();
                 let Some((partition, due)) = self.directory.most_overdue(self.interval) else {
                     self.partition = None;
-                    return Step::Wait(IDLE_WAIT.min(self.interval));
+                    return ScrubStep::Wait(IDLE_WAIT.min(self.interval));
                 };
                 (self.partition, self.due) = (Some(partition), due.into());
                 continue;
@@ -90,16 +90,16 @@ impl Scrub {
                 }
                 // The chunk was removed after the list of due copies was made.
                 Err(GetError::Missing { .. }) => continue,
-                Err(GetError::SetAside { fault, .. }) => {
+                Err(GetError::Quarantined { fault, .. }) => {
                     self.bucket.spend(1 << 20);
                     Some(fault)
                 }
                 Err(GetError::Read { .. } | GetError::Stopped) => {
                     self.due.push_back(id);
-                    return Step::Wait(READ_RETRY_DELAY);
+                    return ScrubStep::Wait(READ_RETRY_DELAY);
                 }
             };
-            return Step::Checked { id, fault };
+            return ScrubStep::Checked { id, fault };
         }
     }
 
@@ -112,7 +112,7 @@ impl Scrub {
 
     /// Scrubs until `stopping` is cancelled. Sends each bad copy to `found`, so that the node logs it and repairs it early. If
     /// the channel is full or closed, the report is dropped, and repair finds the missing chunk by itself.
-    pub async fn run(mut self, found: mpsc::Sender<(ChunkId, Fault)>, stopping: CancellationToken) {
+    pub async fn run(mut self, bad_copies: mpsc::Sender<(ChunkId, ChunkFault)>, stopping: CancellationToken) {
         while !stopping.is_cancelled() {
             let stepped = plantao_node_base::work::blocking(move || {
                 let step = self.step(Instant::now());
@@ -121,11 +121,11 @@ impl Scrub {
             let Ok((scrub, step)) = stepped.await else { return };
             self = scrub;
             match step {
-                Step::Checked { id, fault: Some(fault) } => {
-                    let _ = found.try_send((id, fault));
+                ScrubStep::Checked { id, fault: Some(fault) } => {
+                    let _ = bad_copies.try_send((id, fault));
                 }
-                Step::Checked { fault: None, .. } => {}
-                Step::Wait(wait) => {
+                ScrubStep::Checked { fault: None, .. } => {}
+                ScrubStep::Wait(wait) => {
                     tokio::select! {
                         () = tokio::time::sleep(wait) => {}
                         () = stopping.cancelled() => {}

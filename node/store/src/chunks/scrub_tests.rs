@@ -18,9 +18,9 @@ fn fill(directory: &ChunkDirectory, chunks: u32) -> Vec<ChunkId> {
 }
 
 /// Checks every due copy, and returns the results in the order of the checks.
-fn round(scrub: &mut Scrub) -> Vec<(ChunkId, Option<Fault>)> {
+fn round(scrub: &mut Scrubber) -> Vec<(ChunkId, Option<ChunkFault>)> {
     let mut looked_at = Vec::new();
-    while let Step::Checked { id, fault } = scrub.step(Instant::now()) {
+    while let ScrubStep::Checked { id, fault } = scrub.step(Instant::now()) {
         looked_at.push((id, fault));
     }
     looked_at
@@ -36,7 +36,7 @@ fn every_copy_is_checked_once_per_interval_and_bit_rot_is_found() {
     let clock = Arc::new(ScriptedClock::new(testing::NOW));
     let directory = directory(home.path(), &clock);
     let ids = fill(&directory, 60);
-    let mut scrub = Scrub::new(Arc::clone(&directory), OPTIONS, Instant::now());
+    let mut scrub = Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now());
     assert_eq!(round(&mut scrub), [], "what was just written is not due");
 
     clock.set(testing::NOW + 86_400_000);
@@ -44,9 +44,9 @@ fn every_copy_is_checked_once_per_interval_and_bit_rot_is_found() {
     let looked_at = round(&mut scrub);
     assert_eq!(looked_at.len(), 60);
     let bad: Vec<_> = looked_at.iter().filter(|(_, fault)| fault.is_some()).collect();
-    assert_eq!(bad, [&(ids[7], Some(Fault::Digest))]);
-    assert_eq!(directory.figures().held.count, 59);
-    assert_eq!(directory.figures().held.oldest_check.unwrap().millis(), testing::NOW + 86_400_000);
+    assert_eq!(bad, [&(ids[7], Some(ChunkFault::Digest))]);
+    assert_eq!(directory.stats().held.count, 59);
+    assert_eq!(directory.stats().held.oldest_check.unwrap().millis(), testing::NOW + 86_400_000);
     assert_eq!(round(&mut scrub), [], "once an interval");
 }
 
@@ -59,28 +59,28 @@ fn a_scrub_resumes_after_a_restart() {
         let directory = directory(home.path(), &clock);
         let ids = fill(&directory, 100);
         clock.set(testing::NOW + 2 * 86_400_000);
-        let mut scrub = Scrub::new(Arc::clone(&directory), OPTIONS, Instant::now());
+        let mut scrub = Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now());
         for _ in 0..40 {
-            assert!(matches!(scrub.step(Instant::now()), Step::Checked { fault: None, .. }));
+            assert!(matches!(scrub.step(Instant::now()), ScrubStep::Checked { fault: None, .. }));
         }
         scrub.save();
         ids
     };
     let directory = directory(home.path(), &clock);
-    assert_eq!(directory.found().lost_checks, 0);
-    let rest = round(&mut Scrub::new(Arc::clone(&directory), OPTIONS, Instant::now()));
+    assert_eq!(directory.open_findings().unusable_check_files, 0);
+    let rest = round(&mut Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now()));
     assert_eq!(rest.len(), ids.len() - 40);
 
     // If a check file is damaged, the scrub falls back to the chunk files' times, so those copies are due again.
     clock.set(testing::NOW + 4 * 86_400_000);
-    let mut scrub = Scrub::new(Arc::clone(&directory), OPTIONS, Instant::now());
+    let mut scrub = Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now());
     assert_eq!(round(&mut scrub).len(), 100);
     drop((scrub, directory));
     let partition = ids[0].as_bytes()[0];
     std::fs::write(home.path().join(format!("chunks/checks/{partition:02x}")), b"rotten").unwrap();
     let directory = self::directory(home.path(), &clock);
-    assert_eq!(directory.found().lost_checks, 1);
-    let due = round(&mut Scrub::new(Arc::clone(&directory), OPTIONS, Instant::now()));
+    assert_eq!(directory.open_findings().unusable_check_files, 1);
+    let due = round(&mut Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now()));
     let of_partition = ids.iter().filter(|id| id.as_bytes()[0] == partition).count();
     assert_eq!(due.len(), of_partition);
 }
@@ -98,12 +98,12 @@ fn the_scrub_reads_no_faster_than_its_budget() {
     let start = Instant::now();
     let mut now = start;
     let options = ScrubOptions { bytes_per_second: 1 << 20, interval: DAY };
-    let mut scrub = Scrub::new(Arc::clone(&directory), options, start);
+    let mut scrub = Scrubber::new(Arc::clone(&directory), options, start);
     let mut checked = 0;
     while checked < 6 {
         match scrub.step(now) {
-            Step::Checked { .. } => checked += 1,
-            Step::Wait(wait) => now += wait,
+            ScrubStep::Checked { .. } => checked += 1,
+            ScrubStep::Wait(wait) => now += wait,
         }
     }
     // Two chunks pass at once: one from the burst and one as an overdraft. Each other chunk takes a second.
@@ -122,10 +122,10 @@ async fn the_scrub_task_reports_bad_copies_and_stops_when_cancelled() {
     std::fs::create_dir(testing::path_of(home.path(), &ids[3])).unwrap();
     let (found, mut told) = mpsc::channel(4);
     let stopping = CancellationToken::new();
-    let scrub = Scrub::new(Arc::clone(&directory), OPTIONS, Instant::now());
+    let scrub = Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now());
     let task = tokio::spawn(scrub.run(found, stopping.clone()));
     let bad = tokio::time::timeout(Duration::from_secs(30), told.recv()).await.unwrap().unwrap();
-    assert_eq!(bad, (ids[3], Fault::NotAFile));
+    assert_eq!(bad, (ids[3], ChunkFault::NotAFile));
     stopping.cancel();
     tokio::time::timeout(Duration::from_secs(30), task).await.unwrap().unwrap();
 }

@@ -6,7 +6,7 @@
 //! ```
 //! A sum can be forged. Challenges, not this digest, catch a node that lies about its chunks.
 
-use plantao_domain::ChunkId;
+use plantao_node_rules::ChunkId;
 use std::fmt;
 
 /// How many partitions there are: one for each first byte of an id.
@@ -18,7 +18,7 @@ pub struct SetDigest([u64; 4]);
 
 impl SetDigest {
     /// Computes the digest of `ids`, which must not contain duplicates.
-    pub fn of<'a>(ids: impl IntoIterator<Item = &'a ChunkId>) -> Self {
+    pub fn from_ids<'a>(ids: impl IntoIterator<Item = &'a ChunkId>) -> Self {
         ids.into_iter().fold(Self::default(), |mut digest, id| {
             digest.add(id);
             digest
@@ -85,7 +85,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn the_digest_depends_on_the_set_alone(
+        fn set_digest_does_not_depend_on_order(
             steps in proptest::collection::vec((any::<u8>(), any::<bool>()), 0..60),
         ) {
             let id = |byte: u8| ChunkId::from_bytes([byte; 32]);
@@ -95,7 +95,7 @@ mod tests {
                     true => if set.insert(id(byte)) { digest.add(&id(byte)) },
                     false => if set.remove(&id(byte)) { digest.remove(&id(byte)) },
                 }
-                prop_assert_eq!(digest, SetDigest::of(set.iter().rev()));
+                prop_assert_eq!(digest, SetDigest::from_ids(set.iter().rev()));
             }
             prop_assert_eq!(SetDigest::from_bytes(digest.to_bytes()), digest);
             prop_assert_eq!(digest == SetDigest::default(), set.is_empty());
@@ -106,7 +106,7 @@ mod tests {
     #[test]
     fn the_digest_matches_the_published_vector() {
         let ids = [ChunkId::from_bytes([0x11; 32]), ChunkId::from_bytes([0x12; 32])];
-        let digest = format!("{:?}", SetDigest::of(&ids));
+        let digest = format!("{:?}", SetDigest::from_ids(&ids));
         assert!(include_str!("../../../../docs/formats.md").contains(&digest), "{digest}");
     }
 }

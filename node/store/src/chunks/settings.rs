@@ -1,8 +1,8 @@
 //! Settings of the chunk directory, and bandwidth limits for sending chunks to other nodes.
 
-use super::calendar::LinkCaps;
-use super::zone::Zone;
-use plantao_node_base::config::forms::{YEAR, boolean, bytes, duration, explained_text, number, path, text};
+use super::bandwidth::calendar::LinkCaps;
+use super::bandwidth::zone::Zone;
+use plantao_node_base::config::parsers::{YEAR, boolean, bytes, duration, explained_text, number, path, text};
 use plantao_node_base::config::settings;
 use std::path::PathBuf;
 use std::time::Duration;

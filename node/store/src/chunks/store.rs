@@ -8,10 +8,10 @@
 //! A call runs to its end even if the caller gives up, so a put is never left half done. Each waiting caller holds one
 //! chunk, so memory is bounded by the number of callers, and the callers limit that number themselves.
 
-use super::directory::{ChunkDirectory, Receipt, Removal, RemovalFacts};
+use super::directory::{ChunkDirectory, Receipt, RemovalFacts, RemovalOutcome};
 use super::error::{GetError, PutError, RemoveError};
 use bytes::Bytes;
-use plantao_domain::ChunkId;
+use plantao_node_rules::ChunkId;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 
@@ -75,9 +75,9 @@ impl ChunkStore {
     pub async fn remove(
         &self,
         id: ChunkId,
-        allows: impl FnOnce(&RemovalFacts) -> bool + Send + 'static,
-    ) -> Result<Removal, RemoveError> {
-        let removed = self.on_worker(&self.writers, move |directory| directory.remove(id, allows)).await;
+        may_remove: impl FnOnce(&RemovalFacts) -> bool + Send + 'static,
+    ) -> Result<RemovalOutcome, RemoveError> {
+        let removed = self.on_worker(&self.writers, move |directory| directory.remove(id, may_remove)).await;
         removed.unwrap_or(Err(RemoveError::Stopped))
     }
 
@@ -112,7 +112,7 @@ mod tests {
     use crate::crypto::chunk_id;
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn many_callers_share_few_workers() {
+    async fn concurrent_calls_complete_on_a_bounded_worker_pool() {
         let home = tempfile::tempdir().unwrap();
         let store = ChunkStore::new(Arc::new(testing::open(home.path())), 2);
         let chunks: Vec<Bytes> = (0..40_u8).map(|byte| Bytes::from(vec![byte; 3_000])).collect();
@@ -126,12 +126,12 @@ mod tests {
         for chunk in &chunks {
             assert_eq!(store.get(chunk_id(chunk)).await.unwrap(), chunk);
         }
-        assert!(store.get(chunk_id(b"none")).await.unwrap_err().is_missing_here());
+        assert!(store.get(chunk_id(b"none")).await.unwrap_err().needs_other_copy());
         let kept = store.remove(chunk_id(&chunks[0]), |presence| presence.chunk.bytes != 3_000).await.unwrap();
-        assert_eq!(kept, Removal::Kept);
+        assert_eq!(kept, RemovalOutcome::Kept);
         let removed = store.remove(chunk_id(&chunks[0]), |_| true).await.unwrap();
-        assert_eq!(removed, Removal::Removed { bytes: 3_000 });
-        assert_eq!(store.directory().figures().held.count, 39);
+        assert_eq!(removed, RemovalOutcome::Removed { bytes: 3_000 });
+        assert_eq!(store.directory().stats().held.count, 39);
     }
 
     /// A client that disconnects must not leave a partial chunk, so the worker finishes the put.

@@ -2,9 +2,9 @@
 #![allow(clippy::unwrap_used)]
 
 use super::directory::{ChunkDirectory, DirectoryOptions};
-use plantao_domain::ChunkId;
 use plantao_node_base::clock::{ScriptedClock, SharedClock};
 use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_rules::ChunkId;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 

@@ -103,13 +103,13 @@ fn from_jpeg(image: &[u8]) -> Result<RgbImage, ThumbnailError> {
     if frame.decoded_bytes() > DECODED_BYTES_MAX {
         return Err(ThumbnailError::TooLarge);
     }
-    let mut shrink = Downscaler::new(frame.width, frame.height).ok_or(ThumbnailError::Decode)?;
+    let mut downscaler = Downscaler::new(frame.width, frame.height).ok_or(ThumbnailError::Decode)?;
     let orientation = decoder.exif().and_then(|exif| exif_orientation(exif)).unwrap_or(1);
     let pixels = Zeroizing::new(decoder.decode().map_err(|_| ThumbnailError::Decode)?);
     for row in pixels.chunks_exact(frame.width as usize * 3) {
-        shrink.row(row);
+        downscaler.row(row);
     }
-    shrink.finish().map(|small| small.upright(orientation)).ok_or(ThumbnailError::Decode)
+    downscaler.finish().map(|small| small.upright(orientation)).ok_or(ThumbnailError::Decode)
 }
 
 /// The fields of a JPEG's frame header that determine the cost of decoding.
@@ -145,12 +145,12 @@ fn from_png(image: &[u8]) -> Result<(RgbImage, u8), ThumbnailError> {
         return Err(ThumbnailError::TooLarge);
     }
     let samples = reader.output_color_type().0.samples();
-    let mut shrink = Downscaler::new(width, height).ok_or(ThumbnailError::TooLarge)?;
+    let mut downscaler = Downscaler::new(width, height).ok_or(ThumbnailError::TooLarge)?;
     let mut rgb = Zeroizing::new(Vec::new());
     let mut take = |row: &[u8]| {
         rgb.clear();
-        row.chunks_exact(samples).for_each(|pixel| rgb.extend_from_slice(&over_white(pixel)));
-        shrink.row(&rgb);
+        row.chunks_exact(samples).for_each(|pixel| rgb.extend_from_slice(&blend_over_white(pixel)));
+        downscaler.row(&rgb);
     };
     if is_interlaced {
         // An interlaced PNG arrives in seven passes, so the whole image must be in memory.
@@ -170,11 +170,11 @@ fn from_png(image: &[u8]) -> Result<(RgbImage, u8), ThumbnailError> {
     // The EXIF block may follow the pixels. Damage in that part loses only the orientation.
     let _ = reader.finish();
     let orientation = reader.info().exif_metadata.as_deref().and_then(exif_orientation).unwrap_or(1);
-    shrink.finish().map(|small| (small, orientation)).ok_or(ThumbnailError::Decode)
+    downscaler.finish().map(|small| (small, orientation)).ok_or(ThumbnailError::Decode)
 }
 
 /// Converts a grey or colour pixel to RGB, and blends any alpha over white.
-fn over_white(pixel: &[u8]) -> [u8; 3] {
+fn blend_over_white(pixel: &[u8]) -> [u8; 3] {
     let blend = |value: u8, alpha: u8| {
         let (value, alpha) = (u16::from(value), u16::from(alpha));
         u8::try_from((value * alpha + 255 * (255 - alpha) + 127) / 255).unwrap_or(u8::MAX)
@@ -195,7 +195,7 @@ struct Downscaler {
     target_width: u32,
     target_height: u32,
     /// Number of source rows received.
-    taken: u32,
+    rows_received: u32,
     sums: Vec<[u64; 3]>,
     counts: Vec<u64>,
     rgb: Vec<u8>,
@@ -218,7 +218,7 @@ impl Downscaler {
             height,
             target_width,
             target_height,
-            taken: 0,
+            rows_received: 0,
             sums: vec![[0; 3]; columns],
             counts: vec![0; columns],
             rgb: Vec::with_capacity(columns * target_height as usize * 3),
@@ -226,7 +226,7 @@ impl Downscaler {
     }
 
     fn row(&mut self, rgb: &[u8]) {
-        if self.taken == self.height {
+        if self.rows_received == self.height {
             return;
         }
         for (column, pixel) in (0_u64..).zip(rgb.as_chunks::<3>().0.iter().take(self.width as usize)) {
@@ -238,8 +238,8 @@ impl Downscaler {
             self.counts[at] += 1;
         }
         let target = |row: u32| u64::from(row) * u64::from(self.target_height) / u64::from(self.height);
-        let is_last_of_its_row = target(self.taken + 1) != target(self.taken);
-        self.taken += 1;
+        let is_last_of_its_row = target(self.rows_received + 1) != target(self.rows_received);
+        self.rows_received += 1;
         if is_last_of_its_row {
             for (sum, count) in self.sums.iter_mut().zip(&mut self.counts) {
                 let mean = |sum: u64| u8::try_from((sum + *count / 2) / (*count).max(1)).unwrap_or(u8::MAX);

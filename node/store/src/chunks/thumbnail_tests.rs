@@ -47,9 +47,9 @@ fn png(width: u32, height: u32, colour: png::ColorType, pixels: &[u8]) -> Vec<u8
 }
 
 /// A decoded thumbnail: width, height and pixels. Tests address a pixel in tenths of the width and height.
-struct Seen(u32, u32, Vec<u8>);
+struct DecodedThumbnail(u32, u32, Vec<u8>);
 
-impl Seen {
+impl DecodedThumbnail {
     fn of(thumbnail: &[u8]) -> Self {
         let mut decoder = JpegDecoder::new(ZCursor::new(thumbnail));
         let pixels = decoder.decode().unwrap();
@@ -73,13 +73,13 @@ impl Seen {
 fn thumbnail_is_smaller_and_resembles_the_photograph() {
     for is_progressive in [false, true] {
         let image = jpeg(1_600, 900, None, is_progressive);
-        let seen = Seen::of(&thumbnail(ContentType::Jpeg, &image).unwrap());
+        let seen = DecodedThumbnail::of(&thumbnail(ContentType::Jpeg, &image).unwrap());
         assert_eq!((seen.0, seen.1), (320, 180));
         assert_eq!([seen.at(1, 1), seen.at(3, 7), seen.at(8, 1), seen.at(8, 8)], ["white", "red", "blue", "blue"]);
     }
-    let small = Seen::of(&thumbnail(ContentType::Jpeg, &jpeg(64, 48, None, false)).unwrap());
+    let small = DecodedThumbnail::of(&thumbnail(ContentType::Jpeg, &jpeg(64, 48, None, false)).unwrap());
     assert_eq!((small.0, small.1), (64, 48), "nothing is made larger");
-    let thin = Seen::of(&thumbnail(ContentType::Jpeg, &jpeg(3_000, 8, None, false)).unwrap());
+    let thin = DecodedThumbnail::of(&thumbnail(ContentType::Jpeg, &jpeg(3_000, 8, None, false)).unwrap());
     assert_eq!((thin.0, thin.1), (320, 1));
 }
 
@@ -89,7 +89,8 @@ fn a_photograph_is_turned_upright() {
     // Where the white corner goes, for each orientation: (x, y) in tenths.
     let corners = [(1, 1), (8, 1), (8, 8), (1, 8), (1, 1), (8, 1), (8, 8), (1, 8)];
     for (orientation, (x, y)) in (1..=8).zip(corners) {
-        let seen = Seen::of(&thumbnail(ContentType::Jpeg, &jpeg(800, 400, Some(orientation), false)).unwrap());
+        let seen =
+            DecodedThumbnail::of(&thumbnail(ContentType::Jpeg, &jpeg(800, 400, Some(orientation), false)).unwrap());
         let size = if orientation < 5 { (320, 160) } else { (160, 320) };
         assert_eq!((seen.0, seen.1), size, "{orientation}");
         assert_eq!(seen.at(x, y), "white", "{orientation}");
@@ -119,9 +120,9 @@ fn a_png_is_rotated_whether_exif_precedes_or_follows_the_pixels() {
             }
         }
         drop(writer);
-        let seen = Seen::of(&thumbnail(ContentType::Png, &image).unwrap());
+        let seen = DecodedThumbnail::of(&thumbnail(ContentType::Png, &image).unwrap());
         assert_eq!((seen.0, seen.1, seen.at(8, 1)), (160, 320, "white"), "behind the pixels: {is_behind}");
-        let of_heic = Seen::of(&thumbnail_of_upright_png(&image).unwrap());
+        let of_heic = DecodedThumbnail::of(&thumbnail_of_upright_png(&image).unwrap());
         assert_eq!((of_heic.0, of_heic.1, of_heic.at(1, 1)), (320, 160, "white"), "a HEIC is not turned twice");
     }
 }
@@ -139,13 +140,13 @@ fn png_of_every_colour_type_is_read_and_its_text_is_dropped() {
         let image = png(640, 400, colour, &pixels);
         let made = thumbnail(ContentType::Png, &image).unwrap();
         assert!(!made.windows(8).any(|window| window == b"somebody"));
-        let seen = Seen::of(&made);
+        let seen = DecodedThumbnail::of(&made);
         assert_eq!((seen.0, seen.1), (320, 200));
         assert_eq!(seen.at(1, 1), "white", "{colour:?}");
         assert_eq!(seen.at(3, 7), red, "{colour:?}");
     }
     let invisible = png(4, 4, png::ColorType::GrayscaleAlpha, &[0; 32]);
-    assert_eq!(Seen::of(&thumbnail(ContentType::Png, &invisible).unwrap()).at(5, 5), "white");
+    assert_eq!(DecodedThumbnail::of(&thumbnail(ContentType::Png, &invisible).unwrap()).at(5, 5), "white");
 }
 
 /// The header alone decides, so the large buffer is never allocated.
@@ -184,7 +185,7 @@ proptest! {
 
     /// Damaged images give a picture or an error, never a panic.
     #[test]
-    fn damaged_images_are_refused_or_shown(
+    fn damaged_images_never_panic_the_decoder(
         flips in proptest::collection::vec((any::<u16>(), any::<u8>()), 1..8),
         cut in any::<u16>(), is_progressive: bool, is_png: bool,
     ) {
@@ -216,5 +217,5 @@ async fn only_one_thumbnail_is_made_at_a_time() {
     assert!(worker.turn().now_or_never().is_none());
     drop(first);
     assert!(worker.turn().now_or_never().is_some());
-    assert!(worker.decodes(ContentType::Jpeg) && !Thumbnailer::none().decodes(ContentType::Jpeg));
+    assert!(worker.can_decode(ContentType::Jpeg) && !Thumbnailer::disabled().can_decode(ContentType::Jpeg));
 }

@@ -22,15 +22,19 @@ pub(super) const TAG_BYTES: usize = 16;
 /// Messages of this size or more use `ring`. Below it both libraries take about the same time, mostly for key setup.
 const LONG_BYTES: usize = 16 << 10;
 
-const FITS: &str = "a plaintext is far below the 64 GiB that GCM takes";
+const SIZE_INVARIANT: &str = "a plaintext is far below the 64 GiB that GCM takes";
 
 /// The ciphertext, its tag or its associated data was changed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Damaged;
+pub(super) struct AuthenticationFailed;
 
 /// Encrypts `body` in place and returns its tag.
-pub(super) fn encrypt(key: &[u8; KEY_BYTES], bound_to: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
-    if body.len() < LONG_BYTES { encrypt_short(key, bound_to, body) } else { encrypt_long(key, bound_to, body) }
+pub(super) fn encrypt(key: &[u8; KEY_BYTES], associated_data: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
+    if body.len() < LONG_BYTES {
+        encrypt_short(key, associated_data, body)
+    } else {
+        encrypt_long(key, associated_data, body)
+    }
 }
 
 /// Decrypts `body` in place. After an error, `body` is garbage.
@@ -39,51 +43,62 @@ pub(super) fn encrypt(key: &[u8; KEY_BYTES], bound_to: &[u8], body: &mut [u8]) -
 /// Fails if authentication fails.
 pub(super) fn decrypt(
     key: &[u8; KEY_BYTES],
-    bound_to: &[u8],
+    associated_data: &[u8],
     body: &mut [u8],
     tag: &[u8; TAG_BYTES],
-) -> Result<(), Damaged> {
+) -> Result<(), AuthenticationFailed> {
     if body.len() < LONG_BYTES {
-        decrypt_short(key, bound_to, body, tag)
+        decrypt_short(key, associated_data, body, tag)
     } else {
-        decrypt_long(key, bound_to, body, tag)
+        decrypt_long(key, associated_data, body, tag)
     }
 }
 
-fn encrypt_short(key: &[u8; KEY_BYTES], bound_to: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
+fn encrypt_short(key: &[u8; KEY_BYTES], associated_data: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
     let cipher = Aes256Gcm::new(key.into());
-    cipher.encrypt_inout_detached(&Nonce::default(), bound_to, InOutBuf::from(body)).expect(FITS).into()
+    cipher
+        .encrypt_inout_detached(&Nonce::default(), associated_data, InOutBuf::from(body))
+        .expect(SIZE_INVARIANT)
+        .into()
 }
 
 fn decrypt_short(
     key: &[u8; KEY_BYTES],
-    bound_to: &[u8],
+    associated_data: &[u8],
     body: &mut [u8],
     tag: &[u8; TAG_BYTES],
-) -> Result<(), Damaged> {
+) -> Result<(), AuthenticationFailed> {
     let cipher = Aes256Gcm::new(key.into());
-    let decrypted = cipher.decrypt_inout_detached(&Nonce::default(), bound_to, InOutBuf::from(body), &Tag::from(*tag));
-    decrypted.map_err(|_| Damaged)
+    let decrypted =
+        cipher.decrypt_inout_detached(&Nonce::default(), associated_data, InOutBuf::from(body), &Tag::from(*tag));
+    decrypted.map_err(|_| AuthenticationFailed)
 }
 
 fn long_key(key: &[u8; KEY_BYTES]) -> long::LessSafeKey {
     long::LessSafeKey::new(long::UnboundKey::new(&long::AES_256_GCM, key).expect("AES-256 takes 32 bytes"))
 }
 
-fn zero() -> long::Nonce {
+fn zero_nonce() -> long::Nonce {
     long::Nonce::assume_unique_for_key([0; long::NONCE_LEN])
 }
 
-fn encrypt_long(key: &[u8; KEY_BYTES], bound_to: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
-    let tag = long_key(key).seal_in_place_separate_tag(zero(), long::Aad::from(bound_to), body).expect(FITS);
+fn encrypt_long(key: &[u8; KEY_BYTES], associated_data: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
+    let tag = long_key(key)
+        .seal_in_place_separate_tag(zero_nonce(), long::Aad::from(associated_data), body)
+        .expect(SIZE_INVARIANT);
     *tag.as_ref().first_chunk().expect("a tag of GCM has 16 bytes")
 }
 
-fn decrypt_long(key: &[u8; KEY_BYTES], bound_to: &[u8], body: &mut [u8], tag: &[u8; TAG_BYTES]) -> Result<(), Damaged> {
-    let bound_to = long::Aad::from(bound_to);
+fn decrypt_long(
+    key: &[u8; KEY_BYTES],
+    associated_data: &[u8],
+    body: &mut [u8],
+    tag: &[u8; TAG_BYTES],
+) -> Result<(), AuthenticationFailed> {
+    let associated_data = long::Aad::from(associated_data);
     let tag = long::Tag::from(*tag);
-    let decrypted = long_key(key).open_in_place_separate_tag(zero(), bound_to, tag, body, 0..);
-    decrypted.map(drop).map_err(|_| Damaged)
+    let decrypted = long_key(key).open_in_place_separate_tag(zero_nonce(), associated_data, tag, body, 0..);
+    decrypted.map(drop).map_err(|_| AuthenticationFailed)
 }
 
 #[cfg(test)]
@@ -93,22 +108,22 @@ mod tests {
     /// Each library must decrypt the other's output, so that the size threshold between them can change.
     #[test]
     fn both_libraries_produce_the_same_ciphertext_and_reject_the_same_damage() {
-        let (key, bound_to) = ([7; KEY_BYTES], b"header, commitment, context");
+        let (key, associated_data) = ([7; KEY_BYTES], b"header, commitment, context");
         for length in [0, 1, 15, 16, 17, 256, LONG_BYTES - 1, LONG_BYTES, LONG_BYTES + 1, 1 << 20] {
             let plaintext: Vec<u8> = (0..length).map(|at| (at * 31) as u8).collect();
             let (mut short, mut long) = (plaintext.clone(), plaintext.clone());
-            let tag = encrypt_short(&key, bound_to, &mut short);
-            assert_eq!(tag, encrypt_long(&key, bound_to, &mut long), "{length}");
+            let tag = encrypt_short(&key, associated_data, &mut short);
+            assert_eq!(tag, encrypt_long(&key, associated_data, &mut long), "{length}");
             assert_eq!(short, long, "{length}");
-            assert_eq!(decrypt_long(&key, bound_to, &mut short, &tag), Ok(()));
-            assert_eq!(decrypt_short(&key, bound_to, &mut long, &tag), Ok(()));
+            assert_eq!(decrypt_long(&key, associated_data, &mut short, &tag), Ok(()));
+            assert_eq!(decrypt_short(&key, associated_data, &mut long, &tag), Ok(()));
             assert!(short == plaintext && long == plaintext, "{length}");
             for decrypt in [decrypt_short, decrypt_long] {
                 let mut sealed = plaintext.clone();
-                let mut tag = encrypt(&key, bound_to, &mut sealed);
-                assert_eq!(decrypt(&key, b"elsewhere", &mut sealed.clone(), &tag), Err(Damaged));
+                let mut tag = encrypt(&key, associated_data, &mut sealed);
+                assert_eq!(decrypt(&key, b"elsewhere", &mut sealed.clone(), &tag), Err(AuthenticationFailed));
                 tag[15] ^= 1;
-                assert_eq!(decrypt(&key, bound_to, &mut sealed, &tag), Err(Damaged));
+                assert_eq!(decrypt(&key, associated_data, &mut sealed, &tag), Err(AuthenticationFailed));
             }
         }
     }

@@ -5,28 +5,28 @@
 //! version e                   = HKDF-Expand(stored key, "plt1 generation" | the secret of epoch e)
 //! ```
 
-use super::seal::DataKey;
+use super::frame::DataKey;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use zeroize::Zeroizing;
 
 /// The secret of each epoch after the first.
 #[derive(Default)]
-pub(super) struct Generations(pub(super) BTreeMap<u32, DataKey>);
+pub(super) struct RotationSecrets(pub(super) BTreeMap<u32, DataKey>);
 
-impl Generations {
+impl RotationSecrets {
     /// Derives the newest version of a stored key. The result also decrypts the frames of every earlier version.
     pub(super) fn newest(self: &Arc<Self>, stored: DataKey) -> DataKey {
         let Some(version) = self.0.keys().next_back().copied() else { return stored };
-        let family = Arc::new(KeyVersions { stored, generations: Arc::clone(self) });
-        family.version(version).expect("the generation is there")
+        let versions = Arc::new(KeyVersions { stored, generations: Arc::clone(self) });
+        versions.version(version).expect("the generation is there")
     }
 }
 
 /// All versions of one owner's key.
 pub(super) struct KeyVersions {
     stored: DataKey,
-    generations: Arc<Generations>,
+    generations: Arc<RotationSecrets>,
 }
 
 impl KeyVersions {
@@ -38,6 +38,6 @@ impl KeyVersions {
             let secret = self.generations.0.get(&version)?.material();
             self.stored.derive(&Zeroizing::new([b"plt1 generation".as_slice(), secret].concat()))
         };
-        Some(DataKey::from_material(material, version).in_family(Arc::clone(self)))
+        Some(DataKey::from_material(material, version).with_versions(Arc::clone(self)))
     }
 }

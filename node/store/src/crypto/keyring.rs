@@ -7,17 +7,17 @@
 
 mod rotation;
 
-use super::archive_seal::ArchiveKeys;
-use super::generations::Generations;
+use super::archive_cipher::ArchiveKeys;
+use super::frame::{DataKey, DecryptError, FrameContext, frame_key_id, open, seal};
+use super::generations::RotationSecrets;
 use super::keys::{EpochKey, KEY_BYTES, RootKey, UnwrapError};
-use super::seal::{Context, DataKey, OpenError, frame_key_id, open, seal};
 use super::uniq::UniqSource;
 use hmac::{Hmac, KeyInit, Mac};
-use plantao_domain::command::Tag;
-use plantao_domain::rows::{KeyOwner, WrappedKey};
-use plantao_domain::{ClusterId, KeyId, Sealed};
-use plantao_message::Phrase;
 use plantao_node_base::entropy::SharedEntropy;
+use plantao_node_rules::command::Tag;
+use plantao_node_rules::rows::{KeyOwner, WrappedKey};
+use plantao_node_rules::{ClusterId, KeyId, Sealed};
+use plantao_text::Phrase;
 use sha2::Sha256;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -25,7 +25,7 @@ use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use zeroize::Zeroizing;
 
 /// How many data keys stay unwrapped: a day's patients of 50 units, about 5 MiB (guessed, to be measured in use).
-pub const RECENT_KEYS_MAX: usize = 10_000;
+pub const CACHED_KEYS_MAX: usize = 10_000;
 
 /// Digits of a CPF: 11; of a telephone number: 15 by E.164. The bound keeps free text out of tokens.
 const DIGITS_MAX: usize = 15;
@@ -42,7 +42,7 @@ pub enum KeyError {
     Sealed,
     /// The root key is not the one that wraps this cluster's epoch keys.
     #[error("the root key does not open the key of epoch {epoch}")]
-    OtherRoot {
+    WrongRootKey {
         epoch: u32,
         #[source]
         source: UnwrapError,
@@ -70,7 +70,9 @@ impl KeyError {
     pub fn help(&self) -> &'static str {
         match self {
             Self::Sealed => "give the node its root slot's passphrase, key file or credential and restart it",
-            Self::OtherRoot { .. } => "use the root slot of this cluster; `plantaod inspect` names the root key's id",
+            Self::WrongRootKey { .. } => {
+                "use the root slot of this cluster; `plantaod inspect` names the root key's id"
+            }
             Self::UnknownEpoch(_) | Self::NoClusterKeys => "wait until the node has caught up with the log, then retry",
             Self::Unwrap { .. } => "run `plantaod verify`: a key's row is damaged or in the wrong place",
             Self::NotDigits => "send the CPF or telephone number as digits only",
@@ -92,10 +94,10 @@ pub struct Keyring {
     cluster: ClusterId,
     entropy: SharedEntropy,
     uniq: UniqSource,
-    levels: RwLock<KeyHierarchy>,
+    hierarchy: RwLock<KeyHierarchy>,
     /// The version of the data keys that encrypt new content. A cached key of another version is a cache miss.
     generation: AtomicU32,
-    recent: [RwLock<Shard>; SHARDS],
+    key_cache: [RwLock<KeyCacheShard>; SHARDS],
     shard_keys_max: usize,
 }
 
@@ -110,7 +112,7 @@ struct KeyHierarchy {
     tag: ClusterKey,
     /// The keys that rotations have added.
     rotated: BTreeMap<KeyOwner, WrappedKey>,
-    generations: Option<Arc<Generations>>,
+    generations: Option<Arc<RotationSecrets>>,
 }
 
 #[derive(Default)]
@@ -128,17 +130,17 @@ enum ClusterKeyName {
 impl Keyring {
     /// Creates a keyring without the root key.
     pub fn sealed(cluster: ClusterId, entropy: SharedEntropy) -> Self {
-        Self::with_recent_keys_max(cluster, entropy, RECENT_KEYS_MAX)
+        Self::with_cache_size(cluster, entropy, CACHED_KEYS_MAX)
     }
 
-    fn with_recent_keys_max(cluster: ClusterId, entropy: SharedEntropy, keys_max: usize) -> Self {
+    fn with_cache_size(cluster: ClusterId, entropy: SharedEntropy, keys_max: usize) -> Self {
         Self {
             cluster,
             uniq: UniqSource::new(&*entropy),
             entropy,
-            levels: RwLock::default(),
+            hierarchy: RwLock::default(),
             generation: AtomicU32::new(DataKey::FIRST_VERSION),
-            recent: std::array::from_fn(|_| RwLock::default()),
+            key_cache: std::array::from_fn(|_| RwLock::default()),
             shard_keys_max: (keys_max / SHARDS).max(1),
         }
     }
@@ -149,49 +151,52 @@ impl Keyring {
 
     /// Whether the keyring lacks the root key, and therefore cannot decrypt content.
     pub fn is_sealed(&self) -> bool {
-        read(&self.levels).root().is_none()
+        read(&self.hierarchy).root().is_none()
     }
 
     /// Installs the root key. Fails and changes nothing if an epoch key is known and `root` does not unwrap it.
     pub fn unseal(&self, root: RootKey) -> Result<(), KeyError> {
-        let mut levels = write(&self.levels);
-        if let Some((epoch, frame)) = levels.epoch_frames.last_key_value() {
-            let opened = root
+        let mut hierarchy = write(&self.hierarchy);
+        if let Some((epoch, frame)) = hierarchy.epoch_frames.last_key_value() {
+            let unwrapped = root
                 .unwrap_epoch(self.cluster, *epoch, frame)
-                .map_err(|source| KeyError::OtherRoot { epoch: *epoch, source })?;
+                .map_err(|source| KeyError::WrongRootKey { epoch: *epoch, source })?;
             let epoch = *epoch;
-            levels.epochs.insert(epoch, Arc::new(opened));
+            hierarchy.epochs.insert(epoch, Arc::new(unwrapped));
         }
-        levels.roots = vec![root];
+        hierarchy.roots = vec![root];
         Ok(())
     }
 
     /// Installs a wrapped epoch key from the replicated state, even without the root key. The key is unwrapped on first use. New
     /// data keys are wrapped under the highest epoch. The state's number of epochs limits how many keys are held.
     pub fn install_epoch(&self, epoch: u32, frame: Sealed) {
-        let mut levels = write(&self.levels);
-        if levels.epoch_frames.get(&epoch) != Some(&frame) {
-            levels.epochs.remove(&epoch);
-            levels.epoch_frames.insert(epoch, frame);
+        let mut hierarchy = write(&self.hierarchy);
+        if hierarchy.epoch_frames.get(&epoch) != Some(&frame) {
+            hierarchy.epochs.remove(&epoch);
+            hierarchy.epoch_frames.insert(epoch, frame);
         }
     }
 
     /// Installs the cluster's wrapped search key and tag key from the replicated state, even without the root key.
     pub fn install_cluster_keys(&self, search: WrappedKey, tag: WrappedKey) {
-        let mut levels = write(&self.levels);
-        levels.search = ClusterKey { wrapped: Some(search), mac: None };
-        levels.tag = ClusterKey { wrapped: Some(tag), mac: None };
+        let mut hierarchy = write(&self.hierarchy);
+        hierarchy.search = ClusterKey { wrapped: Some(search), mac: None };
+        hierarchy.tag = ClusterKey { wrapped: Some(tag), mac: None };
     }
 
     /// Exports the root key, for two uses only. A joining unit gets it once, over its own TLS channel, after its token,
     /// certificate and committed membership were checked. The sandbox of a drill gets it through a pipe.
-    pub fn root_for_handover(&self) -> Result<Zeroizing<[u8; KEY_BYTES]>, KeyError> {
-        read(&self.levels).root().map(RootKey::to_bytes).ok_or(KeyError::Sealed)
+    pub fn export_root_key(&self) -> Result<Zeroizing<[u8; KEY_BYTES]>, KeyError> {
+        read(&self.hierarchy).root().map(RootKey::to_bytes).ok_or(KeyError::Sealed)
     }
 
     /// Derives the keys that decrypt archives, and sign grants and reports.
     pub fn archive_keys(&self) -> Result<ArchiveKeys, KeyError> {
-        read(&self.levels).root().map(|root| ArchiveKeys::of(root, self.cluster)).ok_or(KeyError::Sealed)
+        read(&self.hierarchy)
+            .root()
+            .map(|root| ArchiveKeys::derive_from_root(root, self.cluster))
+            .ok_or(KeyError::Sealed)
     }
 
     /// Unwraps a data key, which must belong to `owner`. A cached key costs only a read lock and a lookup.
@@ -212,18 +217,18 @@ impl Keyring {
 
     /// Unwraps the key in its stored version, bypassing the cache.
     fn unwrap(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<DataKey, KeyError> {
-        let opened = self.epoch(wrapped.epoch)?.unwrap(self.cluster, owner, wrapped);
-        opened.map_err(|source| KeyError::Unwrap { key: wrapped.key_id, source })
+        let unwrapped = self.epoch(wrapped.epoch)?.unwrap(self.cluster, owner, wrapped);
+        unwrapped.map_err(|source| KeyError::Unwrap { key: wrapped.key_id, source })
     }
 
     /// Makes a data key for `owner`, wrapped under the newest epoch.
     pub fn new_data_key(&self, owner: KeyOwner) -> Result<(Arc<DataKey>, WrappedKey), KeyError> {
         let newest = {
-            let levels = read(&self.levels);
-            if levels.root().is_none() {
+            let hierarchy = read(&self.hierarchy);
+            if hierarchy.root().is_none() {
                 return Err(KeyError::Sealed);
             }
-            *levels.epoch_frames.last_key_value().ok_or(KeyError::UnknownEpoch(super::keys::FIRST_EPOCH))?.0
+            *hierarchy.epoch_frames.last_key_value().ok_or(KeyError::UnknownEpoch(super::keys::FIRST_EPOCH))?.0
         };
         let epoch = self.epoch(newest)?;
         let stored = DataKey::generate(&*self.entropy);
@@ -236,21 +241,26 @@ impl Keyring {
     /// Generates the next epoch's key, wrapped by the root key, for the replicated state. The caller passes it to
     /// [`Self::install_epoch`] once it is committed.
     pub fn new_epoch(&self) -> Result<(u32, Sealed), KeyError> {
-        let levels = read(&self.levels);
-        let root = levels.root().ok_or(KeyError::Sealed)?;
+        let hierarchy = read(&self.hierarchy);
+        let root = hierarchy.root().ok_or(KeyError::Sealed)?;
         let number =
-            levels.epoch_frames.last_key_value().map_or(super::keys::FIRST_EPOCH, |(n, _)| n.saturating_add(1));
+            hierarchy.epoch_frames.last_key_value().map_or(super::keys::FIRST_EPOCH, |(n, _)| n.saturating_add(1));
         let key = EpochKey::generate(number, &*self.entropy);
         Ok((number, root.wrap_epoch(self.cluster, &key, &*self.entropy)))
     }
 
     /// Calls [`seal()`] with a `uniq` from this keyring's own source.
-    pub fn seal(&self, key: &DataKey, context: &Context<'_>, plaintext: &[u8]) -> Sealed {
+    pub fn encrypt(&self, key: &DataKey, context: &FrameContext<'_>, plaintext: &[u8]) -> Sealed {
         Sealed(seal(key, context, plaintext, &self.uniq.next(plaintext)))
     }
 
-    /// Calls [`open()`]. It exists only for symmetry with `seal`.
-    pub fn open(&self, key: &DataKey, context: &Context<'_>, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, OpenError> {
+    /// Calls [`open()`]. It exists only for symmetry with `encrypt`.
+    pub fn decrypt(
+        &self,
+        key: &DataKey,
+        context: &FrameContext<'_>,
+        frame: &Sealed,
+    ) -> Result<Zeroizing<Vec<u8>>, DecryptError> {
         open(key, context, &frame.0)
     }
 
@@ -292,33 +302,33 @@ impl Keyring {
     }
 
     fn epoch(&self, number: u32) -> Result<Arc<EpochKey>, KeyError> {
-        if let Some(key) = read(&self.levels).epochs.get(&number) {
+        if let Some(key) = read(&self.hierarchy).epochs.get(&number) {
             return Ok(Arc::clone(key));
         }
-        let former = read(&self.levels).rotated.get(&KeyOwner::FormerEpoch).cloned();
+        let former = read(&self.hierarchy).rotated.get(&KeyOwner::FormerEpoch).cloned();
         if let Some(former) = former.filter(|former| number.checked_add(1) == Some(former.epoch)) {
             let key = Arc::new(EpochKey::from_data_key(number, self.unwrap(KeyOwner::FormerEpoch, &former)?));
-            write(&self.levels).epochs.insert(number, Arc::clone(&key));
+            write(&self.hierarchy).epochs.insert(number, Arc::clone(&key));
             return Ok(key);
         }
-        let mut levels = write(&self.levels);
-        let root = levels.root().ok_or(KeyError::Sealed)?;
-        let frame = levels.epoch_frames.get(&number).ok_or(KeyError::UnknownEpoch(number))?;
+        let mut hierarchy = write(&self.hierarchy);
+        let root = hierarchy.root().ok_or(KeyError::Sealed)?;
+        let frame = hierarchy.epoch_frames.get(&number).ok_or(KeyError::UnknownEpoch(number))?;
         let key = root
             .unwrap_epoch(self.cluster, number, frame)
-            .map_err(|source| KeyError::OtherRoot { epoch: number, source })?;
+            .map_err(|source| KeyError::WrongRootKey { epoch: number, source })?;
         let key = Arc::new(key);
-        levels.epochs.insert(number, Arc::clone(&key));
+        hierarchy.epochs.insert(number, Arc::clone(&key));
         Ok(key)
     }
 
     fn cluster_mac(&self, name: ClusterKeyName) -> Result<Arc<Hmac<Sha256>>, KeyError> {
         let wrapped = {
-            let levels = read(&self.levels);
-            if levels.root().is_none() {
+            let hierarchy = read(&self.hierarchy);
+            if hierarchy.root().is_none() {
                 return Err(KeyError::Sealed);
             }
-            let key = levels.cluster_key(name);
+            let key = hierarchy.cluster_key(name);
             if let Some(mac) = &key.mac {
                 return Ok(Arc::clone(mac));
             }
@@ -330,8 +340,8 @@ impl Keyring {
         };
         let key = self.unwrap(owner, &wrapped)?;
         let mac = Arc::new(Hmac::new_from_slice(key.identity()).expect("HMAC takes a key of any length"));
-        let mut levels = write(&self.levels);
-        let place = levels.cluster_key_mut(name);
+        let mut hierarchy = write(&self.hierarchy);
+        let place = hierarchy.cluster_key_mut(name);
         // Cache the result only if no other wrapped key was installed meanwhile. A later call unwraps that key.
         if place.wrapped.as_ref() == Some(&wrapped) {
             place.mac = Some(Arc::clone(&mac));
@@ -339,8 +349,8 @@ impl Keyring {
         Ok(mac)
     }
 
-    fn shard(&self, key: KeyId) -> &RwLock<Shard> {
-        &self.recent[usize::from(key.as_bytes()[0]) % SHARDS]
+    fn shard(&self, key: KeyId) -> &RwLock<KeyCacheShard> {
+        &self.key_cache[usize::from(key.as_bytes()[0]) % SHARDS]
     }
 }
 
@@ -378,7 +388,7 @@ fn tag(mac: &Hmac<Sha256>, parts: &[&[u8]]) -> Tag {
 /// A cache of recently used data keys. It evicts by second chance, which is close to least recently used, so that a hit
 /// needs no write lock.
 #[derive(Default)]
-struct Shard {
+struct KeyCacheShard {
     keys: HashMap<KeyId, CachedKey>,
     ring: VecDeque<KeyId>,
 }
@@ -389,13 +399,13 @@ struct CachedKey {
     used: AtomicBool,
 }
 
-impl Shard {
+impl KeyCacheShard {
     /// Returns a cached key only to the owner for whom it was unwrapped. Otherwise a wrapped key copied into another owner's row
     /// would work whenever it is cached.
     fn get(&self, owner: KeyOwner, id: KeyId) -> Option<Arc<DataKey>> {
-        let recent = self.keys.get(&id).filter(|recent| recent.owner == owner)?;
-        recent.used.store(true, Ordering::Relaxed);
-        Some(Arc::clone(&recent.key))
+        let cached = self.keys.get(&id).filter(|cached| cached.owner == owner)?;
+        cached.used.store(true, Ordering::Relaxed);
+        Some(Arc::clone(&cached.key))
     }
 
     fn insert(&mut self, owner: KeyOwner, id: KeyId, key: Arc<DataKey>, keys_max: usize) {
@@ -403,7 +413,7 @@ impl Shard {
         while !self.keys.contains_key(&id) && self.keys.len() >= keys_max {
             let Some(oldest) = self.ring.pop_front() else { break };
             match self.keys.get(&oldest) {
-                Some(recent) if recent.used.swap(false, Ordering::Relaxed) => self.ring.push_back(oldest),
+                Some(cached) if cached.used.swap(false, Ordering::Relaxed) => self.ring.push_back(oldest),
                 _ => {
                     self.keys.remove(&oldest);
                 }

@@ -1,10 +1,10 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
-use crate::crypto::keys::{FIRST_EPOCH, NewCluster};
-use crate::crypto::{Kind, Owner};
-use plantao_domain::{PatientId, UnitId};
+use crate::crypto::keys::{FIRST_EPOCH, NewClusterKeys};
+use crate::crypto::{FrameOwner, Kind};
 use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_rules::{PatientId, UnitId};
 
 const CLUSTER: ClusterId = ClusterId::from_bytes([0xc1; 16]);
 
@@ -12,8 +12,8 @@ fn patient(byte: u8) -> KeyOwner {
     KeyOwner::Patient(PatientId::from_bytes([byte; 16]))
 }
 
-fn keyring(new: &NewCluster, recent_keys_max: usize) -> Keyring {
-    let keyring = Keyring::with_recent_keys_max(CLUSTER, Arc::new(SystemEntropy), recent_keys_max);
+fn keyring(new: &NewClusterKeys, recent_keys_max: usize) -> Keyring {
+    let keyring = Keyring::with_cache_size(CLUSTER, Arc::new(SystemEntropy), recent_keys_max);
     keyring.install_epoch(FIRST_EPOCH, new.epoch_key.clone());
     keyring.install_cluster_keys(new.search_key.clone(), new.tag_key.clone());
     keyring
@@ -25,7 +25,7 @@ fn copy(root: &RootKey) -> RootKey {
 
 #[test]
 fn no_key_is_available_until_the_root_key_is_installed() {
-    let new = NewCluster::generate(CLUSTER, &SystemEntropy);
+    let new = NewClusterKeys::generate(CLUSTER, &SystemEntropy);
     let unit = keyring(&new, 100);
     unit.unseal(copy(&new.root)).unwrap();
     let (key, wrapped) = unit.new_data_key(patient(1)).unwrap();
@@ -37,10 +37,10 @@ fn no_key_is_available_until_the_root_key_is_installed() {
     assert_eq!(node.content_tag(b"request"), Err(KeyError::Sealed));
     assert_eq!(node.search_token(SearchTerm::Cpf, "12345678909"), Err(KeyError::Sealed));
     assert_eq!(node.patient_id("12345678909"), Err(KeyError::Sealed));
-    assert_eq!(node.root_for_handover().err(), Some(KeyError::Sealed));
+    assert_eq!(node.export_root_key().err(), Some(KeyError::Sealed));
     assert_eq!(node.new_epoch().err(), Some(KeyError::Sealed));
 
-    node.unseal(RootKey::from_bytes(&unit.root_for_handover().unwrap())).unwrap();
+    node.unseal(RootKey::from_bytes(&unit.export_root_key().unwrap())).unwrap();
     assert!(!node.is_sealed());
     assert_eq!(node.data_key(patient(1), &wrapped).unwrap().id(), key.id());
     assert_eq!(node.content_tag(b"request").unwrap(), unit.content_tag(b"request").unwrap());
@@ -48,10 +48,10 @@ fn no_key_is_available_until_the_root_key_is_installed() {
 
 #[test]
 fn another_clusters_root_key_is_refused_and_leaves_the_node_sealed() {
-    let new = NewCluster::generate(CLUSTER, &SystemEntropy);
+    let new = NewClusterKeys::generate(CLUSTER, &SystemEntropy);
     let node = keyring(&new, 100);
     let refused = node.unseal(RootKey::generate(&SystemEntropy)).err();
-    assert!(matches!(refused, Some(KeyError::OtherRoot { epoch: FIRST_EPOCH, .. })), "{refused:?}");
+    assert!(matches!(refused, Some(KeyError::WrongRootKey { epoch: FIRST_EPOCH, .. })), "{refused:?}");
     assert!(node.is_sealed());
     node.unseal(new.root).unwrap();
 }
@@ -59,7 +59,7 @@ fn another_clusters_root_key_is_refused_and_leaves_the_node_sealed() {
 /// Caching a key for its owner must not make the key available to another owner.
 #[test]
 fn a_cached_key_is_returned_only_to_its_owner() {
-    let new = NewCluster::generate(CLUSTER, &SystemEntropy);
+    let new = NewClusterKeys::generate(CLUSTER, &SystemEntropy);
     let node = keyring(&new, 100);
     node.unseal(copy(&new.root)).unwrap();
     let (_, wrapped) = node.new_data_key(patient(1)).unwrap();
@@ -73,11 +73,11 @@ fn a_cached_key_is_returned_only_to_its_owner() {
 
 #[test]
 fn the_key_cache_is_bounded_and_evicted_keys_unwrap_again() {
-    let new = NewCluster::generate(CLUSTER, &SystemEntropy);
+    let new = NewClusterKeys::generate(CLUSTER, &SystemEntropy);
     let node = keyring(&new, 2 * SHARDS);
     node.unseal(copy(&new.root)).unwrap();
     let all: Vec<_> = (0..200).map(|i| (patient(i), node.new_data_key(patient(i)).unwrap())).collect();
-    let held = |node: &Keyring| node.recent.iter().map(|shard| read(shard).keys.len()).sum::<usize>();
+    let held = |node: &Keyring| node.key_cache.iter().map(|shard| read(shard).keys.len()).sum::<usize>();
     assert!(held(&node) <= 2 * SHARDS, "{}", held(&node));
     for (owner, (key, wrapped)) in &all {
         assert_eq!(node.data_key(*owner, wrapped).unwrap().id(), key.id());
@@ -85,14 +85,14 @@ fn the_key_cache_is_bounded_and_evicted_keys_unwrap_again() {
         assert!(Arc::ptr_eq(&again, &node.data_key(*owner, wrapped).unwrap()), "the newest key stays open");
     }
     assert!(held(&node) <= 2 * SHARDS);
-    for shard in &node.recent {
+    for shard in &node.key_cache {
         assert_eq!(read(shard).keys.len(), read(shard).ring.len());
     }
 }
 
 #[test]
-fn keys_of_old_epochs_open_and_new_ones_are_wrapped_under_the_newest() {
-    let new = NewCluster::generate(CLUSTER, &SystemEntropy);
+fn keys_of_old_epochs_unwrap_and_new_keys_use_the_newest() {
+    let new = NewClusterKeys::generate(CLUSTER, &SystemEntropy);
     let node = keyring(&new, 100);
     node.unseal(copy(&new.root)).unwrap();
     let (_, old) = node.new_data_key(patient(1)).unwrap();
@@ -120,7 +120,8 @@ fn missing_cluster_keys_are_reported() {
 
 #[test]
 fn tags_and_tokens_differ_by_content_term_and_cluster() {
-    let (new, other) = (NewCluster::generate(CLUSTER, &SystemEntropy), NewCluster::generate(CLUSTER, &SystemEntropy));
+    let (new, other) =
+        (NewClusterKeys::generate(CLUSTER, &SystemEntropy), NewClusterKeys::generate(CLUSTER, &SystemEntropy));
     let (node, foreign) = (keyring(&new, 100), keyring(&other, 100));
     node.unseal(copy(&new.root)).unwrap();
     foreign.unseal(copy(&other.root)).unwrap();
@@ -151,13 +152,13 @@ fn tags_and_tokens_differ_by_content_term_and_cluster() {
 
 #[test]
 fn concurrent_readers_get_valid_keys_while_epochs_are_installed() {
-    let new = NewCluster::generate(CLUSTER, &SystemEntropy);
+    let new = NewClusterKeys::generate(CLUSTER, &SystemEntropy);
     let node = keyring(&new, 100);
     node.unseal(copy(&new.root)).unwrap();
     let (_, wrapped) = node.new_data_key(patient(1)).unwrap();
-    let context = Context {
+    let context = FrameContext {
         cluster: CLUSTER,
-        owner: Owner::from(patient(1)),
+        owner: FrameOwner::from(patient(1)),
         object: &[1; 16],
         object_version: 1,
         kind: Kind::Record,
@@ -168,8 +169,8 @@ fn concurrent_readers_get_valid_keys_while_epochs_are_installed() {
             scope.spawn(|| {
                 for _ in 0..50 {
                     let key = node.data_key(patient(1), &wrapped).unwrap();
-                    let frame = node.seal(&key, &context, b"content");
-                    assert_eq!(&*node.open(&key, &context, &frame).unwrap(), b"content");
+                    let frame = node.encrypt(&key, &context, b"content");
+                    assert_eq!(&*node.decrypt(&key, &context, &frame).unwrap(), b"content");
                 }
             });
         }
@@ -182,12 +183,12 @@ fn concurrent_readers_get_valid_keys_while_epochs_are_installed() {
 }
 
 #[test]
-fn after_a_rotation_the_former_keys_open_old_content_and_nothing_new() {
-    let new = NewCluster::generate(CLUSTER, &SystemEntropy);
+fn keys_from_before_a_rotation_decrypt_only_old_content() {
+    let new = NewClusterKeys::generate(CLUSTER, &SystemEntropy);
     let [unit, thief, absent] = [(); 3].map(|()| keyring(&new, 100));
     [&unit, &thief, &absent].iter().for_each(|ring| ring.unseal(copy(&new.root)).unwrap());
     let (owner, next) = (patient(1), RootKey::generate(&SystemEntropy));
-    let context = Context {
+    let context = FrameContext {
         cluster: CLUSTER,
         owner: owner.into(),
         object: b"x",
@@ -196,29 +197,29 @@ fn after_a_rotation_the_former_keys_open_old_content_and_nothing_new() {
         schema: 1,
     };
     let (key, wrapped) = unit.new_data_key(owner).unwrap();
-    let before = unit.seal(&key, &context, b"before");
+    let before = unit.encrypt(&key, &context, b"before");
 
     unit.add_root(copy(&next));
-    let switch = unit.switch_to(next.id()).unwrap();
+    let switch = unit.prepare_root_switch(next.id()).unwrap();
     let mut keys = BTreeMap::from([
         (KeyOwner::FormerEpoch, switch.former_epoch),
         (KeyOwner::Generation(2), switch.generation),
         (KeyOwner::Archive(1), switch.archive),
     ]);
-    unit.install(2, switch.epoch_key.clone(), keys.clone());
-    let after = unit.seal(&unit.data_key(owner, &wrapped).unwrap(), &context, b"after");
+    unit.install_current_epoch(2, switch.epoch_key.clone(), keys.clone());
+    let after = unit.encrypt(&unit.data_key(owner, &wrapped).unwrap(), &context, b"after");
     let rewrapped = unit.rewrap(owner, &wrapped).unwrap();
 
     let stolen = thief.data_key(owner, &wrapped).unwrap();
-    assert!(thief.open(&stolen, &context, &before).is_ok());
-    assert!(matches!(thief.open(&stolen, &context, &after), Err(OpenError::OtherKey { version: 2, .. })));
+    assert!(thief.decrypt(&stolen, &context, &before).is_ok());
+    assert!(matches!(thief.decrypt(&stolen, &context, &after), Err(DecryptError::KeyMismatch { version: 2, .. })));
 
     keys.remove(&KeyOwner::FormerEpoch);
-    absent.install(2, switch.epoch_key, keys);
+    absent.install_current_epoch(2, switch.epoch_key, keys);
     assert!(absent.is_sealed());
     absent.add_root(next);
-    assert!(!absent.opens(owner, &wrapped), "a leftover of the former epoch is useless with the new keys");
+    assert!(!absent.can_unwrap(owner, &wrapped), "a leftover of the former epoch is useless with the new keys");
     let key = absent.data_key(owner, &rewrapped).unwrap();
-    assert_eq!(*absent.open(&key, &context, &before).unwrap(), b"before");
-    assert_eq!(*absent.open(&key, &context, &after).unwrap(), b"after");
+    assert_eq!(*absent.decrypt(&key, &context, &before).unwrap(), b"before");
+    assert_eq!(*absent.decrypt(&key, &context, &after).unwrap(), b"after");
 }

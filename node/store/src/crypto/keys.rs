@@ -9,10 +9,10 @@
 //!
 //! Each key's id is derived from the key, so unwrapping also checks that the frame holds the key that its id announces.
 
-use super::seal::{Context, DataKey, Kind, OpenError, Owner, open, seal};
-use plantao_domain::rows::{KeyOwner, WrappedKey};
-use plantao_domain::{ClusterId, KeyId, Sealed};
+use super::frame::{DataKey, DecryptError, FrameContext, FrameOwner, Kind, open, seal};
 use plantao_node_base::entropy::{Entropy, random};
+use plantao_node_rules::rows::{KeyOwner, WrappedKey};
+use plantao_node_rules::{ClusterId, KeyId, Sealed};
 use zeroize::Zeroizing;
 
 /// The epoch of a new cluster.
@@ -28,13 +28,13 @@ const SCHEMA: u16 = 1;
 pub enum UnwrapError {
     /// The frame was wrapped by another key, moved to another place, or damaged.
     #[error("a wrapped key does not open")]
-    Open(#[source] OpenError),
+    Decrypt(#[source] DecryptError),
     /// The frame decrypts, but its plaintext does not have the length of a key.
     #[error("a wrapped key holds {bytes} bytes instead of 36")]
     Length { bytes: usize },
     /// The unwrapped key does not have the announced id.
     #[error("key {announced} was announced, key {found} is inside")]
-    OtherKey {
+    KeyIdMismatch {
         /// The id that is stored beside the frame.
         announced: KeyId,
         /// The id of the unwrapped key.
@@ -42,7 +42,7 @@ pub enum UnwrapError {
     },
     /// The key is wrapped under another epoch.
     #[error("the key is wrapped under epoch {found}, not {epoch}")]
-    OtherEpoch {
+    EpochMismatch {
         /// The epoch whose key was tried.
         epoch: u32,
         /// The epoch that the wrapped key names.
@@ -129,14 +129,14 @@ impl EpochKey {
     /// Unwraps a data key, which must be `owner`'s.
     pub fn unwrap(&self, cluster: ClusterId, owner: KeyOwner, wrapped: &WrappedKey) -> Result<DataKey, UnwrapError> {
         if wrapped.epoch != self.number {
-            return Err(UnwrapError::OtherEpoch { epoch: self.number, found: wrapped.epoch });
+            return Err(UnwrapError::EpochMismatch { epoch: self.number, found: wrapped.epoch });
         }
         let context = data_key_context(cluster, owner, &wrapped.key_id, self.number);
         let key = unwrap(&self.key, &context, &wrapped.frame)?;
         if key.id() == wrapped.key_id {
             Ok(key)
         } else {
-            Err(UnwrapError::OtherKey { announced: wrapped.key_id, found: key.id() })
+            Err(UnwrapError::KeyIdMismatch { announced: wrapped.key_id, found: key.id() })
         }
     }
 }
@@ -169,7 +169,7 @@ impl StorageKey {
 }
 
 /// The keys that `plantaod init` makes for a new cluster: the root key, and the wrapped keys that `CreateCluster` replicates.
-pub struct NewCluster {
+pub struct NewClusterKeys {
     /// Must be stored only in a root slot and a recovery slot.
     pub root: RootKey,
     /// The first epoch's key, number [`FIRST_EPOCH`], wrapped by the root key.
@@ -180,7 +180,7 @@ pub struct NewCluster {
     pub tag_key: WrappedKey,
 }
 
-impl NewCluster {
+impl NewClusterKeys {
     pub fn generate(cluster: ClusterId, entropy: &dyn Entropy) -> Self {
         let root = RootKey::generate(entropy);
         let epoch = EpochKey::generate(FIRST_EPOCH, entropy);
@@ -191,10 +191,10 @@ impl NewCluster {
     }
 }
 
-fn epoch_context<'a>(cluster: ClusterId, number: &'a [u8; 4]) -> Context<'a> {
-    Context {
+fn epoch_context<'a>(cluster: ClusterId, number: &'a [u8; 4]) -> FrameContext<'a> {
+    FrameContext {
         cluster,
-        owner: Owner::Cluster,
+        owner: FrameOwner::Cluster,
         object: number,
         object_version: 0,
         kind: Kind::WrappedEpochKey,
@@ -202,8 +202,8 @@ fn epoch_context<'a>(cluster: ClusterId, number: &'a [u8; 4]) -> Context<'a> {
     }
 }
 
-fn data_key_context(cluster: ClusterId, owner: KeyOwner, key_id: &KeyId, epoch: u32) -> Context<'_> {
-    Context {
+fn data_key_context(cluster: ClusterId, owner: KeyOwner, key_id: &KeyId, epoch: u32) -> FrameContext<'_> {
+    FrameContext {
         cluster,
         owner: owner.into(),
         object: key_id.as_bytes(),
@@ -228,12 +228,12 @@ pub(super) fn key_from_bytes(bytes: &[u8; KEY_BYTES]) -> DataKey {
     DataKey::from_material(material, u32::from_be_bytes(version))
 }
 
-fn wrap(under: &DataKey, context: &Context<'_>, key: &DataKey, entropy: &dyn Entropy) -> Sealed {
-    Sealed(seal(under, context, &*key_bytes(key), &random(entropy)))
+fn wrap(wrapping_key: &DataKey, context: &FrameContext<'_>, key: &DataKey, entropy: &dyn Entropy) -> Sealed {
+    Sealed(seal(wrapping_key, context, &*key_bytes(key), &random(entropy)))
 }
 
-fn unwrap(under: &DataKey, context: &Context<'_>, frame: &Sealed) -> Result<DataKey, UnwrapError> {
-    let plaintext = open(under, context, &frame.0).map_err(UnwrapError::Open)?;
+fn unwrap(wrapping_key: &DataKey, context: &FrameContext<'_>, frame: &Sealed) -> Result<DataKey, UnwrapError> {
+    let plaintext = open(wrapping_key, context, &frame.0).map_err(UnwrapError::Decrypt)?;
     match <&[u8; KEY_BYTES]>::try_from(plaintext.as_slice()) {
         Ok(bytes) => Ok(key_from_bytes(bytes)),
         Err(_) => Err(UnwrapError::Length { bytes: plaintext.len() }),

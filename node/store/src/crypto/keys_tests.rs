@@ -1,9 +1,9 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
-use crate::crypto::{Keyring, PassphraseCost, RecoveryPhrase, Slot};
-use plantao_domain::{PatientId, RecordId};
+use crate::crypto::{Keyring, PassphraseCost, RecoveryKey, Slot};
 use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_rules::{PatientId, RecordId};
 use std::sync::Arc;
 
 const CLUSTER: ClusterId = ClusterId::from_bytes([0xc1; 16]);
@@ -14,7 +14,7 @@ fn patient(byte: u8) -> KeyOwner {
 }
 
 fn is_refused(error: Option<UnwrapError>) -> bool {
-    matches!(error, Some(UnwrapError::Open(_)))
+    matches!(error, Some(UnwrapError::Decrypt(_)))
 }
 
 #[test]
@@ -34,7 +34,7 @@ fn keys_unwrap_under_their_own_level_number_and_owner_only() {
     assert!(is_refused(epoch.unwrap(CLUSTER, patient(2), &wrapped).err()));
     assert!(is_refused(epoch.unwrap(CLUSTER, KeyOwner::Search, &wrapped).err()));
     let renumbered = WrappedKey { epoch: 4, ..wrapped.clone() };
-    let expected = UnwrapError::OtherEpoch { epoch: 3, found: 4 };
+    let expected = UnwrapError::EpochMismatch { epoch: 3, found: 4 };
     assert_eq!(epoch.unwrap(CLUSTER, patient(1), &renumbered).err(), Some(expected));
     assert!(is_refused(EpochKey::generate(4, ENTROPY).unwrap(CLUSTER, patient(1), &renumbered).err()));
     let renamed = WrappedKey { key_id: KeyId::from_bytes([9; 16]), ..wrapped };
@@ -50,7 +50,7 @@ fn a_valid_frame_with_another_key_or_no_key_inside_is_refused() {
     let context = data_key_context(CLUSTER, patient(1), &key_id, 1);
     let frame = wrap(&epoch.key, &context, &inside, ENTROPY);
     let wrapped = WrappedKey { key_id, epoch: 1, frame };
-    let expected = UnwrapError::OtherKey { announced: key_id, found };
+    let expected = UnwrapError::KeyIdMismatch { announced: key_id, found };
     assert_eq!(epoch.unwrap(CLUSTER, patient(1), &wrapped).err(), Some(expected));
     let frame = Sealed(seal(&epoch.key, &context, b"short", &[1; 32]));
     let wrapped = WrappedKey { key_id, epoch: 1, frame };
@@ -61,35 +61,35 @@ fn a_valid_frame_with_another_key_or_no_key_inside_is_refused() {
 #[test]
 fn the_recovery_key_and_replicated_bytes_suffice_to_read_a_record() {
     let record = RecordId::from_bytes([0x0e; 16]);
-    let context = Context {
+    let context = FrameContext {
         cluster: CLUSTER,
-        owner: Owner::from(patient(1)),
+        owner: FrameOwner::from(patient(1)),
         object: record.as_bytes(),
         object_version: 1,
         kind: Kind::Record,
         schema: 1,
     };
-    let (paper, recovery_slot, epoch_key, search_key, tag_key, wrapped, frame, tag) = {
-        let phrase = RecoveryPhrase::generate(ENTROPY);
-        let NewCluster { root, epoch_key, search_key, tag_key } = NewCluster::generate(CLUSTER, ENTROPY);
+    let (recovery_key, recovery_slot, epoch_key, search_key, tag_key, wrapped, frame, tag) = {
+        let phrase = RecoveryKey::generate(ENTROPY);
+        let NewClusterKeys { root, epoch_key, search_key, tag_key } = NewClusterKeys::generate(CLUSTER, ENTROPY);
         let cost = PassphraseCost::cheap_for_tests();
-        let slot = Slot::seal_recovery(&root, CLUSTER, &phrase, cost, ENTROPY).unwrap().encode();
+        let slot = Slot::wrap_for_recovery(&root, CLUSTER, &phrase, cost, ENTROPY).unwrap().encode();
         let unit = Keyring::sealed(CLUSTER, Arc::new(SystemEntropy));
         unit.install_epoch(FIRST_EPOCH, epoch_key.clone());
         unit.install_cluster_keys(search_key.clone(), tag_key.clone());
         unit.unseal(root).unwrap();
         let (key, wrapped) = unit.new_data_key(patient(1)).unwrap();
-        let frame = unit.seal(&key, &context, b"the sender's bytes");
+        let frame = unit.encrypt(&key, &context, b"the sender's bytes");
         let tag = unit.content_tag(b"request").unwrap();
         (phrase.to_text().to_lowercase(), slot, epoch_key, search_key, tag_key, wrapped, frame, tag)
     };
-    let phrase = RecoveryPhrase::parse(&paper).unwrap();
-    let root = Slot::decode(&recovery_slot).unwrap().open_recovery(CLUSTER, &phrase).unwrap();
+    let phrase = RecoveryKey::parse(&recovery_key).unwrap();
+    let root = Slot::decode(&recovery_slot).unwrap().unwrap_with_recovery_key(CLUSTER, &phrase).unwrap();
     let vault = Keyring::sealed(CLUSTER, Arc::new(SystemEntropy));
     vault.install_epoch(FIRST_EPOCH, epoch_key);
     vault.install_cluster_keys(search_key, tag_key);
     vault.unseal(root).unwrap();
     let key = vault.data_key(patient(1), &wrapped).unwrap();
-    assert_eq!(&*vault.open(&key, &context, &frame).unwrap(), b"the sender's bytes");
+    assert_eq!(&*vault.decrypt(&key, &context, &frame).unwrap(), b"the sender's bytes");
     assert_eq!(vault.content_tag(b"request").unwrap(), tag);
 }

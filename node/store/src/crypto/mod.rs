@@ -9,32 +9,32 @@
 //! ```
 
 mod aead;
-pub mod archive_seal;
-pub mod chunk_seal;
-pub mod factors;
+pub mod archive_cipher;
+pub mod chunk_cipher;
+pub mod compact_row_cipher;
+pub mod frame;
 mod generations;
 pub mod keyring;
 pub mod keys;
-pub mod light_seal;
-pub mod process;
-pub mod recovery_phrase;
-pub mod seal;
+pub mod login_factors;
+pub mod process_protection;
+pub mod recovery_key;
 mod settings;
 pub mod slot_file;
 pub mod slot_source;
 pub mod slots;
-pub mod storage_seal;
+pub mod storage_cipher;
 pub mod uniq;
 
-pub use chunk_seal::{SealedChunk, chunk_id, open_chunk, seal_chunk};
+pub use chunk_cipher::{EncryptedChunk, chunk_id, decrypt_chunk, encrypt_chunk};
+pub use frame::{DataKey, DecryptError, FrameContext, FrameOwner, Kind, frame_key_id, open, seal};
 pub use keyring::{KeyError, Keyring, SearchTerm};
-pub use keys::{EpochKey, NewCluster, RootKey, StorageKey, UnwrapError};
-pub use recovery_phrase::{PhraseError, RecoveryPhrase};
-pub use seal::{Context, DataKey, Kind, OpenError, Owner, frame_key_id, open, seal};
+pub use keys::{EpochKey, NewClusterKeys, RootKey, StorageKey, UnwrapError};
+pub use recovery_key::{RecoveryKey, RecoveryKeyError};
 pub use settings::SlotSettings;
 pub use settings::slot_form;
 pub use slot_file::{SlotFile, SlotFileError};
-pub use slot_source::{SlotSecret, SlotSource, SourceError, SourceRules};
+pub use slot_source::{SecretLocationRules, SlotSecret, SlotSource, SlotSourceError};
 pub use slots::{PassphraseCost, Slot, SlotError, SlotPurpose};
-pub use storage_seal::{JournalSeal, StorageSeal};
+pub use storage_cipher::{JournalCipher, StorageCipher};
 pub use uniq::UniqSource;

@@ -1,8 +1,8 @@
 //! Settings of key slots.
 
 use super::SlotSource;
-use plantao_node_base::config::forms::{Form, bytes};
-use plantao_node_base::config::{Value, settings};
+use plantao_node_base::config::parsers::{SettingParser, bytes};
+use plantao_node_base::config::{SettingValue, settings};
 use std::path::Path;
 
 settings! {
@@ -19,11 +19,11 @@ settings! {
 }
 
 /// Parses the location of a slot's secret. The configuration never contains the secret itself.
-pub fn slot_form() -> Form<SlotSource> {
+pub fn slot_form() -> SettingParser<SlotSource> {
     let wanted = "{ key_file = \"/path\" }, { passphrase_file = \"/path\" } or { credential = \"name\" }; \
                   a secret itself is never written here";
-    Form::new(wanted, |value| match value {
-        Value::Choice(kind, text) => match kind.as_str() {
+    SettingParser::new(wanted, |value| match value {
+        SettingValue::InlineTable(kind, text) => match kind.as_str() {
             "key_file" if Path::new(text).is_absolute() => Some(SlotSource::KeyFile(text.into())),
             "passphrase_file" if Path::new(text).is_absolute() => Some(SlotSource::PassphraseFile(text.into())),
             "credential" if !text.is_empty() && !text.contains('/') => Some(SlotSource::Credential(text.clone())),

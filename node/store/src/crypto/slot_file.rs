@@ -12,7 +12,7 @@ use super::slots::{SLOT_BYTES, Slot, SlotError};
 use crate::storage::fs::{
     FsError, create_dir_durably, overwrite_in_place, read_bounded, remove_durably, write_durably,
 };
-use plantao_message::text;
+use plantao_text::text;
 use std::path::{Path, PathBuf};
 
 /// The two files of a slot: `NAME.slot` and `NAME.slot2` in one directory.
@@ -55,7 +55,7 @@ pub enum SlotFileError {
     },
     /// No copy is valid. `source` says why a readable copy does not decode.
     #[error("every copy of the key slot at {path} is damaged")]
-    NoneSound {
+    NoValidCopy {
         /// The path of the first copy.
         path: PathBuf,
         #[source]
@@ -84,18 +84,18 @@ impl SlotFileError {
     pub fn help(&self) -> &'static str {
         match self {
             Self::Missing { .. } => "a unit gets its slots from `plantaod init` or `join`; restore the slots directory",
-            Self::NoneSound { .. } => "restore the slots directory, or join the node again under a fresh id",
+            Self::NoValidCopy { .. } => "restore the slots directory, or join the node again under a fresh id",
             Self::Read { .. } => "check the disk and the directory's owner and mode (700)",
             Self::Write { .. } => "check the disk's free space and the directory's owner and mode (700)",
         }
     }
 }
 
-enum Copy {
-    Sound(Slot),
+enum CopyState {
+    Valid(Slot),
     Missing,
-    Unsound(SlotError),
-    Unread(FsError),
+    Invalid(SlotError),
+    Unreadable(FsError),
 }
 
 impl SlotFile {
@@ -122,9 +122,8 @@ impl SlotFile {
             create_dir_durably(directory).map_err(|source| SlotFileError::Write { path: directory.into(), source })?;
         }
         // A crash may tear the copy being written, so overwrite the current copy only after the other copy is durable.
-        let first_counts =
-            matches!((read_copy(&self.first), self.load()), (Copy::Sound(first), Ok(newest)) if first == newest.slot);
-        for path in if first_counts { [&self.second, &self.first] } else { [&self.first, &self.second] } {
+        let first_is_current = matches!((read_copy(&self.first), self.load()), (CopyState::Valid(first), Ok(newest)) if first == newest.slot);
+        for path in if first_is_current { [&self.second, &self.first] } else { [&self.first, &self.second] } {
             replace(path, &bytes).map_err(|source| SlotFileError::Write { path: path.clone(), source })?;
         }
         Ok(())
@@ -143,18 +142,22 @@ impl SlotFile {
         let path = || self.first.clone();
         let loaded = |slot, other| Ok(LoadedSlot { slot, other });
         match (read_copy(&self.first), read_copy(&self.second)) {
-            (Copy::Sound(first), Copy::Sound(second)) if first == second => loaded(first, OtherCopy::Same),
-            (Copy::Sound(first), Copy::Sound(second)) => {
-                let newer = if second.place().serial > first.place().serial { second } else { first };
+            (CopyState::Valid(first), CopyState::Valid(second)) if first == second => loaded(first, OtherCopy::Same),
+            (CopyState::Valid(first), CopyState::Valid(second)) => {
+                let newer = if second.owner().serial > first.owner().serial { second } else { first };
                 loaded(newer, OtherCopy::Older)
             }
-            (Copy::Sound(slot), Copy::Missing) | (Copy::Missing, Copy::Sound(slot)) => loaded(slot, OtherCopy::Missing),
-            (Copy::Sound(slot), _) | (_, Copy::Sound(slot)) => loaded(slot, OtherCopy::Damaged),
-            (Copy::Missing, Copy::Missing) => Err(SlotFileError::Missing { path: path() }),
-            (Copy::Unsound(source), _) | (_, Copy::Unsound(source)) => {
-                Err(SlotFileError::NoneSound { path: path(), source })
+            (CopyState::Valid(slot), CopyState::Missing) | (CopyState::Missing, CopyState::Valid(slot)) => {
+                loaded(slot, OtherCopy::Missing)
             }
-            (Copy::Unread(source), _) | (_, Copy::Unread(source)) => Err(SlotFileError::Read { path: path(), source }),
+            (CopyState::Valid(slot), _) | (_, CopyState::Valid(slot)) => loaded(slot, OtherCopy::Damaged),
+            (CopyState::Missing, CopyState::Missing) => Err(SlotFileError::Missing { path: path() }),
+            (CopyState::Invalid(source), _) | (_, CopyState::Invalid(source)) => {
+                Err(SlotFileError::NoValidCopy { path: path(), source })
+            }
+            (CopyState::Unreadable(source), _) | (_, CopyState::Unreadable(source)) => {
+                Err(SlotFileError::Read { path: path(), source })
+            }
         }
     }
 }
@@ -175,11 +178,11 @@ fn wipe(path: &Path) {
     }
 }
 
-fn read_copy(path: &Path) -> Copy {
+fn read_copy(path: &Path) -> CopyState {
     match read_bounded(path, SLOT_BYTES_READ_MAX) {
-        Ok(bytes) => Slot::decode(&bytes).map_or_else(Copy::Unsound, Copy::Sound),
-        Err(error) if error.is_not_found() => Copy::Missing,
-        Err(error) => Copy::Unread(error),
+        Ok(bytes) => Slot::decode(&bytes).map_or_else(CopyState::Invalid, CopyState::Valid),
+        Err(error) if error.is_not_found() => CopyState::Missing,
+        Err(error) => CopyState::Unreadable(error),
     }
 }
 

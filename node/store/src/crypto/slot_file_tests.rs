@@ -4,8 +4,8 @@ use super::*;
 use crate::crypto::keys::RootKey;
 use crate::crypto::slot_source::SlotSecret;
 use crate::crypto::slots::{PassphraseCost, SlotOwner};
-use plantao_domain::{ClusterId, NodeId};
 use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_rules::{ClusterId, NodeId};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use zeroize::Zeroizing;
@@ -14,12 +14,12 @@ fn slot(serial: u64) -> Slot {
     let place = SlotOwner { cluster: ClusterId::from_bytes([1; 16]), node: NodeId(1), serial };
     let secret = SlotSecret::Key(Zeroizing::new([1; 32]));
     let root = RootKey::generate(&SystemEntropy);
-    Slot::seal_root(&root, place, &secret, PassphraseCost::cheap_for_tests(), &SystemEntropy).unwrap()
+    Slot::wrap_root_key(&root, place, &secret, PassphraseCost::cheap_for_tests(), &SystemEntropy).unwrap()
 }
 
 fn loaded(file: &SlotFile) -> (u64, OtherCopy) {
     let LoadedSlot { slot, other } = file.load().ok().unwrap();
-    (slot.place().serial, other)
+    (slot.owner().serial, other)
 }
 
 #[test]
@@ -81,9 +81,9 @@ fn two_damaged_copies_are_not_a_missing_slot() {
     let directory = tempfile::tempdir().unwrap();
     let file = SlotFile::new(directory.path(), "root");
     fs::write(&file.first, b"PLTS").unwrap();
-    assert!(matches!(file.load().err(), Some(SlotFileError::NoneSound { .. })));
+    assert!(matches!(file.load().err(), Some(SlotFileError::NoValidCopy { .. })));
     fs::write(&file.second, b"").unwrap();
-    assert!(matches!(file.load().err(), Some(SlotFileError::NoneSound { .. })));
+    assert!(matches!(file.load().err(), Some(SlotFileError::NoValidCopy { .. })));
     assert!(file.exists());
 }
 

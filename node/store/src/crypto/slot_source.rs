@@ -4,8 +4,8 @@
 //! Errors name the path and the reason, but never quote the file's content.
 
 use data_encoding::{BASE64_NOPAD, Encoding, HEXLOWER_PERMISSIVE};
-use plantao_message::{Phrase, text};
 use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_text::{Phrase, text};
 use rustix::fs::OFlags;
 use serde::Deserialize;
 use std::fs::{File, OpenOptions};
@@ -38,7 +38,7 @@ pub enum SlotSource {
 
 /// The directories against which a secret's location is checked.
 #[derive(Clone, Copy, Debug)]
-pub struct SourceRules<'a> {
+pub struct SecretLocationRules<'a> {
     /// A secret inside this directory is refused.
     pub data_dir: &'a Path,
     /// `$CREDENTIALS_DIRECTORY`, where the process has one.
@@ -55,7 +55,7 @@ pub enum SlotSecret {
 
 /// Why a source was refused.
 #[derive(Debug, thiserror::Error)]
-pub enum SourceError {
+pub enum SlotSourceError {
     /// The file is missing or unreadable.
     #[error("{}", text!("system-cannot-read", path))]
     Read {
@@ -96,7 +96,7 @@ pub enum SourceError {
     CredentialName,
 }
 
-impl SourceError {
+impl SlotSourceError {
     /// Returns advice for the operator.
     pub fn help(&self) -> &'static str {
         match self {
@@ -124,7 +124,7 @@ impl SlotSource {
     }
 
     /// Reads the secret. Blocking.
-    pub fn read(&self, rules: SourceRules<'_>) -> Result<SlotSecret, SourceError> {
+    pub fn read(&self, rules: SecretLocationRules<'_>) -> Result<SlotSecret, SlotSourceError> {
         match self {
             Self::PassphraseFile(path) => read_passphrase(path, rules),
             Self::KeyFile(path) => read_secret(path, rules, 0o077).and_then(|bytes| key(path, &bytes)),
@@ -141,21 +141,21 @@ impl SlotSource {
     }
 }
 
-fn credential_path(name: &str, rules: SourceRules<'_>) -> Result<PathBuf, SourceError> {
+fn credential_path(name: &str, rules: SecretLocationRules<'_>) -> Result<PathBuf, SlotSourceError> {
     let allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'-' | b'_');
     if name.is_empty() || name.len() > 255 || name.starts_with('.') || !name.bytes().all(allowed) {
-        return Err(SourceError::CredentialName);
+        return Err(SlotSourceError::CredentialName);
     }
     match rules.credentials_dir {
         Some(directory) => Ok(directory.join(name)),
-        None => Err(SourceError::NoCredentials { name: name.to_owned() }),
+        None => Err(SlotSourceError::NoCredentials { name: name.to_owned() }),
     }
 }
 
-fn read_passphrase(path: &Path, rules: SourceRules<'_>) -> Result<SlotSecret, SourceError> {
+fn read_passphrase(path: &Path, rules: SecretLocationRules<'_>) -> Result<SlotSecret, SlotSourceError> {
     let bytes = read_secret(path, rules, 0o077)?;
-    let refused = || SourceError::NotAPassphrase { path: path.to_owned() };
-    let text = plantao_client_core::text_file::decode(&bytes).ok_or_else(refused)?;
+    let refused = || SlotSourceError::NotAPassphrase { path: path.to_owned() };
+    let text = plantao_formats::text_file::decode(&bytes).ok_or_else(refused)?;
     let line = text.strip_suffix('\n').unwrap_or(&text);
     let line = line.strip_suffix('\r').unwrap_or(line);
     if line.chars().count() < PASSPHRASE_CHARACTERS_MIN || line.chars().any(char::is_control) {
@@ -165,14 +165,18 @@ fn read_passphrase(path: &Path, rules: SourceRules<'_>) -> Result<SlotSecret, So
 }
 
 /// Checks type and permissions on the open handle, so that the file cannot be swapped between the check and the read.
-fn read_secret(path: &Path, rules: SourceRules<'_>, mode_refused: u32) -> Result<Zeroizing<Vec<u8>>, SourceError> {
-    let failed = |source| SourceError::Read { path: path.to_owned(), source };
+fn read_secret(
+    path: &Path,
+    rules: SecretLocationRules<'_>,
+    mode_refused: u32,
+) -> Result<Zeroizing<Vec<u8>>, SlotSourceError> {
+    let failed = |source| SlotSourceError::Read { path: path.to_owned(), source };
     let real = path.canonicalize().map_err(failed)?;
     // A data directory that does not exist yet holds nothing.
     if let Ok(data_dir) = rules.data_dir.canonicalize()
         && real.starts_with(&data_dir)
     {
-        return Err(SourceError::InsideDataDir { path: real, data_dir });
+        return Err(SlotSourceError::InsideDataDir { path: real, data_dir });
     }
     // Without NONBLOCK, opening a named pipe would wait for its writer.
     let flags = OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
@@ -180,15 +184,15 @@ fn read_secret(path: &Path, rules: SourceRules<'_>, mode_refused: u32) -> Result
     let file = OpenOptions::new().read(true).custom_flags(flags).open(&real).map_err(failed)?;
     let metadata = file.metadata().map_err(failed)?;
     if !metadata.is_file() {
-        return Err(SourceError::NotAFile { path: path.to_owned() });
+        return Err(SlotSourceError::NotAFile { path: path.to_owned() });
     }
     let mode = metadata.mode() & 0o777;
     if mode & mode_refused != 0 {
-        return Err(SourceError::Exposed { path: path.to_owned(), mode });
+        return Err(SlotSourceError::Exposed { path: path.to_owned(), mode });
     }
     let bytes = read_bounded(file).map_err(failed)?;
     if bytes.len() > SECRET_FILE_BYTES_MAX {
-        return Err(SourceError::TooLarge { path: path.to_owned() });
+        return Err(SlotSourceError::TooLarge { path: path.to_owned() });
     }
     Ok(bytes)
 }
@@ -200,7 +204,7 @@ fn read_bounded(file: File) -> io::Result<Zeroizing<Vec<u8>>> {
     Ok(bytes)
 }
 
-fn key(path: &Path, bytes: &[u8]) -> Result<SlotSecret, SourceError> {
+fn key(path: &Path, bytes: &[u8]) -> Result<SlotSecret, SlotSourceError> {
     let mut key = Zeroizing::new([0_u8; SECRET_KEY_BYTES]);
     let is_read = if bytes.len() == SECRET_KEY_BYTES {
         key.copy_from_slice(bytes);
@@ -211,10 +215,10 @@ fn key(path: &Path, bytes: &[u8]) -> Result<SlotSecret, SourceError> {
             || decode_key(&BASE64_NOPAD, text.strip_suffix(b"=").unwrap_or(text), &mut key)
     };
     if !is_read {
-        return Err(SourceError::NotAKey { path: path.to_owned() });
+        return Err(SlotSourceError::NotAKey { path: path.to_owned() });
     }
     if key.iter().all(|byte| *byte == key[0]) {
-        return Err(SourceError::NotRandom { path: path.to_owned() });
+        return Err(SlotSourceError::NotRandom { path: path.to_owned() });
     }
     Ok(SlotSecret::Key(key))
 }

@@ -37,11 +37,11 @@ impl Media {
         path
     }
 
-    fn read(&self, source: &SlotSource) -> Result<SlotSecret, SourceError> {
-        source.read(SourceRules { data_dir: &self.data_dir(), credentials_dir: Some(&self.medium()) })
+    fn read(&self, source: &SlotSource) -> Result<SlotSecret, SlotSourceError> {
+        source.read(SecretLocationRules { data_dir: &self.data_dir(), credentials_dir: Some(&self.medium()) })
     }
 
-    fn refusal(&self, source: &SlotSource) -> SourceError {
+    fn refusal(&self, source: &SlotSource) -> SlotSourceError {
         let error = self.read(source).err().expect("it must be refused");
         assert!(!error.help().is_empty());
         let text = format!("{error} {error:?}");
@@ -50,7 +50,7 @@ impl Media {
     }
 }
 
-fn is_key(secret: Result<SlotSecret, SourceError>) -> bool {
+fn is_key(secret: Result<SlotSecret, SlotSourceError>) -> bool {
     matches!(secret, Ok(SlotSecret::Key(key)) if *key == KEY)
 }
 
@@ -91,12 +91,12 @@ fn a_malformed_key_file_is_refused() {
     for content in not_keys {
         let path = media.file("key", content, 0o600);
         let error = media.refusal(&SlotSource::KeyFile(path));
-        assert!(matches!(error, SourceError::NotAKey { .. }), "{content:?}: {error}");
+        assert!(matches!(error, SlotSourceError::NotAKey { .. }), "{content:?}: {error}");
     }
     let path = media.file("key", &[0; 32], 0o600);
-    assert!(matches!(media.refusal(&SlotSource::KeyFile(path)), SourceError::NotRandom { .. }));
+    assert!(matches!(media.refusal(&SlotSource::KeyFile(path)), SlotSourceError::NotRandom { .. }));
     let path = media.file("key", &[b'0'; 1025], 0o600);
-    assert!(matches!(media.refusal(&SlotSource::KeyFile(path)), SourceError::TooLarge { .. }));
+    assert!(matches!(media.refusal(&SlotSource::KeyFile(path)), SlotSourceError::TooLarge { .. }));
 }
 
 #[test]
@@ -110,7 +110,7 @@ fn a_secret_inside_the_data_directory_is_refused_links_included() {
     let detour = media.medium().join("../data/root.key");
     for path in [inside, link, detour] {
         for source in [SlotSource::KeyFile(path.clone()), SlotSource::PassphraseFile(path)] {
-            assert!(matches!(media.refusal(&source), SourceError::InsideDataDir { .. }));
+            assert!(matches!(media.refusal(&source), SlotSourceError::InsideDataDir { .. }));
         }
     }
 }
@@ -121,12 +121,12 @@ fn a_secret_open_to_others_is_refused() {
     for mode in [0o640, 0o604, 0o620, 0o602, 0o644, 0o666] {
         let path = media.file("key", &KEY, mode);
         let error = media.refusal(&SlotSource::KeyFile(path));
-        assert!(matches!(error, SourceError::Exposed { mode: found, .. } if found == mode), "{error}");
+        assert!(matches!(error, SlotSourceError::Exposed { mode: found, .. } if found == mode), "{error}");
     }
     media.file("centro", &KEY, 0o440);
     assert!(is_key(media.read(&SlotSource::Credential("centro".into()))), "systemd's ACL shows as the group's bits");
     media.file("aberto", &KEY, 0o444);
-    assert!(matches!(media.refusal(&SlotSource::Credential("aberto".into())), SourceError::Exposed { .. }));
+    assert!(matches!(media.refusal(&SlotSource::Credential("aberto".into())), SlotSourceError::Exposed { .. }));
 }
 
 #[test]
@@ -142,10 +142,10 @@ fn a_non_regular_file_is_refused_without_blocking() {
     )
     .unwrap();
     for path in [pipe, media.medium(), PathBuf::from("/dev/null")] {
-        assert!(matches!(media.refusal(&SlotSource::KeyFile(path)), SourceError::NotAFile { .. }));
+        assert!(matches!(media.refusal(&SlotSource::KeyFile(path)), SlotSourceError::NotAFile { .. }));
     }
     let missing = media.medium().join("missing");
-    assert!(matches!(media.refusal(&SlotSource::KeyFile(missing)), SourceError::Read { .. }));
+    assert!(matches!(media.refusal(&SlotSource::KeyFile(missing)), SlotSourceError::Read { .. }));
 }
 
 #[test]
@@ -166,7 +166,7 @@ fn a_passphrase_is_one_line_of_twelve_characters_or_more() {
     {
         let path = media.file("phrase", content, 0o600);
         let error = media.refusal(&SlotSource::PassphraseFile(path));
-        assert!(matches!(error, SourceError::NotAPassphrase { .. }), "{content:?}: {error}");
+        assert!(matches!(error, SlotSourceError::NotAPassphrase { .. }), "{content:?}: {error}");
     }
 }
 
@@ -175,11 +175,11 @@ fn a_credential_name_cannot_escape_its_directory() {
     let media = Media::new();
     for name in ["", ".", "..", "../medium/key", "a/b", "/etc/passwd", ".hidden", "nul\0", "é", &"a".repeat(256)] {
         let error = media.refusal(&SlotSource::Credential(name.to_owned()));
-        assert!(matches!(error, SourceError::CredentialName), "{name:?}: {error}");
+        assert!(matches!(error, SlotSourceError::CredentialName), "{name:?}: {error}");
     }
-    let rules = SourceRules { data_dir: &media.data_dir(), credentials_dir: None };
+    let rules = SecretLocationRules { data_dir: &media.data_dir(), credentials_dir: None };
     let error = SlotSource::Credential("centro".into()).read(rules).err().unwrap();
-    assert!(matches!(error, SourceError::NoCredentials { .. }));
+    assert!(matches!(error, SlotSourceError::NoCredentials { .. }));
 }
 
 #[test]

@@ -14,15 +14,15 @@
 //! The digest distinguishes a damaged slot from a wrong secret, but only the encryption protects the key. `slot_file` reads and
 //! writes the files, and `slot_source` fetches the secret.
 
+use super::frame::{DataKey, DecryptError, FrameContext, FrameOwner, Kind, OVERHEAD_BYTES, open, seal};
 use super::keys::{KEY_BYTES, RootKey, StorageKey};
-use super::recovery_phrase::RecoveryPhrase;
-use super::seal::{Context, DataKey, Kind, OVERHEAD_BYTES, OpenError, Owner, open, seal};
+use super::recovery_key::RecoveryKey;
 use super::slot_source::SlotSecret;
 use argon2::{Algorithm, Argon2, Params, Version};
 use hkdf::Hkdf;
-use plantao_domain::{ClusterId, NodeId};
-use plantao_message::Phrase;
 use plantao_node_base::entropy::{Entropy, random};
+use plantao_node_rules::{ClusterId, NodeId};
+use plantao_text::Phrase;
 use sha2::Sha256;
 use zeroize::Zeroizing;
 
@@ -145,7 +145,7 @@ pub enum SlotError {
     OtherPurpose { expected: SlotPurpose, found: SlotPurpose },
     /// Argon2id failed.
     #[error("cannot derive a key from the passphrase: {0}")]
-    Stretch(argon2::Error),
+    KeyDerivation(argon2::Error),
 }
 
 /// The kind of damage in a slot's bytes.
@@ -180,7 +180,9 @@ impl SlotError {
                 "do not copy slots between directories: join the node again and it makes its own"
             }
             Self::OtherPurpose { .. } => "check whether the slot files were renamed or swapped",
-            Self::Stretch(_) => "free memory: opening the slot takes as much as its parameters say, 64 MiB by default",
+            Self::KeyDerivation(_) => {
+                "free memory: opening the slot takes as much as its parameters say, 64 MiB by default"
+            }
         }
     }
 }
@@ -214,57 +216,66 @@ pub struct SlotOwner {
 
 impl Slot {
     /// Wraps the root key for one unit.
-    pub fn seal_root(
+    pub fn wrap_root_key(
         root: &RootKey,
-        place: SlotOwner,
+        owner: SlotOwner,
         secret: &SlotSecret,
         cost: PassphraseCost,
         entropy: &dyn Entropy,
     ) -> Result<Self, SlotError> {
-        Self::seal(SlotPurpose::Root, &root.to_bytes(), place, secret, cost, entropy)
+        Self::wrap(SlotPurpose::Root, &root.to_bytes(), owner, secret, cost, entropy)
     }
 
     /// Wraps a node's storage key.
-    pub fn seal_storage(
+    pub fn wrap_storage_key(
         key: &StorageKey,
-        place: SlotOwner,
+        owner: SlotOwner,
         secret: &SlotSecret,
         cost: PassphraseCost,
         entropy: &dyn Entropy,
     ) -> Result<Self, SlotError> {
-        Self::seal(SlotPurpose::Storage, &key.to_bytes(), place, secret, cost, entropy)
+        Self::wrap(SlotPurpose::Storage, &key.to_bytes(), owner, secret, cost, entropy)
     }
 
     /// Wraps the root key under the recovery key. The slot belongs to no node; [`Self::encode`] gives the bytes to replicate.
-    pub fn seal_recovery(
+    pub fn wrap_for_recovery(
         root: &RootKey,
         cluster: ClusterId,
-        phrase: &RecoveryPhrase,
+        recovery_key: &RecoveryKey,
         cost: PassphraseCost,
         entropy: &dyn Entropy,
     ) -> Result<Self, SlotError> {
-        let place = SlotOwner { cluster, node: NodeId(0), serial: 1 };
-        let secret = Secret { kind: SecretKind::RecoveryPhrase, bytes: phrase.bytes() };
-        Self::seal_with(SlotPurpose::Recovery, &root.to_bytes(), place, secret, cost, entropy)
+        let owner = SlotOwner { cluster, node: NodeId(0), serial: 1 };
+        let secret = Secret { kind: SecretKind::RecoveryPhrase, bytes: recovery_key.bytes() };
+        Self::wrap_with(SlotPurpose::Recovery, &root.to_bytes(), owner, secret, cost, entropy)
     }
 
     /// Unwraps the root key of a unit.
-    pub fn open_root(&self, cluster: ClusterId, node: NodeId, secret: &SlotSecret) -> Result<RootKey, SlotError> {
-        self.expect(SlotPurpose::Root, cluster, node)?;
-        Ok(RootKey::from_bytes(&*self.open(Secret::of(secret))?))
+    pub fn unwrap_root_key(&self, cluster: ClusterId, node: NodeId, secret: &SlotSecret) -> Result<RootKey, SlotError> {
+        self.check_owner(SlotPurpose::Root, cluster, node)?;
+        Ok(RootKey::from_bytes(&*self.unwrap_key(Secret::of(secret))?))
     }
 
     /// Unwraps a node's storage key.
-    pub fn open_storage(&self, cluster: ClusterId, node: NodeId, secret: &SlotSecret) -> Result<StorageKey, SlotError> {
-        self.expect(SlotPurpose::Storage, cluster, node)?;
-        Ok(StorageKey::from_bytes(&*self.open(Secret::of(secret))?))
+    pub fn unwrap_storage_key(
+        &self,
+        cluster: ClusterId,
+        node: NodeId,
+        secret: &SlotSecret,
+    ) -> Result<StorageKey, SlotError> {
+        self.check_owner(SlotPurpose::Storage, cluster, node)?;
+        Ok(StorageKey::from_bytes(&*self.unwrap_key(Secret::of(secret))?))
     }
 
     /// Unwraps the root key with the recovery key.
-    pub fn open_recovery(&self, cluster: ClusterId, phrase: &RecoveryPhrase) -> Result<RootKey, SlotError> {
-        self.expect(SlotPurpose::Recovery, cluster, NodeId(0))?;
-        let secret = Secret { kind: SecretKind::RecoveryPhrase, bytes: phrase.bytes() };
-        Ok(RootKey::from_bytes(&*self.open(secret)?))
+    pub fn unwrap_with_recovery_key(
+        &self,
+        cluster: ClusterId,
+        recovery_key: &RecoveryKey,
+    ) -> Result<RootKey, SlotError> {
+        self.check_owner(SlotPurpose::Recovery, cluster, NodeId(0))?;
+        let secret = Secret { kind: SecretKind::RecoveryPhrase, bytes: recovery_key.bytes() };
+        Ok(RootKey::from_bytes(&*self.unwrap_key(secret)?))
     }
 
     pub fn purpose(&self) -> SlotPurpose {
@@ -275,7 +286,7 @@ impl Slot {
         self.head.secret
     }
 
-    pub fn place(&self) -> SlotOwner {
+    pub fn owner(&self) -> SlotOwner {
         SlotOwner { cluster: self.head.cluster, node: self.head.node, serial: self.head.serial }
     }
 
@@ -321,33 +332,33 @@ impl Slot {
         Ok(Self { head, frame: frame.to_vec() })
     }
 
-    fn seal(
+    fn wrap(
         purpose: SlotPurpose,
         key: &[u8; KEY_BYTES],
-        place: SlotOwner,
+        owner: SlotOwner,
         secret: &SlotSecret,
         cost: PassphraseCost,
         entropy: &dyn Entropy,
     ) -> Result<Self, SlotError> {
-        Self::seal_with(purpose, key, place, Secret::of(secret), cost, entropy)
+        Self::wrap_with(purpose, key, owner, Secret::of(secret), cost, entropy)
     }
 
-    fn seal_with(
+    fn wrap_with(
         purpose: SlotPurpose,
         key: &[u8; KEY_BYTES],
-        place: SlotOwner,
+        owner: SlotOwner,
         secret: Secret<'_>,
         cost: PassphraseCost,
         entropy: &dyn Entropy,
     ) -> Result<Self, SlotError> {
-        let SlotOwner { cluster, node, serial } = place;
+        let SlotOwner { cluster, node, serial } = owner;
         let salt = random(entropy);
         let head = SlotHeader { purpose, secret: secret.kind, cost, salt, cluster, node, serial };
         let frame = seal(&head.wrapping_key(secret)?, &head.context(&head.encode()), key, &random(entropy));
         Ok(Self { head, frame })
     }
 
-    fn expect(&self, purpose: SlotPurpose, cluster: ClusterId, node: NodeId) -> Result<(), SlotError> {
+    fn check_owner(&self, purpose: SlotPurpose, cluster: ClusterId, node: NodeId) -> Result<(), SlotError> {
         let head = &self.head;
         if head.purpose != purpose {
             return Err(SlotError::OtherPurpose { expected: purpose, found: head.purpose });
@@ -361,25 +372,25 @@ impl Slot {
         Ok(())
     }
 
-    fn open(&self, secret: Secret<'_>) -> Result<Zeroizing<[u8; KEY_BYTES]>, SlotError> {
-        match self.open_exactly(secret) {
+    fn unwrap_key(&self, secret: Secret<'_>) -> Result<Zeroizing<[u8; KEY_BYTES]>, SlotError> {
+        match self.unwrap_exactly(secret) {
             // Programs up to format level 4 treated a file's byte order mark as part of the passphrase.
             Err(SlotError::WrongSecret) if secret.kind == SecretKind::Passphrase => {
                 let marked = Zeroizing::new(["\u{feff}".as_bytes(), secret.bytes].concat());
-                self.open_exactly(Secret { bytes: &marked, ..secret })
+                self.unwrap_exactly(Secret { bytes: &marked, ..secret })
             }
             opened => opened,
         }
     }
 
-    fn open_exactly(&self, secret: Secret<'_>) -> Result<Zeroizing<[u8; KEY_BYTES]>, SlotError> {
+    fn unwrap_exactly(&self, secret: Secret<'_>) -> Result<Zeroizing<[u8; KEY_BYTES]>, SlotError> {
         if secret.kind != self.head.secret {
             return Err(SlotError::OtherSecretKind { expected: self.head.secret, given: secret.kind });
         }
         let wrapping_key = self.head.wrapping_key(secret)?;
         let plaintext = match open(&wrapping_key, &self.head.context(&self.head.encode()), &self.frame) {
             Ok(plaintext) => plaintext,
-            Err(OpenError::OtherKey { .. }) => return Err(SlotError::WrongSecret),
+            Err(DecryptError::KeyMismatch { .. }) => return Err(SlotError::WrongSecret),
             Err(_) => return Err(SlotError::Damaged(SlotDamage::Key)),
         };
         let mut key = Zeroizing::new([0; KEY_BYTES]);
@@ -444,13 +455,13 @@ impl SlotHeader {
         (head.cost.is_within_cost_limits() && head.encode() == *bytes).then_some(head)
     }
 
-    fn context<'a>(&self, head: &'a [u8; HEAD_BYTES]) -> Context<'a> {
+    fn context<'a>(&self, head: &'a [u8; HEAD_BYTES]) -> FrameContext<'a> {
         let owner = match self.purpose {
-            SlotPurpose::Recovery => Owner::Cluster,
-            SlotPurpose::Root | SlotPurpose::Storage => Owner::Node(self.node),
+            SlotPurpose::Recovery => FrameOwner::Cluster,
+            SlotPurpose::Root | SlotPurpose::Storage => FrameOwner::Node(self.node),
         };
         let kind = self.purpose.kind();
-        Context { cluster: self.cluster, owner, object: head, object_version: self.serial, kind, schema: SCHEMA }
+        FrameContext { cluster: self.cluster, owner, object: head, object_version: self.serial, kind, schema: SCHEMA }
     }
 
     fn wrapping_key(&self, secret: Secret<'_>) -> Result<DataKey, SlotError> {
@@ -462,10 +473,10 @@ impl SlotHeader {
                 .expect("32 bytes are asked for"),
             SecretKind::Passphrase | SecretKind::RecoveryPhrase => {
                 let PassphraseCost { memory_kib, passes, lanes } = self.cost;
-                let parameters = Params::new(memory_kib, passes, lanes, Some(32)).map_err(SlotError::Stretch)?;
+                let parameters = Params::new(memory_kib, passes, lanes, Some(32)).map_err(SlotError::KeyDerivation)?;
                 Argon2::new(Algorithm::Argon2id, Version::V0x13, parameters)
                     .hash_password_into(secret.bytes, &self.salt, &mut *material)
-                    .map_err(SlotError::Stretch)?;
+                    .map_err(SlotError::KeyDerivation)?;
             }
         }
         Ok(DataKey::from_material(material, DataKey::FIRST_VERSION))

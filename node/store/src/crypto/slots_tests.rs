@@ -6,7 +6,7 @@ use proptest::prelude::*;
 
 const CLUSTER: ClusterId = ClusterId::from_bytes([0xc1; 16]);
 const NODE: NodeId = NodeId(2);
-const PLACE: SlotOwner = SlotOwner { cluster: CLUSTER, node: NODE, serial: 1 };
+const OWNER: SlotOwner = SlotOwner { cluster: CLUSTER, node: NODE, serial: 1 };
 const ENTROPY: &SystemEntropy = &SystemEntropy;
 
 fn passphrase(text: &str) -> SlotSecret {
@@ -18,7 +18,7 @@ fn key(byte: u8) -> SlotSecret {
 }
 
 fn root_slot(root: &RootKey, secret: &SlotSecret) -> Slot {
-    Slot::seal_root(root, PLACE, secret, PassphraseCost::cheap_for_tests(), ENTROPY).unwrap()
+    Slot::wrap_root_key(root, OWNER, secret, PassphraseCost::cheap_for_tests(), ENTROPY).unwrap()
 }
 
 /// Recomputes the digest of altered bytes, as an attacker would.
@@ -30,25 +30,25 @@ fn with_digest(mut bytes: Vec<u8>) -> Vec<u8> {
 }
 
 #[test]
-fn each_slot_opens_with_its_own_secret() {
+fn each_slot_decrypts_with_its_own_secret() {
     let (root, storage) = (RootKey::generate(ENTROPY), StorageKey::generate(ENTROPY));
     for secret in [passphrase("correct horse battery"), key(1)] {
         let cost = PassphraseCost::cheap_for_tests();
         let slot = Slot::decode(&root_slot(&root, &secret).encode()).unwrap();
-        assert_eq!(slot.open_root(CLUSTER, NODE, &secret).unwrap().id(), root.id());
-        let slot = Slot::seal_storage(&storage, PLACE, &secret, cost, ENTROPY).unwrap();
+        assert_eq!(slot.unwrap_root_key(CLUSTER, NODE, &secret).unwrap().id(), root.id());
+        let slot = Slot::wrap_storage_key(&storage, OWNER, &secret, cost, ENTROPY).unwrap();
         assert_eq!(slot.encode().len(), SLOT_BYTES);
         let slot = Slot::decode(&slot.encode()).unwrap();
-        assert_eq!(slot.open_storage(CLUSTER, NODE, &secret).unwrap().id(), storage.id());
+        assert_eq!(slot.unwrap_storage_key(CLUSTER, NODE, &secret).unwrap().id(), storage.id());
     }
 }
 
 #[test]
-fn a_slot_that_was_sealed_with_a_byte_order_mark_opens_without_it() {
+fn slot_made_with_a_byte_order_mark_decrypts_without_it() {
     let root = RootKey::generate(ENTROPY);
     let slot = root_slot(&root, &passphrase("\u{feff}salva no Bloco de Notas"));
-    assert!(slot.open(Secret::of(&passphrase("salva no Bloco de Notas"))).is_ok());
-    assert!(matches!(slot.open(Secret::of(&passphrase("outra senha comprida"))), Err(SlotError::WrongSecret)));
+    assert!(slot.unwrap_key(Secret::of(&passphrase("salva no Bloco de Notas"))).is_ok());
+    assert!(matches!(slot.unwrap_key(Secret::of(&passphrase("outra senha comprida"))), Err(SlotError::WrongSecret)));
 }
 
 /// The two errors call for different actions: type the secret again, or fetch the second copy.
@@ -58,10 +58,10 @@ fn a_wrong_secret_and_a_damaged_slot_give_different_errors() {
     let right = passphrase("correct horse battery");
     let slot = root_slot(&root, &right);
     let wrong = passphrase("correct horse batterz");
-    assert_eq!(slot.open_root(CLUSTER, NODE, &wrong).err(), Some(SlotError::WrongSecret));
-    assert_eq!(root_slot(&root, &key(1)).open_root(CLUSTER, NODE, &key(2)).err(), Some(SlotError::WrongSecret));
+    assert_eq!(slot.unwrap_root_key(CLUSTER, NODE, &wrong).err(), Some(SlotError::WrongSecret));
+    assert_eq!(root_slot(&root, &key(1)).unwrap_root_key(CLUSTER, NODE, &key(2)).err(), Some(SlotError::WrongSecret));
     let kinds = SlotError::OtherSecretKind { expected: SecretKind::Passphrase, given: SecretKind::Key };
-    assert_eq!(slot.open_root(CLUSTER, NODE, &key(1)).err(), Some(kinds));
+    assert_eq!(slot.unwrap_root_key(CLUSTER, NODE, &key(1)).err(), Some(kinds));
 
     let bytes = slot.encode();
     for bit in 0..bytes.len() * 8 {
@@ -70,7 +70,7 @@ fn a_wrong_secret_and_a_damaged_slot_give_different_errors() {
         let error = Slot::decode(&flipped).err().unwrap();
         assert!(matches!(error, SlotError::Damaged(_)), "bit {bit}: {error}");
         // The same flip with a digest that matches must not give the key either.
-        let opened = Slot::decode(&with_digest(flipped)).and_then(|slot| slot.open_root(CLUSTER, NODE, &right));
+        let opened = Slot::decode(&with_digest(flipped)).and_then(|slot| slot.unwrap_root_key(CLUSTER, NODE, &right));
         assert!(opened.is_err() || bit / 8 >= bytes.len() - DIGEST_BYTES, "bit {bit}");
     }
     for length in 0..bytes.len() {
@@ -88,11 +88,11 @@ fn a_misplaced_slot_is_refused_with_a_specific_error() {
     let slot = root_slot(&root, &secret);
     let other = ClusterId::from_bytes([0xc2; 16]);
     let expected = SlotError::OtherCluster { expected: other, found: CLUSTER };
-    assert_eq!(slot.open_root(other, NODE, &secret).err(), Some(expected));
+    assert_eq!(slot.unwrap_root_key(other, NODE, &secret).err(), Some(expected));
     let expected = SlotError::OtherNode { expected: NodeId(3), found: NODE };
-    assert_eq!(slot.open_root(CLUSTER, NodeId(3), &secret).err(), Some(expected));
+    assert_eq!(slot.unwrap_root_key(CLUSTER, NodeId(3), &secret).err(), Some(expected));
     let expected = SlotError::OtherPurpose { expected: SlotPurpose::Storage, found: SlotPurpose::Root };
-    assert_eq!(slot.open_storage(CLUSTER, NODE, &secret).err(), Some(expected));
+    assert_eq!(slot.unwrap_storage_key(CLUSTER, NODE, &secret).err(), Some(expected));
     let mut later = slot.encode();
     later[4] = 2;
     assert_eq!(Slot::decode(&with_digest(later)).err(), Some(SlotError::UnknownVersion(2)));
@@ -110,21 +110,21 @@ fn excessive_argon2_parameters_are_refused_before_hashing() {
     let mut none = bytes;
     none[8..20].fill(0);
     let slot = Slot::decode(&with_digest(none)).unwrap();
-    let opened = slot.open_root(CLUSTER, NODE, &passphrase("correct horse battery")).err();
-    assert!(matches!(opened, Some(SlotError::Stretch(_))), "{opened:?}");
+    let opened = slot.unwrap_root_key(CLUSTER, NODE, &passphrase("correct horse battery")).err();
+    assert!(matches!(opened, Some(SlotError::KeyDerivation(_))), "{opened:?}");
 }
 
 #[test]
-fn the_recovery_slot_opens_with_its_phrase_on_any_node() {
+fn recovery_slot_decrypts_with_the_recovery_key_on_any_node() {
     let root = RootKey::generate(ENTROPY);
-    let (phrase, other) = (RecoveryPhrase::generate(ENTROPY), RecoveryPhrase::generate(ENTROPY));
+    let (phrase, other) = (RecoveryKey::generate(ENTROPY), RecoveryKey::generate(ENTROPY));
     let cost = PassphraseCost::cheap_for_tests();
-    let slot = Slot::seal_recovery(&root, CLUSTER, &phrase, cost, ENTROPY).unwrap();
+    let slot = Slot::wrap_for_recovery(&root, CLUSTER, &phrase, cost, ENTROPY).unwrap();
     let slot = Slot::decode(&slot.encode()).unwrap();
-    assert_eq!(slot.open_recovery(CLUSTER, &phrase).unwrap().id(), root.id());
-    assert_eq!(slot.open_recovery(CLUSTER, &other).err(), Some(SlotError::WrongSecret));
+    assert_eq!(slot.unwrap_with_recovery_key(CLUSTER, &phrase).unwrap().id(), root.id());
+    assert_eq!(slot.unwrap_with_recovery_key(CLUSTER, &other).err(), Some(SlotError::WrongSecret));
     let expected = SlotError::OtherPurpose { expected: SlotPurpose::Root, found: SlotPurpose::Recovery };
-    assert_eq!(slot.open_root(CLUSTER, NodeId(0), &key(1)).err(), Some(expected));
+    assert_eq!(slot.unwrap_root_key(CLUSTER, NodeId(0), &key(1)).err(), Some(expected));
 }
 
 #[test]
@@ -134,10 +134,10 @@ fn the_default_cost_is_at_least_64_mib_and_is_stored_in_the_slot() {
     assert_eq!(PassphraseCost::with_memory_kib(MEMORY_KIB_MAX + 1), None);
     let root = RootKey::generate(ENTROPY);
     let secret = passphrase("correct horse battery");
-    let slot = Slot::seal_root(&root, PLACE, &secret, PassphraseCost::default(), ENTROPY).unwrap();
+    let slot = Slot::wrap_root_key(&root, OWNER, &secret, PassphraseCost::default(), ENTROPY).unwrap();
     let slot = Slot::decode(&slot.encode()).unwrap();
     assert_eq!(slot.head.cost, PassphraseCost::default());
-    assert_eq!(slot.open_root(CLUSTER, NODE, &secret).unwrap().id(), root.id());
+    assert_eq!(slot.unwrap_root_key(CLUSTER, NODE, &secret).unwrap().id(), root.id());
 }
 
 proptest! {

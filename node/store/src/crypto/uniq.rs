@@ -32,11 +32,11 @@ impl UniqSource {
     }
 
     /// As `next`, but also mixes in `place`. Compact rows need that, because their message key does not depend on the row key.
-    pub(super) fn next_at(&self, place: &[u8], plaintext: &[u8]) -> [u8; 32] {
+    pub(super) fn next_at(&self, row_key: &[u8], plaintext: &[u8]) -> [u8; 32] {
         let count = self.counter.fetch_add(1, Ordering::Relaxed);
         let mut hasher = blake3::Hasher::new_keyed(&self.seed);
         hasher.update(&count.to_le_bytes());
-        hasher.update(&(place.len() as u64).to_le_bytes()).update(place).update(plaintext);
+        hasher.update(&(row_key.len() as u64).to_le_bytes()).update(row_key).update(plaintext);
         hasher.finalize().into()
     }
 }
@@ -62,13 +62,13 @@ mod tests {
     /// A virtual machine that is rolled back while it runs repeats its random state.
     #[test]
     fn a_repeated_random_state_gives_another_uniq_for_another_plaintext() {
-        struct Same;
-        impl Entropy for Same {
+        struct FixedEntropy;
+        impl Entropy for FixedEntropy {
             fn fill(&self, bytes: &mut [u8]) {
                 bytes.fill(7);
             }
         }
-        let (before, after) = (UniqSource::new(&Same), UniqSource::new(&Same));
+        let (before, after) = (UniqSource::new(&FixedEntropy), UniqSource::new(&FixedEntropy));
         assert_eq!(before.next(b"row"), after.next(b"row"));
         assert_ne!(before.next(b"row a"), after.next(b"row b"));
     }

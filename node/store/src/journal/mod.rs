@@ -11,10 +11,10 @@
 pub mod segment;
 mod writer;
 
-use crate::crypto::JournalSeal;
-use plantao_domain::audit::ReadNote;
-use plantao_domain::{Actor, ClusterTime, JournalId, PatientId, audit::Object};
-use plantao_message::Phrase;
+use crate::crypto::JournalCipher;
+use plantao_node_rules::clinic::audit::{Object, ReadNote};
+use plantao_node_rules::{Actor, ClusterTime, JournalId, PatientId};
+use plantao_text::Phrase;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::{mpsc, oneshot, watch};
@@ -37,7 +37,7 @@ pub struct ReadEvent {
 
 /// Why a read cannot be recorded. The node must then refuse the read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum NoteError {
+pub enum JournalWriteError {
     /// The journal has reached its size limit, because the Raft log has accepted no entries for too long.
     #[error("{}", Phrase("store-note-full"))]
     Full,
@@ -48,7 +48,7 @@ pub enum NoteError {
 
 /// How far the journal is written and submitted.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
-pub struct Backlog {
+pub struct JournalProgress {
     /// Last sequence on disk.
     pub written: u64,
     /// Last sequence that the audit trail has.
@@ -57,15 +57,15 @@ pub struct Backlog {
     pub broken: bool,
 }
 
-impl Backlog {
+impl JournalProgress {
     /// Returns the number of entries that the audit trail does not have yet.
-    pub const fn waiting(&self) -> u64 {
+    pub const fn unsubmitted(&self) -> u64 {
         self.written.saturating_sub(self.submitted)
     }
 }
 
 /// The location, size limit and encryption of a journal.
-pub struct Options {
+pub struct JournalOptions {
     /// The path that `DataDir::journal` returns.
     pub directory: PathBuf,
     /// The journal refuses new entries once its segments reach this size.
@@ -73,17 +73,17 @@ pub struct Options {
     /// A new journal's id, used when the directory has none.
     pub fresh_id: JournalId,
     /// Creates the journal's cipher once the journal's id is known.
-    pub seal: Box<dyn FnOnce(JournalId) -> JournalSeal + Send>,
+    pub cipher: Box<dyn FnOnce(JournalId) -> JournalCipher + Send>,
 }
 
 /// A handle to the journal. Cheap to clone.
 #[derive(Clone)]
 pub struct Journal {
     id: JournalId,
-    queue: mpsc::Sender<writer::Request>,
-    backlog: watch::Receiver<Backlog>,
+    queue: mpsc::Sender<writer::WriteRequest>,
+    backlog: watch::Receiver<JournalProgress>,
     shared: Arc<Mutex<segment::Segments>>,
-    submitted: Arc<watch::Sender<Backlog>>,
+    submitted: Arc<watch::Sender<JournalProgress>>,
 }
 
 impl Journal {
@@ -91,10 +91,11 @@ impl Journal {
     ///
     /// # Errors
     /// See [`JournalError`]. A torn last entry is dropped, because its read was never answered.
-    pub fn open(options: Options) -> Result<Self, JournalError> {
+    pub fn open(options: JournalOptions) -> Result<Self, JournalError> {
         let (id, segments) =
-            segment::Segments::open(options.directory, options.fresh_id, options.bytes_max, options.seal)?;
-        let start = Backlog { written: segments.last(), submitted: segments.first().saturating_sub(1), broken: false };
+            segment::Segments::open(options.directory, options.fresh_id, options.bytes_max, options.cipher)?;
+        let start =
+            JournalProgress { written: segments.last(), submitted: segments.first().saturating_sub(1), broken: false };
         let (backlog_sender, backlog) = watch::channel(start);
         let shared = Arc::new(Mutex::new(segments));
         let submitted = Arc::new(backlog_sender);
@@ -104,8 +105,8 @@ impl Journal {
     }
 
     /// Describes the damaged tail that was truncated when the journal was opened, if any.
-    pub fn cut(&self) -> Option<TruncatedTail> {
-        self.shared.lock().unwrap_or_else(PoisonError::into_inner).cut()
+    pub fn truncated_tail(&self) -> Option<TruncatedTail> {
+        self.shared.lock().unwrap_or_else(PoisonError::into_inner).truncated_tail()
     }
 
     pub fn id(&self) -> JournalId {
@@ -116,15 +117,15 @@ impl Journal {
     /// journal then records a read that was never answered.
     ///
     /// # Errors
-    /// See [`NoteError`]: the read must be refused.
-    pub async fn note(&self, read: ReadEvent) -> Result<(), NoteError> {
+    /// See [`JournalWriteError`]: the read must be refused.
+    pub async fn record_read(&self, read: ReadEvent) -> Result<(), JournalWriteError> {
         let (answer, synced) = oneshot::channel();
-        self.queue.send(writer::Request { read, answer }).await.map_err(|_| NoteError::Broken)?;
-        synced.await.map_err(|_| NoteError::Broken)?
+        self.queue.send(writer::WriteRequest { read, answer }).await.map_err(|_| JournalWriteError::Broken)?;
+        synced.await.map_err(|_| JournalWriteError::Broken)?
     }
 
     /// Subscribes to the journal's progress.
-    pub fn backlog(&self) -> watch::Receiver<Backlog> {
+    pub fn backlog(&self) -> watch::Receiver<JournalProgress> {
         self.backlog.clone()
     }
 
@@ -132,7 +133,7 @@ impl Journal {
     ///
     /// # Errors
     /// See [`JournalError`].
-    pub fn after(&self, sequence: u64, limit: usize) -> Result<Vec<ReadNote>, JournalError> {
+    pub fn entries_after(&self, sequence: u64, limit: usize) -> Result<Vec<ReadNote>, JournalError> {
         self.shared.lock().unwrap_or_else(PoisonError::into_inner).after(sequence, limit)
     }
 
@@ -140,8 +141,8 @@ impl Journal {
     ///
     /// # Errors
     /// See [`JournalError`].
-    pub fn forget_through(&self, sequence: u64) -> Result<(), JournalError> {
-        let removed = self.shared.lock().unwrap_or_else(PoisonError::into_inner).forget_through(sequence);
+    pub fn mark_submitted_through(&self, sequence: u64) -> Result<(), JournalError> {
+        let removed = self.shared.lock().unwrap_or_else(PoisonError::into_inner).remove_segments_through(sequence);
         self.submitted.send_modify(|backlog| backlog.submitted = backlog.submitted.max(sequence));
         removed
     }
@@ -151,10 +152,10 @@ impl Journal {
     ///
     /// # Errors
     /// See [`JournalError`].
-    pub fn continue_after(&self, sequence: u64) -> Result<(), JournalError> {
+    pub fn reconcile_with_audit_trail(&self, sequence: u64) -> Result<(), JournalError> {
         // The writer publishes its progress after it releases the lock, so both sides keep the larger number.
         let mut segments = self.shared.lock().unwrap_or_else(PoisonError::into_inner);
-        segments.continue_after(sequence)?;
+        segments.renumber_after(sequence)?;
         self.submitted.send_modify(|backlog| {
             backlog.submitted = backlog.submitted.max(sequence);
             backlog.written = backlog.written.max(segments.last());

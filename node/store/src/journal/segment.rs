@@ -1,7 +1,7 @@
 //! Journal segments on disk. A segment holds records of `length u32 BE | CRC-32 of length and frame u32 BE | frame`,
 //! followed by preallocated space.
 //!
-//! The preallocated space is filled with [`ROOM`]. A note that does not lengthen the file needs no sync of the file's
+//! The preallocated space is filled with [`PREALLOCATION_BYTE`]. A note that does not lengthen the file needs no sync of the file's
 //! metadata, which costs two to three times as much.
 //!
 //! A disk that loses synced data may have fewer notes than the audit trail. Notes written before the node notices this have
@@ -17,14 +17,14 @@
 //! Trying the id on the notes cannot replace the checksum, because a journal may be empty.
 
 use super::ReadEvent;
-use crate::crypto::JournalSeal;
+use crate::crypto::JournalCipher;
 use crate::storage::fs::{
     FsError, create_dir_durably, overwrite_in_place, read_bounded, remove_durably, rename_durably, sync_dir,
     write_durably,
 };
-use plantao_domain::JournalId;
-use plantao_domain::audit::ReadNote;
-use plantao_domain::codec;
+use plantao_node_rules::JournalId;
+use plantao_node_rules::base::codec;
+use plantao_node_rules::clinic::audit::ReadNote;
 use std::collections::VecDeque;
 use std::fs::{File, OpenOptions};
 use std::io;
@@ -36,7 +36,7 @@ const SEGMENT_BYTES: u64 = 4 << 20;
 /// A segment grows in steps of this size, which hold more than a thousand notes.
 const GROWTH_BYTES: u64 = 256 << 10;
 /// The byte that fills preallocated space. No record begins with it, and no disk returns it for lost data.
-const ROOM: u8 = 0xa5;
+const PREALLOCATION_BYTE: u8 = 0xa5;
 /// Maximum number of reads of a segment that looks damaged.
 const READS_MAX: u32 = 3;
 /// Longest frame: far more than one entry needs.
@@ -45,7 +45,7 @@ const FRAME_BYTES_MAX: u32 = 4096;
 const RECENT_MAX: usize = 16_384;
 
 /// The file that records up to which sequence the audit trail has every note. It overrides any segments up to that sequence.
-const TRAIL_POSITION_FILE: &str = "behind";
+const AUDIT_TRAIL_POSITION_FILE: &str = "behind";
 /// Notes per segment when notes are renumbered. Even with the longest notes, such a segment stays within the read limit.
 const MOVED_NOTES_PER_SEGMENT: usize = 1_024;
 
@@ -96,16 +96,16 @@ pub struct TruncatedTail {
 
 pub(super) struct Segments {
     directory: PathBuf,
-    seal: JournalSeal,
+    cipher: JournalCipher,
     bytes_max: u64,
     segments: VecDeque<Segment>,
     open: Option<OpenSegment>,
     recent: VecDeque<ReadNote>,
     last: u64,
     /// The sequence of the last note on disk when the journal was opened.
-    found: u64,
+    last_at_open: u64,
     broken: bool,
-    cut: Option<TruncatedTail>,
+    truncated_tail: Option<TruncatedTail>,
 }
 
 fn segment_path(directory: &Path, first: u64) -> PathBuf {
@@ -124,14 +124,14 @@ fn parse_id(text: &[u8]) -> Option<JournalId> {
     id.parse().ok().filter(|id| id_text(*id).as_bytes() == text)
 }
 
-fn behind_text(sequence: u64) -> String {
+fn audit_position_text(sequence: u64) -> String {
     let sequence = format!("{sequence:016x}");
     format!("{sequence} {:08x}\n", crc32fast::hash(sequence.as_bytes()))
 }
 
-fn parse_behind(text: &[u8]) -> Option<u64> {
+fn parse_audit_position(text: &[u8]) -> Option<u64> {
     let (sequence, _) = std::str::from_utf8(text).ok()?.split_once(' ')?;
-    u64::from_str_radix(sequence, 16).ok().filter(|sequence| behind_text(*sequence).as_bytes() == text)
+    u64::from_str_radix(sequence, 16).ok().filter(|sequence| audit_position_text(*sequence).as_bytes() == text)
 }
 
 /// Lists the files that end in `suffix`, and returns their first sequence numbers in order.
@@ -147,21 +147,21 @@ fn list_first_sequences(directory: &Path, suffix: &str) -> Result<Vec<u64>, Jour
 }
 
 /// The suffix names the audit trail's sequence, so that a copy counts only for the renumbering that made it.
-fn copy_suffix(behind: u64) -> String {
-    format!(".after-{behind:016x}")
+fn copy_suffix(audit_sequence: u64) -> String {
+    format!(".after-{audit_sequence:016x}")
 }
 
-fn copy_path(directory: &Path, first: u64, behind: u64) -> PathBuf {
-    directory.join(format!("{first:016x}{}", copy_suffix(behind)))
+fn copy_path(directory: &Path, first: u64, audit_sequence: u64) -> PathBuf {
+    directory.join(format!("{first:016x}{}", copy_suffix(audit_sequence)))
 }
 
 /// Finishes a renumbering, which a crash may have interrupted. The copies become segments, and the old segments are deleted.
-fn finish_renumbering(directory: &Path, behind: u64) -> Result<(), JournalError> {
-    for first in list_first_sequences(directory, &copy_suffix(behind))? {
-        let copy = copy_path(directory, first, behind);
+fn finish_renumbering(directory: &Path, audit_sequence: u64) -> Result<(), JournalError> {
+    for first in list_first_sequences(directory, &copy_suffix(audit_sequence))? {
+        let copy = copy_path(directory, first, audit_sequence);
         rename_durably(&copy, &segment_path(directory, first)).map_err(JournalError::File)?;
     }
-    for first in list_first_sequences(directory, ".seg")?.into_iter().filter(|first| *first <= behind) {
+    for first in list_first_sequences(directory, ".seg")?.into_iter().filter(|first| *first <= audit_sequence) {
         remove_durably(&segment_path(directory, first)).map_err(JournalError::File)?;
     }
     Ok(())
@@ -172,16 +172,16 @@ impl Segments {
         directory: PathBuf,
         fresh_id: JournalId,
         bytes_max: u64,
-        seal: Box<dyn FnOnce(JournalId) -> JournalSeal + Send>,
+        cipher: Box<dyn FnOnce(JournalId) -> JournalCipher + Send>,
     ) -> Result<(JournalId, Self), JournalError> {
         create_dir_durably(&directory).map_err(JournalError::File)?;
-        let behind = match read_bounded(&directory.join(TRAIL_POSITION_FILE), 64) {
-            Ok(text) => Some(parse_behind(&text).ok_or(JournalError::Damaged { sequence: 0 })?),
+        let audit_sequence = match read_bounded(&directory.join(AUDIT_TRAIL_POSITION_FILE), 64) {
+            Ok(text) => Some(parse_audit_position(&text).ok_or(JournalError::Damaged { sequence: 0 })?),
             Err(error) if error.is_not_found() => None,
             Err(error) => return Err(JournalError::File(error)),
         };
-        if let Some(behind) = behind {
-            finish_renumbering(&directory, behind)?;
+        if let Some(audit_sequence) = audit_sequence {
+            finish_renumbering(&directory, audit_sequence)?;
         }
         let firsts = list_first_sequences(&directory, ".seg")?;
         let id_path = directory.join("id");
@@ -195,21 +195,21 @@ impl Segments {
             Err(error) => return Err(JournalError::File(error)),
         };
         let mut this = Self {
-            seal: seal(id),
+            cipher: cipher(id),
             directory,
             bytes_max,
             segments: VecDeque::new(),
             open: None,
             recent: VecDeque::new(),
-            last: firsts.first().map_or(behind.unwrap_or(0), |first| first.saturating_sub(1)),
-            found: 0,
+            last: firsts.first().map_or(audit_sequence.unwrap_or(0), |first| first.saturating_sub(1)),
+            last_at_open: 0,
             broken: false,
-            cut: None,
+            truncated_tail: None,
         };
         for (i, first) in firsts.iter().enumerate() {
             this.load(*first, i + 1 == firsts.len())?;
         }
-        this.found = this.last;
+        this.last_at_open = this.last;
         Ok((id, this))
     }
 
@@ -220,23 +220,23 @@ impl Segments {
             return Err(JournalError::Damaged { sequence: self.last + 1 });
         }
         let mut reads = 0;
-        let (bytes, notes, whole) = loop {
+        let (bytes, notes, valid_bytes) = loop {
             let bytes = read_bounded(&path, SEGMENT_BYTES * 2).map_err(JournalError::File)?;
-            let (notes, whole) = self.decode(&bytes, first);
+            let (notes, valid_bytes) = self.decode(&bytes, first);
             reads += 1;
             // Read again before truncating: a read error may be transient, and truncation is permanent.
-            if reads == READS_MAX || trim_preallocation(bytes.get(whole..).unwrap_or_default()).is_empty() {
-                break (bytes, notes, whole);
+            if reads == READS_MAX || trim_preallocation(bytes.get(valid_bytes..).unwrap_or_default()).is_empty() {
+                break (bytes, notes, valid_bytes);
             }
         };
-        let lost = trim_preallocation(bytes.get(whole..).unwrap_or_default());
-        let kept = if lost.is_empty() { bytes.as_slice() } else { bytes.get(..whole).unwrap_or_default() };
+        let lost = trim_preallocation(bytes.get(valid_bytes..).unwrap_or_default());
+        let kept = if lost.is_empty() { bytes.as_slice() } else { bytes.get(..valid_bytes).unwrap_or_default() };
         if !lost.is_empty() {
             if !is_last {
                 return Err(JournalError::Damaged { sequence: first + notes.len() as u64 });
             }
             let file = OpenOptions::new().write(true).open(&path).map_err(JournalError::Open)?;
-            file.set_len(whole as u64).map_err(JournalError::Open)?;
+            file.set_len(valid_bytes as u64).map_err(JournalError::Open)?;
             let after = self.last + notes.len() as u64;
             let had_complete_note = contains_valid_frame(lost);
             // A torn entry's read was never answered, but a corrupted entry's may have been. The two look alike, so always warn.
@@ -246,14 +246,14 @@ impl Segments {
                 had_whole = had_complete_note,
                 "the end of the journal of reads was no whole note and is cut"
             );
-            self.cut = Some(TruncatedTail { after, bytes: lost.len() as u64, had_complete_note });
+            self.truncated_tail = Some(TruncatedTail { after, bytes: lost.len() as u64, had_complete_note });
         }
         if is_last {
             // Rewrite and sync the last segment with its preallocated space, because both may exist only in the page cache.
             overwrite_in_place(&path, 0, kept).map_err(JournalError::File)?;
         }
         self.last += notes.len() as u64;
-        self.segments.push_back(Segment { path, first, last: self.last, bytes: whole as u64 });
+        self.segments.push_back(Segment { path, first, last: self.last, bytes: valid_bytes as u64 });
         notes.into_iter().for_each(|note| self.remember(note));
         Ok(())
     }
@@ -270,7 +270,7 @@ impl Segments {
             }
             let sequence = first + notes.len() as u64;
             let note =
-                self.seal.open(sequence, frame).ok().and_then(|plain| codec::decode_row::<ReadNote>(&plain).ok());
+                self.cipher.decrypt(sequence, frame).ok().and_then(|plain| codec::decode_row::<ReadNote>(&plain).ok());
             let Some(note) = note.filter(|note| note.sequence == sequence) else { break };
             notes.push(note);
             rest = body.get(length as usize..).unwrap_or_default();
@@ -293,8 +293,8 @@ impl Segments {
         self.last
     }
 
-    pub(super) fn cut(&self) -> Option<TruncatedTail> {
-        self.cut
+    pub(super) fn truncated_tail(&self) -> Option<TruncatedTail> {
+        self.truncated_tail
     }
 
     pub(super) fn is_broken(&self) -> bool {
@@ -306,19 +306,19 @@ impl Segments {
     }
 
     /// If the audit trail's `sequence` is beyond the notes found on disk at the start, renumbers the newer notes to follow it.
-    pub(super) fn continue_after(&mut self, sequence: u64) -> Result<(), JournalError> {
-        if sequence <= self.found {
+    pub(super) fn renumber_after(&mut self, sequence: u64) -> Result<(), JournalError> {
+        if sequence <= self.last_at_open {
             return Ok(());
         }
-        let mut moved = Vec::new();
-        let mut from = self.found;
+        let mut renumbered = Vec::new();
+        let mut from = self.last_at_open;
         loop {
             let notes = self.after(from, usize::MAX)?;
             let Some(last) = notes.last() else { break };
             from = last.sequence;
-            moved.extend(notes);
+            renumbered.extend(notes);
         }
-        for (note, number) in moved.iter_mut().zip(sequence + 1..) {
+        for (note, number) in renumbered.iter_mut().zip(sequence + 1..) {
             note.sequence = number;
         }
         // Delete the copies of an earlier, uncommitted renumbering, so that this one does not adopt them.
@@ -326,28 +326,28 @@ impl Segments {
             remove_durably(&copy_path(&self.directory, first, sequence)).map_err(JournalError::File)?;
         }
         let mut segments = VecDeque::new();
-        for notes in moved.chunks(MOVED_NOTES_PER_SEGMENT) {
+        for notes in renumbered.chunks(MOVED_NOTES_PER_SEGMENT) {
             let (Some(first), Some(last)) = (notes.first(), notes.last()) else { continue };
             let path = segment_path(&self.directory, first.sequence);
-            let bytes: Vec<u8> = notes.iter().flat_map(|note| framed(note, &self.seal)).collect();
+            let bytes: Vec<u8> = notes.iter().flat_map(|note| encode_record(note, &self.cipher)).collect();
             write_durably(&copy_path(&self.directory, first.sequence, sequence), &bytes).map_err(JournalError::File)?;
             segments.push_back(Segment { path, first: first.sequence, last: last.sequence, bytes: bytes.len() as u64 });
         }
-        write_durably(&self.directory.join(TRAIL_POSITION_FILE), behind_text(sequence).as_bytes())
+        write_durably(&self.directory.join(AUDIT_TRAIL_POSITION_FILE), audit_position_text(sequence).as_bytes())
             .map_err(JournalError::File)?;
         finish_renumbering(&self.directory, sequence)?;
-        let found = self.found;
-        let moved_count = moved.len();
+        let found = self.last_at_open;
+        let moved_count = renumbered.len();
         tracing::warn!(
             found,
             trail = sequence,
             moved_count,
             "the disk of this node lost notes of reads that the trail has"
         );
-        self.last = sequence + moved.len() as u64;
-        (self.found, self.segments, self.open) = (sequence, segments, None);
+        self.last = sequence + renumbered.len() as u64;
+        (self.last_at_open, self.segments, self.open) = (sequence, segments, None);
         self.recent.clear();
-        moved.into_iter().for_each(|note| self.remember(note));
+        renumbered.into_iter().for_each(|note| self.remember(note));
         Ok(())
     }
 
@@ -376,7 +376,7 @@ impl Segments {
                 allowed: read.shown.is_some(),
                 version: read.shown,
             };
-            bytes.extend_from_slice(&framed(&note, &self.seal));
+            bytes.extend_from_slice(&encode_record(&note, &self.cipher));
             notes.push(note);
         }
         let (Some(open), Some(segment)) = (&mut self.open, self.segments.back_mut()) else {
@@ -387,7 +387,7 @@ impl Segments {
             // One sync makes both the notes and the new preallocated space durable.
             open.bytes = end.next_multiple_of(GROWTH_BYTES);
             let room = usize::try_from(open.bytes - end).map_err(io::Error::other)?;
-            bytes.resize(bytes.len() + room, ROOM);
+            bytes.resize(bytes.len() + room, PREALLOCATION_BYTE);
         }
         open.file.write_all_at(&bytes, segment.bytes)?;
         open.file.sync_data()?;
@@ -425,7 +425,7 @@ impl Segments {
         Ok(notes.into_iter().filter(|note| note.sequence > sequence).take(limit).collect())
     }
 
-    pub(super) fn forget_through(&mut self, sequence: u64) -> Result<(), JournalError> {
+    pub(super) fn remove_segments_through(&mut self, sequence: u64) -> Result<(), JournalError> {
         while let Some(segment) = self.segments.front().filter(|segment| segment.last <= sequence && segment.bytes > 0)
         {
             if self.segments.len() == 1 {
@@ -442,32 +442,32 @@ impl Segments {
 }
 
 /// For `plantao_node::fuzzing`: decodes the valid notes at the start of a segment, and returns them with their length in bytes.
-pub fn reencode(bytes: &[u8], first: u64, seal: JournalSeal) -> (Vec<ReadNote>, usize) {
+pub fn reencode(bytes: &[u8], first: u64, cipher: JournalCipher) -> (Vec<ReadNote>, usize) {
     let segments = Segments {
         directory: PathBuf::new(),
-        seal,
+        cipher,
         bytes_max: 0,
         segments: VecDeque::new(),
         open: None,
         recent: VecDeque::new(),
         last: 0,
-        found: 0,
+        last_at_open: 0,
         broken: false,
-        cut: None,
+        truncated_tail: None,
     };
     segments.decode(bytes, first)
 }
 
 /// Encodes one note as a record of a segment.
-pub fn framed(note: &ReadNote, seal: &JournalSeal) -> Vec<u8> {
-    let frame = seal.seal(note.sequence, &codec::encode_row(note));
+pub fn encode_record(note: &ReadNote, cipher: &JournalCipher) -> Vec<u8> {
+    let frame = cipher.encrypt(note.sequence, &codec::encode_row(note));
     let length = u32::try_from(frame.len()).unwrap_or(u32::MAX);
     [&length.to_be_bytes(), &checksum(length, &frame).to_be_bytes(), frame.as_slice()].concat()
 }
 
 /// Strips the preallocated space from the end of `bytes`.
 fn trim_preallocation(bytes: &[u8]) -> &[u8] {
-    let end = bytes.iter().rposition(|byte| *byte != ROOM).map_or(0, |last| last + 1);
+    let end = bytes.iter().rposition(|byte| *byte != PREALLOCATION_BYTE).map_or(0, |last| last + 1);
     bytes.get(..end).unwrap_or_default()
 }
 

@@ -1,32 +1,32 @@
 #![allow(clippy::unwrap_used)]
 use super::*;
-use crate::crypto::{StorageKey, StorageSeal};
-use plantao_domain::{ActorId, ClusterId, NodeId, Role};
+use crate::crypto::{StorageCipher, StorageKey};
 use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_rules::{ActorId, ClusterId, NodeId, Role};
 use std::path::Path;
 
-fn options(directory: &Path, bytes_max: u64) -> Options {
-    let seal = storage_seal();
-    Options {
+fn options(directory: &Path, bytes_max: u64) -> JournalOptions {
+    let cipher = storage_cipher();
+    JournalOptions {
         directory: directory.to_path_buf(),
         bytes_max,
         fresh_id: JournalId::from_bytes([9; 16]),
-        seal: Box::new(move |id| JournalSeal::new(seal, id)),
+        cipher: Box::new(move |id| JournalCipher::new(cipher, id)),
     }
 }
 
 /// One key for all tests of this process, so that a journal can be opened again.
-fn storage_seal() -> Arc<StorageSeal> {
-    static SEAL: std::sync::OnceLock<Arc<StorageSeal>> = std::sync::OnceLock::new();
+fn storage_cipher() -> Arc<StorageCipher> {
+    static SEAL: std::sync::OnceLock<Arc<StorageCipher>> = std::sync::OnceLock::new();
     Arc::clone(SEAL.get_or_init(|| {
         let key = StorageKey::generate(&SystemEntropy);
-        Arc::new(StorageSeal::new(key, ClusterId::from_bytes([1; 16]), NodeId(1), &SystemEntropy))
+        Arc::new(StorageCipher::new(key, ClusterId::from_bytes([1; 16]), NodeId(1), &SystemEntropy))
     }))
 }
 
 fn read(n: u8) -> ReadEvent {
     ReadEvent {
-        actor: Actor { id: ActorId::from_bytes([n; 16]), role: Role::Clinician, unit: None, through: None },
+        actor: Actor { id: ActorId::from_bytes([n; 16]), role: Role::Clinician, unit: None, via_program: None },
         at: ClusterTime::from_millis(1_000).unwrap(),
         object: Object::Many,
         patient: None,
@@ -34,10 +34,10 @@ fn read(n: u8) -> ReadEvent {
     }
 }
 
-async fn filled(directory: &Path, count: u8) -> Journal {
+async fn journal_with_notes(directory: &Path, count: u8) -> Journal {
     let journal = Journal::open(options(directory, 1 << 30)).unwrap();
     for n in 0..count {
-        journal.note(read(n)).await.unwrap();
+        journal.record_read(read(n)).await.unwrap();
     }
     journal
 }
@@ -50,21 +50,21 @@ fn note_bytes(segment: &[u8]) -> usize {
 #[tokio::test]
 async fn notes_survive_a_restart_in_order() {
     let dir = tempfile::tempdir().unwrap();
-    let journal = filled(dir.path(), 20).await;
-    assert_eq!(journal.after(0, 100).unwrap().len(), 20);
+    let journal = journal_with_notes(dir.path(), 20).await;
+    assert_eq!(journal.entries_after(0, 100).unwrap().len(), 20);
     drop(journal);
     let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
-    let notes = journal.after(5, 10).unwrap();
+    let notes = journal.entries_after(5, 10).unwrap();
     assert_eq!(notes.iter().map(|note| note.sequence).collect::<Vec<_>>(), (6..16).collect::<Vec<_>>());
     assert!(notes.iter().all(|note| note.allowed && note.version == Some(note.sequence as u32 - 1)));
-    journal.note(read(1)).await.unwrap();
+    journal.record_read(read(1)).await.unwrap();
     assert_eq!(journal.backlog().borrow().written, 21);
 }
 
 #[tokio::test]
 async fn a_flipped_bit_in_the_id_is_an_error_and_truncates_no_note() {
     let dir = tempfile::tempdir().unwrap();
-    drop(filled(dir.path(), 3).await);
+    drop(journal_with_notes(dir.path(), 3).await);
     let (id, segment) = (dir.path().join("id"), dir.path().join("0000000000000001.seg"));
     let (whole, notes) = (std::fs::read(&id).unwrap(), std::fs::read(&segment).unwrap());
     for bit in 0..whole.len() * 8 {
@@ -76,13 +76,13 @@ async fn a_flipped_bit_in_the_id_is_an_error_and_truncates_no_note() {
         assert_eq!(std::fs::read(&segment).unwrap(), notes);
     }
     std::fs::write(&id, whole).unwrap();
-    assert_eq!(Journal::open(options(dir.path(), 1 << 30)).unwrap().after(0, 10).unwrap().len(), 3);
+    assert_eq!(Journal::open(options(dir.path(), 1 << 30)).unwrap().entries_after(0, 10).unwrap().len(), 3);
 }
 
 #[tokio::test]
 async fn a_torn_tail_is_dropped_and_damage_before_it_is_not_served() {
     let dir = tempfile::tempdir().unwrap();
-    drop(filled(dir.path(), 10).await);
+    drop(journal_with_notes(dir.path(), 10).await);
     let path = dir.path().join(format!("{:016x}.seg", 1));
     let mut good = std::fs::read(&path).unwrap();
     let room = good.split_off(10 * note_bytes(&good));
@@ -90,11 +90,14 @@ async fn a_torn_tail_is_dropped_and_damage_before_it_is_not_served() {
     for cut in (0..good.len()).step_by(7) {
         std::fs::write(&path, &good[..cut]).unwrap();
         let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
-        let kept = journal.after(0, 100).unwrap();
+        let kept = journal.entries_after(0, 100).unwrap();
         assert!(kept.len() < 10 && kept.len() == cut * 10 / good.len(), "cut at {cut}: {} kept", kept.len());
-        assert!(journal.cut().is_none_or(|it| !it.had_complete_note && it.after == kept.len() as u64), "cut at {cut}");
+        assert!(
+            journal.truncated_tail().is_none_or(|it| !it.had_complete_note && it.after == kept.len() as u64),
+            "cut at {cut}"
+        );
         assert_eq!(
-            journal.cut().is_none(),
+            journal.truncated_tail().is_none(),
             cut.is_multiple_of(good.len() / 10),
             "cut at {cut}: what was dropped is told"
         );
@@ -104,10 +107,10 @@ async fn a_torn_tail_is_dropped_and_damage_before_it_is_not_served() {
         bad[at] ^= 1 << (at % 8);
         std::fs::write(&path, &bad).unwrap();
         if let Ok(journal) = Journal::open(options(dir.path(), 1 << 30)) {
-            assert!(journal.after(0, 100).unwrap().len() < 10, "flip at {at} went unseen");
+            assert!(journal.entries_after(0, 100).unwrap().len() < 10, "flip at {at} went unseen");
             // A crash leaves no complete notes after a bad one. Such notes mean corruption, which `plantaod verify` reports.
             let is_last = at >= good.len() / 10 * 9;
-            assert_eq!(journal.cut().map(|it| it.had_complete_note), Some(!is_last), "flip at {at}");
+            assert_eq!(journal.truncated_tail().map(|it| it.had_complete_note), Some(!is_last), "flip at {at}");
         }
     }
 }
@@ -116,24 +119,24 @@ async fn a_torn_tail_is_dropped_and_damage_before_it_is_not_served() {
 #[tokio::test]
 async fn notes_written_after_data_loss_are_renumbered_past_the_audit_trail() {
     let dir = tempfile::tempdir().unwrap();
-    drop(filled(dir.path(), 10).await);
+    drop(journal_with_notes(dir.path(), 10).await);
     let path = dir.path().join(format!("{:016x}.seg", 1));
     let whole = std::fs::read(&path).unwrap();
     std::fs::write(&path, &whole[..4 * note_bytes(&whole)]).unwrap();
 
-    let journal = filled(dir.path(), 3).await;
+    let journal = journal_with_notes(dir.path(), 3).await;
     let seen = |journal: &Journal, from| -> Vec<_> {
-        journal.after(from, 100).unwrap().iter().map(|note| (note.sequence, note.version)).collect()
+        journal.entries_after(from, 100).unwrap().iter().map(|note| (note.sequence, note.version)).collect()
     };
     assert_eq!(seen(&journal, 4), [(5, Some(0)), (6, Some(1)), (7, Some(2))]);
     // Nothing is renumbered if the disk had every note that the audit trail has.
-    journal.continue_after(4).unwrap();
+    journal.reconcile_with_audit_trail(4).unwrap();
     assert_eq!(journal.backlog().borrow().written, 7);
-    journal.continue_after(10).unwrap();
+    journal.reconcile_with_audit_trail(10).unwrap();
     let moved = [(11, Some(0)), (12, Some(1)), (13, Some(2))];
     assert_eq!(seen(&journal, 10), moved);
-    assert_eq!(journal.backlog().borrow().waiting(), 3);
-    journal.note(read(9)).await.unwrap();
+    assert_eq!(journal.backlog().borrow().unsubmitted(), 3);
+    journal.record_read(read(9)).await.unwrap();
     drop(journal);
     assert_eq!(seen(&Journal::open(options(dir.path(), 1 << 30)).unwrap(), 10)[..3], moved);
 
@@ -150,9 +153,9 @@ async fn notes_written_after_data_loss_are_renumbered_past_the_audit_trail() {
     let stale = dir.path().join(format!("{:016x}.after-{:016x}", 21, 20));
     std::fs::copy(&copies, &stale).unwrap();
     let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
-    journal.continue_after(20).unwrap();
+    journal.reconcile_with_audit_trail(20).unwrap();
     assert!(!stale.exists() && !stale.with_extension("seg").exists());
-    journal.note(read(5)).await.unwrap();
+    journal.record_read(read(5)).await.unwrap();
     assert_eq!(seen(&journal, 20), [(21, Some(5))]);
 }
 
@@ -162,8 +165,8 @@ async fn preallocated_space_is_neither_a_note_nor_damage_and_grows_when_used_up(
     let dir = tempfile::tempdir().unwrap();
     for start in 1..=3_u64 {
         let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
-        assert_eq!((journal.cut(), journal.backlog().borrow().written), (None, (start - 1) * 2_000));
-        let notes: Vec<_> = (0..2_000).map(|_| journal.note(read(7))).collect();
+        assert_eq!((journal.truncated_tail(), journal.backlog().borrow().written), (None, (start - 1) * 2_000));
+        let notes: Vec<_> = (0..2_000).map(|_| journal.record_read(read(7))).collect();
         for noted in futures_util::future::join_all(notes).await {
             noted.unwrap();
         }
@@ -178,7 +181,7 @@ async fn preallocated_space_is_neither_a_note_nor_damage_and_grows_when_used_up(
     std::fs::write(&last, flipped).unwrap();
     let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
     assert_eq!(journal.backlog().borrow().written, 6_000);
-    assert!(journal.cut().is_some_and(|cut| cut.after == 6_000 && !cut.had_complete_note));
+    assert!(journal.truncated_tail().is_some_and(|cut| cut.after == 6_000 && !cut.had_complete_note));
 }
 
 #[tokio::test]
@@ -187,18 +190,18 @@ async fn a_full_journal_refuses_notes_until_the_audit_trail_catches_up() {
     let journal = Journal::open(options(dir.path(), 600)).unwrap();
     let mut noted = 0;
     let refused = loop {
-        match journal.note(read(1)).await {
+        match journal.record_read(read(1)).await {
             Ok(()) => noted += 1,
             Err(refused) => break refused,
         }
         assert!(noted < 100, "the bound is not kept");
     };
-    assert_eq!(refused, NoteError::Full);
-    assert_eq!(journal.backlog().borrow().waiting(), noted);
-    journal.forget_through(noted).unwrap();
-    journal.note(read(2)).await.unwrap();
-    assert_eq!(journal.backlog().borrow().waiting(), 1);
-    assert_eq!(journal.after(noted, 10).unwrap().len(), 1);
+    assert_eq!(refused, JournalWriteError::Full);
+    assert_eq!(journal.backlog().borrow().unsubmitted(), noted);
+    journal.mark_submitted_through(noted).unwrap();
+    journal.record_read(read(2)).await.unwrap();
+    assert_eq!(journal.backlog().borrow().unsubmitted(), 1);
+    assert_eq!(journal.entries_after(noted, 10).unwrap().len(), 1);
 }
 
 /// `/dev/full` fails the write. `/dev/null` accepts the write and fails the sync.
@@ -209,10 +212,10 @@ async fn a_note_succeeds_only_when_synced_and_a_disk_failure_is_permanent() {
         let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
         std::os::unix::fs::symlink(liar, dir.path().join(format!("{:016x}.seg", 1))).unwrap();
         for n in 0..3 {
-            assert_eq!(journal.note(read(n)).await, Err(NoteError::Broken), "{liar}");
+            assert_eq!(journal.record_read(read(n)).await, Err(JournalWriteError::Broken), "{liar}");
         }
         let backlog = *journal.backlog().borrow();
-        assert!(backlog.broken && backlog.waiting() == 0, "{liar}: {backlog:?}");
-        assert!(journal.after(0, 10).unwrap().is_empty(), "{liar}");
+        assert!(backlog.broken && backlog.unsubmitted() == 0, "{liar}: {backlog:?}");
+        assert!(journal.entries_after(0, 10).unwrap().is_empty(), "{liar}");
     }
 }

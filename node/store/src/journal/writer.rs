@@ -1,8 +1,8 @@
 //! The journal's writer thread. All entries that queue up during one sync share the next one.
 
 use super::segment::Segments;
-use super::{Backlog, NoteError, ReadEvent};
-use plantao_node_base::work::Worker;
+use super::{JournalProgress, JournalWriteError, ReadEvent};
+use plantao_node_base::work::QueueWorker;
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -11,31 +11,31 @@ use tokio::sync::{mpsc, oneshot, watch};
 /// Maximum number of entries that share one sync.
 const GROUP_MAX: usize = 1024;
 
-pub(super) struct Request {
+pub(super) struct WriteRequest {
     pub(super) read: ReadEvent,
-    pub(super) answer: oneshot::Sender<Result<(), NoteError>>,
+    pub(super) answer: oneshot::Sender<Result<(), JournalWriteError>>,
 }
 
 pub(super) fn start(
     segments: Arc<Mutex<Segments>>,
-    backlog: Arc<watch::Sender<Backlog>>,
-    requests: mpsc::Receiver<Request>,
+    backlog: Arc<watch::Sender<JournalProgress>>,
+    requests: mpsc::Receiver<WriteRequest>,
 ) -> io::Result<()> {
-    let work = move |group: &mut Vec<Request>| {
+    let work = move |group: &mut Vec<WriteRequest>| {
         if catch_unwind(AssertUnwindSafe(|| write(&segments, &backlog, group))).is_err() {
             // After a panic the journal's state is unknown. The waiting callers get an error, and the node stops.
             backlog.send_modify(|backlog| backlog.broken = true);
             group.clear();
         }
     };
-    Worker::start("journal", requests, GROUP_MAX, work).map(drop)
+    QueueWorker::start("journal", requests, GROUP_MAX, work).map(drop)
 }
 
-fn write(segments: &Mutex<Segments>, backlog: &watch::Sender<Backlog>, group: &mut Vec<Request>) {
+fn write(segments: &Mutex<Segments>, backlog: &watch::Sender<JournalProgress>, group: &mut Vec<WriteRequest>) {
     let mut segments = segments.lock().unwrap_or_else(PoisonError::into_inner);
     if segments.is_full() {
         for request in group.drain(..) {
-            let _ = request.answer.send(Err(NoteError::Full));
+            let _ = request.answer.send(Err(JournalWriteError::Full));
         }
         return;
     }
@@ -51,7 +51,7 @@ fn write(segments: &Mutex<Segments>, backlog: &watch::Sender<Backlog>, group: &m
         Err(()) => {
             // A failed sync may have lost pages that look written. The journal refuses all further notes, which stops all reads.
             backlog.send_modify(|backlog| backlog.broken = true);
-            Err(NoteError::Broken)
+            Err(JournalWriteError::Broken)
         }
     };
     for request in group.drain(..) {

@@ -5,13 +5,12 @@
 //! ```
 //! After a crash a file has its old content or its new content, never a mixture. Files get mode 0600, and directories 0700.
 
-use plantao_message::text;
+use crate::storage::directory_lock::{DirectoryLock, LockError};
+use plantao_text::text;
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-
-use crate::storage::lock::{DirectoryLock, LockError};
 
 /// The suffix of files that are being written. Such a file left by a crash may be deleted.
 pub const TEMPORARY_SUFFIX: &str = ".partial";
@@ -44,7 +43,7 @@ impl FsError {
     }
 }
 
-pub(crate) fn failed<'a>(operation: &'static str, path: &'a Path) -> impl Fn(io::Error) -> FsError + 'a {
+pub(crate) fn io_error<'a>(operation: &'static str, path: &'a Path) -> impl Fn(io::Error) -> FsError + 'a {
     move |source| FsError::Io { operation, path: path.to_owned(), source }
 }
 
@@ -60,9 +59,9 @@ pub fn write_durably(path: &Path, bytes: &[u8]) -> Result<(), FsError> {
         .truncate(true)
         .mode(0o600)
         .open(&temporary)
-        .map_err(failed("create", &temporary))?;
-    file.write_all(bytes).map_err(failed("write", &temporary))?;
-    file.sync_data().map_err(failed("sync", &temporary))?;
+        .map_err(io_error("create", &temporary))?;
+    file.write_all(bytes).map_err(io_error("write", &temporary))?;
+    file.sync_data().map_err(io_error("sync", &temporary))?;
     drop(file);
     rename_durably(&temporary, path)
 }
@@ -73,14 +72,14 @@ pub fn write_durably(path: &Path, bytes: &[u8]) -> Result<(), FsError> {
 /// After a failed sync, the kernel marks the unwritten pages as clean and keeps serving them from memory. A later process then
 /// reads bytes that the next power cut loses. Another sync does not save them; only a rewrite does.
 pub fn overwrite_in_place(path: &Path, from: u64, bytes: &[u8]) -> Result<(), FsError> {
-    let file = OpenOptions::new().write(true).open(path).map_err(failed("open", path))?;
-    file.write_all_at(bytes, from).map_err(failed("write", path))?;
-    file.sync_all().map_err(failed("sync", path))
+    let file = OpenOptions::new().write(true).open(path).map_err(io_error("open", path))?;
+    file.write_all_at(bytes, from).map_err(io_error("write", path))?;
+    file.sync_all().map_err(io_error("sync", path))
 }
 
 /// Renames within one directory and syncs that directory. The content must have been synced before.
 pub fn rename_durably(from: &Path, to: &Path) -> Result<(), FsError> {
-    fs::rename(from, to).map_err(failed("rename", from))?;
+    fs::rename(from, to).map_err(io_error("rename", from))?;
     sync_dir(parent(to))
 }
 
@@ -89,13 +88,13 @@ pub fn remove_durably(path: &Path) -> Result<(), FsError> {
     match fs::remove_file(path) {
         Ok(()) => sync_dir(parent(path)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        Err(error) => Err(failed("remove", path)(error)),
+        Err(error) => Err(io_error("remove", path)(error)),
     }
 }
 
 /// Makes the names in a directory durable: files created, renamed and removed in it.
 pub fn sync_dir(path: &Path) -> Result<(), FsError> {
-    File::open(path).and_then(|directory| directory.sync_all()).map_err(failed("sync", path))
+    File::open(path).and_then(|directory| directory.sync_all()).map_err(io_error("sync", path))
 }
 
 /// Durably creates a directory and its missing parents, with mode 0700. An existing directory is not an error.
@@ -108,21 +107,21 @@ pub fn create_dir_durably(path: &Path) -> Result<(), FsError> {
     match DirBuilder::new().mode(0o700).create(path) {
         Ok(()) => {}
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists && path.is_dir() => {}
-        Err(error) => return Err(failed("create", path)(error)),
+        Err(error) => return Err(io_error("create", path)(error)),
     }
     sync_dir(parent)
 }
 
 /// Reads a whole regular file of at most `bytes_max` bytes.
 pub fn read_bounded(path: &Path, bytes_max: u64) -> Result<Vec<u8>, FsError> {
-    let file = File::open(path).map_err(failed("open", path))?;
-    let metadata = file.metadata().map_err(failed("read", path))?;
+    let file = File::open(path).map_err(io_error("open", path))?;
+    let metadata = file.metadata().map_err(io_error("read", path))?;
     if !metadata.is_file() {
         return Err(FsError::NotAFile { path: path.to_owned() });
     }
     let mut bytes = Vec::new();
     // Limit the read itself, because the file can grow after a check of its size.
-    file.take(bytes_max.saturating_add(1)).read_to_end(&mut bytes).map_err(failed("read", path))?;
+    file.take(bytes_max.saturating_add(1)).read_to_end(&mut bytes).map_err(io_error("read", path))?;
     if bytes.len() as u64 > bytes_max {
         return Err(FsError::TooLarge { path: path.to_owned(), bytes_max });
     }
@@ -131,7 +130,7 @@ pub fn read_bounded(path: &Path, bytes_max: u64) -> Result<Vec<u8>, FsError> {
 
 /// Refuses a secret's file that is not a regular file, or that group or others may read, write or run.
 pub fn check_private(path: &Path) -> Result<(), FsError> {
-    let metadata = fs::metadata(path).map_err(failed("read", path))?;
+    let metadata = fs::metadata(path).map_err(io_error("read", path))?;
     if !metadata.is_file() {
         return Err(FsError::NotAFile { path: path.to_owned() });
     }
@@ -177,7 +176,7 @@ impl DataDir {
     }
 
     /// File: exists while `plantaod restore` fills the directory.
-    pub fn restoring(&self) -> PathBuf {
+    pub fn restoring_marker(&self) -> PathBuf {
         self.root.join("restoring")
     }
 
@@ -207,7 +206,7 @@ impl DataDir {
 
     /// File: when the node last confirmed a read.
     #[must_use]
-    pub fn confirmed(&self) -> PathBuf {
+    pub fn last_confirmed_read(&self) -> PathBuf {
         self.root.join("confirmed")
     }
 
@@ -222,17 +221,17 @@ impl DataDir {
     }
 
     /// File: the last working address for each host name of another node.
-    pub fn names(&self) -> PathBuf {
+    pub fn resolved_names(&self) -> PathBuf {
         self.root.join("names")
     }
 
     /// File: the web apps that this node expects to connect.
-    pub fn pages(&self) -> PathBuf {
+    pub fn expected_web_apps(&self) -> PathBuf {
         self.root.join("pages")
     }
 
     /// File: the data that this node keeps as an unlock server for locked units.
-    pub fn kept_locks(&self) -> PathBuf {
+    pub fn unlock_server_data(&self) -> PathBuf {
         self.root.join("kept-locks")
     }
 

@@ -1,4 +1,4 @@
-//! The prefixes of all stored keys. Only `plantao_domain::rows` interprets domain rows. This module separates their
+//! The prefixes of all stored keys. Only `plantao_node_rules::rows` interprets domain rows. This module separates their
 //! keys from the store's own, so that they cannot collide.
 //!
 //! ```text
@@ -27,7 +27,7 @@ pub const DOMAIN_FROM: &[u8] = &[0x10];
 pub const DOMAIN_TO: &[u8] = &[0xF0];
 /// First key bytes at which an engine may start a separate tree: those of row kinds that grow large and are written in key order,
 /// and of the kind after each. docs/decisions/storage.md explains why they are split.
-pub const RANGES: &[u8] = &[0x00, 0x40, 0x50, 0x51, 0x52, 0x58, 0x60, 0x61, 0x70, 0x71, 0x72];
+pub const TREE_RANGE_STARTS: &[u8] = &[0x00, 0x40, 0x50, 0x51, 0x52, 0x58, 0x60, 0x61, 0x70, 0x71, 0x72];
 /// Longest domain key, in bytes. The rules make far shorter keys, and both engines accept 64 KiB.
 pub const KEY_BYTES_MAX: usize = 1024;
 

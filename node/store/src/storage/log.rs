@@ -1,18 +1,18 @@
 //! The Raft log as consensus sees it: either our log on disk, or one that the caller supplies. The simulation supplies
 //! one that loses unsynced writes.
 
-use super::wal::{Ballot, EntryId, LogEntry, Wal, WalError, WalState};
+use super::wal::{EntryId, LogEntry, StoredVote, Wal, WalError, WalState};
 use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
 use tokio::sync::oneshot;
 
 /// A callback that is called once, with the result of the sync.
-pub type Synced = Box<dyn FnOnce(Result<(), WalError>) + Send>;
+pub type SyncCallback = Box<dyn FnOnce(Result<(), WalError>) + Send>;
 
 /// A log that the caller supplies. It gives the same guarantees as [`Wal`]: entries are readable when the call returns, each
 /// `synced` callback runs after all earlier writes are synced, and no call blocks.
-pub trait ForeignLog: Send + Sync + 'static {
+pub trait ExternalLog: Send + Sync + 'static {
     /// As [`Wal::state`].
     fn state(&self) -> WalState;
 
@@ -26,13 +26,13 @@ pub trait ForeignLog: Send + Sync + 'static {
     ///
     /// # Errors
     /// The entries do not follow the last one.
-    fn append(&self, entries: Vec<LogEntry>, synced: Synced) -> Result<(), WalError>;
+    fn append(&self, entries: Vec<LogEntry>, synced: SyncCallback) -> Result<(), WalError>;
 
     /// As [`Wal::save_vote`].
     ///
     /// # Errors
     /// The vote would go back.
-    fn save_vote(&self, ballot: Ballot, synced: Synced) -> Result<(), WalError>;
+    fn save_vote(&self, ballot: StoredVote, synced: SyncCallback) -> Result<(), WalError>;
 
     /// As [`Wal::save_committed`].
     fn save_committed(&self, committed: EntryId);
@@ -46,31 +46,31 @@ pub trait ForeignLog: Send + Sync + 'static {
 
 /// A handle to the open Raft log. Cheap to clone.
 #[derive(Clone)]
-pub enum Log {
+pub enum RaftLog {
     /// The log on disk.
     Wal(Wal),
     /// A log that the caller supplies, as the simulation does.
-    Foreign(Arc<dyn ForeignLog>),
+    External(Arc<dyn ExternalLog>),
 }
 
-impl From<Wal> for Log {
+impl From<Wal> for RaftLog {
     fn from(wal: Wal) -> Self {
         Self::Wal(wal)
     }
 }
 
-impl fmt::Debug for Log {
+impl fmt::Debug for RaftLog {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("Log").field(&self.state()).finish()
     }
 }
 
-impl Log {
+impl RaftLog {
     /// As [`Wal::state`].
     pub fn state(&self) -> WalState {
         match self {
             Self::Wal(wal) => wal.state(),
-            Self::Foreign(log) => log.state(),
+            Self::External(log) => log.state(),
         }
     }
 
@@ -81,7 +81,7 @@ impl Log {
     pub async fn read(&self, range: Range<u64>, bytes_max: Option<usize>) -> Result<Vec<LogEntry>, WalError> {
         match self {
             Self::Wal(wal) => wal.read(range, bytes_max).await,
-            Self::Foreign(log) => log.read(range, bytes_max),
+            Self::External(log) => log.read(range, bytes_max),
         }
     }
 
@@ -96,7 +96,7 @@ impl Log {
     ) -> Result<(), WalError> {
         match self {
             Self::Wal(wal) => wal.append(entries, synced).await,
-            Self::Foreign(log) => log.append(entries, Box::new(synced)),
+            Self::External(log) => log.append(entries, Box::new(synced)),
         }
     }
 
@@ -104,10 +104,10 @@ impl Log {
     ///
     /// # Errors
     /// See [`WalError`].
-    pub async fn save_vote(&self, ballot: Ballot) -> Result<(), WalError> {
+    pub async fn save_vote(&self, ballot: StoredVote) -> Result<(), WalError> {
         match self {
             Self::Wal(wal) => wal.save_vote(ballot).await,
-            Self::Foreign(log) => {
+            Self::External(log) => {
                 let (sender, saved) = oneshot::channel();
                 log.save_vote(ballot, Box::new(move |outcome| drop(sender.send(outcome))))?;
                 saved.await.unwrap_or(Err(WalError::Closed))
@@ -119,8 +119,8 @@ impl Log {
     pub fn save_committed(&self, committed: Option<EntryId>) {
         match (self, committed) {
             (Self::Wal(wal), committed) => wal.save_committed(committed),
-            (Self::Foreign(log), Some(committed)) => log.save_committed(committed),
-            (Self::Foreign(_), None) => {}
+            (Self::External(log), Some(committed)) => log.save_committed(committed),
+            (Self::External(_), None) => {}
         }
     }
 
@@ -131,7 +131,7 @@ impl Log {
     pub async fn truncate_after(&self, keep: Option<EntryId>) -> Result<(), WalError> {
         match self {
             Self::Wal(wal) => return wal.truncate_after(keep).await,
-            Self::Foreign(log) => log.truncate_after(keep),
+            Self::External(log) => log.truncate_after(keep),
         }
         Ok(())
     }
@@ -143,7 +143,7 @@ impl Log {
     pub async fn purge(&self, upto: EntryId) -> Result<(), WalError> {
         match self {
             Self::Wal(wal) => return wal.purge(upto).await,
-            Self::Foreign(log) => log.purge(upto),
+            Self::External(log) => log.purge(upto),
         }
         Ok(())
     }
@@ -155,15 +155,15 @@ impl Log {
     pub async fn close_file(&self) -> Result<(), WalError> {
         match self {
             Self::Wal(wal) => wal.close_file().await,
-            Self::Foreign(_) => Ok(()),
+            Self::External(_) => Ok(()),
         }
     }
 
     /// Waits until the log fails, and returns the error. The node must then stop. Cancel safe.
-    pub async fn failed(&self) -> WalError {
+    pub async fn wait_for_failure(&self) -> WalError {
         match self {
-            Self::Wal(wal) => wal.failed().await,
-            Self::Foreign(_) => std::future::pending().await,
+            Self::Wal(wal) => wal.wait_for_failure().await,
+            Self::External(_) => std::future::pending().await,
         }
     }
 
@@ -174,7 +174,7 @@ impl Log {
     pub async fn close(&self) -> Result<(), WalError> {
         match self {
             Self::Wal(wal) => wal.close().await,
-            Self::Foreign(_) => Ok(()),
+            Self::External(_) => Ok(()),
         }
     }
 }

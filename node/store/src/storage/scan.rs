@@ -1,21 +1,22 @@
 //! Reads all rows of one kind page by page, so that memory use does not grow with the data. All calls block.
 
 use minicbor::Decode;
-use plantao_domain::rows::{KeyRange, PatientRow, prefix};
-use plantao_domain::view::Order;
-use plantao_domain::{View, ViewFault, codec};
-use plantao_message::text;
+use plantao_node_rules::base::codec;
+use plantao_node_rules::base::view::Order;
+use plantao_node_rules::rows::{KeyRange, PatientRow, prefix};
+use plantao_node_rules::{View, ViewFault};
+use plantao_text::text;
 use serde::{Deserialize, Serialize};
 
 /// Rows in one page. A running node applies no entries while a page is read.
 const PAGE_ROWS: usize = 200;
 
 /// Iterates over the rows whose key is `prefix | id[16]`, in id order. The iterator ends after an error.
-pub fn scan<T: for<'b> Decode<'b, ()>>(
+pub fn scan_rows<T: for<'b> Decode<'b, ()>>(
     view: &dyn View,
     prefix: u8,
 ) -> impl Iterator<Item = Result<([u8; 16], T), ViewFault>> {
-    let mut range = Some(KeyRange::with_start(vec![prefix]));
+    let mut range = Some(KeyRange::with_prefix(vec![prefix]));
     let pages = std::iter::from_fn(move || {
         let rest = range.take()?;
         let page = match view.range(&rest.from, &rest.to, Order::Ascending, PAGE_ROWS) {
@@ -31,7 +32,7 @@ pub fn scan<T: for<'b> Decode<'b, ()>>(
 
 /// The number of items of each kind in a state.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Counts {
+pub struct ItemCounts {
     pub patients: u64,
     pub bookings: u64,
     pub records: u64,
@@ -39,13 +40,13 @@ pub struct Counts {
     pub images: u64,
 }
 
-impl Counts {
+impl ItemCounts {
     /// Counts the items by reading one row for each.
     ///
     /// # Errors
     /// The rows cannot be read.
     pub fn of(view: &dyn View) -> Result<Self, ViewFault> {
-        let count = |prefix| scan::<Any>(view, prefix).try_fold(0, |count, row| row.map(|_| count + 1));
+        let count = |prefix| scan_rows::<SkippedRow>(view, prefix).try_fold(0, |count, row| row.map(|_| count + 1));
         Ok(Self {
             patients: count(prefix::PATIENT)?,
             bookings: count(prefix::APPOINTMENT)?,
@@ -61,12 +62,12 @@ impl Counts {
     /// The rows cannot be read.
     pub fn without_erased(view: &dyn View) -> Result<Self, ViewFault> {
         let patients =
-            scan::<PatientRow>(view, prefix::PATIENT).map(|found| Ok(u64::from(found?.1.erased_at.is_none())));
+            scan_rows::<PatientRow>(view, prefix::PATIENT).map(|found| Ok(u64::from(found?.1.erased_at.is_none())));
         Ok(Self { patients: patients.sum::<Result<_, ViewFault>>()?, ..Self::of(view)? })
     }
 }
 
-impl std::fmt::Display for Counts {
+impl std::fmt::Display for ItemCounts {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { patients, bookings, records, consents, images } = self;
         write!(
@@ -78,9 +79,9 @@ impl std::fmt::Display for Counts {
 }
 
 /// Decodes any row by skipping its fields.
-struct Any;
+struct SkippedRow;
 
-impl<'b> Decode<'b, ()> for Any {
+impl<'b> Decode<'b, ()> for SkippedRow {
     fn decode(decoder: &mut minicbor::Decoder<'b>, (): &mut ()) -> Result<Self, minicbor::decode::Error> {
         decoder.skip().map(|()| Self)
     }

@@ -1,9 +1,9 @@
 //! Settings of the log, the rows and the format level.
 
 use super::state::EngineKind;
-use plantao_domain::upgrade::{LEVEL_NEWEST, LEVEL_SERVED};
-use plantao_node_base::config::forms::{Form, bytes, word};
-use plantao_node_base::config::{Value, settings};
+use plantao_node_base::config::parsers::{SettingParser, bytes, word};
+use plantao_node_base::config::{SettingValue, settings};
+use plantao_node_rules::ops::upgrade::{LEVEL_NEWEST, LEVEL_SERVED};
 
 settings! {
     /// How the node stores its log and rows.
@@ -24,10 +24,12 @@ settings! {
 }
 
 /// Refuses a maximum below [`LEVEL_SERVED`], because such a node would never serve requests.
-fn level_max() -> Form<u32> {
-    Form::new(format!("0, or a whole number from {LEVEL_SERVED} to {LEVEL_NEWEST}"), |value| match *value {
-        Value::Integer(0) => Some(LEVEL_NEWEST),
-        Value::Integer(level) => level.try_into().ok().filter(|level| (LEVEL_SERVED..=LEVEL_NEWEST).contains(level)),
+fn level_max() -> SettingParser<u32> {
+    SettingParser::new(format!("0, or a whole number from {LEVEL_SERVED} to {LEVEL_NEWEST}"), |value| match *value {
+        SettingValue::Integer(0) => Some(LEVEL_NEWEST),
+        SettingValue::Integer(level) => {
+            level.try_into().ok().filter(|level| (LEVEL_SERVED..=LEVEL_NEWEST).contains(level))
+        }
         _ => None,
     })
 }

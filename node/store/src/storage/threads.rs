@@ -1,6 +1,6 @@
 //! Lets the steps of bulk work, such as filling an engine or writing a snapshot, run at the same time.
 
-use plantao_client_core::work::is_inline;
+use plantao_net::system::work::is_inline;
 use std::panic::resume_unwind;
 use std::sync::mpsc::sync_channel;
 use std::thread;
@@ -10,14 +10,14 @@ const ITEMS_AHEAD: usize = 2;
 
 /// How many threads bulk work may use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Threads {
+pub enum Parallelism {
     /// For work in the background, which must leave the other processors to requests.
     One,
     /// For work that people wait for.
     Several,
 }
 
-impl Threads {
+impl Parallelism {
     /// Produces `items` on this thread while `work` consumes them. Production stops when `work` returns.
     pub(crate) fn pipeline<T: Send, R: Send>(
         self,
@@ -44,7 +44,7 @@ mod tests {
 
     #[test]
     fn items_arrive_in_order_and_stop_when_the_consumer_returns() {
-        for threads in [Threads::One, Threads::Several] {
+        for threads in [Parallelism::One, Parallelism::Several] {
             assert_eq!(threads.pipeline(0..100, |items| Vec::from_iter(items)), Vec::from_iter(0..100));
             let mut made = 0;
             let first = threads.pipeline((0..1_000).inspect(|_| made += 1), |items| items.next());

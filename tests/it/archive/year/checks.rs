@@ -1,7 +1,7 @@
 //! Compares the restored data with the ledger.
 
 use super::work::{ON_COMPUTER, SOFTWARE};
-use super::{Disk, HubDisk, Year};
+use super::{Disk, RelayDisk, Year};
 use crate::first_day::site::eventually;
 use plantao_client::Id;
 use serde_json::Value;
@@ -12,9 +12,10 @@ pub(super) const LAPTOP: &str = "laptop";
 
 impl Year {
     /// Waits for a majority, and then lists the cluster's patients.
-    pub(super) fn found_patients(&self) -> Vec<(String, Id)> {
-        let said = self.site.until(&self.office, &format!("{SOFTWARE} patient find --name paciente -o json"), 0, "");
-        let found: Value = serde_json::from_str(&said).unwrap();
+    pub(super) fn list_patients(&self) -> Vec<(String, Id)> {
+        let expected_text =
+            self.site.until(&self.office, &format!("{SOFTWARE} patient find --name paciente -o json"), 0, "");
+        let found: Value = serde_json::from_str(&expected_text).unwrap();
         let text = |patient: &Value, key| patient[key].as_str().unwrap().to_owned();
         let patients = found["patients"].as_array().unwrap().iter();
         patients.map(|patient| (text(patient, "name"), text(patient, "id").parse().unwrap())).collect()
@@ -22,10 +23,10 @@ impl Year {
 
     /// Checks that no patient is missing, duplicated, or back after an erasure.
     pub(super) fn check_patients(&mut self) {
-        self.found_patients();
+        self.list_patients();
         self.note_erasures();
         let found = eventually(|| {
-            let found = Vec::from_iter(self.found_patients().into_iter().map(|(name, _)| name));
+            let found = Vec::from_iter(self.list_patients().into_iter().map(|(name, _)| name));
             let missing = self.ledger.patients.difference(&self.doomed).find(|name| !found.contains(name));
             missing.map_or(Ok(found), |name| Err(format!("{name} is missing")))
         });
@@ -36,22 +37,28 @@ impl Year {
     pub(super) fn check_disks(&self) {
         self.mount_anew();
         for (number, disk) in self.disks.iter().enumerate().filter_map(|(at, disk)| Some((at, disk.as_ref()?))) {
-            (0..self.papers.0).for_each(|paper| self.check_disk(number, disk, paper));
+            (0..self.recovery_keys.0).for_each(|recovery_key| self.check_disk(number, disk, recovery_key));
         }
     }
 
-    fn check_disk(&self, number: usize, disk: &Disk, paper: usize) {
-        let open = format!("/media/{number} --recovery-file /media/paper{paper}");
+    fn check_disk(&self, number: usize, disk: &Disk, recovery_key: usize) {
+        let open = format!("/media/{number} --recovery-file /media/paper{recovery_key}");
         let checks = ["plantao backup verify", "plantaod verify --from"]
             .map(|command| self.site.spawn(LAPTOP, &format!("{command} {open}")).end());
         let is_approved = checks.each_ref().map(|(code, _)| *code == 0);
-        assert!(paper != disk.paper || is_approved == [true; 2], "the disk's own paper is refused: {checks:?}");
+        assert!(
+            recovery_key != disk.recovery_key || is_approved == [true; 2],
+            "the disk's own paper is refused: {checks:?}"
+        );
         if is_approved.contains(&true) {
             let extract = format!("rm -rf out && plantaod extract --from {open} --out out && grep -rh '' out");
             let (code, all) = self.site.spawn(LAPTOP, &extract).end();
             let mut owed = disk.ledger.patients.difference(&self.doomed).chain(&disk.ledger.notes);
             let missing = owed.find(|entry| code != 0 || !all.contains(*entry));
-            assert_eq!(missing, None, "paper {paper} is approved for disk {number}, and extract ends with {code}");
+            assert_eq!(
+                missing, None,
+                "paper {recovery_key} is approved for disk {number}, and extract ends with {code}"
+            );
             assert_eq!(disk.ledger.erased.iter().find(|name| all.contains(*name)), None, "disk {number}");
         }
     }
@@ -59,47 +66,53 @@ impl Year {
     pub(super) fn restore_computer(&self) {
         let restore =
             "rm -rf plantao-restore-* && plantao computer restore servidor >restore.sh && sh restore.sh files";
-        let said = self.site.until(&self.office, &format!("{ON_COMPUTER} && {restore}"), 0, "");
+        let expected_text = self.site.until(&self.office, &format!("{ON_COMPUTER} && {restore}"), 0, "");
         let read = self.site.run(&self.office, "find plantao-restore-servidor -name a.txt -exec cat {} +");
-        assert_eq!(self.ledger.files.iter().find(|file| !read.contains(*file)), None, "{said}");
+        assert_eq!(self.ledger.files.iter().find(|file| !read.contains(*file)), None, "{expected_text}");
     }
 
     /// Loses all nodes and restores a disk. The restore reports the disk's last change, and need not have later writes.
-    pub(super) fn lose_all(&mut self, number: usize, hub: HubDisk) {
+    pub(super) fn lose_all(&mut self, number: usize, relay: RelayDisk) {
         let Some(disk) = self.disks[number].clone() else { return };
         self.power_all_off();
         self.mount_anew();
-        let data = self.site.path(&self.machines["centro"]).join("data").display().to_string();
+        let data = self.site.path(&self.servers["centro"]).join("data").display().to_string();
         let mut flags = format!("--restore /media/{number} --manager gerente");
-        match hub {
-            HubDisk::Readable => flags += &format!(" --restore {data}"),
-            HubDisk::Lost => self.papers.1 = disk.paper,
+        match relay {
+            RelayDisk::Readable => flags += &format!(" --restore {data}"),
+            RelayDisk::Lost => self.recovery_keys.1 = disk.recovery_key,
         }
-        self.site.run(LAPTOP, &format!("cp /media/paper{} papel.txt", self.papers.1));
-        let said = self.install(&flags);
+        self.site.run(LAPTOP, &format!("cp /media/paper{} papel.txt", self.recovery_keys.1));
+        let expected_text = self.install(&flags);
         (self.ledger, self.is_restored) = (disk.ledger, true);
         self.erasing.clear();
         let mut provisional = std::mem::take(&mut self.provisional);
-        if hub == HubDisk::Readable && !provisional.is_empty() {
-            assert!(said.contains("plantao outbox import"), "the restore does not name the outbox: {said}");
+        if relay == RelayDisk::Readable && !provisional.is_empty() {
+            assert!(
+                expected_text.contains("plantao outbox import"),
+                "the restore does not name the outbox: {expected_text}"
+            );
             self.site.run(&self.office, &format!("plantao outbox import {data}"));
             self.ledger.patients.append(&mut provisional);
         }
         if !disk.provisional.is_empty() {
-            assert!(said.contains("plantao outbox import"), "the restore does not name the disk's outbox: {said}");
+            assert!(
+                expected_text.contains("plantao outbox import"),
+                "the restore does not name the disk's outbox: {expected_text}"
+            );
             self.site.run(&self.office, &format!("plantao outbox import /media/{number}"));
             self.ledger.patients.extend(disk.provisional);
         }
-        self.reach_page();
+        self.connect_to_web_app();
         self.runtime.block_on(self.people().readmit(|_| true));
-        self.check_network();
+        self.check_cluster();
         // The manual asks for empty disks after a restore.
         self.site.run(LAPTOP, "rm -rf /media/[0-9]/*");
         self.disks = Default::default();
-        self.attach(number);
+        self.back_up_to_disk(number);
     }
 
-    fn check_network(&mut self) {
+    fn check_cluster(&mut self) {
         self.check_patients();
         for note in &self.ledger.notes {
             self.site.until(&self.office, &format!("{SOFTWARE} record get {note} --raw"), 0, note);

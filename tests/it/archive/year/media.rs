@@ -23,9 +23,9 @@ ssize_t write(int file, const void *bytes, size_t length) {
 "#;
 
 /// A mount point, whose disk is unmounted when the test ends.
-pub(super) struct Port(PathBuf);
+pub(super) struct MountPoint(PathBuf);
 
-impl Drop for Port {
+impl Drop for MountPoint {
     fn drop(&mut self) {
         let _ = Command::new("umount").arg("--lazy").arg(&self.0).output();
     }
@@ -35,7 +35,7 @@ impl Year {
     /// Mounts a real disk in place of each backup folder. The disks stay plugged in until they are swapped.
     pub(super) fn format_disks(&mut self) {
         for disk in 0..DISKS {
-            self.ports.push(Port(self.site.path(&format!("media/{disk}"))));
+            self.ports.push(MountPoint(self.site.path(&format!("media/{disk}"))));
             self.site
                 .run(LAPTOP, &format!("mkdir /media/{disk} && truncate -s 96M disk{disk} && mkfs.ext4 -q disk{disk}"));
         }
@@ -62,7 +62,7 @@ impl Year {
 
     /// Both disks go to the drawer, which makes them offline, and each comes back at the other's mount point.
     pub(super) fn swap_disks(&mut self) {
-        self.attach(0);
+        self.back_up_to_disk(0);
         let id = self.site.run(LAPTOP, "tr -d '\\n-' </media/0/copy.id");
         let is_offline = || {
             let copies = self.site.json(&self.office, "plantao backup status")["copies"].take();
@@ -79,27 +79,27 @@ impl Year {
     /// Zeroes the archive's newest file underneath the mounted file system, while the page cache still has the good bytes.
     pub(super) fn rot(&mut self, disk: usize) {
         self.write();
-        self.attach(disk);
+        self.back_up_to_disk(disk);
         let file = format!("$(ls -t /media/{disk}/archive/*/*/*.plt | head -n 1)");
         let block = format!("$(filefrag -v -b1024 {file} | awk -F '[:.]+' '/^ *0:/ {{ print $4 + 0 }}')");
         self.site.run(
             LAPTOP,
             &format!("cksum {file} && dd if=/dev/zero of=disk{disk} bs=1024 seek={block} count=1 conv=notrunc"),
         );
-        let (code, said) = self.site.spawn(LAPTOP, &format!("plantao backup verify /media/{disk}")).end();
-        assert_eq!(code, 9, "{said}");
-        assert!(self.attach(disk).contains("danificados que foram substituídos: 1"));
+        let (code, expected_text) = self.site.spawn(LAPTOP, &format!("plantao backup verify /media/{disk}")).end();
+        assert_eq!(code, 9, "{expected_text}");
+        assert!(self.back_up_to_disk(disk).contains("danificados que foram substituídos: 1"));
     }
 
     /// Makes a disk drop writes. The backup to it must fail, and the disk must still restore what it held before.
     pub(super) fn drop_writes(&mut self, disk: usize) {
-        self.attach(disk);
+        self.back_up_to_disk(disk);
         self.write();
         std::fs::write(self.site.path("drop.c"), DROP_WRITES).unwrap();
         self.site.run(LAPTOP, "cc -shared -fPIC -o ../drop.so ../drop.c");
-        let attach = format!("LD_PRELOAD=\"$PWD/../drop.so $LD_PRELOAD\" plantao backup attach /media/{disk}");
-        let (code, said) = self.site.spawn(&self.office, &attach).end();
-        assert!(code == 9 && said.contains("PLT-9086"), "{code}: {said}");
+        let back_up_to_disk = format!("LD_PRELOAD=\"$PWD/../drop.so $LD_PRELOAD\" plantao backup attach /media/{disk}");
+        let (code, expected_text) = self.site.spawn(&self.office, &back_up_to_disk).end();
+        assert!(code == 9 && expected_text.contains("PLT-9086"), "{code}: {expected_text}");
         self.check_disks();
     }
 }

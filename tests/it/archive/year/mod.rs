@@ -5,13 +5,13 @@
 //! To cover a new feature, add an [`Event`] and a part of the [`Ledger`].
 
 mod checks;
-mod machines;
 mod media;
 mod power;
+mod servers;
 mod work;
 
-use super::model::{Chance, seeds, site_with_programs};
-use crate::cluster::machine::has_faketime;
+use super::model::{SeededRng, seeds, site_with_programs};
+use crate::cluster::server::has_faketime;
 use crate::first_day::site::Site;
 use crate::privacy::People;
 use plantao_test_needs::has_tools;
@@ -39,7 +39,7 @@ enum Event {
     RestoreComputer,
     /// From here on, backups go to real file systems instead of folders.
     Format,
-    Attach(usize),
+    BackUpToDisk(usize),
     /// A file is lost on the medium, while the page cache still has it.
     Rot(usize),
     /// The disk acknowledges the writes of one backup, and does not keep them.
@@ -55,24 +55,24 @@ enum Event {
     CutOff,
     /// The second unit's server is stolen, and the keys are rotated.
     Theft,
-    LoseHub,
+    LoseRelay,
     /// All servers lose power for a moment.
     PowerCut,
     /// All servers lose power for three weeks.
     Blackout,
     /// All nodes are lost, and the disk is restored.
-    LoseAll(usize, HubDisk),
+    LoseAll(usize, RelayDisk),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum HubDisk {
+enum RelayDisk {
     Lost,
     Readable,
 }
 
 /// Where the units keep their keys in one simulated year.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Keys {
+enum KeyStorage {
     OnDisk,
     Locked,
 }
@@ -94,23 +94,23 @@ struct Ledger {
 #[derive(Clone)]
 struct Disk {
     ledger: Ledger,
-    paper: usize,
+    recovery_key: usize,
     provisional: BTreeSet<String>,
 }
 
 struct Year {
     /// This field comes first, so that the disks are unmounted before their directory is removed.
-    ports: Vec<media::Port>,
+    ports: Vec<media::MountPoint>,
     site: Site,
     runtime: Runtime,
     people: Option<People>,
     /// The operator's computer. Each restore has a new one.
     office: String,
     /// Servers by the names of their nodes.
-    machines: BTreeMap<&'static str, String>,
+    servers: BTreeMap<&'static str, String>,
     /// The nodes that are switched off.
     off: BTreeSet<&'static str>,
-    keys: Keys,
+    keys: KeyStorage,
     /// The units other than the relay.
     others: &'static [&'static str],
     had_blackout: bool,
@@ -125,7 +125,7 @@ struct Year {
     doomed: BTreeSet<String>,
     disks: [Option<Disk>; DISKS],
     /// The number of recovery keys that were created, and the number of the one that is current.
-    papers: (usize, usize),
+    recovery_keys: (usize, usize),
     /// The clocks begin this many days in the past, because restic rejects a certificate from the future.
     days_behind: usize,
     is_last_backup_failed: bool,
@@ -136,18 +136,18 @@ struct Year {
 }
 
 impl Year {
-    fn live(keys: Keys, events: &[Event]) -> Self {
+    fn simulate(keys: KeyStorage, events: &[Event]) -> Self {
         Self::with_units(2, keys, events)
     }
 
-    fn with_units(units: usize, keys: Keys, events: &[Event]) -> Self {
+    fn with_units(units: usize, keys: KeyStorage, events: &[Event]) -> Self {
         let mut year = Self {
             ports: Vec::new(),
             site: site_with_programs(),
             runtime: Runtime::new().unwrap(),
             people: None,
             office: String::new(),
-            machines: BTreeMap::new(),
+            servers: BTreeMap::new(),
             off: BTreeSet::new(),
             keys,
             others: &UNITS[1..units],
@@ -158,28 +158,31 @@ impl Year {
             erasing: BTreeMap::new(),
             doomed: BTreeSet::new(),
             disks: Default::default(),
-            papers: (1, 0),
-            days_behind: machines::BLACKOUT_DAYS * events.iter().filter(|event| **event == Event::Blackout).count(),
+            recovery_keys: (1, 0),
+            days_behind: servers::BLACKOUT_DAYS * events.iter().filter(|event| **event == Event::Blackout).count(),
             is_last_backup_failed: false,
             is_restored: false,
             names: 0,
             pairs: BTreeSet::new(),
         };
-        year.found();
-        events.iter().for_each(|event| year.take(*event));
+        year.found_cluster();
+        events.iter().for_each(|event| year.run_event(*event));
         year
     }
 
     fn conditions(&self) -> impl Iterator<Item = &'static str> + use<> {
         let conditions = [
-            ("the units are locked", self.keys == Keys::Locked),
+            ("the units are locked", self.keys == KeyStorage::Locked),
             ("there is one unit", self.others.is_empty()),
             ("there are four units", self.others.len() == 3),
             ("a unit is absent", self.off.len() == 1 && !self.is_cut_off()),
             ("the hub is cut off", self.is_cut_off()),
             ("an erasure waits", !self.erasing.is_empty()),
             ("a patient is erased", !self.ledger.erased.is_empty()),
-            ("a disk needs a former paper", self.disks.iter().flatten().any(|disk| disk.paper != self.papers.1)),
+            (
+                "a disk needs a former paper",
+                self.disks.iter().flatten().any(|disk| disk.recovery_key != self.recovery_keys.1),
+            ),
             ("the last backup failed", self.is_last_backup_failed),
             ("the network was restored", self.is_restored),
         ];
@@ -187,19 +190,19 @@ impl Year {
     }
 
     #[expect(clippy::print_stdout, reason = "a failed test shows the life up to its last event")]
-    fn take(&mut self, event: Event) {
+    fn run_event(&mut self, event: Event) {
         let name = format!("{event:?}");
         println!("{name}");
         match event {
             Event::Absence | Event::Theft if self.others.is_empty() => return,
-            Event::Attach(_)
+            Event::BackUpToDisk(_)
             | Event::Write
             | Event::Check
             | Event::CutOff
             | Event::PowerCut
             | Event::Blackout
             | Event::LoseAll(..) => {}
-            Event::LoseHub => self.reconnect(&["cofre", "jardins", "moema", "santos"]),
+            Event::LoseRelay => self.reconnect(&["cofre", "jardins", "moema", "santos"]),
             _ => self.reconnect(&["cofre", "moema", "santos"]),
         }
         let kind = name.split('(').next().unwrap();
@@ -213,7 +216,7 @@ impl Year {
             Event::FailBackup => self.fail_backup(),
             Event::RestoreComputer => self.restore_computer(),
             Event::Format => self.format_disks(),
-            Event::Attach(disk) => drop(self.attach(disk)),
+            Event::BackUpToDisk(disk) => drop(self.back_up_to_disk(disk)),
             Event::Rot(disk) => self.rot(disk),
             Event::DropWrites(disk) => self.drop_writes(disk),
             Event::Swap => self.swap_disks(),
@@ -222,10 +225,10 @@ impl Year {
             Event::Absence => self.switch_off("jardins"),
             Event::CutOff => self.cut_off(),
             Event::Theft => self.theft(),
-            Event::LoseHub => self.lose_hub(),
+            Event::LoseRelay => self.lose_relay(),
             Event::PowerCut => self.power_cut(),
             Event::Blackout => self.blackout(),
-            Event::LoseAll(disk, hub) => self.lose_all(disk, hub),
+            Event::LoseAll(disk, relay) => self.lose_all(disk, relay),
         }
     }
 
@@ -241,35 +244,46 @@ impl Year {
     }
 }
 
-fn draw(chance: &mut Chance) -> Event {
+fn draw(rng: &mut SeededRng) -> Event {
     use Event::*;
-    let (disk, hub) = (chance.below(DISKS), [HubDisk::Lost, HubDisk::Readable][chance.below(2)]);
-    let work = [Write, Import, Incident, Erase, Backup, FailBackup, RestoreComputer, Attach(disk), Attach(disk), Check];
-    let trouble = [Rotate, Absence, CutOff, Theft, LoseHub, PowerCut, Blackout, LoseAll(disk, hub)];
+    let (disk, relay) = (rng.below(DISKS), [RelayDisk::Lost, RelayDisk::Readable][rng.below(2)]);
+    let work = [
+        Write,
+        Import,
+        Incident,
+        Erase,
+        Backup,
+        FailBackup,
+        RestoreComputer,
+        BackUpToDisk(disk),
+        BackUpToDisk(disk),
+        Check,
+    ];
+    let trouble = [Rotate, Absence, CutOff, Theft, LoseRelay, PowerCut, Blackout, LoseAll(disk, relay)];
     let all = [&work[..], &trouble, &[Rot(disk), DropWrites(disk), Swap]].concat();
-    all[chance.below(all.len())]
+    all[rng.below(all.len())]
 }
 
 #[test]
 #[expect(clippy::print_stdout, reason = "a failed test shows how to repeat it, and the gate what was covered")]
 #[ignore = "tier long"]
-fn whatever_a_year_brings_each_entry_comes_back_or_is_named() {
+fn random_year_restores_or_reports_every_entry() {
     use Event::*;
     if !has_tools("restic curl flock setpriv cc filefrag") || !has_faketime() {
         return;
     }
     let mut pairs = BTreeSet::new();
     for seed in seeds() {
-        println!("PLANTAO_MODEL_SEEDS={seed}..{seed} tests/run year::whatever");
-        let mut chance = Chance(seed);
-        let drawn = Vec::from_iter((0..EVENTS).map(|_| draw(&mut chance)));
-        let keys = if seed % 2 == 1 { Keys::Locked } else { Keys::OnDisk };
-        let end = [Attach(0), Check, LoseAll(0, HubDisk::Lost)];
+        println!("PLANTAO_MODEL_SEEDS={seed}..{seed} tests/run year::random_year");
+        let mut rng = SeededRng(seed);
+        let drawn = Vec::from_iter((0..EVENTS).map(|_| draw(&mut rng)));
+        let keys = if seed % 2 == 1 { KeyStorage::Locked } else { KeyStorage::OnDisk };
+        let end = [BackUpToDisk(0), Check, LoseAll(0, RelayDisk::Lost)];
         pairs.append(
             &mut Year::with_units(
                 [4, 2, 1][(seed % 3) as usize],
                 keys,
-                &[&[Format, Write, Import, Backup, Attach(0), Attach(1)], &drawn[..], &end].concat(),
+                &[&[Format, Write, Import, Backup, BackUpToDisk(0), BackUpToDisk(1)], &drawn[..], &end].concat(),
             )
             .pairs,
         );
@@ -281,35 +295,39 @@ fn whatever_a_year_brings_each_entry_comes_back_or_is_named() {
 
 #[test]
 #[ignore = "tier long"]
-fn disks_that_rot_drop_writes_or_stay_plugged_in_are_found_out_and_then_restore() {
+fn faulty_disks_are_detected_and_still_restore() {
     use Event::*;
     if has_tools("cc filefrag") {
-        Year::with_units(1, Keys::OnDisk, &[Format, Rot(0), DropWrites(0), Swap, Attach(1), LoseAll(1, HubDisk::Lost)]);
+        Year::with_units(
+            1,
+            KeyStorage::OnDisk,
+            &[Format, Rot(0), DropWrites(0), Swap, BackUpToDisk(1), LoseAll(1, RelayDisk::Lost)],
+        );
     }
 }
 
 #[test]
 #[ignore = "tier long"]
-fn a_former_paper_is_not_approved_for_a_newer_disk() {
+fn a_former_recovery_key_is_not_approved_for_a_newer_disk() {
     use Event::*;
-    Year::live(Keys::OnDisk, &[Write, Attach(0), Rotate, Write, Attach(0), Check]);
+    Year::simulate(KeyStorage::OnDisk, &[Write, BackUpToDisk(0), Rotate, Write, BackUpToDisk(0), Check]);
 }
 
 #[test]
 #[ignore = "tier long"]
-fn a_restore_names_the_work_that_a_cut_off_hub_took() {
+fn a_restore_names_the_work_that_a_cut_off_relay_took() {
     use Event::*;
-    Year::with_units(1, Keys::OnDisk, &[Write, CutOff, Attach(0), LoseAll(0, HubDisk::Lost)]);
-    Year::live(Keys::OnDisk, &[Attach(0), CutOff, LoseAll(0, HubDisk::Readable)]);
+    Year::with_units(1, KeyStorage::OnDisk, &[Write, CutOff, BackUpToDisk(0), LoseAll(0, RelayDisk::Lost)]);
+    Year::simulate(KeyStorage::OnDisk, &[BackUpToDisk(0), CutOff, LoseAll(0, RelayDisk::Readable)]);
 }
 
 #[test]
 #[ignore = "tier long"]
-fn locked_units_outlive_power_cuts_a_rotation_a_theft_and_the_loss_of_every_keeper() {
+fn locked_units_outlive_power_cuts_a_rotation_a_theft_and_the_loss_of_every_unlock_server() {
     use Event::*;
     if has_faketime() {
-        let end = LoseAll(0, HubDisk::Readable);
-        Year::live(Keys::Locked, &[Write, Theft, PowerCut, Blackout, Attach(0), CutOff, PowerCut, end]);
+        let end = LoseAll(0, RelayDisk::Readable);
+        Year::simulate(KeyStorage::Locked, &[Write, Theft, PowerCut, Blackout, BackUpToDisk(0), CutOff, PowerCut, end]);
     }
 }
 
@@ -318,6 +336,6 @@ fn locked_units_outlive_power_cuts_a_rotation_a_theft_and_the_loss_of_every_keep
 fn a_computer_comes_back_from_its_last_complete_backup() {
     use Event::*;
     if has_tools("restic curl flock setpriv") {
-        Year::live(Keys::OnDisk, &[Backup, FailBackup, RestoreComputer]);
+        Year::simulate(KeyStorage::OnDisk, &[Backup, FailBackup, RestoreComputer]);
     }
 }

@@ -37,9 +37,9 @@ impl Year {
         let table = String::from_iter(["Código;Nome;Nascimento\n".to_owned()].into_iter().chain(rows));
         fs::write(self.site.path(&self.office).join("pacientes.csv"), table).unwrap();
         let import = format!("{SOFTWARE} import --unit centro --source antigo --update pacientes.csv");
-        let (code, said) = self.site.spawn(&self.office, &import).end();
+        let (code, expected_text) = self.site.spawn(&self.office, &import).end();
         // The row of a patient who is being erased may be refused.
-        assert!(code == 0 || code == 3 && !self.doomed.is_empty(), "{said}");
+        assert!(code == 0 || code == 3 && !self.doomed.is_empty(), "{expected_text}");
         self.ledger.patients.insert(name);
         self.check_patients();
     }
@@ -56,7 +56,7 @@ impl Year {
     pub(super) fn erase(&mut self) {
         self.import();
         let name = self.ledger.exported.last_key_value().unwrap().1.clone();
-        let found = self.found_patients();
+        let found = self.list_patients();
         let patient: Id = found.iter().find(|(found, _)| *found == name).unwrap().1;
         self.erasing.insert(self.runtime.block_on(self.people().begin_erasure(&[patient])), name.clone());
         self.doomed.insert(name);
@@ -102,11 +102,14 @@ impl Year {
         self.is_last_backup_failed = true;
     }
 
-    pub(super) fn attach(&mut self, disk: usize) -> String {
+    pub(super) fn back_up_to_disk(&mut self, disk: usize) -> String {
         self.note_erasures();
-        let said = self.site.run(&self.office, &format!("plantao backup attach /media/{disk}"));
-        self.disks[disk] =
-            Some(Disk { ledger: self.ledger.clone(), paper: self.papers.1, provisional: self.provisional.clone() });
-        said
+        let expected_text = self.site.run(&self.office, &format!("plantao backup attach /media/{disk}"));
+        self.disks[disk] = Some(Disk {
+            ledger: self.ledger.clone(),
+            recovery_key: self.recovery_keys.1,
+            provisional: self.provisional.clone(),
+        });
+        expected_text
     }
 }

@@ -1,12 +1,13 @@
 //! Turns an `Appointment` into writes: book, move, change the service, confirm, change the state, and store the other members.
 
-use super::{Change, Planning, REASON, check_same_patient, patient_id};
+use super::{PlanInputs, REASON, WritePlan, check_same_patient, patient_id};
 use crate::fhir::issue::Issue;
-use plantao_client::fhir::served::{self, Members};
-use plantao_client::id::{LabelKind, id_of};
-use plantao_client::import::booking_state;
-use plantao_client::import::intake::{Booking, Mention, Status, values};
-use plantao_client::time::parse_rfc3339;
+use plantao_fhir::served;
+use plantao_fhir::served::Members;
+use plantao_import::booking_state;
+use plantao_import_read::{Booking, BookingStatus, DirectoryRef, values};
+use plantao_net::id::{LabelKind, id_of};
+use plantao_net::time::parse_rfc3339;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState;
 use plantao_proto::public::v1::amend_appointment_request::Amendment;
@@ -16,12 +17,12 @@ use plantao_proto::public::v1::selected::Content;
 const REASON_CHARS_MAX: usize = 500;
 
 /// The writes planned so far, and the booking that results from them.
-struct Steps {
+struct BookingPlan {
     booking: v1::Appointment,
     writes: Vec<Write>,
 }
 
-pub(super) async fn change(planning: &Planning<'_>, said: Booking) -> Result<Change, Issue> {
+pub(super) async fn change(planning: &PlanInputs<'_>, submitted: Booking) -> Result<WritePlan, Issue> {
     let sent = &planning.sent.members;
     if matches!(sent.get("status").as_str(), Some("proposed" | "pending" | "waitlist" | "entered-in-error")) {
         return Err(Issue::new(
@@ -31,31 +32,33 @@ pub(super) async fn change(planning: &Planning<'_>, said: Booking) -> Result<Cha
         ));
     }
     let (patient, slot) =
-        (patient_id(said.patient.as_ref().ok_or_else(other_participants)?)?, slot(planning, &said).await?);
+        (patient_id(submitted.patient.as_ref().ok_or_else(other_participants)?)?, slot(planning, &submitted).await?);
     let mut steps = match planning.current {
-        Some(Content::Appointment(stored)) => Steps { booking: stored.clone(), writes: Vec::new() },
-        _ => Steps::book(v1::Appointment {
+        Some(Content::Appointment(stored)) => BookingPlan { booking: stored.clone(), writes: Vec::new() },
+        _ => BookingPlan::book(v1::Appointment {
             id: planning.id.to_wire(),
             patient_id: patient.to_wire(),
             slot: Some(slot.clone()),
             state: AppointmentState::Booked.into(),
             version: 1,
             document: planning.document.clone(),
-            service: said.service.clone(),
+            service: submitted.service.clone(),
             ..Default::default()
         }),
     };
     check_same_patient(&steps.booking.patient_id, patient)?;
     let (state, is_confirmed, was_confirmed) =
-        (booking_state(said.status), said.status == Status::Confirmed, steps.booking.confirmed);
+        (booking_state(submitted.status), submitted.status == BookingStatus::Confirmed, steps.booking.confirmed);
     // A program that changes the end may send the former length back.
     let minutes = |slot: &v1::Slot| (slot.end_ms - slot.start_ms) / 60_000;
     let lengths = [Some(&slot), steps.booking.slot.as_ref()].map(|slot| slot.map(minutes));
     if sent.get("minutesDuration").as_i64().is_some_and(|length| !lengths.contains(&Some(length))) {
         return Err(Issue::new(422, "minutesDuration disagrees with start and end", "change end as well"));
     }
-    let has_declined =
-        sent.get("participant").as_array().is_some_and(|all| all.iter().any(|one| one["status"] == "declined"));
+    let has_declined = sent
+        .get("participant")
+        .as_array()
+        .is_some_and(|all| all.iter().any(|write_one| write_one["status"] == "declined"));
     if has_declined && state == AppointmentState::Booked {
         return Err(Issue::new(
             422,
@@ -65,24 +68,24 @@ pub(super) async fn change(planning: &Planning<'_>, said: Booking) -> Result<Cha
     }
     let is_over = |state| matches!(state, AppointmentState::Cancelled | AppointmentState::NoShow);
     if is_over(steps.booking.state()) && !is_over(state) {
-        steps.enter(AppointmentState::Booked, REASON);
+        steps.set_state(AppointmentState::Booked, REASON);
     }
     steps.move_to(slot);
-    if said.service != steps.booking.service {
-        steps.amend(Amendment::Service(said.service));
+    if submitted.service != steps.booking.service {
+        steps.amend(Amendment::Service(submitted.service));
     }
     // An unchanged confirmation that is sent back with a new time was given for the old time, so it does not confirm the new one.
     if state == AppointmentState::Booked && is_confirmed != was_confirmed && is_confirmed != steps.booking.confirmed {
         steps.amend(Amendment::Confirmed(is_confirmed));
     }
     if (steps.booking.state(), state) == (AppointmentState::Booked, AppointmentState::Closed) {
-        steps.enter(AppointmentState::Arrived, REASON);
+        steps.set_state(AppointmentState::Arrived, REASON);
     }
-    steps.enter(state, sent.get("cancelationReason")["text"].as_str().unwrap_or(REASON));
+    steps.set_state(state, sent.get("cancelationReason")["text"].as_str().unwrap_or(REASON));
     if let Some(before) = planning.current {
         steps.keep_other_members(planning, &served::members("Appointment", before));
     }
-    Ok(Change { writes: steps.writes, after: Content::Appointment(steps.booking) })
+    Ok(WritePlan { writes: steps.writes, after: Content::Appointment(steps.booking) })
 }
 
 fn other_participants() -> Issue {
@@ -93,11 +96,11 @@ fn other_participants() -> Issue {
     )
 }
 
-async fn slot(planning: &Planning<'_>, said: &Booking) -> Result<v1::Slot, Issue> {
+async fn slot(planning: &PlanInputs<'_>, submitted: &Booking) -> Result<v1::Slot, Issue> {
     let sent = &planning.sent.members;
     // A second professional would not be protected against double booking.
-    let (Some(Mention::Id(practitioner)), Some(Mention::Id(room)), Some(3)) =
-        (&said.practitioner, &said.room, sent.get("participant").as_array().map(Vec::len))
+    let (Some(DirectoryRef::Id(practitioner)), Some(DirectoryRef::Id(room)), Some(3)) =
+        (&submitted.practitioner, &submitted.room, sent.get("participant").as_array().map(Vec::len))
     else {
         return Err(other_participants());
     };
@@ -110,7 +113,7 @@ async fn slot(planning: &Planning<'_>, said: &Booking) -> Result<v1::Slot, Issue
     Ok(v1::Slot { unit_id: planning.program.unit_of_room(&room_id).await?, practitioner_id, room_id, start_ms, end_ms })
 }
 
-impl Steps {
+impl BookingPlan {
     fn book(booking: v1::Appointment) -> Self {
         let v1::Appointment { id: appointment_id, patient_id, slot, document, .. } = booking.clone();
         let book = v1::BookRequest { appointment_id, patient_id, slot, document, ..Default::default() };
@@ -145,7 +148,7 @@ impl Steps {
     }
 
     /// Replaces the booking's document, unless a read would already return the resource that was sent.
-    fn keep_other_members(&mut self, planning: &Planning<'_>, before: &Members) {
+    fn keep_other_members(&mut self, planning: &PlanInputs<'_>, before: &Members) {
         let mut sent = Members::parse(&planning.document);
         // A description that only repeats the former service must not contradict the new one.
         if sent.get("description").as_str().is_some_and(|text| before.get("serviceType")[0]["text"] == text)
@@ -162,10 +165,10 @@ impl Steps {
         }
     }
 
-    fn enter(&mut self, state: AppointmentState, reason: &str) {
+    fn set_state(&mut self, state: AppointmentState, reason: &str) {
         if self.booking.state() != state {
             self.booking.set_state(state);
-            let ((appointment_id, seen_version), reason) = (self.next(), values::line(reason, REASON_CHARS_MAX));
+            let ((appointment_id, seen_version), reason) = (self.next(), values::single_line(reason, REASON_CHARS_MAX));
             let request = v1::ChangeAppointmentStateRequest {
                 header: None,
                 appointment_id,

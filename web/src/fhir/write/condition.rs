@@ -3,22 +3,22 @@
 //! For that reason a POST without a condition derives its id too, and every POST also looks for the ids that the other forms of
 //! the request would have produced.
 
-use super::{SubmittedResource, Target, patient, sent};
+use super::{SubmittedResource, WriteTarget, patient, submitted};
 use crate::fhir::issue::{ERASED_FIX, Issue};
-use crate::fhir::program::{Program, Stored};
+use crate::fhir::program::{Program, StoredObject};
 use data_encoding::HEXLOWER;
 use futures_util::future::try_join_all;
 use plantao_client::Id;
 use plantao_client::images::sha256_of;
-use plantao_client::import::intake::Item;
-use plantao_client::import::{SharedKey, is_cpf_system, is_same_person};
 use plantao_client::services::LINEARIZABLE;
-use plantao_client::words::fold;
-use plantao_message::code;
+use plantao_import::{SharedKey, is_cpf_system, is_same_person};
+use plantao_import_read::Item;
+use plantao_net::normalize::fold;
 use plantao_proto::fhir::IDENTIFIERS_MAX;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::select_request::Selection;
 use plantao_proto::public::v1::selected::Content;
+use plantao_text::code;
 use serde_json::{Value, json};
 
 /// How many patients may have had one identifier, one after another.
@@ -28,7 +28,7 @@ pub(super) async fn target(
     program: &Program,
     sent: &SubmittedResource,
     asked: &v1::PatientSelection,
-) -> Result<Target, Issue> {
+) -> Result<WriteTarget, Issue> {
     let person = person_of(sent)?;
     let identifier = own_identifier(sent, &person, asked).ok_or_else(|| {
         Issue::new(
@@ -43,19 +43,19 @@ pub(super) async fn target(
         }
         if let Some(id) = free_id(program, sent, &person, label(program, &identifier, None, holder)).await? {
             refuse_copy_of_erased(program, sent).await?;
-            return Ok(Target { id, stored: None });
+            return Ok(WriteTarget { id, stored: None });
         }
     }
     Err(Issue::new(422, "too many patients have had this identifier", "create this one with a PUT"))
 }
 
 /// Chooses the id for an unconditional POST. A family may share an identifier, so the id also depends on name and birth date.
-pub(super) async fn unconditional(program: &Program, sent: &SubmittedResource) -> Result<Target, Issue> {
+pub(super) async fn unconditional(program: &Program, sent: &SubmittedResource) -> Result<WriteTarget, Issue> {
     let person = person_of(sent)?;
     refuse_copy_of_erased(program, sent).await?;
-    let Some(first) = identifiers(sent, &person).into_iter().next() else { return Target::fresh() };
+    let Some(first) = identifiers(sent, &person).into_iter().next() else { return WriteTarget::fresh() };
     let id = free_id(program, sent, &person, label(program, &first, Some(&person), 0)).await?;
-    id.map_or_else(Target::fresh, |id| Ok(Target { id, stored: None }))
+    id.map_or_else(WriteTarget::fresh, |id| Ok(WriteTarget { id, stored: None }))
 }
 
 /// Refuses a resource whose `id` is an erased patient's. A patient without identifiers leaves no erasure token to match.
@@ -69,16 +69,18 @@ async fn refuse_copy_of_erased(program: &Program, sent: &SubmittedResource) -> R
 }
 
 fn person_of(sent: &SubmittedResource) -> Result<v1::Demographics, Issue> {
-    let Item::Patient(said) = sent::item(sent.members.json().as_bytes())? else { return Err(Issue::not_found()) };
-    Ok(patient::demographics(said, Default::default()))
+    let Item::Patient(submitted) = submitted::item(sent.members.json().as_bytes())? else {
+        return Err(Issue::not_found());
+    };
+    Ok(patient::demographics(submitted, Default::default()))
 }
 
 fn identifiers(sent: &SubmittedResource, person: &v1::Demographics) -> Vec<Value> {
     let listed = sent.members.get("identifier");
     let listed = listed.as_array().into_iter().flatten().take(IDENTIFIERS_MAX);
     let own = listed
-        .filter(|one| !one["system"].as_str().is_some_and(is_cpf_system))
-        .map(|one| json!([one["system"], one["value"]]));
+        .filter(|write_one| !write_one["system"].as_str().is_some_and(is_cpf_system))
+        .map(|write_one| json!([write_one["system"], write_one["value"]]));
     own.chain((!person.cpf.is_empty()).then(|| json!(["cpf", person.cpf]))).collect()
 }
 
@@ -98,14 +100,17 @@ async fn free_id(
     let document =
         json!({ "resourceType": "Patient", "identifier": sent.members.get("identifier") }).to_string().into();
     let by = Some(v1::find_patients_request::By::Erased(v1::Demographics { document, ..person.clone() }));
-    program.cluster.find_patients(v1::FindPatientsRequest { read: Some(LINEARIZABLE), by }).await?;
+    program.client.find_patients(v1::FindPatientsRequest { read: Some(LINEARIZABLE), by }).await?;
     let all = identifiers(sent, person);
     // Only the first identifier and the CPF count without name and birth date. Any other may have been a relative's.
-    let personal =
-        all.iter().take(1).chain(all.iter().filter(|one| one[0] == "cpf")).map(|one| label(program, one, None, 0));
-    let others = personal.chain(all.iter().map(|one| label(program, one, Some(person), 0)));
+    let personal = all
+        .iter()
+        .take(1)
+        .chain(all.iter().filter(|write_one| write_one[0] == "cpf"))
+        .map(|write_one| label(program, write_one, None, 0));
+    let others = personal.chain(all.iter().map(|write_one| label(program, write_one, Some(person), 0)));
     let labels = Vec::from_iter(others.filter(|other| *other != own).chain([own.clone()]));
-    let ids = program.cluster.patient_ids(&labels, LINEARIZABLE).await?;
+    let ids = program.client.patient_ids(&labels, LINEARIZABLE).await?;
     match try_join_all(ids.iter().map(|id| program.find("Patient", *id))).await {
         Ok(found) => Ok(ids.last().copied().filter(|_| matches!(found.last(), Some(None)))),
         Err(issue) if issue.status == 410 => {
@@ -121,9 +126,11 @@ fn own_identifier(sent: &SubmittedResource, person: &v1::Demographics, asked: &v
         return Some(json!(["cpf", person.cpf]));
     }
     let (token, identifiers) = (asked.identifier.as_ref()?, sent.members.get("identifier"));
-    let has_system =
-        |one: &Value| token.system.as_deref().is_none_or(|system| system == one["system"].as_str().unwrap_or_default());
-    let found = identifiers.as_array()?.iter().find(|one| one["value"] == token.value && has_system(one))?;
+    let has_system = |write_one: &Value| {
+        token.system.as_deref().is_none_or(|system| system == write_one["system"].as_str().unwrap_or_default())
+    };
+    let found =
+        identifiers.as_array()?.iter().find(|write_one| write_one["value"] == token.value && has_system(write_one))?;
     Some(json!([found["system"], found["value"]]))
 }
 
@@ -132,7 +139,7 @@ async fn search(
     program: &Program,
     person: &v1::Demographics,
     asked: &v1::PatientSelection,
-) -> Result<Option<Target>, Issue> {
+) -> Result<Option<WriteTarget>, Issue> {
     let key = if asked.cpf.is_empty() { SharedKey::Number } else { SharedKey::Cpf };
     let (mut main, mut stored, mut agrees) = (None, None, false);
     for found in program.select(Selection::Patients(asked.clone())).await? {
@@ -148,17 +155,17 @@ async fn search(
         }
         agrees |= is_same_person(person, &holder, key);
         if holder.merged_into_id.is_empty() {
-            stored = Some(Stored { content: Content::Patient(holder), changed_ms: found.changed_ms });
+            stored = Some(StoredObject { content: Content::Patient(holder), changed_ms: found.changed_ms });
         }
     }
     let Some(id) = main else { return Ok(None) };
     if !agrees {
         let what = "the patient who has this identifier may be another person: name, birth date and CPF do not confirm each other";
         return Err(Issue::new(409, what, "search by the identifier, and let a person compare the two")
-            .coded(code::NOT_ONE_PERSON));
+            .with_code(code::NOT_ONE_PERSON));
     }
     if stored.is_none() {
         stored = Some(program.read("Patient", id).await?);
     }
-    Ok(Some(Target { id, stored }))
+    Ok(Some(WriteTarget { id, stored }))
 }

@@ -1,37 +1,37 @@
 //! Turns a `Consent` into a grant or a revocation.
 
-use super::{Change, Planning, REASON, check_same_patient, file, patient_id, sent};
+use super::{PlanInputs, REASON, WritePlan, check_same_patient, file, patient_id, submitted};
+use crate::common::time;
 use crate::fhir::issue::Issue;
-use crate::when;
 use plantao_client::Id;
-use plantao_client::clinical::file_named_by;
-use plantao_client::import::intake::{Answer, Consent, Fault};
-use plantao_client::import::wire_purpose;
+use plantao_client::clinical::referenced_file_id;
+use plantao_import::wire_purpose;
+use plantao_import_read::{Consent, ConsentAnswer, Fault};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::selected::Content;
 
-pub(super) async fn change(planning: &Planning<'_>, said: Consent) -> Result<Change, Issue> {
-    let patient = patient_id(&said.patient)?;
-    match (said.answer, planning.current) {
-        (Answer::Given, Some(same @ Content::Consent(stored)))
+pub(super) async fn change(planning: &PlanInputs<'_>, submitted: Consent) -> Result<WritePlan, Issue> {
+    let patient = patient_id(&submitted.patient)?;
+    match (submitted.answer, planning.current) {
+        (ConsentAnswer::Given, Some(same @ Content::Consent(stored)))
             if stored.document == planning.document && !stored.revoked =>
         {
-            return Ok(Change { writes: Vec::new(), after: same.clone() });
+            return Ok(WritePlan { writes: Vec::new(), after: same.clone() });
         }
-        (Answer::Given, _) => {}
-        (Answer::Withdrawn | Answer::Doubtful(Fault::EnteredInError), Some(Content::Consent(stored))) => {
+        (ConsentAnswer::Given, _) => {}
+        (ConsentAnswer::Withdrawn | ConsentAnswer::Doubtful(Fault::EnteredInError), Some(Content::Consent(stored))) => {
             check_same_patient(&stored.patient_id, patient)?;
             return Ok(revocation(stored));
         }
-        (Answer::Withdrawn, _) => {
+        (ConsentAnswer::Withdrawn, _) => {
             return Err(Issue::new(
                 422,
                 "a new consent must be active",
                 "to revoke one, update it with the status inactive",
             ));
         }
-        (Answer::Doubtful(fault), _) => return Err(sent::refusal(422, fault)),
+        (ConsentAnswer::Doubtful(fault), _) => return Err(submitted::refusal(422, fault)),
     }
     if planning.current.is_none() {
         check_source(planning, patient).await?;
@@ -39,9 +39,9 @@ pub(super) async fn change(planning: &Planning<'_>, said: Consent) -> Result<Cha
     let unit_id = planning.unit_of_chart(patient).await?;
     let zone = planning.program.zone(&unit_id);
     let [valid_from_ms, valid_until_ms] =
-        [said.valid_from, said.valid_until].map(|at| at.map_or(0, |at| zone.instant(at)));
+        [submitted.valid_from, submitted.valid_until].map(|at| at.map_or(0, |at| zone.to_utc_ms(at)));
     // Check the period here, because the node would refuse it only after the consent form is stored.
-    if planning.sent.term.is_some() && valid_until_ms != 0 && valid_until_ms <= valid_from_ms {
+    if planning.sent.consent_form.is_some() && valid_until_ms != 0 && valid_until_ms <= valid_from_ms {
         return Err(Issue::new(422, "the consent ends before it begins", "correct provision.period"));
     }
     let grant = v1::GrantConsentRequest {
@@ -49,7 +49,7 @@ pub(super) async fn change(planning: &Planning<'_>, said: Consent) -> Result<Cha
         consent_id: planning.id.to_wire(),
         patient_id: patient.to_wire(),
         unit_id,
-        purposes: said.named_purposes().into_iter().map(|purpose| wire_purpose(purpose).into()).collect(),
+        purposes: submitted.named_purposes().into_iter().map(|purpose| wire_purpose(purpose).into()).collect(),
         valid_from_ms,
         valid_until_ms,
         document: planning.document.clone(),
@@ -71,10 +71,10 @@ pub(super) async fn change(planning: &Planning<'_>, said: Consent) -> Result<Cha
 }
 
 /// Refuses a source file of another patient. An unknown file is accepted, because it may arrive after its consent.
-async fn check_source(planning: &Planning<'_>, patient: Id) -> Result<(), Issue> {
+async fn check_source(planning: &PlanInputs<'_>, patient: Id) -> Result<(), Issue> {
     let (program, sent) = (planning.program, &planning.sent.members);
     for (member, part) in [("sourceReference", "reference"), ("sourceAttachment", "url")] {
-        let Some(id) = file_named_by(&sent.get(member)[part]) else { continue };
+        let Some(id) = referenced_file_id(&sent.get(member)[part]) else { continue };
         let found = match program.find("DocumentReference", id).await {
             Err(issue) if issue.status == 403 || issue.status == 410 => None,
             found => found?,
@@ -92,9 +92,9 @@ async fn check_source(planning: &Planning<'_>, patient: Id) -> Result<(), Issue>
     Ok(())
 }
 
-fn revocation(stored: &v1::Consent) -> Change {
+fn revocation(stored: &v1::Consent) -> WritePlan {
     let (consent_id, seen_version) = (stored.id.clone(), stored.version);
     let revoke = v1::RevokeConsentRequest { header: None, consent_id, seen_version, reason: REASON.into() };
-    let after = Content::Consent(v1::Consent { revoked: true, revoked_ms: when::now_ms(), ..stored.clone() });
-    Change { writes: Vec::from_iter((!stored.revoked).then_some(Write::RevokeConsent(revoke))), after }
+    let after = Content::Consent(v1::Consent { revoked: true, revoked_ms: time::now_ms(), ..stored.clone() });
+    WritePlan { writes: Vec::from_iter((!stored.revoked).then_some(Write::RevokeConsent(revoke))), after }
 }

@@ -3,26 +3,29 @@
 //! The file arrives as one JSON string, so a spool on the disk would save nothing. Each program sends one large file at a time,
 //! and the web app takes two, so no program can block the uploads of the others.
 
-use super::{REASON, SubmittedResource, Target, check_same_patient, patient_id, record, sent};
+use super::{REASON, SubmittedResource, WriteTarget, check_same_patient, patient_id, record, submitted};
+use crate::common::time;
 use crate::fhir::issue::Issue;
 use crate::fhir::program::Program;
 use crate::fhir::reply::Reply;
-use crate::{upload, when};
+use crate::upload;
 use axum::body::Bytes;
 use data_encoding::BASE64;
 use plantao_client::Id;
-use plantao_client::clinical::file_named_by;
-use plantao_client::exams::{self, Likeness};
-use plantao_client::fhir::served::{self, DOCUMENT_TYPES, Members};
-use plantao_client::id::{LabelKind, id_for_label};
-use plantao_client::images::{self, KIND_OF_TERM, NewDocument, NewImage, PutOptions};
-use plantao_client::import::intake::fhir::span_of;
-use plantao_client::import::intake::{DOCUMENT_BYTES_MAX, Item, Record};
-use plantao_message::code;
+use plantao_client::clinical::referenced_file_id;
+use plantao_client::images::{self, KIND_CONSENT_FORM, NewDocument, NewImage, PutOptions};
+use plantao_fhir::served;
+use plantao_fhir::served::{DOCUMENT_TYPES, Members};
+use plantao_fhir::validation::search_interval;
+use plantao_import::matching::dicom_header;
+use plantao_import::matching::dicom_header::HeaderMatch;
+use plantao_import_read::{DOCUMENT_BYTES_MAX, Item, Record};
+use plantao_net::id::{LabelKind, id_for_label};
 use plantao_proto::fhir::IDENTIFIERS_MAX;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::select_request::Selection;
 use plantao_proto::public::v1::selected::Content;
+use plantao_text::code;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -35,17 +38,19 @@ pub(super) async fn write(program: &Program, mut sent: SubmittedResource) -> Res
     let mut content = sent.members.get("content");
     let data = content.pointer_mut("/0/attachment").and_then(take_data);
     sent.members.set("content", &Value::Null);
-    let Item::Record(said) = sent::item(sent.members.json().as_bytes())? else { return Err(Issue::not_found()) };
-    let (patient, target) = (patient_id(&said.patient)?, Target::of(program, &sent).await?);
+    let Item::Record(submitted) = submitted::item(sent.members.json().as_bytes())? else {
+        return Err(Issue::not_found());
+    };
+    let (patient, target) = (patient_id(&submitted.patient)?, WriteTarget::of(program, &sent).await?);
     sent.check_version(target.current())?;
-    let is_withdrawn = said.is_entered_in_error || sent.members.get("docStatus") == "entered-in-error";
+    let is_withdrawn = submitted.is_entered_in_error || sent.members.get("docStatus") == "entered-in-error";
     if let Some(current) = target.current().filter(|_| is_withdrawn) {
         sent.require_version()?;
         return withdraw(program, patient, current).await;
     }
     sent.members.set("content", &content);
     if let Some(current) = target.current() {
-        tokio::task::block_in_place(|| check_repetition(program, &sent, (&said, data), current))?;
+        tokio::task::block_in_place(|| check_repetition(program, &sent, (&submitted, data), current))?;
         return Ok(target.reply(program, &sent, current.clone(), &[]));
     }
     if is_withdrawn || sent.members.get("status") != "current" {
@@ -64,8 +69,8 @@ pub(super) async fn write(program: &Program, mut sent: SubmittedResource) -> Res
     };
     let attachment = &content[0]["attachment"];
     let (mut file, bytes) = tokio::task::block_in_place(|| describe(&sent.members, attachment, data))?;
-    let date = said.authored.or_else(|| Some(span_of(attachment["creation"].as_str()?)?.0));
-    file.taken_ms = date.map_or_else(when::now_ms, |date| program.own_zone().instant(date));
+    let date = submitted.authored.or_else(|| Some(search_interval(attachment["creation"].as_str()?)?.0));
+    file.taken_ms = date.map_or_else(time::now_ms, |date| program.own_zone().to_utc_ms(date));
     (file.id, file.patient_id) = (target.id.to_wire(), patient.to_wire());
     check_replaced(program, &sent.members, patient).await?;
     file.document = sent.document(target.id).into();
@@ -84,24 +89,24 @@ fn take_data(attachment: &mut Value) -> Option<String> {
 fn check_repetition(
     program: &Program,
     sent: &SubmittedResource,
-    (said, data): (&Record, Option<String>),
+    (submitted, data): (&Record, Option<String>),
     current: &Content,
 ) -> Result<(), Issue> {
     let refusal =
         || Issue::unchangeable("a file", "create another whose relatesTo replaces it, or set it to entered-in-error");
     let Content::File(stored) = current else { return Err(refusal()) };
-    check_same_patient(&stored.patient_id, patient_id(&said.patient)?)?;
+    check_same_patient(&stored.patient_id, patient_id(&submitted.patient)?)?;
     let file =
         data.map(|data| describe(&sent.members, &sent.members.get("content")[0]["attachment"], data)).transpose()?;
     let resent = Content::File(v1::Image { document: sent.members.json().into(), ..stored.clone() });
-    let [kept, wanted] = [current, &resent].map(|one| served::members(sent.kind.name, one));
+    let [kept, wanted] = [current, &resent].map(|write_one| served::members(sent.kind.name, write_one));
     let reads_so = kept.names().chain(wanted.names()).all(|name| kept.get(name) == wanted.get(name));
     let is_same = match file {
         // A file has no stored resource if it came without FHIR, or before format level 7.
         Some((file, _)) if stored.document.is_empty() => {
             (&file.sha256, &file.kind, &file.name, &file.remarks)
                 == (&stored.sha256, &stored.kind, &stored.name, &stored.remarks)
-                && said.authored.is_none_or(|date| program.own_zone().instant(date) == stored.taken_ms)
+                && submitted.authored.is_none_or(|date| program.own_zone().to_utc_ms(date) == stored.taken_ms)
                 && sent.members.raw("relatesTo").is_none()
         }
         file => reads_so && file.is_none_or(|(file, _)| file.sha256 == stored.sha256),
@@ -114,7 +119,7 @@ fn check_repetition(
 /// Checks that each replaced report is a file of this chart, because staff must see it marked as replaced.
 async fn check_replaced(program: &Program, sent: &Members, patient: Id) -> Result<(), Issue> {
     let relations = sent.get("relatesTo");
-    let replaced = relations.as_array().into_iter().flatten().filter(|one| one["code"] == "replaces");
+    let replaced = relations.as_array().into_iter().flatten().filter(|write_one| write_one["code"] == "replaces");
     for (nth, relation) in replaced.enumerate() {
         let unknown = || {
             Issue::new(
@@ -123,8 +128,9 @@ async fn check_replaced(program: &Program, sent: &Members, patient: Id) -> Resul
                 "refer to at most 16 files as DocumentReference/ID, which a search by identifier gives",
             )
         };
-        let id =
-            file_named_by(&relation["target"]["reference"]).filter(|_| nth < IDENTIFIERS_MAX).ok_or_else(unknown)?;
+        let id = referenced_file_id(&relation["target"]["reference"])
+            .filter(|_| nth < IDENTIFIERS_MAX)
+            .ok_or_else(unknown)?;
         let former = match program.find("DocumentReference", id).await {
             // A withdrawn file needs no mark, because no list shows it.
             Err(issue) if issue.status == 410 => continue,
@@ -146,22 +152,22 @@ pub(super) async fn is_of_patient(program: &Program, file: &v1::Image, patient: 
 }
 
 /// A consent's `sourceAttachment` that becomes a file of its own.
-pub(super) struct Term {
+pub(super) struct ConsentForm {
     id: Id,
     file: v1::Image,
     bytes: Bytes,
 }
 
-impl Term {
+impl ConsentForm {
     /// Replaces the attachment's data with the URL of a new file. A retried PUT of `consent` gets the same URL.
     pub(super) fn take(members: &mut Members, consent: Option<Id>) -> Result<Option<Self>, Issue> {
         let (mut attachment, mut about) = (members.get("sourceAttachment"), Members::default());
         let Some(data) = take_data(&mut attachment) else { return Ok(None) };
-        about.set("type", &json!({ "text": KIND_OF_TERM }));
+        about.set("type", &json!({ "text": KIND_CONSENT_FORM }));
         let (file, bytes) = tokio::task::block_in_place(|| describe(&about, &attachment, data))?;
         let consent =
-            consent.map_or_else(|| Id::in_order(when::now()), Ok).map_err(plantao_client::Error::Randomness)?;
-        let id = id_for_label(LabelKind::Consent, &format!("{KIND_OF_TERM} {consent} {}", bytes.len()));
+            consent.map_or_else(|| Id::in_order(time::now()), Ok).map_err(plantao_client::Error::Randomness)?;
+        let id = id_for_label(LabelKind::Consent, &format!("{KIND_CONSENT_FORM} {consent} {}", bytes.len()));
         attachment["url"] = format!("Binary/{id}").into();
         members.set("sourceAttachment", &attachment);
         Ok(Some(Self { id, file, bytes }))
@@ -189,7 +195,7 @@ fn describe(sent: &Members, attachment: &Value, data: String) -> Result<(v1::Ima
     let (named, description) = (sent.get("type"), sent.get("description"));
     let named = named["text"].as_str().or(named["coding"][0]["display"].as_str()).unwrap_or_default();
     // A scan of paperwork is a document, and needs no consent for images.
-    let picture = images::guess(&bytes).filter(|_| !DOCUMENT_KINDS[1..].contains(&named));
+    let picture = images::detect(&bytes).filter(|_| !DOCUMENT_KINDS[1..].contains(&named));
     let kinds: &[_] = if picture.is_some() { &PHOTO_KINDS } else { &DOCUMENT_KINDS };
     let (kind, own_kind) = if kinds.contains(&named) { (named, "") } else { (kinds[0], named) };
     let mut file = v1::Image {
@@ -212,11 +218,13 @@ fn describe(sent: &Members, attachment: &Value, data: String) -> Result<(v1::Ima
 }
 
 async fn store(program: &Program, id: Id, patient: Id, file: &v1::Image, bytes: Bytes) -> Result<(), Issue> {
-    if let Some(header) = exams::patient_in(&bytes) {
+    if let Some(header) = dicom_header::read_header_patient(&bytes) {
         let request = v1::GetPatientRequest { patient_id: patient.to_wire(), ..Default::default() };
-        let found = program.cluster.get_patient(request).await.map_err(|error| Issue::from(error).of_reference())?;
+        let found = program.client.get_patient(request).await.map_err(|error| Issue::from(error).of_reference())?;
         let found = found.patient.unwrap_or_default();
-        if Likeness::of(&header, &found.combined.or(found.demographics).unwrap_or_default()) == Likeness::Other {
+        if HeaderMatch::compare(&header, &found.combined.or(found.demographics).unwrap_or_default())
+            == HeaderMatch::Other
+        {
             return Err(Issue::new(
                 422,
                 "the DICOM header names another person",
@@ -239,7 +247,7 @@ async fn store(program: &Program, id: Id, patient: Id, file: &v1::Image, bytes: 
             name,
             remarks,
         };
-        program.cluster.put_document(&document, source, &options, |_| {}).await?;
+        program.client.put_document(&document, source, &options, |_| {}).await?;
     } else {
         let (upload_id, consent_id) = (images::upload_id(id), consent_for_images(program, patient).await?);
         let (image_id, patient_id, visit_id) = (id, patient, None);
@@ -256,7 +264,7 @@ async fn store(program: &Program, id: Id, patient: Id, file: &v1::Image, bytes: 
             name,
             remarks,
         };
-        program.cluster.put_image_with(&image, source, &options, |_| {}).await?;
+        program.client.put_image_with(&image, source, &options, |_| {}).await?;
     }
     Ok(())
 }
@@ -265,19 +273,20 @@ async fn store(program: &Program, id: Id, patient: Id, file: &v1::Image, bytes: 
 async fn consent_for_images(program: &Program, patient: Id) -> Result<Id, Issue> {
     let consents = v1::ChartSelection { patient_id: patient.to_wire(), r#type: "Consent".into(), ..Default::default() };
     let (consents, now) =
-        (program.select(Selection::Chart(consents)).await.map_err(Issue::of_reference)?, when::now_ms());
+        (program.select(Selection::Chart(consents)).await.map_err(Issue::of_reference)?, time::now_ms());
     let valid = consents.into_iter().rev().find_map(|found| {
-        let Some(Content::Consent(one)) = found.content else { return None };
-        let is_valid =
-            !one.revoked && one.valid_from_ms <= now && (one.valid_until_ms == 0 || now < one.valid_until_ms);
-        Id::from_wire(&one.id)
+        let Some(Content::Consent(write_one)) = found.content else { return None };
+        let is_valid = !write_one.revoked
+            && write_one.valid_from_ms <= now
+            && (write_one.valid_until_ms == 0 || now < write_one.valid_until_ms);
+        Id::from_wire(&write_one.id)
             .ok()
-            .filter(|_| is_valid && one.purposes().any(|purpose| purpose == v1::Purpose::ClinicalImages))
+            .filter(|_| is_valid && write_one.purposes().any(|purpose| purpose == v1::Purpose::ClinicalImages))
     });
     let fix =
         "create a Consent for clinical-images; for the picture of a paper, set type.text to report, term or contract";
     valid.ok_or_else(|| {
-        Issue::new(422, "the patient has no valid consent for photographs", fix).coded(code::NO_IMAGE_CONSENT)
+        Issue::new(422, "the patient has no valid consent for photographs", fix).with_code(code::NO_IMAGE_CONSENT)
     })
 }
 
@@ -286,11 +295,11 @@ async fn withdraw(program: &Program, patient: Id, current: &Content) -> Result<R
         Content::File(file) => {
             check_same_patient(&file.patient_id, patient)?;
             let request = v1::WithdrawFileRequest { header: None, file_id: file.id.clone(), reason: REASON.into() };
-            program.cluster.withdraw_file(request).await?;
+            program.client.withdraw_file(request).await?;
         }
         Content::Record(v1::ChartRecord { head: Some(head), .. }) => {
             check_same_patient(&head.patient_id, patient)?;
-            program.cluster.write_alone(record::withdrawal(head)).await?;
+            program.client.write_alone(record::withdrawal(head)).await?;
         }
         _ => return Err(Issue::not_found()),
     }

@@ -11,70 +11,75 @@ mod consent;
 mod file;
 mod patient;
 mod record;
-mod sent;
-mod transaction;
+mod submitted;
+pub(super) mod transaction;
 
-pub(super) use sent::SubmittedResource;
+pub(super) use submitted::SubmittedResource;
 pub(super) use transaction::transaction;
 
 use super::issue::Issue;
-use super::metadata::Family;
-use super::program::{Program, Stored};
+use super::metadata::ResourceFamily;
+use super::program::{Program, StoredObject};
 use super::reply::Reply;
-use crate::when;
+use crate::common::time;
 use axum::body::Bytes;
 use axum::http::StatusCode;
 use futures_util::future::BoxFuture;
-use plantao_client::fhir::served::{self, Members};
-use plantao_client::import::intake::{Item, Who};
 use plantao_client::{Error, Id, Written};
-use plantao_message::code;
+use plantao_fhir::served;
+use plantao_fhir::served::Members;
+use plantao_import_read::{Item, PatientRef};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::selected::Content;
+use plantao_text::code;
 
 /// The reason that a chart's history shows for a FHIR update, which cannot carry a reason of its own.
 const REASON: &str = "Alterado pelo programa, via FHIR";
 /// The error codes for an id or a CPF that is already taken.
-const EXISTS: [u32; 2] = [code::ALREADY_EXISTS, code::DUPLICATE_PATIENT];
+const ALREADY_EXISTS_CODES: [u32; 2] = [code::ALREADY_EXISTS, code::DUPLICATE_PATIENT];
 
-struct Target {
+struct WriteTarget {
     id: Id,
-    stored: Option<Stored>,
+    stored: Option<StoredObject>,
 }
 
-struct Change {
+struct WritePlan {
     writes: Vec<Write>,
     after: Content,
 }
 
 /// The inputs for planning the writes of one resource.
-struct Planning<'a> {
+struct PlanInputs<'a> {
     program: &'a Program,
     sent: &'a SubmittedResource,
     id: Id,
     current: Option<&'a Content>,
     document: Bytes,
     /// The patients created in the same transaction, whom no node knows yet.
-    newcomers: &'a [v1::Patient],
+    new_patients: &'a [v1::Patient],
 }
 
-pub(super) async fn one(program: &Program, sent: SubmittedResource) -> Result<Reply, Issue> {
-    if sent.kind.family == Family::Document {
+pub(super) async fn write_one(program: &Program, sent: SubmittedResource) -> Result<Reply, Issue> {
+    if sent.kind.family == ResourceFamily::Document {
         return Box::pin(file::write(program, sent)).await;
     }
     // The loser of a race to create finds the winner's resource at the second attempt.
     match attempt(program, &sent).await {
-        Err(issue) if EXISTS.contains(&issue.code) && sent.is_repeatable() => attempt(program, &sent).await,
+        Err(issue) if ALREADY_EXISTS_CODES.contains(&issue.code) && sent.is_repeatable() => {
+            attempt(program, &sent).await
+        }
         done => done,
     }
 }
 
 async fn attempt(program: &Program, sent: &SubmittedResource) -> Result<Reply, Issue> {
-    let target = Target::of(program, sent).await?;
-    let Change { writes, after } = target.change(program, sent, sent.document(target.id), &[]).await?;
-    if let (Some(term), Content::Consent(consent @ v1::Consent { revoked: false, .. })) = (&sent.term, &after) {
-        Box::pin(term.store(program, consent)).await?;
+    let target = WriteTarget::of(program, sent).await?;
+    let WritePlan { writes, after } = target.change(program, sent, sent.document(target.id), &[]).await?;
+    if let (Some(consent_form), Content::Consent(consent @ v1::Consent { revoked: false, .. })) =
+        (&sent.consent_form, &after)
+    {
+        Box::pin(consent_form.store(program, consent)).await?;
     }
     let written = commit(program, writes).await.map_err(|(_, issue)| issue)?;
     if target.has_lost_race(&written) {
@@ -86,12 +91,12 @@ async fn attempt(program: &Program, sent: &SubmittedResource) -> Result<Reply, I
 /// Commits the writes atomically. An error includes the index of the refused write, if there is one.
 async fn commit(program: &Program, writes: Vec<Write>) -> Result<Vec<Written>, (Option<usize>, Issue)> {
     let outcomes = match <[Write; 1]>::try_from(writes) {
-        Ok([write]) => vec![program.cluster.write_alone(write).await],
+        Ok([write]) => vec![program.client.write_alone(write).await],
         Err(writes) if writes.is_empty() => Vec::new(),
         Err(writes) => {
             let writes = writes.into_iter().map(|write| v1::BatchWrite { write: Some(write) }).collect();
             let request = v1::WriteBatchRequest { header: None, mode: v1::BatchMode::AllOrNothing.into(), writes };
-            program.cluster.write_batch(request).await.map_err(|error| (None, Issue::from(error).of_reference()))?
+            program.client.write_batch(request).await.map_err(|error| (None, Issue::from(error).of_reference()))?
         }
     };
     let refusals = outcomes.iter().enumerate().filter_map(|(place, outcome)| Some((place, outcome.as_ref().err()?)));
@@ -101,12 +106,12 @@ async fn commit(program: &Program, writes: Vec<Write>) -> Result<Vec<Written>, (
     }
 }
 
-impl Target {
+impl WriteTarget {
     async fn of(program: &Program, sent: &SubmittedResource) -> Result<Self, Issue> {
         match (sent.id, &sent.condition) {
             (Some(id), _) => Ok(Self { id, stored: program.find(sent.kind.name, id).await? }),
             (None, Some(asked)) => Box::pin(condition::target(program, sent, asked)).await,
-            (None, None) if sent.kind.family == Family::Patient => {
+            (None, None) if sent.kind.family == ResourceFamily::Patient => {
                 Box::pin(condition::unconditional(program, sent)).await
             }
             (None, None) => Self::fresh(),
@@ -114,7 +119,7 @@ impl Target {
     }
 
     fn fresh() -> Result<Self, Issue> {
-        Ok(Self { id: Id::in_order(when::now()).map_err(Error::Randomness)?, stored: None })
+        Ok(Self { id: Id::in_order(time::now()).map_err(Error::Randomness)?, stored: None })
     }
 
     fn current(&self) -> Option<&Content> {
@@ -126,26 +131,26 @@ impl Target {
         program: &'a Program,
         sent: &'a SubmittedResource,
         mut document: String,
-        newcomers: &'a [v1::Patient],
-    ) -> BoxFuture<'a, Result<Change, Issue>> {
+        new_patients: &'a [v1::Patient],
+    ) -> BoxFuture<'a, Result<WritePlan, Issue>> {
         Box::pin(async move {
             let current = self.current();
-            let unchanged = |current: &Content| Change { writes: Vec::new(), after: current.clone() };
+            let unchanged = |current: &Content| WritePlan { writes: Vec::new(), after: current.clone() };
             if let Some(found) = current.filter(|_| sent.condition.is_some()) {
                 return Ok(unchanged(found));
             }
             sent.check_version(current)?;
             if let Some(current) = current.filter(|_| !program.reads_charts()) {
                 let mut members = Members::parse(document.as_bytes());
-                members.keep_hidden(&served::members(sent.kind.name, current));
+                members.restore_hidden(&served::members(sent.kind.name, current));
                 document = members.json();
             }
-            let planning = Planning { program, sent, id: self.id, current, document: document.into(), newcomers };
-            let change = match sent::item(&planning.document)? {
-                Item::Patient(said) => patient::change(&planning, said)?,
-                Item::Booking(said) => booking::change(&planning, said).await?,
-                Item::Consent(said) => consent::change(&planning, said).await?,
-                Item::Record(said) => record::change(&planning, said).await?,
+            let planning = PlanInputs { program, sent, id: self.id, current, document: document.into(), new_patients };
+            let change = match submitted::item(&planning.document)? {
+                Item::Patient(submitted) => patient::change(&planning, submitted)?,
+                Item::Booking(submitted) => booking::change(&planning, submitted).await?,
+                Item::Consent(submitted) => consent::change(&planning, submitted).await?,
+                Item::Record(submitted) => record::change(&planning, submitted).await?,
                 _ => return Err(Issue::not_found()),
             };
             match current {
@@ -165,9 +170,9 @@ impl Target {
         let version = written.last().map_or(served::version(&after), |last| last.version);
         let changed_ms = self.stored.as_ref().filter(|_| written.is_empty()).map_or(0, |stored| stored.changed_ms);
         let mut reply =
-            Reply::versioned(program, sent.kind.name, self.id, &Stored { content: after, changed_ms }, version);
+            Reply::versioned(program, sent.kind.name, self.id, &StoredObject { content: after, changed_ms }, version);
         if changed_ms == 0 {
-            reply.changed_ms = when::now_ms();
+            reply.changed_ms = time::now_ms();
         }
         if self.stored.is_none() {
             reply.status = StatusCode::CREATED;
@@ -176,9 +181,9 @@ impl Target {
     }
 }
 
-impl Planning<'_> {
+impl PlanInputs<'_> {
     async fn unit_of_chart(&self, patient: Id) -> Result<Bytes, Issue> {
-        match self.newcomers.iter().find(|one| one.id == patient.to_wire()) {
+        match self.new_patients.iter().find(|write_one| write_one.id == patient.to_wire()) {
             Some(newcomer) => Ok(newcomer.unit_id.clone()),
             None => self.program.unit_of_chart(patient).await,
         }
@@ -194,13 +199,13 @@ impl Planning<'_> {
         })
     }
 
-    fn unless_stored(&self, write: Write, after: Content) -> Change {
-        Change { writes: Vec::from_iter((!self.is_stored(&after)).then_some(write)), after }
+    fn unless_stored(&self, write: Write, after: Content) -> WritePlan {
+        WritePlan { writes: Vec::from_iter((!self.is_stored(&after)).then_some(write)), after }
     }
 }
 
 /// Accepts only an id as a reference to a patient, because a name or a number could match somebody else.
-fn patient_id(who: &Who) -> Result<Id, Issue> {
+fn patient_id(who: &PatientRef) -> Result<Id, Issue> {
     who.id.parse().map_err(|_| Issue::new(422, "the resource does not name its patient by id", "refer to Patient/UUID"))
 }
 

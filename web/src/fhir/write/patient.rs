@@ -1,32 +1,32 @@
 //! Turns a `Patient` into a registration or a correction.
 
-use super::{Change, Planning};
+use super::{PlanInputs, WritePlan};
 use crate::fhir::issue::Issue;
 use axum::body::Bytes;
-use plantao_client::fhir::name_parts;
-use plantao_client::fhir::served::{self, Members};
-use plantao_client::id::{LabelKind, id_of};
-use plantao_client::import::intake::{Mention, Patient};
-use plantao_client::import::{is_cpf_system, is_other_person};
-use plantao_client::words::fold;
-use plantao_message::code;
+use plantao_fhir::served::Members;
+use plantao_fhir::{name_parts, served};
+use plantao_import::{is_cpf_system, is_other_person};
+use plantao_import_read::{DirectoryRef, Patient};
+use plantao_net::id::{LabelKind, id_of};
+use plantao_net::normalize::fold;
 use plantao_proto::fhir::{IDENTIFIER_BYTES_MAX, IDENTIFIERS_MAX};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::selected::Content;
+use plantao_text::code;
 use serde_json::Value;
 
-pub(super) fn change(planning: &Planning<'_>, mut said: Patient) -> Result<Change, Issue> {
+pub(super) fn change(planning: &PlanInputs<'_>, mut submitted: Patient) -> Result<WritePlan, Issue> {
     let no_unit = || Issue::new(422, "the patient has no unit", "let managingOrganization refer to Organization/ID");
     let (sent, patient_id) = (&planning.sent.members, planning.id.to_wire());
-    check_values(sent, &said)?;
+    check_values(sent, &submitted)?;
     check_against(sent, &planning.current.map(|current| served::members("Patient", current)).unwrap_or_default())?;
-    let unit = match said.unit.take() {
-        Some(Mention::Id(unit)) => Some(id_of(LabelKind::Unit, &unit).to_wire()),
-        Some(Mention::Named { .. }) => return Err(no_unit()),
+    let unit = match submitted.unit.take() {
+        Some(DirectoryRef::Id(unit)) => Some(id_of(LabelKind::Unit, &unit).to_wire()),
+        Some(DirectoryRef::Named { .. }) => return Err(no_unit()),
         None => None,
     };
-    let mut person = demographics(said, planning.document.clone());
+    let mut person = demographics(submitted, planning.document.clone());
     let Some(Content::Patient(stored)) = planning.current else {
         let (unit_id, demographics) = (unit.or(planning.program.unit()).ok_or_else(no_unit)?, Some(person));
         let after = v1::Patient {
@@ -36,14 +36,16 @@ pub(super) fn change(planning: &Planning<'_>, mut said: Patient) -> Result<Chang
             ..Default::default()
         };
         let register = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics };
-        return Ok(Change { writes: vec![Write::RegisterPatient(register)], after: Content::Patient(after) });
+        return Ok(WritePlan { writes: vec![Write::RegisterPatient(register)], after: Content::Patient(after) });
     };
     if unit.is_some_and(|unit| unit != stored.unit_id) {
         return Err(Issue::unchangeable("managingOrganization", "keep it; any unit can book this patient"));
     }
     if is_other_person(&person, stored) {
         let what = "this id is another person's: the name differs, and so does the birth date or the CPF";
-        return Err(Issue::new(409, what, "check the id; staff can make such a correction").coded(code::NOT_ONE_PERSON));
+        return Err(
+            Issue::new(409, what, "check the id; staff can make such a correction").with_code(code::NOT_ONE_PERSON)
+        );
     }
     // A death that staff have recorded stays, until a program gives another day. Many send `deceasedBoolean: false` for everybody.
     let recorded = stored.demographics.as_ref().and_then(|who| who.death.clone());
@@ -57,8 +59,8 @@ pub(super) fn change(planning: &Planning<'_>, mut said: Patient) -> Result<Chang
     Ok(planning.unless_stored(Write::AmendPatient(amend), after))
 }
 
-pub(super) fn demographics(said: Patient, document: Bytes) -> v1::Demographics {
-    let Patient { name, social_name, cpf, birth_date, phones, email, .. } = said;
+pub(super) fn demographics(submitted: Patient, document: Bytes) -> v1::Demographics {
+    let Patient { name, social_name, cpf, birth_date, phones, email, .. } = submitted;
     let social_name = Some(social_name).filter(|name| !name.is_empty());
     v1::Demographics { name, cpf, phones, email, birth_date, document, social_name, death: None }
 }
@@ -68,22 +70,24 @@ fn list(members: &Members, name: &str) -> Vec<Value> {
 }
 
 /// Refuses values that no search could find again.
-fn check_values(sent: &Members, said: &Patient) -> Result<(), Issue> {
+fn check_values(sent: &Members, submitted: &Patient) -> Result<(), Issue> {
     let identifiers = list(sent, "identifier");
-    let value = |one: &Value| one["value"].as_str().unwrap_or_default().to_owned();
-    if identifiers.len() > IDENTIFIERS_MAX || identifiers.iter().any(|one| value(one).len() > IDENTIFIER_BYTES_MAX) {
+    let value = |write_one: &Value| write_one["value"].as_str().unwrap_or_default().to_owned();
+    if identifiers.len() > IDENTIFIERS_MAX
+        || identifiers.iter().any(|write_one| value(write_one).len() > IDENTIFIER_BYTES_MAX)
+    {
         let what = format!("a patient has at most {IDENTIFIERS_MAX} identifiers of {IDENTIFIER_BYTES_MAX} bytes");
         return Err(Issue::new(422, what, "put the others into an extension"));
     }
-    let mut cpfs = identifiers.iter().filter(|one| one["system"].as_str().is_some_and(is_cpf_system));
-    if cpfs.any(|cpf| value(cpf).replace(['.', '-', ' '], "") != said.cpf) {
+    let mut cpfs = identifiers.iter().filter(|write_one| write_one["system"].as_str().is_some_and(is_cpf_system));
+    if cpfs.any(|cpf| value(cpf).replace(['.', '-', ' '], "") != submitted.cpf) {
         return Err(Issue::new(
             400,
             "the patient has two CPFs, or one that is not valid",
             "send the 11 digits, or no CPF",
         ));
     }
-    if sent.get("birthDate").as_str().unwrap_or_default() != said.birth_date {
+    if sent.get("birthDate").as_str().unwrap_or_default() != submitted.birth_date {
         return Err(Issue::new(400, "birthDate is not a whole day of birth", "send YYYY-MM-DD, or leave it out"));
     }
     Ok(())

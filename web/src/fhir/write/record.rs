@@ -1,26 +1,27 @@
 //! Turns a clinical resource into a record, a correction or a withdrawal.
 
-use super::{Change, Planning, REASON, check_same_patient, patient_id};
+use super::{PlanInputs, REASON, WritePlan, check_same_patient, patient_id};
+use crate::common::time;
 use crate::fhir::issue::Issue;
-use crate::when;
-use plantao_client::import::intake::fhir::read_alone;
-use plantao_client::import::intake::{Item, Record};
+use plantao_import_read::fhir::read_resource;
+use plantao_import_read::{Item, Record};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::selected::Content;
 
-pub(super) async fn change(planning: &Planning<'_>, said: Record) -> Result<Change, Issue> {
-    let Some(Content::Record(stored)) = planning.current else { return add(planning, said).await };
+pub(super) async fn change(planning: &PlanInputs<'_>, submitted: Record) -> Result<WritePlan, Issue> {
+    let Some(Content::Record(stored)) = planning.current else { return add(planning, submitted).await };
     let (head, document) = (stored.head.clone().unwrap_or_default(), planning.document.clone());
-    check_same_patient(&head.patient_id, patient_id(&said.patient)?)?;
+    check_same_patient(&head.patient_id, patient_id(&submitted.patient)?)?;
     let after = Content::Record(v1::ChartRecord { document: document.clone(), ..stored.clone() });
-    if said.is_entered_in_error {
-        return Ok(Change { writes: vec![withdrawal(&head)], after });
+    if submitted.is_entered_in_error {
+        return Ok(WritePlan { writes: vec![withdrawal(&head)], after });
     }
     let zone = planning.program.zone(&head.unit_id);
     let is_kept =
-        matches!(read_alone(&stored.document), Ok((Item::Record(first), _)) if first.authored == said.authored);
-    let authored_ms = said.authored.map(|date| zone.instant(date)).filter(|ms| !is_kept && *ms != head.authored_ms);
+        matches!(read_resource(&stored.document), Ok((Item::Record(first), _)) if first.authored == submitted.authored);
+    let authored_ms =
+        submitted.authored.map(|date| zone.to_utc_ms(date)).filter(|ms| !is_kept && *ms != head.authored_ms);
     let amend = v1::AmendRecordRequest {
         header: None,
         record_id: head.id,
@@ -42,31 +43,33 @@ pub(super) fn withdrawal(head: &v1::RecordHead) -> Write {
     })
 }
 
-async fn add(planning: &Planning<'_>, said: Record) -> Result<Change, Issue> {
-    if said.is_entered_in_error {
+async fn add(planning: &PlanInputs<'_>, submitted: Record) -> Result<WritePlan, Issue> {
+    if submitted.is_entered_in_error {
         return Err(Issue::new(
             422,
             "a new record cannot be entered-in-error",
             "update the record that you want to withdraw",
         ));
     }
-    let patient = patient_id(&said.patient)?;
+    let patient = patient_id(&submitted.patient)?;
     let unit_id = planning.unit_of_chart(patient).await?;
     let add = v1::AddRecordRequest {
         header: None,
         record_id: planning.id.to_wire(),
         patient_id: patient.to_wire(),
-        authored_ms: said.authored.map_or_else(when::now_ms, |date| planning.program.zone(&unit_id).instant(date)),
+        authored_ms: submitted
+            .authored
+            .map_or_else(time::now_ms, |date| planning.program.zone(&unit_id).to_utc_ms(date)),
         unit_id,
-        kind: said.kind.clone(),
+        kind: submitted.kind.clone(),
         document: planning.document.clone(),
     };
     let head = v1::RecordHead {
         id: planning.id.to_wire(),
         patient_id: patient.to_wire(),
-        kind: said.kind,
+        kind: submitted.kind,
         ..Default::default()
     };
     let after = v1::ChartRecord { head: Some(head), document: planning.document.clone(), ..Default::default() };
-    Ok(Change { writes: vec![Write::AddRecord(add)], after: Content::Record(after) })
+    Ok(WritePlan { writes: vec![Write::AddRecord(add)], after: Content::Record(after) })
 }

@@ -1,28 +1,28 @@
 //! Several resources as one all-or-nothing batch of writes.
 
-use super::{Change, EXISTS, SubmittedResource, Target, commit};
+use super::{ALREADY_EXISTS_CODES, SubmittedResource, WritePlan, WriteTarget, commit};
 use crate::fhir::issue::Issue;
-use crate::fhir::metadata::Family;
+use crate::fhir::metadata::ResourceFamily;
 use crate::fhir::program::Program;
 use crate::fhir::reply::Reply;
-use plantao_message::code;
 use plantao_proto::public::v1::KeptContent;
 use plantao_proto::public::v1::selected::Content;
+use plantao_text::code;
 use serde_json::json;
 
 /// The `fullUrl` by which other entries refer to a resource, and the resource.
-type Entry = (Option<String>, SubmittedResource);
+type TransactionEntry = (Option<String>, SubmittedResource);
 
-pub(in crate::fhir) async fn transaction(program: &Program, entries: &[Entry]) -> Result<Vec<Reply>, Issue> {
+pub(in crate::fhir) async fn transaction(program: &Program, entries: &[TransactionEntry]) -> Result<Vec<Reply>, Issue> {
     match attempt(program, entries).await {
-        Err(issue) if EXISTS.contains(&issue.code) || issue.code == code::BATCH_BROKEN => {
+        Err(issue) if ALREADY_EXISTS_CODES.contains(&issue.code) || issue.code == code::BATCH_BROKEN => {
             attempt(program, entries).await
         }
         done => done,
     }
 }
 
-async fn attempt(program: &Program, entries: &[Entry]) -> Result<Vec<Reply>, Issue> {
+async fn attempt(program: &Program, entries: &[TransactionEntry]) -> Result<Vec<Reply>, Issue> {
     let targets = targets(program, entries).await?;
     let changes = changes(program, entries, &targets).await?;
     let (mut owners, mut writes) = (Vec::new(), Vec::new());
@@ -35,7 +35,7 @@ async fn attempt(program: &Program, entries: &[Entry]) -> Result<Vec<Reply>, Iss
         None => issue,
     })?;
     let mut replies = Vec::new();
-    for (index, Change { writes, after }) in changes {
+    for (index, WritePlan { writes, after }) in changes {
         let ((_, sent), target, own) =
             (&entries[index], &targets[index], Vec::from_iter(written.drain(..writes.len())));
         let mut reply = target.reply(program, sent, after, &own);
@@ -52,19 +52,19 @@ async fn attempt(program: &Program, entries: &[Entry]) -> Result<Vec<Reply>, Iss
     Ok(replies.into_iter().map(|(_, reply)| reply).collect())
 }
 
-async fn targets(program: &Program, entries: &[Entry]) -> Result<Vec<Target>, Issue> {
-    let mut targets = Vec::<Target>::new();
+async fn targets(program: &Program, entries: &[TransactionEntry]) -> Result<Vec<WriteTarget>, Issue> {
+    let mut targets = Vec::<WriteTarget>::new();
     for (index, (full_url, sent)) in entries.iter().enumerate() {
-        if sent.term.is_some() {
+        if sent.consent_form.is_some() {
             return Err(Issue::new(413, "the consent is larger than 48 KiB", "send it by itself").in_entry(index));
         }
-        if sent.kind.family == Family::Document {
+        if sent.kind.family == ResourceFamily::Document {
             return Err(Issue::new(422, "a transaction takes no files", "send each DocumentReference by itself")
                 .in_entry(index));
         }
-        let mut target = Target::of(program, sent).await.map_err(|issue| issue.in_entry(index))?;
+        let mut target = WriteTarget::of(program, sent).await.map_err(|issue| issue.in_entry(index))?;
         if sent.id.is_none() && sent.condition.is_none() && targets.iter().any(|earlier| earlier.id == target.id) {
-            target = Target::fresh()?;
+            target = WriteTarget::fresh()?;
         }
         let is_repeated = entries.iter().zip(&targets).any(|((other_url, other), earlier)| {
             earlier.id == target.id
@@ -85,16 +85,23 @@ async fn targets(program: &Program, entries: &[Entry]) -> Result<Vec<Target>, Is
 }
 
 /// Returns the changes in write order, each with its entry's index. Patients come first, then updates, which may free a slot.
-async fn changes(program: &Program, entries: &[Entry], targets: &[Target]) -> Result<Vec<(usize, Change)>, Issue> {
+async fn changes(
+    program: &Program,
+    entries: &[TransactionEntry],
+    targets: &[WriteTarget],
+) -> Result<Vec<(usize, WritePlan)>, Issue> {
     let mut order = Vec::from_iter(0..entries.len());
-    order.sort_by_key(|index| (entries[*index].1.kind.family != Family::Patient, targets[*index].stored.is_none()));
-    let (mut changes, mut newcomers) = (Vec::new(), Vec::new());
+    order.sort_by_key(|index| {
+        (entries[*index].1.kind.family != ResourceFamily::Patient, targets[*index].stored.is_none())
+    });
+    let (mut changes, mut new_patients) = (Vec::new(), Vec::new());
     for index in order {
         let ((_, sent), target) = (&entries[index], &targets[index]);
-        let document = resolved(&sent.document(target.id), entries, targets);
-        let change = target.change(program, sent, document, &newcomers).await.map_err(|issue| issue.in_entry(index))?;
+        let document = resolve_references(&sent.document(target.id), entries, targets);
+        let change =
+            target.change(program, sent, document, &new_patients).await.map_err(|issue| issue.in_entry(index))?;
         if let (None, Content::Patient(patient)) = (&target.stored, &change.after) {
-            newcomers.push(patient.clone());
+            new_patients.push(patient.clone());
         }
         changes.push((index, change));
     }
@@ -102,7 +109,7 @@ async fn changes(program: &Program, entries: &[Entry], targets: &[Target]) -> Re
 }
 
 /// Replaces references to a `fullUrl`. Compact JSON cannot have the marker inside a string, where its quotes would be escaped.
-fn resolved(document: &str, entries: &[Entry], targets: &[Target]) -> String {
+fn resolve_references(document: &str, entries: &[TransactionEntry], targets: &[WriteTarget]) -> String {
     const MARKER: &str = r#""reference":"#;
     let replaced = |piece: &str| {
         let mut values = serde_json::Deserializer::from_str(piece).into_iter::<String>();

@@ -2,14 +2,14 @@
 
 use super::job::DOWNLOADED_ROWS_MAX;
 use super::words;
-use crate::imports::Job;
-use crate::visit::StaffRequest;
+use crate::import_jobs::ImportJob;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_client::Id;
-use plantao_client::import::intake::Fault;
-use plantao_client::import::{Cause, ImportReport, Issue, IssueKind, ProbableDuplicate, Tally};
-use plantao_text::Lang;
-use plantao_text::import::{Medium, Problem};
+use plantao_import::{ImportReport, Issue, IssueCause, IssueKind, ItemCounts, ProbableDuplicate};
+use plantao_import_read::Fault;
+use plantao_messages::Lang;
+use plantao_messages::import::{Frontend, ImportProblem};
 use std::collections::BTreeMap;
 
 /// Limits on the listed locations of each cause, and on the listed duplicates. The file of refused rows has all lines.
@@ -18,14 +18,14 @@ const DUPLICATES_MAX: usize = 100;
 
 #[derive(Template)]
 #[template(path = "import_findings.html")]
-pub(super) struct Findings<'a> {
+pub(super) struct ImportFindings<'a> {
     pub(super) report: &'a ImportReport,
     job_id: Id,
     is_clinician: bool,
 }
 
 /// All issues that have the same cause.
-struct Group {
+struct IssueGroup {
     count: u64,
     what: String,
     fix: String,
@@ -40,18 +40,18 @@ struct Download<'a> {
 
 struct Duplicate {
     place: String,
-    other: Other,
+    other: DuplicateOf,
 }
 
-enum Other {
+enum DuplicateOf {
     /// A patient who is already in the cluster.
     Patient(Id),
     Line(String),
 }
 
-impl<'a> Findings<'a> {
-    pub(super) fn of(visit: &StaffRequest, job: &Job, report: &'a ImportReport) -> Self {
-        Self { report, job_id: job.id, is_clinician: visit.is_clinician() }
+impl<'a> ImportFindings<'a> {
+    pub(super) fn of(req: &StaffRequest, job: &ImportJob, report: &'a ImportReport) -> Self {
+        Self { report, job_id: job.id, is_clinician: req.is_clinician() }
     }
 
     fn tallies(&self) -> Vec<(&'static str, [String; 4])> {
@@ -66,7 +66,8 @@ impl<'a> Findings<'a> {
             ("Fotos e exames", it.images),
             ("Documentos", it.documents),
         ];
-        let cells = |one: Tally| [one.new, one.updated, one.unchanged, one.read - one.accepted()].map(words::number);
+        let cells =
+            |one: ItemCounts| [one.new, one.updated, one.unchanged, one.read - one.accepted()].map(words::number);
         all.into_iter().filter(|(_, tally)| tally.read > 0).map(|(label, tally)| (label, cells(tally))).collect()
     }
 
@@ -110,22 +111,23 @@ impl<'a> Findings<'a> {
 
     /// Returns the location, the reason and the patient of each item that was stored despite a doubt.
     fn stored_in_doubt(&self) -> Vec<(String, String, Id)> {
-        let why = |code| Problem { code: Some(code), ..Problem::default() }.cause(Lang::PtBr);
+        let why = |code| ImportProblem { code: Some(code), ..ImportProblem::default() }.cause(Lang::PtBr);
         let shown = self.report.stored_in_doubt.iter().take(DUPLICATES_MAX);
         shown.map(|it| (words::place(&it.file, it.line), why(it.code), it.patient_id)).collect()
     }
 
     /// The title of each list with its groups, without the empty lists.
-    fn lists(&self) -> Vec<(&'static str, Vec<Group>)> {
-        let is_told = |cause: &&Cause| cause.code == Some(Fault::Denied.number()) && self.denied() == 0;
-        let (set_aside, refused): (Vec<&Cause>, Vec<&Cause>) = self
+    fn lists(&self) -> Vec<(&'static str, Vec<IssueGroup>)> {
+        let is_told = |cause: &&IssueCause| cause.code == Some(Fault::Denied.number()) && self.denied() == 0;
+        let (set_aside, refused): (Vec<&IssueCause>, Vec<&IssueCause>) = self
             .report
             .causes
             .iter()
             .filter(|cause| !is_told(cause))
             .partition(|cause| cause.what == IssueKind::SetAside);
-        let groups = |causes: Vec<&Cause>, issues| causes.into_iter().map(|cause| Group::of(cause, issues)).collect();
-        let mut lists: Vec<(_, Vec<Group>)> = vec![
+        let groups =
+            |causes: Vec<&IssueCause>, issues| causes.into_iter().map(|cause| IssueGroup::of(cause, issues)).collect();
+        let mut lists: Vec<(_, Vec<IssueGroup>)> = vec![
             (
                 if self.report.is_dry_run { "O que fica de fora" } else { "O que ficou de fora" },
                 groups(refused, &self.report.issues),
@@ -156,21 +158,24 @@ impl<'a> Findings<'a> {
     fn duplicates(&self) -> Vec<Duplicate> {
         let shown = |one: &ProbableDuplicate| Duplicate {
             place: words::place(&one.file, one.line),
-            other: one.other.parse().map_or_else(|_| Other::Line(words::place_of_key(&one.other)), Other::Patient),
+            other: one
+                .other
+                .parse()
+                .map_or_else(|_| DuplicateOf::Line(words::place_of_key(&one.other)), DuplicateOf::Patient),
         };
         self.report.duplicates.iter().take(DUPLICATES_MAX).map(shown).collect()
     }
 }
 
-impl Group {
-    fn of(cause: &Cause, issues: &[Issue]) -> Self {
+impl IssueGroup {
+    fn of(cause: &IssueCause, issues: &[Issue]) -> Self {
         let own = issues.iter().filter(|issue| (issue.what, issue.code) == (cause.what, cause.code));
         let mut own: Vec<&Issue> = own.collect();
         own.sort_by_key(|issue| (&issue.file, issue.line));
-        let by_code = Problem { code: cause.code, ..Problem::default() };
+        let by_code = ImportProblem { code: cause.code, ..ImportProblem::default() };
         let problem = own.first().map_or(by_code, |issue| words::of_issue(issue));
         let places = own.into_iter().take(PLACES_MAX).map(words::place_of_issue).collect();
-        Self { count: cause.count, what: problem.cause(Lang::PtBr), fix: problem.remedy(Medium::Page), places }
+        Self { count: cause.count, what: problem.cause(Lang::PtBr), fix: problem.remedy(Frontend::WebApp), places }
     }
 
     fn unlisted(&self) -> u64 {

@@ -1,18 +1,19 @@
-//! The form of an import's preview: its options, and how its fields become [`Choices`].
+//! The form of an import's preview: its options, and how its fields become [`ImportChoices`].
 //!
 //! Fields are named by position (`coluna-2-5`), never by a title or a file name. The form's revision makes sure that a
 //! position still means what the person saw.
 
 use super::words;
-use crate::fields::Fields;
-use crate::imports::Choices;
-use crate::pages::words::{cpf, phones};
-use crate::problem::Problem;
-use plantao_client::import::intake::{Format, Layout, MarkAnswer, Meaning, Status, TableKind};
-use plantao_client::import::{Decision, FileReport, HeldPatient, ImportReport, MissingBookings, Person};
-use plantao_message::Text;
-use plantao_text::Lang;
-use plantao_text::import::{self, Medium};
+use crate::common::fields::FormFields;
+use crate::common::problem::Problem;
+use crate::import_jobs::ImportChoices;
+use crate::pages::shared::words::phones;
+use plantao_fhir::readable::format_cpf;
+use plantao_import::{FileReport, HeldPatient, ImportReport, MissingBookings, PatientDecision, PersonDetails};
+use plantao_import_read::{BookingStatus, ColumnMeaning, Format, MarkAnswer, TableKind, TableLayout};
+use plantao_messages::import::Frontend;
+use plantao_messages::{Lang, import};
+use plantao_text::Text;
 
 /// This limit and the next two keep the form below the size that the web app accepts, and keep the page small.
 const COLUMNS_MAX: usize = 400;
@@ -34,13 +35,13 @@ pub(super) const MISSING: [(&str, &str, MissingBookings); 3] = [
 ];
 const MARKS: [(&str, &str, MarkAnswer); 2] =
     [("importar", "Importar", MarkAnswer::Import), (IGNORED, "Ignorar", MarkAnswer::Ignore)];
-const STATUSES: [(&str, &str, Status); 6] = [
-    ("agendado", "Agendado", Status::Booked),
-    ("confirmado", "Confirmado", Status::Confirmed),
-    ("chegou", "Chegou", Status::Arrived),
-    ("atendido", "Atendido", Status::Closed),
-    ("cancelado", "Cancelado", Status::Cancelled),
-    ("faltou", "Faltou", Status::NoShow),
+const STATUSES: [(&str, &str, BookingStatus); 6] = [
+    ("agendado", "Agendado", BookingStatus::Booked),
+    ("confirmado", "Confirmado", BookingStatus::Confirmed),
+    ("chegou", "Chegou", BookingStatus::Arrived),
+    ("atendido", "Atendido", BookingStatus::Closed),
+    ("cancelado", "Cancelado", BookingStatus::Cancelled),
+    ("faltou", "Faltou", BookingStatus::NoShow),
 ];
 
 fn chosen<T: Copy>(all: &[(&str, &str, T)], sent: Option<&str>) -> Option<T> {
@@ -48,7 +49,7 @@ fn chosen<T: Copy>(all: &[(&str, &str, T)], sent: Option<&str>) -> Option<T> {
 }
 
 /// Returns the options of a select. If nothing is chosen yet, the first option asks for a choice.
-fn offers<T: PartialEq>(all: &[(&'static str, &'static str, T)], present: Option<&T>) -> Vec<SelectOption> {
+fn select_options<T: PartialEq>(all: &[(&'static str, &'static str, T)], present: Option<&T>) -> Vec<SelectOption> {
     let all = all.iter().map(|(value, caption, meaning)| SelectOption {
         value,
         caption: (*caption).into(),
@@ -58,11 +59,11 @@ fn offers<T: PartialEq>(all: &[(&'static str, &'static str, T)], present: Option
 }
 
 /// A file or a sheet.
-pub(super) struct Part<'a> {
+pub(super) struct FilePart<'a> {
     pub(super) index: usize,
     pub(super) file: &'a FileReport,
     /// The table's layout. `None` unless the part is a table whose columns fit into the form.
-    pub(super) layout: Option<&'a Layout>,
+    pub(super) layout: Option<&'a TableLayout>,
 }
 
 /// An entry of a select.
@@ -81,18 +82,18 @@ impl SelectOption {
 /// A patient in the file, and the patient in the cluster who may be the same person.
 pub(super) struct PossibleMatch<'a> {
     pub(super) held: &'a HeldPatient,
-    pub(super) decision: Option<Decision>,
+    pub(super) decision: Option<PatientDecision>,
 }
 
 /// Returns the parts with the tables first. Within each group, the parts that need attention come first.
-pub(super) fn parts(report: &ImportReport) -> Vec<Part<'_>> {
+pub(super) fn parts(report: &ImportReport) -> Vec<FilePart<'_>> {
     let mut files: Vec<(usize, &FileReport)> = listed(report).collect();
     files.sort_by_key(|(_, file)| (file.table.is_none(), !file.needs_attention));
     let (mut parts, mut columns) = (Vec::new(), 0);
     for (index, file) in files.into_iter().take(PARTS_MAX) {
         let layout = file.table.as_ref().filter(|layout| columns + layout.columns.len() <= COLUMNS_MAX);
         columns += layout.map_or(0, |layout| layout.columns.len());
-        parts.push(Part { index, file, layout });
+        parts.push(FilePart { index, file, layout });
     }
     parts
 }
@@ -103,7 +104,7 @@ pub(super) fn listed(report: &ImportReport) -> impl Iterator<Item = (usize, &Fil
 }
 
 /// Returns the doubtful patients. The decided patients come first, in the order of `choices`.
-pub(super) fn doubts<'a>(choices: &'a Choices, report: &'a ImportReport) -> Vec<PossibleMatch<'a>> {
+pub(super) fn doubts<'a>(choices: &'a ImportChoices, report: &'a ImportReport) -> Vec<PossibleMatch<'a>> {
     let decided = choices.decided.iter().map(|(held, decision)| PossibleMatch { held, decision: Some(*decision) });
     let is_open = |held: &&HeldPatient| choices.decided.iter().all(|(other, _)| other.key != held.key);
     let open =
@@ -112,8 +113,12 @@ pub(super) fn doubts<'a>(choices: &'a Choices, report: &'a ImportReport) -> Vec<
 }
 
 /// Parses the submitted form. `before` and `report` must be the values from which the form was rendered.
-pub(super) fn read(fields: &Fields, before: &Choices, report: Option<&ImportReport>) -> Result<Choices, Problem> {
-    let mut choices = Choices {
+pub(super) fn read(
+    fields: &FormFields,
+    before: &ImportChoices,
+    report: Option<&ImportReport>,
+) -> Result<ImportChoices, Problem> {
+    let mut choices = ImportChoices {
         unit: fields.get("destino").to_owned(),
         source: source_name(fields.get("origem"))?,
         is_update: fields.has("corrigir"),
@@ -126,8 +131,8 @@ pub(super) fn read(fields: &Fields, before: &Choices, report: Option<&ImportRepo
         parts(report).iter().for_each(|part| read_table(fields, part, &mut choices));
         let decided = doubts(before, report).into_iter().enumerate().filter_map(|(at, doubt)| {
             let decision = match fields.find(&format!("pessoa-{at}"))? {
-                "mesma" => Decision::SamePerson,
-                "outra" => Decision::OtherPerson,
+                "mesma" => PatientDecision::SamePerson,
+                "outra" => PatientDecision::OtherPerson,
                 _ => return None,
             };
             Some((doubt.held.clone(), decision))
@@ -135,14 +140,14 @@ pub(super) fn read(fields: &Fields, before: &Choices, report: Option<&ImportRepo
         choices.decided = decided.collect();
     }
     // Drop the decisions, because with other choices the same line may be compared with another patient.
-    if !choices.reads_like(before) {
+    if !choices.yields_same_patients(before) {
         choices.decided.clear();
     }
     Ok(choices)
 }
 
 /// Records only the person's changes as corrections, so after a change of kind, the other columns are matched again.
-fn read_table(fields: &Fields, part: &Part<'_>, choices: &mut Choices) {
+fn read_table(fields: &FormFields, part: &FilePart<'_>, choices: &mut ImportChoices) {
     let (Some(layout), name) = (part.layout, &part.file.file) else { return };
     let sent = fields.find(&format!("tabela-{}", part.index));
     let kind = TableKind::ALL.into_iter().find(|kind| Some(kind.name()) == sent);
@@ -156,7 +161,7 @@ fn read_table(fields: &Fields, part: &Part<'_>, choices: &mut Choices) {
         let Some(sent) = fields.find(&format!("coluna-{}-{at}", part.index)).filter(|sent| *sent != UNANSWERED) else {
             continue;
         };
-        let meaning = Meaning::ALL.into_iter().find(|meaning| meaning.name() == sent);
+        let meaning = ColumnMeaning::ALL.into_iter().find(|meaning| meaning.name() == sent);
         if meaning != column.meaning || layout.questions.columns.contains(&at) {
             choices.meanings.insert((name.clone(), at), meaning);
         }
@@ -182,7 +187,7 @@ fn source_name(typed: &str) -> Result<String, Problem> {
     Ok(typed.to_owned())
 }
 
-impl Part<'_> {
+impl FilePart<'_> {
     const fn is_ignored(&self) -> bool {
         !self.file.is_read && !self.file.needs_attention
     }
@@ -210,29 +215,33 @@ impl Part<'_> {
     /// Returns each of the source's status words, with the statuses that it can map to.
     pub(super) fn statuses(&self) -> Vec<(String, Vec<SelectOption>)> {
         let all = self.layout.iter().flat_map(|layout| &layout.questions.statuses);
-        all.map(|it| (format!("{} ({})", it.word, words::number(it.rows)), offers(&STATUSES, it.status.as_ref())))
-            .collect()
+        all.map(|it| {
+            (format!("{} ({})", it.word, words::number(it.rows)), select_options(&STATUSES, it.status.as_ref()))
+        })
+        .collect()
     }
 
     /// Field, label and answers of the questions about notes on cells and struck-through rows.
-    pub(super) fn marks(&self, choices: &Choices) -> Vec<(&'static str, &'static str, Vec<SelectOption>)> {
+    pub(super) fn marks(&self, choices: &ImportChoices) -> Vec<(&'static str, &'static str, Vec<SelectOption>)> {
         let Some(questions) = self.layout.map(|layout| &layout.questions) else { return Vec::new() };
-        let is_unread = self.file.code == Some(plantao_client::import::Fault::MarksUnread.number());
+        let is_unread = self.file.code == Some(plantao_import::Fault::MarksUnread.number());
         let all = [
             (questions.has_notes, "anotacoes", "Anotações nas células", &choices.notes),
             (questions.has_struck_rows, "riscadas", "Linhas riscadas", &choices.struck),
         ];
         let asked = all.into_iter().filter(|(is_there, ..)| *is_there || is_unread);
-        asked.map(|(_, field, label, answers)| (field, label, offers(&MARKS, answers.get(&self.file.file)))).collect()
+        asked
+            .map(|(_, field, label, answers)| (field, label, select_options(&MARKS, answers.get(&self.file.file))))
+            .collect()
     }
 
     /// Returns each column's title, some of its values, and its possible meanings.
     pub(super) fn columns(&self) -> Vec<(String, String, Vec<SelectOption>)> {
         let Some(layout) = self.layout else { return Vec::new() };
-        let possible: &[Meaning] = layout.kind.map_or(&Meaning::ALL[..], Meaning::of);
+        let possible: &[ColumnMeaning] = layout.kind.map_or(&ColumnMeaning::ALL[..], ColumnMeaning::for_kind);
         let columns = layout.columns.iter().enumerate().map(|(at, column)| {
             let is_asked = layout.questions.columns.contains(&at);
-            let offer = |meaning: Meaning| SelectOption {
+            let offer = |meaning: ColumnMeaning| SelectOption {
                 value: meaning.name(),
                 caption: words::meaning(meaning),
                 is_chosen: !is_asked && Some(meaning) == column.meaning,
@@ -244,13 +253,13 @@ impl Part<'_> {
             };
             // Always offer the current meaning, because a select without it would submit a different one.
             let present = column.meaning.filter(|meaning| !possible.contains(meaning));
-            let offers = is_asked
+            let select_options = is_asked
                 .then(SelectOption::unanswered)
                 .into_iter()
                 .chain([kept])
                 .chain(present.into_iter().chain(possible.iter().copied()).map(offer));
             let title = if column.title.is_empty() { format!("Coluna {}", at + 1) } else { column.title.clone() };
-            (title, layout.questions.samples_of(at), offers.collect())
+            (title, layout.questions.samples_of(at), select_options.collect())
         });
         columns.collect()
     }
@@ -267,10 +276,10 @@ impl Part<'_> {
     /// Describes how much data the part has, or why it is not read.
     pub(super) fn about(&self) -> String {
         let why = Text::Literal(self.file.why.clone().unwrap_or_default());
-        let problem = import::Problem { code: self.file.code, why, ..Default::default() };
+        let problem = import::ImportProblem { code: self.file.code, why, ..Default::default() };
         match (self.file.is_read, self.file.needs_attention) {
             (true, _) => words::items(self.file.entries),
-            (false, true) => problem.reason(Medium::Page),
+            (false, true) => problem.reason(Frontend::WebApp),
             (false, false) => problem.what(Lang::PtBr),
         }
     }
@@ -283,14 +292,14 @@ impl PossibleMatch<'_> {
 
     /// Returns each field's label, its value in the file and its value in the cluster.
     pub(super) fn rows(&self) -> Vec<(&'static str, String, String)> {
-        let values = |who: &Person| {
+        let values = |who: &PersonDetails| {
             let born = who.birth_date.rsplit('-').collect::<Vec<_>>().join("/");
             let numbers: Vec<_> = who.phones.iter().map(|one| one.replace(|c: char| !c.is_ascii_digit(), "")).collect();
-            [who.name.clone(), born, cpf(&who.cpf), phones(&numbers)]
+            [who.name.clone(), born, format_cpf(&who.cpf), phones(&numbers)]
         };
-        let sides = values(&self.held.in_source).into_iter().zip(values(&self.held.in_network));
+        let sides = values(&self.held.in_source).into_iter().zip(values(&self.held.in_cluster));
         let labels = ["Nome", "Nascimento", "CPF", "Telefones"].into_iter();
-        labels.zip(sides).map(|(label, (in_source, in_network))| (label, in_source, in_network)).collect()
+        labels.zip(sides).map(|(label, (in_source, in_cluster))| (label, in_source, in_cluster)).collect()
     }
 
     pub(super) fn answers(&self) -> [SelectOption; 3] {
@@ -300,8 +309,8 @@ impl PossibleMatch<'_> {
             is_chosen: self.decision == decision,
         };
         [
-            offer("mesma", "É a mesma pessoa", Some(Decision::SamePerson)),
-            offer("outra", "É outra pessoa", Some(Decision::OtherPerson)),
+            offer("mesma", "É a mesma pessoa", Some(PatientDecision::SamePerson)),
+            offer("outra", "É outra pessoa", Some(PatientDecision::OtherPerson)),
             offer("", "Decidir depois", None),
         ]
     }

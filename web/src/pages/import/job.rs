@@ -1,25 +1,25 @@
 //! The page of one uploaded file: its progress, its preview with the person's choices, and its result.
 
-use super::findings::Findings;
-use super::form::{self, Part, PossibleMatch, SelectOption};
+use super::findings::ImportFindings;
+use super::form::{self, FilePart, PossibleMatch, SelectOption};
 use super::{TITLE, check_role, words};
-use crate::call::Answer;
-use crate::imports::{Choices, ImportProgress, Job, Stage, State, Step};
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
+use crate::common::problem::Problem;
+use crate::import_jobs::{ImportChoices, ImportJob, JobProgress, JobStage, JobState, JobStep};
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
 use plantao_client::Cluster;
-use plantao_client::identity::Kind;
-use plantao_client::import::{Decision, ImportReport};
-use plantao_text::protection::duration;
+use plantao_import::{ImportReport, PatientDecision};
+use plantao_messages::protection::duration;
+use plantao_net::identity::Kind;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// Most files are done within this time, and need no progress page.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// The remaining time is estimated only after this long, because an earlier estimate would be far off.
 const MEASURED_MIN: Duration = Duration::from_secs(2);
 /// Bounds the memory of one download. The next preview lists the rest.
@@ -27,22 +27,22 @@ pub(super) const DOWNLOADED_ROWS_MAX: usize = 20_000;
 
 #[derive(Template)]
 #[template(path = "import_progress.html")]
-struct Working<'a> {
-    job: &'a Job,
-    step: Step,
-    advance: ImportProgress,
+struct ProgressPage<'a> {
+    job: &'a ImportJob,
+    step: JobStep,
+    advance: JobProgress,
 }
 
 #[derive(Template)]
 #[template(path = "import_preview.html")]
-struct Preview<'a> {
-    visit: &'a StaffRequest,
-    job: &'a Job,
+struct PreviewPage<'a> {
+    req: &'a StaffRequest,
+    job: &'a ImportJob,
     revision: u32,
-    choices: &'a Choices,
+    choices: &'a ImportChoices,
     /// `None` after a failure, when only the options are shown.
-    findings: Option<Findings<'a>>,
-    parts: Vec<Part<'a>>,
+    findings: Option<ImportFindings<'a>>,
+    parts: Vec<FilePart<'a>>,
     doubts: Vec<PossibleMatch<'a>>,
     has_changed: bool,
     /// The source names of earlier imports. Under a new name, the same program's patients would be imported a second time.
@@ -53,54 +53,54 @@ struct Preview<'a> {
 
 #[derive(Template)]
 #[template(path = "import_result.html")]
-struct Done<'a> {
-    job: &'a Job,
+struct ResultPage<'a> {
+    job: &'a ImportJob,
     revision: u32,
-    findings: Findings<'a>,
+    findings: ImportFindings<'a>,
 }
 
-pub(super) fn address(job: &Job) -> String {
+pub(super) fn address(job: &ImportJob) -> String {
     format!("/importacao?id={}", job.id)
 }
 
-pub(crate) async fn show(mut visit: StaffRequest) -> Answer {
-    let job = match find(&visit) {
+pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
+    let job = match find(&req) {
         Ok(job) => job,
-        Err(problem) => return super::show(visit.with(problem)).await,
+        Err(problem) => return super::show(req.with_problem(problem)).await,
     };
-    let state = job.state_within(PATIENCE).await;
+    let state = job.state_within(TIMEOUT).await;
     match &state.stage {
-        Stage::Working(step, advance) => {
-            visit.reload_soon(&address(&job));
-            visit.page(TITLE, &Working { job: &job, step: *step, advance: *advance })
+        JobStage::Working(step, advance) => {
+            req.reload_soon(&address(&job));
+            req.page(TITLE, &ProgressPage { job: &job, step: *step, advance: *advance })
         }
-        Stage::Previewed { report, has_changed } => {
-            let (has_changed, earlier_sources) = (*has_changed, super::recent_sources(&visit).await);
-            let preview = Preview { has_changed, earlier_sources, ..Preview::of(&visit, &job, &state, Some(report)) };
-            visit.page(TITLE, &preview)
+        JobStage::Previewed { report, has_changed } => {
+            let (has_changed, earlier_sources) = (*has_changed, super::recent_sources(&req).await);
+            let preview =
+                PreviewPage { has_changed, earlier_sources, ..PreviewPage::of(&req, &job, &state, Some(report)) };
+            req.page(TITLE, &preview)
         }
-        Stage::Failed(problem) => {
-            visit.page(TITLE, &Preview { failure: Some(problem.clone()), ..Preview::of(&visit, &job, &state, None) })
-        }
-        Stage::Done(report) => {
-            visit.catch_up().await;
-            let findings = Findings::of(&visit, &job, report);
-            visit.page(TITLE, &Done { job: &job, revision: state.revision, findings })
+        JobStage::Failed(problem) => req
+            .page(TITLE, &PreviewPage { failure: Some(problem.clone()), ..PreviewPage::of(&req, &job, &state, None) }),
+        JobStage::Done(report) => {
+            req.catch_up().await;
+            let findings = ImportFindings::of(&req, &job, report);
+            req.page(TITLE, &ResultPage { job: &job, revision: state.revision, findings })
         }
     }
 }
 
-pub(crate) async fn act(visit: StaffRequest) -> Answer {
-    match change(&visit) {
-        Ok(next) => Ok(visit.redirect(&next).into_response()),
-        Err(problem) => show(visit.with(problem)).await,
+pub(crate) async fn submit(req: StaffRequest) -> PageResult {
+    match change(&req) {
+        Ok(next) => Ok(req.redirect(&next).into_response()),
+        Err(problem) => show(req.with_problem(problem)).await,
     }
 }
 
 /// Downloads the refused rows of one table, each with its reason.
-pub(crate) async fn download(visit: StaffRequest) -> Answer {
-    let (job, part): (_, u32) = (find(&visit)?, visit.call.fields.parsed("parte")?);
-    let (Stage::Previewed { report, .. } | Stage::Done(report)) = job.state().stage else {
+pub(crate) async fn download(req: StaffRequest) -> PageResult {
+    let (job, part): (_, u32) = (find(&req)?, req.http.fields.parsed("parte")?);
+    let (JobStage::Previewed { report, .. } | JobStage::Done(report)) = job.state().stage else {
         return Err(Problem::not_found());
     };
     let file = report.files.get(part as usize).ok_or_else(Problem::not_found)?;
@@ -111,17 +111,17 @@ pub(crate) async fn download(visit: StaffRequest) -> Answer {
         let issue = issues.get(&(u64::from(row.place.line), row.code)).copied();
         (row.place.line, words::reason(row, layout, issue))
     });
-    let (rows, cluster) = (rows.collect(), cluster_for(&visit, &job.state().choices)?);
-    let table = job.refused_rows(&cluster, part, rows, visit.call.app.imports.try_turn()?).await?;
+    let (rows, client) = (rows.collect(), cluster_for(&req, &job.state().choices)?);
+    let table = job.refused_rows(&client, part, rows, req.http.app.imports.try_permit()?).await?;
     let name = format!("attachment; filename=\"linhas-recusadas-{}.csv\"", part + 1);
     Ok(([("content-type", "text/csv; charset=utf-8"), ("content-disposition", name.as_str())], table).into_response())
 }
 
 /// Finds this session's job. Another person's job gets the same error as a job that never existed.
-fn find(visit: &StaffRequest) -> Result<Arc<Job>, Problem> {
-    check_role(visit)?;
-    let id = visit.call.fields.parsed("id").ok();
-    id.and_then(|id| visit.call.app.imports.get(id, visit.token())).ok_or_else(|| {
+fn find(req: &StaffRequest) -> Result<Arc<ImportJob>, Problem> {
+    check_role(req)?;
+    let id = req.http.fields.parsed("id").ok();
+    id.and_then(|id| req.http.app.imports.get(id, req.token())).ok_or_else(|| {
         let fix = "Ele fica aqui por uma hora, só para quem o enviou, e some se a página é reiniciada. \
                    O que já foi importado está na lista de importações. Envie o arquivo de novo: nada entra duas vezes.";
         Problem::new(StatusCode::NOT_FOUND, "Este arquivo não está mais aqui.", fix)
@@ -129,23 +129,23 @@ fn find(visit: &StaffRequest) -> Result<Arc<Job>, Problem> {
 }
 
 /// Returns the address of the next page.
-fn change(visit: &StaffRequest) -> Result<String, Problem> {
-    let job = find(visit)?;
-    match visit.call.fields.get("acao") {
+fn change(req: &StaffRequest) -> Result<String, Problem> {
+    let job = find(req)?;
+    match req.http.fields.get("acao") {
         "descartar" => {
-            visit.call.app.imports.discard(visit.token());
+            req.http.app.imports.discard(req.token());
             return Ok("/importar".to_owned());
         }
         "parar" => job.stop(),
-        action => proceed(visit, &job, action)?,
+        action => proceed(req, &job, action)?,
     }
     Ok(address(&job))
 }
 
-fn proceed(visit: &StaffRequest, job: &Arc<Job>, action: &str) -> Result<(), Problem> {
-    let (state, seen): (_, u32) = (job.state(), visit.call.fields.parsed("previa")?);
+fn proceed(req: &StaffRequest, job: &Arc<ImportJob>, action: &str) -> Result<(), Problem> {
+    let (state, seen): (_, u32) = (job.state(), req.http.fields.parsed("previa")?);
     let report = match &state.stage {
-        Stage::Previewed { .. } if state.revision != seen && action == "importar" => {
+        JobStage::Previewed { .. } if state.revision != seen && action == "importar" => {
             let what = "A prévia mudou depois que você abriu esta página.";
             return Err(Problem::new(
                 StatusCode::CONFLICT,
@@ -155,24 +155,24 @@ fn proceed(visit: &StaffRequest, job: &Arc<Job>, action: &str) -> Result<(), Pro
         }
         // The form was sent twice.
         _ if state.revision != seen => return Ok(()),
-        Stage::Previewed { report, .. } => Some(&**report),
+        JobStage::Previewed { report, .. } => Some(&**report),
         _ => None,
     };
-    visit.check_network()?;
+    req.require_majority()?;
     let choices = match action {
-        "repetir" => Choices::clone(&state.choices),
-        _ => form::read(&visit.call.fields, &state.choices, report)?,
+        "repetir" => ImportChoices::clone(&state.choices),
+        _ => form::read(&req.http.fields, &state.choices, report)?,
     };
-    if !may_merge(visit) && choices.decided.iter().any(|(_, decision)| *decision == Decision::SamePerson) {
+    if !may_merge(req) && choices.decided.iter().any(|(_, decision)| *decision == PatientDecision::SamePerson) {
         return Err(Problem::denied());
     }
-    let cluster = cluster_for(visit, &choices)?;
+    let client = cluster_for(req, &choices)?;
     if action != "importar" {
-        job.preview(seen, choices, cluster);
+        job.preview(seen, choices, client);
     } else if choices == *state.choices {
-        job.confirm(seen, cluster);
+        job.confirm(seen, client);
     } else {
-        job.preview(seen, choices, cluster);
+        job.preview(seen, choices, client);
         let what = "Você mudou alguma escolha, e por isso a prévia foi refeita.";
         return Err(Problem::new(StatusCode::CONFLICT, what, "Nada foi importado. Confira abaixo e confirme de novo."));
     }
@@ -180,23 +180,23 @@ fn proceed(visit: &StaffRequest, job: &Arc<Job>, action: &str) -> Result<(), Pro
 }
 
 /// "The same person" registers and then merges. A dry run does not try the merge, and without it a duplicate would stay.
-fn may_merge(visit: &StaffRequest) -> bool {
-    visit.has_role(Kind::Manager)
+fn may_merge(req: &StaffRequest) -> bool {
+    req.has_role(Kind::Manager)
 }
 
-fn cluster_for(visit: &StaffRequest, choices: &Choices) -> Result<Cluster, Problem> {
-    let unit = visit.units.iter().find(|unit| unit.slug == choices.unit).ok_or_else(Problem::denied)?;
-    Ok(visit.importing_in(unit)?)
+fn cluster_for(req: &StaffRequest, choices: &ImportChoices) -> Result<Cluster, Problem> {
+    let unit = req.units.iter().find(|unit| unit.slug == choices.unit).ok_or_else(Problem::denied)?;
+    Ok(req.import_client_in(unit)?)
 }
 
-impl<'a> Preview<'a> {
-    fn of(visit: &'a StaffRequest, job: &'a Job, state: &'a State, report: Option<&'a ImportReport>) -> Self {
+impl<'a> PreviewPage<'a> {
+    fn of(req: &'a StaffRequest, job: &'a ImportJob, state: &'a JobState, report: Option<&'a ImportReport>) -> Self {
         Self {
-            visit,
+            req,
             job,
             revision: state.revision,
             choices: &state.choices,
-            findings: report.map(|report| Findings::of(visit, job, report)),
+            findings: report.map(|report| ImportFindings::of(req, job, report)),
             parts: report.map(form::parts).unwrap_or_default(),
             doubts: report.map(|report| form::doubts(&state.choices, report)).unwrap_or_default(),
             has_changed: false,
@@ -212,7 +212,7 @@ impl<'a> Preview<'a> {
 
     /// Whether a file without changes is still worth confirming, so that the cluster stores its answers and its warnings.
     fn has_answers(&self) -> bool {
-        let Choices { kinds, meanings, notes, struck, statuses, decided, .. } = self.choices;
+        let ImportChoices { kinds, meanings, notes, struck, statuses, decided, .. } = self.choices;
         let answers = kinds.len() + meanings.len() + notes.len() + struck.len() + statuses.len() + decided.len();
         self.findings.is_some() && (answers > 0 || self.has_problems())
     }
@@ -240,28 +240,28 @@ impl<'a> Preview<'a> {
     }
 }
 
-impl Working<'_> {
+impl ProgressPage<'_> {
     const fn title(&self) -> &'static str {
         match self.step {
-            Step::Preview => "Conferindo o arquivo",
-            Step::Recheck => "Conferindo mais uma vez, antes de gravar",
-            Step::Write => "Importando",
+            JobStep::Preview => "Conferindo o arquivo",
+            JobStep::Recheck => "Conferindo mais uma vez, antes de gravar",
+            JobStep::Write => "Importando",
         }
     }
 
     /// Returns the number of finished items and the total.
     const fn rows(&self) -> Option<(u64, u64)> {
         match self.advance {
-            ImportProgress::Rows { done, total, .. } => Some((done, total)),
-            ImportProgress::Waiting | ImportProgress::Reading => None,
+            JobProgress::Rows { done, total, .. } => Some((done, total)),
+            JobProgress::Waiting | JobProgress::Reading => None,
         }
     }
 
     fn sentence(&self) -> String {
         let (done, total, elapsed) = match self.advance {
-            ImportProgress::Waiting => return "Esperando outra importação terminar.".to_owned(),
-            ImportProgress::Reading => return "Lendo o arquivo.".to_owned(),
-            ImportProgress::Rows { done, total, since } => (done, total, since.elapsed()),
+            JobProgress::Waiting => return "Esperando outra importação terminar.".to_owned(),
+            JobProgress::Reading => return "Lendo o arquivo.".to_owned(),
+            JobProgress::Rows { done, total, since } => (done, total, since.elapsed()),
         };
         let counted = format!("{} de {}.", words::number(done), words::items(total));
         if done == 0 || elapsed < MEASURED_MIN {

@@ -10,19 +10,19 @@ pub(super) mod tasks;
 pub(super) mod undo;
 mod words;
 
-use crate::call::Answer;
-use crate::fields::{Fields, id_text};
-use crate::imports::{Choices, FILE_BYTES_MAX, Job, Stage};
-use crate::problem::Problem;
+use crate::common::fields::{FormFields, id_text};
+use crate::common::problem::Problem;
+use crate::import_jobs::{FILE_BYTES_MAX, ImportChoices, ImportJob, JobStage};
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
 use crate::upload::{self, UnreadBody, Upload};
-use crate::visit::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
 use data_encoding::HEXLOWER;
-use plantao_client::identity::Kind;
 use plantao_client::services::LOCAL;
+use plantao_net::identity::Kind;
 use plantao_proto::public::v1;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -32,69 +32,69 @@ const LISTED: u32 = 20;
 
 #[derive(Template)]
 #[template(path = "import.html")]
-struct Page<'a> {
-    visit: &'a StaffRequest,
-    fields: &'a Fields,
+struct ImportPage<'a> {
+    req: &'a StaffRequest,
+    fields: &'a FormFields,
     /// Why no file can be imported now.
     obstacle: Option<Problem>,
     /// This session's upload, if it has one.
-    open: Option<Arc<Job>>,
+    open: Option<Arc<ImportJob>>,
     imports: v1::ListImportsResponse,
-    tasks: tasks::Tasks,
+    tasks: tasks::ClinicianTasks,
 }
 
-pub(super) async fn show(visit: StaffRequest) -> Answer {
-    check_role(&visit)?;
-    let token = HEXLOWER.decode(visit.call.fields.get("antes").as_bytes()).map_err(|_| Problem::not_found())?;
-    let (imports, obstacle) = match visit.check_network() {
-        Ok(()) => (list(&visit, LISTED, token.into()).await?, None),
+pub(super) async fn show(req: StaffRequest) -> PageResult {
+    check_role(&req)?;
+    let token = HEXLOWER.decode(req.http.fields.get("antes").as_bytes()).map_err(|_| Problem::not_found())?;
+    let (imports, obstacle) = match req.require_majority() {
+        Ok(()) => (list(&req, LISTED, token.into()).await?, None),
         Err(obstacle) => (v1::ListImportsResponse::default(), Some(obstacle)),
     };
-    let tasks = if obstacle.is_none() { Box::pin(tasks::Tasks::of(&visit)).await? } else { Default::default() };
-    let open = visit.call.app.imports.of_session(visit.token());
-    visit.page(TITLE, &Page { visit: &visit, fields: &visit.call.fields, obstacle, open, imports, tasks })
+    let tasks = if obstacle.is_none() { Box::pin(tasks::ClinicianTasks::of(&req)).await? } else { Default::default() };
+    let open = req.http.app.imports.of_session(req.token());
+    req.page(TITLE, &ImportPage { req: &req, fields: &req.http.fields, obstacle, open, imports, tasks })
 }
 
-pub(super) async fn receive(Upload(mut visit, unread): Upload) -> Answer {
-    let started = Box::pin(start(&mut visit, unread)).await.map(|next| visit.redirect(&next).into_response());
-    match upload::answer_script(&visit, started) {
-        Err(problem) => show(visit.with(problem)).await,
+pub(super) async fn receive(Upload(mut req, unread): Upload) -> PageResult {
+    let started = Box::pin(start(&mut req, unread)).await.map(|next| req.redirect(&next).into_response());
+    match upload::answer_script(&req, started) {
+        Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn start(visit: &mut StaffRequest, unread: UnreadBody) -> Result<String, Problem> {
-    check_role(visit)?;
-    visit.check_network()?;
+async fn start(req: &mut StaffRequest, unread: UnreadBody) -> Result<String, Problem> {
+    check_role(req)?;
+    req.require_majority()?;
     // The rest of the form is a few hundred bytes.
-    if upload::announced_bytes(visit).is_some_and(|bytes| bytes > FILE_BYTES_MAX + (64 << 10)) {
+    if upload::announced_bytes(req).is_some_and(|bytes| bytes > FILE_BYTES_MAX + (64 << 10)) {
         return Err(too_large());
     }
-    let mut files = unread.read(visit).await?;
+    let mut files = unread.read(req).await?;
     let file = match files.of("arquivo")[..] {
         [file] if files.bytes() <= FILE_BYTES_MAX => file.clone(),
         [_] => return Err(too_large()),
         _ => return Err(Problem::invalid("Escolha um arquivo.")),
     };
     files.release_spare_room();
-    let cluster = visit.importing_in(&visit.unit)?;
-    let job = visit.call.app.imports.add(visit.token(), file, files)?;
-    job.preview(0, Choices { unit: visit.unit.slug.clone(), ..Choices::default() }, cluster);
+    let client = req.import_client_in(&req.unit)?;
+    let job = req.http.app.imports.add(req.token(), file, files)?;
+    job.preview(0, ImportChoices { unit: req.unit.slug.clone(), ..ImportChoices::default() }, client);
     Ok(job::address(&job))
 }
 
-fn check_role(visit: &StaffRequest) -> Result<(), Problem> {
-    if visit.offers("/importar") { Ok(()) } else { Err(Problem::denied()) }
+fn check_role(req: &StaffRequest) -> Result<(), Problem> {
+    if req.offers_page("/importar") { Ok(()) } else { Err(Problem::denied()) }
 }
 
-async fn list(visit: &StaffRequest, size: u32, token: Bytes) -> Result<v1::ListImportsResponse, Problem> {
+async fn list(req: &StaffRequest, size: u32, token: Bytes) -> Result<v1::ListImportsResponse, Problem> {
     let request = v1::ListImportsRequest { read: Some(LOCAL), page: Some(v1::Page { size, token }) };
-    Ok(visit.importing_in(&visit.unit)?.list_imports(request).await?)
+    Ok(req.import_client_in(&req.unit)?.list_imports(request).await?)
 }
 
 /// Returns the source names of recent imports. Errors are ignored, because the preview is useful without the names.
-async fn recent_sources(visit: &StaffRequest) -> Vec<String> {
-    let imports = list(visit, LISTED, Bytes::new()).await.unwrap_or_default().imports;
+async fn recent_sources(req: &StaffRequest) -> Vec<String> {
+    let imports = list(req, LISTED, Bytes::new()).await.unwrap_or_default().imports;
     let names = imports.into_iter().filter(|import| import.undone_ms == 0).map(|import| import.source);
     names.filter(|name| !name.is_empty()).collect::<BTreeSet<_>>().into_iter().collect()
 }
@@ -107,7 +107,7 @@ fn too_large() -> Problem {
     )
 }
 
-impl Page<'_> {
+impl ImportPage<'_> {
     fn megabytes_max(&self) -> u64 {
         FILE_BYTES_MAX >> 20
     }
@@ -116,9 +116,9 @@ impl Page<'_> {
         HEXLOWER.encode(&self.imports.next_page_token)
     }
 
-    fn state_of(&self, job: &Job) -> &'static str {
+    fn state_of(&self, job: &ImportJob) -> &'static str {
         match job.state().stage {
-            Stage::Done(_) => "Ver o resultado",
+            JobStage::Done(_) => "Ver o resultado",
             stage if stage.is_confirmed() => "Ver o andamento",
             _ => "Continuar",
         }

@@ -1,11 +1,11 @@
 //! A clinician's part of other people's imports: records that a manager could not write, and questions that wait in charts.
 
-use crate::call::Answer;
-use crate::fields::id_text;
-use crate::import_tasks;
-use crate::pages::patients;
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
+use crate::common::fields::id_text;
+use crate::common::problem::Problem;
+use crate::pages::shared::patients;
+use crate::session::browser_request::PageResult;
+use crate::session::menu::import_tasks;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use plantao_proto::public::v1::{self, HeldReason};
@@ -20,7 +20,7 @@ const APPROVING_TIME: Duration = Duration::from_secs(15);
 
 #[derive(Template, Default)]
 #[template(path = "import_tasks.html")]
-pub(super) struct Tasks {
+pub(super) struct ClinicianTasks {
     /// How many records of each source wait for an approval.
     routine: BTreeMap<String, u64>,
     has_more: bool,
@@ -30,13 +30,13 @@ pub(super) struct Tasks {
     with_files: usize,
 }
 
-impl Tasks {
-    pub(super) async fn of(visit: &StaffRequest) -> Result<Self, Problem> {
-        if !visit.is_clinician() {
+impl ClinicianTasks {
+    pub(super) async fn of(req: &StaffRequest) -> Result<Self, Problem> {
+        if !req.is_clinician() {
             return Ok(Self::default());
         }
-        let (records, has_more) = import_tasks::first(visit, true, COUNTED_PAGES).await?;
-        visit.call.app.held_records.keep(visit, records.len());
+        let (records, has_more) = import_tasks::first(req, true, COUNTED_PAGES).await?;
+        req.http.app.held_records.insert(req, records.len());
         let (mut tasks, mut asked) = (Self { has_more, ..Self::default() }, BTreeSet::new());
         for item in records {
             match item.reason() {
@@ -46,39 +46,36 @@ impl Tasks {
         }
         tasks.questions.1 = asked.len();
         for id in asked.into_iter().take(PATIENTS_SHOWN) {
-            tasks.questions.0.push((id_text(&id), patients::get(visit, id).await?.name));
+            tasks.questions.0.push((id_text(&id), patients::get(req, id).await?.name));
         }
-        let markers = import_tasks::first(visit, false, COUNTED_PAGES).await?.0.into_iter();
-        let own = markers.filter(|item| item.reason() == HeldReason::Clinician && item.unit_id == visit.unit.id);
+        let markers = import_tasks::first(req, false, COUNTED_PAGES).await?.0.into_iter();
+        let own = markers.filter(|item| item.reason() == HeldReason::Clinician && item.unit_id == req.unit.id);
         tasks.with_files = own.map(|item| item.patient_id).collect::<BTreeSet<_>>().len();
         Ok(tasks)
     }
 }
 
-pub(crate) async fn approve(visit: StaffRequest) -> Answer {
-    if !visit.is_clinician() {
+pub(crate) async fn approve(req: StaffRequest) -> PageResult {
+    if !req.is_clinician() {
         return Err(Problem::denied());
     }
     let approving = async {
-        let (source, began, mut token) = (visit.call.fields.get("origem"), Instant::now(), Bytes::new());
+        let (source, began, mut token) = (req.http.fields.get("origem"), Instant::now(), Bytes::new());
         loop {
             let v1::ListHeldResponse { mut items, next_page_token, .. } =
-                import_tasks::page(&visit, true, &token).await?;
+                import_tasks::page(&req, true, &token).await?;
             items.retain(|item| item.reason() == HeldReason::Clinician && item.source == source);
-            visit
-                .cluster
-                .settle_held(v1::SettleHeldRequest { verdict: v1::HeldVerdict::Approved.into(), items })
-                .await?;
+            req.client.settle_held(v1::SettleHeldRequest { verdict: v1::HeldVerdict::Approved.into(), items }).await?;
             token = next_page_token;
             if token.is_empty() || began.elapsed() >= APPROVING_TIME {
-                import_tasks::forget(&visit);
-                visit.catch_up().await;
+                import_tasks::forget(&req);
+                req.catch_up().await;
                 return Ok("/importar?salvo=1".to_owned());
             }
         }
     };
-    match visit.change_in_network(approving).await {
-        Err(problem) => super::show(visit.with(problem)).await,
+    match req.change_with_majority(approving).await {
+        Err(problem) => super::show(req.with_problem(problem)).await,
         done => done,
     }
 }

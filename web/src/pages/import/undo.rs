@@ -1,38 +1,38 @@
 //! *Desfazer uma importação*: previews the undo of an import, and afterwards lists the items that remain.
 
 use super::{TITLE, check_role, list, words};
-use crate::call::Answer;
-use crate::fields::id_text;
-use crate::pages::patient_list::PatientList;
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
+use crate::common::fields::id_text;
+use crate::common::problem::Problem;
+use crate::pages::shared::patient_list::PatientList;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::StatusCode;
 use plantao_client::Id;
-use plantao_client::import::{UndoMode, undo_import};
 use plantao_client::services::LOCAL;
+use plantao_import::{UndoMode, undo_import};
 use plantao_proto::public::v1::{self, ItemKind, UndoStep};
 use std::time::Duration;
 
 /// A request waits this long for the undo. A longer undo continues in the background, and the next page says how much is left.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 const PAGE_SIZE: u32 = 100;
 /// Enough pages for several years of nightly imports.
 const PAGES_MAX: usize = 50;
 
 #[derive(Template)]
 #[template(path = "import_undo.html")]
-struct Page<'a> {
-    visit: &'a StaffRequest,
+struct UndoPage<'a> {
+    req: &'a StaffRequest,
     import: v1::Import,
     /// The items that the undo changes.
-    steps: Vec<Line>,
+    steps: Vec<UndoRow>,
     /// The items that the undo leaves in place.
-    left: Vec<Line>,
+    left: Vec<UndoRow>,
 }
 
-struct Line {
+struct UndoRow {
     text: String,
     /// The caption and URL of the first few items that remain.
     links: Vec<(String, String)>,
@@ -40,52 +40,52 @@ struct Line {
     unnamed: u64,
 }
 
-pub(crate) async fn show(visit: StaffRequest) -> Answer {
-    check_role(&visit)?;
-    visit.check_network()?;
-    let id: Id = visit.call.fields.parsed("id")?;
-    let import = find(&visit, id).await?;
-    let counts = undo_import(&visit.importing_in(&visit.unit)?, id, UndoMode::Count, &|_| {}).await?;
+pub(crate) async fn show(req: StaffRequest) -> PageResult {
+    check_role(&req)?;
+    req.require_majority()?;
+    let id: Id = req.http.fields.parsed("id")?;
+    let import = find(&req, id).await?;
+    let counts = undo_import(&req.import_client_in(&req.unit)?, id, UndoMode::Count, &|_| {}).await?;
     let (steps, left): (Vec<_>, Vec<_>) = counts
         .iter()
         .filter(|count| count.count > 0)
         .partition(|count| matches!(count.step(), UndoStep::Withdrawn | UndoStep::Restored));
-    let (steps, left) = (lines(&visit, steps).await?, lines(&visit, left).await?);
-    visit.page(TITLE, &Page { visit: &visit, import, steps, left })
+    let (steps, left) = (lines(&req, steps).await?, lines(&req, left).await?);
+    req.page(TITLE, &UndoPage { req: &req, import, steps, left })
 }
 
-pub(crate) async fn apply(visit: StaffRequest) -> Answer {
-    check_role(&visit)?;
-    match visit.change_in_network(undo(&visit)).await {
-        Err(problem) => show(visit.with(problem)).await,
+pub(crate) async fn apply(req: StaffRequest) -> PageResult {
+    check_role(&req)?;
+    match req.change_with_majority(undo(&req)).await {
+        Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn undo(visit: &StaffRequest) -> Result<String, Problem> {
-    let (id, imports): (Id, _) = (visit.call.fields.parsed("id")?, &visit.call.app.imports);
-    if imports.of_session(visit.token()).is_some_and(|job| job.state().stage.is_confirmed()) {
+async fn undo(req: &StaffRequest) -> Result<String, Problem> {
+    let (id, imports): (Id, _) = (req.http.fields.parsed("id")?, &req.http.app.imports);
+    if imports.of_session(req.token()).is_some_and(|job| job.state().stage.is_confirmed()) {
         let what = "Você tem uma importação em andamento.";
         return Err(Problem::new(StatusCode::CONFLICT, what, "Nada foi desfeito. Espere que ela termine, ou pare-a."));
     }
-    let (turn, cluster) = (imports.try_turn()?, visit.importing_in(&visit.unit)?);
+    let (permit, client) = (imports.try_permit()?, req.import_client_in(&req.unit)?);
     // Drop the job, because its result page would keep saying that the rows are imported.
     imports.discard_result(id);
     // The undo runs in its own task, so that it continues if the tab is closed.
     let undoing = tokio::spawn(async move {
-        let _turn = turn;
-        undo_import(&cluster, id, UndoMode::Apply, &|_| {}).await
+        let _permit = permit;
+        undo_import(&client, id, UndoMode::Apply, &|_| {}).await
     });
-    if let Ok(ended) = tokio::time::timeout(PATIENCE, undoing).await {
+    if let Ok(ended) = tokio::time::timeout(TIMEOUT, undoing).await {
         ended.map_err(|_| Problem::unavailable())??;
     }
     Ok(format!("/importar/desfazer?id={id}"))
 }
 
-async fn find(visit: &StaffRequest, id: Id) -> Result<v1::Import, Problem> {
+async fn find(req: &StaffRequest, id: Id) -> Result<v1::Import, Problem> {
     let mut token = Bytes::new();
     for _ in 0..PAGES_MAX {
-        let page = list(visit, PAGE_SIZE, token).await?;
+        let page = list(req, PAGE_SIZE, token).await?;
         if let Some(import) = page.imports.into_iter().find(|import| import.id == id.to_wire()) {
             return Ok(import);
         }
@@ -97,37 +97,37 @@ async fn find(visit: &StaffRequest, id: Id) -> Result<v1::Import, Problem> {
     Err(Problem::not_found())
 }
 
-async fn lines(visit: &StaffRequest, counts: Vec<&v1::UndoCount>) -> Result<Vec<Line>, Problem> {
+async fn lines(req: &StaffRequest, counts: Vec<&v1::UndoCount>) -> Result<Vec<UndoRow>, Problem> {
     let mut lines = Vec::new();
     for count in counts {
         let mut links = match count.kind() {
             _ if count.step() == UndoStep::LeftDenied => Vec::new(),
-            ItemKind::Patient => patient_links(visit, &count.ids).await?,
-            ItemKind::Appointment => booking_links(visit, &count.ids).await?,
+            ItemKind::Patient => patient_links(req, &count.ids).await?,
+            ItemKind::Appointment => booking_links(req, &count.ids).await?,
             _ => Vec::new(),
         };
         links.sort();
         let unnamed = count.count.saturating_sub(links.len() as u64);
-        lines.push(Line { text: words::undo_count(count), links, unnamed });
+        lines.push(UndoRow { text: words::undo_count(count), links, unnamed });
     }
     Ok(lines)
 }
 
-async fn patient_links(visit: &StaffRequest, ids: &[Bytes]) -> Result<Vec<(String, String)>, Problem> {
-    let patients = PatientList::read(visit, ids.iter().cloned().collect()).await?;
+async fn patient_links(req: &StaffRequest, ids: &[Bytes]) -> Result<Vec<(String, String)>, Problem> {
+    let patients = PatientList::read(req, ids.iter().cloned().collect()).await?;
     Ok(ids.iter().map(|id| (patients.name(id), format!("/paciente?id={}", id_text(id)))).collect())
 }
 
-async fn booking_links(visit: &StaffRequest, ids: &[Bytes]) -> Result<Vec<(String, String)>, Problem> {
-    let (cluster, mut bookings) = (visit.in_whole_network()?, Vec::new());
+async fn booking_links(req: &StaffRequest, ids: &[Bytes]) -> Result<Vec<(String, String)>, Problem> {
+    let (client, mut bookings) = (req.client_for_all_units()?, Vec::new());
     for id in ids {
         let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
         // A booking that the person may not read is counted in `unnamed`.
-        bookings.extend(cluster.get_appointment(request).await.ok().and_then(|found| found.appointment));
+        bookings.extend(client.get_appointment(request).await.ok().and_then(|found| found.appointment));
     }
-    let patients = PatientList::read(visit, bookings.iter().map(|one| one.patient_id.clone()).collect()).await?;
+    let patients = PatientList::read(req, bookings.iter().map(|one| one.patient_id.clone()).collect()).await?;
     let link = |booking: v1::Appointment| {
-        let day = visit.zone.date(booking.slot.unwrap_or_default().start_ms);
+        let day = req.zone.date(booking.slot.unwrap_or_default().start_ms);
         (format!("{}, {day}", patients.name(&booking.patient_id)), format!("/agendamento?id={}", id_text(&booking.id)))
     };
     Ok(bookings.into_iter().map(link).collect())

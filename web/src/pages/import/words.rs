@@ -1,39 +1,39 @@
 //! The wording of the import pages. Texts that the CLI also uses come from the catalogue.
 
-use plantao_client::import::intake::{Layout, Meaning, TableKind};
-use plantao_client::import::{Issue, RefusedRow};
+use plantao_import::{Issue, RefusedRow};
+use plantao_import_read::{ColumnMeaning, TableKind, TableLayout};
+use plantao_messages::Lang::PtBr;
+use plantao_messages::import::{Frontend, ImportProblem};
+use plantao_messages::say;
 use plantao_proto::public::v1;
-use plantao_text::Lang::PtBr;
-use plantao_text::import::{Medium, Problem};
-use plantao_text::say;
 
 pub(super) fn table_kind(kind: TableKind) -> String {
     say!(PtBr, "import-table-kind", key = kind.name())
 }
 
-pub(super) fn meaning(meaning: Meaning) -> String {
+pub(super) fn meaning(meaning: ColumnMeaning) -> String {
     say!(PtBr, "import-meaning", key = meaning.name())
 }
 
-pub(super) fn of_issue(issue: &Issue) -> Problem<'_> {
+pub(super) fn of_issue(issue: &Issue) -> ImportProblem<'_> {
     let Issue { file, line, column, code, fields, texts, .. } = issue;
     let [why, help] = texts.clone();
-    Problem { file, line: *line, column: column.as_deref(), code: *code, fields, other: None, why, help }
+    ImportProblem { file, line: *line, column: column.as_deref(), code: *code, fields, other: None, why, help }
 }
 
 /// "agenda.csv, linha 7, coluna “Hora”: início"
 pub(super) fn place_of_issue(issue: &Issue) -> String {
     // The id of an object would mean nothing to the reader.
     let other = issue.other.as_deref().filter(|other| other.contains(':')).map(place_of_key);
-    let problem = Problem { other: other.as_deref(), ..of_issue(issue) };
+    let problem = ImportProblem { other: other.as_deref(), ..of_issue(issue) };
     match problem.detail(PtBr) {
-        Some(detail) => format!("{}: {detail}", problem.place(Medium::Page)),
-        None => problem.place(Medium::Page),
+        Some(detail) => format!("{}: {detail}", problem.place(Frontend::WebApp)),
+        None => problem.place(Frontend::WebApp),
     }
 }
 
 pub(super) fn place(file: &str, line: u64) -> String {
-    Problem { file, line, ..Problem::default() }.place(Medium::Page)
+    ImportProblem { file, line, ..ImportProblem::default() }.place(Frontend::WebApp)
 }
 
 /// "pacientes.csv, linha 7" for `pacientes.csv:7`.
@@ -43,11 +43,13 @@ pub(super) fn place_of_key(key: &str) -> String {
 }
 
 /// Returns a row's reason for the file of refused rows. A report lists only its first issues; other rows have only a code.
-pub(super) fn reason(row: &RefusedRow, layout: &Layout, issue: Option<&Issue>) -> String {
+pub(super) fn reason(row: &RefusedRow, layout: &TableLayout, issue: Option<&Issue>) -> String {
     let column = row.column.and_then(|at| layout.columns.get(usize::from(at))).map(|column| column.title.as_str());
     match (issue, row.code) {
-        (Some(issue), _) => of_issue(issue).reason(Medium::Page),
-        (None, Some(_)) => Problem { code: row.code, column, ..Problem::default() }.reason(Medium::Page),
+        (Some(issue), _) => of_issue(issue).reason(Frontend::WebApp),
+        (None, Some(_)) => {
+            ImportProblem { code: row.code, column, ..ImportProblem::default() }.reason(Frontend::WebApp)
+        }
         (None, None) => say!(PtBr, "import-unexplained"),
     }
 }
@@ -76,7 +78,7 @@ pub(super) const fn state(import: &v1::Import) -> (&'static str, &'static str) {
 
 /// "Renata Lima · origem iclinic · 120 itens novos · 1 corrigido"
 pub(super) fn about(import: &v1::Import) -> String {
-    let mut parts = vec![crate::pages::record::author(&import.author_name)];
+    let mut parts = vec![plantao_fhir::readable::author(&import.author_name)];
     parts.extend((!import.source.is_empty()).then(|| format!("origem {}", import.source)));
     parts.push(counted(import.created, "item novo", "itens novos"));
     parts.extend((import.changed > 0).then(|| counted(import.changed, "atualizado", "atualizados")));

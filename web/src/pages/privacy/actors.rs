@@ -1,14 +1,14 @@
 //! The people and programs that have access, as the inventory and the review list them.
 
 use super::{problem, words};
-use crate::pages::words::roles;
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
+use crate::common::problem::Problem;
+use crate::pages::shared::words::roles;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_client::services::LOCAL;
-use plantao_message::Phrase;
+use plantao_messages::Lang;
 use plantao_proto::public::v1;
-use plantao_text::Lang;
+use plantao_text::Phrase;
 
 /// Access that was not used for a whole quarter is probably not needed.
 const IDLE_DAYS_MAX: u32 = 91;
@@ -20,11 +20,11 @@ const UNUSED_CERTIFICATES: Phrase = Phrase("privacy-unused-certificates");
 #[template(path = "privacy/actors.html")]
 pub(super) struct Actors {
     /// The groups of actors, each with its heading.
-    groups: Vec<(String, Vec<Line>)>,
+    groups: Vec<(String, Vec<ActorRow>)>,
     pub(super) is_partial: bool,
 }
 
-struct Line {
+struct ActorRow {
     name: String,
     about: String,
     /// The label and CSS class of the actor's state.
@@ -33,14 +33,14 @@ struct Line {
 }
 
 /// Returns all actors, including those whose access has ended.
-pub(super) async fn all(visit: &StaffRequest) -> Result<Vec<v1::KnownActor>, Problem> {
-    Ok(visit.cluster.list_actors(v1::ListActorsRequest { read: Some(LOCAL) }).await.map_err(problem)?.actors)
+pub(super) async fn all(req: &StaffRequest) -> Result<Vec<v1::KnownActor>, Problem> {
+    Ok(req.client.list_actors(v1::ListActorsRequest { read: Some(LOCAL) }).await.map_err(problem)?.actors)
 }
 
 impl Actors {
     pub(super) fn new(actors: &[v1::KnownActor], is_partial: bool) -> Self {
         let group = |belongs: fn(&v1::KnownActor) -> bool, one, many| {
-            let lines: Vec<Line> = actors.iter().filter(|actor| belongs(actor)).map(line).collect();
+            let lines: Vec<ActorRow> = actors.iter().filter(|actor| belongs(actor)).map(line).collect();
             (words::counted(lines.len(), one, many), lines)
         };
         let mut groups = vec![
@@ -53,7 +53,7 @@ impl Actors {
     }
 }
 
-fn line(actor: &v1::KnownActor) -> Line {
+fn line(actor: &v1::KnownActor) -> ActorRow {
     let units = if actor.units.is_empty() { "toda a rede".to_owned() } else { actor.units.join(", ") };
     let login = if actor.program { String::new() } else { format!("{} · ", actor.login) };
     let last = if actor.program { "Último uso" } else { "Última entrada" };
@@ -71,7 +71,7 @@ fn line(actor: &v1::KnownActor) -> Line {
     let roles = if actor.roles == ["web"] { "página do próprio Plantão".to_owned() } else { roles(&actor.roles) };
     let country =
         if actor.country.is_empty() { String::new() } else { format!(" · país dos dados: {}", actor.country) };
-    Line {
+    ActorRow {
         name: actor.name.clone(),
         about: format!("{login}{roles} · {units}{country}"),
         state,

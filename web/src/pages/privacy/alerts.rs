@@ -1,54 +1,55 @@
 //! *Alertas*: unusual use that waits for an explanation, or for an incident.
 
-use super::{acts_as_officer, asked_page, change, check_role, page, problem, refusal, typed_text};
-use crate::call::Answer;
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
+use super::{acts_as_officer, change, check_role, page, problem, refusal, requested_page, typed_text};
+use crate::common::problem::Problem;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use data_encoding::HEXLOWER;
 use plantao_client::services::LOCAL;
-use plantao_message::code;
 use plantao_proto::public::v1::{self, AlertKind};
+use plantao_text::code;
 
 pub(super) const PATH: &str = "/privacidade/alertas";
 /// The path of the list that includes reviewed alerts.
 pub(super) const ALL_PATH: &str = "/privacidade/alertas/todos";
 const NAMELESS: &str = "alguém sem nome na rede";
-const LISTED: u32 = 20;
+const PAGE_SIZE: u32 = 20;
 /// The search for one alert reads at most this many pages of 100.
 const SEARCHED_PAGES: usize = 20;
 
 #[derive(Template)]
 #[template(path = "privacy/alerts.html")]
 struct Alerts<'a> {
-    visit: &'a StaffRequest,
+    req: &'a StaffRequest,
     alerts: Vec<v1::Alert>,
     only_waiting: bool,
     is_officer: bool,
     next: String,
 }
 
-pub(super) async fn show(visit: StaffRequest) -> Answer {
-    check_role(&visit)?;
-    let only_waiting = visit.call.head.uri.path() == PATH;
-    let request = v1::ListAlertsRequest { read: Some(LOCAL), page: Some(asked_page(&visit, LISTED)?), only_waiting };
-    let answer = visit.cluster.list_alerts(request).await.map_err(problem)?;
-    let (next, is_officer) = (HEXLOWER.encode(&answer.next_page_token), acts_as_officer(&visit));
-    page(&visit, PATH, &Alerts { visit: &visit, alerts: answer.alerts, only_waiting, is_officer, next })
+pub(super) async fn show(req: StaffRequest) -> PageResult {
+    check_role(&req)?;
+    let only_waiting = req.http.head.uri.path() == PATH;
+    let request =
+        v1::ListAlertsRequest { read: Some(LOCAL), page: Some(requested_page(&req, PAGE_SIZE)?), only_waiting };
+    let answer = req.client.list_alerts(request).await.map_err(problem)?;
+    let (next, is_officer) = (HEXLOWER.encode(&answer.next_page_token), acts_as_officer(&req));
+    page(&req, PATH, &Alerts { req: &req, alerts: answer.alerts, only_waiting, is_officer, next })
 }
 
-pub(super) async fn save(visit: StaffRequest) -> Answer {
-    match change(&visit, review(&visit)).await {
-        Err(problem) => show(visit.with(problem)).await,
+pub(super) async fn save(req: StaffRequest) -> PageResult {
+    match change(&req, review(&req)).await {
+        Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn review(visit: &StaffRequest) -> Result<String, Problem> {
-    let fields = &visit.call.fields;
+async fn review(req: &StaffRequest) -> Result<String, Problem> {
+    let fields = &req.http.fields;
     let explanation = typed_text(fields.get("explicacao"), "Explicação", 1..=500)?;
     let request = v1::ReviewAlertRequest { header: None, number: fields.parsed("alerta")?, explanation };
-    visit.cluster.review_alert(request).await.map_err(refused)?;
+    req.client.review_alert(request).await.map_err(refused)?;
     Ok(format!("{PATH}?salvo=1"))
 }
 
@@ -66,11 +67,11 @@ fn refused(error: plantao_client::Error) -> Problem {
 }
 
 /// Returns `None` if the alert does not exist, or is too old for the search to reach.
-pub(super) async fn find(visit: &StaffRequest, number: u32) -> Result<Option<v1::Alert>, Problem> {
+pub(super) async fn find(req: &StaffRequest, number: u32) -> Result<Option<v1::Alert>, Problem> {
     let mut page = v1::Page { size: 100, ..Default::default() };
     for _ in 0..SEARCHED_PAGES {
         let request = v1::ListAlertsRequest { read: Some(LOCAL), page: Some(page.clone()), only_waiting: false };
-        let answer = visit.cluster.list_alerts(request).await.map_err(problem)?;
+        let answer = req.client.list_alerts(request).await.map_err(problem)?;
         if let Some(found) = answer.alerts.into_iter().find(|one| one.number <= number) {
             return Ok((found.number == number).then_some(found));
         }
@@ -126,15 +127,15 @@ impl Alerts<'_> {
 
     /// Returns the text that was typed for this alert in a refused form.
     fn typed(&self, alert: &v1::Alert) -> &str {
-        let fields = &self.visit.call.fields;
+        let fields = &self.req.http.fields;
         if fields.get("alerta") == alert.number.to_string() { fields.get("explicacao") } else { "" }
     }
 
     fn when(&self, alert: &v1::Alert) -> String {
-        format!("Alerta nº {} · {}", alert.number, self.visit.zone.weekday_moment(alert.at_ms))
+        format!("Alerta nº {} · {}", alert.number, self.req.zone.weekday_moment(alert.at_ms))
     }
 
     fn reviewed(&self, alert: &v1::Alert) -> String {
-        format!("Revisado por {} em {}", alert.reviewed_by, self.visit.zone.moment(alert.reviewed_ms))
+        format!("Revisado por {} em {}", alert.reviewed_by, self.req.zone.moment(alert.reviewed_ms))
     }
 }

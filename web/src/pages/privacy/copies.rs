@@ -1,33 +1,35 @@
 //! *Pedidos de cópia*: the officer opens a request on `patient`, a clinician exports on `export`, and the officer ends it here.
 
-use super::{actors, acts_as_officer, asked_page, change_as_officer, check_role, expired, page, problem, words};
-use crate::call::Answer;
-use crate::copy_tasks::is_open;
-use crate::fields::id_text;
-use crate::pages::patient_list::PatientList;
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
-use crate::when::{self, Zone};
+use super::retention::expired;
+use super::{actors, acts_as_officer, change_as_officer, check_role, page, problem, requested_page, words};
+use crate::common::fields::id_text;
+use crate::common::problem::Problem;
+use crate::common::time;
+use crate::common::time::Zone;
+use crate::pages::shared::patient_list::PatientList;
+use crate::session::browser_request::PageResult;
+use crate::session::menu::copy_tasks::is_open;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use data_encoding::HEXLOWER;
 use jiff::civil::{Date, time};
-use plantao_client::identity::Kind;
 use plantao_client::services::LOCAL;
+use plantao_net::identity::Kind;
 use plantao_proto::public::v1::{self, CopyRequestStage};
 
 pub(super) const PATH: &str = "/privacidade/copias";
-const LISTED: u32 = 50;
+const PAGE_SIZE: u32 = 50;
 
 #[derive(Template)]
 #[template(path = "privacy/copies.html")]
 struct Copies {
     /// The requests, with the open ones first.
-    lines: Vec<Line>,
+    lines: Vec<CopyRequestRow>,
     is_officer: bool,
     next: String,
 }
 
-pub(super) struct Line {
+pub(super) struct CopyRequestRow {
     pub(super) number: u32,
     pub(super) patient_id: String,
     pub(super) name: String,
@@ -40,48 +42,48 @@ pub(super) struct Line {
     pub(super) is_exported: bool,
 }
 
-pub(super) async fn show(visit: StaffRequest) -> Answer {
-    check_role(&visit)?;
-    let request = v1::ListCopyRequestsRequest { read: Some(LOCAL), page: Some(asked_page(&visit, LISTED)?) };
-    let answer = visit.cluster.list_copy_requests(request).await.map_err(problem)?;
-    let mut lines = lines(&visit, &answer.requests).await?;
+pub(super) async fn show(req: StaffRequest) -> PageResult {
+    check_role(&req)?;
+    let request = v1::ListCopyRequestsRequest { read: Some(LOCAL), page: Some(requested_page(&req, PAGE_SIZE)?) };
+    let answer = req.client.list_copy_requests(request).await.map_err(problem)?;
+    let mut lines = lines(&req, &answer.requests).await?;
     lines.sort_by_key(|line| !line.is_open);
     page(
-        &visit,
+        &req,
         PATH,
-        &Copies { lines, is_officer: acts_as_officer(&visit), next: HEXLOWER.encode(&answer.next_page_token) },
+        &Copies { lines, is_officer: acts_as_officer(&req), next: HEXLOWER.encode(&answer.next_page_token) },
     )
 }
 
-pub(super) async fn save(visit: StaffRequest) -> Answer {
-    match change_as_officer(&visit, end(&visit)).await {
-        Err(problem) => show(visit.with(problem)).await,
+pub(super) async fn save(req: StaffRequest) -> PageResult {
+    match change_as_officer(&req, end(&req)).await {
+        Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn end(visit: &StaffRequest) -> Result<String, Problem> {
-    let delivered = match visit.call.fields.get("acao") {
+async fn end(req: &StaffRequest) -> Result<String, Problem> {
+    let delivered = match req.http.fields.get("acao") {
         "entregar" => true,
         "cancelar" => false,
         _ => return Err(Problem::not_found()),
     };
-    let request = v1::EndCopyRequestRequest { header: None, number: visit.call.fields.parsed("pedido")?, delivered };
-    visit.cluster.end_copy_request(request).await.map_err(problem)?;
+    let request = v1::EndCopyRequestRequest { header: None, number: req.http.fields.parsed("pedido")?, delivered };
+    req.client.end_copy_request(request).await.map_err(problem)?;
     Ok(format!("{PATH}?salvo=1"))
 }
 
 /// Returns the id and name of each person whom a request can name. Only the CLI names certificates: they cannot use the web app.
-pub(super) async fn clinicians(visit: &StaffRequest) -> Result<Vec<(String, String)>, Problem> {
+pub(super) async fn clinicians(req: &StaffRequest) -> Result<Vec<(String, String)>, Problem> {
     let treats = |one: &v1::KnownActor| one.roles.iter().any(|role| role == Kind::Clinician.as_str());
-    let all = actors::all(visit).await?.into_iter().filter(|one| !one.program && !one.ended && treats(one));
+    let all = actors::all(req).await?.into_iter().filter(|one| !one.program && !one.ended && treats(one));
     Ok(all.map(|one| (id_text(&one.id), format!("{} ({})", one.name, one.login))).collect())
 }
 
-pub(super) async fn open(visit: &StaffRequest) -> Result<String, Problem> {
-    let fields = &visit.call.fields;
+pub(super) async fn open(req: &StaffRequest) -> Result<String, Problem> {
+    let fields = &req.http.fields;
     let received: Date = fields.parsed("recebido")?;
-    if received > visit.zone.today() {
+    if received > req.zone.today() {
         return Err(Problem::invalid("O dia do pedido não pode estar no futuro."));
     }
     let request = v1::OpenCopyRequestRequest {
@@ -90,23 +92,23 @@ pub(super) async fn open(visit: &StaffRequest) -> Result<String, Problem> {
         patient_id: fields.id("id")?,
         clinician_id: fields.id("exporta").map_err(|_| Problem::field("Quem prepara a cópia"))?,
         // Noon is the same day in every zone of the country.
-        received_ms: visit.zone.instant(received, time(12, 0, 0, 0))?,
+        received_ms: req.zone.instant(received, time(12, 0, 0, 0))?,
     };
-    visit.cluster.open_copy_request(request).await.map_err(problem)?;
+    req.client.open_copy_request(request).await.map_err(problem)?;
     Ok(format!("{PATH}?salvo=1"))
 }
 
-pub(super) async fn lines(visit: &StaffRequest, requests: &[v1::CopyRequest]) -> Result<Vec<Line>, Problem> {
-    let patients = PatientList::read(visit, requests.iter().map(|one| one.patient_id.clone()).collect()).await?;
+pub(super) async fn lines(req: &StaffRequest, requests: &[v1::CopyRequest]) -> Result<Vec<CopyRequestRow>, Problem> {
+    let patients = PatientList::read(req, requests.iter().map(|one| one.patient_id.clone()).collect()).await?;
     // A clinician may not list people, and sees only their own requests.
-    let is_known = !visit.is_clinician() || visit.offers("/privacidade");
-    let people = if is_known { super::actors::all(visit).await.unwrap_or_default() } else { Vec::new() };
-    let zone = &visit.zone;
+    let is_known = !req.is_clinician() || req.offers_page("/privacidade");
+    let people = if is_known { super::actors::all(req).await.unwrap_or_default() } else { Vec::new() };
+    let zone = &req.zone;
     let line = |one: &v1::CopyRequest| {
         let has_left = people.iter().any(|person| person.id == one.clinician_id && person.ended);
         let (name, about) = expired::name_and_birth(&patients, &one.patient_id);
         let (received, due) = (zone.date(one.received_ms), words::day(zone, &one.due_day));
-        Line {
+        CopyRequestRow {
             number: one.number,
             patient_id: id_text(&one.patient_id),
             name,
@@ -133,7 +135,7 @@ fn progress(zone: &Zone, request: &v1::CopyRequest, has_left: bool) -> String {
                 "O acesso de {clinician} foi encerrado antes de a cópia ser baixada. Cancele este pedido e abra outro."
             )
         }
-        CopyRequestStage::AwaitsExport if request.permitted_until_ms <= when::now_ms() => {
+        CopyRequestStage::AwaitsExport if request.permitted_until_ms <= time::now_ms() => {
             format!(
                 "A permissão de {clinician} terminou sem que a cópia fosse baixada. Cancele este pedido e abra outro."
             )

@@ -1,7 +1,8 @@
 //! The data protection officer's duties as *Resumo* words them, each with the screen on which it is done.
 
-use super::{HOME, alerts, copies, countries, incident, incidents, review, statement, words};
-use crate::when::Zone;
+use super::reports::{access_review, countries, statement};
+use super::{HOME, alerts, copies, incident, incidents, words};
+use crate::common::time::Zone;
 use plantao_proto::public::v1::{self, DutyKind};
 
 pub(super) struct DutyText {
@@ -10,7 +11,7 @@ pub(super) struct DutyText {
     pub(super) detail: String,
 }
 
-pub(super) fn told(zone: &Zone, duty: &v1::Duty) -> DutyText {
+pub(super) fn describe_duty(zone: &Zone, duty: &v1::Duty) -> DutyText {
     let (number, count) = (duty.number, duty.count as usize);
     let file = if duty.practice { format!("o simulado nº {number}") } else { format!("o incidente nº {number}") };
     let (href, title, detail) = match duty.kind() {
@@ -37,9 +38,11 @@ pub(super) fn told(zone: &Zone, duty: &v1::Duty) -> DutyText {
             format!("Revisar {}", words::counted(count, "alerta", "alertas")),
             "O Plantão notou um uso fora do comum",
         ),
-        DutyKind::AccessReview => {
-            (review::PATH.into(), "Assinar a revisão de acessos".into(), "A cada trimestre, para pessoas e programas")
-        }
+        DutyKind::AccessReview => (
+            access_review::PATH.into(),
+            "Assinar a revisão de acessos".into(),
+            "A cada trimestre, para pessoas e programas",
+        ),
         DutyKind::Practice => {
             (incidents::PRACTICE_HREF.into(), "Fazer um simulado de incidente".into(), "A cada seis meses")
         }

@@ -6,18 +6,18 @@
 //! The body ends cleanly only after the export has succeeded. Any other end breaks the connection, so that the browser reports a
 //! failed download instead of saving half a ZIP.
 
-use super::copies::{self, Line};
-use super::{export_turn, problem};
-use crate::call::Answer;
-use crate::copy_tasks;
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
+use super::copies::{self, CopyRequestRow};
+use super::{export_permit, problem};
+use crate::common::problem::Problem;
+use crate::session::browser_request::PageResult;
+use crate::session::menu::copy_tasks;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::{Body, Bytes};
 use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
 use futures_util::{Stream, StreamExt as _, stream};
-use plantao_client::desk::copy::{ExportError, export};
+use plantao_fhir::patient_copy::{ExportError, export};
 use std::io::{self, Write};
 use std::sync::Arc;
 use std::time::Duration;
@@ -34,8 +34,8 @@ const STALL_MAX: Duration = Duration::from_secs(60);
 #[derive(Template)]
 #[template(path = "privacy/export.html")]
 struct Requests<'a> {
-    visit: &'a StaffRequest,
-    lines: Vec<Line>,
+    req: &'a StaffRequest,
+    lines: Vec<CopyRequestRow>,
 }
 
 struct Pipe {
@@ -43,42 +43,42 @@ struct Pipe {
     runtime: Handle,
 }
 
-pub(super) async fn show(mut visit: StaffRequest) -> Answer {
-    if !visit.is_clinician() {
+pub(super) async fn show(mut req: StaffRequest) -> PageResult {
+    if !req.is_clinician() {
         return Err(Problem::denied());
     }
-    let own = copy_tasks::own(&visit).await.map_err(problem)?;
-    if visit.works_fully() {
-        visit.copy_tasks = copy_tasks::count_among(&visit, &own);
+    let own = copy_tasks::own(&req).await.map_err(problem)?;
+    if req.works_fully() {
+        req.copy_tasks = copy_tasks::count_among(&req, &own);
     }
-    let lines = copies::lines(&visit, &own).await?;
-    visit.page("Cópias", &Requests { visit: &visit, lines })
+    let lines = copies::lines(&req, &own).await?;
+    req.page("Cópias", &Requests { req: &req, lines })
 }
 
 /// The download is a `POST`, because the cluster records the export.
-pub(super) async fn download(visit: StaffRequest) -> Answer {
-    match begin(&visit).await {
-        Err(problem) => show(visit.with(problem)).await,
+pub(super) async fn download(req: StaffRequest) -> PageResult {
+    match begin(&req).await {
+        Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn begin(visit: &StaffRequest) -> Answer {
-    visit.check_network()?;
-    let number: u32 = visit.call.fields.parsed("pedido")?;
-    if !visit.is_clinician() || !copy_tasks::own(visit).await.map_err(problem)?.iter().any(|one| one.number == number) {
+async fn begin(req: &StaffRequest) -> PageResult {
+    req.require_majority()?;
+    let number: u32 = req.http.fields.parsed("pedido")?;
+    if !req.is_clinician() || !copy_tasks::own(req).await.map_err(problem)?.iter().any(|one| one.number == number) {
         let what = "Este pedido não está com você, ou já foi encerrado.";
         return Err(Problem::new(StatusCode::FORBIDDEN, what, "Fale com o encarregado de dados."));
     }
-    let turn = export_turn(visit).await?;
+    let permit = export_permit(req).await?;
     let (pieces, mut received) = mpsc::channel(PIECES_MAX);
-    let work = export(visit.cluster.clone(), number, Pipe { pieces, runtime: Handle::current() }, |_| {});
-    let app = Arc::clone(&visit.call.app);
+    let work = export(req.client.clone(), number, Pipe { pieces, runtime: Handle::current() }, |_| {});
+    let app = Arc::clone(&req.http.app);
     // When the browser leaves, the next write fails, and that ends the task.
     let task = tokio::spawn(async move {
         let outcome = work.await;
         app.copy_requests.clear();
-        drop(turn);
+        drop(permit);
         outcome.map(drop).map_err(explain)
     });
     // A failure before the first byte can still be shown as an error page.

@@ -1,23 +1,24 @@
 //! *Incidentes*: the list, and opening a file. `incident` is the file itself.
 
-use super::{acts_as_officer, alerts, asked_page, change_as_officer, check_role, incident, page, problem};
+use super::{acts_as_officer, alerts, change_as_officer, check_role, incident, page, problem, requested_page};
 use super::{typed_past, typed_text, words};
-use crate::call::Answer;
-use crate::fields::Fields;
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
-use crate::when::{self, Zone};
+use crate::common::fields::FormFields;
+use crate::common::problem::Problem;
+use crate::common::time;
+use crate::common::time::Zone;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use data_encoding::HEXLOWER;
-use plantao_client::identity::Kind;
 use plantao_client::services::LOCAL;
+use plantao_net::identity::Kind;
 use plantao_proto::public::v1;
 
 pub(super) const PATH: &str = "/privacidade/incidentes";
 /// The form for a new incident. Its field `id` names the alert that the incident begins with.
 pub(super) const NEW_PATH: &str = "/privacidade/incidentes/novo";
 pub(super) const PRACTICE_HREF: &str = "/privacidade/incidentes/novo?simulado=1";
-const LISTED: u32 = 50;
+const PAGE_SIZE: u32 = 50;
 const TITLE_MAX: usize = 200;
 
 #[derive(Template)]
@@ -32,49 +33,49 @@ struct List<'a> {
 #[derive(Template)]
 #[template(path = "privacy/new_incident.html")]
 struct Form<'a> {
-    fields: &'a Fields,
+    fields: &'a FormFields,
 }
 
-pub(super) async fn list(visit: StaffRequest) -> Answer {
-    check_role(&visit)?;
-    let request = v1::ListIncidentsRequest { read: Some(LOCAL), page: Some(asked_page(&visit, LISTED)?) };
-    let answer = visit.cluster.list_incidents(request).await.map_err(problem)?;
-    let (next, is_officer) = (HEXLOWER.encode(&answer.next_page_token), acts_as_officer(&visit));
-    page(&visit, PATH, &List { zone: &visit.zone, incidents: answer.incidents, is_officer, next })
+pub(super) async fn list(req: StaffRequest) -> PageResult {
+    check_role(&req)?;
+    let request = v1::ListIncidentsRequest { read: Some(LOCAL), page: Some(requested_page(&req, PAGE_SIZE)?) };
+    let answer = req.client.list_incidents(request).await.map_err(problem)?;
+    let (next, is_officer) = (HEXLOWER.encode(&answer.next_page_token), acts_as_officer(&req));
+    page(&req, PATH, &List { zone: &req.zone, incidents: answer.incidents, is_officer, next })
 }
 
-pub(super) async fn form(mut visit: StaffRequest) -> Answer {
+pub(super) async fn form(mut req: StaffRequest) -> PageResult {
     // A manager follows the same link from Resumo, and gets the list because only an officer opens incidents.
-    if !visit.has_role(Kind::Dpo) {
-        return list(visit).await;
+    if !req.has_role(Kind::Dpo) {
+        return list(req).await;
     }
-    if visit.call.fields.has("id") {
-        let alert = alerts::find(&visit, visit.call.fields.parsed("id")?).await?.ok_or_else(Problem::not_found)?;
-        visit.call.fields.suggest("titulo", alerts::incident_title(&alert).chars().take(TITLE_MAX).collect::<String>());
+    if req.http.fields.has("id") {
+        let alert = alerts::find(&req, req.http.fields.parsed("id")?).await?.ok_or_else(Problem::not_found)?;
+        req.http.fields.suggest("titulo", alerts::incident_title(&alert).chars().take(TITLE_MAX).collect::<String>());
     }
-    visit.call.fields.suggest("quando", visit.zone.field_moment(when::now_ms()));
-    visit.call.fields.suggest_new_id()?;
-    page(&visit, PATH, &Form { fields: &visit.call.fields })
+    req.http.fields.suggest("quando", req.zone.field_moment(time::now_ms()));
+    req.http.fields.suggest_new_id()?;
+    page(&req, PATH, &Form { fields: &req.http.fields })
 }
 
-pub(super) async fn save(visit: StaffRequest) -> Answer {
-    match change_as_officer(&visit, open(&visit)).await {
-        Err(problem) => form(visit.with(problem)).await,
+pub(super) async fn save(req: StaffRequest) -> PageResult {
+    match change_as_officer(&req, open(&req)).await {
+        Err(problem) => form(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn open(visit: &StaffRequest) -> Result<String, Problem> {
-    let fields = &visit.call.fields;
+async fn open(req: &StaffRequest) -> Result<String, Problem> {
+    let fields = &req.http.fields;
     let request = v1::OpenIncidentRequest {
         header: None,
         id: fields.id("novo")?,
         title: typed_text(fields.get("titulo"), "O que aconteceu", 1..=TITLE_MAX)?,
-        known_ms: typed_past(visit, "quando")?,
+        known_ms: typed_past(req, "quando")?,
         practice: fields.has("simulado"),
         alert: if fields.has("id") { fields.parsed("id")? } else { 0 },
     };
-    Ok(incident::href(visit.cluster.open_incident(request).await.map_err(problem)?.version))
+    Ok(incident::href(req.client.open_incident(request).await.map_err(problem)?.version))
 }
 
 /// "Incidente nº 3"
@@ -83,7 +84,7 @@ pub(super) fn name(incident: &v1::Incident) -> String {
 }
 
 /// Names the parties that the clinic still has to notify. Empty if there are none.
-pub(super) fn untold(incident: &v1::Incident) -> &'static str {
+pub(super) fn parties_to_notify(incident: &v1::Incident) -> &'static str {
     match (incident.authority_told_ms, incident.patients_told_ms) {
         _ if incident.no_notice || incident.closed_ms != 0 => "",
         (0, 0) => "a ANPD e os pacientes",
@@ -99,11 +100,11 @@ pub(super) fn state(zone: &Zone, incident: &v1::Incident) -> (String, &'static s
         (word, "bad") => (format!("{verb}: {}", word.to_lowercase()), "bad"),
         (_, tone) => (format!("{verb} até {}", words::day(zone, day)), tone),
     };
-    if !incident.declaration_due_day.is_empty() && untold(incident).is_empty() {
+    if !incident.declaration_due_day.is_empty() && parties_to_notify(incident).is_empty() {
         until("Declarar", &incident.declaration_due_day)
     } else if incident.closed_ms != 0 {
         ("Encerrado".to_owned(), "good")
-    } else if !untold(incident).is_empty() {
+    } else if !parties_to_notify(incident).is_empty() {
         until("Comunicar", &incident.due_day)
     } else if !incident.supplement_due_day.is_empty() {
         until("Complementar", &incident.supplement_due_day)

@@ -1,59 +1,59 @@
 //! *Chaves*: a manager confirms or cancels the key rotation that an operator has proposed.
 
-use super::staff::Staff;
+use super::staff::StaffNames;
 use super::{change, check_role, check_tick, page, problem, words};
-use crate::call::Answer;
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
+use crate::common::problem::Problem;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect};
 use data_encoding::HEXLOWER;
-use plantao_client::identity::Kind;
 use plantao_client::services::LOCAL;
-use plantao_message::code;
+use plantao_net::identity::Kind;
 use plantao_proto::public::v1::{self, RotationCause, RotationStage};
+use plantao_text::code;
 
 pub(super) const PATH: &str = "/privacidade/chaves";
 
 #[derive(Template)]
 #[template(path = "privacy/keys.html")]
 struct Keys<'a> {
-    visit: &'a StaffRequest,
+    req: &'a StaffRequest,
     keys: v1::Keys,
-    staff: Staff,
+    staff: StaffNames,
 }
 
-pub(super) async fn show(visit: StaffRequest) -> Answer {
-    check_role(&visit)?;
+pub(super) async fn show(req: StaffRequest) -> PageResult {
+    check_role(&req)?;
     let reading = async {
-        let privacy = visit.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
-        Ok::<_, Problem>((privacy.keys.unwrap_or_default(), Staff::read(&visit).await?))
+        let privacy = req.client.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
+        Ok::<_, Problem>((privacy.keys.unwrap_or_default(), StaffNames::read(&req).await?))
     };
     match reading.await {
-        Ok((keys, staff)) => page(&visit, PATH, &Keys { visit: &visit, keys, staff }),
+        Ok((keys, staff)) => page(&req, PATH, &Keys { req: &req, keys, staff }),
         // The switch to the new keys ends every session, often while this page loads after the confirmation.
         Err(problem) if problem.code == Some(code::NO_SESSION) => Ok(Redirect::to("/entrar").into_response()),
         Err(problem) => Err(problem),
     }
 }
 
-pub(super) async fn save(visit: StaffRequest) -> Answer {
-    match change(&visit, write(&visit)).await {
-        Err(problem) => show(visit.with(problem)).await,
+pub(super) async fn save(req: StaffRequest) -> PageResult {
+    match change(&req, write(&req)).await {
+        Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
 /// The form names the rotation that the person saw, so it never confirms a later one.
-async fn write(visit: &StaffRequest) -> Result<String, Problem> {
-    let fields = &visit.call.fields;
+async fn write(req: &StaffRequest) -> Result<String, Problem> {
+    let fields = &req.http.fields;
     let rotation_id = HEXLOWER.decode(fields.get("troca").as_bytes()).map_err(|_| Problem::field("troca"))?.into();
     match fields.get("acao") {
         "confirmar" => {
-            check_tick(visit)?;
-            visit.cluster.confirm_rotation(v1::ConfirmRotationRequest { header: None, rotation_id }).await
+            check_tick(req)?;
+            req.client.confirm_rotation(v1::ConfirmRotationRequest { header: None, rotation_id }).await
         }
-        "cancelar" => visit.cluster.cancel_rotation(v1::CancelRotationRequest { header: None, rotation_id }).await,
+        "cancelar" => req.client.cancel_rotation(v1::CancelRotationRequest { header: None, rotation_id }).await,
         _ => return Err(Problem::not_found()),
     }
     .map_err(problem)?;
@@ -91,13 +91,11 @@ fn is_undecided(rotation: &v1::Rotation) -> bool {
 
 impl Keys<'_> {
     fn confirms(&self, rotation: &v1::Rotation) -> bool {
-        self.visit.works_fully()
-            && self.visit.has_role(Kind::Manager)
-            && rotation.stage() == RotationStage::AwaitsManager
+        self.req.works_fully() && self.req.has_role(Kind::Manager) && rotation.stage() == RotationStage::AwaitsManager
     }
 
     fn facts(&self, rotation: &v1::Rotation) -> Vec<(&'static str, String)> {
-        let zone = &self.visit.zone;
+        let zone = &self.req.zone;
         let proposer = self.staff.find(&rotation.proposed_by).unwrap_or("TI, com um certificado de operador");
         let cause = match rotation.cause() {
             RotationCause::Exposed => {

@@ -12,35 +12,25 @@
 mod actors;
 mod alerts;
 mod copies;
-mod countries;
 mod duties;
-mod erasure;
-mod expired;
 mod export;
-mod holds;
 mod incident;
 mod incidents;
-mod inventory;
 mod keys;
-mod list;
 mod overview;
-mod patient;
 mod proof;
-mod report;
-mod request;
-mod review;
+mod reports;
+mod retention;
 mod settings;
 mod staff;
-mod statement;
-mod statistics;
 mod words;
 
-use super::routing::{get, get_post, post};
+use super::shared::routing::{get, get_post, post};
 use crate::App;
-use crate::call::Answer;
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
-use crate::when;
+use crate::common::problem::Problem;
+use crate::common::time;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::Router;
 use axum::http::StatusCode;
@@ -48,10 +38,10 @@ use axum::response::{IntoResponse as _, Response};
 use data_encoding::HEXLOWER;
 use jiff::civil::DateTime;
 use plantao_client::Error;
-use plantao_client::identity::Kind;
 use plantao_client::services::{LINEARIZABLE, LOCAL};
-use plantao_message::code;
+use plantao_net::identity::Kind;
 use plantao_proto::public::v1;
+use plantao_text::code;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
@@ -63,14 +53,14 @@ type Tab = (&'static str, &'static str);
 /// A group opens at its first tab.
 const GROUPS: [(&str, &[Tab]); 5] = [
     ("Resumo", &[(HOME, "Resumo")]),
-    ("Pedidos de pacientes", &[(patient::PATH, "Um paciente"), (copies::PATH, "Pedidos de cópia")]),
+    ("Pedidos de pacientes", &[(retention::patient::PATH, "Um paciente"), (copies::PATH, "Pedidos de cópia")]),
     (
         "Guarda e eliminação",
         &[
-            (expired::PATH, "Prazos vencidos"),
-            (holds::PATH, "Bloqueios legais"),
-            (erasure::LIST_PATH, "Eliminações"),
-            (list::PATH, "Lista de eliminações"),
+            (retention::expired::PATH, "Prazos vencidos"),
+            (retention::holds::PATH, "Bloqueios legais"),
+            (retention::erasure::LIST_PATH, "Eliminações"),
+            (retention::erasure_list::PATH, "Lista de eliminações"),
         ],
     ),
     (
@@ -85,20 +75,20 @@ const GROUPS: [(&str, &[Tab]); 5] = [
     (
         "Relatórios",
         &[
-            (inventory::PATH, "Inventário"),
-            (countries::PATH, "Países"),
-            (review::PATH, "Revisão de acessos"),
-            (statistics::PATH, "Estatísticas"),
+            (reports::inventory::PATH, "Inventário"),
+            (reports::countries::PATH, "Países"),
+            (reports::access_review::PATH, "Revisão de acessos"),
+            (reports::statistics::PATH, "Estatísticas"),
         ],
     ),
 ];
 /// The longest wait for the permit of a large download. After a double click, the first download ends within this time.
-const TURN_WAIT: Duration = Duration::from_secs(5);
+const PERMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Template)]
 #[template(path = "privacy/frame.html")]
 struct Frame<'a> {
-    visit: &'a StaffRequest,
+    req: &'a StaffRequest,
     /// The address of the current tab.
     tab: &'static str,
     /// The name of the current tab's group. The next field has the group's tabs.
@@ -110,15 +100,21 @@ struct Frame<'a> {
 pub(super) fn routes() -> Router<Arc<App>> {
     Router::new()
         .route(HOME, get_post(overview::show, overview::save))
-        .route(expired::PATH, get(expired::show))
-        .route(patient::PATH, get_post(patient::show, patient::save))
-        .route("/privacidade/pedido", post(request::save))
-        .route(holds::PATH, get(holds::show))
-        .route(erasure::LIST_PATH, get(erasure::list))
-        .route("/privacidade/eliminacao", get_post(erasure::show, erasure::save))
-        .route("/privacidade/relatorio", get(report::show))
-        .route(list::PATH, get_post(list::show, list::confirm_none_is_newer))
-        .route("/privacidade/lista/arquivo", get_post(list::download, list::receive))
+        .route(retention::expired::PATH, get(retention::expired::show))
+        .route(retention::patient::PATH, get_post(retention::patient::show, retention::patient::save))
+        .route("/privacidade/pedido", post(retention::request::save))
+        .route(retention::holds::PATH, get(retention::holds::show))
+        .route(retention::erasure::LIST_PATH, get(retention::erasure::list))
+        .route("/privacidade/eliminacao", get_post(retention::erasure::show, retention::erasure::save))
+        .route("/privacidade/relatorio", get(retention::report::show))
+        .route(
+            retention::erasure_list::PATH,
+            get_post(retention::erasure_list::show, retention::erasure_list::confirm_none_is_newer),
+        )
+        .route(
+            "/privacidade/lista/arquivo",
+            get_post(retention::erasure_list::download, retention::erasure_list::receive),
+        )
         .route(keys::PATH, get_post(keys::show, keys::save))
         .route(copies::PATH, get_post(copies::show, copies::save))
         .route(export::PATH, get_post(export::show, export::download))
@@ -129,61 +125,61 @@ pub(super) fn routes() -> Router<Arc<App>> {
         .route(incidents::NEW_PATH, get_post(incidents::form, incidents::save))
         .route(incident::PATH, get_post(incident::show, incident::save))
         .route("/privacidade/afetados.csv", get(incident::affected))
-        .route(inventory::PATH, get(inventory::show))
-        .route(statement::PATH, get_post(statement::show, statement::save))
-        .route(countries::PATH, get_post(countries::show, countries::save))
-        .route(review::PATH, get_post(review::show, review::save))
-        .route(statistics::PATH, get(statistics::show))
+        .route(reports::inventory::PATH, get(reports::inventory::show))
+        .route(reports::statement::PATH, get_post(reports::statement::show, reports::statement::save))
+        .route(reports::countries::PATH, get_post(reports::countries::show, reports::countries::save))
+        .route(reports::access_review::PATH, get_post(reports::access_review::show, reports::access_review::save))
+        .route(reports::statistics::PATH, get(reports::statistics::show))
 }
 
-fn page(visit: &StaffRequest, tab: &'static str, content: &impl Template) -> Answer {
+fn page(req: &StaffRequest, tab: &'static str, content: &impl Template) -> PageResult {
     let (group, tabs) =
         GROUPS.into_iter().find(|(_, tabs)| tabs.iter().any(|(path, _)| *path == tab)).unwrap_or(GROUPS[0]);
-    visit.page("Privacidade", &Frame { visit, tab, group, tabs, content: content.render()? })
+    req.page("Privacidade", &Frame { req, tab, group, tabs, content: content.render()? })
 }
 
-fn check_role(visit: &StaffRequest) -> Result<(), Problem> {
-    if visit.offers(HOME) { Ok(()) } else { Err(Problem::denied()) }
+fn check_role(req: &StaffRequest) -> Result<(), Problem> {
+    if req.offers_page(HOME) { Ok(()) } else { Err(Problem::denied()) }
 }
 
 /// Whether the page offers the changes that only an officer makes.
-fn acts_as_officer(visit: &StaffRequest) -> bool {
-    visit.has_role(Kind::Dpo) && visit.works_fully()
+fn acts_as_officer(req: &StaffRequest) -> bool {
+    req.has_role(Kind::Dpo) && req.works_fully()
 }
 
-/// Like [`StaffRequest::change_in_network`], and also clears the menu's cached count.
-async fn change(visit: &StaffRequest, change: impl Future<Output = Result<String, Problem>>) -> Answer {
-    check_role(visit)?;
-    let answer = visit.change_in_network(change).await;
-    visit.call.app.privacy.clear();
-    visit.call.app.copy_requests.clear();
+/// Like [`StaffRequest::change_with_majority`], and also clears the menu's cached count.
+async fn change(req: &StaffRequest, change: impl Future<Output = Result<String, Problem>>) -> PageResult {
+    check_role(req)?;
+    let answer = req.change_with_majority(change).await;
+    req.http.app.privacy.clear();
+    req.http.app.copy_requests.clear();
     answer
 }
 
 /// Like [`change`], for changes that only an officer may make.
-async fn change_as_officer(visit: &StaffRequest, write: impl Future<Output = Result<String, Problem>>) -> Answer {
-    if !visit.has_role(Kind::Dpo) {
+async fn change_as_officer(req: &StaffRequest, write: impl Future<Output = Result<String, Problem>>) -> PageResult {
+    if !req.has_role(Kind::Dpo) {
         return Err(Problem::denied());
     }
-    change(visit, write).await
+    change(req, write).await
 }
 
 /// Evidence needs a linearizable read. A unit that is cut off reads locally, and [`proof`] then offers no signed files.
-fn freshest(visit: &StaffRequest) -> Option<v1::ReadOptions> {
-    Some(if visit.works_fully() { LINEARIZABLE } else { LOCAL })
+fn freshest_read(req: &StaffRequest) -> Option<v1::ReadOptions> {
+    Some(if req.works_fully() { LINEARIZABLE } else { LOCAL })
 }
 
 /// The instant in an `<input type="datetime-local">`.
-fn typed_moment(visit: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
-    let typed: DateTime = visit.call.fields.parsed(name)?;
-    visit.zone.instant(typed.date(), typed.time())
+fn typed_moment(req: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
+    let typed: DateTime = req.http.fields.parsed(name)?;
+    req.zone.instant(typed.date(), typed.time())
 }
 
 /// Like [`typed_moment`], for a time that must not be in the future.
-fn typed_past(visit: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
-    match typed_moment(visit, name)? {
+fn typed_past(req: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
+    match typed_moment(req, name)? {
         ..=0 => Err(Problem::field(name)),
-        ms if ms > when::now_ms() => Err(Problem::invalid("A data e a hora não podem estar no futuro.")),
+        ms if ms > time::now_ms() => Err(Problem::invalid("A data e a hora não podem estar no futuro.")),
         ms => Ok(ms),
     }
 }
@@ -201,9 +197,9 @@ fn typed_text(text: &str, caption: &str, lengths: RangeInclusive<usize>) -> Resu
 }
 
 /// Waits for the permit that a memory-hungry download holds until it ends.
-async fn export_turn(visit: &StaffRequest) -> Result<OwnedSemaphorePermit, Problem> {
-    let turn = tokio::time::timeout(TURN_WAIT, Arc::clone(&visit.call.app.exports).acquire_owned()).await;
-    turn.ok().and_then(Result::ok).ok_or_else(|| {
+async fn export_permit(req: &StaffRequest) -> Result<OwnedSemaphorePermit, Problem> {
+    let permit = tokio::time::timeout(PERMIT_TIMEOUT, Arc::clone(&req.http.app.export_permits).acquire_owned()).await;
+    permit.ok().and_then(Result::ok).ok_or_else(|| {
         Problem::new(
             StatusCode::TOO_MANY_REQUESTS,
             "Outro arquivo grande está sendo baixado agora.",
@@ -212,17 +208,18 @@ async fn export_turn(visit: &StaffRequest) -> Result<OwnedSemaphorePermit, Probl
     })
 }
 
-fn spreadsheet(visit: &StaffRequest, name: &str, mut csv: String) -> Response {
-    let warning = crate::gaps::of_other_units(visit).map(|why| format!("Esta lista pode estar incompleta. {why}"));
-    csv.extend(warning.map(|line| plantao_client::desk::sheets::row(&[line], b';') + "\r\n"));
+fn spreadsheet(req: &StaffRequest, name: &str, mut csv: String) -> Response {
+    let warning =
+        crate::session::gaps::of_other_units(req).map(|why| format!("Esta lista pode estar incompleta. {why}"));
+    csv.extend(warning.map(|line| plantao_privacy::spreadsheets::csv_row(&[line], b';') + "\r\n"));
     let disposition = format!("attachment; filename=\"{name}.csv\"");
     ([("content-type", "text/csv; charset=utf-8".to_owned()), ("content-disposition", disposition)], csv)
         .into_response()
 }
 
 /// Checks that the checkbox `ciente` is ticked, which every irreversible step requires.
-pub(super) fn check_tick(visit: &StaffRequest) -> Result<(), Problem> {
-    if visit.call.fields.has("ciente") {
+pub(super) fn check_tick(req: &StaffRequest) -> Result<(), Problem> {
+    if req.http.fields.has("ciente") {
         return Ok(());
     }
     Err(refusal("Falta marcar a caixa de confirmação.", "Nada foi alterado. Leia o aviso, marque a caixa e repita."))
@@ -254,7 +251,7 @@ pub(super) fn problem(error: Error) -> Problem {
 }
 
 /// The page of a long list that the field `depois` names.
-fn asked_page(visit: &StaffRequest, size: u32) -> Result<v1::Page, Problem> {
-    let token = HEXLOWER.decode(visit.call.fields.get("depois").as_bytes()).map_err(|_| Problem::not_found())?;
+fn requested_page(req: &StaffRequest, size: u32) -> Result<v1::Page, Problem> {
+    let token = HEXLOWER.decode(req.http.fields.get("depois").as_bytes()).map_err(|_| Problem::not_found())?;
     Ok(v1::Page { size, token: token.into() })
 }

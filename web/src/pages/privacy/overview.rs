@@ -1,11 +1,12 @@
 //! *Resumo*: the duties that are due, then the work in progress, the next deadlines, and the retention period of charts.
 
-use super::{HOME, acts_as_officer, change, check_role, duties, holds, keys, list, page, patient, problem, words};
-use crate::call::Answer;
-use crate::pages::patient_list::PatientList;
-use crate::privacy_tasks::{OpenMatters, duty_awaits, erasure_awaits};
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
+use super::retention::{erasure_list, holds, patient};
+use super::{HOME, acts_as_officer, change, check_role, duties, keys, page, problem, words};
+use crate::common::problem::Problem;
+use crate::pages::shared::patient_list::PatientList;
+use crate::session::browser_request::PageResult;
+use crate::session::menu::privacy_tasks::{OpenMatters, duty_awaits, erasure_awaits};
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client::services::LOCAL;
@@ -20,20 +21,20 @@ const DECIDE: &str = "Ver e decidir";
 #[derive(Template)]
 #[template(path = "privacy/overview.html")]
 struct Overview<'a> {
-    visit: &'a StaffRequest,
+    req: &'a StaffRequest,
     /// The tasks that this person can do now.
-    tasks: Vec<Item>,
+    tasks: Vec<OverviewItem>,
     /// The items that wait for somebody else, or for time to pass.
-    others: Vec<Item>,
+    others: Vec<OverviewItem>,
     /// The recurring duties that are not due yet.
-    later: Vec<Item>,
+    later: Vec<OverviewItem>,
     /// The number of overdue duties that only an officer can do.
     late_for_others: usize,
     lacks_mail: bool,
     chart_years: u32,
 }
 
-struct Item {
+struct OverviewItem {
     href: String,
     title: String,
     detail: String,
@@ -44,104 +45,104 @@ struct Item {
     action: &'static str,
 }
 
-pub(super) async fn show(mut visit: StaffRequest) -> Answer {
-    check_role(&visit)?;
-    let open = OpenMatters::read(&visit).await.map_err(problem)?;
-    if visit.works_fully() {
-        visit.privacy_tasks = open.count_for(&visit);
+pub(super) async fn show(mut req: StaffRequest) -> PageResult {
+    check_role(&req)?;
+    let open = OpenMatters::read(&req).await.map_err(problem)?;
+    if req.works_fully() {
+        req.privacy_tasks = open.count_for(&req);
     }
     // The deadlines of the law come first, then the decisions, then the upkeep.
-    let of = |is_wanted: fn(&v1::Duty) -> bool| -> Vec<Item> {
-        open.duties().iter().filter(|one| is_wanted(one)).map(|one| duty(&visit, one)).collect()
+    let of = |is_wanted: fn(&v1::Duty) -> bool| -> Vec<OverviewItem> {
+        open.duties().iter().filter(|one| is_wanted(one)).map(|one| duty(&req, one)).collect()
     };
     let mut items = of(|one| one.number != 0);
-    items.extend(rotation(&visit, &open).into_iter().chain(unchecked_list(&visit, &open)));
-    items.extend(open.erasures.iter().rev().map(|one| Item {
+    items.extend(rotation(&req, &open).into_iter().chain(unchecked_list(&req, &open)));
+    items.extend(open.erasures.iter().rev().map(|one| OverviewItem {
         href: format!("/privacidade/eliminacao?id={}", one.number),
         title: format!("Eliminação nº {}", one.number),
-        detail: words::summary(&visit.zone, one),
+        detail: words::summary(&req.zone, one),
         state: words::stage(one),
-        is_task: erasure_awaits(&visit, one),
+        is_task: erasure_awaits(&req, one),
         action: DECIDE,
     }));
-    items.extend(half_lifted_holds(&visit).await?);
+    items.extend(half_lifted_holds(&req).await?);
     items.extend(of(|one| one.number == 0 && one.due));
     let (tasks, others) = items.into_iter().partition(|item| item.is_task);
-    let is_late = |one: &&v1::Duty| one.due && one.days_left < 0 && !duty_awaits(&visit, one);
+    let is_late = |one: &&v1::Duty| one.due && one.days_left < 0 && !duty_awaits(&req, one);
     let overview = Overview {
-        visit: &visit,
+        req: &req,
         tasks,
         others,
         later: of(|one| one.number == 0 && !one.due),
         late_for_others: open.duties().iter().filter(is_late).count(),
-        lacks_mail: !open.desk.sends_mail,
+        lacks_mail: !open.dpo_tasks.sends_mail,
         chart_years: open.privacy.chart_years,
     };
-    page(&visit, HOME, &overview)
+    page(&req, HOME, &overview)
 }
 
-pub(super) async fn save(visit: StaffRequest) -> Answer {
-    match change(&visit, set_term(&visit)).await {
-        Err(problem) => show(visit.with(problem)).await,
+pub(super) async fn save(req: StaffRequest) -> PageResult {
+    match change(&req, set_retention(&req)).await {
+        Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn set_term(visit: &StaffRequest) -> Result<String, Problem> {
-    let chart_years = visit.call.fields.parsed("anos")?;
+async fn set_retention(req: &StaffRequest) -> Result<String, Problem> {
+    let chart_years = req.http.fields.parsed("anos")?;
     if !CHART_YEARS.contains(&chart_years) {
         return Err(Problem::invalid("O prazo dos prontuários vai de 20 a 100 anos."));
     }
-    visit.cluster.set_retention(v1::SetRetentionRequest { header: None, chart_years }).await.map_err(problem)?;
+    req.client.set_retention(v1::SetRetentionRequest { header: None, chart_years }).await.map_err(problem)?;
     Ok(format!("{HOME}?salvo=1"))
 }
 
-fn duty(visit: &StaffRequest, duty: &v1::Duty) -> Item {
-    let duties::DutyText { href, title, detail } = duties::told(&visit.zone, duty);
-    Item { href, title, detail, state: duties::state(duty), is_task: duty_awaits(visit, duty), action: "Abrir" }
+fn duty(req: &StaffRequest, duty: &v1::Duty) -> OverviewItem {
+    let duties::DutyText { href, title, detail } = duties::describe_duty(&req.zone, duty);
+    OverviewItem { href, title, detail, state: duties::state(duty), is_task: duty_awaits(req, duty), action: "Abrir" }
 }
 
-fn rotation(visit: &StaffRequest, open: &OpenMatters) -> Option<Item> {
+fn rotation(req: &StaffRequest, open: &OpenMatters) -> Option<OverviewItem> {
     let one = open.rotation().filter(|one| !matches!(one.stage(), RotationStage::Done | RotationStage::Cancelled))?;
-    Some(Item {
+    Some(OverviewItem {
         href: keys::PATH.to_owned(),
         title: "Troca de chaves".to_owned(),
-        detail: format!("Pedida pela TI em {}", visit.zone.moment(one.proposed_ms)),
+        detail: format!("Pedida pela TI em {}", req.zone.moment(one.proposed_ms)),
         state: keys::stage(one),
-        is_task: open.rotation_awaits(visit),
+        is_task: open.rotation_awaits(req),
         action: DECIDE,
     })
 }
 
-fn unchecked_list(visit: &StaffRequest, open: &OpenMatters) -> Option<Item> {
-    open.privacy.list_unchecked.then(|| Item {
-        href: list::PATH.to_owned(),
+fn unchecked_list(req: &StaffRequest, open: &OpenMatters) -> Option<OverviewItem> {
+    open.privacy.list_unchecked.then(|| OverviewItem {
+        href: erasure_list::PATH.to_owned(),
         title: "Conferir a lista de eliminações".to_owned(),
         detail: "A rede foi restaurada, e pacientes eliminados podem ter voltado".to_owned(),
         state: ("Aguarda o encarregado".to_owned(), "warn"),
-        is_task: open.list_awaits(visit),
+        is_task: open.list_awaits(req),
         action: DECIDE,
     })
 }
 
-async fn half_lifted_holds(visit: &StaffRequest) -> Result<Vec<Item>, Problem> {
-    let all = visit.cluster.holds(v1::ListHoldsRequest { read: Some(LOCAL), page: None });
+async fn half_lifted_holds(req: &StaffRequest) -> Result<Vec<OverviewItem>, Problem> {
+    let all = req.client.holds(v1::ListHoldsRequest { read: Some(LOCAL), page: None });
     let mut found: Vec<v1::Hold> = all.take(HOLDS_MAX).try_collect().await?;
     found.retain(|hold| !hold.lifted_by.is_empty());
-    let patients = PatientList::read(visit, found.iter().map(|hold| hold.patient_id.clone()).collect()).await?;
-    let item = |hold: &v1::Hold| Item {
+    let patients = PatientList::read(req, found.iter().map(|hold| hold.patient_id.clone()).collect()).await?;
+    let item = |hold: &v1::Hold| OverviewItem {
         href: patient::href(&hold.patient_id),
         title: format!("Retirar o bloqueio legal de {}", patients.name(&hold.patient_id)),
-        detail: format!("Em vigor desde {}", visit.zone.date(hold.set_ms)),
+        detail: format!("Em vigor desde {}", req.zone.date(hold.set_ms)),
         state: (holds::AWAITS_SECOND.to_owned(), "warn"),
-        is_task: hold.lifted_by != visit.person.id,
+        is_task: hold.lifted_by != req.person.id,
         action: DECIDE,
     };
     Ok(found.iter().map(item).collect())
 }
 
 impl Overview<'_> {
-    fn sets_term(&self) -> bool {
-        acts_as_officer(self.visit)
+    fn sets_retention(&self) -> bool {
+        acts_as_officer(self.req)
     }
 }

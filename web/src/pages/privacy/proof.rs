@@ -1,6 +1,6 @@
 //! The card below a signed report: print it, and save the three files with which an auditor checks it.
 
-use crate::visit::StaffRequest;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use data_encoding::{BASE64, HEXLOWER};
 use plantao_client::images::sha256_of;
@@ -10,7 +10,7 @@ use plantao_proto::public::v1;
 /// not fit the report of the first.
 #[derive(Template)]
 #[template(path = "privacy/proof.html")]
-pub(super) struct Proof {
+pub(super) struct SignedFiles {
     /// The common name of the three files, without extension.
     stem: String,
     /// Each file's caption, extension and content in base64.
@@ -20,7 +20,7 @@ pub(super) struct Proof {
     signature: String,
 }
 
-impl Proof {
+impl SignedFiles {
     pub(super) fn new(stem: String, json: &str, signature: &[u8], public_key_pem: &str) -> Self {
         let files = [
             ("Baixar o relatório", "json", BASE64.encode(json.as_bytes())),
@@ -32,8 +32,8 @@ impl Proof {
     }
 
     /// Returns `None` in a unit that is cut off, because its report may be incomplete.
-    pub(super) fn of(visit: &StaffRequest, stem: String, report: Option<&v1::SignedReport>) -> Option<Self> {
-        let report = report.filter(|_| visit.works_fully())?;
+    pub(super) fn of(req: &StaffRequest, stem: String, report: Option<&v1::SignedReport>) -> Option<Self> {
+        let report = report.filter(|_| req.works_fully())?;
         Some(Self::new(stem, &report.json, &report.signature, &report.public_key_pem))
     }
 }

@@ -1,10 +1,10 @@
 //! *Ajustes*: the limits of alerts, and the calendar of deadlines.
 
 use super::{acts_as_officer, change_as_officer, check_role, page, problem};
-use crate::call::Answer;
-use crate::fields::Fields;
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
+use crate::common::fields::FormFields;
+use crate::common::problem::Problem;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use jiff::civil::Date;
 use plantao_client::services::LOCAL;
@@ -18,15 +18,15 @@ const LEAP_YEAR: i16 = 2024;
 #[derive(Template)]
 #[template(path = "privacy/settings.html")]
 struct Settings<'a> {
-    fields: &'a Fields,
+    fields: &'a FormFields,
     is_officer: bool,
 }
 
-pub(super) async fn show(mut visit: StaffRequest) -> Answer {
-    check_role(&visit)?;
-    if visit.call.problem.is_none() || !acts_as_officer(&visit) {
-        let desk = visit.cluster.get_desk(v1::GetDeskRequest { read: Some(LOCAL) }).await.map_err(problem)?;
-        let (now, fields) = (desk.settings.unwrap_or_default(), &mut visit.call.fields);
+pub(super) async fn show(mut req: StaffRequest) -> PageResult {
+    check_role(&req)?;
+    if req.http.problem.is_none() || !acts_as_officer(&req) {
+        let dpo_tasks = req.client.get_desk(v1::GetDeskRequest { read: Some(LOCAL) }).await.map_err(problem)?;
+        let (now, fields) = (dpo_tasks.settings.unwrap_or_default(), &mut req.http.fields);
         fields.replace("prontuarios", now.charts_per_hour);
         fields.replace("noite", now.night_from);
         fields.replace("manha", now.night_until);
@@ -36,18 +36,18 @@ pub(super) async fn show(mut visit: StaffRequest) -> Answer {
         let days: Vec<String> = now.holidays.iter().map(|day| day.rsplit('-').collect::<Vec<_>>().join("/")).collect();
         fields.replace("texto", days.join("\n"));
     }
-    page(&visit, PATH, &Settings { fields: &visit.call.fields, is_officer: acts_as_officer(&visit) })
+    page(&req, PATH, &Settings { fields: &req.http.fields, is_officer: acts_as_officer(&req) })
 }
 
-pub(super) async fn save(visit: StaffRequest) -> Answer {
-    match change_as_officer(&visit, write(&visit)).await {
-        Err(problem) => show(visit.with(problem)).await,
+pub(super) async fn save(req: StaffRequest) -> PageResult {
+    match change_as_officer(&req, write(&req)).await {
+        Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn write(visit: &StaffRequest) -> Result<String, Problem> {
-    let fields = &visit.call.fields;
+async fn write(req: &StaffRequest) -> Result<String, Problem> {
+    let fields = &req.http.fields;
     let number = |name| fields.get(name).parse::<u32>().ok();
     let limit = |name| {
         number(name)
@@ -65,7 +65,7 @@ async fn write(visit: &StaffRequest) -> Result<String, Problem> {
         holidays: holidays(fields.get("texto"))?,
     };
     let request = v1::SetDeskSettingsRequest { header: None, settings: Some(settings) };
-    visit.cluster.set_desk_settings(request).await.map_err(problem)?;
+    req.client.set_desk_settings(request).await.map_err(problem)?;
     Ok(format!("{PATH}?salvo=1"))
 }
 

@@ -1,16 +1,16 @@
 //! The names of the people who asked, confirmed or cancelled.
 
-use crate::fields::id_text;
-use crate::visit::StaffRequest;
+use crate::common::fields::id_text;
+use crate::session::staff_request::StaffRequest;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
 
-pub(super) struct Staff(Vec<v1::Person>);
+pub(super) struct StaffNames(Vec<v1::Person>);
 
-impl Staff {
-    pub(super) async fn read(visit: &StaffRequest) -> Result<Self, Error> {
-        Ok(Self(visit.in_whole_network()?.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await?.people))
+impl StaffNames {
+    pub(super) async fn read(req: &StaffRequest) -> Result<Self, Error> {
+        Ok(Self(req.client_for_all_units()?.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await?.people))
     }
 
     pub(super) fn find(&self, id: &[u8]) -> Option<&str> {

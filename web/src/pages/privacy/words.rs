@@ -1,6 +1,6 @@
 //! The wording of retention periods, erasures and waiting times on the officer's pages.
 
-use crate::when::Zone;
+use crate::common::time::Zone;
 use jiff::civil::Date;
 use plantao_proto::public::v1::{self, ErasureBasis, ErasureInterruption, ErasureStage};
 

@@ -1,11 +1,12 @@
 //! Words the state of one computer's backups for a manager.
 
-use crate::when::{self, Zone};
+use crate::common::time;
+use crate::common::time::Zone;
+use plantao_messages::protection::duration;
+use plantao_messages::{Lang, size};
 use plantao_proto::public::v1::{self, BackupState};
-use plantao_text::protection::duration;
-use plantao_text::{Lang, size};
 
-pub(super) struct Card {
+pub(super) struct ComputerCard {
     pub(super) name: String,
     pub(super) unit: String,
     pub(super) word: &'static str,
@@ -16,7 +17,7 @@ pub(super) struct Card {
     pub(super) handover: Option<v1::Handover>,
 }
 
-impl Card {
+impl ComputerCard {
     pub(super) fn of(computer: &v1::Computer, unit: &str, zone: &Zone) -> Self {
         let (word, tone, advice) = verdict(computer);
         Self {
@@ -68,7 +69,7 @@ fn facts(computer: &v1::Computer, zone: &Zone) -> Vec<String> {
     }
     let mut facts = vec![match computer.last_protected_ms {
         0 => "Nenhum backup protegido.".to_owned(),
-        at => format!("Último backup protegido: {} ({}).", zone.weekday_moment(at), when::ago(at)),
+        at => format!("Último backup protegido: {} ({}).", zone.weekday_moment(at), time::ago(at)),
     }];
     if computer.state() == BackupState::OnlyInUnit {
         let left = match computer.time_left_ms.map(|ms| i64::try_from(ms).unwrap_or(i64::MAX)) {
@@ -92,8 +93,8 @@ fn facts(computer: &v1::Computer, zone: &Zone) -> Vec<String> {
 mod tests {
     use super::*;
 
-    fn card(computer: &v1::Computer) -> Card {
-        Card::of(computer, "Centro", &Zone::named("America/Sao_Paulo"))
+    fn card(computer: &v1::Computer) -> ComputerCard {
+        ComputerCard::of(computer, "Centro", &Zone::named("America/Sao_Paulo"))
     }
 
     fn in_state(state: BackupState) -> v1::Computer {

@@ -1,6 +1,7 @@
 //! The state of the copies of records and images on each server, disk and bucket.
 
-use crate::when::{self, Zone};
+use crate::common::time;
+use crate::common::time::Zone;
 use plantao_proto::public::v1::{self, protection_place::State};
 
 /// A table cell's CSS class and text.
@@ -36,7 +37,7 @@ pub(super) fn of_place(zone: &Zone, place: &v1::ProtectionPlace) -> [Cell; 2] {
     };
     let images = copy.map_or_else(unknown, |copy| match copy.missing_chunks {
         0 if copy.expected_chunks == 0 => ("good", "nenhuma".to_owned()),
-        0 => ("good", format!("lidas {}", when::ago(copy.checked_ms))),
+        0 => ("good", format!("lidas {}", time::ago(copy.checked_ms))),
         missing => {
             ("warn", format!("faltam {} %", missing.saturating_mul(100).div_ceil(copy.expected_chunks.max(missing))))
         }
@@ -53,7 +54,7 @@ fn of_backup<'a>(zone: &Zone, backup: &'a v1::ProtectionBackup, now_ms: i64) -> 
         _ if is_late => ("warn", format!("atrasada desde {}", zone.short_day(backup.due_ms))),
         v1::ProtectionBackup { plugged_in: true, .. } => ("warn", "continua conectado".to_owned()),
         v1::ProtectionBackup { tried_ms: 0, folder: false, .. } => ("warn", "falta restaurar em teste".to_owned()),
-        _ if backup.bucket || backup.folder => ("", when::ago(backup.updated_ms)),
+        _ if backup.bucket || backup.folder => ("", time::ago(backup.updated_ms)),
         _ => ("booked", format!("conecte até {}", zone.short_day(backup.due_ms))),
     };
     let kind = match (backup.bucket, backup.folder) {

@@ -1,27 +1,27 @@
 //! The section of *Proteção* about a stolen server: each unit's lock, and the manager's two buttons.
 
-use crate::call::Answer;
-use crate::fields::Fields;
+use crate::common::fields::FormFields;
+use crate::common::problem::Problem;
 use crate::pages::privacy::check_tick;
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
 use plantao_client::Error;
-use plantao_client::desk::theft::{silent_keepers, state_words, waiting_for_keepers};
-use plantao_client::identity::Kind;
+use plantao_messages::{Lang, say};
+use plantao_net::identity::Kind;
+use plantao_privacy::theft::{describe_state, unresponsive_unlock_servers, with_lock_timeouts};
 use plantao_proto::public::v1::{self, LockState};
-use plantao_text::{Lang, say};
 
 #[derive(Template)]
 #[template(path = "protection_locks.html")]
-pub(super) struct Section {
+pub(super) struct LocksSection {
     /// One tile for each server. `None` if the node did not answer.
-    tiles: Option<Vec<Tile>>,
-    is_through_door: bool,
+    tiles: Option<Vec<LockTile>>,
+    is_through_gateway: bool,
 }
 
-struct Tile {
+struct LockTile {
     node_id: u64,
     name: String,
     tone: &'static str,
@@ -30,36 +30,36 @@ struct Tile {
     can_block: bool,
     can_allow: bool,
     /// This web app runs on the tile's server, and so can check its unlock code.
-    takes_card: bool,
+    takes_unlock_code: bool,
 }
 
 /// The section as its own page, without the protection report, which may take long while a server is missing.
 #[derive(Template)]
 #[template(path = "protection_order.html")]
 struct LocksOnlyPage {
-    outcome: Option<Outcome>,
-    section: Section,
+    outcome: Option<OrderOutcome>,
+    section: LocksSection,
 }
 
-pub(super) struct Outcome {
+pub(super) struct OrderOutcome {
     is_complete: bool,
     title: String,
     lines: Vec<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Order {
+pub(super) enum LockOrder {
     Block,
     Allow,
 }
 
-impl Section {
-    pub(super) async fn of(visit: &StaffRequest) -> Self {
-        let answer = waiting_for_keepers(&visit.cluster).list_locks(v1::ListLocksRequest { since_ms: 0 }).await;
+impl LocksSection {
+    pub(super) async fn of(req: &StaffRequest) -> Self {
+        let answer = with_lock_timeouts(&req.client).list_locks(v1::ListLocksRequest { since_ms: 0 }).await;
         let tiles = |all: v1::ListLocksResponse| {
-            all.computers.iter().filter(|one| !one.is_removed).map(|one| Tile::of(visit, one)).collect()
+            all.computers.iter().filter(|one| !one.is_removed).map(|one| LockTile::of(req, one)).collect()
         };
-        Self { tiles: answer.ok().map(tiles), is_through_door: visit.call.through().is_some() }
+        Self { tiles: answer.ok().map(tiles), is_through_gateway: req.http.gateway_client().is_some() }
     }
 
     /// Returns the CSS class and label of a server's lock, for that server's row.
@@ -72,14 +72,14 @@ impl Section {
         self.tiles.iter().flatten().any(|tile| tile.can_block || tile.can_allow)
     }
 
-    pub(super) fn alone(self, visit: &StaffRequest, outcome: Option<Outcome>) -> Answer {
-        visit.page("Proteção", &LocksOnlyPage { outcome, section: self })
+    pub(super) fn alone(self, req: &StaffRequest, outcome: Option<OrderOutcome>) -> PageResult {
+        req.page("Proteção", &LocksOnlyPage { outcome, section: self })
     }
 }
 
-impl Tile {
-    fn of(visit: &StaffRequest, computer: &v1::ComputerLock) -> Self {
-        let (state, (word, meaning)) = (computer.state(), state_words(Lang::PtBr, computer.state()));
+impl LockTile {
+    fn of(req: &StaffRequest, server: &v1::ComputerLock) -> Self {
+        let (state, (word, meaning)) = (server.state(), describe_state(Lang::PtBr, server.state()));
         let has_lock = matches!(state, LockState::Locked | LockState::OldKeysMayRemain);
         let mut facts = vec![meaning];
         match state {
@@ -88,57 +88,56 @@ impl Tile {
             _ => facts.push("Peça à TI para trancá-lo. Se ele foi furtado, ligue para ela agora.".to_owned()),
         }
         if has_lock {
-            facts.extend(condition(visit, computer));
+            facts.extend(condition(req, server));
         }
-        let (decides, call) = (has_lock && visit.has_role(Kind::Manager), &visit.call);
-        let is_agreed = computer.keepers.iter().all(|keeper| keeper.answers);
+        let (decides, http) = (has_lock && req.has_role(Kind::Manager), &req.http);
+        let is_agreed = server.keepers.iter().all(|unlock_server| unlock_server.answers);
         Self {
-            node_id: computer.node_id,
-            name: computer.name.clone(),
-            tone: if state == LockState::Locked && !computer.is_blocked && !computer.has_moved {
-                "good"
-            } else {
-                "warn"
-            },
-            word: if computer.is_blocked { format!("Desbloqueio suspenso · {word}") } else { word },
+            node_id: server.node_id,
+            name: server.name.clone(),
+            tone: if state == LockState::Locked && !server.is_blocked && !server.has_moved { "good" } else { "warn" },
+            word: if server.is_blocked { format!("Desbloqueio suspenso · {word}") } else { word },
             facts,
-            can_block: decides && !(computer.is_blocked && is_agreed),
-            can_allow: decides && (computer.is_blocked || computer.has_moved || !computer.is_running),
-            takes_card: has_lock && computer.name == call.sight.name && call.through().is_none() && !call.is_outside(),
+            can_block: decides && !(server.is_blocked && is_agreed),
+            can_allow: decides && (server.is_blocked || server.has_moved || !server.is_running),
+            takes_unlock_code: has_lock
+                && server.name == http.cluster_view.name
+                && http.gateway_client().is_none()
+                && !http.is_outside(),
         }
     }
 }
 
 /// Describes the current state of a server that has a lock.
-fn condition(visit: &StaffRequest, computer: &v1::ComputerLock) -> Vec<String> {
-    let mut facts = vec![match computer.last_open_ms {
-        _ if computer.is_running => "Está ligado e funcionando.".to_owned(),
+fn condition(req: &StaffRequest, server: &v1::ComputerLock) -> Vec<String> {
+    let mut facts = vec![match server.last_open_ms {
+        _ if server.is_running => "Está ligado e funcionando.".to_owned(),
         0 => "Não responde.".to_owned(),
-        ms => format!("Não responde desde {}.", visit.zone.short_moment(ms)),
+        ms => format!("Não responde desde {}.", req.zone.short_moment(ms)),
     }];
-    if computer.has_moved {
+    if server.has_moved {
         facts.push(
             "Ele pediu o desbloqueio a partir de outro roteador. Se a unidade não trocou de roteador, pode ser um furto.".to_owned(),
         );
     }
-    match silent_keepers(computer).as_str() {
-        _ if computer.keepers.is_empty() => {
+    match unresponsive_unlock_servers(server).as_str() {
+        _ if server.keepers.is_empty() => {
             facts.push("Depois de uma falta de energia, é preciso digitar o código de desbloqueio.".to_owned())
         }
-        "" if computer.has_portable_router => {
-            facts.push(say!(plantao_text::Lang::PtBr, "change-portable-router", name = computer.name))
+        "" if server.has_portable_router => {
+            facts.push(say!(plantao_messages::Lang::PtBr, "change-portable-router", name = server.name))
         }
-        "" if computer.has_router => {}
+        "" if server.has_router => {}
         "" => facts.push("A rede não conhece o roteador dele, e não percebe se ele mudar de lugar.".to_owned()),
-        names if computer.is_blocked => facts.push(format!("A suspensão pode não ter chegado a: {names}.")),
+        names if server.is_blocked => facts.push(format!("A suspensão pode não ter chegado a: {names}.")),
         names => facts.push(format!("Dos computadores que podem desbloqueá-lo, falta a resposta de: {names}.")),
     }
     facts
 }
 
-impl Order {
+impl LockOrder {
     /// Parses this section's forms. Returns `None` if the form belongs to another section.
-    pub(super) fn of(fields: &Fields) -> Option<Self> {
+    pub(super) fn of(fields: &FormFields) -> Option<Self> {
         match fields.get("acao") {
             "bloquear" => Some(Self::Block),
             "liberar" => Some(Self::Allow),
@@ -147,23 +146,23 @@ impl Order {
     }
 
     /// Sends the order, which needs no majority. There is no redirect, because only the node's reply says who received the order.
-    pub(super) async fn give(self, visit: StaffRequest) -> Answer {
-        match self.send(&visit).await {
+    pub(super) async fn submit(self, req: StaffRequest) -> PageResult {
+        match self.send(&req).await {
             Ok(answer) => {
-                let tiles = Some(answer.computer.iter().map(|one| Tile::of(&visit, one)).collect());
-                Section { tiles, is_through_door: visit.call.through().is_some() }
-                    .alone(&visit, Some(self.outcome(&answer)))
+                let tiles = Some(answer.computer.iter().map(|one| LockTile::of(&req, one)).collect());
+                LocksSection { tiles, is_through_gateway: req.http.gateway_client().is_some() }
+                    .alone(&req, Some(self.outcome(&answer)))
             }
-            Err(problem) => Section::of(&visit).await.alone(&visit.with(problem), None),
+            Err(problem) => LocksSection::of(&req).await.alone(&req.with_problem(problem), None),
         }
     }
 
-    async fn send(self, visit: &StaffRequest) -> Result<v1::OrderLockResponse, Problem> {
+    async fn send(self, req: &StaffRequest) -> Result<v1::OrderLockResponse, Problem> {
         if self == Self::Allow {
-            check_tick(visit)?;
+            check_tick(req)?;
         }
-        let request = v1::OrderLockRequest { node_id: visit.call.fields.parsed("no")?, block: self == Self::Block };
-        waiting_for_keepers(&visit.cluster).order_lock(request).await.map_err(|error| match error {
+        let request = v1::OrderLockRequest { node_id: req.http.fields.parsed("no")?, block: self == Self::Block };
+        with_lock_timeouts(&req.client).order_lock(request).await.map_err(|error| match error {
             Error::Denied(_) | Error::Refused(_) | Error::Invalid(_) | Error::NotFound(_) => error.into(),
             _ => Problem::new(
                 StatusCode::GATEWAY_TIMEOUT,
@@ -173,12 +172,12 @@ impl Order {
         })
     }
 
-    fn outcome(self, answer: &v1::OrderLockResponse) -> Outcome {
-        let computer = answer.computer.clone().unwrap_or_default();
-        let (name, silent, blocks) = (&computer.name, silent_keepers(&computer), self == Self::Block);
-        if computer.is_blocked != blocks {
+    fn outcome(self, answer: &v1::OrderLockResponse) -> OrderOutcome {
+        let server = answer.computer.clone().unwrap_or_default();
+        let (name, silent, blocks) = (&server.name, unresponsive_unlock_servers(&server), self == Self::Block);
+        if server.is_blocked != blocks {
             let lines = vec!["Outra pessoa pode ter dado a ordem contrária. Repita, e ligue para a TI.".to_owned()];
-            return Outcome { is_complete: false, title: "A ordem não está valendo".to_owned(), lines };
+            return OrderOutcome { is_complete: false, title: "A ordem não está valendo".to_owned(), lines };
         }
         let is_complete = silent.is_empty() && answer.is_logged;
         let title = match self {
@@ -187,14 +186,14 @@ impl Order {
             Self::Block => format!("A suspensão do desbloqueio de {name} está incompleta"),
             Self::Allow => format!("A liberação do desbloqueio de {name} está incompleta"),
         };
-        let of_keepers = match self {
+        let of_unlock_servers = match self {
             Self::Block if silent.is_empty() => "A rede não desbloqueia mais esse computador.".to_owned(),
             Self::Block => {
                 format!(
                     "A ordem não chegou a: {silent}. Quem não a recebeu ainda pode desbloqueá-lo. Repita em alguns minutos."
                 )
             }
-            Self::Allow if computer.keepers.is_empty() => "Ainda é preciso digitar o código de desbloqueio.".to_owned(),
+            Self::Allow if server.keepers.is_empty() => "Ainda é preciso digitar o código de desbloqueio.".to_owned(),
             Self::Allow if silent.is_empty() => {
                 "Se está trancado, ele se desbloqueia sozinho ao ser ligado à internet na próxima hora.".to_owned()
             }
@@ -214,8 +213,8 @@ impl Order {
                 "A rede ainda não gravou a ordem. Até lá, os navegadores suspensos continuam assim."
             }
         };
-        let mut lines = vec![of_keepers, of_browsers.to_owned()];
-        if blocks && computer.is_running {
+        let mut lines = vec![of_unlock_servers, of_browsers.to_owned()];
+        if blocks && server.is_running {
             lines.push("Ele está ligado, e continua desbloqueado até ser desligado.".to_owned());
         }
         if blocks {
@@ -224,7 +223,7 @@ impl Order {
                     .to_owned(),
             );
         }
-        Outcome { is_complete, title, lines }
+        OrderOutcome { is_complete, title, lines }
     }
 }
 
@@ -235,9 +234,9 @@ mod tests {
     #[test]
     fn block_is_complete_only_when_every_unlock_server_and_the_log_have_it() {
         let outcome = |is_blocked, answers, is_logged| {
-            let keepers = vec![v1::LockKeeper { node_id: 3, name: "cofre".into(), answers }];
-            let computer = Some(v1::ComputerLock { is_blocked, keepers, ..Default::default() });
-            Order::Block.outcome(&v1::OrderLockResponse { computer, is_logged })
+            let unlock_servers = vec![v1::LockKeeper { node_id: 3, name: "cofre".into(), answers }];
+            let server = Some(v1::ComputerLock { is_blocked, keepers: unlock_servers, ..Default::default() });
+            LockOrder::Block.outcome(&v1::OrderLockResponse { computer: server, is_logged })
         };
         let all = [
             outcome(true, true, true),

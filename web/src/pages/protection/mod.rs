@@ -1,30 +1,30 @@
 //! *Proteção*: one verdict, the cluster with a row for each server, the tasks, and the backups. Then come the locks, the gateway
 //! and the clinic's other computers. A manager reads this page, so it names no CLI command.
 
+mod availability;
 mod computers;
 mod copies;
-mod days;
-mod door;
+mod diagram;
+mod gateway;
 mod locks;
-mod network;
 mod rows;
 mod tasks;
 mod verdict;
 
-use super::claims::ClaimView;
 use super::privacy::{check_tick, problem};
-use crate::call::Answer;
-use crate::fields::id_text;
-use crate::handover_tasks;
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
+use super::shared::claims::ClaimView;
+use crate::common::fields::id_text;
+use crate::common::problem::Problem;
+use crate::session::browser_request::PageResult;
+use crate::session::menu::handover_tasks;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
-use computers::Card;
-use plantao_client::identity::Kind;
+use computers::ComputerCard;
 use plantao_client::retry::RetryPolicy;
+use plantao_messages::claims::Claim;
+use plantao_messages::protection::duration;
+use plantao_net::identity::Kind;
 use plantao_proto::public::v1;
-use plantao_text::claims::Claim;
-use plantao_text::protection::duration;
 use std::time::Duration;
 
 /// The timeout is long, because the node asks every other node for its copies, and one may be silent.
@@ -43,48 +43,49 @@ const CHECKS: [&str; 6] = [
 
 #[derive(Template)]
 #[template(path = "protection.html")]
-struct Protection<'a> {
-    visit: &'a StaffRequest,
+struct ProtectionPage<'a> {
+    req: &'a StaffRequest,
     report: &'a v1::GetProtectionResponse,
-    rows: Vec<rows::Row<'a>>,
+    rows: Vec<rows::ServerRow<'a>>,
     tasks: tasks::Tasks,
     /// The backup clients, those with problems first.
-    computers: Vec<Card>,
+    computers: Vec<ComputerCard>,
     decides: bool,
-    locks: locks::Section,
-    door: Option<door::Section<'a>>,
+    locks: locks::LocksSection,
+    gateway: Option<gateway::GatewaySection<'a>>,
 }
 
-pub(super) async fn show(mut visit: StaffRequest) -> Answer {
+pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     let policy =
         RetryPolicy { attempt_timeout: PROOF_TIME_MAX, read_deadline: PROOF_TIME_MAX, ..RetryPolicy::default() };
-    let patient = visit.cluster.with_policy(policy);
+    let patient = req.client.with_policy(policy);
     let report = async {
         let protection = patient.get_protection(v1::GetProtectionRequest {}).await?;
-        Ok::<_, Problem>((protection, handover_tasks::computers(&visit).await?))
+        Ok::<_, Problem>((protection, handover_tasks::computers(&req).await?))
     };
-    let (report, locks) = tokio::join!(report, locks::Section::of(&visit));
+    let (report, locks) = tokio::join!(report, locks::LocksSection::of(&req));
     let (report, all) = match report {
         Ok(report) => report,
         // Show the locks even without the report: a theft may have cost the majority, and blocking a server needs none.
-        Err(problem) if locks.has_buttons() => return locks.alone(&visit.with(problem), None),
+        Err(problem) if locks.has_buttons() => return locks.alone(&req.with_problem(problem), None),
         Err(problem) => return Err(problem),
     };
     // Reload the cluster's state, because the report can take seconds, and the header must not contradict it.
-    visit.call.sight = visit.call.app.sight.borrow().clone();
-    visit.handover_tasks = handover_tasks::count_among(&visit, &all);
-    let mut computers: Vec<Card> = all.iter().map(|one| Card::of(one, unit_name(&visit, one), &visit.zone)).collect();
+    req.http.cluster_view = req.http.app.cluster_view.borrow().clone();
+    req.handover_tasks = handover_tasks::count_among(&req, &all);
+    let mut computers: Vec<ComputerCard> =
+        all.iter().map(|one| ComputerCard::of(one, unit_name(&req, one), &req.zone)).collect();
     computers.sort_by_key(|card| card.advice.is_empty());
-    let decides = handover_tasks::decides(&visit);
-    let door = door::Section::of(&visit).await;
+    let decides = handover_tasks::can_decide(&req);
+    let gateway = gateway::GatewaySection::of(&req).await;
     let (report, tasks) = (&report, tasks::Tasks::of(&report));
-    let rows = rows::Row::all(report, &visit.zone, &locks, door.as_ref());
-    visit.page("Proteção", &Protection { visit: &visit, report, rows, tasks, computers, decides, locks, door })
+    let rows = rows::ServerRow::all(report, &req.zone, &locks, gateway.as_ref());
+    req.page("Proteção", &ProtectionPage { req: &req, report, rows, tasks, computers, decides, locks, gateway })
 }
 
-impl Protection<'_> {
-    fn verdict(&self) -> verdict::Verdict {
-        verdict::Verdict::of(self.report, self.tasks.open.len())
+impl ProtectionPage<'_> {
+    fn verdict(&self) -> verdict::ProtectionVerdict {
+        verdict::ProtectionVerdict::of(self.report, self.tasks.open.len())
     }
 
     /// The claims about the whole cluster. Each backup has a row of its own.
@@ -109,55 +110,55 @@ impl Protection<'_> {
     /// The page on which this person can do a task.
     fn button<'t>(&self, task: &'t tasks::Task) -> Option<&'t (String, String)> {
         let may_act = |address: &str| {
-            address.starts_with("/ajuda") || (self.visit.has_role(Kind::Manager) && self.visit.works_fully())
+            address.starts_with("/ajuda") || (self.req.has_role(Kind::Manager) && self.req.works_fully())
         };
         task.button.as_ref().filter(|(_, address)| may_act(address))
     }
 }
 
-pub(super) async fn save(visit: StaffRequest) -> Answer {
-    if !visit.has_role(Kind::Manager) {
+pub(super) async fn save(req: StaffRequest) -> PageResult {
+    if !req.has_role(Kind::Manager) {
         return Err(Problem::denied());
     }
-    if let Some(order) = locks::Order::of(&visit.call.fields) {
-        return order.give(visit).await;
+    if let Some(order) = locks::LockOrder::of(&req.http.fields) {
+        return order.submit(req).await;
     }
-    let answer = visit.change_in_network(decide(&visit)).await;
-    visit.call.app.handovers.clear();
+    let answer = req.change_with_majority(decide(&req)).await;
+    req.http.app.handovers.clear();
     match answer {
-        Err(problem) => show(visit.with(problem)).await,
+        Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
 /// The form names the handover that the person saw, so it never confirms a later one.
-async fn decide(visit: &StaffRequest) -> Result<String, Problem> {
-    if let Some(changed) = door::change(visit).await {
+async fn decide(req: &StaffRequest) -> Result<String, Problem> {
+    if let Some(changed) = gateway::change(req).await {
         return changed;
     }
-    let fields = &visit.call.fields;
+    let fields = &req.http.fields;
     let (name, number) = (fields.get("computador").to_owned(), fields.parsed("pedido")?);
-    let all = handover_tasks::computers(visit).await?;
+    let all = handover_tasks::computers(req).await?;
     let computer = all.iter().find(|one| one.name == name).ok_or_else(Problem::not_found)?;
     // The manager's right holds in the computer's unit, which need not be the unit of this page.
-    let cluster = match visit.units.iter().find(|unit| unit.id == computer.unit_id) {
-        Some(unit) => visit.acting_in(unit)?,
-        None => visit.in_whole_network()?,
+    let client = match req.units.iter().find(|unit| unit.id == computer.unit_id) {
+        Some(unit) => req.client_in(unit)?,
+        None => req.client_for_all_units()?,
     };
     match fields.get("acao") {
         "confirmar" => {
-            check_tick(visit)?;
-            cluster.confirm_handover(v1::ConfirmHandoverRequest { header: None, name, number }).await
+            check_tick(req)?;
+            client.confirm_handover(v1::ConfirmHandoverRequest { header: None, name, number }).await
         }
-        "recusar" => cluster.decline_handover(v1::DeclineHandoverRequest { header: None, name, number }).await,
+        "recusar" => client.decline_handover(v1::DeclineHandoverRequest { header: None, name, number }).await,
         _ => return Err(Problem::not_found()),
     }
     .map_err(problem)?;
     Ok("/protecao?salvo=1".to_owned())
 }
 
-fn unit_name<'a>(visit: &'a StaffRequest, computer: &'a v1::Computer) -> &'a str {
-    visit.units.iter().find(|unit| unit.id == computer.unit_id).map_or(&computer.unit, |unit| &unit.name)
+fn unit_name<'a>(req: &'a StaffRequest, computer: &'a v1::Computer) -> &'a str {
+    req.units.iter().find(|unit| unit.id == computer.unit_id).map_or(&computer.unit, |unit| &unit.name)
 }
 
 /// Formats the requester as `plantao audit list` does. A manager cannot look up the name in an operator's certificate.

@@ -1,26 +1,26 @@
 //! One row for each server of the cluster: its claims, last 30 days, copies, lock and browsers. This module does no I/O.
 
-use super::{copies, days, door, locks};
-use crate::pages::claims::ClaimView;
-use crate::when::Zone;
+use super::{availability, copies, gateway, locks};
+use crate::common::time::Zone;
+use crate::pages::shared::claims::ClaimView;
+use plantao_messages::claims::Claim;
 use plantao_proto::public::v1;
-use plantao_text::claims::Claim;
 
-pub(super) struct Row<'a> {
+pub(super) struct ServerRow<'a> {
     pub(super) place: &'a v1::ProtectionPlace,
     /// The row's cells. The cells that the off-site node also has come first.
     pub(super) cells: Vec<ClaimView>,
-    pub(super) days: days::Bar,
+    pub(super) days: availability::AvailabilityBar,
     /// Details that do not fit into the cells.
     pub(super) remarks: Vec<String>,
 }
 
-impl<'a> Row<'a> {
+impl<'a> ServerRow<'a> {
     pub(super) fn all(
         report: &'a v1::GetProtectionResponse,
         zone: &Zone,
-        locks: &locks::Section,
-        door: Option<&door::Section<'_>>,
+        locks: &locks::LocksSection,
+        gateway: Option<&gateway::GatewaySection<'_>>,
     ) -> Vec<Self> {
         let row = |place: &'a v1::ProtectionPlace| {
             // The lock's own cell also says whether its automatic unlocking is blocked.
@@ -28,7 +28,7 @@ impl<'a> Row<'a> {
             let mut cells = Vec::from_iter(report.claims.iter().filter(is_shown).filter_map(ClaimView::of));
             let failing = cells.iter().filter(|cell| cell.tone == "warn");
             let mut remarks = Vec::from_iter(failing.map(|cell| format!("{}? {}.", cell.title, cell.answer)));
-            let needed = Vec::from_iter(door.into_iter().flat_map(|door| door.needed_at(&place.name)));
+            let needed = Vec::from_iter(gateway.into_iter().flat_map(|gateway| gateway.needed_at(&place.name)));
             let unready = needed.iter().filter(|device| !device.ready);
             remarks.extend(unready.clone().map(|device| format!("Falta o de {} ({}).", device.last_user, device.kind)));
             let ready = needed.len() - unready.count();
@@ -47,7 +47,7 @@ impl<'a> Row<'a> {
             cells.sort_by_key(|cell| {
                 ![Claim::Saves.label(), Claim::Mail.label(), "Dados", "Imagens"].contains(&cell.label)
             });
-            Self { place, cells, days: days::Bar::of(place, zone, report.now_ms), remarks }
+            Self { place, cells, days: availability::AvailabilityBar::of(place, zone, report.now_ms), remarks }
         };
         report.places.iter().map(row).collect()
     }

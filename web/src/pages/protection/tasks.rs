@@ -1,7 +1,7 @@
 //! The list of `plantao todo`, worded for a manager. This module does no I/O.
 
+use plantao_messages::manager_tasks::USE_FINDING_TITLE;
 use plantao_proto::public::v1::{self, ProtectionUrgency as Urgency};
-use plantao_text::tasks::AS_LISTED;
 
 #[derive(Default)]
 pub(super) struct Tasks {
@@ -51,7 +51,7 @@ impl Task {
             Urgency::Limit => ("mute", "Não é preciso fazer nada.".to_owned()),
             Urgency::Accepted => ("mute", format!("Motivo: {}", item.detail)),
         };
-        let (title, nodes) = if item.title == AS_LISTED {
+        let (title, nodes) = if item.title == USE_FINDING_TITLE {
             (item.answer.replace("este nó", "este computador"), Vec::new())
         } else {
             (item.title.clone(), item.nodes.clone())

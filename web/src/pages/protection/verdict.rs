@@ -2,20 +2,20 @@
 
 use plantao_proto::public::v1::{self, protection_place::State};
 
-pub(super) struct Verdict {
+pub(super) struct ProtectionVerdict {
     pub(super) tone: &'static str,
     pub(super) title: String,
     pub(super) reason: &'static str,
 }
 
-impl Verdict {
+impl ProtectionVerdict {
     /// `count` is the number of open tasks.
     pub(super) fn of(report: &v1::GetProtectionResponse, count: usize) -> Self {
         let is_out =
             |place: &&v1::ProtectionPlace| matches!(place.state(), State::Silent | State::CutOff | State::Unfit);
         let out = Vec::from_iter(report.places.iter().filter(is_out).map(|place| place.name.as_str()));
 
-        let is_unknown = report.claims.iter().any(|claim| claim.standing() == "unknown");
+        let is_unknown = report.claims.iter().any(|claim| claim.status() == "unknown");
         let (tone, title, reason) = if report.stopped {
             (
                 "bad",
@@ -63,7 +63,7 @@ mod tests {
                 todo: vec![v1::ProtectionLine { id: risk.into(), ..Default::default() }],
                 ..Default::default()
             };
-            Verdict::of(&report, count).tone
+            ProtectionVerdict::of(&report, count).tone
         };
         assert_eq!(
             [

@@ -10,19 +10,19 @@ use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, Range, RangeBounds};
 
+use super::pacer::ReplicationPacer;
 use bytes::{BufMut, Bytes, BytesMut};
 use futures_util::{Stream, stream};
 use openraft::OptionalSend;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
-use plantao_domain::planted::{Bug, planted};
+use plantao_node_rules::base::planted::{Bug, planted};
 
-use super::pace::ReplicationPacer;
 use super::types::{Entry, EntryPayload, LeaderId, LogId, Membership, Proposal, TypeConfig, Vote};
-use plantao_node_store::storage::log::Log;
-use plantao_node_store::storage::wal::{Ballot, EntryId, LogEntry, WalError};
+use plantao_node_store::storage::log::RaftLog;
+use plantao_node_store::storage::wal::{EntryId, LogEntry, StoredVote, WalError};
 
 /// Limit on the payload bytes of one append request. A request may always carry one entry, however large.
-pub const READ_BYTES_MAX: usize = 1024 * 1024;
+pub const APPEND_BYTES_MAX: usize = 1024 * 1024;
 
 const VERSION: u8 = 1;
 const KIND_BLANK: u8 = 0;
@@ -32,28 +32,28 @@ const KIND_MEMBERSHIP: u8 = 2;
 /// openraft's handle of the log, for writing and for reading. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct LogStore {
-    log: Log,
-    pace: ReplicationPacer,
+    log: RaftLog,
+    pacer: ReplicationPacer,
     /// Whether `read_committed` returns the saved commit index to openraft.
     is_commit_index_visible: bool,
 }
 
 impl LogStore {
-    pub fn new(log: impl Into<Log>) -> Self {
-        Self { log: log.into(), pace: ReplicationPacer::default(), is_commit_index_visible: true }
+    pub fn new(log: impl Into<RaftLog>) -> Self {
+        Self { log: log.into(), pacer: ReplicationPacer::default(), is_commit_index_visible: true }
     }
 
     /// Sets whether openraft sees the saved commit index. openraft applies the log up to that index before it votes or responds,
     /// which blocks while rows are being verified. Such a node hides the index, and learns it from the next leader.
     #[must_use]
-    pub fn with_commit_index_visible(self, is_shown: bool) -> Self {
-        Self { is_commit_index_visible: is_shown, ..self }
+    pub fn with_commit_index_visible(self, is_visible: bool) -> Self {
+        Self { is_commit_index_visible: is_visible, ..self }
     }
 
     /// Reports every append to the pacer.
     #[must_use]
-    pub fn with_pace(self, pace: ReplicationPacer) -> Self {
-        Self { pace, ..self }
+    pub fn with_pacer(self, pacer: ReplicationPacer) -> Self {
+        Self { pacer, ..self }
     }
 }
 
@@ -130,17 +130,17 @@ fn log_id(id: EntryId) -> LogId {
     LogId { leader_id: LeaderId { term: id.term, node_id: id.node }, index: id.index }
 }
 
-pub(in crate::consensus) fn ballot(vote: &Vote) -> Ballot {
-    Ballot { term: vote.leader_id.term, node: vote.leader_id.node_id, committed: vote.committed }
+pub(in crate::consensus) fn ballot(vote: &Vote) -> StoredVote {
+    StoredVote { term: vote.leader_id.term, node: vote.leader_id.node_id, committed: vote.committed }
 }
 
-fn vote(ballot: Ballot) -> Vote {
+fn vote(ballot: StoredVote) -> Vote {
     Vote { leader_id: LeaderId { term: ballot.term, node_id: ballot.node }, committed: ballot.committed }
 }
 
-fn failed(error: WalError) -> io::Error {
+fn io_error(error: WalError) -> io::Error {
     match error {
-        WalError::Sealed { .. } | WalError::Unreadable { .. } => io::Error::new(io::ErrorKind::InvalidData, error),
+        WalError::Decrypt { .. } | WalError::Unreadable { .. } => io::Error::new(io::ErrorKind::InvalidData, error),
         error => io::Error::other(error),
     }
 }
@@ -150,7 +150,7 @@ fn decode_entry(entry: LogEntry) -> io::Result<Entry> {
     Ok(Entry { log_id: log_id(entry.id), payload })
 }
 
-fn bounds(range: &impl RangeBounds<u64>) -> Range<u64> {
+fn to_range(range: &impl RangeBounds<u64>) -> Range<u64> {
     let start = match range.start_bound() {
         Bound::Included(start) => *start,
         Bound::Excluded(start) => start.saturating_add(1),
@@ -166,7 +166,7 @@ fn bounds(range: &impl RangeBounds<u64>) -> Range<u64> {
 
 impl LogStore {
     async fn read(&self, range: Range<u64>, bytes_max: Option<usize>) -> io::Result<Vec<Entry>> {
-        let entries = self.log.read(range, bytes_max).await.map_err(failed)?;
+        let entries = self.log.read(range, bytes_max).await.map_err(io_error)?;
         entries.into_iter().map(decode_entry).collect()
     }
 
@@ -187,7 +187,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
     where
         R: RangeBounds<u64> + Clone + Debug + OptionalSend,
     {
-        self.read(bounds(&range), None).await
+        self.read(to_range(&range), None).await
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
@@ -195,7 +195,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
-        self.read(start..end, Some(READ_BYTES_MAX)).await
+        self.read(start..end, Some(APPEND_BYTES_MAX)).await
     }
 
     /// Reads the entries in pieces. openraft's default loads the whole backlog into memory before it applies the first entry.
@@ -204,8 +204,8 @@ impl RaftLogReader<TypeConfig> for LogStore {
         R: RangeBounds<u64> + Clone + Debug + OptionalSend,
     {
         let store = self.clone();
-        let pieces = stream::try_unfold((store, bounds(&range)), |(store, range)| async move {
-            let entries = store.read(range.clone(), Some(READ_BYTES_MAX)).await?;
+        let pieces = stream::try_unfold((store, to_range(&range)), |(store, range)| async move {
+            let entries = store.read(range.clone(), Some(APPEND_BYTES_MAX)).await?;
             let Some(last) = entries.last() else {
                 return Ok::<_, io::Error>(None);
             };
@@ -237,8 +237,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         if planted(Bug::VoteNotSaved) && vote.leader_id.term > 2 {
             return Ok(());
         }
-        let _write = self.pace.disk.begin();
-        self.log.save_vote(ballot(vote)).await.map_err(failed)
+        let _write = self.pacer.disk.begin_write();
+        self.log.save_vote(ballot(vote)).await.map_err(io_error)
     }
 
     /// Saves the commit index with the next sync of the log, so it never costs a sync of its own. The state syncs only at
@@ -266,18 +266,18 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             .collect::<io::Result<Vec<_>>>()?;
         let next_index = entries.last().map(|last| last.id.index + 1);
         if planted(Bug::AckBeforeFlush) {
-            let done = self.log.append(entries, |_| ()).await.map_err(failed);
+            let done = self.log.append(entries, |_| ()).await.map_err(io_error);
             callback.io_completed(Ok(()));
             return done;
         }
-        let write = self.pace.disk.begin();
+        let write = self.pacer.disk.begin_write();
         let flushed = move |outcome: Result<(), WalError>| {
             drop(write);
-            callback.io_completed(outcome.map_err(failed));
+            callback.io_completed(outcome.map_err(io_error));
         };
-        self.log.append(entries, flushed).await.map_err(failed)?;
+        self.log.append(entries, flushed).await.map_err(io_error)?;
         if let Some(next_index) = next_index {
-            self.pace.appended(next_index);
+            self.pacer.note_appended(next_index);
         }
         Ok(())
     }
@@ -286,11 +286,11 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         if planted(Bug::TruncateSkipped) {
             return Ok(());
         }
-        self.log.truncate_after(last.as_ref().map(entry_id)).await.map_err(failed)
+        self.log.truncate_after(last.as_ref().map(entry_id)).await.map_err(io_error)
     }
 
     async fn purge(&mut self, upto: LogId) -> io::Result<()> {
-        self.log.purge(entry_id(&upto)).await.map_err(failed)
+        self.log.purge(entry_id(&upto)).await.map_err(io_error)
     }
 }
 
@@ -298,7 +298,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::consensus::adapter::types::{Applied, Member, Snapshot, SnapshotMeta, StoredMembership};
+    use crate::consensus::adapter::types::{ApplyResponse, Member, Snapshot, SnapshotMeta, StoredMembership};
     use futures_util::TryStreamExt;
     use openraft::StorageError;
     use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
@@ -309,16 +309,16 @@ mod tests {
 
     /// A stub state machine for openraft's storage test suite. It only remembers what was applied.
     #[derive(Clone, Default)]
-    struct Machine(Arc<Mutex<MachineState>>);
+    struct StubStateMachine(Arc<Mutex<StubState>>);
 
     #[derive(Default)]
-    struct MachineState {
+    struct StubState {
         applied: Option<LogId>,
         membership: StoredMembership,
         snapshot: Option<SnapshotMeta>,
     }
 
-    impl RaftStateMachine<TypeConfig> for Machine {
+    impl RaftStateMachine<TypeConfig> for StubStateMachine {
         type SnapshotData = ();
         type SnapshotBuilder = Self;
 
@@ -338,7 +338,7 @@ mod tests {
                     state.membership = StoredMembership::new(Some(entry.log_id), membership);
                 }
                 if let Some(responder) = responder {
-                    responder.send(Applied::default());
+                    responder.send(ApplyResponse::default());
                 }
             }
             Ok(())
@@ -362,7 +362,7 @@ mod tests {
         }
     }
 
-    impl RaftSnapshotBuilder<TypeConfig> for Machine {
+    impl RaftSnapshotBuilder<TypeConfig> for StubStateMachine {
         type SnapshotData = ();
 
         async fn build_snapshot(&mut self) -> io::Result<Snapshot<()>> {
@@ -373,20 +373,20 @@ mod tests {
         }
     }
 
-    struct Builder;
+    struct TestStoreBuilder;
 
-    impl StoreBuilder<TypeConfig, LogStore, Machine, tempfile::TempDir> for Builder {
-        async fn build(&self) -> Result<(tempfile::TempDir, LogStore, Machine), StorageError<TypeConfig>> {
+    impl StoreBuilder<TypeConfig, LogStore, StubStateMachine, tempfile::TempDir> for TestStoreBuilder {
+        async fn build(&self) -> Result<(tempfile::TempDir, LogStore, StubStateMachine), StorageError<TypeConfig>> {
             let directory = tempfile::tempdir().unwrap();
             let wal = testing::create(directory.path());
-            Ok((directory, LogStore::new(wal), Machine::default()))
+            Ok((directory, LogStore::new(wal), StubStateMachine::default()))
         }
     }
 
     /// Runs openraft's own test suite for log stores, about fifty cases.
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn openrafts_own_suite_passes() {
-        Suite::test_all(Builder).await.unwrap();
+        Suite::test_all(TestStoreBuilder).await.unwrap();
     }
 
     fn payloads() -> Vec<EntryPayload> {
@@ -447,7 +447,7 @@ mod tests {
 
         let piece = store.limited_get_log_entries(3, 90).await.unwrap();
         assert_eq!(piece.first().unwrap().log_id.index, 3);
-        assert_eq!(piece.len(), READ_BYTES_MAX / (60 * 1024 + 2));
+        assert_eq!(piece.len(), APPEND_BYTES_MAX / (60 * 1024 + 2));
         let stream = store.entries_stream(3..90).await;
         let indexes: Vec<u64> = stream.map_ok(|entry| entry.log_id.index).try_collect().await.unwrap();
         assert_eq!(indexes, (3..90).collect::<Vec<_>>());

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use super::log_store::{self, DecodeEntryError};
 use super::state_machine::log_id;
 use super::types::{EntryPayload, Member, Membership, Proposal, StoredMembership};
-use plantao_node_store::storage::log::Log;
+use plantao_node_store::storage::log::RaftLog;
 use plantao_node_store::storage::state::EntryId;
 
 /// At most this many entries at the end of the log are searched for a membership. It is twice the distance between checkpoints.
@@ -35,7 +35,7 @@ pub struct OfflineMembership {
 }
 
 impl OfflineMembership {
-    fn of(membership: &Membership) -> Self {
+    fn from_membership(membership: &Membership) -> Self {
         let voters: BTreeSet<u64> = membership.voter_ids().collect();
         let members = membership.nodes().map(|(id, member)| OfflineMember {
             id: *id,
@@ -56,8 +56,8 @@ impl OfflineMembership {
 
     /// Whether these nodes can elect a leader and commit entries.
     pub fn is_quorum(&self, nodes: &BTreeSet<u64>) -> bool {
-        let has = |voters: &BTreeSet<u64>| voters.intersection(nodes).count() * 2 > voters.len();
-        !self.configurations.is_empty() && self.configurations.iter().all(has)
+        let has_majority = |voters: &BTreeSet<u64>| voters.intersection(nodes).count() * 2 > voters.len();
+        !self.configurations.is_empty() && self.configurations.iter().all(has_majority)
     }
 }
 
@@ -70,12 +70,12 @@ pub fn membership_of_state(bytes: &[u8]) -> Result<Option<OfflineMembership>, se
         return Ok(None);
     }
     let stored: StoredMembership = serde_json::from_slice(bytes)?;
-    Ok(Some(OfflineMembership::of(stored.membership())))
+    Ok(Some(OfflineMembership::from_membership(stored.membership())))
 }
 
 /// The newest membership among the last entries after `applied`: after a crash, only the log may name a recent member.
 /// An entry that cannot be read ends the search; Raft reports it when it reads the same entries.
-pub async fn unapplied_membership(log: &Log, applied: Option<EntryId>) -> Option<OfflineMembership> {
+pub async fn unapplied_membership(log: &RaftLog, applied: Option<EntryId>) -> Option<OfflineMembership> {
     let (end, mut newest) = (log.state().next_index(), None);
     let mut next = applied.map_or(0, |id| id.index + 1).max(end.saturating_sub(UNAPPLIED_READ_MAX));
     while next < end
@@ -94,7 +94,7 @@ pub async fn unapplied_membership(log: &Log, applied: Option<EntryId>) -> Option
 /// The payload does not decode.
 pub fn membership_of(payload: &Bytes) -> Result<Option<OfflineMembership>, DecodeEntryError> {
     Ok(match log_store::decode(payload)? {
-        EntryPayload::Membership(membership) => Some(OfflineMembership::of(&membership)),
+        EntryPayload::Membership(membership) => Some(OfflineMembership::from_membership(&membership)),
         EntryPayload::Blank | EntryPayload::Normal(_) => None,
     })
 }
@@ -123,7 +123,7 @@ fn sole_voter_membership(node: u64, member: &Member) -> io::Result<Membership> {
 ///
 /// # Errors
 /// Never: an envelope needs no encoding.
-pub fn proposal(envelope: Bytes) -> io::Result<Bytes> {
+pub fn proposal_payload(envelope: Bytes) -> io::Result<Bytes> {
     log_store::encode(&EntryPayload::Normal(Proposal { payload: envelope }))
 }
 
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn a_majority_of_each_configuration_decides() {
+    fn quorum_needs_a_majority_of_each_configuration() {
         let nodes = (1..=4).map(|id| (id, member("centro"))).collect::<BTreeMap<_, _>>();
         let joint = vec![BTreeSet::from([1, 2, 3]), BTreeSet::from([1, 2, 4])];
         let payload = log_store::encode(&EntryPayload::Membership(Membership::new(joint, nodes).unwrap())).unwrap();
@@ -152,12 +152,12 @@ mod tests {
     }
 
     #[test]
-    fn the_appended_membership_has_one_voter_and_nobody_else() {
+    fn recovery_membership_has_one_voter_and_no_learner() {
         let found = membership_of(&sole_voter_payload(3, &member("cofre")).unwrap()).unwrap().unwrap();
         assert_eq!(found.members, [OfflineMember { id: 3, member: member("cofre"), voter: true }]);
         assert_eq!(found.configurations, [BTreeSet::from([3])]);
         assert!(found.is_quorum(&BTreeSet::from([3])));
-        assert_eq!(membership_of(&proposal(Bytes::from_static(b"x")).unwrap()).unwrap(), None);
+        assert_eq!(membership_of(&proposal_payload(Bytes::from_static(b"x")).unwrap()).unwrap(), None);
         assert!(membership_of(&Bytes::from_static(&[1, 2, b'{'])).is_err());
         assert_eq!(membership_of_state(b"").unwrap(), None);
         assert!(membership_of_state(b"{").is_err());

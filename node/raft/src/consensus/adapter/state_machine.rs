@@ -19,21 +19,23 @@ use bytes::Bytes;
 use futures_util::{Stream, StreamExt};
 use openraft::OptionalSend;
 use openraft::storage::{ApplyResponder, EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
-use plantao_domain::planted::{Bug, planted};
-use plantao_domain::{
-    Changes, ClusterTime, Command, Envelope, MemView, Outcome, Overlay, View, ViewFault, codec, digest, rows, upgrade,
-};
+use plantao_node_rules::base::planted::{Bug, planted};
+use plantao_node_rules::base::{codec, digest};
+use plantao_node_rules::ops::upgrade;
+use plantao_node_rules::{Changes, ClusterTime, Command, Envelope, MemView, Outcome, Overlay, View, ViewFault, rows};
+use plantao_node_store::storage::metadata::level::{FormatLevels, LevelError};
+use plantao_node_store::storage::state::throttled_scan::ThrottledScan;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::types::{
-    Applied, Entry, EntryPayload, LeaderId, LogId, Snapshot, SnapshotMeta, StoredMembership, TypeConfig,
+    ApplyResponse, Entry, EntryPayload, LeaderId, LogId, Snapshot, SnapshotMeta, StoredMembership, TypeConfig,
 };
-use plantao_node_base::work::Worker as Work;
+use plantao_node_base::work::QueueWorker as Work;
 use plantao_node_store::storage::fs::FsError;
-use plantao_node_store::storage::level::{LevelError, Levels};
-use plantao_node_store::storage::snapshot::{self, Snapshots, VerifiedSnapshot};
-use plantao_node_store::storage::state::{self, Batch, EntryId, Frozen, RowSource as _, StateMeta, StateStore};
-use plantao_node_store::storage::throttled_scan::ThrottledScan;
+use plantao_node_store::storage::snapshot::{self, SnapshotStore, VerifiedSnapshot};
+use plantao_node_store::storage::state::{
+    self, EntryId, FrozenView, RowSource as _, StateBatch, StateMeta, StateStore,
+};
 
 /// Maximum number of entries in one batch. It is high enough to make the engine's cost per batch negligible.
 const GROUP_ENTRIES_MAX: usize = 512;
@@ -49,15 +51,15 @@ const RETRY_AFTER_MAX: Duration = Duration::from_secs(3_600);
 
 /// How far this node has applied the log.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
-pub struct Progress {
+pub struct AppliedProgress {
     /// Index of the last applied entry; 0 before the first.
     pub index: u64,
     /// Cluster time of the last applied command.
     pub time: ClusterTime,
 }
 
-impl Progress {
-    fn of(meta: &StateMeta) -> Self {
+impl AppliedProgress {
+    fn from_meta(meta: &StateMeta) -> Self {
         Self {
             index: meta.applied.map_or(0, |entry| entry.index),
             time: ClusterTime::saturating_from_millis(meta.last_time),
@@ -116,11 +118,11 @@ impl From<ApplyError> for io::Error {
 }
 
 type Reply<T> = oneshot::Sender<Result<T, ApplyError>>;
-type Group = Vec<EntryResponder<TypeConfig>>;
+type EntryGroup = Vec<EntryResponder<TypeConfig>>;
 
-enum Job {
-    Apply(Group, Reply<()>),
-    Freeze(Reply<Box<dyn Frozen>>),
+enum ApplierJob {
+    Apply(EntryGroup, Reply<()>),
+    Freeze(Reply<Box<dyn FrozenView>>),
     /// Builds a snapshot while applies wait. This is the fallback for a state that changes too fast to be frozen.
     Build(Reply<Arc<VerifiedSnapshot>>),
     Install(Arc<VerifiedSnapshot>, Reply<()>),
@@ -128,22 +130,22 @@ enum Job {
 
 /// openraft's handle of the applier thread. The thread ends when this handle and all its snapshot builders are dropped.
 pub struct StateMachine {
-    jobs: mpsc::Sender<Job>,
+    jobs: mpsc::Sender<ApplierJob>,
     store: Arc<dyn StateStore>,
-    snapshots: Arc<Snapshots>,
+    snapshots: Arc<SnapshotStore>,
 }
 
 /// The node's handle of the applier thread, which it keeps after openraft has taken the [`StateMachine`].
 #[derive(Clone)]
 pub struct Applier {
-    progress: watch::Receiver<Progress>,
+    progress: watch::Receiver<AppliedProgress>,
     worker: Work,
-    snapshots: Arc<Snapshots>,
+    snapshots: Arc<SnapshotStore>,
 }
 
 impl Applier {
     /// The watched value changes with each batch, after the batch's rows are readable.
-    pub fn progress(&self) -> &watch::Receiver<Progress> {
+    pub fn progress(&self) -> &watch::Receiver<AppliedProgress> {
         &self.progress
     }
 
@@ -162,12 +164,12 @@ impl StateMachine {
     /// The operating system cannot start the thread.
     pub fn start(
         store: Arc<dyn StateStore>,
-        snapshots: Arc<Snapshots>,
-        levels: Arc<Levels>,
+        snapshots: Arc<SnapshotStore>,
+        levels: Arc<FormatLevels>,
     ) -> io::Result<(Self, Applier)> {
         let (jobs, queue) = mpsc::channel(JOBS_MAX);
-        let (published, progress) = watch::channel(Progress::of(&store.meta()));
-        let worker = Worker { store: Arc::clone(&store), snapshots: Arc::clone(&snapshots), published, levels };
+        let (published, progress) = watch::channel(AppliedProgress::from_meta(&store.meta()));
+        let worker = ApplierThread { store: Arc::clone(&store), snapshots: Arc::clone(&snapshots), published, levels };
         let worker = Work::start("applier", queue, 1, move |jobs| jobs.drain(..).for_each(|job| worker.run(job)))?;
         let applier = Applier { progress, worker, snapshots: Arc::clone(&snapshots) };
         Ok((Self { jobs, store, snapshots }, applier))
@@ -175,39 +177,42 @@ impl StateMachine {
 
     /// Waits until the rows are verified. The wait is here because the simulation has no applier thread.
     async fn wait_until_verified(&self) -> Result<(), ApplyError> {
-        let trust = self.store.trust();
-        if trust.is_verified() {
+        let verification = self.store.verification();
+        if verification.is_verified() {
             return Ok(());
         }
-        trust.wait().await.map_err(|untrusted| ApplyError::State(untrusted.into()))
+        verification.wait().await.map_err(|untrusted| ApplyError::State(untrusted.into()))
     }
 }
 
-async fn run_job<T>(jobs: &mpsc::Sender<Job>, job: impl FnOnce(Reply<T>) -> Job) -> Result<T, ApplyError> {
+async fn run_job<T>(
+    jobs: &mpsc::Sender<ApplierJob>,
+    job: impl FnOnce(Reply<T>) -> ApplierJob,
+) -> Result<T, ApplyError> {
     let (reply, answer) = oneshot::channel();
     jobs.send(job(reply)).await.map_err(|_| ApplyError::Stopped)?;
     answer.await.map_err(|_| ApplyError::Stopped)?
 }
 
-struct Worker {
+struct ApplierThread {
     store: Arc<dyn StateStore>,
-    snapshots: Arc<Snapshots>,
-    published: watch::Sender<Progress>,
-    levels: Arc<Levels>,
+    snapshots: Arc<SnapshotStore>,
+    published: watch::Sender<AppliedProgress>,
+    levels: Arc<FormatLevels>,
 }
 
-impl Worker {
+impl ApplierThread {
     /// Runs a job. The job takes effect even if its requester no longer waits for the reply.
-    fn run(&self, job: Job) {
+    fn run(&self, job: ApplierJob) {
         match job {
-            Job::Apply(group, reply) => drop(reply.send(self.apply(group))),
-            Job::Freeze(reply) => drop(reply.send(self.store.freeze().map_err(ApplyError::State))),
-            Job::Build(reply) => drop(reply.send(self.build())),
-            Job::Install(snapshot, reply) => drop(reply.send(self.install(&snapshot))),
+            ApplierJob::Apply(group, reply) => drop(reply.send(self.apply(group))),
+            ApplierJob::Freeze(reply) => drop(reply.send(self.store.freeze().map_err(ApplyError::State))),
+            ApplierJob::Build(reply) => drop(reply.send(self.build())),
+            ApplierJob::Install(snapshot, reply) => drop(reply.send(self.install(&snapshot))),
         }
     }
 
-    fn apply(&self, group: Group) -> Result<(), ApplyError> {
+    fn apply(&self, group: EntryGroup) -> Result<(), ApplyError> {
         let mut entries = group.into_iter().peekable();
         while entries.peek().is_some() {
             let (batch, answers) = self.build_batch(&mut entries)?;
@@ -227,7 +232,7 @@ impl Worker {
     fn build_batch(
         &self,
         entries: &mut impl Iterator<Item = EntryResponder<TypeConfig>>,
-    ) -> Result<(Option<Batch>, Vec<(ApplyResponder<TypeConfig>, Applied)>), ApplyError> {
+    ) -> Result<(Option<StateBatch>, Vec<(ApplyResponder<TypeConfig>, ApplyResponse)>), ApplyError> {
         let meta = self.store.meta();
         let mut overlay = Overlay::new(&*self.store);
         let (mut chain, mut last_time) = (meta.chain, meta.last_time);
@@ -241,7 +246,7 @@ impl Worker {
                 continue;
             }
             let index = log_id.index;
-            let at = plantao_domain::LogId { term: log_id.leader_id.term, index };
+            let at = plantao_node_rules::LogId { term: log_id.leader_id.term, index };
             let mut outcome = Vec::new();
             let mut proposal = Bytes::new();
             match payload {
@@ -261,25 +266,25 @@ impl Worker {
                     last_time = last_time.max(envelope.proposed_at.millis());
                     envelope.proposed_at = ClusterTime::saturating_from_millis(last_time);
                     let view: &dyn View = if planted(Bug::GroupSeesOldRows) { &*self.store } else { &overlay };
-                    let (decided, changes) = self.apply_envelope(view, at, &envelope)?;
+                    let (decision, changes) = self.apply_envelope(view, at, &envelope)?;
                     bytes += size_in_bytes(&changes);
                     let is_left_out =
                         planted(Bug::ConfirmedNotWritten) || planted(Bug::FollowerSkips) && responder.is_none();
                     if !(is_left_out && index.is_multiple_of(64)) {
                         overlay.write(changes);
                     }
-                    outcome = codec::encode_outcome(&decided);
+                    outcome = codec::encode_outcome(&decision);
                 }
             }
             chain = digest::chain(&chain, at, &proposal, &outcome);
             applied = Some(entry_id(&log_id));
             count += 1;
             if let Some(responder) = responder {
-                answers.push((responder, Applied { outcome: outcome.into(), index, committed: None }));
+                answers.push((responder, ApplyResponse { outcome: outcome.into(), index, committed: None }));
             }
         }
         let changes = overlay.into_changes();
-        let batch = applied.map(|applied| Batch { changes, applied, membership, chain, last_time });
+        let batch = applied.map(|applied| StateBatch { changes, applied, membership, chain, last_time });
         Ok((batch, answers))
     }
 
@@ -288,11 +293,12 @@ impl Worker {
     fn apply_envelope(
         &self,
         view: &dyn View,
-        at: plantao_domain::LogId,
+        at: plantao_node_rules::LogId,
         envelope: &Envelope,
     ) -> Result<(Outcome, Changes), ApplyError> {
         let index = at.index;
-        let result = plantao_domain::apply(view, at, envelope).map_err(|source| ApplyError::View { index, source })?;
+        let result =
+            plantao_node_rules::apply(view, at, envelope).map_err(|source| ApplyError::View { index, source })?;
         let level = match &envelope.command {
             Command::RaiseLevel { to, .. } => Some(*to),
             Command::CreateCluster { level, .. } => *level,
@@ -307,7 +313,7 @@ impl Worker {
     }
 
     fn publish(&self) {
-        self.published.send_replace(Progress::of(&self.store.meta()));
+        self.published.send_replace(AppliedProgress::from_meta(&self.store.meta()));
     }
 
     fn build(&self) -> Result<Arc<VerifiedSnapshot>, ApplyError> {
@@ -318,7 +324,9 @@ impl Worker {
     fn install(&self, snapshot: &Arc<VerifiedSnapshot>) -> Result<(), ApplyError> {
         // Record the format level before the file and the rows. After a crash, that keeps out a program that cannot read them.
         let index = snapshot.meta().applied.map_or(0, |entry| entry.index);
-        self.levels.mark_reached(level_of(snapshot)?).map_err(|source| ApplyError::Level { index, source })?;
+        self.levels
+            .mark_reached(snapshot_format_level(snapshot)?)
+            .map_err(|source| ApplyError::Level { index, source })?;
         if self.snapshots.current().is_none_or(|current| current.id() != snapshot.id()) {
             self.store_snapshot(snapshot).map_err(ApplyError::Snapshot)?;
         }
@@ -335,7 +343,7 @@ impl Worker {
         let mut receiver = self.snapshots.receive(*snapshot.id())?;
         let mut parts = snapshot.reader(receiver.next_part())?;
         while let Some((number, part)) = parts.next_part()? {
-            receiver.take(number, &part)?;
+            receiver.accept_part(number, &part)?;
         }
         self.snapshots.adopt(receiver).map(drop)
     }
@@ -346,7 +354,7 @@ fn size_in_bytes(changes: &Changes) -> usize {
 }
 
 /// Reads the format level from a snapshot's rows. The rows are in key order, so the scan stops at the level's row.
-fn level_of(snapshot: &Arc<VerifiedSnapshot>) -> Result<u32, ApplyError> {
+fn snapshot_format_level(snapshot: &Arc<VerifiedSnapshot>) -> Result<u32, ApplyError> {
     let key = rows::level_key();
     let mut source = snapshot.rows().map_err(ApplyError::Snapshot)?;
     let mut found = MemView::default();
@@ -404,9 +412,9 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let mut groups = entries.ready_chunks(GROUP_ENTRIES_MAX);
         let mut before: Option<oneshot::Receiver<Result<(), ApplyError>>> = None;
         while let Some(group) = groups.next().await {
-            let group = group.into_iter().collect::<io::Result<Group>>()?;
+            let group = group.into_iter().collect::<io::Result<EntryGroup>>()?;
             let (reply, answer) = oneshot::channel();
-            self.jobs.send(Job::Apply(group, reply)).await.map_err(|_| ApplyError::Stopped)?;
+            self.jobs.send(ApplierJob::Apply(group, reply)).await.map_err(|_| ApplyError::Stopped)?;
             if let Some(before) = before.replace(answer) {
                 before.await.map_err(|_| ApplyError::Stopped)??;
             }
@@ -419,7 +427,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
         let frozen = match self.wait_until_verified().await {
-            Ok(()) => run_job(&self.jobs, Job::Freeze).await,
+            Ok(()) => run_job(&self.jobs, ApplierJob::Freeze).await,
             Err(error) => Err(error),
         };
         SnapshotBuilder {
@@ -432,7 +440,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
     async fn install_snapshot(&mut self, _meta: &SnapshotMeta, snapshot: Arc<VerifiedSnapshot>) -> io::Result<()> {
         self.wait_until_verified().await?;
-        Ok(run_job(&self.jobs, |reply| Job::Install(snapshot, reply)).await?)
+        Ok(run_job(&self.jobs, |reply| ApplierJob::Install(snapshot, reply)).await?)
     }
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot<Arc<VerifiedSnapshot>>>> {
@@ -442,10 +450,10 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
 /// Writes one snapshot while entries continue to be applied.
 pub struct SnapshotBuilder {
-    frozen: Option<Result<Box<dyn Frozen>, ApplyError>>,
-    jobs: mpsc::Sender<Job>,
+    frozen: Option<Result<Box<dyn FrozenView>, ApplyError>>,
+    jobs: mpsc::Sender<ApplierJob>,
     store: Arc<dyn StateStore>,
-    snapshots: Arc<Snapshots>,
+    snapshots: Arc<SnapshotStore>,
 }
 
 fn free_blocks(directory: &Path) -> Option<u64> {
@@ -474,13 +482,13 @@ impl SnapshotBuilder {
                 built => return built,
             };
             self.store.health().map_err(ApplyError::State)?;
-            tracing::warn!(error = %plantao_message::chain(&error), "no snapshot was made, so the log grows");
+            tracing::warn!(error = %plantao_text::error_chain_text(&error), "no snapshot was made, so the log grows");
             // A retry with no more free space would only fill the disk again.
             let free_at_failure =
                 full_directory(&error).and_then(|directory| Some((directory, free_blocks(directory)?)));
             loop {
                 if tokio::time::timeout(pause, self.snapshots.wait_until_cancelled()).await.is_ok() {
-                    return Err(ApplyError::Snapshot(snapshot::Error::GivenUp));
+                    return Err(ApplyError::Snapshot(snapshot::Error::Cancelled));
                 }
                 let may_fit = match free_at_failure {
                     Some((directory, before)) => free_blocks(directory).is_none_or(|now| now > before + before / 4),
@@ -498,17 +506,17 @@ impl SnapshotBuilder {
         for _ in 0..FREEZES_MAX {
             let frozen = match self.frozen.take() {
                 Some(frozen) => frozen?,
-                None => run_job(&self.jobs, Job::Freeze).await?,
+                None => run_job(&self.jobs, ApplierJob::Freeze).await?,
             };
             let snapshots = Arc::clone(&self.snapshots);
-            let mut throttled = ThrottledScan::new(frozen, plantao_node_base::work::rest);
+            let mut throttled = ThrottledScan::new(frozen, plantao_node_base::work::sleep_blocking);
             let built = plantao_node_base::work::blocking(move || snapshots.build(&mut throttled)).await;
             match built.map_err(|_| ApplyError::Stopped)? {
                 Err(snapshot::Error::State(state::Error::FreezeOverflow)) => {}
                 built => return built.map_err(ApplyError::Snapshot),
             }
         }
-        run_job(&self.jobs, Job::Build).await
+        run_job(&self.jobs, ApplierJob::Build).await
     }
 }
 
@@ -522,7 +530,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         let store = Arc::clone(&self.store);
         let checkpoint = plantao_node_base::work::blocking(move || store.checkpoint()).await;
         checkpoint.map_err(|_| ApplyError::Stopped)?.map_err(ApplyError::State)?;
-        self.snapshots.hold().wait_until_released(snapshot.meta().applied.map_or(0, |entry| entry.index)).await;
+        self.snapshots.log_hold().wait_until_released(snapshot.meta().applied.map_or(0, |entry| entry.index)).await;
         Ok(with_meta(snapshot)?)
     }
 }

@@ -9,7 +9,7 @@ openraft::declare_raft_types!(
     /// The types of our Raft group.
     pub TypeConfig:
         D = Proposal,
-        R = Applied,
+        R = ApplyResponse,
         NodeId = u64,
         Node = Member,
 );
@@ -39,7 +39,7 @@ impl fmt::Display for Proposal {
 
 /// The state machine's answer to one entry.
 #[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub struct Applied {
+pub struct ApplyResponse {
     /// The encoded outcome; empty for blank and membership entries.
     #[serde(with = "as_bytes")]
     pub outcome: Bytes,
@@ -48,7 +48,7 @@ pub struct Applied {
     pub committed: Option<LogId>,
 }
 
-impl fmt::Debug for Applied {
+impl fmt::Debug for ApplyResponse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Applied({} bytes at {})", self.outcome.len(), self.index)
     }

@@ -16,13 +16,13 @@ use tonic::Status;
 use tonic::metadata::MetadataValue;
 
 /// The gRPC metadata key under which a refusal carries the refusing node's incarnation.
-const KEY: &str = "plantao-incarnation";
+const INCARNATION_METADATA_KEY: &str = "plantao-incarnation";
 
 /// The newest incarnation that this node has heard of. Cheap to clone.
 #[derive(Clone, Debug)]
-pub struct Incarnations(Arc<watch::Sender<u32>>);
+pub struct NewestIncarnation(Arc<watch::Sender<u32>>);
 
-impl Incarnations {
+impl NewestIncarnation {
     pub fn new() -> Self {
         Self(Arc::new(watch::Sender::new(0)))
     }
@@ -30,14 +30,14 @@ impl Incarnations {
     /// Records a peer's incarnation. The peer's certificate and header must show that it belongs to this cluster.
     pub fn note(&self, incarnation: u32) {
         self.0.send_if_modified(|known| {
-            let news = incarnation > *known;
+            let is_newer = incarnation > *known;
             *known = incarnation.max(*known);
-            news
+            is_newer
         });
     }
 
     /// Records the incarnation in a peer's refusal, if the refusal carries one.
-    pub fn learn(&self, refusal: &Status) {
+    pub fn note_refusal(&self, refusal: &Status) {
         if let Some(incarnation) = incarnation_in(refusal) {
             self.note(incarnation);
         }
@@ -49,7 +49,7 @@ impl Incarnations {
     }
 }
 
-impl Default for Incarnations {
+impl Default for NewestIncarnation {
     fn default() -> Self {
         Self::new()
     }
@@ -57,11 +57,11 @@ impl Default for Incarnations {
 
 /// Adds the refusing node's incarnation to a refusal.
 pub fn attach_to_refusal(refusal: &mut Status, incarnation: u32) {
-    refusal.metadata_mut().insert(KEY, MetadataValue::from(incarnation));
+    refusal.metadata_mut().insert(INCARNATION_METADATA_KEY, MetadataValue::from(incarnation));
 }
 
 pub(in crate::consensus) fn incarnation_in(refusal: &Status) -> Option<u32> {
-    refusal.metadata().get(KEY)?.to_str().ok()?.parse().ok()
+    refusal.metadata().get(INCARNATION_METADATA_KEY)?.to_str().ok()?.parse().ok()
 }
 
 #[cfg(test)]
@@ -71,15 +71,15 @@ mod tests {
 
     #[test]
     fn refusal_carries_its_incarnation_and_the_newest_is_kept() {
-        let heard = Incarnations::new();
+        let heard = NewestIncarnation::new();
         let mut refusal = Status::failed_precondition("older");
-        heard.learn(&refusal);
+        heard.note_refusal(&refusal);
         assert_eq!(*heard.watch().borrow(), 0);
         attach_to_refusal(&mut refusal, 3);
-        heard.learn(&refusal);
+        heard.note_refusal(&refusal);
         heard.note(2);
         assert_eq!(*heard.watch().borrow(), 3);
-        refusal.metadata_mut().insert(KEY, MetadataValue::from_static("-4"));
+        refusal.metadata_mut().insert(INCARNATION_METADATA_KEY, MetadataValue::from_static("-4"));
         assert_eq!(incarnation_in(&refusal), None);
     }
 }

@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 
-use plantao_node_store::storage::log::Log;
+use plantao_node_store::storage::log::RaftLog;
 use plantao_node_store::storage::wal::EntryId;
 
 /// Whether one of these entries of another node conflicts with an entry that is committed here, up to `committed`.
 /// Purged entries cannot be compared, except the last one.
-pub(in crate::consensus) async fn contradicts(
-    log: &Log,
+pub(in crate::consensus) async fn conflicts_with_committed(
+    log: &RaftLog,
     committed: Option<EntryId>,
     ids: impl Iterator<Item = EntryId>,
 ) -> bool {
@@ -26,7 +26,7 @@ pub(in crate::consensus) async fn contradicts(
     }
     let indexes = || earlier.iter().map(|id| id.index);
     let (Some(first), Some(last)) = (indexes().min(), indexes().max()) else { return false };
-    if !is_committed(log, committed) {
+    if !reaches_commit_index(log, committed) {
         return false;
     }
     let purged = log.state().purged;
@@ -37,14 +37,14 @@ pub(in crate::consensus) async fn contradicts(
 }
 
 /// Whether the log reaches the index of `committed`. During a snapshot install it may end earlier, with uncommitted entries.
-fn is_committed(log: &Log, committed: EntryId) -> bool {
+fn reaches_commit_index(log: &RaftLog, committed: EntryId) -> bool {
     let state = log.state();
     state.last.max(state.purged).is_some_and(|end| end.index >= committed.index)
 }
 
 /// Returns the id of the entry at `index`, if the log still has it and reaches `committed`.
-pub(in crate::consensus) async fn entry_at(log: &Log, committed: EntryId, index: u64) -> Option<EntryId> {
-    if !is_committed(log, committed) {
+pub(in crate::consensus) async fn entry_at(log: &RaftLog, committed: EntryId, index: u64) -> Option<EntryId> {
+    if !reaches_commit_index(log, committed) {
         return None;
     }
     let state = log.state();
@@ -73,7 +73,7 @@ mod tests {
         let ids = (0..10).map(|index| id(1, 1, index)).chain((10..15).map(|index| id(2, 2, index)));
         let entries = ids.map(|id| LogEntry { id, payload: Bytes::from_static(b"x") }).collect();
         wal.append(entries, |_| ()).await.unwrap();
-        let log = Log::from(wal);
+        let log = RaftLog::from(wal);
         let committed = Some(id(2, 2, 12));
         for (places, expected, why) in [
             (vec![id(1, 1, 3), id(2, 2, 10), id(2, 2, 12)], false, "the same"),
@@ -85,12 +85,12 @@ mod tests {
             (vec![id(1, 1, 20)], true, "an earlier leader further on"),
             (vec![], false, "nothing"),
         ] {
-            assert_eq!(contradicts(&log, committed, places.into_iter()).await, expected, "{why}");
+            assert_eq!(conflicts_with_committed(&log, committed, places.into_iter()).await, expected, "{why}");
         }
         let after_snapshot = Some(id(4, 1, 30));
         let places = [id(1, 1, 3), id(3, 1, 12)].into_iter();
-        assert!(!contradicts(&log, after_snapshot, places).await, "what the log has was never committed");
-        assert!(!contradicts(&log, None, [id(9, 9, 0)].into_iter()).await);
+        assert!(!conflicts_with_committed(&log, after_snapshot, places).await, "what the log has was never committed");
+        assert!(!conflicts_with_committed(&log, None, [id(9, 9, 0)].into_iter()).await);
         for (index, expected) in [(0, Some(id(1, 1, 0))), (14, Some(id(2, 2, 14))), (15, None)] {
             assert_eq!(entry_at(&log, id(2, 2, 14), index).await, expected);
         }

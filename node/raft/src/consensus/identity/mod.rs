@@ -1,12 +1,11 @@
 //! Checks that a node is the member that it claims to be, and not a clone, a rolled-back node or a removed member.
 
-pub(super) mod announcement;
-pub(super) mod chains;
+pub(super) mod digest_comparison;
 pub mod incarnations;
+mod local_digests;
 pub(super) mod log_conflict;
-mod own_chain;
 pub mod peer_memory;
 pub(super) mod peer_progress;
-pub mod recognition;
 pub(super) mod removed;
+pub mod rollback_detector;
 pub(super) mod suspension;

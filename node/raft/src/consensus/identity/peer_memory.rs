@@ -28,33 +28,33 @@ use tokio::sync::{OwnedMutexGuard, watch};
 use tokio::time::{Instant, sleep};
 
 use super::peer_progress::{NodeStart, PeerProgress};
-use crate::consensus::adapter::convert::ClusterIdentity;
-use plantao_node_store::storage::double::DoubleFile;
+use crate::consensus::convert::LocalIdentity;
 use plantao_node_store::storage::fs::FsError;
-use plantao_node_store::storage::starts::LostData;
-use plantao_node_store::storage::wal::{Ballot, EntryId};
+use plantao_node_store::storage::metadata::starts::LostData;
+use plantao_node_store::storage::two_slot_file::TwoSlotFile;
+use plantao_node_store::storage::wal::{EntryId, StoredVote};
 
 /// Limit on the remembered peers, so that forged node ids cannot fill the memory.
-const PEERS_MAX: usize = plantao_domain::bounds::MEMBERS_MAX;
+const PEERS_MAX: usize = plantao_node_rules::model::limits::MEMBERS_MAX;
 /// A peer that is silent for this long counts as disconnected, even if its connection looks open. Hellos come every second.
-const CONNECTED_MAX: Duration = Duration::from_secs(3);
+const CONNECTED_TTL: Duration = Duration::from_secs(3);
 /// How long a start without a Hello connection counts as connected, after the leader accepted it or it reported a leader. Both
 /// reports are renewed every second. The time is short because this node cannot see such a start end.
 const MAJORITY_REPORT_TTL: Duration = Duration::from_secs(2);
 /// How long a refused server counts as running after it was last heard.
-const REFUSED_MAX: Duration = Duration::from_secs(5);
+const REFUSED_TTL: Duration = Duration::from_secs(5);
 /// A refused server counts as running only after it was heard for this long, because a dead process's messages may still arrive.
 const REFUSED_MIN: Duration = Duration::from_secs(1);
 /// Interval between writes of the file; a new start or vote is written at once. It matches the Hello interval, so a killed node
 /// loses little of what it heard. Nothing is written while nothing changes.
-const WRITE_EVERY: Duration = Duration::from_secs(1);
+const SAVE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Why this node ignores a peer's messages.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Objection {
     /// The peer's data directory was rolled back.
     #[error("its data directory was rolled back: {0}")]
-    OldCopy(LostData),
+    RolledBack(LostData),
     /// Another server runs under the peer's node id.
     #[error("another server runs with its node number, at {address}")]
     Twice {
@@ -66,13 +66,13 @@ pub enum Objection {
 impl Objection {
     /// Whether the server lacks entries or a vote. Otherwise it may still be the real node, and a clone was merely heard first.
     pub(in crate::consensus) fn is_certain(&self) -> bool {
-        matches!(self, Self::OldCopy(lacks) if lacks.is_certain())
+        matches!(self, Self::RolledBack(lost_data) if lost_data.is_certain())
     }
 }
 
 /// The connection of a caller.
 #[derive(Clone)]
-pub struct Connection {
+pub struct CallerConnection {
     /// The caller's remote address.
     pub from: String,
     /// Whether the connection is still open.
@@ -81,7 +81,7 @@ pub struct Connection {
 
 /// A running server that this node refuses, as it is reported to operators.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Refused {
+pub struct RefusedServer {
     /// The node id that the server claims.
     pub node: u64,
     pub address: String,
@@ -94,7 +94,7 @@ pub(in crate::consensus) struct PeerHistory {
     starts: u64,
     start_id: u32,
     held: Option<EntryId>,
-    vote: Option<Ballot>,
+    vote: Option<StoredVote>,
 }
 
 impl PeerHistory {
@@ -109,32 +109,32 @@ impl PeerHistory {
         (report.progress.vote < self.vote).then_some(LostData::Vote)
     }
 
-    fn start_of(&self, report: &PeerProgress) -> Start {
-        let Some(since) = report.starts.checked_sub(self.starts) else { return Start::Other };
+    fn relate_start(&self, report: &PeerProgress) -> StartRelation {
+        let Some(since) = report.starts.checked_sub(self.starts) else { return StartRelation::Unrelated };
         let then = usize::try_from(since).ok().and_then(|since| report.start_ids.get(since));
         match (since, then) {
-            (0, Some(id)) if *id == self.start_id => Start::Same,
+            (0, Some(id)) if *id == self.start_id => StartRelation::Same,
             // The peer has restarted more often than its report lists start ids, so only its entries and vote can be checked.
-            (1.., None) => Start::Later,
-            (1.., Some(id)) if *id == self.start_id => Start::Later,
-            _ => Start::Other,
+            (1.., None) => StartRelation::Later,
+            (1.., Some(id)) if *id == self.start_id => StartRelation::Later,
+            _ => StartRelation::Unrelated,
         }
     }
 
     fn learn(&mut self, report: &PeerProgress) {
         self.starts = report.starts;
         self.start_id = report.start_id();
-        self.held = self.held.max(report.progress.held);
+        self.held = self.held.max(report.progress.committed_entry);
         self.vote = self.vote.max(report.progress.vote);
     }
 }
 
 /// How a reported start relates to the remembered one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Start {
+enum StartRelation {
     Same,
     Later,
-    Other,
+    Unrelated,
 }
 
 /// Whether the peer's accepted start is saved in the file.
@@ -149,15 +149,15 @@ enum SaveState {
 
 #[derive(Default)]
 struct PeerState {
-    remembered: PeerHistory,
-    saving: SaveState,
+    history: PeerHistory,
+    save_state: SaveState,
     /// When this node accepted the peer's current start.
     since: Option<Instant>,
     /// When the accepted start was last heard.
-    heard: Option<Instant>,
+    heard_at: Option<Instant>,
     /// When a majority was last known to accept this start.
-    worked: Option<Instant>,
-    connection: Option<Connection>,
+    majority_backed_at: Option<Instant>,
+    connection: Option<CallerConnection>,
     address: String,
     /// A start whose response showed less progress than it had reported before the request, and what it lacked.
     reverted: Option<(u32, LostData)>,
@@ -175,14 +175,14 @@ struct RefusedStart {
 impl PeerState {
     fn is_connected(&self, now: Instant) -> bool {
         match &self.connection {
-            Some(connection) => is_recent(self.heard, CONNECTED_MAX, now) && (connection.is_open)(),
+            Some(connection) => is_recent(self.heard_at, CONNECTED_TTL, now) && (connection.is_open)(),
             None => self.is_backed_by_majority(now),
         }
     }
 
     /// Whether a majority was recently known to accept the peer's current start.
     fn is_backed_by_majority(&self, now: Instant) -> bool {
-        is_recent(self.worked, MAJORITY_REPORT_TTL, now)
+        is_recent(self.majority_backed_at, MAJORITY_REPORT_TTL, now)
     }
 
     /// Checks a peer's report for a rollback or a clone. For a response, `baseline` is the history from before the request.
@@ -192,43 +192,43 @@ impl PeerState {
         baseline: Option<&PeerHistory>,
         now: Instant,
     ) -> Result<(), Objection> {
-        if let Some((start_id, lacks)) = self.reverted
+        if let Some((start_id, lost_data)) = self.reverted
             && report.start_ids.contains(&start_id)
         {
-            return Err(Objection::OldCopy(lacks));
+            return Err(Objection::RolledBack(lost_data));
         }
-        let start = self.remembered.start_of(report);
-        if start != Start::Same && self.is_connected(now) {
+        let start = self.history.relate_start(report);
+        if start != StartRelation::Same && self.is_connected(now) {
             let address = if self.address.is_empty() { "?" } else { &self.address };
             return Err(Objection::Twice { address: address.to_owned() });
         }
-        let lacks = match start {
-            Start::Same => baseline.and_then(|baseline| baseline.lost_data_in(report)),
-            Start::Later => self.remembered.lost_data_in(report),
+        let lost_data = match start {
+            StartRelation::Same => baseline.and_then(|baseline| baseline.lost_data_in(report)),
+            StartRelation::Later => self.history.lost_data_in(report),
             // A delayed request may show less than the server has, so only a response proves missing entries or votes.
-            Start::Other => {
+            StartRelation::Unrelated => {
                 Some(baseline.and_then(|baseline| baseline.lost_data_in(report)).unwrap_or(LostData::Start))
             }
         };
-        let Some(lacks) = lacks else { return Ok(()) };
-        if start == Start::Same {
+        let Some(lost_data) = lost_data else { return Ok(()) };
+        if start == StartRelation::Same {
             // A virtual machine that was restored with its memory continues as the same start, so remember the rollback.
-            self.reverted = Some((report.start_id(), lacks));
+            self.reverted = Some((report.start_id(), lost_data));
         }
-        Err(Objection::OldCopy(lacks))
+        Err(Objection::RolledBack(lost_data))
     }
 
-    fn learn(&mut self, report: &PeerProgress, connection: Option<&Connection>, now: Instant) {
+    fn learn(&mut self, report: &PeerProgress, connection: Option<&CallerConnection>, now: Instant) {
         // This start is accepted, so drop any earlier objection to it.
         self.refused.take_if(|refused| refused.start_id == report.start_id());
-        if self.remembered.start_id != report.start_id() {
-            self.begin();
+        if self.history.start_id != report.start_id() {
+            self.reset_for_new_start();
         }
         self.since.get_or_insert(now);
-        self.remembered.learn(report);
-        self.heard = Some(now);
-        if report.led {
-            self.worked = Some(now);
+        self.history.learn(report);
+        self.heard_at = Some(now);
+        if report.hears_leader {
+            self.majority_backed_at = Some(now);
         }
         if let Some(connection) = connection {
             self.address = describe_location(report, connection);
@@ -243,46 +243,52 @@ impl PeerState {
     }
 
     /// Resets the state for a newly accepted start, whose server is still unknown.
-    fn begin(&mut self) {
-        (self.since, self.heard, self.worked, self.connection) = (None, None, None, None);
-        self.saving = SaveState::Due;
+    fn reset_for_new_start(&mut self) {
+        (self.since, self.heard_at, self.majority_backed_at, self.connection) = (None, None, None, None);
+        self.save_state = SaveState::Due;
         self.address.clear();
     }
 
     /// Whether `start` precedes the accepted start, and may simply have ended. The leader then names it only because it has not
     /// noticed the restart yet, and going back would forget a start that this node has confirmed.
     fn may_have_ended(&self, start: NodeStart, baseline: Instant) -> bool {
-        let Some(since) = self.since.filter(|_| start.starts < self.remembered.starts) else { return false };
+        let Some(since) = self.since.filter(|_| start.starts < self.history.starts) else { return false };
         let refused = self.refused.as_ref();
         let is_heard = refused.is_some_and(|refused| refused.start_id == start.start_id && refused.last >= since);
-        !is_heard && is_recent(Some(since), CONNECTED_MAX, baseline)
+        !is_heard && is_recent(Some(since), CONNECTED_TTL, baseline)
     }
 
     /// Adopts the start that the leader accepts. The leader was asked at `baseline`. Returns whether this replaced another start.
-    fn follow(&mut self, start: NodeStart, baseline: Instant, now: Instant) -> bool {
-        let is_other = self.remembered.start_id != start.start_id;
+    fn adopt_leader_choice(&mut self, start: NodeStart, baseline: Instant, now: Instant) -> bool {
+        let is_other = self.history.start_id != start.start_id;
         if is_other {
             if self.since.is_some_and(|since| since > baseline) || self.may_have_ended(start, baseline) {
                 // The peer may have restarted since the leader was asked. The leader's next response will show that.
                 return false;
             }
-            self.begin();
+            self.reset_for_new_start();
             self.since = Some(now);
             self.refused.take_if(|refused| refused.start_id == start.start_id);
-            (self.remembered.starts, self.remembered.start_id) = (start.starts, start.start_id);
+            (self.history.starts, self.history.start_id) = (start.starts, start.start_id);
         }
-        self.worked = Some(now);
+        self.majority_backed_at = Some(now);
         is_other
     }
 
-    fn refuse(&mut self, report: &PeerProgress, connection: Option<&Connection>, objection: Objection, now: Instant) {
+    fn refuse(
+        &mut self,
+        report: &PeerProgress,
+        connection: Option<&CallerConnection>,
+        objection: Objection,
+        now: Instant,
+    ) {
         let start_id = report.start_id();
         let address = connection.map(|connection| describe_location(report, connection));
         match &mut self.refused {
             Some(refused) if refused.start_id == start_id => {
                 refused.last = now;
                 // Keep a certain objection, even if a later request shows only a missing start.
-                if !refused.objection.is_certain() || objection != Objection::OldCopy(LostData::Start) {
+                if !refused.objection.is_certain() || objection != Objection::RolledBack(LostData::Start) {
                     refused.objection = objection;
                 }
                 refused.address = address.unwrap_or_else(|| std::mem::take(&mut refused.address));
@@ -300,7 +306,7 @@ fn is_recent(at: Option<Instant>, age_max: Duration, now: Instant) -> bool {
 }
 
 /// Formats a server's advertised address with its remote address, because a clone may advertise the original's address.
-fn describe_location(report: &PeerProgress, connection: &Connection) -> String {
+fn describe_location(report: &PeerProgress, connection: &CallerConnection) -> String {
     if report.peer_address.is_empty() {
         connection.from.clone()
     } else {
@@ -311,26 +317,26 @@ fn describe_location(report: &PeerProgress, connection: &Connection) -> String {
 /// What this node remembers of all its peers. Cheap to clone.
 #[derive(Clone)]
 pub struct PeerMemory {
-    us: ClusterIdentity,
+    identity: LocalIdentity,
     peers: Arc<Mutex<BTreeMap<u64, PeerState>>>,
     /// Counts newly learned starts and votes. Each change triggers an immediate write of the file.
-    urgent: Arc<watch::Sender<u64>>,
+    save_requests: Arc<watch::Sender<u64>>,
 }
 
 impl PeerMemory {
-    pub fn new(us: ClusterIdentity) -> Self {
-        Self { us, peers: Arc::default(), urgent: Arc::new(watch::Sender::new(0)) }
+    pub fn new(identity: LocalIdentity) -> Self {
+        Self { identity, peers: Arc::default(), save_requests: Arc::new(watch::Sender::new(0)) }
     }
 
     /// This node's id.
     pub(in crate::consensus) fn node(&self) -> u64 {
-        self.us.node
+        self.identity.node
     }
 
     /// Returns the history of `node`. Take it before a request, and pass it to [`Self::check_and_remember`] with the response.
     pub(in crate::consensus) fn known(&self, node: u64) -> PeerHistory {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        peers.get(&node).map(|known| known.remembered).unwrap_or_default()
+        peers.get(&node).map(|known| known.history).unwrap_or_default()
     }
 
     /// Checks the progress that node `from` reports, and remembers it unless there is an objection. For a response, `baseline` is
@@ -343,7 +349,7 @@ impl PeerMemory {
         from: u64,
         report: &PeerProgress,
         baseline: Option<&PeerHistory>,
-        connection: Option<&Connection>,
+        connection: Option<&CallerConnection>,
         now: Instant,
     ) -> Result<(), Objection> {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
@@ -353,7 +359,7 @@ impl PeerMemory {
                 return Ok(());
             }
             if peers.len() >= PEERS_MAX {
-                let oldest = peers.iter().min_by_key(|(_, known)| known.heard).map(|(node, _)| *node);
+                let oldest = peers.iter().min_by_key(|(_, known)| known.heard_at).map(|(node, _)| *node);
                 if let Some(oldest) = oldest {
                     peers.remove(&oldest);
                 }
@@ -361,7 +367,7 @@ impl PeerMemory {
         }
         let known = peers.entry(from).or_insert_with(|| {
             let mut known = PeerState::default();
-            known.remembered.learn(report);
+            known.history.learn(report);
             known
         });
         if let Err(objection) = known.check_report(report, baseline, now) {
@@ -371,37 +377,42 @@ impl PeerMemory {
         if report.suspended {
             return Ok(());
         }
-        let (start_id, vote) = (known.remembered.start_id, known.remembered.vote);
+        let (start_id, vote) = (known.history.start_id, known.history.vote);
         known.learn(report, connection, now);
-        if is_new || (start_id, vote) != (known.remembered.start_id, known.remembered.vote) {
-            self.urgent.send_modify(|count| *count += 1);
+        if is_new || (start_id, vote) != (known.history.start_id, known.history.vote) {
+            self.save_requests.send_modify(|count| *count += 1);
         }
         Ok(())
     }
 
     /// Returns the accepted start of each connected peer.
-    pub(in crate::consensus) fn connected(&self, now: Instant) -> Vec<NodeStart> {
+    pub(in crate::consensus) fn connected_starts(&self, now: Instant) -> Vec<NodeStart> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        let connected = peers.iter().filter(|(_, known)| known.is_connected(now));
-        let start = |(node, PeerState { remembered, .. }): (&u64, &PeerState)| NodeStart {
+        let connected_starts = peers.iter().filter(|(_, known)| known.is_connected(now));
+        let start = |(node, PeerState { history, .. }): (&u64, &PeerState)| NodeStart {
             node: *node,
-            starts: remembered.starts,
-            start_id: remembered.start_id,
+            starts: history.starts,
+            start_id: history.start_id,
         };
-        connected.map(start).collect()
+        connected_starts.map(start).collect()
     }
 
     /// Adopts the starts that the leader accepts, in place of any others. The leader was asked at `baseline`.
-    pub(in crate::consensus) fn follow(&self, works_with: &[NodeStart], baseline: Instant, now: Instant) {
+    pub(in crate::consensus) fn adopt_leader_choice(
+        &self,
+        accepted_starts: &[NodeStart],
+        baseline: Instant,
+        now: Instant,
+    ) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let mut changed = false;
-        for start in works_with.iter().filter(|start| start.node != self.us.node) {
+        for start in accepted_starts.iter().filter(|start| start.node != self.identity.node) {
             if peers.len() < PEERS_MAX || peers.contains_key(&start.node) {
-                changed |= peers.entry(start.node).or_default().follow(*start, baseline, now);
+                changed |= peers.entry(start.node).or_default().adopt_leader_choice(*start, baseline, now);
             }
         }
         if changed {
-            self.urgent.send_modify(|count| *count += 1);
+            self.save_requests.send_modify(|count| *count += 1);
         }
     }
 
@@ -414,15 +425,15 @@ impl PeerMemory {
         {
             *known = PeerState::default();
             known.learn(report, None, now);
-            self.urgent.send_modify(|count| *count += 1);
+            self.save_requests.send_modify(|count| *count += 1);
         }
     }
 
     /// Node `from` denies an entry that it had acknowledged to this leader.
-    pub(in crate::consensus) fn note_reverted(&self, from: u64, lacks: LostData) {
+    pub(in crate::consensus) fn note_reverted(&self, from: u64, lost_data: LostData) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = peers.get_mut(&from) {
-            known.reverted = Some((known.remembered.start_id, lacks));
+            known.reverted = Some((known.history.start_id, lost_data));
         }
     }
 
@@ -430,18 +441,18 @@ impl PeerMemory {
     pub fn objection(&self, node: u64, now: Instant) -> Option<(u32, Objection)> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let refused = peers.get(&node)?.refused.as_ref()?;
-        let lately = now.saturating_duration_since(refused.last) <= REFUSED_MAX;
-        lately.then(|| (refused.start_id, refused.objection.clone()))
+        let is_fresh = now.saturating_duration_since(refused.last) <= REFUSED_TTL;
+        is_fresh.then(|| (refused.start_id, refused.objection.clone()))
     }
 
     /// Returns the running servers that this node refuses.
-    pub fn refused(&self, now: Instant) -> Vec<Refused> {
+    pub fn refused(&self, now: Instant) -> Vec<RefusedServer> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let running = peers.iter().filter_map(|(node, known)| {
             let refused = known.refused.as_ref()?;
-            let lately = now.saturating_duration_since(refused.last) <= REFUSED_MAX;
-            let lasting = refused.last.saturating_duration_since(refused.since) >= REFUSED_MIN;
-            (lately && lasting).then(|| Refused {
+            let is_fresh = now.saturating_duration_since(refused.last) <= REFUSED_TTL;
+            let is_lasting = refused.last.saturating_duration_since(refused.since) >= REFUSED_MIN;
+            (is_fresh && is_lasting).then(|| RefusedServer {
                 node: *node,
                 address: refused.address.clone(),
                 objection: refused.objection.clone(),
@@ -455,14 +466,14 @@ impl PeerMemory {
     /// # Errors
     /// The file cannot be read.
     pub fn load(&self, path: &Path) -> Result<PeersFile, FsError> {
-        let file = DoubleFile::<Record>::open(path)?;
+        let file = TwoSlotFile::<PeersRecord>::open(path)?;
         if file.is_damaged() {
             tracing::warn!("what this node remembers of the others is damaged: it begins anew");
         }
-        let record = file.content().filter(|record| record.is_of(self.us));
+        let record = file.content().filter(|record| record.belongs_to(self.identity));
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         for peer in record.into_iter().flat_map(|record| &record.peers).take(PEERS_MAX) {
-            let known = PeerState { remembered: peer.remembered(), saving: SaveState::Done, ..PeerState::default() };
+            let known = PeerState { history: peer.history(), save_state: SaveState::Done, ..PeerState::default() };
             peers.insert(peer.node, known);
         }
         drop(peers);
@@ -470,15 +481,15 @@ impl PeerMemory {
     }
 
     /// Keeps the file up to date for as long as the node runs.
-    pub async fn keep(self, file: PeersFile) {
-        let mut urgent = self.urgent.subscribe();
+    pub async fn keep_saving(self, file: PeersFile) {
+        let mut save_requests = self.save_requests.subscribe();
         loop {
-            urgent.mark_unchanged();
+            save_requests.mark_unchanged();
             self.save(&file).await;
             tokio::select! {
                 // `changed` cannot fail, because this task holds a sender.
-                _ = urgent.changed() => {}
-                () = sleep(WRITE_EVERY) => {}
+                _ = save_requests.changed() => {}
+                () = sleep(SAVE_INTERVAL) => {}
             }
         }
     }
@@ -492,7 +503,7 @@ impl PeerMemory {
     pub(in crate::consensus) async fn save_start(&self, node: u64, file: &PeersFile) {
         let is_due = || {
             let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-            peers.get(&node).is_some_and(|known| known.saving == SaveState::Due)
+            peers.get(&node).is_some_and(|known| known.save_state == SaveState::Due)
         };
         if is_due() {
             let open = Arc::clone(&file.0).lock_owned().await;
@@ -505,14 +516,14 @@ impl PeerMemory {
     /// Returns the id of the accepted start of `node`, if that start is saved in the file.
     pub(in crate::consensus) fn saved_start(&self, node: u64) -> Option<u32> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        peers.get(&node).filter(|known| known.saving == SaveState::Done).map(|known| known.remembered.start_id)
+        peers.get(&node).filter(|known| known.save_state == SaveState::Done).map(|known| known.history.start_id)
     }
 
     /// Writes the file. The blocking task owns the lock, so a hanging disk blocks only one thread, however many callers give up.
     async fn write(&self, mut open: OwnedMutexGuard<OpenFile>) {
         let (memory, record) = (self.clone(), self.record());
         if !open.is_failing && open.file.content() == Some(&record) {
-            return self.note_saving(&record, SaveState::Done);
+            return self.note_save_state(&record, SaveState::Done);
         }
         let writing = plantao_node_base::work::blocking(move || {
             let written = open.file.write(record.clone());
@@ -520,29 +531,29 @@ impl PeerMemory {
                 tracing::warn!(%error, "what this node remembers of the others cannot be written");
             }
             open.is_failing = written.is_err();
-            memory.note_saving(&record, if written.is_ok() { SaveState::Done } else { SaveState::Failed });
+            memory.note_save_state(&record, if written.is_ok() { SaveState::Done } else { SaveState::Failed });
         });
         // An error means that the runtime is shutting down.
         let _ = writing.await;
     }
 
-    fn note_saving(&self, record: &Record, saving: SaveState) {
+    fn note_save_state(&self, record: &PeersRecord, save_state: SaveState) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         for peer in &record.peers {
-            let known = peers.get_mut(&peer.node).filter(|known| known.remembered.start_id == peer.start_id);
-            if let Some(known) = known.filter(|known| known.saving != SaveState::Done) {
-                known.saving = saving;
+            let known = peers.get_mut(&peer.node).filter(|known| known.history.start_id == peer.start_id);
+            if let Some(known) = known.filter(|known| known.save_state != SaveState::Done) {
+                known.save_state = save_state;
             }
         }
     }
 
-    fn record(&self) -> Record {
+    fn record(&self) -> PeersRecord {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        Record {
-            cluster: self.us.cluster.to_string(),
-            node: self.us.node,
-            incarnation: self.us.incarnation,
-            peers: peers.iter().map(|(node, known)| Peer::of(*node, &known.remembered)).collect(),
+        PeersRecord {
+            cluster: self.identity.cluster.to_string(),
+            node: self.identity.node,
+            incarnation: self.identity.incarnation,
+            peers: peers.iter().map(|(node, known)| StoredPeer::from_history(*node, &known.history)).collect(),
         }
     }
 }
@@ -553,7 +564,7 @@ pub struct PeersFile(Arc<tokio::sync::Mutex<OpenFile>>);
 
 #[derive(Debug)]
 struct OpenFile {
-    file: DoubleFile<Record>,
+    file: TwoSlotFile<PeersRecord>,
     /// The last write failed, and the warning was already logged.
     is_failing: bool,
 }
@@ -561,23 +572,25 @@ struct OpenFile {
 /// The content of the file `peers`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Record {
+pub struct PeersRecord {
     cluster: String,
     /// The node that wrote the file.
     node: u64,
     incarnation: u32,
-    peers: Vec<Peer>,
+    peers: Vec<StoredPeer>,
 }
 
-impl Record {
-    fn is_of(&self, us: ClusterIdentity) -> bool {
-        self.cluster == us.cluster.to_string() && self.node == us.node && self.incarnation == us.incarnation
+impl PeersRecord {
+    fn belongs_to(&self, identity: LocalIdentity) -> bool {
+        self.cluster == identity.cluster.to_string()
+            && self.node == identity.node
+            && self.incarnation == identity.incarnation
     }
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Peer {
+struct StoredPeer {
     node: u64,
     starts: u64,
     start_id: u32,
@@ -587,19 +600,19 @@ struct Peer {
     vote: Option<(u64, u64, bool)>,
 }
 
-impl Peer {
-    fn of(node: u64, remembered: &PeerHistory) -> Self {
-        let PeerHistory { starts, start_id, held, vote } = *remembered;
+impl StoredPeer {
+    fn from_history(node: u64, history: &PeerHistory) -> Self {
+        let PeerHistory { starts, start_id, held, vote } = *history;
         let held = held.map(|id| (id.term, id.node, id.index));
         Self { node, starts, start_id, held, vote: vote.map(|vote| (vote.term, vote.node, vote.committed)) }
     }
 
-    fn remembered(&self) -> PeerHistory {
+    fn history(&self) -> PeerHistory {
         PeerHistory {
             starts: self.starts,
             start_id: self.start_id,
             held: self.held.map(|(term, node, index)| EntryId { term, node, index }),
-            vote: self.vote.map(|(term, node, committed)| Ballot { term, node, committed }),
+            vote: self.vote.map(|(term, node, committed)| StoredVote { term, node, committed }),
         }
     }
 }

@@ -1,9 +1,10 @@
 use super::*;
 use crate::consensus::identity::peer_progress::DiskProgress;
-use plantao_domain::ClusterId;
+use plantao_node_rules::ClusterId;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-const US: ClusterIdentity = ClusterIdentity { cluster: ClusterId::from_bytes([7; 16]), incarnation: 1, node: 1 };
+const LOCAL_IDENTITY: LocalIdentity =
+    LocalIdentity { cluster: ClusterId::from_bytes([7; 16]), incarnation: 1, node: 1 };
 
 /// A seeded generator of small random numbers.
 struct Random(u64);
@@ -17,13 +18,13 @@ impl Random {
 
 /// A model of node 2's data directory.
 #[derive(Clone, Default)]
-struct Disk {
+struct PeerDisk {
     starts: u64,
     start_ids: Vec<u32>,
     progress: DiskProgress,
 }
 
-impl Disk {
+impl PeerDisk {
     fn start(&mut self, id: u32) {
         self.starts += 1;
         self.start_ids.insert(0, id);
@@ -31,49 +32,57 @@ impl Disk {
     }
 
     fn write(&mut self, entries: u64) {
-        let vote = self.progress.vote.unwrap_or(Ballot { term: 1, node: 1, committed: true });
-        let index = self.progress.held.map_or(0, |held| held.index) + entries;
+        let vote = self.progress.vote.unwrap_or(StoredVote { term: 1, node: 1, committed: true });
+        let index = self.progress.committed_entry.map_or(0, |held| held.index) + entries;
         self.progress = DiskProgress {
             last: Some(EntryId { term: vote.term, node: vote.node, index: index + 2 }),
-            held: Some(EntryId { term: vote.term, node: vote.node, index }),
+            committed_entry: Some(EntryId { term: vote.term, node: vote.node, index }),
             vote: Some(vote),
         };
     }
 
     fn vote(&mut self, node: u64) {
         let term = self.progress.vote.map_or(0, |vote| vote.term) + 1;
-        self.progress.vote = Some(Ballot { term, node, committed: true });
+        self.progress.vote = Some(StoredVote { term, node, committed: true });
     }
 
     fn progress(&self) -> PeerProgress {
         let Self { starts, start_ids, progress } = self.clone();
         let peer_address = "b:7402".to_owned();
-        PeerProgress { starts, start_ids, progress, suspended: false, disputed: false, led: false, peer_address }
+        PeerProgress {
+            starts,
+            start_ids,
+            progress,
+            suspended: false,
+            disputed: false,
+            hears_leader: false,
+            peer_address,
+        }
     }
 }
 
 /// Delivers a request from node 2 with this progress report.
-fn hear(
+fn deliver_report(
     memory: &PeerMemory,
-    told: &PeerProgress,
-    connection: Option<&Connection>,
+    report: &PeerProgress,
+    connection: Option<&CallerConnection>,
     now: Instant,
 ) -> Result<(), Objection> {
-    memory.check_and_remember(2, told, None, connection, now)
+    memory.check_and_remember(2, report, None, connection, now)
 }
 
 fn at(start: Instant, millis: u64) -> Instant {
     start + Duration::from_millis(millis)
 }
 
-fn connection(from: &str) -> (Connection, Arc<AtomicBool>) {
+fn connection(from: &str) -> (CallerConnection, Arc<AtomicBool>) {
     let open = Arc::new(AtomicBool::new(true));
     let is_open = Arc::clone(&open);
-    (Connection { from: from.to_owned(), is_open: Arc::new(move || is_open.load(Ordering::Relaxed)) }, open)
+    (CallerConnection { from: from.to_owned(), is_open: Arc::new(move || is_open.load(Ordering::Relaxed)) }, open)
 }
 
-fn disk() -> Disk {
-    let mut disk = Disk::default();
+fn disk() -> PeerDisk {
+    let mut disk = PeerDisk::default();
     disk.start(11);
     disk.write(10);
     disk
@@ -83,7 +92,7 @@ fn disk() -> Disk {
 #[test]
 fn restarts_and_reordered_messages_never_cause_a_refusal() {
     for seed in 0..200 {
-        let (memory, mut random, begin) = (PeerMemory::new(US), Random(seed), Instant::now());
+        let (memory, mut random, begin) = (PeerMemory::new(LOCAL_IDENTITY), Random(seed), Instant::now());
         let (mut disk, mut now, mut on_the_way) = (disk(), 0, Vec::new());
         for _ in 0..300 {
             now += random.below(2_000);
@@ -100,8 +109,8 @@ fn restarts_and_reordered_messages_never_cause_a_refusal() {
             on_the_way.push((now + random.below(60_000), disk.progress()));
             on_the_way.sort_by_key(|(arrives, _)| *arrives);
             while on_the_way.first().is_some_and(|(arrives, _)| *arrives <= now) {
-                let (_, told) = on_the_way.remove(0);
-                assert_eq!(hear(&memory, &told, None, at(begin, now)), Ok(()), "seed {seed}");
+                let (_, report) = on_the_way.remove(0);
+                assert_eq!(deliver_report(&memory, &report, None, at(begin, now)), Ok(()), "seed {seed}");
             }
             let answer = memory.check_and_remember(2, &disk.progress(), Some(&asked), None, at(begin, now));
             assert_eq!(answer, Ok(()), "seed {seed}");
@@ -112,9 +121,9 @@ fn restarts_and_reordered_messages_never_cause_a_refusal() {
 #[test]
 fn rolled_back_peer_is_refused_in_every_later_start() {
     for seed in 0..500 {
-        let (memory, mut random, now) = (PeerMemory::new(US), Random(seed), Instant::now());
+        let (memory, mut random, now) = (PeerMemory::new(LOCAL_IDENTITY), Random(seed), Instant::now());
         let mut disk = disk();
-        hear(&memory, &disk.progress(), None, now).unwrap();
+        deliver_report(&memory, &disk.progress(), None, now).unwrap();
         let mut copy = disk.clone();
         let change = random.below(3);
         match change {
@@ -122,107 +131,114 @@ fn rolled_back_peer_is_refused_in_every_later_start() {
             1 => disk.vote(3),
             _ => disk.write(random.below(50) + 3),
         }
-        hear(&memory, &disk.progress(), None, now).unwrap();
+        deliver_report(&memory, &disk.progress(), None, now).unwrap();
         for start in 0..random.below(6) as u32 + 1 {
             copy.start(100 + start);
-            let refused = hear(&memory, &copy.progress(), None, now);
+            let refused = deliver_report(&memory, &copy.progress(), None, now);
             let expected = match change {
-                0 => matches!(refused, Err(Objection::OldCopy(LostData::Start))),
-                1 => matches!(refused, Err(Objection::OldCopy(LostData::Vote))),
-                _ => matches!(refused, Err(Objection::OldCopy(LostData::Entries { .. }))),
+                0 => matches!(refused, Err(Objection::RolledBack(LostData::Start))),
+                1 => matches!(refused, Err(Objection::RolledBack(LostData::Vote))),
+                _ => matches!(refused, Err(Objection::RolledBack(LostData::Entries { .. }))),
             };
             assert!(expected, "seed {seed}, start {start}: {refused:?}");
         }
         disk.start(13);
-        assert_eq!(hear(&memory, &disk.progress(), None, now), Ok(()), "the node itself is still welcome");
+        assert_eq!(deliver_report(&memory, &disk.progress(), None, now), Ok(()), "the node itself is still welcome");
     }
 }
 
 /// A virtual machine that is restored with its memory continues as the same process.
 #[test]
 fn process_restored_with_its_memory_is_refused_from_its_first_response() {
-    let (memory, now) = (PeerMemory::new(US), Instant::now());
+    let (memory, now) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
     let mut disk = disk();
     let mut before = disk.clone();
     disk.write(5);
-    hear(&memory, &disk.progress(), None, now).unwrap();
-    assert_eq!(hear(&memory, &before.progress(), None, now), Ok(()), "a call may have been on its way for long");
+    deliver_report(&memory, &disk.progress(), None, now).unwrap();
+    assert_eq!(
+        deliver_report(&memory, &before.progress(), None, now),
+        Ok(()),
+        "a call may have been on its way for long"
+    );
     let refused = memory.check_and_remember(2, &before.progress(), Some(&memory.known(2)), None, now);
-    assert!(matches!(refused, Err(Objection::OldCopy(LostData::Entries { .. }))), "{refused:?}");
+    assert!(matches!(refused, Err(Objection::RolledBack(LostData::Entries { .. }))), "{refused:?}");
     before.write(50);
-    assert!(hear(&memory, &before.progress(), None, now).is_err());
+    assert!(deliver_report(&memory, &before.progress(), None, now).is_err());
     before.start(40);
-    assert!(hear(&memory, &before.progress(), None, now).is_err());
+    assert!(deliver_report(&memory, &before.progress(), None, now).is_err());
 }
 
 #[test]
 fn start_backed_by_a_majority_is_accepted_unless_the_connected_start_is_backed_too() {
-    let (memory, begin) = (PeerMemory::new(US), Instant::now());
+    let (memory, begin) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
     let (connection, is_open) = connection("10.0.0.2");
     let mut disk = disk();
     let mut copy = disk.clone();
     disk.start(12);
-    hear(&memory, &PeerProgress { led: true, ..disk.progress() }, Some(&connection), begin).unwrap();
+    deliver_report(&memory, &PeerProgress { hears_leader: true, ..disk.progress() }, Some(&connection), begin).unwrap();
     copy.start(13);
     memory.accept(2, &copy.progress(), begin);
-    assert!(hear(&memory, &copy.progress(), None, begin).is_err());
+    assert!(deliver_report(&memory, &copy.progress(), None, begin).is_err());
     is_open.store(false, Ordering::Relaxed);
     memory.accept(2, &copy.progress(), begin);
-    assert_eq!(hear(&memory, &copy.progress(), None, begin), Ok(()));
-    assert!(hear(&memory, &disk.progress(), None, begin).is_err());
+    assert_eq!(deliver_report(&memory, &copy.progress(), None, begin), Ok(()));
+    assert!(deliver_report(&memory, &disk.progress(), None, begin).is_err());
 }
 
 /// This node was just started, and heard the clone first.
 #[test]
 fn start_accepted_by_the_leader_replaces_the_start_heard_first() {
-    let (memory, begin) = (PeerMemory::new(US), Instant::now());
+    let (memory, begin) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
     let (connection, _open) = connection("10.0.0.9");
     let original = disk();
     let mut clone = original.clone();
     clone.start(21);
-    hear(&memory, &clone.progress(), Some(&connection), at(begin, 1_000)).unwrap();
+    deliver_report(&memory, &clone.progress(), Some(&connection), at(begin, 1_000)).unwrap();
     let words = [NodeStart { node: 2, starts: 1, start_id: 11 }];
-    memory.follow(&words, at(begin, 900), at(begin, 1_100));
-    assert!(hear(&memory, &original.progress(), None, at(begin, 1_100)).is_err(), "it may have started again since");
-    memory.follow(&words, at(begin, 1_200), at(begin, 1_300));
-    assert_eq!(hear(&memory, &original.progress(), None, at(begin, 1_300)), Ok(()));
-    let refused = hear(&memory, &clone.progress(), Some(&connection), at(begin, 1_400));
+    memory.adopt_leader_choice(&words, at(begin, 900), at(begin, 1_100));
+    assert!(
+        deliver_report(&memory, &original.progress(), None, at(begin, 1_100)).is_err(),
+        "it may have started again since"
+    );
+    memory.adopt_leader_choice(&words, at(begin, 1_200), at(begin, 1_300));
+    assert_eq!(deliver_report(&memory, &original.progress(), None, at(begin, 1_300)), Ok(()));
+    let refused = deliver_report(&memory, &clone.progress(), Some(&connection), at(begin, 1_400));
     assert!(matches!(refused, Err(Objection::Twice { .. })), "{refused:?}");
-    let connected = memory.connected(at(begin, 1_400));
+    let connected = memory.connected_starts(at(begin, 1_400));
     assert_eq!(connected, words);
     // The original restarts before it has sent this node a Hello.
     let mut next = original.clone();
     next.start(12);
-    assert_eq!(hear(&memory, &next.progress(), None, at(begin, 3_301)), Ok(()));
+    assert_eq!(deliver_report(&memory, &next.progress(), None, at(begin, 3_301)), Ok(()));
 }
 
 #[test]
 fn rolled_back_peer_is_refused_even_if_the_leader_accepts_it() {
-    let (memory, begin) = (PeerMemory::new(US), Instant::now());
+    let (memory, begin) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
     let mut disk = disk();
     let mut copy = disk.clone();
     disk.start(12);
     disk.write(20);
-    hear(&memory, &disk.progress(), None, begin).unwrap();
+    deliver_report(&memory, &disk.progress(), None, begin).unwrap();
     copy.start(13);
-    memory.follow(&[NodeStart { node: 2, starts: 2, start_id: 13 }], at(begin, 100), at(begin, 200));
+    memory.adopt_leader_choice(&[NodeStart { node: 2, starts: 2, start_id: 13 }], at(begin, 100), at(begin, 200));
     let answer = memory.check_and_remember(2, &copy.progress(), Some(&memory.known(2)), None, at(begin, 300));
-    assert!(matches!(answer, Err(Objection::OldCopy(LostData::Entries { .. }))), "{answer:?}");
+    assert!(matches!(answer, Err(Objection::RolledBack(LostData::Entries { .. }))), "{answer:?}");
 }
 
 #[test]
 fn connected_server_stays_and_its_running_clone_is_reported() {
-    let (memory, begin) = (PeerMemory::new(US), Instant::now());
+    let (memory, begin) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
     let (first, is_open) = connection("10.0.0.2");
     let (second, _) = connection("10.0.0.9");
     let disk = disk();
     // One clone was copied from the running node, and the other from the stopped node.
-    for (id, mut clone) in [(21, disk.clone()), (22, Disk { starts: 0, start_ids: Vec::new(), ..disk.clone() })] {
+    for (id, mut clone) in [(21, disk.clone()), (22, PeerDisk { starts: 0, start_ids: Vec::new(), ..disk.clone() })] {
         clone.start(id);
         for second_of in 0..4 {
             let now = at(begin, second_of * 1_000);
-            assert_eq!(hear(&memory, &disk.progress(), Some(&first), now), Ok(()));
-            let refused = hear(&memory, &clone.progress(), Some(&second), now);
+            assert_eq!(deliver_report(&memory, &disk.progress(), Some(&first), now), Ok(()));
+            let refused = deliver_report(&memory, &clone.progress(), Some(&second), now);
             assert_eq!(refused, Err(Objection::Twice { address: "b:7402 (calls from 10.0.0.2)".to_owned() }));
         }
         let refused = memory.refused(at(begin, 3_000));
@@ -235,31 +251,34 @@ fn connected_server_stays_and_its_running_clone_is_reported() {
     let mut next = disk.clone();
     next.start(23);
     is_open.store(false, Ordering::Relaxed);
-    assert_eq!(hear(&memory, &next.progress(), Some(&second), at(begin, 3_010)), Ok(()));
-    assert!(hear(&memory, &disk.progress(), None, at(begin, 3_020)).is_err(), "a late message of the former process");
+    assert_eq!(deliver_report(&memory, &next.progress(), Some(&second), at(begin, 3_010)), Ok(()));
+    assert!(
+        deliver_report(&memory, &disk.progress(), None, at(begin, 3_020)).is_err(),
+        "a late message of the former process"
+    );
     assert_eq!(memory.refused(at(begin, 3_030)), [], "which is no second machine");
 }
 
 #[test]
 fn restart_is_accepted_once_the_open_connection_has_been_silent_for_three_seconds() {
-    let (memory, begin) = (PeerMemory::new(US), Instant::now());
+    let (memory, begin) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
     let (connection, _open) = connection("10.0.0.2");
     let mut disk = disk();
-    hear(&memory, &disk.progress(), Some(&connection), begin).unwrap();
+    deliver_report(&memory, &disk.progress(), Some(&connection), begin).unwrap();
     disk.start(12);
-    assert!(hear(&memory, &disk.progress(), None, at(begin, 2_900)).is_err());
-    assert_eq!(hear(&memory, &disk.progress(), None, at(begin, 3_001)), Ok(()));
+    assert!(deliver_report(&memory, &disk.progress(), None, at(begin, 2_900)).is_err());
+    assert_eq!(deliver_report(&memory, &disk.progress(), None, at(begin, 3_001)), Ok(()));
 }
 
 #[test]
 fn peer_that_denies_an_acknowledged_entry_is_refused_in_every_later_start() {
-    let (memory, now) = (PeerMemory::new(US), Instant::now());
+    let (memory, now) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
     let mut disk = disk();
-    hear(&memory, &disk.progress(), None, now).unwrap();
+    deliver_report(&memory, &disk.progress(), None, now).unwrap();
     let lacks = LostData::Entries { had: 9, has: 3 };
     memory.note_reverted(2, lacks);
     for id in [12, 13] {
-        assert_eq!(hear(&memory, &disk.progress(), None, now), Err(Objection::OldCopy(lacks)));
+        assert_eq!(deliver_report(&memory, &disk.progress(), None, now), Err(Objection::RolledBack(lacks)));
         disk.start(id);
     }
 }
@@ -268,34 +287,37 @@ fn peer_that_denies_an_acknowledged_entry_is_refused_in_every_later_start() {
 async fn saved_histories_survive_a_restart_but_not_a_new_incarnation() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("peers");
-    let (memory, now) = (PeerMemory::new(US), Instant::now());
+    let (memory, now) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
     let file = memory.load(&path).unwrap();
     let copy = disk();
     let mut disk = copy.clone();
     disk.start(12);
     disk.write(20);
-    hear(&memory, &disk.progress(), None, now).unwrap();
-    let keeping = tokio::spawn(memory.clone().keep(file));
+    deliver_report(&memory, &disk.progress(), None, now).unwrap();
+    let keeping = tokio::spawn(memory.clone().keep_saving(file));
     while memory.saved_start(2) != Some(12) {
         tokio::task::yield_now().await;
     }
     keeping.abort();
-    let restarted = PeerMemory::new(US);
+    let restarted = PeerMemory::new(LOCAL_IDENTITY);
     restarted.load(&path).unwrap();
     let mut put_back = copy.clone();
     put_back.start(13);
-    assert_eq!(hear(&restarted, &put_back.progress(), None, now), Err(Objection::OldCopy(LostData::Start)));
-    let recovered = PeerMemory::new(ClusterIdentity { incarnation: 2, ..US });
+    assert_eq!(
+        deliver_report(&restarted, &put_back.progress(), None, now),
+        Err(Objection::RolledBack(LostData::Start))
+    );
+    let recovered = PeerMemory::new(LocalIdentity { incarnation: 2, ..LOCAL_IDENTITY });
     recovered.load(&path).unwrap();
-    assert_eq!(hear(&recovered, &put_back.progress(), None, now), Ok(()));
+    assert_eq!(deliver_report(&recovered, &put_back.progress(), None, now), Ok(()));
 }
 
 #[tokio::test]
 async fn failed_write_confirms_no_start_and_blocks_no_later_message() {
     let directory = tempfile::tempdir().unwrap();
-    let (memory, folder) = (PeerMemory::new(US), directory.path().join("data"));
+    let (memory, folder) = (PeerMemory::new(LOCAL_IDENTITY), directory.path().join("data"));
     let file = memory.load(&folder.join("peers")).unwrap();
-    hear(&memory, &disk().progress(), None, Instant::now()).unwrap();
+    deliver_report(&memory, &disk().progress(), None, Instant::now()).unwrap();
     memory.save_start(2, &file).await;
     assert_eq!(memory.saved_start(2), None);
     let busy = file.0.lock().await;
@@ -309,21 +331,21 @@ async fn failed_write_confirms_no_start_and_blocks_no_later_message() {
 /// The connection of the previous start still looks open to the leader.
 #[test]
 fn stale_report_of_the_leader_does_not_undo_a_known_restart() {
-    let (memory, begin) = (PeerMemory::new(US), Instant::now());
+    let (memory, begin) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
     let mut disk = disk();
-    hear(&memory, &disk.progress(), None, begin).unwrap();
+    deliver_report(&memory, &disk.progress(), None, begin).unwrap();
     disk.start(12);
-    hear(&memory, &disk.progress(), None, at(begin, 100)).unwrap();
+    deliver_report(&memory, &disk.progress(), None, at(begin, 100)).unwrap();
     let previous = [NodeStart { node: 2, starts: 1, start_id: 11 }];
-    memory.follow(&previous, at(begin, 200), at(begin, 300));
+    memory.adopt_leader_choice(&previous, at(begin, 200), at(begin, 300));
     assert_eq!(memory.known(2).start_id, 12);
-    memory.follow(&previous, at(begin, 3_200), at(begin, 3_300));
+    memory.adopt_leader_choice(&previous, at(begin, 3_200), at(begin, 3_300));
     assert_eq!(memory.known(2).start_id, 11, "the leader still hears it, so the later one is a clone");
 }
 
 #[test]
 fn forged_node_ids_cannot_fill_the_memory() {
-    let (memory, begin) = (PeerMemory::new(US), Instant::now());
+    let (memory, begin) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
     for node in 2..1_000 {
         memory.check_and_remember(node, &disk().progress(), None, None, at(begin, node)).unwrap();
     }
@@ -334,17 +356,22 @@ fn forged_node_ids_cannot_fill_the_memory() {
 #[test]
 fn peer_that_is_still_heard_stays_accepted_after_its_hello_connection_closes() {
     for is_still_heard in [true, false] {
-        let (memory, begin, original) = (PeerMemory::new(US), Instant::now(), disk());
+        let (memory, begin, original) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now(), disk());
         let (hello, is_open) = connection("b");
-        hear(&memory, &PeerProgress { led: true, ..original.progress() }, Some(&hello), begin).unwrap();
+        deliver_report(&memory, &PeerProgress { hears_leader: true, ..original.progress() }, Some(&hello), begin)
+            .unwrap();
         is_open.store(false, Ordering::Relaxed);
         if is_still_heard {
-            hear(&memory, &original.progress(), None, at(begin, 500)).unwrap();
+            deliver_report(&memory, &original.progress(), None, at(begin, 500)).unwrap();
         }
         let mut later = original.clone();
         later.start(12);
-        let verdict = hear(&memory, &later.progress(), Some(&connection("c").0), at(begin, 550));
+        let verdict = deliver_report(&memory, &later.progress(), Some(&connection("c").0), at(begin, 550));
         assert_eq!(matches!(verdict, Err(Objection::Twice { .. })), is_still_heard, "{verdict:?}");
-        assert_eq!(hear(&memory, &later.progress(), None, at(begin, 2_100)), Ok(()), "the original is silent");
+        assert_eq!(
+            deliver_report(&memory, &later.progress(), None, at(begin, 2_100)),
+            Ok(()),
+            "the original is silent"
+        );
     }
 }

@@ -5,8 +5,8 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 use crate::consensus::adapter::log_store::{ballot, entry_id};
 use crate::consensus::adapter::state_machine::StateMachine;
 use crate::consensus::adapter::types::Raft;
-use plantao_node_store::storage::log::Log;
-use plantao_node_store::storage::wal::{Ballot, EntryId, WalState};
+use plantao_node_store::storage::log::RaftLog;
+use plantao_node_store::storage::wal::{EntryId, StoredVote, WalState};
 
 /// The progress that a node reports. All of it is on the node's disk, so a power cut takes none of it back.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -21,7 +21,7 @@ pub(in crate::consensus) struct PeerProgress {
     /// The suspension ends as soon as the leader accepts this start.
     pub(in crate::consensus) disputed: bool,
     /// The node hears a leader, so it is on the side of a majority. Only a Hello sets this field.
-    pub(in crate::consensus) led: bool,
+    pub(in crate::consensus) hears_leader: bool,
     /// The node's advertised address. Only a Hello sets this field.
     pub(in crate::consensus) peer_address: String,
 }
@@ -46,54 +46,60 @@ pub(in crate::consensus) struct NodeStart {
 /// The last entry, last committed entry and vote on a node's disk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(in crate::consensus) struct DiskProgress {
-    /// The last entry of the log; never before `held`.
+    /// The last entry of the log; never before `committed_entry`.
     pub(in crate::consensus) last: Option<EntryId>,
     /// The last entry that is known to be committed: it is never truncated.
-    pub(in crate::consensus) held: Option<EntryId>,
+    pub(in crate::consensus) committed_entry: Option<EntryId>,
     /// The node's vote. Its `committed` flag is always reported as false, because openraft may set the flag before it is on disk.
-    pub(in crate::consensus) vote: Option<Ballot>,
+    pub(in crate::consensus) vote: Option<StoredVote>,
 }
 
 /// Returns openraft's progress since the start: the last synced entry, the saved vote, and the last entry that is committed here.
-type ProgressReader = Box<dyn Fn() -> (Option<EntryId>, Option<Ballot>, Option<EntryId>) + Send + Sync>;
+type ProgressReader = Box<dyn Fn() -> (Option<EntryId>, Option<StoredVote>, Option<EntryId>) + Send + Sync>;
 
 impl DiskProgress {
     /// Reads the progress at a start. The rows may be ahead of the log, if the process ended right after a snapshot install.
-    pub(in crate::consensus) fn found(log: &Log, applied: Option<EntryId>) -> Self {
+    pub(in crate::consensus) fn at_start(log: &RaftLog, applied: Option<EntryId>) -> Self {
         let WalState { vote, last, committed, .. } = log.state();
-        Self { last: last.max(applied), held: committed.max(applied), vote }
+        Self { last: last.max(applied), committed_entry: committed.max(applied), vote }
     }
 }
 
 /// Reads this node's current [`DiskProgress`].
 pub(in crate::consensus) struct OwnProgress {
-    log: Log,
+    log: RaftLog,
     /// The progress that was on disk at the start.
-    found: DiskProgress,
+    at_start: DiskProgress,
     raft: OnceLock<ProgressReader>,
-    held: Mutex<Option<EntryId>>,
+    committed_entry: Mutex<Option<EntryId>>,
     /// The last committed entry that is withheld from openraft, because the storage engine is behind.
     withheld: Mutex<Option<EntryId>>,
 }
 
 impl OwnProgress {
-    pub(in crate::consensus) fn new(log: Log, found: DiskProgress) -> Self {
-        Self { log, found, raft: OnceLock::new(), held: Mutex::new(found.held), withheld: Mutex::default() }
+    pub(in crate::consensus) fn new(log: RaftLog, at_start: DiskProgress) -> Self {
+        Self {
+            log,
+            at_start,
+            raft: OnceLock::new(),
+            committed_entry: Mutex::new(at_start.committed_entry),
+            withheld: Mutex::default(),
+        }
     }
 
     /// Makes `raft` the source of this node's progress.
-    pub(in crate::consensus) fn follow(&self, raft: &Raft<StateMachine>) {
+    pub(in crate::consensus) fn observe_raft(&self, raft: &Raft<StateMachine>) {
         let log = raft.watch_log_progress();
         let vote = raft.watch_vote_progress();
         let committed = raft.watch_commit_progress();
-        let watched = move || {
+        let read_progress = move || {
             let synced = log.get().and_then(|flushed| flushed.last_log_id);
             (synced.as_ref().map(entry_id), vote.get().as_ref().map(ballot), committed.get().as_ref().map(entry_id))
         };
-        let _ = self.raft.set(Box::new(watched));
+        let _ = self.raft.set(Box::new(read_progress));
     }
 
-    pub(in crate::consensus) fn log(&self) -> &Log {
+    pub(in crate::consensus) fn log(&self) -> &RaftLog {
         &self.log
     }
 
@@ -109,20 +115,24 @@ impl OwnProgress {
 
     /// The last entry that is committed here, on disk or not.
     pub(in crate::consensus) fn committed(&self) -> Option<EntryId> {
-        self.raft.get().and_then(|watched| watched().2).max(self.withheld()).max(self.found.held)
+        self.raft
+            .get()
+            .and_then(|read_progress| read_progress().2)
+            .max(self.withheld())
+            .max(self.at_start.committed_entry)
     }
 
-    pub(in crate::consensus) fn now(&self) -> DiskProgress {
-        let (synced, vote, committed) = self.raft.get().map_or((None, None, None), |watched| watched());
+    pub(in crate::consensus) fn current(&self) -> DiskProgress {
+        let (synced, vote, committed) = self.raft.get().map_or((None, None, None), |read_progress| read_progress());
         let committed = committed.max(self.withheld());
-        let mut held = self.held.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut committed_entry = self.committed_entry.lock().unwrap_or_else(PoisonError::into_inner);
         // A leader commits what a majority has on disk, and that majority may not include itself. A node that has an
         // entry on disk also has every committed entry of an earlier leader or index.
-        if committed <= synced.or(self.found.last) {
-            *held = committed.max(*held);
+        if committed <= synced.or(self.at_start.last) {
+            *committed_entry = committed.max(*committed_entry);
         }
         // After a snapshot the log follows a moment later.
-        let vote = vote.max(self.found.vote).map(|vote| Ballot { committed: false, ..vote });
-        DiskProgress { last: self.log.state().last.max(*held), held: *held, vote }
+        let vote = vote.max(self.at_start.vote).map(|vote| StoredVote { committed: false, ..vote });
+        DiskProgress { last: self.log.state().last.max(*committed_entry), committed_entry: *committed_entry, vote }
     }
 }

@@ -1,6 +1,6 @@
 //! Checks whether a node was removed from the cluster.
 
-use plantao_domain::{NodeId, View, layout};
+use plantao_node_rules::{NodeId, View, layout};
 
 /// Whether the rows record that `node` was removed. Unreadable rows give `false`, because the applier stops the node in that
 /// case.

@@ -18,8 +18,8 @@ use tokio::time::Instant;
 
 use super::peer_memory::Objection;
 use plantao_node_store::storage::fs::FsError;
-use plantao_node_store::storage::starts::{RollbackEvidence, Starts};
-use plantao_node_store::storage::wal::Ballot;
+use plantao_node_store::storage::metadata::starts::{RollbackEvidence, StartsFile};
+use plantao_node_store::storage::wal::StoredVote;
 
 /// A peer's report of a clone expires after this long unless the peer repeats it. So does the leader's acceptance of this start.
 const VERDICT_TTL: Duration = Duration::from_secs(3);
@@ -30,7 +30,7 @@ const CLONE_CONFIRMED_AFTER: Duration = Duration::from_secs(5);
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Suspension {
     /// This node's data directory was rolled back. The suspension is permanent if the node lacks entries or a vote.
-    OldCopy(RollbackEvidence),
+    RolledBack(RollbackEvidence),
     /// Another server runs under this node's id.
     Twice {
         /// The other server's address, as reported by a peer that hears both servers.
@@ -42,33 +42,33 @@ pub enum Suspension {
 
 /// A peer's objection to this start, if it has one, and that peer's own vote and leader contact.
 pub(in crate::consensus) struct PeerVerdict {
-    pub(in crate::consensus) by: u64,
+    pub(in crate::consensus) peer: u64,
     pub(in crate::consensus) objection: Option<Objection>,
-    pub(in crate::consensus) vote: Option<Ballot>,
+    pub(in crate::consensus) vote: Option<StoredVote>,
     /// Whether the peer hears a leader.
-    pub(in crate::consensus) led: bool,
+    pub(in crate::consensus) hears_leader: bool,
 }
 
 /// The suspension state of this node. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(in crate::consensus) struct Suspensions(Arc<Mutex<State>>);
+pub(in crate::consensus) struct SuspensionTracker(Arc<Mutex<SuspensionState>>);
 
 #[derive(Debug)]
-struct State {
+struct SuspensionState {
     /// `None` for a node without its own data directory, as in tests.
-    starts: Option<Starts>,
+    starts: Option<StartsFile>,
     permanent: Option<Suspension>,
     /// The open disputes, by objecting peer.
     disputes: BTreeMap<u64, Dispute>,
     /// The vote of the leader that accepts this start, and when the leader last said so.
-    leader: Option<(Ballot, Instant)>,
+    leader: Option<(StoredVote, Instant)>,
 }
 
 /// A peer's claim that another server may be the real node.
 #[derive(Debug)]
 struct Dispute {
     suspension: Suspension,
-    vote: Option<Ballot>,
+    vote: Option<StoredVote>,
     /// Since when the peer has repeated this claim while it heard a leader.
     since: Instant,
     last: Instant,
@@ -81,22 +81,26 @@ fn is_recent(at: Instant, now: Instant) -> bool {
 impl Dispute {
     fn is_active(&self, now: Instant) -> bool {
         // A claim of a rollback never expires, because the silent peer may be the only node that knew the later start.
-        matches!(self.suspension, Suspension::OldCopy(_)) || is_recent(self.last, now)
+        matches!(self.suspension, Suspension::RolledBack(_)) || is_recent(self.last, now)
     }
 }
 
-/// Whether the leader with this vote overrules the objection of node `by`. A node with a later vote may follow another leader,
+/// Whether the leader with this vote overrules the objection of node `peer`. A node with a later vote may follow another leader,
 /// which accepts the other server.
-fn is_decided(leader: Ballot, by: u64, vote: Option<Ballot>) -> bool {
-    by != leader.node && vote <= Some(leader)
+fn is_overruled(leader: StoredVote, peer: u64, vote: Option<StoredVote>) -> bool {
+    peer != leader.node && vote <= Some(leader)
 }
 
-impl Suspensions {
-    pub(in crate::consensus) fn new(starts: Option<Starts>) -> Self {
+impl SuspensionTracker {
+    pub(in crate::consensus) fn new(starts: Option<StartsFile>) -> Self {
         let permanent = starts.as_ref().and_then(|starts| {
-            if starts.is_outvoted() { Some(Suspension::Outvoted) } else { starts.old_copy().map(Suspension::OldCopy) }
+            if starts.is_outvoted() {
+                Some(Suspension::Outvoted)
+            } else {
+                starts.rollback_evidence().map(Suspension::RolledBack)
+            }
         });
-        Self(Arc::new(Mutex::new(State { starts, permanent, disputes: BTreeMap::new(), leader: None })))
+        Self(Arc::new(Mutex::new(SuspensionState { starts, permanent, disputes: BTreeMap::new(), leader: None })))
     }
 
     /// Returns the suspension that is in force at `now`, if any.
@@ -118,11 +122,11 @@ impl Suspensions {
     }
 
     /// Records whether the leader with this vote accepts this start. If it does, the disputes that it overrules end.
-    pub(in crate::consensus) fn note_leader_verdict(&self, vote: Ballot, works_with_us: bool, now: Instant) {
+    pub(in crate::consensus) fn note_leader_verdict(&self, vote: StoredVote, accepts_this_start: bool, now: Instant) {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        state.leader = works_with_us.then_some((vote, now));
-        if works_with_us {
-            state.disputes.retain(|by, dispute| !is_decided(vote, *by, dispute.vote));
+        state.leader = accepts_this_start.then_some((vote, now));
+        if accepts_this_start {
+            state.disputes.retain(|peer, dispute| !is_overruled(vote, *peer, dispute.vote));
         }
     }
 
@@ -131,25 +135,28 @@ impl Suspensions {
     /// # Errors
     /// The mark cannot be written; the node is suspended all the same.
     pub(in crate::consensus) fn note_peer_verdict(&self, verdict: PeerVerdict, now: Instant) -> Result<(), FsError> {
-        let PeerVerdict { by, objection, vote, led } = verdict;
+        let PeerVerdict { peer: by, objection, vote, hears_leader } = verdict;
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let is_certain = objection.as_ref().is_some_and(Objection::is_certain);
         let suspension = match objection {
             Some(Objection::Twice { address }) => Suspension::Twice { address },
-            Some(Objection::OldCopy(lacks)) if is_certain => {
-                return state.mark(RollbackEvidence { lacks, told_by: by });
+            Some(Objection::RolledBack(lacks)) if is_certain => {
+                return state.suspend_as_rolled_back(RollbackEvidence { lacks, told_by: by });
             }
-            Some(Objection::OldCopy(lacks)) => Suspension::OldCopy(RollbackEvidence { lacks, told_by: by }),
+            Some(Objection::RolledBack(lacks)) => Suspension::RolledBack(RollbackEvidence { lacks, told_by: by }),
             None => {
                 state.disputes.remove(&by);
                 return Ok(());
             }
         };
-        if state.leader.is_some_and(|(leader, verdict)| is_recent(verdict, now) && is_decided(leader, by, vote)) {
+        if state.leader.is_some_and(|(leader, verdict)| is_recent(verdict, now) && is_overruled(leader, by, vote)) {
             return Ok(());
         }
-        let since =
-            state.disputes.get(&by).filter(|before| led && is_recent(before.last, now)).map(|before| before.since);
+        let since = state
+            .disputes
+            .get(&by)
+            .filter(|before| hears_leader && is_recent(before.last, now))
+            .map(|before| before.since);
         let since = since.unwrap_or(now);
         if now.saturating_duration_since(since) >= CLONE_CONFIRMED_AFTER && state.permanent.is_none() {
             tracing::error!(
@@ -168,7 +175,7 @@ impl Suspensions {
     ///
     /// # Errors
     /// The mark cannot be written; the node is suspended all the same.
-    pub(in crate::consensus) fn outvoted(&self) -> Result<(), FsError> {
+    pub(in crate::consensus) fn suspend_as_outvoted(&self) -> Result<(), FsError> {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if state.is_permanent() {
             return Ok(());
@@ -179,31 +186,31 @@ impl Suspensions {
         );
         // This overrides a suspension as a clone, so that operators do not discard the only copy of some entries.
         state.permanent = Some(Suspension::Outvoted);
-        state.starts.as_mut().map_or(Ok(()), Starts::mark_outvoted)
+        state.starts.as_mut().map_or(Ok(()), StartsFile::mark_outvoted)
     }
 }
 
-impl State {
+impl SuspensionState {
     fn is_permanent(&self) -> bool {
         match &self.permanent {
-            Some(Suspension::OldCopy(old_copy)) => old_copy.lacks.is_certain(),
+            Some(Suspension::RolledBack(evidence)) => evidence.lacks.is_certain(),
             Some(Suspension::Outvoted) => true,
             Some(Suspension::Twice { .. }) | None => false,
         }
     }
 
-    fn mark(&mut self, old_copy: RollbackEvidence) -> Result<(), FsError> {
+    fn suspend_as_rolled_back(&mut self, evidence: RollbackEvidence) -> Result<(), FsError> {
         if self.is_permanent() {
             return Ok(());
         }
         tracing::error!(
             code = "PLT-2321",
-            by = old_copy.told_by,
-            lacks = ?old_copy.lacks,
+            by = evidence.told_by,
+            lacks = ?evidence.lacks,
             "this node was rolled back: it takes no part, and can only return as a new member"
         );
-        self.permanent = Some(Suspension::OldCopy(old_copy));
-        self.starts.as_mut().map_or(Ok(()), |starts| starts.mark(old_copy))
+        self.permanent = Some(Suspension::RolledBack(evidence));
+        self.starts.as_mut().map_or(Ok(()), |starts| starts.mark_rolled_back(evidence))
     }
 }
 
@@ -211,99 +218,104 @@ impl State {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use plantao_node_store::storage::starts::LostData;
+    use plantao_node_store::storage::metadata::starts::LostData;
 
-    fn twice() -> Objection {
+    fn clone_objection() -> Objection {
         Objection::Twice { address: "b:7402".to_owned() }
     }
 
-    fn vote(term: u64, node: u64) -> Ballot {
-        Ballot { term, node, committed: false }
+    fn vote(term: u64, node: u64) -> StoredVote {
+        StoredVote { term, node, committed: false }
     }
 
-    /// Builds a verdict from node `by`, which follows node 1 in term 4.
-    fn said(by: u64, objection: Option<Objection>) -> PeerVerdict {
-        PeerVerdict { by, objection, vote: Some(vote(4, 1)), led: true }
+    /// Builds a verdict from node `peer`, which follows node 1 in term 4.
+    fn verdict_from(peer: u64, objection: Option<Objection>) -> PeerVerdict {
+        PeerVerdict { peer, objection, vote: Some(vote(4, 1)), hears_leader: true }
     }
 
     #[test]
     fn dispute_ends_when_withdrawn_unless_it_lasted_five_seconds_under_a_leader() {
-        let (node, start) = (Suspensions::new(None), Instant::now());
+        let (node, start) = (SuspensionTracker::new(None), Instant::now());
         let at = |millis| start + Duration::from_millis(millis);
         let suspended = Some(Suspension::Twice { address: "b:7402".to_owned() });
-        node.note_peer_verdict(said(1, Some(twice())), at(0)).unwrap();
+        node.note_peer_verdict(verdict_from(1, Some(clone_objection())), at(0)).unwrap();
         assert_eq!(node.now(at(100)), suspended);
         assert_eq!(node.now(at(3_100)), None, "the node that said it is silent");
-        node.note_peer_verdict(said(1, Some(twice())), at(3_200)).unwrap();
-        node.note_peer_verdict(said(3, None), at(3_300)).unwrap();
+        node.note_peer_verdict(verdict_from(1, Some(clone_objection())), at(3_200)).unwrap();
+        node.note_peer_verdict(verdict_from(3, None), at(3_300)).unwrap();
         assert_eq!(node.now(at(3_300)), suspended, "another node does not hear the other machine");
-        node.note_peer_verdict(said(1, None), at(3_400)).unwrap();
+        node.note_peer_verdict(verdict_from(1, None), at(3_400)).unwrap();
         assert_eq!(node.now(at(3_400)), None);
         for second in 10..=16 {
-            node.note_peer_verdict(PeerVerdict { led: false, ..said(1, Some(twice())) }, at(second * 1_000)).unwrap();
+            node.note_peer_verdict(
+                PeerVerdict { hears_leader: false, ..verdict_from(1, Some(clone_objection())) },
+                at(second * 1_000),
+            )
+            .unwrap();
         }
-        node.note_peer_verdict(said(1, None), at(17_000)).unwrap();
+        node.note_peer_verdict(verdict_from(1, None), at(17_000)).unwrap();
         assert_eq!(node.now(at(17_000)), None, "nobody led who could have decided");
         for second in 20..=25 {
-            node.note_peer_verdict(said(1, Some(twice())), at(second * 1_000)).unwrap();
+            node.note_peer_verdict(verdict_from(1, Some(clone_objection())), at(second * 1_000)).unwrap();
         }
-        node.note_peer_verdict(said(1, None), at(26_000)).unwrap();
+        node.note_peer_verdict(verdict_from(1, None), at(26_000)).unwrap();
         assert_eq!(node.now(at(60_000)), suspended, "an operator decides");
     }
 
     /// Node 2 was just started and heard the clone first. Node 1 leads and accepts this server.
     #[test]
     fn leader_overrules_the_objections_of_its_followers() {
-        let (node, start) = (Suspensions::new(None), Instant::now());
+        let (node, start) = (SuspensionTracker::new(None), Instant::now());
         let at = |millis| start + Duration::from_millis(millis);
-        let old_copy = || Some(Objection::OldCopy(LostData::Start));
-        node.note_peer_verdict(said(2, old_copy()), at(0)).unwrap();
+        let evidence = || Some(Objection::RolledBack(LostData::Start));
+        node.note_peer_verdict(verdict_from(2, evidence()), at(0)).unwrap();
         assert!(node.now(at(60_000)).is_some(), "who knows a later start is believed also when it is gone");
         node.note_leader_verdict(vote(4, 1), true, at(60_000));
         assert_eq!(node.now(at(60_000)), None);
-        for objection in [old_copy(), Some(twice())] {
-            node.note_peer_verdict(said(2, objection), at(60_100)).unwrap();
+        for objection in [evidence(), Some(clone_objection())] {
+            node.note_peer_verdict(verdict_from(2, objection), at(60_100)).unwrap();
             assert_eq!(node.now(at(60_100)), None);
         }
-        let other = PeerVerdict { vote: Some(vote(5, 3)), ..said(3, Some(twice())) };
+        let other = PeerVerdict { vote: Some(vote(5, 3)), ..verdict_from(3, Some(clone_objection())) };
         node.note_peer_verdict(other, at(60_200)).unwrap();
         assert!(node.now(at(60_200)).is_some(), "a later leader may work with the other machine");
-        node.note_peer_verdict(said(3, None), at(60_300)).unwrap();
-        node.note_peer_verdict(said(1, Some(twice())), at(60_400)).unwrap();
+        node.note_peer_verdict(verdict_from(3, None), at(60_300)).unwrap();
+        node.note_peer_verdict(verdict_from(1, Some(clone_objection())), at(60_400)).unwrap();
         assert!(node.now(at(60_400)).is_some(), "the leader itself says so");
         node.note_leader_verdict(vote(4, 1), false, at(60_500));
-        node.note_peer_verdict(said(1, None), at(60_500)).unwrap();
-        node.note_peer_verdict(said(2, Some(twice())), at(60_500)).unwrap();
+        node.note_peer_verdict(verdict_from(1, None), at(60_500)).unwrap();
+        node.note_peer_verdict(verdict_from(2, Some(clone_objection())), at(60_500)).unwrap();
         assert!(node.now(at(60_500)).is_some(), "the leader no longer works with it");
         node.note_leader_verdict(vote(4, 1), true, at(61_000));
-        node.note_peer_verdict(said(2, Some(Objection::OldCopy(LostData::Vote))), at(61_000)).unwrap();
+        node.note_peer_verdict(verdict_from(2, Some(Objection::RolledBack(LostData::Vote))), at(61_000)).unwrap();
         node.note_leader_verdict(vote(4, 1), true, at(62_000));
-        assert!(matches!(node.now(at(62_000)), Some(Suspension::OldCopy(_))), "no leader gives back a vote");
+        assert!(matches!(node.now(at(62_000)), Some(Suspension::RolledBack(_))), "no leader gives back a vote");
     }
 
     #[test]
     fn first_permanent_suspension_is_never_replaced() {
-        let (node, now) = (Suspensions::new(None), Instant::now());
-        node.note_peer_verdict(said(1, Some(Objection::OldCopy(LostData::Vote))), now).unwrap();
-        node.note_peer_verdict(said(1, None), now).unwrap();
-        node.outvoted().unwrap();
-        let expected = Suspension::OldCopy(RollbackEvidence { lacks: LostData::Vote, told_by: 1 });
+        let (node, now) = (SuspensionTracker::new(None), Instant::now());
+        node.note_peer_verdict(verdict_from(1, Some(Objection::RolledBack(LostData::Vote))), now).unwrap();
+        node.note_peer_verdict(verdict_from(1, None), now).unwrap();
+        node.suspend_as_outvoted().unwrap();
+        let expected = Suspension::RolledBack(RollbackEvidence { lacks: LostData::Vote, told_by: 1 });
         assert_eq!(node.now(now), Some(expected));
-        let kept = Suspensions::new(None);
-        kept.outvoted().unwrap();
-        kept.note_peer_verdict(said(1, Some(Objection::OldCopy(LostData::Vote))), now).unwrap();
+        let kept = SuspensionTracker::new(None);
+        kept.suspend_as_outvoted().unwrap();
+        kept.note_peer_verdict(verdict_from(1, Some(Objection::RolledBack(LostData::Vote))), now).unwrap();
         assert_eq!(kept.now(now), Some(Suspension::Outvoted));
     }
 
     #[test]
     fn outvoted_suspension_replaces_a_suspension_as_a_clone() {
-        let (node, start) = (Suspensions::new(None), Instant::now());
+        let (node, start) = (SuspensionTracker::new(None), Instant::now());
         for second in 0..=5 {
-            node.note_peer_verdict(said(1, Some(twice())), start + Duration::from_secs(second)).unwrap();
+            node.note_peer_verdict(verdict_from(1, Some(clone_objection())), start + Duration::from_secs(second))
+                .unwrap();
         }
         let now = start + Duration::from_secs(60);
         assert!(matches!(node.now(now), Some(Suspension::Twice { .. })));
-        node.outvoted().unwrap();
+        node.suspend_as_outvoted().unwrap();
         assert_eq!(node.now(now), Some(Suspension::Outvoted));
     }
 }

@@ -9,14 +9,14 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::consensus::links::reachability::{CUT_AFTER, Link};
-use crate::consensus::status::Status;
+use crate::consensus::status::RaftStatus;
 
 /// How long a voter's links must have worked before leadership returns to that voter automatically.
 const LINKS_STABLE_FOR: Duration = Duration::from_secs(60);
 
 /// The other voters, compared with the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(in crate::consensus) struct Comparison {
+pub(in crate::consensus) struct LinkComparison {
     /// The voters that reach a member that the leader has lost, and that reach more members in total.
     pub(in crate::consensus) better: BTreeSet<u64>,
     /// The voters that lack a link that the leader has, or lacked it recently.
@@ -29,31 +29,31 @@ pub(in crate::consensus) struct LinkHistory(BTreeMap<(u64, u64), Instant>);
 
 impl LinkHistory {
     /// Records the missing links. Followers do this too, because a new leader must not hand the leadership straight back.
-    pub(in crate::consensus) fn note(&mut self, links: &[Link], now: Instant) {
-        let lacks = |link: &&Link| link.cut || (link.way.relay().is_some() && link.lasting >= CUT_AFTER);
-        self.0.extend(links.iter().filter(lacks).map(|link| ((link.from, link.to), now)));
+    pub(in crate::consensus) fn note_missing_links(&mut self, links: &[Link], now: Instant) {
+        let is_missing = |link: &&Link| link.is_cut || (link.route.relay().is_some() && link.state_age >= CUT_AFTER);
+        self.0.extend(links.iter().filter(is_missing).map(|link| ((link.from, link.to), now)));
         self.0.retain(|_, lacked| now.duration_since(*lacked) < LINKS_STABLE_FOR);
     }
 
     /// Compares each other voter's links with the leader's. `status` must be the leader's status.
-    pub(in crate::consensus) fn compare(&self, status: &Status, links: &[Link]) -> Comparison {
-        let of = |node: u64| links.iter().filter(move |link| link.from == node);
+    pub(in crate::consensus) fn compare(&self, status: &RaftStatus, links: &[Link]) -> LinkComparison {
+        let links_from = |node: u64| links.iter().filter(move |link| link.from == node);
         let is_unheard = |link: &Link| {
             let silent_for = status.member(link.to).and_then(|member| member.silent_for);
-            link.lasting >= CUT_AFTER && silent_for.is_some_and(|silent| silent >= CUT_AFTER)
+            link.state_age >= CUT_AFTER && silent_for.is_some_and(|silent| silent >= CUT_AFTER)
         };
         let is_lost = |link: &&Link| match link.reachable {
-            true => link.way.relay().is_some() && is_unheard(link),
-            false => link.cut,
+            true => link.route.relay().is_some() && is_unheard(link),
+            false => link.is_cut,
         };
-        let lost: BTreeSet<u64> = of(status.node).filter(is_lost).map(|link| link.to).collect();
-        let served = of(status.node).filter(|link| link.reachable && !lost.contains(&link.to));
+        let lost: BTreeSet<u64> = links_from(status.node).filter(is_lost).map(|link| link.to).collect();
+        let served = links_from(status.node).filter(|link| link.reachable && !lost.contains(&link.to));
         let served: BTreeSet<u64> = served.map(|link| link.to).collect();
-        let mut comparison = Comparison::default();
+        let mut comparison = LinkComparison::default();
         for voter in status.members.iter().filter(|member| member.voter && member.id != status.node) {
-            let reached = || of(voter.id).filter(|link| link.reachable);
-            let regains = reached().any(|link| lost.contains(&link.to) && link.way.relay().is_none());
-            let loses = of(voter.id).any(|link| !link.reachable && served.contains(&link.to));
+            let reached = || links_from(voter.id).filter(|link| link.reachable);
+            let regains = reached().any(|link| lost.contains(&link.to) && link.route.relay().is_none());
+            let loses = links_from(voter.id).any(|link| !link.reachable && served.contains(&link.to));
             let lacked = |from: u64, to: u64| self.0.contains_key(&(from, to));
             let is_farther = served.iter().any(|member| lacked(voter.id, *member) && !lacked(status.node, *member));
             if regains && reached().count() > served.len() {

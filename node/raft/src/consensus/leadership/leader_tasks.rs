@@ -17,24 +17,24 @@
 use std::future::Future;
 use std::time::Duration;
 
-use plantao_domain::lead::LeadCause;
+use crate::consensus::handle::membership::{LeaderPreference, TransferError};
+use plantao_node_rules::ops::leadership::LeaderChangeCause;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use super::leader_reach::{Comparison, LinkHistory};
-use super::membership::{LeaderPreference, TransferError};
+use super::leader_reach::{LinkComparison, LinkHistory};
 use crate::consensus::handle::Consensus;
-use crate::consensus::status::Status;
-use crate::consensus::time::clock_skew::Verdict;
+use crate::consensus::status::RaftStatus;
+use crate::consensus::time::clock_skew::ClockVerdict;
 
 /// Interval between the leader's checks.
 const TICK: Duration = Duration::from_millis(500);
 /// How long a reason for a transfer must persist before the leader acts on it.
 const HYSTERESIS: Duration = Duration::from_secs(2);
 /// How long the preferred node must stay reachable and caught up before it gets the leadership.
-const PREFERRED_FOR: Duration = Duration::from_secs(10);
+const PREFERRED_STABLE_FOR: Duration = Duration::from_secs(10);
 /// A voter with a longer round trip than this would slow down every write if it led.
-const FAR: Duration = Duration::from_millis(400);
+const SUCCESSOR_ROUND_TRIP_MAX: Duration = Duration::from_millis(400);
 /// Pause after a failed transfer.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
 
@@ -51,13 +51,13 @@ pub struct HandoverPlan {
     /// A scheduled switchover that is due. The inner value is the target node, or `None` for any node.
     pub scheduled: Option<Option<u64>>,
     /// Turns automatic transfers off. Transfers that an operator requested still happen.
-    pub hands_off: bool,
+    pub automatic_transfers_paused: bool,
 }
 
 /// Supplies the leader's [`HandoverPlan`] and carries out its handovers.
 pub trait HandoverDriver: Send + 'static {
     /// Returns the current plan. The periodic check calls this on every tick.
-    fn orders(&mut self) -> HandoverPlan;
+    fn plan(&mut self) -> HandoverPlan;
 
     /// Writes any entries that must precede the transfer, then transfers the leadership to `to`.
     ///
@@ -66,18 +66,18 @@ pub trait HandoverDriver: Send + 'static {
     fn hand_over(
         &mut self,
         to: u64,
-        cause: LeadCause,
+        cause: LeaderChangeCause,
         deadline: Instant,
     ) -> impl Future<Output = Result<(), TransferError>> + Send;
 }
 
 /// The driver for a leader without operators: it plans nothing and writes nothing before a transfer.
 impl HandoverDriver for Consensus {
-    fn orders(&mut self) -> HandoverPlan {
+    fn plan(&mut self) -> HandoverPlan {
         HandoverPlan::default()
     }
 
-    async fn hand_over(&mut self, to: u64, _: LeadCause, deadline: Instant) -> Result<(), TransferError> {
+    async fn hand_over(&mut self, to: u64, _: LeaderChangeCause, deadline: Instant) -> Result<(), TransferError> {
         self.transfer_leader(to, deadline).await
     }
 }
@@ -85,61 +85,63 @@ impl HandoverDriver for Consensus {
 /// The voters that could take over, best first, the nodes that are low on disk space or unfit, and how the voters' links compare.
 #[derive(Clone, Copy, Debug)]
 struct SuccessorOptions<'a> {
-    able: &'a [u64],
-    low: &'a [u64],
-    links: &'a Comparison,
+    eligible: &'a [u64],
+    unfit: &'a [u64],
+    links: &'a LinkComparison,
 }
 
 /// Chooses the leader's successor and the reason, or `None` if the leader should stay. Operators' requests take priority.
-fn successor(
-    status: &Status,
-    verdict: &Verdict,
-    SuccessorOptions { able, low, links }: SuccessorOptions<'_>,
+fn choose_successor(
+    status: &RaftStatus,
+    verdict: &ClockVerdict,
+    SuccessorOptions { eligible, unfit, links }: SuccessorOptions<'_>,
     leader_preference: &LeaderPreference,
-    orders: &HandoverPlan,
-) -> Option<(u64, LeadCause)> {
-    let free = || able.iter().copied().filter(|id| !leader_preference.drained.contains(id));
+    plan: &HandoverPlan,
+) -> Option<(u64, LeaderChangeCause)> {
+    let undrained = || eligible.iter().copied().filter(|id| !leader_preference.drained.contains(id));
     if leader_preference.drained.contains(&status.node)
-        && let Some(to) = free().next()
+        && let Some(to) = undrained().next()
     {
-        return Some((to, LeadCause::Drain));
+        return Some((to, LeaderChangeCause::Drain));
     }
-    if let Some(wanted) = orders.scheduled {
-        let to = free().find(|id| wanted.is_none_or(|wanted| wanted == *id));
-        return to.filter(|_| wanted != Some(status.node)).map(|to| (to, LeadCause::Scheduled));
+    if let Some(wanted) = plan.scheduled {
+        let to = undrained().find(|id| wanted.is_none_or(|wanted| wanted == *id));
+        return to.filter(|_| wanted != Some(status.node)).map(|to| (to, LeaderChangeCause::Scheduled));
     }
-    if orders.hands_off {
+    if plan.automatic_transfers_paused {
         return None;
     }
-    if let Verdict::Off { better, .. } = verdict {
-        let to = free().find(|id| better.contains(id))?;
-        return Some((to, LeadCause::Clock));
+    if let ClockVerdict::Off { correct_nodes: better, .. } = verdict {
+        let to = undrained().find(|id| better.contains(id))?;
+        return Some((to, LeaderChangeCause::Clock));
     }
     let keyed = |id: u64| status.member(id).is_some_and(|member| member.member.keyed);
-    let roomy = || free().filter(|id| !low.contains(id));
-    if low.contains(&status.node) {
+    let healthy = || undrained().filter(|id| !unfit.contains(id));
+    if unfit.contains(&status.node) {
         // Even a node without the root key can lead. The units' nodes do the work that needs the key.
-        return roomy().next().map(|to| (to, LeadCause::HandedOver));
+        return healthy().next().map(|to| (to, LeaderChangeCause::HandedOver));
     }
-    if let Some(to) = roomy().find(|id| links.better.contains(id)) {
-        return Some((to, LeadCause::HandedOver));
+    if let Some(to) = healthy().find(|id| links.better.contains(id)) {
+        return Some((to, LeaderChangeCause::HandedOver));
     }
-    let free = || roomy().filter(|id| !links.worse.contains(id));
+    let undrained = || healthy().filter(|id| !links.worse.contains(id));
     match leader_preference.preferred {
-        Some(home) if home == status.node => None,
+        Some(preferred_node) if preferred_node == status.node => None,
         // Return the leadership to the preferred node once that node has caught up.
-        Some(home) if free().any(|id| id == home) && status.lag(home) == Some(0) => Some((home, LeadCause::Preferred)),
+        Some(preferred_node) if undrained().any(|id| id == preferred_node) && status.lag(preferred_node) == Some(0) => {
+            Some((preferred_node, LeaderChangeCause::Preferred))
+        }
         _ if keyed(status.node) => None,
-        _ => free().find(|id| keyed(*id)).map(|to| (to, LeadCause::Preferred)),
+        _ => undrained().find(|id| keyed(*id)).map(|to| (to, LeaderChangeCause::Preferred)),
     }
 }
 
 /// Returns how long a reason must persist before the leader acts. A node that has just returned may fail again, so the preferred
 /// node waits longer. A drain or a scheduled switchover does not wait.
-fn hysteresis(cause: LeadCause, leader_preference: &LeaderPreference) -> Duration {
+fn hysteresis(cause: LeaderChangeCause, leader_preference: &LeaderPreference) -> Duration {
     match cause {
-        LeadCause::Drain | LeadCause::Scheduled => Duration::ZERO,
-        LeadCause::Preferred if leader_preference.preferred.is_some() => PREFERRED_FOR,
+        LeaderChangeCause::Drain | LeaderChangeCause::Scheduled => Duration::ZERO,
+        LeaderChangeCause::Preferred if leader_preference.preferred.is_some() => PREFERRED_STABLE_FOR,
         _ => HYSTERESIS,
     }
 }
@@ -160,40 +162,45 @@ impl<S: HandoverDriver> LeaderTasks<S> {
 
     /// Runs forever. The future may be dropped at any time.
     pub async fn run(mut self) {
-        let mut due: Option<(u64, LeadCause, Instant)> = None;
+        let mut due: Option<(u64, LeaderChangeCause, Instant)> = None;
         let mut not_before = Instant::now();
         let mut history = LinkHistory::default();
         loop {
             sleep(TICK).await;
-            let orders = self.driver.orders();
+            let plan = self.driver.plan();
             let status = self.consensus.status();
             let voters: Vec<u64> =
                 status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
             let links = self.consensus.reachability().links(&voters, std::time::Instant::now());
-            history.note(&links, Instant::now());
-            if !status.leads() {
+            history.note_missing_links(&links, Instant::now());
+            if !status.is_leader() {
                 due = None;
                 self.warn(None);
                 continue;
             }
             let verdict = self.consensus.clock_verdict();
             self.warn(match verdict {
-                Verdict::Agrees => None,
-                Verdict::Off { offset_ms, .. } | Verdict::Disputed { offset_ms } => Some(ClockWarning { offset_ms }),
+                ClockVerdict::Agrees => None,
+                ClockVerdict::Off { offset_ms, .. } | ClockVerdict::Disputed { offset_ms } => {
+                    Some(ClockWarning { offset_ms })
+                }
             });
-            let able = self.consensus.candidates(&status).filter(|id| self.consensus.disk_fault(*id).is_none());
-            let (able, leader_preference): (Vec<u64>, _) = (able.collect(), self.consensus.leader_preference());
-            let mut low = self.consensus.disk_space().low(status.node, voters.into_iter(), std::time::Instant::now());
-            low.extend(able.iter().filter(|id| self.consensus.is_unfit_to_lead(**id)));
+            let eligible = self.consensus.candidates(&status).filter(|id| self.consensus.disk_fault(*id).is_none());
+            let (eligible, leader_preference): (Vec<u64>, _) = (eligible.collect(), self.consensus.leader_preference());
+            let mut unfit =
+                self.consensus.disk_space().low_nodes(status.node, voters.into_iter(), std::time::Instant::now());
+            unfit.extend(eligible.iter().filter(|id| self.consensus.is_unfit_to_lead(**id)));
             let mut links = history.compare(&status, &links);
-            links.worse.extend(able.iter().filter(|id| self.consensus.round_trips().to(**id) > FAR));
-            let field = SuccessorOptions { able: &able, low: &low, links: &links };
-            let Some((to, cause)) = successor(&status, &verdict, field, &leader_preference, &orders) else {
+            links.worse.extend(
+                eligible.iter().filter(|id| self.consensus.round_trips().to_peer(**id) > SUCCESSOR_ROUND_TRIP_MAX),
+            );
+            let options = SuccessorOptions { eligible: &eligible, unfit: &unfit, links: &links };
+            let Some((to, cause)) = choose_successor(&status, &verdict, options, &leader_preference, &plan) else {
                 due = None;
                 continue;
             };
             let now = Instant::now();
-            let same = due.filter(|(node, why, _)| (*node, *why) == (to, cause));
+            let same = due.filter(|(node, reason, _)| (*node, *reason) == (to, cause));
             let (_, _, since) = *same.as_ref().unwrap_or(&(to, cause, now));
             due = Some((to, cause, since));
             if now < since + hysteresis(cause, &leader_preference) || now < not_before {
@@ -215,8 +222,8 @@ impl<S: HandoverDriver> LeaderTasks<S> {
     fn warn(&self, warning: Option<ClockWarning>) {
         self.warning.send_if_modified(|current| {
             // Notify only when the warning appears or clears, because the offset always drifts by milliseconds.
-            let news = current.is_some() != warning.is_some();
-            if news {
+            let has_changed = current.is_some() != warning.is_some();
+            if has_changed {
                 match &warning {
                     Some(warning) => tracing::error!(
                         offset_ms = warning.offset_ms,
@@ -226,7 +233,7 @@ impl<S: HandoverDriver> LeaderTasks<S> {
                 }
                 *current = warning;
             }
-            news
+            has_changed
         });
     }
 }
@@ -237,14 +244,14 @@ mod tests {
     use crate::consensus::Link;
     use crate::consensus::adapter::types::Member;
     use crate::consensus::links::reachability::CUT_AFTER;
-    use crate::consensus::status::{MemberStatus, Role};
+    use crate::consensus::status::{MemberStatus, RaftRole};
     use crate::transport::RouteKind;
     use std::collections::BTreeSet;
 
-    static ALIKE: Comparison = Comparison { better: BTreeSet::new(), worse: BTreeSet::new() };
-    const ALL: SuccessorOptions<'_> = SuccessorOptions { able: &[2, 3], low: &[], links: &ALIKE };
+    static EQUAL_LINKS: LinkComparison = LinkComparison { better: BTreeSet::new(), worse: BTreeSet::new() };
+    const ALL_ELIGIBLE: SuccessorOptions<'_> = SuccessorOptions { eligible: &[2, 3], unfit: &[], links: &EQUAL_LINKS };
 
-    fn status(keyed: [bool; 3]) -> Status {
+    fn status(keyed: [bool; 3]) -> RaftStatus {
         let members = (1..).zip(keyed).map(|(id, keyed)| MemberStatus {
             id,
             member: Member { keyed, ..Member::default() },
@@ -253,9 +260,9 @@ mod tests {
             silent_for: None,
             clock: None,
         });
-        Status {
+        RaftStatus {
             node: 1,
-            role: Role::Leader,
+            role: RaftRole::Leader,
             term: 1,
             leader: Some(1),
             last_index: 0,
@@ -265,32 +272,32 @@ mod tests {
             purged_index: 0,
             quorum_silent_for: None,
             members: members.collect(),
-            changing: false,
-            running: true,
+            is_membership_changing: false,
+            is_running: true,
         }
     }
 
-    fn to(status: &Status, verdict: &Verdict, able: &[u64]) -> Option<(u64, LeadCause)> {
-        successor(
+    fn to(status: &RaftStatus, verdict: &ClockVerdict, eligible: &[u64]) -> Option<(u64, LeaderChangeCause)> {
+        choose_successor(
             status,
             verdict,
-            SuccessorOptions { able, ..ALL },
+            SuccessorOptions { eligible, ..ALL_ELIGIBLE },
             &LeaderPreference::default(),
             &HandoverPlan::default(),
         )
     }
 
     #[test]
-    fn a_keyless_leader_hands_over_to_a_keyed_node_and_to_no_other() {
+    fn leader_without_root_key_hands_over_only_to_a_node_with_it() {
         let keyless = status([false, false, true]);
-        assert_eq!(to(&keyless, &Verdict::Agrees, &[2, 3]), Some((3, LeadCause::Preferred)));
-        assert_eq!(to(&keyless, &Verdict::Agrees, &[2]), None);
+        assert_eq!(to(&keyless, &ClockVerdict::Agrees, &[2, 3]), Some((3, LeaderChangeCause::Preferred)));
+        assert_eq!(to(&keyless, &ClockVerdict::Agrees, &[2]), None);
         let keyed = status([true, true, true]);
-        assert_eq!(to(&keyed, &Verdict::Agrees, &[2, 3]), None);
-        let off = Verdict::Off { offset_ms: 9, better: vec![3] };
-        assert_eq!(to(&keyed, &off, &[2, 3]), Some((3, LeadCause::Clock)));
+        assert_eq!(to(&keyed, &ClockVerdict::Agrees, &[2, 3]), None);
+        let off = ClockVerdict::Off { offset_ms: 9, correct_nodes: vec![3] };
+        assert_eq!(to(&keyed, &off, &[2, 3]), Some((3, LeaderChangeCause::Clock)));
         assert_eq!(to(&keyed, &off, &[2]), None);
-        assert_eq!(to(&keyed, &Verdict::Disputed { offset_ms: -9 }, &[2, 3]), None);
+        assert_eq!(to(&keyed, &ClockVerdict::Disputed { offset_ms: -9 }, &[2, 3]), None);
     }
 
     fn leader_preference(preferred: Option<u64>, drained: &[u64]) -> LeaderPreference {
@@ -306,9 +313,9 @@ mod tests {
                 from,
                 to,
                 reachable: way.is_some(),
-                way: way.unwrap_or_default(),
-                lasting: CUT_AFTER,
-                cut: way.is_none(),
+                route: way.unwrap_or_default(),
+                state_age: CUT_AFTER,
+                is_cut: way.is_none(),
             }
         };
         pairs.map(link).collect()
@@ -317,11 +324,17 @@ mod tests {
     #[test]
     fn leadership_moves_to_the_voter_that_reaches_all_and_returns_a_minute_after_repair() {
         let (start, mut history) = (Instant::now(), LinkHistory::default());
-        let mut next = |status: &Status, links: &[Link], seconds| {
-            history.note(links, start + Duration::from_secs(seconds));
-            let options = SuccessorOptions { links: &history.compare(status, links), ..ALL };
-            successor(status, &Verdict::Agrees, options, &leader_preference(None, &[]), &HandoverPlan::default())
-                .map(|(to, _)| to)
+        let mut next = |status: &RaftStatus, links: &[Link], seconds| {
+            history.note_missing_links(links, start + Duration::from_secs(seconds));
+            let options = SuccessorOptions { links: &history.compare(status, links), ..ALL_ELIGIBLE };
+            choose_successor(
+                status,
+                &ClockVerdict::Agrees,
+                options,
+                &leader_preference(None, &[]),
+                &HandoverPlan::default(),
+            )
+            .map(|(to, _)| to)
         };
         let (mut unit, off_site) = (status([true, true, false]), status([false, true, true]));
         let relayed = links_with([1, 2], Some(RouteKind::Relayed(3)));
@@ -339,89 +352,103 @@ mod tests {
 
     #[test]
     fn leadership_moves_to_the_preferred_node_once_it_has_caught_up() {
-        let orders = HandoverPlan::default();
+        let plan = HandoverPlan::default();
         let mut status = status([true, true, true]);
-        let home = |status: &Status, leader_preference: &LeaderPreference| {
-            successor(status, &Verdict::Agrees, ALL, leader_preference, &orders)
+        let preferred_node = |status: &RaftStatus, leader_preference: &LeaderPreference| {
+            choose_successor(status, &ClockVerdict::Agrees, ALL_ELIGIBLE, leader_preference, &plan)
         };
-        assert_eq!(home(&status, &leader_preference(Some(3), &[])), None, "nobody knows what it has");
+        assert_eq!(preferred_node(&status, &leader_preference(Some(3), &[])), None, "nobody knows what it has");
         status.last_index = 7;
-        for (matched, expected) in [(Some(6), None), (Some(7), Some((3, LeadCause::Preferred)))] {
+        for (matched, expected) in [(Some(6), None), (Some(7), Some((3, LeaderChangeCause::Preferred)))] {
             for member in &mut status.members {
                 member.matched = matched;
             }
-            assert_eq!(home(&status, &leader_preference(Some(3), &[])), expected);
+            assert_eq!(preferred_node(&status, &leader_preference(Some(3), &[])), expected);
         }
-        assert_eq!(home(&status, &leader_preference(Some(1), &[])), None, "it is there");
-        assert_eq!(home(&status, &leader_preference(Some(4), &[])), None, "it cannot take over");
-        assert_eq!(home(&status, &leader_preference(Some(3), &[3])), None, "it is drained");
-        assert!(hysteresis(LeadCause::Preferred, &leader_preference(Some(3), &[])) > HYSTERESIS);
-        assert_eq!(hysteresis(LeadCause::Preferred, &leader_preference(None, &[])), HYSTERESIS);
+        assert_eq!(preferred_node(&status, &leader_preference(Some(1), &[])), None, "it is there");
+        assert_eq!(preferred_node(&status, &leader_preference(Some(4), &[])), None, "it cannot take over");
+        assert_eq!(preferred_node(&status, &leader_preference(Some(3), &[3])), None, "it is drained");
+        assert!(hysteresis(LeaderChangeCause::Preferred, &leader_preference(Some(3), &[])) > HYSTERESIS);
+        assert_eq!(hysteresis(LeaderChangeCause::Preferred, &leader_preference(None, &[])), HYSTERESIS);
     }
 
     #[test]
     fn drained_leader_hands_over_at_once_and_only_to_an_undrained_voter() {
         let status = status([true, true, false]);
-        let hands_off = HandoverPlan { scheduled: None, hands_off: true };
-        let drained =
-            |drained: &[u64]| successor(&status, &Verdict::Agrees, ALL, &leader_preference(None, drained), &hands_off);
-        assert_eq!(drained(&[1]), Some((2, LeadCause::Drain)), "an operator asked for it: paused or not");
-        assert_eq!(drained(&[1, 2]), Some((3, LeadCause::Drain)));
+        let automatic_transfers_paused = HandoverPlan { scheduled: None, automatic_transfers_paused: true };
+        let drained = |drained: &[u64]| {
+            choose_successor(
+                &status,
+                &ClockVerdict::Agrees,
+                ALL_ELIGIBLE,
+                &leader_preference(None, drained),
+                &automatic_transfers_paused,
+            )
+        };
+        assert_eq!(drained(&[1]), Some((2, LeaderChangeCause::Drain)), "an operator asked for it: paused or not");
+        assert_eq!(drained(&[1, 2]), Some((3, LeaderChangeCause::Drain)));
         assert_eq!(drained(&[1, 2, 3]), None, "somebody must lead");
         assert_eq!(drained(&[2]), None);
-        assert_eq!(hysteresis(LeadCause::Drain, &leader_preference(None, &[1])), Duration::ZERO);
+        assert_eq!(hysteresis(LeaderChangeCause::Drain, &leader_preference(None, &[1])), Duration::ZERO);
     }
 
     #[test]
     fn paused_leader_makes_only_the_transfers_that_operators_requested() {
         let keyless = status([false, true, true]);
-        let off = Verdict::Off { offset_ms: 9, better: vec![3] };
-        let with = |orders: &HandoverPlan| successor(&keyless, &off, ALL, &leader_preference(Some(2), &[]), orders);
-        assert_eq!(with(&HandoverPlan { scheduled: None, hands_off: true }), None);
+        let off = ClockVerdict::Off { offset_ms: 9, correct_nodes: vec![3] };
+        let with = |plan: &HandoverPlan| {
+            choose_successor(&keyless, &off, ALL_ELIGIBLE, &leader_preference(Some(2), &[]), plan)
+        };
+        assert_eq!(with(&HandoverPlan { scheduled: None, automatic_transfers_paused: true }), None);
         for (scheduled, expected) in [
-            (Some(3), Some((3, LeadCause::Scheduled))),
-            (None, Some((2, LeadCause::Scheduled))),
+            (Some(3), Some((3, LeaderChangeCause::Scheduled))),
+            (None, Some((2, LeaderChangeCause::Scheduled))),
             (Some(4), None),
             (Some(1), None),
         ] {
-            assert_eq!(with(&HandoverPlan { scheduled: Some(scheduled), hands_off: true }), expected);
+            assert_eq!(with(&HandoverPlan { scheduled: Some(scheduled), automatic_transfers_paused: true }), expected);
         }
-        let drained = HandoverPlan { scheduled: Some(Some(2)), hands_off: false };
-        let gone = successor(&keyless, &Verdict::Agrees, ALL, &leader_preference(None, &[2]), &drained);
+        let drained = HandoverPlan { scheduled: Some(Some(2)), automatic_transfers_paused: false };
+        let gone =
+            choose_successor(&keyless, &ClockVerdict::Agrees, ALL_ELIGIBLE, &leader_preference(None, &[2]), &drained);
         assert_eq!(gone, None, "drained since it was scheduled");
     }
 
     #[test]
     fn leader_low_on_disk_space_hands_over_to_a_voter_with_enough() {
         let status = status([true, true, false]);
-        let to = |low: &[u64], leader_preference: &LeaderPreference| {
-            successor(
+        let to = |unfit: &[u64], leader_preference: &LeaderPreference| {
+            choose_successor(
                 &status,
-                &Verdict::Agrees,
-                SuccessorOptions { low, ..ALL },
+                &ClockVerdict::Agrees,
+                SuccessorOptions { unfit, ..ALL_ELIGIBLE },
                 leader_preference,
                 &HandoverPlan::default(),
             )
         };
         let none = LeaderPreference::default();
-        assert_eq!(to(&[1], &none), Some((2, LeadCause::HandedOver)));
-        assert_eq!(to(&[1, 2], &none), Some((3, LeadCause::HandedOver)));
+        assert_eq!(to(&[1], &none), Some((2, LeaderChangeCause::HandedOver)));
+        assert_eq!(to(&[1, 2], &none), Some((3, LeaderChangeCause::HandedOver)));
         assert_eq!(to(&[1, 2, 3], &none), None, "nobody has room");
         assert_eq!(to(&[2], &none), None);
-        assert_eq!(to(&[1], &leader_preference(Some(1), &[])), Some((2, LeadCause::HandedOver)), "home, and full");
+        assert_eq!(
+            to(&[1], &leader_preference(Some(1), &[])),
+            Some((2, LeaderChangeCause::HandedOver)),
+            "home, and full"
+        );
         let mut status = status.clone();
         status.last_index = 7;
         status.members.iter_mut().for_each(|member| member.matched = Some(7));
-        let home = |low: &[u64]| {
-            successor(
+        let preferred_node = |unfit: &[u64]| {
+            choose_successor(
                 &status,
-                &Verdict::Agrees,
-                SuccessorOptions { low, ..ALL },
+                &ClockVerdict::Agrees,
+                SuccessorOptions { unfit, ..ALL_ELIGIBLE },
                 &leader_preference(Some(3), &[]),
                 &HandoverPlan::default(),
             )
         };
-        assert_eq!(home(&[]), Some((3, LeadCause::Preferred)));
-        assert_eq!(home(&[3]), None, "it would come back at once");
+        assert_eq!(preferred_node(&[]), Some((3, LeaderChangeCause::Preferred)));
+        assert_eq!(preferred_node(&[3]), None, "it would come back at once");
     }
 }

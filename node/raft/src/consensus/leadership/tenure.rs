@@ -17,28 +17,28 @@ use openraft::ServerState;
 use openraft::async_runtime::WatchReceiver;
 use tokio::time::{Instant, sleep};
 
-use super::stalled_transfer::LeadEndEvents;
 use crate::consensus::adapter::types::Metrics;
 use crate::consensus::handle::Consensus;
+use crate::consensus::handle::leader_transfer::LeadershipEndEvents;
 
 /// A term in which this node leads, from its first committed entry on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Tenure {
     pub term: u64,
     /// The previous leader that this node has seen since it started. It is this node itself after a re-election.
-    pub from: Option<u64>,
+    pub previous_leader: Option<u64>,
     /// Whether the previous leader asked this node to take over.
     pub handed_over: bool,
     /// The time from the previous leader's last message until this node found that leader gone, or stood for election.
-    pub detected: Option<Duration>,
+    pub detection_time: Option<Duration>,
     /// The time until an entry of this term was committed. It starts at the request to take over, at the previous leader's last
     /// message, or at this node's own failed transfer.
-    pub gap: Option<Duration>,
+    pub write_gap: Option<Duration>,
 }
 
 /// The shortest interval between two polls of the metrics. openraft publishes them for every batch of entries, and a
 /// task that only waits for a change of state would otherwise wake up for each batch.
-pub(in crate::consensus) const LOOK_EVERY: Duration = Duration::from_millis(5);
+pub(in crate::consensus) const METRICS_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The instant of an event, and the term that it belongs to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -60,17 +60,17 @@ struct RaftObservation {
     leader: Option<u64>,
     is_candidate: bool,
     /// This node leads, and an entry of its term is committed.
-    leads: bool,
+    is_leader: bool,
 }
 
 impl RaftObservation {
-    fn of(metrics: &Metrics) -> Self {
+    fn from_metrics(metrics: &Metrics) -> Self {
         let committed = metrics.cluster_committed.as_ref().map(|id| id.leader_id.term);
         Self {
             term: metrics.current_term,
             leader: metrics.current_leader,
             is_candidate: metrics.state == ServerState::Candidate,
-            leads: metrics.state == ServerState::Leader && committed == Some(metrics.current_term),
+            is_leader: metrics.state == ServerState::Leader && committed == Some(metrics.current_term),
         }
     }
 }
@@ -92,52 +92,56 @@ impl TenureTracker {
     fn observe(
         &mut self,
         node: u64,
-        seen: RaftObservation,
+        observation: RaftObservation,
         now: Instant,
         heard: Option<Instant>,
-        ends: LeadEndEvents,
+        ends: LeadershipEndEvents,
     ) -> Option<Tenure> {
-        if let Some(leader) = seen.leader.filter(|leader| *leader != node) {
-            *self = Self { leader: Some((leader, seen.term)), candidate_since: None, ..*self };
-        } else if seen.is_candidate {
+        if let Some(leader) = observation.leader.filter(|leader| *leader != node) {
+            *self = Self { leader: Some((leader, observation.term)), candidate_since: None, ..*self };
+        } else if observation.is_candidate {
             self.candidate_since.get_or_insert(now);
         }
-        if !seen.leads || self.reported_term == Some(seen.term) {
+        if !observation.is_leader || self.reported_term == Some(observation.term) {
             return None;
         }
         let before = self.leader;
         // A leader receives no messages from itself, so after its own term there is no last message to measure from.
         let from_other = before.filter(|(leader, _)| *leader != node);
-        let of_last = |moment: &TermInstant| before.is_some_and(|(_, term)| term == moment.term);
-        let asked = ends.asked.filter(|asked| from_other.is_some() && of_last(asked));
-        let dead = ends.found_dead.filter(of_last).map(|dead| dead.at);
+        let is_of_last_term = |moment: &TermInstant| before.is_some_and(|(_, term)| term == moment.term);
+        let asked = ends.asked_to_take_over.filter(|asked| from_other.is_some() && is_of_last_term(asked));
+        let dead = ends.leader_exit_found.filter(is_of_last_term).map(|dead| dead.at);
         let heard = heard.filter(|_| from_other.is_some());
         let since = match asked {
             Some(asked) => Some(asked.at),
-            None => heard.or(ends.handover_began.filter(of_last).map(|handover_began| handover_began.at)),
+            None => heard.or(ends.handover_began.filter(is_of_last_term).map(|handover_began| handover_began.at)),
         };
         let tenure = Tenure {
-            term: seen.term,
-            from: before.map(|(leader, _)| leader),
+            term: observation.term,
+            previous_leader: before.map(|(leader, _)| leader),
             handed_over: asked.is_some(),
-            detected: heard
+            detection_time: heard
                 .filter(|_| asked.is_none())
                 .map(|heard| dead.or(self.candidate_since).unwrap_or(now).saturating_duration_since(heard)),
-            gap: since.map(|since| now.saturating_duration_since(since)),
+            write_gap: since.map(|since| now.saturating_duration_since(since)),
         };
-        *self = Self { leader: Some((node, seen.term)), candidate_since: None, reported_term: Some(seen.term) };
+        *self = Self {
+            leader: Some((node, observation.term)),
+            candidate_since: None,
+            reported_term: Some(observation.term),
+        };
         Some(tenure)
     }
 }
 
 /// Reports each term in which this node leads. Create it as soon as the node runs, because it misses earlier events.
-pub struct Tenures {
+pub struct TenureWatcher {
     consensus: Consensus,
     metrics: openraft::type_config::alias::WatchReceiverOf<crate::consensus::adapter::types::TypeConfig, Metrics>,
     tracker: TenureTracker,
 }
 
-impl Tenures {
+impl TenureWatcher {
     pub fn watch(consensus: Consensus) -> Self {
         let metrics = consensus.0.raft.metrics();
         Self { consensus, metrics, tracker: TenureTracker::default() }
@@ -146,15 +150,15 @@ impl Tenures {
     /// The next term in which this node leads; `None` once Raft has stopped. Cancel safe.
     pub async fn next(&mut self) -> Option<Tenure> {
         loop {
-            let seen = RaftObservation::of(&self.metrics.borrow_watched());
+            let observation = RaftObservation::from_metrics(&self.metrics.borrow_watched());
             let heard = self.consensus.leader_heard_at();
-            let ends = self.consensus.0.transfers.ends();
+            let ends = self.consensus.0.transfers.end_events();
             let node = self.consensus.node();
-            if let Some(tenure) = self.tracker.observe(node, seen, Instant::now(), heard, ends) {
+            if let Some(tenure) = self.tracker.observe(node, observation, Instant::now(), heard, ends) {
                 return Some(tenure);
             }
             self.metrics.changed().await.ok()?;
-            sleep(LOOK_EVERY).await;
+            sleep(METRICS_POLL_INTERVAL).await;
         }
     }
 }
@@ -164,11 +168,13 @@ impl Tenures {
 mod tests {
     use super::*;
 
-    const FOLLOWS: RaftObservation = RaftObservation { term: 4, leader: Some(2), is_candidate: false, leads: false };
-    const STANDS: RaftObservation = RaftObservation { term: 5, leader: None, is_candidate: true, leads: false };
-    const LEADS: RaftObservation = RaftObservation { term: 5, leader: Some(1), is_candidate: false, leads: true };
+    const FOLLOWER: RaftObservation =
+        RaftObservation { term: 4, leader: Some(2), is_candidate: false, is_leader: false };
+    const CANDIDATE: RaftObservation = RaftObservation { term: 5, leader: None, is_candidate: true, is_leader: false };
+    const LEADER: RaftObservation = RaftObservation { term: 5, leader: Some(1), is_candidate: false, is_leader: true };
 
-    const NOTHING: LeadEndEvents = LeadEndEvents { asked: None, handover_began: None, found_dead: None };
+    const NO_EVENTS: LeadershipEndEvents =
+        LeadershipEndEvents { asked_to_take_over: None, handover_began: None, leader_exit_found: None };
 
     fn after(start: Instant, ms: u64) -> Instant {
         start + Duration::from_millis(ms)
@@ -179,29 +185,30 @@ mod tests {
         let start = Instant::now();
         let heard = Some(after(start, 100));
         let mut tracker = TenureTracker::default();
-        assert_eq!(tracker.observe(1, FOLLOWS, after(start, 100), heard, NOTHING), None);
-        assert_eq!(tracker.observe(1, STANDS, after(start, 1_700), heard, NOTHING), None);
+        assert_eq!(tracker.observe(1, FOLLOWER, after(start, 100), heard, NO_EVENTS), None);
+        assert_eq!(tracker.observe(1, CANDIDATE, after(start, 1_700), heard, NO_EVENTS), None);
         // A second election attempt does not move the detection time.
         assert_eq!(
-            tracker.observe(1, RaftObservation { term: 6, ..STANDS }, after(start, 2_700), heard, NOTHING),
+            tracker.observe(1, RaftObservation { term: 6, ..CANDIDATE }, after(start, 2_700), heard, NO_EVENTS),
             None
         );
-        let leads = RaftObservation { term: 6, ..LEADS };
-        let uncommitted = RaftObservation { leads: false, ..leads };
-        assert_eq!(tracker.observe(1, uncommitted, after(start, 2_750), heard, NOTHING), None);
-        let tenure = tracker.observe(1, leads, after(start, 2_800), heard, NOTHING);
+        let is_leader = RaftObservation { term: 6, ..LEADER };
+        let uncommitted = RaftObservation { is_leader: false, ..is_leader };
+        assert_eq!(tracker.observe(1, uncommitted, after(start, 2_750), heard, NO_EVENTS), None);
+        let tenure = tracker.observe(1, is_leader, after(start, 2_800), heard, NO_EVENTS);
         let expected = Tenure {
             term: 6,
-            from: Some(2),
+            previous_leader: Some(2),
             handed_over: false,
-            detected: Some(Duration::from_millis(1_600)),
-            gap: Some(Duration::from_millis(2_700)),
+            detection_time: Some(Duration::from_millis(1_600)),
+            write_gap: Some(Duration::from_millis(2_700)),
         };
         assert_eq!(tenure, Some(expected));
-        assert_eq!(tracker.observe(1, leads, after(start, 2_900), heard, NOTHING), None, "once");
+        assert_eq!(tracker.observe(1, is_leader, after(start, 2_900), heard, NO_EVENTS), None, "once");
         // The node is re-elected with no other leader in between, so there is no message to measure from.
-        let again = tracker.observe(1, RaftObservation { term: 9, ..LEADS }, after(start, 9_000), heard, NOTHING);
-        let expected = Tenure { term: 9, from: Some(1), handed_over: false, detected: None, gap: None };
+        let again = tracker.observe(1, RaftObservation { term: 9, ..LEADER }, after(start, 9_000), heard, NO_EVENTS);
+        let expected =
+            Tenure { term: 9, previous_leader: Some(1), handed_over: false, detection_time: None, write_gap: None };
         assert_eq!(again, Some(expected));
     }
 
@@ -209,49 +216,65 @@ mod tests {
     fn a_handover_is_measured_from_its_request() {
         let start = Instant::now();
         let mut tracker = TenureTracker::default();
-        let asked = |term| LeadEndEvents { asked: Some(TermInstant { term, at: after(start, 300) }), ..NOTHING };
-        tracker.observe(1, FOLLOWS, start, Some(start), NOTHING);
-        let tenure = tracker.observe(1, LEADS, after(start, 340), Some(start), asked(4));
-        let expected =
-            Tenure { term: 5, from: Some(2), handed_over: true, detected: None, gap: Some(Duration::from_millis(40)) };
+        let asked = |term| LeadershipEndEvents {
+            asked_to_take_over: Some(TermInstant { term, at: after(start, 300) }),
+            ..NO_EVENTS
+        };
+        tracker.observe(1, FOLLOWER, start, Some(start), NO_EVENTS);
+        let tenure = tracker.observe(1, LEADER, after(start, 340), Some(start), asked(4));
+        let expected = Tenure {
+            term: 5,
+            previous_leader: Some(2),
+            handed_over: true,
+            detection_time: None,
+            write_gap: Some(Duration::from_millis(40)),
+        };
         assert_eq!(tenure, Some(expected));
 
         // The transfer request is from an older term, so this election is not a handover.
         let mut tracker = TenureTracker::default();
-        tracker.observe(1, FOLLOWS, start, Some(start), asked(3));
-        let tenure = tracker.observe(1, LEADS, after(start, 2_000), Some(start), asked(3));
-        assert_eq!(tenure.map(|tenure| (tenure.handed_over, tenure.detected.is_some())), Some((false, true)));
+        tracker.observe(1, FOLLOWER, start, Some(start), asked(3));
+        let tenure = tracker.observe(1, LEADER, after(start, 2_000), Some(start), asked(3));
+        assert_eq!(tenure.map(|tenure| (tenure.handed_over, tenure.detection_time.is_some())), Some((false, true)));
     }
 
     /// The election may be over before the metrics are polled.
     #[test]
     fn detection_time_ends_when_the_leaders_exit_is_found() {
         let start = Instant::now();
-        let found = |term| LeadEndEvents { found_dead: Some(TermInstant { term, at: after(start, 30) }), ..NOTHING };
+        let found = |term| LeadershipEndEvents {
+            leader_exit_found: Some(TermInstant { term, at: after(start, 30) }),
+            ..NO_EVENTS
+        };
         let mut tracker = TenureTracker::default();
-        tracker.observe(1, FOLLOWS, start, Some(start), NOTHING);
-        let tenure = tracker.observe(1, LEADS, after(start, 70), Some(start), found(4)).unwrap();
-        assert_eq!((tenure.detected, tenure.gap), (Some(after(start, 30) - start), Some(after(start, 70) - start)));
+        tracker.observe(1, FOLLOWER, start, Some(start), NO_EVENTS);
+        let tenure = tracker.observe(1, LEADER, after(start, 70), Some(start), found(4)).unwrap();
+        assert_eq!(
+            (tenure.detection_time, tenure.write_gap),
+            (Some(after(start, 30) - start), Some(after(start, 70) - start))
+        );
         assert!(!tenure.handed_over);
 
         // The exit that was found belongs to a leader of an older term.
         let mut tracker = TenureTracker::default();
-        tracker.observe(1, FOLLOWS, start, Some(start), found(3));
-        tracker.observe(1, STANDS, after(start, 1_600), Some(start), found(3));
-        let tenure = tracker.observe(1, LEADS, after(start, 1_700), Some(start), found(3)).unwrap();
-        assert_eq!(tenure.detected, Some(Duration::from_millis(1_600)));
+        tracker.observe(1, FOLLOWER, start, Some(start), found(3));
+        tracker.observe(1, CANDIDATE, after(start, 1_600), Some(start), found(3));
+        let tenure = tracker.observe(1, LEADER, after(start, 1_700), Some(start), found(3)).unwrap();
+        assert_eq!(tenure.detection_time, Some(Duration::from_millis(1_600)));
     }
 
     #[test]
     fn failed_handover_is_measured_from_its_start() {
         let start = Instant::now();
         let mut tracker = TenureTracker::default();
-        tracker.observe(1, RaftObservation { term: 4, ..LEADS }, start, None, NOTHING);
-        let ends = LeadEndEvents { handover_began: Some(TermInstant { term: 4, at: after(start, 500) }), ..NOTHING };
-        tracker.observe(1, STANDS, after(start, 1_800), None, ends);
-        let tenure = tracker.observe(1, RaftObservation { term: 6, ..LEADS }, after(start, 2_000), None, ends);
-        let gap = Some(Duration::from_millis(1_500));
-        let expected = Tenure { term: 6, from: Some(1), handed_over: false, detected: None, gap };
+        tracker.observe(1, RaftObservation { term: 4, ..LEADER }, start, None, NO_EVENTS);
+        let ends =
+            LeadershipEndEvents { handover_began: Some(TermInstant { term: 4, at: after(start, 500) }), ..NO_EVENTS };
+        tracker.observe(1, CANDIDATE, after(start, 1_800), None, ends);
+        let tenure = tracker.observe(1, RaftObservation { term: 6, ..LEADER }, after(start, 2_000), None, ends);
+        let write_gap = Some(Duration::from_millis(1_500));
+        let expected =
+            Tenure { term: 6, previous_leader: Some(1), handed_over: false, detection_time: None, write_gap };
         assert_eq!(tenure, Some(expected));
     }
 
@@ -259,9 +282,10 @@ mod tests {
     fn node_that_never_heard_a_leader_reports_no_durations() {
         let start = Instant::now();
         let mut tracker = TenureTracker::default();
-        tracker.observe(1, STANDS, start, None, NOTHING);
-        let tenure = tracker.observe(1, LEADS, after(start, 900), None, NOTHING);
-        let expected = Tenure { term: 5, from: None, handed_over: false, detected: None, gap: None };
+        tracker.observe(1, CANDIDATE, start, None, NO_EVENTS);
+        let tenure = tracker.observe(1, LEADER, after(start, 900), None, NO_EVENTS);
+        let expected =
+            Tenure { term: 5, previous_leader: None, handed_over: false, detection_time: None, write_gap: None };
         assert_eq!(tenure, Some(expected));
     }
 }

@@ -17,12 +17,12 @@ use tonic::Status;
 const ROUNDING_MS: u64 = 2;
 
 /// The clock fields of a message, which change even while the nodes are idle.
-type Clocks = [i64; 2];
+type ClockFields = [i64; 2];
 
 /// A message that can be abridged.
 pub(crate) trait Abridgeable: Clone + Default + PartialEq + Send + 'static {
     /// Replaces the clocks, and returns the previous values.
-    fn swap_clocks(&mut self, clocks: Clocks) -> Clocks;
+    fn swap_clocks(&mut self, clocks: ClockFields) -> ClockFields;
 
     fn steps(&mut self) -> &mut Vec<i64>;
 
@@ -32,7 +32,7 @@ pub(crate) trait Abridgeable: Clone + Default + PartialEq + Send + 'static {
     }
 
     /// Whether the message is too large to remember. Such a message is always sent whole.
-    fn is_unique(&self) -> bool {
+    fn is_always_whole(&self) -> bool {
         false
     }
 }
@@ -42,14 +42,14 @@ pub(crate) trait Abridgeable: Clone + Default + PartialEq + Send + 'static {
 pub(crate) struct AbridgeState<M> {
     /// The last whole message, without its clocks and link reports.
     last: Option<M>,
-    clocks: Clocks,
+    clocks: ClockFields,
     links: BTreeMap<u64, LinkReport>,
 }
 
 impl<M: Abridgeable> AbridgeState<M> {
     /// Returns the form of `message` to send. The message stays whole unless `may_abridge` is set.
     pub(crate) fn abridge(&mut self, message: M, may_abridge: bool) -> M {
-        if message.is_unique() {
+        if message.is_always_whole() {
             return message;
         }
         let mut rest = message.clone();
@@ -60,20 +60,20 @@ impl<M: Abridgeable> AbridgeState<M> {
             return message;
         }
         let mut steps = Vec::from_iter(clocks.iter().zip(self.clocks).map(|(now, before)| now.wrapping_sub(before)));
-        let mut news = Vec::new();
+        let mut changed_reports = Vec::new();
         for report in links {
             let known = self.links.get_mut(&report.node_id);
             match known.and_then(|known| Some((aged_by(known, &report)?, known))) {
                 Some((by_ms, known)) => {
-                    age(known, report.age_ms, by_ms);
+                    advance_age(known, report.age_ms, by_ms);
                     steps.extend([report.node_id.cast_signed(), report.age_ms.cast_signed(), by_ms]);
                 }
-                None => news.push(report),
+                None => changed_reports.push(report),
             }
         }
-        self.remember(None, clocks, &news);
+        self.remember(None, clocks, &changed_reports);
         let mut abridged = M::default();
-        abridged.swap_links(news);
+        abridged.swap_links(changed_reports);
         *abridged.steps() = steps;
         abridged
     }
@@ -95,19 +95,19 @@ impl<M: Abridgeable> AbridgeState<M> {
         let mut links = Vec::with_capacity(reports.len());
         for [node, age_ms, by_ms] in reports {
             let known = self.links.get_mut(&node.cast_unsigned()).ok_or_else(unknown)?;
-            age(known, age_ms.cast_unsigned(), *by_ms);
+            advance_age(known, age_ms.cast_unsigned(), *by_ms);
             links.push(known.clone());
         }
         let clocks = [0, 1].map(|at| self.clocks[at].wrapping_add(moved[at]));
-        let news = message.swap_links(Vec::new());
-        self.remember(None, clocks, &news);
-        links.extend(news);
+        let changed_reports = message.swap_links(Vec::new());
+        self.remember(None, clocks, &changed_reports);
+        links.extend(changed_reports);
         whole.swap_clocks(clocks);
         whole.swap_links(links);
         Ok(whole)
     }
 
-    fn remember(&mut self, rest: Option<M>, clocks: Clocks, links: &[LinkReport]) {
+    fn remember(&mut self, rest: Option<M>, clocks: ClockFields, links: &[LinkReport]) {
         (self.last, self.clocks) = (rest.or(self.last.take()), clocks);
         for report in links {
             // Bound the map, because a call lasts for months while members come and go.
@@ -121,7 +121,7 @@ impl<M: Abridgeable> AbridgeState<M> {
     }
 }
 
-fn age(report: &mut LinkReport, age_ms: u64, by_ms: i64) {
+fn advance_age(report: &mut LinkReport, age_ms: u64, by_ms: i64) {
     report.age_ms = age_ms;
     report.peers.iter_mut().for_each(|peer| peer.lasting_ms = peer.lasting_ms.wrapping_add_signed(by_ms));
 }
@@ -131,7 +131,7 @@ fn aged_by(known: &LinkReport, report: &LinkReport) -> Option<i64> {
     let first = known.peers.first().zip(report.peers.first());
     let by_ms = first.map_or(0, |(known, now)| now.lasting_ms.wrapping_sub(known.lasting_ms).cast_signed());
     let mut aged = known.clone();
-    age(&mut aged, report.age_ms, by_ms);
+    advance_age(&mut aged, report.age_ms, by_ms);
     for (aged, now) in aged.peers.iter_mut().zip(&report.peers) {
         if aged.lasting_ms.abs_diff(now.lasting_ms) <= ROUNDING_MS {
             aged.lasting_ms = now.lasting_ms;
@@ -141,22 +141,22 @@ fn aged_by(known: &LinkReport, report: &LinkReport) -> Option<i64> {
 }
 
 impl Abridgeable for AppendRequest {
-    fn swap_clocks(&mut self, [now_ms, network_ms]: Clocks) -> Clocks {
-        [replace(&mut self.now_ms, now_ms), replace(&mut self.network_ms, network_ms)]
+    fn swap_clocks(&mut self, [now_ms, steady_ms]: ClockFields) -> ClockFields {
+        [replace(&mut self.now_ms, now_ms), replace(&mut self.network_ms, steady_ms)]
     }
 
     fn steps(&mut self) -> &mut Vec<i64> {
         &mut self.steps
     }
 
-    fn is_unique(&self) -> bool {
+    fn is_always_whole(&self) -> bool {
         !self.entries.is_empty()
     }
 }
 
 impl Abridgeable for AppendResponse {
-    fn swap_clocks(&mut self, [now_ms, network_ms]: Clocks) -> Clocks {
-        [replace(&mut self.now_ms, now_ms), replace(&mut self.network_ms, network_ms)]
+    fn swap_clocks(&mut self, [now_ms, steady_ms]: ClockFields) -> ClockFields {
+        [replace(&mut self.now_ms, now_ms), replace(&mut self.network_ms, steady_ms)]
     }
 
     fn steps(&mut self) -> &mut Vec<i64> {
@@ -165,7 +165,7 @@ impl Abridgeable for AppendResponse {
 }
 
 impl Abridgeable for HelloRequest {
-    fn swap_clocks(&mut self, [_, round_trip_ms]: Clocks) -> Clocks {
+    fn swap_clocks(&mut self, [_, round_trip_ms]: ClockFields) -> ClockFields {
         [0, replace(&mut self.round_trip_ms, round_trip_ms as u32).into()]
     }
 
@@ -179,7 +179,7 @@ impl Abridgeable for HelloRequest {
 }
 
 impl Abridgeable for HelloResponse {
-    fn swap_clocks(&mut self, [now_ms, round_trip_ms]: Clocks) -> Clocks {
+    fn swap_clocks(&mut self, [now_ms, round_trip_ms]: ClockFields) -> ClockFields {
         [replace(&mut self.now_ms, now_ms), replace(&mut self.round_trip_ms, round_trip_ms as u32).into()]
     }
 
@@ -229,7 +229,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
         #[test]
-        fn the_receiver_gets_every_message_as_it_was(
+        fn abridged_messages_are_restored_exactly(
             messages in vec_of((0_u64..8, prop::collection::btree_map(1_u64..5, 0_u64..2, 0..5), 0..9), 1..40),
         ) {
             let (mut sender, mut receiver) = (AbridgeState::default(), AbridgeState::default());
@@ -242,7 +242,7 @@ mod tests {
         }
 
         #[test]
-        fn any_steps_are_restored_or_refused(steps in vec_of(prop_oneof![0_i64..4, any::<i64>()], 1..12)) {
+        fn arbitrary_abridged_message_is_restored_or_refused(steps in vec_of(prop_oneof![0_i64..4, any::<i64>()], 1..12)) {
             let (mut receiver, message) = (AbridgeState::default(), HelloResponse { steps, ..HelloResponse::default() });
             prop_assert!(receiver.restore(message.clone()).is_err());
             receiver.restore(hello(10, 1, &[(1, 0), (2, 0)])).unwrap();

@@ -12,20 +12,20 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 /// How long a member must be silent before this node searches addresses that the member did not advertise.
-const SILENT: Duration = Duration::from_secs(2);
+const SEARCH_AFTER_SILENCE: Duration = Duration::from_secs(2);
 /// First pause between two attempts. The pause doubles after each round over all candidate addresses.
 const PAUSE: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 /// The address at which this node calls one peer, and the state of the search for another one.
 #[derive(Clone, PartialEq, Eq, Debug)]
-struct Route {
+struct PeerAddress {
     /// The peer's address in the membership.
     member: String,
     /// The address at which this node calls the peer.
-    at: String,
-    /// The previous value of `at`.
-    before: Option<String>,
+    address_in_use: String,
+    /// The previous value of `address_in_use`.
+    previous_address: Option<String>,
     /// The advertised address that the peer had at the last attempt.
     last_advertised: Option<String>,
     silent_since: Option<Instant>,
@@ -33,15 +33,23 @@ struct Route {
     not_before: Option<Instant>,
 }
 
-impl Route {
+impl PeerAddress {
     fn new(member: String) -> Self {
-        let at = member.clone();
-        Self { member, at, before: None, last_advertised: None, silent_since: None, tries: 0, not_before: None }
+        let address_in_use = member.clone();
+        Self {
+            member,
+            address_in_use,
+            previous_address: None,
+            last_advertised: None,
+            silent_since: None,
+            tries: 0,
+            not_before: None,
+        }
     }
 
     fn switch_address(&mut self, address: String) {
-        let before = std::mem::replace(&mut self.at, address);
-        self.before = Some(before);
+        let previous_address = std::mem::replace(&mut self.address_in_use, address);
+        self.previous_address = Some(previous_address);
         self.silent_since = None;
         self.tries = 0;
         self.not_before = None;
@@ -50,21 +58,21 @@ impl Route {
 
 /// The routes to all peers. The task that sends Hello owns them.
 #[derive(Default, Debug)]
-pub(in crate::consensus) struct Routes {
-    known: BTreeMap<u64, Route>,
+pub(in crate::consensus) struct AddressBook {
+    known: BTreeMap<u64, PeerAddress>,
     /// Further addresses, from the operator or from joining.
-    pub(super) hints: Vec<String>,
+    pub(crate) hints: Vec<String>,
 }
 
-impl Routes {
+impl AddressBook {
     /// Updates the routes from the membership. A peer whose address has changed there is called at the new address.
-    pub(in crate::consensus) fn follow(&mut self, members: &BTreeMap<u64, String>) {
+    pub(in crate::consensus) fn set_members(&mut self, members: &BTreeMap<u64, String>) {
         self.known.retain(|node, _| members.contains_key(node));
         for (node, address) in members {
-            let route = self.known.entry(*node).or_insert_with(|| Route::new(address.clone()));
+            let route = self.known.entry(*node).or_insert_with(|| PeerAddress::new(address.clone()));
             if route.member != *address {
                 route.member.clone_from(address);
-                if route.at != *address {
+                if route.address_in_use != *address {
                     route.switch_address(address.clone());
                 }
             }
@@ -72,18 +80,19 @@ impl Routes {
     }
 
     /// Returns the address at which this node calls `peer`.
-    pub(in crate::consensus) fn at(&self, peer: u64) -> Option<&str> {
-        self.known.get(&peer).map(|route| route.at.as_str())
+    pub(in crate::consensus) fn address_in_use(&self, peer: u64) -> Option<&str> {
+        self.known.get(&peer).map(|route| route.address_in_use.as_str())
     }
 
     /// The peers that answer at another address than the membership has.
-    pub(in crate::consensus) fn elsewhere(&self) -> BTreeMap<u64, String> {
-        let elsewhere = self.known.iter().filter(|(_, route)| route.at != route.member && route.silent_since.is_none());
-        elsewhere.map(|(peer, route)| (*peer, route.at.clone())).collect()
+    pub(in crate::consensus) fn moved_addresses(&self) -> BTreeMap<u64, String> {
+        let moved_addresses =
+            self.known.iter().filter(|(_, route)| route.address_in_use != route.member && route.silent_since.is_none());
+        moved_addresses.map(|(peer, route)| (*peer, route.address_in_use.clone())).collect()
     }
 
     /// Returns another address to try for `peer`, if an attempt is due. `last_advertised` is the address that the peer advertises.
-    pub(in crate::consensus) fn other(
+    pub(in crate::consensus) fn next_address_to_try(
         &mut self,
         peer: u64,
         last_advertised: Option<String>,
@@ -99,33 +108,33 @@ impl Routes {
         if route.not_before.is_some_and(|not_before| now < not_before) {
             return None;
         }
-        let mut places = Vec::from_iter(last_advertised);
-        if route.silent_since.is_some_and(|since| now.saturating_duration_since(since) >= SILENT) {
-            places.extend(self.hints.iter().cloned());
-            places.push(route.member.clone());
-            places.extend(route.before.clone());
-            places.extend(others);
+        let mut candidates = Vec::from_iter(last_advertised);
+        if route.silent_since.is_some_and(|since| now.saturating_duration_since(since) >= SEARCH_AFTER_SILENCE) {
+            candidates.extend(self.hints.iter().cloned());
+            candidates.push(route.member.clone());
+            candidates.extend(route.previous_address.clone());
+            candidates.extend(others);
         }
-        let mut seen = std::collections::BTreeSet::from([route.at.clone()]);
-        places.retain(|place| seen.insert(place.clone()));
-        let count = u32::try_from(places.len()).unwrap_or(u32::MAX);
-        let place = places.into_iter().nth(usize::try_from(route.tries.checked_rem(count)?).ok()?);
+        let mut seen = std::collections::BTreeSet::from([route.address_in_use.clone()]);
+        candidates.retain(|candidate| seen.insert(candidate.clone()));
+        let count = u32::try_from(candidates.len()).unwrap_or(u32::MAX);
+        let candidate = candidates.into_iter().nth(usize::try_from(route.tries.checked_rem(count)?).ok()?);
         let rounds = route.tries / count;
         route.not_before = Some(now + PAUSE.saturating_mul(1 << rounds.min(8)).min(PAUSE_MAX));
         route.tries = route.tries.saturating_add(1);
-        place
+        candidate
     }
 
     /// Records whether `peer` responded at its current address.
-    pub(in crate::consensus) fn note(&mut self, peer: u64, answered: bool, now: Instant) {
+    pub(in crate::consensus) fn note_response(&mut self, peer: u64, answered: bool, now: Instant) {
         if let Some(route) = self.known.get_mut(&peer) {
             route.silent_since = if answered { None } else { route.silent_since.or(Some(now)) };
         }
     }
 
     /// Switches the calls to `peer` to the address where it was found.
-    pub(in crate::consensus) fn found(&mut self, peer: u64, address: String) {
-        if let Some(route) = self.known.get_mut(&peer).filter(|route| route.at != address) {
+    pub(in crate::consensus) fn note_found_at(&mut self, peer: u64, address: String) {
+        if let Some(route) = self.known.get_mut(&peer).filter(|route| route.address_in_use != address) {
             route.switch_address(address);
         }
     }
@@ -133,13 +142,13 @@ impl Routes {
 
 /// One node's report on its connection to a member that may have moved.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(in crate::consensus) struct RouteReport<'a> {
+pub(in crate::consensus) struct AddressObservation<'a> {
     /// Whether the reporting node reaches the member.
     pub(in crate::consensus) reachable: bool,
     /// How long `reachable` has had its current value.
     pub(in crate::consensus) lasting: Duration,
     /// The address at which the member is reached, if it differs from the membership's address.
-    pub(in crate::consensus) elsewhere: Option<&'a str>,
+    pub(in crate::consensus) moved_addresses: Option<&'a str>,
 }
 
 /// How long a node must be unreachable for all peers before its advertised address is stored without proof.
@@ -151,15 +160,16 @@ const LOST_AFTER: Duration = Duration::from_secs(10);
 pub(in crate::consensus) fn has_moved(
     last_advertised: &str,
     calls_get_through: bool,
-    sights: &[RouteReport<'_>],
+    reports: &[AddressObservation<'_>],
 ) -> bool {
-    let there = |sight: &RouteReport<'_>| sight.reachable && sight.elsewhere == Some(last_advertised);
-    if sights.iter().any(|sight| sight.reachable && !there(sight)) {
+    let is_reached_there =
+        |report: &AddressObservation<'_>| report.reachable && report.moved_addresses == Some(last_advertised);
+    if reports.iter().any(|report| report.reachable && !is_reached_there(report)) {
         return false;
     }
-    let lost = |sight: &RouteReport<'_>| !sight.reachable && sight.lasting >= LOST_AFTER;
+    let lost = |report: &AddressObservation<'_>| !report.reachable && report.lasting >= LOST_AFTER;
     // A node behind NAT is never reached at its advertised address, and versions that try no other addresses never report one.
-    sights.iter().any(there) || (calls_get_through && !sights.is_empty() && sights.iter().all(lost))
+    reports.iter().any(is_reached_there) || (calls_get_through && !reports.is_empty() && reports.iter().all(lost))
 }
 
 #[cfg(test)]
@@ -176,57 +186,74 @@ mod tests {
 
     #[test]
     fn advertised_address_is_tried_at_once_and_then_with_backoff() {
-        let (mut routes, start) = (Routes::default(), Instant::now());
-        routes.follow(&members(["a:1", "b:1", "c:1"]));
-        assert_eq!(routes.other(2, Some("b:1".to_owned()), start), None, "it is called there");
+        let (mut routes, start) = (AddressBook::default(), Instant::now());
+        routes.set_members(&members(["a:1", "b:1", "c:1"]));
+        assert_eq!(routes.next_address_to_try(2, Some("b:1".to_owned()), start), None, "it is called there");
         let last_advertised = Some("x:1".to_owned());
         let tries: Vec<u64> = (0..100)
-            .filter(|second| routes.other(2, last_advertised.clone(), start + seconds(*second)).is_some())
+            .filter(|second| routes.next_address_to_try(2, last_advertised.clone(), start + seconds(*second)).is_some())
             .collect();
         assert_eq!(tries, [0, 1, 3, 7, 15, 31, 61, 91]);
-        assert_eq!(routes.other(2, Some("y:1".to_owned()), start + seconds(92)).as_deref(), Some("y:1"), "news");
-        assert_eq!(routes.at(2), Some("b:1"), "nothing was found yet");
-        routes.found(2, "y:1".to_owned());
-        assert_eq!((routes.at(2), routes.elsewhere()), (Some("y:1"), BTreeMap::from([(2, "y:1".to_owned())])));
-        routes.follow(&members(["a:1", "y:1", "c:1"]));
-        assert_eq!((routes.at(2), routes.elsewhere().len()), (Some("y:1"), 0), "the membership says it, too");
-        routes.follow(&members(["a:1", "z:1", "c:1"]));
-        assert_eq!(routes.at(2), Some("z:1"), "the membership has news");
+        assert_eq!(
+            routes.next_address_to_try(2, Some("y:1".to_owned()), start + seconds(92)).as_deref(),
+            Some("y:1"),
+            "news"
+        );
+        assert_eq!(routes.address_in_use(2), Some("b:1"), "nothing was found yet");
+        routes.note_found_at(2, "y:1".to_owned());
+        assert_eq!(
+            (routes.address_in_use(2), routes.moved_addresses()),
+            (Some("y:1"), BTreeMap::from([(2, "y:1".to_owned())]))
+        );
+        routes.set_members(&members(["a:1", "y:1", "c:1"]));
+        assert_eq!(
+            (routes.address_in_use(2), routes.moved_addresses().len()),
+            (Some("y:1"), 0),
+            "the membership says it, too"
+        );
+        routes.set_members(&members(["a:1", "z:1", "c:1"]));
+        assert_eq!(routes.address_in_use(2), Some("z:1"), "the membership has news");
     }
 
     // All three nodes have rotated their addresses, so no node can tell another its new address.
     #[test]
     fn silent_node_is_searched_for_at_every_known_address() {
-        let (mut routes, start) = (Routes::default(), Instant::now());
-        routes.follow(&members(["a:1", "b:1", "c:1"]));
-        routes.note(2, false, start);
-        assert_eq!(routes.other(2, None, start + seconds(1)), None, "it may only be restarting");
-        let places: Vec<_> = (2..5).filter_map(|second| routes.other(2, None, start + seconds(second))).collect();
-        assert_eq!(places, ["a:1", "c:1", "a:1"]);
-        routes.note(2, true, start + seconds(5));
-        assert_eq!(routes.other(2, None, start + seconds(90)), None, "it answers");
-        routes.found(2, "c:1".to_owned());
-        routes.note(2, false, start + seconds(90));
-        let places: Vec<_> = (92..95).filter_map(|second| routes.other(2, None, start + seconds(second))).collect();
-        assert_eq!(places, ["b:1", "a:1", "b:1"], "where it was comes first");
-        assert!(routes.elsewhere().is_empty(), "it is reached nowhere");
+        let (mut routes, start) = (AddressBook::default(), Instant::now());
+        routes.set_members(&members(["a:1", "b:1", "c:1"]));
+        routes.note_response(2, false, start);
+        assert_eq!(routes.next_address_to_try(2, None, start + seconds(1)), None, "it may only be restarting");
+        let candidates: Vec<_> =
+            (2..5).filter_map(|second| routes.next_address_to_try(2, None, start + seconds(second))).collect();
+        assert_eq!(candidates, ["a:1", "c:1", "a:1"]);
+        routes.note_response(2, true, start + seconds(5));
+        assert_eq!(routes.next_address_to_try(2, None, start + seconds(90)), None, "it answers");
+        routes.note_found_at(2, "c:1".to_owned());
+        routes.note_response(2, false, start + seconds(90));
+        let candidates: Vec<_> =
+            (92..95).filter_map(|second| routes.next_address_to_try(2, None, start + seconds(second))).collect();
+        assert_eq!(candidates, ["b:1", "a:1", "b:1"], "where it was comes first");
+        assert!(routes.moved_addresses().is_empty(), "it is reached nowhere");
     }
 
     #[test]
     fn stored_address_changes_only_if_no_peer_would_lose_the_node() {
-        let seen = |reachable, lasting, elsewhere| RouteReport { reachable, lasting: seconds(lasting), elsewhere };
-        let (here, there, gone) = (seen(true, 9, None), seen(true, 1, Some("x:1")), seen(false, 3, None));
-        for (sights, expected) in [
+        let seen = |reachable, lasting, moved_addresses| AddressObservation {
+            reachable,
+            lasting: seconds(lasting),
+            moved_addresses,
+        };
+        let (here, is_reached_there, gone) = (seen(true, 9, None), seen(true, 1, Some("x:1")), seen(false, 3, None));
+        for (reports, expected) in [
             (vec![], false),
             (vec![gone.clone()], false),
-            (vec![there.clone()], true),
-            (vec![there.clone(), gone.clone()], true),
-            (vec![there.clone(), here.clone()], false),
+            (vec![is_reached_there.clone()], true),
+            (vec![is_reached_there.clone(), gone.clone()], true),
+            (vec![is_reached_there.clone(), here.clone()], false),
             (vec![here], false),
-            (vec![there.clone(), seen(true, 9, Some("y:1"))], false),
+            (vec![is_reached_there.clone(), seen(true, 9, Some("y:1"))], false),
         ] {
-            assert_eq!(has_moved("x:1", false, &sights), expected, "{sights:?}");
-            assert_eq!(has_moved("x:1", true, &sights), expected, "{sights:?}");
+            assert_eq!(has_moved("x:1", false, &reports), expected, "{reports:?}");
+            assert_eq!(has_moved("x:1", true, &reports), expected, "{reports:?}");
         }
         let lost = seen(false, 10, None);
         assert!(has_moved("x:1", true, &[lost.clone(), lost.clone()]), "a leader that nobody can call");

@@ -14,7 +14,7 @@ const DELAY_MIN: Duration = Duration::from_millis(50);
 /// the start of an upload on a slow link delays an answer about as long.
 const HELLO_TIME_MIN: Duration = Duration::from_millis(400);
 /// A longer wait for an answer is an outage, and says nothing about the link while it works.
-const OUTAGE: Duration = Duration::from_secs(3);
+const OUTAGE_MIN: Duration = Duration::from_secs(3);
 const PERIOD: Duration = Duration::from_secs(15 * 60);
 
 #[derive(Clone, Copy, Debug)]
@@ -43,25 +43,25 @@ impl UsualDelay {
 
 /// How long each peer takes to answer this node's Hellos. A peer is listed from its first answer on, which also had to connect.
 #[derive(Default, Debug)]
-pub(super) struct ResponseTimes(BTreeMap<u64, Peer>);
+pub(crate) struct ResponseTimes(BTreeMap<u64, PeerResponseTime>);
 
 #[derive(Debug)]
-struct Peer {
+struct PeerResponseTime {
     usual: UsualDelay,
     /// When this node sent the first Hello since the peer's last answer.
     awaited_since: Option<Instant>,
 }
 
 impl ResponseTimes {
-    pub(super) fn note_request(&mut self, peer: u64, now: Instant) {
+    pub(crate) fn note_request(&mut self, peer: u64, now: Instant) {
         if let Some(peer) = self.0.get_mut(&peer) {
             peer.awaited_since.get_or_insert(now);
         }
     }
 
-    pub(super) fn note_answer(&mut self, peer: u64, now: Instant) {
-        let peer = self.0.entry(peer).or_insert(Peer { usual: UsualDelay::new(now), awaited_since: None });
-        let waited = peer.awaited_since.take().map(|since| now - since).filter(|waited| *waited < OUTAGE);
+    pub(crate) fn note_response(&mut self, peer: u64, now: Instant) {
+        let peer = self.0.entry(peer).or_insert(PeerResponseTime { usual: UsualDelay::new(now), awaited_since: None });
+        let waited = peer.awaited_since.take().map(|since| now - since).filter(|waited| *waited < OUTAGE_MIN);
         peer.usual.note(waited.unwrap_or_default(), now);
     }
 
@@ -71,7 +71,7 @@ impl ResponseTimes {
         peer.awaited_since.filter(|since| now - *since > HELLO_TIME_MIN + peer.usual.get() * 2)
     }
 
-    pub(super) fn retain(&mut self, peers: &BTreeSet<u64>) {
+    pub(crate) fn retain(&mut self, peers: &BTreeSet<u64>) {
         self.0.retain(|peer, _| peers.contains(peer));
     }
 }

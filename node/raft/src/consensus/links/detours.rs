@@ -11,7 +11,7 @@ use super::reachability::Link;
 use crate::transport::{PeerChannels, RouteKind, TunnelMap};
 
 /// How long a node keeps its control connections after the last sign that it needs them.
-const NEEDED_FOR: Duration = Duration::from_secs(60);
+const CONTROL_CONNECTION_TTL: Duration = Duration::from_secs(60);
 /// First pause between attempts at a direct connection. It doubles with each failure, because behind NAT no attempt succeeds.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(16);
@@ -22,15 +22,15 @@ const SUCCESSES_MIN: u32 = 3;
 pub(in crate::consensus) struct DetourPlanner {
     node: u64,
     /// When another node last failed to call this node directly.
-    needed: Option<Instant>,
+    needed_at: Option<Instant>,
 }
 
 impl DetourPlanner {
     pub(in crate::consensus) const fn new(node: u64) -> Self {
-        Self { node, needed: None }
+        Self { node, needed_at: None }
     }
 
-    pub(in crate::consensus) fn map(
+    pub(in crate::consensus) fn plan(
         &mut self,
         members: &BTreeMap<u64, String>,
         links: &[Link],
@@ -40,29 +40,34 @@ impl DetourPlanner {
         // A suspended node reports nothing, so it may be unable to call this one without saying so.
         let may_fail = |link: &Link| link.from == node && link.reachable && has_no_link_reports(link.to, links);
         if links.iter().any(|link| (link.to == node && !link.is_direct()) || may_fail(link)) {
-            self.needed = Some(now);
+            self.needed_at = Some(now);
         }
         let tried: Vec<&Link> = links.iter().filter(|link| link.from == node).collect();
         let others = members.keys().copied().filter(|member| *member != node);
         let listens_at = if !tried.is_empty() && tried.iter().all(|link| !link.is_direct()) {
             // This node calls no peer directly, so it has few link reports or none. Any member may be the one that it can call.
             others.collect()
-        } else if self.needed.is_some_and(|needed| now.duration_since(needed) < NEEDED_FOR) {
+        } else if self.needed_at.is_some_and(|needed_at| now.duration_since(needed_at) < CONTROL_CONNECTION_TTL) {
             others.filter(|member| links.iter().any(|link| link.to == *member && link.is_direct())).collect()
         } else {
             BTreeSet::new()
         };
-        TunnelMap { members: members.clone(), relays: relays(node, members, links), listens_at, ..TunnelMap::default() }
+        TunnelMap {
+            members: members.clone(),
+            relays: relays(node, members, links),
+            control_targets: listens_at,
+            ..TunnelMap::default()
+        }
     }
 }
 
 /// Returns, for each member, the relays through which `node` can reach it. Relays that `node` calls directly come first.
 fn relays(node: u64, members: &BTreeMap<u64, String>, links: &[Link]) -> BTreeMap<u64, Vec<u64>> {
-    let hops = || links.iter().filter(|link| link.reachable && link.way.relay().is_none());
-    let mut firsts: Vec<&Link> = hops().filter(|link| link.from == node).collect();
-    firsts.sort_by_key(|link| link.way);
+    let hops = || links.iter().filter(|link| link.reachable && link.route.relay().is_none());
+    let mut first_hops: Vec<&Link> = hops().filter(|link| link.from == node).collect();
+    first_hops.sort_by_key(|link| link.route);
     let mut relays: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
-    for relay in firsts.into_iter().map(|link| link.to) {
+    for relay in first_hops.into_iter().map(|link| link.to) {
         // A relay that was restored from a snapshot is suspended and reports no links. It must still relay, or no majority could
         // replace it.
         let reached: Vec<u64> = match has_no_link_reports(relay, links) {
@@ -89,17 +94,17 @@ struct RouteSearch {
 
 /// Keeps moving connections from detours to better routes, until the future is dropped.
 pub(in crate::consensus) async fn keep_improving_routes(channels: &PeerChannels) {
-    let mut trials: BTreeMap<u64, RouteSearch> = BTreeMap::new();
+    let mut searches: BTreeMap<u64, RouteSearch> = BTreeMap::new();
     loop {
         sleep(PAUSE_MIN).await;
-        let detoured = channels.detoured();
+        let detoured = channels.detoured_nodes();
         let now = Instant::now();
-        trials.retain(|node, _| detoured.contains_key(node));
+        searches.retain(|node, _| detoured.contains_key(node));
         for node in detoured.keys() {
-            trials.entry(*node).or_insert(RouteSearch { due: now, pause: PAUSE_MIN, successes: 0 });
+            searches.entry(*node).or_insert(RouteSearch { due: now, pause: PAUSE_MIN, successes: 0 });
         }
-        let due = trials.iter_mut().filter(|(_, trial)| trial.due <= now);
-        join_all(due.map(|(node, trial)| trial.run(channels, *node, &detoured[node]))).await;
+        let due = searches.iter_mut().filter(|(_, search)| search.due <= now);
+        join_all(due.map(|(node, search)| search.run(channels, *node, &detoured[node]))).await;
     }
 }
 
@@ -108,13 +113,13 @@ impl RouteSearch {
         if channels.answers_directly(node, address).await {
             self.successes += 1;
             if self.successes >= SUCCESSES_MIN {
-                channels.switch_to(node, RouteKind::Direct);
+                channels.switch_route(node, RouteKind::Direct);
             }
             return;
         }
         *self = Self { due: Instant::now() + self.pause, pause: (self.pause * 2).min(PAUSE_MAX), successes: 0 };
-        if channels.tunnels().listeners().contains(&node) {
-            channels.switch_to(node, RouteKind::Reverse);
+        if channels.tunnels().control_connected_nodes().contains(&node) {
+            channels.switch_route(node, RouteKind::Reverse);
         }
     }
 }
@@ -130,7 +135,7 @@ mod tests {
             let way =
                 [(b'<', RouteKind::Reverse), (b'~', RouteKind::Relayed(3))].into_iter().find(|(sign, _)| sign == how);
             let (from, to, way) = ((from - b'0').into(), (to - b'0').into(), way.unwrap_or_default().1);
-            Link { from, to, reachable: *how != b'x', way, lasting: Duration::ZERO, cut: false }
+            Link { from, to, reachable: *how != b'x', route: way, state_age: Duration::ZERO, is_cut: false }
         };
         text.split(' ').map(link).collect()
     }
@@ -143,7 +148,7 @@ mod tests {
     fn control_connections_go_only_to_callable_peers_and_only_while_needed() {
         let (mut planner, start) = (DetourPlanner::new(1), Instant::now());
         let mut listens_at = |text, seconds| {
-            Vec::from_iter(planner.map(&members(), &links(text), start + Duration::from_secs(seconds)).listens_at)
+            Vec::from_iter(planner.plan(&members(), &links(text), start + Duration::from_secs(seconds)).control_targets)
         };
         assert_eq!(listens_at("1>2 1>3 2>1 3>1", 0), [0_u64; 0]);
         assert_eq!(listens_at("1x2 1>3 3x1 3<2 3>4", 1), [3, 4]);

@@ -2,10 +2,8 @@
 
 pub(crate) mod abridge;
 pub(super) mod addresses;
+pub(super) mod call_pool;
 pub(super) mod delays;
 pub(super) mod detours;
-pub(super) mod hello;
-pub(super) mod link_probe;
-pub(super) mod open_call;
-pub(super) mod programs;
+pub(super) mod heartbeat_delays;
 pub mod reachability;

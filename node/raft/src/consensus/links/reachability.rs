@@ -17,7 +17,7 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use super::addresses::{RouteReport, has_moved};
+use super::addresses::{AddressObservation, has_moved};
 use super::delays::ResponseTimes;
 use crate::transport::RouteKind;
 use plantao_node_base::config::address;
@@ -28,7 +28,7 @@ pub const CUT_AFTER: Duration = Duration::from_secs(5);
 pub const REPORT_AGE_MAX: Duration = Duration::from_secs(15);
 /// Limit on the reports, and the peers per report, that are stored or read from a message, so that forged reports cannot fill
 /// memory.
-pub(super) const NODES_MAX: usize = plantao_domain::bounds::MEMBERS_MAX;
+pub(super) const NODES_MAX: usize = plantao_node_rules::model::limits::MEMBERS_MAX;
 /// Timeout of one call. A report's age omits the transit time, so the age may be too low by this much.
 pub(in crate::consensus) const CALL_TIME_MAX: Duration = Duration::from_secs(2);
 
@@ -42,13 +42,13 @@ const RECENT_CHANGE_WINDOW: Duration = Duration::from_secs(3);
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct PeerReachability {
     /// `None` while calls to the peer fail.
-    way: Option<RouteKind>,
+    route: Option<RouteKind>,
     since: Instant,
 }
 
 /// One node's report on its own calls.
 #[derive(Clone, Debug)]
-struct Report {
+struct StoredReport {
     made_at: Instant,
     /// The address that the reporting node advertises.
     address: Option<String>,
@@ -63,10 +63,10 @@ struct Report {
     offered_at: Instant,
 }
 
-impl Report {
+impl StoredReport {
     /// Returns the age of the reporting node's oldest working link.
     fn connected_for(&self, now: Instant) -> Duration {
-        let working = self.peers.values().filter(|reach| reach.way.is_some());
+        let working = self.peers.values().filter(|reach| reach.route.is_some());
         working.map(|reach| now.saturating_duration_since(reach.since)).max().unwrap_or_default()
     }
 
@@ -112,17 +112,17 @@ pub struct Link {
     /// Whether `to` responds over any route.
     pub reachable: bool,
     /// The route over which `to` responds.
-    pub way: RouteKind,
+    pub route: RouteKind,
     /// How long the link has been in this state.
-    pub lasting: Duration,
+    pub state_age: Duration,
     /// The two nodes have lost the link between them, although neither is down. The module comment has the exact rule.
-    pub cut: bool,
+    pub is_cut: bool,
 }
 
 impl Link {
     /// Whether `to` responds to calls to its own address.
     pub fn is_direct(&self) -> bool {
-        self.reachable && self.way == RouteKind::Direct
+        self.reachable && self.route == RouteKind::Direct
     }
 }
 
@@ -130,12 +130,12 @@ impl Link {
 #[derive(Clone)]
 pub struct Reachability {
     node: u64,
-    reports: Arc<Mutex<BTreeMap<u64, Report>>>,
+    reports: Arc<Mutex<BTreeMap<u64, StoredReport>>>,
     /// Counts the Hellos to each peer.
     hello_counts: Arc<Mutex<BTreeMap<u64, u64>>>,
     /// The IP address from which each peer's last Hello came.
     sources: Arc<Mutex<BTreeMap<u64, IpAddr>>>,
-    answer_times: Arc<Mutex<ResponseTimes>>,
+    response_times: Arc<Mutex<ResponseTimes>>,
 }
 
 impl Reachability {
@@ -146,23 +146,23 @@ impl Reachability {
             reports: Arc::default(),
             hello_counts: Arc::default(),
             sources: Arc::default(),
-            answer_times: Arc::default(),
+            response_times: Arc::default(),
         }
     }
 
     /// Records whether `peer` responded to a direct call from this node.
-    pub fn note(&self, peer: u64, reachable: bool, now: Instant) {
+    pub fn note_direct_call(&self, peer: u64, reachable: bool, now: Instant) {
         self.note_route(peer, reachable.then_some(RouteKind::Direct), now);
     }
 
     /// Records the route over which `peer` responded to this node, or `None` if the call failed.
-    pub(in crate::consensus) fn note_route(&self, peer: u64, way: Option<RouteKind>, now: Instant) {
+    pub(in crate::consensus) fn note_route(&self, peer: u64, route: Option<RouteKind>, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        let own = reports.entry(self.node).or_insert_with(|| Report::new(now));
+        let own = reports.entry(self.node).or_insert_with(|| StoredReport::new(now));
         let known = own.peers.get(&peer);
-        if known.is_none_or(|known| known.way != way) && (known.is_some() || own.peers.len() < NODES_MAX) {
-            own.peers.insert(peer, PeerReachability { way, since: now });
-            match way.map(RouteKind::relay) {
+        if known.is_none_or(|known| known.route != route) && (known.is_some() || own.peers.len() < NODES_MAX) {
+            own.peers.insert(peer, PeerReachability { route, since: now });
+            match route.map(RouteKind::relay) {
                 Some(Some(relay)) => drop(own.last_relays.insert(peer, relay)),
                 Some(None) => drop(own.last_relays.remove(&peer)),
                 None => {}
@@ -173,7 +173,7 @@ impl Reachability {
     /// Records this node's advertised address, and the peers that it reaches at an address other than the one in the membership.
     pub(in crate::consensus) fn note_addresses(&self, own: &str, elsewhere: BTreeMap<u64, String>, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        let report = reports.entry(self.node).or_insert_with(|| Report::new(now));
+        let report = reports.entry(self.node).or_insert_with(|| StoredReport::new(now));
         report.address = Some(own.to_owned());
         report.elsewhere = elsewhere;
     }
@@ -181,11 +181,11 @@ impl Reachability {
     /// Records whether this node's outbox holds work that has not been delivered to the cluster.
     pub fn note_undelivered(&self, has_undelivered: bool, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        reports.entry(self.node).or_insert_with(|| Report::new(now)).has_undelivered = has_undelivered;
+        reports.entry(self.node).or_insert_with(|| StoredReport::new(now)).has_undelivered = has_undelivered;
     }
 
     /// Returns the nodes whose latest report says that their outbox holds undelivered work.
-    pub fn with_undelivered(&self) -> Vec<u64> {
+    pub fn nodes_with_undelivered_work(&self) -> Vec<u64> {
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         reports.iter().filter(|(_, report)| report.has_undelivered).map(|(node, _)| *node).collect()
     }
@@ -193,14 +193,14 @@ impl Reachability {
     /// Sets or renews the offer flags in this node's report.
     pub fn note_offers(&self, offers: u32, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        let own = reports.entry(self.node).or_insert_with(|| Report::new(now));
+        let own = reports.entry(self.node).or_insert_with(|| StoredReport::new(now));
         (own.offers, own.offered_at) = (offers, now);
     }
 
     /// Returns a node's latest offer flags and their age.
     pub fn offers(&self, node: u64, now: Instant) -> Option<(u32, Duration)> {
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        let age = |report: &Report| {
+        let age = |report: &StoredReport| {
             now.saturating_duration_since(if node == self.node { report.offered_at } else { report.made_at })
         };
         reports.get(&node).map(|report| (report.offers, age(report)))
@@ -214,46 +214,55 @@ impl Reachability {
     pub fn sources(&self) -> BTreeMap<u64, IpAddr> {
         let mut sources = self.sources.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        let way = |peer: &u64| reports.get(peer)?.peers.get(&self.node)?.way;
-        sources.retain(|peer, _| way(peer) == Some(RouteKind::Direct));
+        let route = |peer: &u64| reports.get(peer)?.peers.get(&self.node)?.route;
+        sources.retain(|peer, _| route(peer) == Some(RouteKind::Direct));
         sources
     }
 
     /// Returns the address that `node` advertises, unless its report has expired.
     pub(in crate::consensus) fn advertised_address(&self, node: u64, now: Instant) -> Option<String> {
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_fresh = |report: &&Report| node == self.node || now <= report.made_at + REPORT_AGE_MAX;
+        let is_fresh = |report: &&StoredReport| node == self.node || now <= report.made_at + REPORT_AGE_MAX;
         reports.get(&node).filter(is_fresh)?.address.clone()
     }
 
     /// Returns the members whose address has changed, each with the new address that a leader may commit. See `addresses`.
-    pub fn moved<'a>(&self, members: impl Iterator<Item = (u64, &'a str)>, now: Instant) -> BTreeMap<u64, String> {
-        let young = self.fresh_reports(now);
-        let fresh = |report: &Report| now.saturating_duration_since(report.made_at) <= CUT_AFTER;
+    pub fn moved_members<'a>(
+        &self,
+        members: impl Iterator<Item = (u64, &'a str)>,
+        now: Instant,
+    ) -> BTreeMap<u64, String> {
+        let fresh_by_node = self.fresh_reports(now);
+        let fresh = |report: &StoredReport| now.saturating_duration_since(report.made_at) <= CUT_AFTER;
         let members: Vec<_> = members.collect();
         let is_alone = members.len() == 1;
         let moved = members.into_iter().filter_map(|(node, known)| {
-            let advertised = young.get(&node)?.address.as_deref().filter(|advertised| *advertised != known)?;
-            let others = young.iter().filter(|(from, report)| **from != node && fresh(report));
-            let sights = others.filter_map(|(_, report)| {
+            let advertised = fresh_by_node.get(&node)?.address.as_deref().filter(|advertised| *advertised != known)?;
+            let others = fresh_by_node.iter().filter(|(from, report)| **from != node && fresh(report));
+            let observations = others.filter_map(|(_, report)| {
                 let reach = report.peers.get(&node)?;
-                let lasting = now.saturating_duration_since(reach.since);
+                let state_age = now.saturating_duration_since(reach.since);
                 let elsewhere = report.elsewhere.get(&node).map(String::as_str).filter(|at| *at != known);
                 // A detour says nothing about an address.
-                Some(RouteReport { reachable: reach.way == Some(RouteKind::Direct), lasting, elsewhere })
+                Some(AddressObservation {
+                    reachable: reach.route == Some(RouteKind::Direct),
+                    lasting: state_age,
+                    moved_addresses: elsewhere,
+                })
             });
             let is_us = node == self.node;
-            let is_detoured = young
+            let is_detoured = fresh_by_node
                 .values()
-                .any(|report| fresh(report) && report.peers.get(&node).is_some_and(|it| it.way.is_some()));
-            let moved = (is_us && is_alone) || has_moved(advertised, is_us || is_detoured, &sights.collect::<Vec<_>>());
+                .any(|report| fresh(report) && report.peers.get(&node).is_some_and(|it| it.route.is_some()));
+            let moved =
+                (is_us && is_alone) || has_moved(advertised, is_us || is_detoured, &observations.collect::<Vec<_>>());
             moved.then(|| (node, advertised.to_owned()))
         });
         moved.collect()
     }
 
     /// Merges reports received from a peer. The newest report of each node wins, and this node's own report is never replaced.
-    pub fn learn(&self, link_report: Vec<LinkReport>, now: Instant) {
+    pub fn merge_reports(&self, link_report: Vec<LinkReport>, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         for LinkReport { node, age, address, peers, detours, elsewhere, has_undelivered, offers } in
             link_report.into_iter().take(NODES_MAX)
@@ -261,21 +270,21 @@ impl Reachability {
             let Some(made_at) = now.checked_sub(age).filter(|_| node != self.node && age <= REPORT_AGE_MAX) else {
                 continue;
             };
-            let news = match reports.get(&node) {
+            let is_newer = match reports.get(&node) {
                 Some(known) => known.made_at < made_at,
                 None => reports.len() < NODES_MAX,
             };
-            if news {
-                let peers = peers.into_iter().take(NODES_MAX).filter_map(|(peer, reachable, lasting)| {
-                    let way = reachable.then(|| detours.get(&peer).copied().unwrap_or_default());
-                    Some((peer, PeerReachability { way, since: made_at.checked_sub(lasting)? }))
+            if is_newer {
+                let peers = peers.into_iter().take(NODES_MAX).filter_map(|(peer, reachable, state_age)| {
+                    let route = reachable.then(|| detours.get(&peer).copied().unwrap_or_default());
+                    Some((peer, PeerReachability { route, since: made_at.checked_sub(state_age)? }))
                 });
                 let elsewhere = elsewhere.into_iter().take(NODES_MAX).filter(|(_, at)| address::check(at).is_ok());
                 let (peers, elsewhere) = (peers.collect(), elsewhere.collect());
                 let address = address.filter(|at| address::check(at).is_ok());
                 reports.insert(
                     node,
-                    Report { address, peers, elsewhere, has_undelivered, offers, ..Report::new(made_at) },
+                    StoredReport { address, peers, elsewhere, has_undelivered, offers, ..StoredReport::new(made_at) },
                 );
             }
         }
@@ -307,7 +316,7 @@ impl Reachability {
         Self::to_link_reports(reports, now)
     }
 
-    fn to_link_reports(reports: BTreeMap<u64, Report>, now: Instant) -> Vec<LinkReport> {
+    fn to_link_reports(reports: BTreeMap<u64, StoredReport>, now: Instant) -> Vec<LinkReport> {
         reports
             .into_iter()
             .map(|(node, report)| LinkReport {
@@ -315,13 +324,13 @@ impl Reachability {
                 age: now.saturating_duration_since(report.made_at),
                 address: report.address,
                 detours: (report.peers.iter())
-                    .filter_map(|(peer, reach)| Some((*peer, reach.way.filter(|way| *way != RouteKind::Direct)?)))
+                    .filter_map(|(peer, reach)| Some((*peer, reach.route.filter(|route| *route != RouteKind::Direct)?)))
                     .collect(),
                 peers: report
                     .peers
                     .into_iter()
                     .map(|(peer, reach)| {
-                        (peer, reach.way.is_some(), report.made_at.saturating_duration_since(reach.since))
+                        (peer, reach.route.is_some(), report.made_at.saturating_duration_since(reach.since))
                     })
                     .collect(),
                 elsewhere: report.elsewhere.into_iter().collect(),
@@ -344,22 +353,22 @@ impl Reachability {
     }
 
     /// Removes the peers outside `greeted` from this node's own report, because this node no longer calls them.
-    pub(in crate::consensus) fn retain_own(&self, greeted: &BTreeSet<u64>) {
-        self.answer_times().retain(greeted);
+    pub(in crate::consensus) fn retain_own(&self, targets: &BTreeSet<u64>) {
+        self.response_times().retain(targets);
         if let Some(own) = self.reports.lock().unwrap_or_else(PoisonError::into_inner).get_mut(&self.node) {
-            own.peers.retain(|peer, _| greeted.contains(peer));
+            own.peers.retain(|peer, _| targets.contains(peer));
         }
     }
 
-    pub(super) fn answer_times(&self) -> MutexGuard<'_, ResponseTimes> {
-        self.answer_times.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn response_times(&self) -> MutexGuard<'_, ResponseTimes> {
+        self.response_times.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Whether the answer of `peer` to a Hello is later than the link explains, and no node has passed on a newer report of it.
     /// This is the earliest sign that a node has stopped, but a server that stalls for a second looks the same.
     #[must_use]
     pub fn is_overdue(&self, peer: u64, now: Instant) -> bool {
-        let Some(since) = self.answer_times().overdue_since(peer, now.into()) else { return false };
+        let Some(since) = self.response_times().overdue_since(peer, now.into()) else { return false };
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         reports.get(&peer).is_none_or(|report| report.made_at <= since.into_std())
     }
@@ -367,60 +376,74 @@ impl Reachability {
     /// Returns how long this node's own calls to `peer` have been failing.
     #[must_use]
     pub fn silent_for(&self, peer: u64) -> Option<Duration> {
-        let young = self.fresh_reports(Instant::now());
-        young.get(&self.node)?.peers.get(&peer).filter(|reach| reach.way.is_none()).map(|reach| reach.since.elapsed())
+        let fresh_by_node = self.fresh_reports(Instant::now());
+        fresh_by_node
+            .get(&self.node)?
+            .peers
+            .get(&peer)
+            .filter(|reach| reach.route.is_none())
+            .map(|reach| reach.since.elapsed())
     }
 
     /// Returns an unreachable relay through which this node last reached a peer that is also unreachable.
     #[must_use]
     pub fn lost_relay(&self) -> Option<u64> {
         let own = self.fresh_reports(Instant::now()).remove(&self.node)?;
-        let is_silent = |node: &u64| own.peers.get(node).is_some_and(|reach| reach.way.is_none());
+        let is_silent = |node: &u64| own.peers.get(node).is_some_and(|reach| reach.route.is_none());
         own.last_relays.iter().find(|(peer, relay)| is_silent(peer) && is_silent(relay)).map(|(_, relay)| *relay)
     }
 
     /// Returns every reported link, ordered by node id, and marks the cut ones. `voters` must list all voters.
     pub fn links(&self, voters: &[u64], now: Instant) -> Vec<Link> {
-        let young = self.fresh_reports(now);
-        let majority = voters.iter().filter(|voter| young.contains_key(voter)).count() * 2 > voters.len();
-        let way = |from: u64, to: u64| young.get(&from)?.peers.get(&to)?.way;
+        let fresh_by_node = self.fresh_reports(now);
+        let majority = voters.iter().filter(|voter| fresh_by_node.contains_key(voter)).count() * 2 > voters.len();
+        let route = |from: u64, to: u64| fresh_by_node.get(&from)?.peers.get(&to)?.route;
         let mut links = Vec::new();
-        for (from, report) in &young {
+        for (from, report) in &fresh_by_node {
             for (to, reach) in &report.peers {
-                let lasting = now.saturating_duration_since(reach.since);
+                let state_age = now.saturating_duration_since(reach.since);
                 // A report's age may be too low by the duration of a call, so only a report that much newer than the failure
                 // proves life.
-                let lives = || young.get(to).is_some_and(|theirs| theirs.made_at >= reach.since + CALL_TIME_MAX);
-                let is_lost = match reach.way {
-                    None => majority && lives(),
+                let is_peer_alive =
+                    || fresh_by_node.get(to).is_some_and(|theirs| theirs.made_at >= reach.since + CALL_TIME_MAX);
+                let is_lost = match reach.route {
+                    None => majority && is_peer_alive(),
                     Some(RouteKind::Direct | RouteKind::Reverse) => false,
                     Some(RouteKind::Relayed(relay)) => {
-                        way(*to, *from).is_none_or(|back| back.relay().is_some())
-                            && [*from, *to].into_iter().any(|end| way(relay, end) == Some(RouteKind::Direct))
+                        route(*to, *from).is_none_or(|back| back.relay().is_some())
+                            && [*from, *to].into_iter().any(|end| route(relay, end) == Some(RouteKind::Direct))
                     }
                 };
                 // The time during which the peer itself was down does not count towards a cut.
-                let lost_for = lasting.min(young.get(to).map_or(Duration::ZERO, |theirs| theirs.connected_for(now)));
-                let reachable = reach.way.is_some();
-                let cut = is_lost && lost_for >= CUT_AFTER;
-                let lasting = if cut { lost_for } else { lasting };
-                links.push(Link { from: *from, to: *to, reachable, way: reach.way.unwrap_or_default(), lasting, cut });
+                let lost_for =
+                    state_age.min(fresh_by_node.get(to).map_or(Duration::ZERO, |theirs| theirs.connected_for(now)));
+                let reachable = reach.route.is_some();
+                let is_cut = is_lost && lost_for >= CUT_AFTER;
+                let state_age = if is_cut { lost_for } else { state_age };
+                links.push(Link {
+                    from: *from,
+                    to: *to,
+                    reachable,
+                    route: reach.route.unwrap_or_default(),
+                    state_age,
+                    is_cut,
+                });
             }
         }
         links
     }
 
     /// Returns the unexpired reports. This node's own report is dated `now`.
-    fn fresh_reports(&self, now: Instant) -> BTreeMap<u64, Report> {
-        let mut young = self.reports.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        if let Some(own) = young.get_mut(&self.node) {
+    fn fresh_reports(&self, now: Instant) -> BTreeMap<u64, StoredReport> {
+        let mut fresh_by_node = self.reports.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        if let Some(own) = fresh_by_node.get_mut(&self.node) {
             own.made_at = now;
             if now > own.offered_at + REPORT_AGE_MAX {
                 own.offers = 0;
             }
         }
-        young.retain(|_, report| now.saturating_duration_since(report.made_at) <= REPORT_AGE_MAX);
-        young
+        fresh_by_node.retain(|_, report| now.saturating_duration_since(report.made_at) <= REPORT_AGE_MAX);
+        fresh_by_node
     }
 }
 
@@ -439,7 +462,7 @@ mod tests {
         Duration::from_secs(count)
     }
 
-    fn said(node: u64, age: Duration, peers: Vec<(u64, bool, Duration)>) -> LinkReport {
+    fn link_report(node: u64, age: Duration, peers: Vec<(u64, bool, Duration)>) -> LinkReport {
         LinkReport {
             node,
             age,
@@ -453,31 +476,31 @@ mod tests {
     }
 
     /// Simulates three nodes that call each other every second from second `from` to `to`, except over links that are down.
-    fn talk(nodes: &[Reachability], start: Instant, from: u64, to: u64, down: &dyn Fn(u64, u64) -> bool) {
+    fn exchange_hellos(nodes: &[Reachability], start: Instant, from: u64, to: u64, down: &dyn Fn(u64, u64) -> bool) {
         for second in from..to {
             let now = start + seconds(second);
             for caller in nodes {
                 for callee in nodes.iter().filter(|callee| callee.node != caller.node) {
                     let answers = !down(caller.node, callee.node);
                     if answers {
-                        callee.learn(caller.all_reports(now), now);
-                        caller.learn(callee.all_reports(now), now);
+                        callee.merge_reports(caller.all_reports(now), now);
+                        caller.merge_reports(callee.all_reports(now), now);
                     }
                     // A node that is down records no failed calls either.
                     if !(1..=3).all(|other| other == caller.node || down(caller.node, other)) {
-                        caller.note(callee.node, answers, now);
+                        caller.note_direct_call(callee.node, answers, now);
                     }
                 }
             }
         }
     }
 
-    fn three() -> Vec<Reachability> {
+    fn three_nodes() -> Vec<Reachability> {
         VOTERS.iter().map(|node| Reachability::new(*node)).collect()
     }
 
-    fn cut(links: &Reachability, now: Instant) -> Vec<(u64, u64)> {
-        links.links(&VOTERS, now).iter().filter(|link| link.cut).map(|link| (link.from, link.to)).collect()
+    fn is_cut(links: &Reachability, now: Instant) -> Vec<(u64, u64)> {
+        links.links(&VOTERS, now).iter().filter(|link| link.is_cut).map(|link| (link.from, link.to)).collect()
     }
 
     #[test]
@@ -492,9 +515,9 @@ mod tests {
                     for (from, to) in [(caller, callee), (callee, caller)].into_iter().filter(|_| answers) {
                         let link_report = from.reports_for_peer(to.node, now);
                         largest = largest.max(link_report.len());
-                        to.learn(link_report, now);
+                        to.merge_reports(link_report, now);
                     }
-                    caller.note(callee.node, answers, now);
+                    caller.note_direct_call(callee.node, answers, now);
                 }
             }
             if (5..cut_at).contains(&second) {
@@ -502,29 +525,29 @@ mod tests {
                 assert!(nodes.iter().all(|node| node.all_reports(now).len() == 30), "second {second}");
             }
         }
-        assert_eq!(cut(&nodes[28], start + seconds(cut_at + 7)), [(1, 20), (20, 1)]);
+        assert_eq!(is_cut(&nodes[28], start + seconds(cut_at + 7)), [(1, 20), (20, 1)]);
     }
 
     #[test]
     fn every_node_reports_a_cut_link_after_five_seconds_until_it_recovers() {
-        let (nodes, start) = (three(), start());
+        let (nodes, start) = (three_nodes(), start());
         let between = |a: u64, b: u64| (a, b) == (1, 2) || (a, b) == (2, 1);
-        talk(&nodes, start, 0, 10, &|_, _| false);
-        talk(&nodes, start, 10, 15, &between);
+        exchange_hellos(&nodes, start, 0, 10, &|_, _| false);
+        exchange_hellos(&nodes, start, 10, 15, &between);
         for node in &nodes {
-            assert_eq!(cut(node, start + seconds(14)), [], "node {}", node.node);
+            assert_eq!(is_cut(node, start + seconds(14)), [], "node {}", node.node);
         }
-        talk(&nodes, start, 15, 60, &between);
+        exchange_hellos(&nodes, start, 15, 60, &between);
         for node in &nodes {
-            assert_eq!(cut(node, start + seconds(59)), [(1, 2), (2, 1)], "node {}", node.node);
+            assert_eq!(is_cut(node, start + seconds(59)), [(1, 2), (2, 1)], "node {}", node.node);
             let links = node.links(&VOTERS, start + seconds(59));
             assert_eq!(links.len(), 6);
-            let one = links.iter().find(|link| (link.from, link.to) == (2, 1)).map(|link| link.lasting.as_secs());
+            let one = links.iter().find(|link| (link.from, link.to) == (2, 1)).map(|link| link.state_age.as_secs());
             assert_eq!(one, Some(49), "the same time on every node");
         }
-        talk(&nodes, start, 60, 63, &|_, _| false);
+        exchange_hellos(&nodes, start, 60, 63, &|_, _| false);
         for node in &nodes {
-            assert_eq!(cut(node, start + seconds(63)), [], "node {}", node.node);
+            assert_eq!(is_cut(node, start + seconds(63)), [], "node {}", node.node);
             assert!(node.links(&VOTERS, start + seconds(63)).iter().all(|link| link.reachable));
         }
     }
@@ -532,37 +555,37 @@ mod tests {
     // Models a lost port forwarding: no peer reaches the node, but the node reaches every peer.
     #[test]
     fn link_that_fails_in_one_direction_counts_as_cut() {
-        let (nodes, start) = (three(), start());
-        talk(&nodes, start, 0, 5, &|_, _| false);
-        talk(&nodes, start, 5, 30, &|_, to| to == 2);
+        let (nodes, start) = (three_nodes(), start());
+        exchange_hellos(&nodes, start, 0, 5, &|_, _| false);
+        exchange_hellos(&nodes, start, 5, 30, &|_, to| to == 2);
         for node in &nodes {
-            assert_eq!(cut(node, start + seconds(29)), [(1, 2), (3, 2)], "node {}", node.node);
+            assert_eq!(is_cut(node, start + seconds(29)), [(1, 2), (3, 2)], "node {}", node.node);
         }
     }
 
     #[test]
     fn a_relayed_link_is_cut_only_if_one_of_its_ends_can_be_called() {
         for (from_relay, expected) in [(RouteKind::Reverse, vec![]), (RouteKind::Direct, vec![(1, 2), (2, 1)])] {
-            let (nodes, start) = (three(), start());
+            let (nodes, start) = (three_nodes(), start());
             nodes[0].note_route(2, Some(RouteKind::Relayed(3)), start);
             nodes[1].note_route(1, Some(RouteKind::Relayed(3)), start);
             nodes[2].note_route(1, Some(RouteKind::Reverse), start);
             nodes[2].note_route(2, Some(from_relay), start);
             let now = start + CUT_AFTER;
-            nodes[..2].iter().for_each(|unit| nodes[2].learn(unit.all_reports(now), now));
-            assert_eq!(cut(&nodes[2], now), expected);
+            nodes[..2].iter().for_each(|unit| nodes[2].merge_reports(unit.all_reports(now), now));
+            assert_eq!(is_cut(&nodes[2], now), expected);
             assert!(nodes[2].links(&VOTERS, now).iter().all(|link| link.reachable));
         }
     }
 
     #[test]
     fn node_that_is_down_never_counts_as_a_cut_link() {
-        let (nodes, start) = (three(), start());
-        talk(&nodes, start, 0, 10, &|_, _| false);
+        let (nodes, start) = (three_nodes(), start());
+        exchange_hellos(&nodes, start, 0, 10, &|_, _| false);
         for second in 10..60 {
-            talk(&nodes, start, second, second + 1, &|from, to| from == 3 || to == 3);
+            exchange_hellos(&nodes, start, second, second + 1, &|from, to| from == 3 || to == 3);
             for node in &nodes[..2] {
-                assert_eq!(cut(node, start + seconds(second)), [], "node {} at {second}", node.node);
+                assert_eq!(is_cut(node, start + seconds(second)), [], "node {} at {second}", node.node);
             }
         }
         assert!(nodes[0].links(&VOTERS, start + seconds(59)).iter().any(|link| link.to == 3 && !link.reachable));
@@ -571,25 +594,25 @@ mod tests {
     #[test]
     fn a_node_that_has_just_come_back_has_no_cut_link_yet() {
         let (links, failed) = (Reachability::new(1), start());
-        links.note(2, false, failed);
+        links.note_direct_call(2, false, failed);
         for (running, expected) in [(0, None), (4, None), (5, Some(5))] {
             let now = failed + seconds(80 + running);
-            links.learn(vec![said(2, seconds(0), vec![(3, true, seconds(running))])], now);
-            let cut = links.links(&VOTERS, now).into_iter().find(|link| link.cut);
-            assert_eq!(cut.map(|link| link.lasting.as_secs()), expected);
+            links.merge_reports(vec![link_report(2, seconds(0), vec![(3, true, seconds(running))])], now);
+            let is_cut = links.links(&VOTERS, now).into_iter().find(|link| link.is_cut);
+            assert_eq!(is_cut.map(|link| link.state_age.as_secs()), expected);
         }
     }
 
     // A node that is cut off from both peers knows that it reaches neither, but not why.
     #[test]
     fn isolated_node_reports_no_cut_link() {
-        let (nodes, start) = (three(), start());
-        talk(&nodes, start, 0, 10, &|_, _| false);
+        let (nodes, start) = (three_nodes(), start());
+        exchange_hellos(&nodes, start, 0, 10, &|_, _| false);
         for second in 10..60 {
             let now = start + seconds(second);
-            nodes[2].note(1, false, now);
-            nodes[2].note(2, false, now);
-            assert_eq!(cut(&nodes[2], now), [], "at {second}");
+            nodes[2].note_direct_call(1, false, now);
+            nodes[2].note_direct_call(2, false, now);
+            assert_eq!(is_cut(&nodes[2], now), [], "at {second}");
         }
     }
 
@@ -597,64 +620,64 @@ mod tests {
     fn cut_needs_a_peer_report_two_seconds_after_the_failure_and_a_majority() {
         let (links, failed) = (Reachability::new(1), start());
         let now = failed + seconds(6);
-        links.note(2, false, failed);
-        let link_report = |age| vec![said(2, seconds(age), vec![(3, true, seconds(60))])];
+        links.note_direct_call(2, false, failed);
+        let report = |age| vec![link_report(2, seconds(age), vec![(3, true, seconds(60))])];
         // The report's age may be too low by the duration of a call, so the report may predate the failure.
-        links.learn(link_report(5), now);
-        assert_eq!(cut(&links, now), []);
-        links.learn(link_report(4), now);
-        assert_eq!(cut(&links, now), [(1, 2)]);
-        assert!(links.links(&[1, 2, 3, 4, 5], now).iter().all(|link| !link.cut), "two of five");
+        links.merge_reports(report(5), now);
+        assert_eq!(is_cut(&links, now), []);
+        links.merge_reports(report(4), now);
+        assert_eq!(is_cut(&links, now), [(1, 2)]);
+        assert!(links.links(&[1, 2, 3, 4, 5], now).iter().all(|link| !link.is_cut), "two of five");
     }
 
     #[test]
     fn newest_report_wins_and_own_report_is_never_replaced() {
         let (links, now) = (Reachability::new(1), start());
-        let link_report = |age: u64, reachable| said(2, seconds(age), vec![(3, reachable, seconds(9))]);
-        links.learn(vec![link_report(2, false)], now);
-        links.learn(vec![link_report(5, true), said(1, seconds(0), vec![(2, false, seconds(9))])], now);
+        let report = |age: u64, reachable| link_report(2, seconds(age), vec![(3, reachable, seconds(9))]);
+        links.merge_reports(vec![report(2, false)], now);
+        links.merge_reports(vec![report(5, true), link_report(1, seconds(0), vec![(2, false, seconds(9))])], now);
         let expected =
-            Link { from: 2, to: 3, reachable: false, way: RouteKind::Direct, lasting: seconds(11), cut: false };
+            Link { from: 2, to: 3, reachable: false, route: RouteKind::Direct, state_age: seconds(11), is_cut: false };
         assert_eq!(links.links(&VOTERS, now), [expected]);
-        links.learn(vec![link_report(1, true)], now);
+        links.merge_reports(vec![report(1, true)], now);
         assert!(links.links(&VOTERS, now)[0].reachable);
-        assert_eq!(links.all_reports(now), [link_report(1, true)]);
+        assert_eq!(links.all_reports(now), [report(1, true)]);
         assert_eq!(links.all_reports(now + REPORT_AGE_MAX), [], "it is too old now");
-        links.learn(vec![link_report(16, true)], now);
+        links.merge_reports(vec![report(16, true)], now);
         links.retain(&BTreeSet::from([1, 2]));
         assert_eq!(links.links(&VOTERS, now), [], "3 was removed");
     }
 
     #[test]
-    fn a_leader_writes_the_address_at_which_the_others_reach_a_node() {
+    fn moved_node_is_reported_with_the_address_where_peers_reach_it() {
         let (links, start) = (Reachability::new(1), start());
         let known = [(1, "a:1"), (2, "b:1"), (3, "c:1")];
-        let moved = |now| links.moved(known.into_iter(), now);
+        let moved_members = |now| links.moved_members(known.into_iter(), now);
         let of_two = |reachable, elsewhere: &[(u64, &str)]| LinkReport {
             address: Some("x:1".to_owned()),
             elsewhere: elsewhere.iter().map(|(node, at)| (*node, (*at).to_owned())).collect(),
-            ..said(2, seconds(0), vec![(1, reachable, seconds(0))])
+            ..link_report(2, seconds(0), vec![(1, reachable, seconds(0))])
         };
         links.note_addresses("a:1", BTreeMap::new(), start);
-        links.note(2, true, start);
-        links.learn(vec![of_two(true, &[])], start);
-        assert!(moved(start).is_empty(), "it is reached where the membership says");
+        links.note_direct_call(2, true, start);
+        links.merge_reports(vec![of_two(true, &[])], start);
+        assert!(moved_members(start).is_empty(), "it is reached where the membership says");
         links.note_addresses("y:1", BTreeMap::from([(2, "x:1".to_owned())]), start);
-        assert_eq!(moved(start), BTreeMap::from([(2, "x:1".to_owned())]), "and 2 reaches this node as it was");
-        links.learn(vec![of_two(true, &[(1, "y:1")])], start + seconds(1));
-        assert_eq!(moved(start + seconds(1)).get(&1).map(String::as_str), Some("y:1"));
-        let forged = LinkReport { address: Some("no address".to_owned()), ..said(2, seconds(0), Vec::new()) };
-        links.learn(vec![forged], start + seconds(2));
-        assert!(moved(start + seconds(2)).is_empty());
-        assert_eq!(links.moved([(1, "a:1")].into_iter(), start).len(), 1, "alone");
+        assert_eq!(moved_members(start), BTreeMap::from([(2, "x:1".to_owned())]), "and 2 reaches this node as it was");
+        links.merge_reports(vec![of_two(true, &[(1, "y:1")])], start + seconds(1));
+        assert_eq!(moved_members(start + seconds(1)).get(&1).map(String::as_str), Some("y:1"));
+        let forged = LinkReport { address: Some("no address".to_owned()), ..link_report(2, seconds(0), Vec::new()) };
+        links.merge_reports(vec![forged], start + seconds(2));
+        assert!(moved_members(start + seconds(2)).is_empty());
+        assert_eq!(links.moved_members([(1, "a:1")].into_iter(), start).len(), 1, "alone");
     }
 
     #[test]
     fn peer_is_overdue_only_after_twice_its_usual_delay_and_without_a_newer_report() {
         let (links, start) = (Reachability::new(1), start());
         let at = |ms| start + Duration::from_millis(ms);
-        let ask = |ms| links.answer_times().note_request(2, at(ms).into());
-        let answer = |ms| links.answer_times().note_answer(2, at(ms).into());
+        let ask = |ms| links.response_times().note_request(2, at(ms).into());
+        let answer = |ms| links.response_times().note_response(2, at(ms).into());
         let overdue = |times: [u64; 2]| times.map(|ms| links.is_overdue(2, at(ms)));
         ask(0);
         assert_eq!(overdue([200, 900]), [false, false], "the first call has to connect");
@@ -667,7 +690,7 @@ mod tests {
         answer(60_000);
         ask(61_000);
         assert_eq!(overdue([62_600, 62_601]), [false, true], "an outage teaches nothing");
-        links.learn(vec![said(2, seconds(0), Vec::new())], at(61_500));
+        links.merge_reports(vec![link_report(2, seconds(0), Vec::new())], at(61_500));
         assert_eq!(overdue([62_601, 70_000]), [false, false], "another node has heard it since");
     }
 
@@ -675,14 +698,14 @@ mod tests {
     fn forged_reports_cannot_exhaust_memory() {
         let (links, now) = (Reachability::new(1), start());
         let peers: Vec<_> = (0..200).map(|peer| (peer, true, seconds(1))).collect();
-        links.learn(vec![said(7, seconds(0), vec![(8, true, Duration::MAX)])], now);
+        links.merge_reports(vec![link_report(7, seconds(0), vec![(8, true, Duration::MAX)])], now);
         assert_eq!(links.links(&VOTERS, now), [], "no link is older than the machine's clock");
         for round in 0..10 {
-            let link_report = (0..100).map(|node| said(round * 100 + node, seconds(0), peers.clone()));
-            links.learn(link_report.collect(), now);
+            let link_report = (0..100).map(|node| link_report(round * 100 + node, seconds(0), peers.clone()));
+            links.merge_reports(link_report.collect(), now);
         }
         for peer in 0..200 {
-            links.note(peer, true, now);
+            links.note_direct_call(peer, true, now);
         }
         let link_report = links.all_reports(now);
         assert!(link_report.len() <= NODES_MAX + 1, "{} reports", link_report.len());

@@ -6,17 +6,21 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
 
+use crate::consensus::raft_config::{ElectionPriority, Timers};
 use bytes::Bytes;
-use plantao_client_core::identity::Identity;
-use plantao_client_core::pki::Terms;
-use plantao_client_core::pki::{Authority, Request as Wanted};
-use plantao_client_core::transport::{CredentialsPaths, TlsVersions};
-use plantao_domain::cluster::NodeDescription;
-use plantao_domain::command::{Command, Tag};
-use plantao_domain::rows::WrappedKey;
-use plantao_domain::{
-    Actor, ActorId, ClusterId, ClusterTime, Envelope, KeyId, NodeId, Outcome, RequestId, Role, Sealed, UnitId, codec,
+use plantao_net::identity::Identity;
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, Request as Wanted};
+use plantao_net::transport::{CredentialsPaths, TlsVersions};
+use plantao_node_rules::base::codec;
+use plantao_node_rules::cluster::NodeDescription;
+use plantao_node_rules::command::{Command, Tag};
+use plantao_node_rules::rows::WrappedKey;
+use plantao_node_rules::{
+    Actor, ActorId, ClusterId, ClusterTime, Envelope, KeyId, NodeId, Outcome, RequestId, Role, Sealed, UnitId,
 };
+use plantao_node_store::storage::open_state;
+use plantao_node_store::storage::state::checkpoint::StateOwner;
+use plantao_node_store::storage::wal::watermark::LogIdentity;
 use plantao_proto::rpc::{Router, peer};
 use tempfile::TempDir;
 use tokio::task::JoinSet;
@@ -25,21 +29,17 @@ use tokio_util::sync::CancellationToken;
 
 use super::proxy::Proxy;
 use crate::consensus::log_store::LogStore;
-use crate::consensus::profile::{Preference, Timers};
 use crate::consensus::types::Member;
 use crate::consensus::*;
 use crate::peer::{PeerAuthorizer, PeerForwardService, PeerRaftService, PeerSuccessionService};
 use crate::transport::{Acceptor, AcceptorOptions, PeerChannels, Plane, PlaneLayer, ServerLimits, TlsReloader, server};
 use plantao_node_base::clock::{Clock, SystemClock};
 use plantao_node_base::entropy::{SystemEntropy, random};
-use plantao_node_store::crypto::{StorageKey, StorageSeal};
-use plantao_node_store::storage::checkpoint::Owner;
+use plantao_node_store::crypto::{StorageCipher, StorageKey};
 use plantao_node_store::storage::fs::DataDir;
-use plantao_node_store::storage::rebuild;
-use plantao_node_store::storage::snapshot::Snapshots;
+use plantao_node_store::storage::snapshot::SnapshotStore;
 use plantao_node_store::storage::state::{EngineKind, StateStore};
 use plantao_node_store::storage::wal::{Wal, WalOptions};
-use plantao_node_store::storage::watermark::LogIdentity;
 
 pub(super) const DEADLINE: Duration = Duration::from_secs(60);
 const CLUSTER: ClusterId = ClusterId::from_bytes([7; 16]);
@@ -57,39 +57,39 @@ pub(super) async fn eventually(what: &str, condition: impl Fn() -> bool) {
     }
 }
 
-pub(super) fn us(node: u64) -> ClusterIdentity {
-    ClusterIdentity { cluster: CLUSTER, incarnation: 1, node }
+pub(super) fn local_identity(node: u64) -> LocalIdentity {
+    LocalIdentity { cluster: CLUSTER, incarnation: 1, node }
 }
 
 /// A running node.
-pub(super) struct Node {
+pub(super) struct TestNode {
     pub(super) consensus: Consensus,
     pub(super) forwarder: Forwarder,
     pub(super) store: Arc<dyn StateStore>,
-    pub(super) snapshots: Arc<Snapshots>,
+    pub(super) snapshots: Arc<SnapshotStore>,
     wal: Wal,
     serving: JoinSet<()>,
 }
 
 /// The parts of a node that outlast a stop.
-struct Site {
+struct PersistentNode {
     data: DataDir,
     engine: EngineKind,
     keyed: bool,
-    seal: Arc<StorageSeal>,
+    cipher: Arc<StorageCipher>,
     tls: Arc<TlsReloader>,
     address: SocketAddr,
     routes: BTreeMap<u64, String>,
 }
 
-pub(super) struct Cluster {
+pub(super) struct TestCluster {
     _directory: TempDir,
-    sites: BTreeMap<u64, Site>,
-    pub(super) nodes: BTreeMap<u64, Node>,
+    persistent_nodes: BTreeMap<u64, PersistentNode>,
+    pub(super) nodes: BTreeMap<u64, TestNode>,
     requests: AtomicU64,
 }
 
-impl Cluster {
+impl TestCluster {
     /// Starts nodes 1, 2, … with these engines; a sled node is the keyless one off-site.
     pub(super) async fn start(engines: &[EngineKind]) -> Self {
         Self::start_with_proxies(engines, []).await.0
@@ -98,46 +98,48 @@ impl Cluster {
     /// Starts nodes as `start` does, with a proxy on each of the given directed links.
     pub(super) async fn start_with_proxies<const N: usize>(
         engines: &[EngineKind],
-        ways: [(u64, u64); N],
+        links: [(u64, u64); N],
     ) -> (Self, [Proxy; N]) {
         // Each cluster has its own IP address, so that no other test takes a node's port while the node is stopped.
         static NEXT: AtomicU8 = AtomicU8::new(1);
         let address = Ipv4Addr::new(127, 0, 7, NEXT.fetch_add(1, Ordering::Relaxed));
         let directory = tempfile::tempdir().unwrap();
-        let authority =
-            Authority::create(&"clinica".parse().unwrap(), &directory.path().join("pki"), SystemTime::now()).unwrap();
-        let mut sites = BTreeMap::new();
+        let ca =
+            CertificateAuthority::create(&"clinica".parse().unwrap(), &directory.path().join("pki"), SystemTime::now())
+                .unwrap();
+        let mut persistent_nodes = BTreeMap::new();
         let mut acceptors = BTreeMap::new();
         for (node, engine) in (1..).zip(engines) {
             let data = DataDir::new(directory.path().join(format!("node-{node}")));
             data.create().unwrap();
             let key = StorageKey::generate(&SystemEntropy);
-            let seal = StorageSeal::new(key, CLUSTER, NodeId(node), &SystemEntropy);
-            let tls = credentials(&directory, &authority, node);
+            let cipher = StorageCipher::new(key, CLUSTER, NodeId(node), &SystemEntropy);
+            let tls = credentials(&directory, &ca, node);
             let options = AcceptorOptions::for_plane(Plane::Peer, SocketAddr::from((address, 0)));
             let acceptor = Acceptor::bind(options, tls.server()).await.unwrap();
-            let site = Site {
+            let site = PersistentNode {
                 data,
                 engine: *engine,
                 keyed: *engine == EngineKind::Fjall,
-                seal: Arc::new(seal),
+                cipher: Arc::new(cipher),
                 tls,
                 address: acceptor.local_addr(),
                 routes: BTreeMap::new(),
             };
-            sites.insert(node, site);
+            persistent_nodes.insert(node, site);
             acceptors.insert(node, acceptor);
         }
-        let proxies = ways.map(|(from, to)| {
-            let proxy = Proxy::start(sites[&to].address);
-            sites.get_mut(&from).unwrap().routes.insert(to, proxy.address.to_string());
+        let proxies = links.map(|(from, to)| {
+            let proxy = Proxy::start(persistent_nodes[&to].address);
+            persistent_nodes.get_mut(&from).unwrap().routes.insert(to, proxy.address.to_string());
             proxy
         });
-        let mut cluster = Self { _directory: directory, sites, nodes: BTreeMap::new(), requests: AtomicU64::new(0) };
+        let mut cluster =
+            Self { _directory: directory, persistent_nodes, nodes: BTreeMap::new(), requests: AtomicU64::new(0) };
         for (node, acceptor) in acceptors {
-            let site = &cluster.sites[&node];
+            let site = &cluster.persistent_nodes[&node];
             let identity = LogIdentity { cluster: CLUSTER, node: NodeId(node) };
-            let wal = Wal::create(&site.data, identity, site.seal.clone(), WalOptions::default()).unwrap();
+            let wal = Wal::create(&site.data, identity, site.cipher.clone(), WalOptions::default()).unwrap();
             let running = cluster.run(node, wal, acceptor).await;
             cluster.nodes.insert(node, running);
         }
@@ -148,42 +150,48 @@ impl Cluster {
     }
 
     pub(super) fn members(&self) -> BTreeMap<u64, Member> {
-        let member = |(node, site): (&u64, &Site)| {
+        let member = |(node, site): (&u64, &PersistentNode)| {
             let name = format!("node-{node}");
             (*node, Member { name, peer_address: site.address.to_string(), keyed: site.keyed })
         };
-        self.sites.iter().map(member).collect()
+        self.persistent_nodes.iter().map(member).collect()
     }
 
-    async fn run(&self, node: u64, wal: Wal, acceptor: Acceptor) -> Node {
-        let site = &self.sites[&node];
+    async fn run(&self, node: u64, wal: Wal, acceptor: Acceptor) -> TestNode {
+        let site = &self.persistent_nodes[&node];
         let clock = Arc::new(SystemClock);
-        let snapshots = Arc::new(Snapshots::open(&site.data.snapshots(), site.seal.clone()).unwrap());
-        let options = rebuild::Options {
+        let snapshots = Arc::new(SnapshotStore::open(&site.data.snapshots(), site.cipher.clone()).unwrap());
+        let options = open_state::StateOptions {
             dir: site.data.state(),
-            owner: Owner { cluster: CLUSTER, incarnation: 1, node: NodeId(node) },
+            owner: StateOwner { cluster: CLUSTER, incarnation: 1, node: NodeId(node) },
             engine: site.engine,
-            seal: site.seal.clone(),
+            cipher: site.cipher.clone(),
         };
-        let store = rebuild::open(&options, &snapshots).unwrap().store;
+        let store = open_state::open(&options, &snapshots).unwrap().store;
         let channels = PeerChannels::new(site.tls.client()).with_routes(site.routes.clone());
         let (clocks, pace) = (clocks::PeerClocks::new(clock.clone()), ReplicationPacer::default());
-        let rollback_detector = RollbackDetector::disabled(us(node), wal.clone());
-        let consensus = Consensus::start(Parts {
+        let rollback_detector = RollbackDetector::disabled(local_identity(node), wal.clone());
+        let consensus = Consensus::start(ConsensusParts {
             node,
             cluster_name: "clinica".to_owned(),
             // WAN timers outlast most stalls of a busy machine. Tests handle an unplanned election where it matters, but it costs
             // time.
             timers: Timers::Wan,
             snapshot_entries: 20_000,
-            preference: if site.keyed { Preference::Preferred } else { Preference::LastResort },
+            priority: if site.keyed { ElectionPriority::Preferred } else { ElectionPriority::LastResort },
             clock: clock.clone(),
             clocks: clocks.clone(),
             skew_max: agreement::SKEW_MAX,
             disk_space: DiskSpaceTable::default(),
-            log: LogStore::new(wal.clone()).with_pace(pace.clone()),
-            network: Network::new(us(node), channels.clone(), clocks, pace.clone(), rollback_detector.clone()),
-            pace,
+            log: LogStore::new(wal.clone()).with_pacer(pace.clone()),
+            network: PeerNetwork::new(
+                local_identity(node),
+                channels.clone(),
+                clocks,
+                pace.clone(),
+                rollback_detector.clone(),
+            ),
+            pacer: pace,
             rollback_detector,
             store: store.clone(),
             snapshots: snapshots.clone(),
@@ -191,11 +199,11 @@ impl Cluster {
         })
         .await
         .unwrap();
-        let succession = FastFailover::new(consensus.clone(), us(node), channels.clone());
-        let forwarder = Forwarder::new(consensus.clone(), us(node), channels, Arc::new(SystemEntropy));
-        let gate = PeerAuthorizer::new(us(node), consensus.clone());
+        let succession = FastFailover::new(consensus.clone(), local_identity(node), channels.clone());
+        let forwarder = Forwarder::new(consensus.clone(), local_identity(node), channels, Arc::new(SystemEntropy));
+        let gate = PeerAuthorizer::new(local_identity(node), consensus.clone());
         let raft = PeerRaftService::new(gate.clone(), consensus.clone(), snapshots.clone(), CancellationToken::new())
-            .with_succession(succession.clone());
+            .with_failover(succession.clone());
         let watching = succession.clone().watch();
         let succession = PeerSuccessionService::new(gate.clone(), succession);
         let forward = PeerForwardService::new(gate, forwarder.clone(), CancellationToken::new());
@@ -213,12 +221,12 @@ impl Cluster {
                 .await
                 .unwrap();
         });
-        Node { consensus, forwarder, store, snapshots, wal, serving }
+        TestNode { consensus, forwarder, store, snapshots, wal, serving }
     }
 
     /// Stops a node without notifying its peers or transferring leadership.
     pub(super) async fn stop(&mut self, node: u64) {
-        let Node { consensus, forwarder, store, snapshots, wal, mut serving } = self.nodes.remove(&node).unwrap();
+        let TestNode { consensus, forwarder, store, snapshots, wal, mut serving } = self.nodes.remove(&node).unwrap();
         serving.shutdown().await;
         consensus.shutdown().await;
         drop((consensus, forwarder, store, snapshots));
@@ -232,25 +240,25 @@ impl Cluster {
 
     /// Restarts a stopped node from its data on disk.
     pub(super) async fn restart(&mut self, node: u64) {
-        let site = &self.sites[&node];
+        let site = &self.persistent_nodes[&node];
         let options = AcceptorOptions::for_plane(Plane::Peer, site.address);
         let acceptor = Acceptor::bind(options, site.tls.server()).await.unwrap();
         let identity = LogIdentity { cluster: CLUSTER, node: NodeId(node) };
-        let wal = Wal::open(&site.data, identity, site.seal.clone(), WalOptions::default()).unwrap();
+        let wal = Wal::open(&site.data, identity, site.cipher.clone(), WalOptions::default()).unwrap();
         let running = self.run(node, wal, acceptor).await;
         self.nodes.insert(node, running);
     }
 
     pub(super) fn tls(&self, node: u64) -> &Arc<TlsReloader> {
-        &self.sites[&node].tls
+        &self.persistent_nodes[&node].tls
     }
 
     pub(super) fn data(&self, node: u64) -> &DataDir {
-        &self.sites[&node].data
+        &self.persistent_nodes[&node].data
     }
 
     pub(super) fn address(&self, node: u64) -> String {
-        self.sites[&node].address.to_string()
+        self.persistent_nodes[&node].address.to_string()
     }
 
     /// Builds an envelope with a unique request id.
@@ -261,7 +269,7 @@ impl Cluster {
         let envelope = Envelope {
             request_id: RequestId::from_bytes(id),
             content_tag: Tag([1; 32]),
-            actor: Actor { id: ActorId::from_bytes([8; 16]), role, unit: None, through: None },
+            actor: Actor { id: ActorId::from_bytes([8; 16]), role, unit: None, via_program: None },
             via: NodeId(1),
             not_after: ClusterTime::saturating_from_millis(now + Envelope::LIFETIME_MS / 2),
             proposed_at: ClusterTime::default(),
@@ -291,7 +299,7 @@ impl Cluster {
     pub(super) async fn read(&self, at: u64, number: u32) -> bool {
         let node = &self.nodes[&at];
         node.forwarder.linearize(deadline()).await.unwrap();
-        plantao_domain::rows::unit(&*node.store, unit(number)).unwrap().is_some()
+        plantao_node_rules::rows::unit(&*node.store, unit(number)).unwrap().is_some()
     }
 
     /// Waits until a running node reports that it leads, and returns its id.
@@ -299,7 +307,7 @@ impl Cluster {
         let end = deadline();
         loop {
             // Check only once, because the node may lose leadership before a second check.
-            if let Some((id, _)) = self.nodes.iter().find(|(_, node)| node.consensus.leads()) {
+            if let Some((id, _)) = self.nodes.iter().find(|(_, node)| node.consensus.is_leader()) {
                 return *id;
             }
             assert!(Instant::now() < end, "not within the deadline: a leader that leads");
@@ -313,7 +321,7 @@ impl Cluster {
     }
 
     /// Makes `node` lead, whatever elections come in between.
-    pub(super) async fn lead(&self, node: u64) {
+    pub(super) async fn make_leader(&self, node: u64) {
         let end = deadline();
         loop {
             let leader = self.leader().await;
@@ -330,17 +338,17 @@ impl Cluster {
     }
 
     /// Disables elections and makes `node` the leader known to all, so that it leads until the test transfers leadership.
-    pub(super) async fn lead_without_elections(&self, node: u64) {
+    pub(super) async fn make_leader_without_elections(&self, node: u64) {
         self.leader().await;
         self.nodes.values().for_each(|node| node.consensus.set_elections(false));
-        self.settle_on(node).await;
+        self.settle_on_leader(node).await;
     }
 
     /// Makes `node` the leader known to all, with every peer ready for a handover. An election in progress may still unseat it.
-    pub(super) async fn settle_on(&self, node: u64) {
+    pub(super) async fn settle_on_leader(&self, node: u64) {
         let end = deadline();
         loop {
-            self.lead(node).await;
+            self.make_leader(node).await;
             let leader = &self.nodes[&node].consensus;
             let ready = leader.candidates(&leader.status()).count();
             let is_known = self.nodes.values().all(|one| one.consensus.leader() == Some(node));
@@ -353,13 +361,13 @@ impl Cluster {
     }
 
     /// Waits until all running nodes have reached the highest applied index, and compares their digests.
-    pub(super) async fn equal(&self) {
+    pub(super) async fn assert_replicas_equal(&self) {
         let index = self.nodes.values().map(|node| node.consensus.progress().index).max().unwrap();
         for (id, node) in &self.nodes {
             let reached = node.consensus.wait_applied(index, deadline()).await;
             assert!(reached.is_ok(), "node {id}: {reached:?} {:?}", node.consensus.status());
         }
-        let figures = |node: &Node| {
+        let figures = |node: &TestNode| {
             let meta = node.store.meta();
             (meta.applied, meta.rows, meta.content, meta.chain, meta.last_time)
         };
@@ -374,12 +382,12 @@ impl Cluster {
     }
 }
 
-fn credentials(directory: &TempDir, authority: &Authority, node: u64) -> Arc<TlsReloader> {
+fn credentials(directory: &TempDir, ca: &CertificateAuthority, node: u64) -> Arc<TlsReloader> {
     let identity: Identity = format!("spiffe://clinica/node/{node}").parse().unwrap();
     let into = directory.path().join(format!("tls-{node}"));
     let names = vec!["127.0.0.1".parse().unwrap()];
-    let wanted = Wanted { identity, names, terms: Terms::default() };
-    authority.issue(&wanted, &into, &"node".parse().unwrap(), SystemTime::now()).unwrap();
+    let wanted = Wanted { identity, names, terms: CertificateTerms::default() };
+    ca.issue(&wanted, &into, &"node".parse().unwrap(), SystemTime::now()).unwrap();
     let paths = CredentialsPaths::in_directory(&into, "node");
     TlsReloader::start(paths, TlsVersions::Only13, Arc::new(SystemClock)).unwrap()
 }

@@ -39,7 +39,7 @@ impl Proxy {
     }
 
     /// Lets new connections through again.
-    pub(super) fn mend(&self) {
+    pub(super) fn restore(&self) {
         self.cut.send_replace(false);
     }
 }

@@ -8,16 +8,16 @@ pub const SKEW_MAX: Duration = Duration::from_secs(5);
 
 /// How this node's clock compares with those of the other voters.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(in crate::consensus) enum Verdict {
+pub(in crate::consensus) enum ClockVerdict {
     /// This node's clock agrees with a majority, or with all known clocks.
     Agrees,
-    /// A majority agrees on another time. `better` lists the nodes whose clocks show that time.
-    Off { offset_ms: i64, better: Vec<u64> },
+    /// A majority agrees on another time. `correct_nodes` lists the nodes whose clocks show that time.
+    Off { offset_ms: i64, correct_nodes: Vec<u64> },
     /// The known clocks differ, and no majority is known to agree on any time.
     Disputed { offset_ms: i64 },
 }
 
-impl Verdict {
+impl ClockVerdict {
     /// Returns the correction to add to this node's clock before stamping an entry. It leads to the majority's time or, without a
     /// majority, to the slower clock: a stamp in the future would make every later request look expired until that time.
     pub(in crate::consensus) fn correction_ms(&self) -> i64 {
@@ -30,7 +30,7 @@ impl Verdict {
 }
 
 /// Compares this node's clock with the other voters'. `offsets` holds each known voter's clock minus this node's.
-pub(in crate::consensus) fn judge(voters: usize, offsets: &[(u64, i64)], skew_max: Duration) -> Verdict {
+pub(in crate::consensus) fn compare_clocks(voters: usize, offsets: &[(u64, i64)], skew_max: Duration) -> ClockVerdict {
     let majority = voters / 2 + 1;
     let allowed = millis(skew_max);
     let known: Vec<i64> = offsets.iter().map(|(_, offset)| *offset).chain([0]).collect();
@@ -38,33 +38,38 @@ pub(in crate::consensus) fn judge(voters: usize, offsets: &[(u64, i64)], skew_ma
         |with: i64| known.iter().filter(|offset| offset.saturating_sub(with).saturating_abs() <= allowed).count();
     // If fewer clocks than a majority are known, all of them must agree.
     if agreeing(0) >= majority.min(known.len()) {
-        return Verdict::Agrees;
+        return ClockVerdict::Agrees;
     }
-    let better: Vec<u64> = offsets.iter().filter(|(_, at)| agreeing(*at) >= majority).map(|(id, _)| *id).collect();
-    let mut of: Vec<i64> = if better.is_empty() {
+    let correct_nodes: Vec<u64> =
+        offsets.iter().filter(|(_, at)| agreeing(*at) >= majority).map(|(id, _)| *id).collect();
+    let mut reference_offsets: Vec<i64> = if correct_nodes.is_empty() {
         known
     } else {
-        offsets.iter().filter(|(id, _)| better.contains(id)).map(|(_, offset)| *offset).collect()
+        offsets.iter().filter(|(id, _)| correct_nodes.contains(id)).map(|(_, offset)| *offset).collect()
     };
-    of.sort_unstable();
+    reference_offsets.sort_unstable();
     // Take the lower median, which is the slower of two clocks that disagree.
-    let offset_ms = of.get((of.len() - 1) / 2).copied().unwrap_or(0);
-    if better.is_empty() { Verdict::Disputed { offset_ms } } else { Verdict::Off { offset_ms, better } }
+    let offset_ms = reference_offsets.get((reference_offsets.len() - 1) / 2).copied().unwrap_or(0);
+    if correct_nodes.is_empty() {
+        ClockVerdict::Disputed { offset_ms }
+    } else {
+        ClockVerdict::Off { offset_ms, correct_nodes }
+    }
 }
 
 /// Returns how far the clock of voter `node` is from the accepted time, or `None` if the voter may lead. `offset_ms` is relative
 /// to this node's clock. While the time is disputed, no clock counts as wrong.
-pub(in crate::consensus) fn outside(
-    verdict: &Verdict,
+pub(in crate::consensus) fn excess_offset_ms(
+    verdict: &ClockVerdict,
     node: u64,
     offset_ms: Option<i64>,
     skew_max: Duration,
 ) -> Option<i64> {
     let offset_ms = offset_ms?;
     let is_outside = match verdict {
-        Verdict::Agrees => offset_ms.saturating_abs() > millis(skew_max),
-        Verdict::Off { better, .. } => !better.contains(&node),
-        Verdict::Disputed { .. } => false,
+        ClockVerdict::Agrees => offset_ms.saturating_abs() > millis(skew_max),
+        ClockVerdict::Off { correct_nodes, .. } => !correct_nodes.contains(&node),
+        ClockVerdict::Disputed { .. } => false,
     };
     is_outside.then(|| offset_ms.saturating_sub(verdict.correction_ms()))
 }
@@ -79,42 +84,46 @@ mod tests {
 
     #[test]
     fn a_clock_is_off_only_when_a_majority_agrees_on_another_time() {
-        let judge = |voters, offsets: &[(u64, i64)]| judge(voters, offsets, SKEW_MAX);
-        assert_eq!(judge(1, &[]), Verdict::Agrees);
-        assert_eq!(judge(3, &[(2, 4_900), (3, -4_900)]), Verdict::Agrees);
-        assert_eq!(judge(3, &[(2, 100), (3, 60_000)]), Verdict::Agrees, "the other one is off");
-        assert_eq!(judge(3, &[]), Verdict::Agrees, "nobody can tell");
-        assert_eq!(judge(3, &[(2, -60_000), (3, -61_000)]), Verdict::Off { offset_ms: -61_000, better: vec![2, 3] });
+        let compare_clocks = |voters, offsets: &[(u64, i64)]| compare_clocks(voters, offsets, SKEW_MAX);
+        assert_eq!(compare_clocks(1, &[]), ClockVerdict::Agrees);
+        assert_eq!(compare_clocks(3, &[(2, 4_900), (3, -4_900)]), ClockVerdict::Agrees);
+        assert_eq!(compare_clocks(3, &[(2, 100), (3, 60_000)]), ClockVerdict::Agrees, "the other one is off");
+        assert_eq!(compare_clocks(3, &[]), ClockVerdict::Agrees, "nobody can tell");
+        assert_eq!(
+            compare_clocks(3, &[(2, -60_000), (3, -61_000)]),
+            ClockVerdict::Off { offset_ms: -61_000, correct_nodes: vec![2, 3] }
+        );
         // Two clocks disagree and neither is a majority, so the slower clock counts.
-        assert_eq!(judge(3, &[(2, -60_000)]), Verdict::Disputed { offset_ms: -60_000 });
-        assert_eq!(judge(3, &[(2, 60_000)]), Verdict::Disputed { offset_ms: 0 });
-        assert_eq!(judge(3, &[(2, 60_000), (3, -60_000)]), Verdict::Disputed { offset_ms: 0 });
+        assert_eq!(compare_clocks(3, &[(2, -60_000)]), ClockVerdict::Disputed { offset_ms: -60_000 });
+        assert_eq!(compare_clocks(3, &[(2, 60_000)]), ClockVerdict::Disputed { offset_ms: 0 });
+        assert_eq!(compare_clocks(3, &[(2, 60_000), (3, -60_000)]), ClockVerdict::Disputed { offset_ms: 0 });
         // One other clock of five is no majority, but a disagreement may mean that this node's clock jumped.
-        assert_eq!(judge(5, &[(2, 100)]), Verdict::Agrees);
-        assert_eq!(judge(5, &[(2, -60_000)]), Verdict::Disputed { offset_ms: -60_000 });
-        assert_eq!(judge(5, &[(2, 60_000)]), Verdict::Disputed { offset_ms: 0 });
-        assert_eq!(judge(2, &[(2, i64::MIN)]), Verdict::Disputed { offset_ms: i64::MIN });
+        assert_eq!(compare_clocks(5, &[(2, 100)]), ClockVerdict::Agrees);
+        assert_eq!(compare_clocks(5, &[(2, -60_000)]), ClockVerdict::Disputed { offset_ms: -60_000 });
+        assert_eq!(compare_clocks(5, &[(2, 60_000)]), ClockVerdict::Disputed { offset_ms: 0 });
+        assert_eq!(compare_clocks(2, &[(2, i64::MIN)]), ClockVerdict::Disputed { offset_ms: i64::MIN });
     }
 
     #[test]
     fn timestamps_follow_the_majority_of_clocks_or_else_the_slower_clock() {
-        assert_eq!(Verdict::Agrees.correction_ms(), 0);
+        assert_eq!(ClockVerdict::Agrees.correction_ms(), 0);
         for offset_ms in [-3_600_000, 3_600_000] {
-            assert_eq!(Verdict::Off { offset_ms, better: vec![2, 3] }.correction_ms(), offset_ms);
+            assert_eq!(ClockVerdict::Off { offset_ms, correct_nodes: vec![2, 3] }.correction_ms(), offset_ms);
         }
-        assert_eq!(Verdict::Disputed { offset_ms: -60_000 }.correction_ms(), -60_000);
-        assert_eq!(Verdict::Disputed { offset_ms: 60_000 }.correction_ms(), 0);
+        assert_eq!(ClockVerdict::Disputed { offset_ms: -60_000 }.correction_ms(), -60_000);
+        assert_eq!(ClockVerdict::Disputed { offset_ms: 60_000 }.correction_ms(), 0);
     }
 
     #[test]
     fn voter_whose_clock_is_outside_the_tolerated_skew_may_not_lead() {
-        let outside = |verdict: &Verdict, offset| outside(verdict, 2, offset, SKEW_MAX);
-        assert_eq!(outside(&Verdict::Agrees, None), None, "nobody knows");
-        assert_eq!(outside(&Verdict::Agrees, Some(-5_000)), None);
-        assert_eq!(outside(&Verdict::Agrees, Some(-5_001)), Some(-5_001));
-        let off = |better: &[u64]| Verdict::Off { offset_ms: -61_000, better: better.to_vec() };
-        assert_eq!(outside(&off(&[2, 3]), Some(-61_000)), None);
-        assert_eq!(outside(&off(&[3, 4]), Some(-1_000)), Some(60_000));
-        assert_eq!(outside(&Verdict::Disputed { offset_ms: -60_000 }, Some(90_000)), None);
+        let excess_offset_ms = |verdict: &ClockVerdict, offset| excess_offset_ms(verdict, 2, offset, SKEW_MAX);
+        assert_eq!(excess_offset_ms(&ClockVerdict::Agrees, None), None, "nobody knows");
+        assert_eq!(excess_offset_ms(&ClockVerdict::Agrees, Some(-5_000)), None);
+        assert_eq!(excess_offset_ms(&ClockVerdict::Agrees, Some(-5_001)), Some(-5_001));
+        let off =
+            |correct_nodes: &[u64]| ClockVerdict::Off { offset_ms: -61_000, correct_nodes: correct_nodes.to_vec() };
+        assert_eq!(excess_offset_ms(&off(&[2, 3]), Some(-61_000)), None);
+        assert_eq!(excess_offset_ms(&off(&[3, 4]), Some(-1_000)), Some(60_000));
+        assert_eq!(excess_offset_ms(&ClockVerdict::Disputed { offset_ms: -60_000 }, Some(90_000)), None);
     }
 }

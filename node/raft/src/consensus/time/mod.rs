@@ -2,5 +2,4 @@
 
 pub mod clock_skew;
 pub mod clocks;
-pub(super) mod cluster_time;
 pub mod steady;

@@ -1,24 +1,24 @@
 //! Tests revocation: which callers are refused, which connections are closed, and which lists are rejected.
 
 use super::*;
-use plantao_client_core::pki;
-use plantao_client_core::pki::{LIST_LIFETIME, RevocationReason};
-use plantao_client_core::transport::{RevocationError, RevocationList};
+use plantao_net::pki;
+use plantao_net::pki::{LIST_LIFETIME, RevocationReason};
+use plantao_net::transport::{RevocationError, RevocationList};
 use std::path::Path;
 use tokio_rustls::client::TlsStream;
 
-impl Network {
-    fn revoke(&self, whom: &str) -> String {
-        self.authority.revoke(whom, RevocationReason::KeyCompromise, SystemTime::now()).unwrap();
+impl TestPki {
+    fn revoke(&self, identity: &str) -> String {
+        self.ca.revoke(identity, RevocationReason::KeyCompromise, SystemTime::now()).unwrap();
         self.lists()
     }
 
     fn lists(&self) -> String {
-        self.authority.sign_lists(LIST_LIFETIME, SystemTime::now()).unwrap().pem
+        self.ca.sign_lists(LIST_LIFETIME, SystemTime::now()).unwrap().pem
     }
 
     fn roots(&self) -> Vec<CertificateDer<'static>> {
-        CertificateDer::pem_slice_iter(self.authority.roots_pem().as_bytes()).map(Result::unwrap).collect()
+        CertificateDer::pem_slice_iter(self.ca.roots_pem().as_bytes()).map(Result::unwrap).collect()
     }
 }
 
@@ -28,9 +28,9 @@ fn tls_of(paths: &CredentialsPaths) -> ClientTls {
 }
 
 /// Opens an idle connection, which a test uses only to notice when the server closes it.
-async fn listen(address: SocketAddr, network: &Network, paths: &CredentialsPaths) -> TlsStream<TcpStream> {
+async fn open_idle_connection(address: SocketAddr, pki: &TestPki, paths: &CredentialsPaths) -> TlsStream<TcpStream> {
     let mut roots = RootCertStore::empty();
-    network.roots().into_iter().for_each(|root| roots.add(root).unwrap());
+    pki.roots().into_iter().for_each(|root| roots.add(root).unwrap());
     let chain = vec![CertificateDer::from_pem_file(&paths.certificate).unwrap()];
     let mut configuration = ClientConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&rustls::version::TLS13])
@@ -47,7 +47,7 @@ async fn listen(address: SocketAddr, network: &Network, paths: &CredentialsPaths
     stream
 }
 
-async fn ended(mut stream: TlsStream<TcpStream>) {
+async fn wait_until_closed(mut stream: TlsStream<TcpStream>) {
     let reading = async { while matches!(stream.read(&mut [0; 256]).await, Ok(count) if count > 0) {} };
     tokio::time::timeout(DEADLINE, reading).await.expect("the connection ends within the deadline");
 }
@@ -55,18 +55,18 @@ async fn ended(mut stream: TlsStream<TcpStream>) {
 /// A lost key must be useless within a minute, on both new and open connections.
 #[tokio::test]
 async fn a_revoked_caller_loses_its_connections_and_gets_no_new_one() {
-    let network = Network::new();
-    let reloader = network.reloader("node/1");
+    let pki = TestPki::new();
+    let reloader = pki.reloader("node/1");
     let served = serve(reloader.server(), Plane::Public).await;
-    let (bad, good) = (network.issue("unit/centro/reception/perdida"), network.issue("unit/centro/reception/boa"));
-    let listening = listen(served.address, &network, &bad).await;
+    let (bad, good) = (pki.issue("unit/centro/reception/perdida"), pki.issue("unit/centro/reception/boa"));
+    let listening = open_idle_connection(served.address, &pki, &bad).await;
     let kept = dial(&tls_of(&good), served.address, ExpectedServer::AnyNode);
     check(kept.clone()).await.unwrap();
     check(dial(&tls_of(&bad), served.address, ExpectedServer::AnyNode)).await.unwrap();
 
-    let list = reloader.install_revocations(network.revoke("unit/centro/reception/perdida").as_bytes()).unwrap();
+    let list = reloader.install_revocations(pki.revoke("unit/centro/reception/perdida").as_bytes()).unwrap();
     assert_eq!((list.number(), list.len()), (1, 1));
-    ended(listening).await;
+    wait_until_closed(listening).await;
     let status = check(dial(&tls_of(&bad), served.address, ExpectedServer::AnyNode)).await.unwrap_err();
     assert!(format!("{status:?}").contains("CertificateRevoked"), "{status:?}");
     // The caller that was not revoked keeps its connection, and can open new ones.
@@ -75,25 +75,21 @@ async fn a_revoked_caller_loses_its_connections_and_gets_no_new_one() {
     assert_eq!(served.meter.counts().accepted, before);
     check(dial(&tls_of(&good), served.address, ExpectedServer::AnyNode)).await.unwrap();
     // The revocation does not affect a new certificate for the same identity.
-    let again = network.authority.renew(
-        bad.certificate.parent().unwrap(),
-        &"leaf".parse().unwrap(),
-        RenewWhen::Now,
-        SystemTime::now(),
-    );
+    let again =
+        pki.ca.renew(bad.certificate.parent().unwrap(), &"leaf".parse().unwrap(), RenewWhen::Now, SystemTime::now());
     again.unwrap();
     check(dial(&tls_of(&bad), served.address, ExpectedServer::AnyNode)).await.unwrap();
 }
 
 #[tokio::test]
 async fn calls_to_a_revoked_node_fail_and_it_reports_its_own_revocation() {
-    let network = Network::new();
-    let (first, second) = (network.reloader("node/1"), network.reloader("node/2"));
+    let pki = TestPki::new();
+    let (first, second) = (pki.reloader("node/1"), pki.reloader("node/2"));
     let served = serve(second.server(), Plane::Peer).await;
     let peers = PeerChannels::new(first.client());
     let call = || check(peers.channel(2, &served.address.to_string(), Lane::Heartbeat).unwrap());
     call().await.unwrap();
-    let lists = network.revoke("node/2");
+    let lists = pki.revoke("node/2");
     first.install_revocations(lists.as_bytes()).unwrap();
     // The new list closes the old channel's connection. A call fails either on that closed connection or when a new one is
     // refused; no call succeeds.
@@ -112,16 +108,16 @@ async fn calls_to_a_revoked_node_fail_and_it_reports_its_own_revocation() {
 
 #[tokio::test]
 async fn revocation_file_is_loaded_automatically_and_at_startup() {
-    let network = Network::new();
-    let paths = network.issue("node/1");
+    let pki = TestPki::new();
+    let paths = pki.issue("node/1");
     let reloader = TlsReloader::start(paths.clone(), TlsVersions::Only13, Arc::new(SystemClock)).unwrap();
     let served = serve(reloader.server(), Plane::Public).await;
-    let bad = network.issue("unit/centro/reception/perdida");
-    let listening = listen(served.address, &network, &bad).await;
+    let bad = pki.issue("unit/centro/reception/perdida");
+    let listening = open_idle_connection(served.address, &pki, &bad).await;
     let mut task = JoinSet::new();
     task.spawn(Arc::clone(&reloader).run(Duration::from_millis(20)));
-    fs::write(paths.roots.with_file_name(REVOKED_FILE), network.revoke("unit/centro/reception/perdida")).unwrap();
-    ended(listening).await;
+    fs::write(paths.roots.with_file_name(REVOKED_FILE), pki.revoke("unit/centro/reception/perdida")).unwrap();
+    wait_until_closed(listening).await;
 
     let anew = TlsReloader::start(paths, TlsVersions::Only13, Arc::new(SystemClock)).unwrap();
     assert_eq!(anew.revocations().current().len(), 1);
@@ -132,16 +128,16 @@ async fn revocation_file_is_loaded_automatically_and_at_startup() {
 /// An attacker who can write the file, or who hides newer ones, must not bring a revoked certificate back.
 #[test]
 fn invalid_revocation_list_is_reported_and_the_current_one_stays() {
-    let mut network = Network::new();
-    let foreign = Network::new();
+    let mut pki = TestPki::new();
+    let foreign = TestPki::new();
     foreign.issue("node/9");
-    let paths = network.issue("node/1");
-    network.issue("node/2");
+    let paths = pki.issue("node/1");
+    pki.issue("node/2");
     let file = paths.roots.with_file_name(REVOKED_FILE);
     let clock = Arc::new(ScriptedClock::new(SystemClock.now().millis()));
     let shared: SharedClock = Arc::<ScriptedClock>::clone(&clock);
     let reloader = TlsReloader::start(paths.clone(), TlsVersions::Only13, shared.clone()).unwrap();
-    let (older, current) = (network.lists(), network.revoke("node/2"));
+    let (older, current) = (pki.lists(), pki.revoke("node/2"));
     reloader.install_revocations(current.as_bytes()).unwrap();
     let status = reloader.status();
     let half = current.len() / 2;
@@ -150,7 +146,7 @@ fn invalid_revocation_list_is_reported_and_the_current_one_stays() {
         ("Damaged", &current.as_bytes()[..half]),
         ("Damaged", b"lixo"),
         ("Damaged", b""),
-        ("Damaged", network.authority.roots_pem().as_bytes()),
+        ("Damaged", pki.ca.roots_pem().as_bytes()),
         ("Foreign", other.as_bytes()),
         ("NotNewer", older.as_bytes()),
     ];
@@ -181,13 +177,13 @@ fn invalid_revocation_list_is_reported_and_the_current_one_stays() {
     clock.set(SystemClock.now().millis());
 
     // While two roots are trusted, the file must hold the lists of both.
-    network.authority.rotate_root(SystemTime::now()).unwrap();
-    fs::write(&paths.roots, network.authority.roots_pem()).unwrap();
-    let both = network.lists();
+    pki.ca.rotate_root(SystemTime::now()).unwrap();
+    fs::write(&paths.roots, pki.ca.roots_pem()).unwrap();
+    let both = pki.lists();
     reloader.reload().unwrap();
     reloader.install_revocations(both.as_bytes()).unwrap();
     let one = both.split_inclusive("-----END X509 CRL-----\n").next().unwrap();
-    let next = network.lists();
+    let next = pki.lists();
     let of_one = next.split_inclusive("-----END X509 CRL-----\n").next().unwrap();
     assert_ne!(one, of_one);
     let refused = reloader.install_revocations(of_one.as_bytes()).unwrap_err();
@@ -198,9 +194,9 @@ fn invalid_revocation_list_is_reported_and_the_current_one_stays() {
 /// Parsing never panics, and rejects every change to the list's content.
 #[test]
 fn truncated_or_modified_revocation_list_is_refused() {
-    let network = Network::new();
-    network.issue("node/2");
-    let (pem, roots) = (network.revoke("node/2"), network.roots());
+    let pki = TestPki::new();
+    pki.issue("node/2");
+    let (pem, roots) = (pki.revoke("node/2"), pki.roots());
     assert_eq!(RevocationList::from_pem(pem.as_bytes(), &roots).unwrap().len(), 1);
     for length in 0..pem.trim_end().len() {
         RevocationList::from_pem(&pem.as_bytes()[..length], &roots).unwrap_err();
@@ -230,31 +226,32 @@ fn next(path: &Path) -> std::path::PathBuf {
 }
 
 #[tokio::test]
-async fn a_node_gets_a_new_certificate_for_a_key_that_never_left_it() {
-    let network = Network::new();
-    let paths = network.issue("node/1");
+async fn node_installs_a_certificate_for_its_own_generated_key() {
+    let pki = TestPki::new();
+    let paths = pki.issue("node/1");
     let start = || TlsReloader::start(paths.clone(), TlsVersions::Only13, Arc::new(SystemClock)).unwrap();
     let reloader = start();
     let served = serve(reloader.server(), Plane::Public).await;
-    let client = network.client("unit/centro/reception/b");
+    let client = pki.client("unit/centro/reception/b");
     let identity = reloader.identity();
-    let old = network.authority.list().unwrap()[0].clone();
+    let old = pki.ca.list().unwrap()[0].clone();
     let request = reloader.request().unwrap();
     assert!(!request.request_pem().contains("PRIVATE"));
     // Issue a second later, so that the new certificate outlasts the current one.
     let later = SystemTime::now() + Duration::from_secs(1);
-    let wanted = |identity: &Identity| pki::Request { identity: identity.clone(), ..pki::Request::like(&old).unwrap() };
-    let sign = |request: &str, identity: &Identity| network.authority.answer(request, &wanted(identity), later);
+    let wanted =
+        |identity: &Identity| pki::Request { identity: identity.clone(), ..pki::Request::from_record(&old).unwrap() };
+    let sign = |request: &str, identity: &Identity| pki.ca.sign_request(request, &wanted(identity), later);
     let answered = sign(request.request_pem(), &identity).unwrap();
     assert_eq!((&answered.record.names, &answered.record.identity), (&old.names, &old.identity));
     let before = files(&paths);
 
     // Each must be refused: another key, another node, a client's identity, no later expiry, another CA, and no certificate.
     let other = reloader.request().unwrap();
-    let foreign = Network::new();
+    let foreign = TestPki::new();
     foreign.issue("node/1");
-    let of_foreign = foreign.authority.answer(request.request_pem(), &wanted(&identity), later).unwrap();
-    let refusals: [(&str, &plantao_client_core::pki::KeyRequest, &str); 4] = [
+    let of_foreign = foreign.ca.sign_request(request.request_pem(), &wanted(&identity), later).unwrap();
+    let refusals: [(&str, &plantao_net::pki::KeyRequest, &str); 4] = [
         ("KeyOfAnotherCertificate", &other, &answered.certificate_pem),
         ("NotSignedByRoots", &request, &of_foreign.certificate_pem),
         ("Empty", &request, "nada"),
@@ -264,13 +261,13 @@ async fn a_node_gets_a_new_certificate_for_a_key_that_never_left_it() {
         let refused = reloader.install_certificate(request, pem.as_bytes()).unwrap_err();
         assert!(format!("{refused:?}").contains(why), "{why}: {refused:?}");
     }
-    let short = network
-        .authority
-        .answer(request.request_pem(), &wanted(&identity), SystemTime::now() - Duration::from_secs(5))
+    let short = pki
+        .ca
+        .sign_request(request.request_pem(), &wanted(&identity), SystemTime::now() - Duration::from_secs(5))
         .unwrap();
     assert!(matches!(
         reloader.install_certificate(&request, short.certificate_pem.as_bytes()),
-        Err(InstallError::NotLonger)
+        Err(InstallError::NoLaterExpiry)
     ));
     assert!(sign(request.request_pem(), &"spiffe://clinica/node/2".parse().unwrap()).is_err());
     assert!(sign(&request.request_pem().replace('A', "B"), &identity).is_err());
@@ -303,8 +300,8 @@ async fn a_node_gets_a_new_certificate_for_a_key_that_never_left_it() {
 
 #[tokio::test]
 async fn roots_that_would_invalidate_this_node_or_a_connected_peer_are_refused() {
-    let mut network = Network::new();
-    let (first_paths, second_paths) = (network.issue("node/1"), network.issue("node/2"));
+    let mut pki = TestPki::new();
+    let (first_paths, second_paths) = (pki.issue("node/1"), pki.issue("node/2"));
     let start = |paths: &CredentialsPaths| {
         TlsReloader::start(paths.clone(), TlsVersions::Only13, Arc::new(SystemClock)).unwrap()
     };
@@ -313,26 +310,26 @@ async fn roots_that_would_invalidate_this_node_or_a_connected_peer_are_refused()
     let peers = PeerChannels::new(second.client());
     let call = || check(peers.channel(1, &served.address.to_string(), Lane::Heartbeat).unwrap());
     call().await.unwrap();
-    let old = network.authority.roots_pem().to_owned();
-    network.authority.add_root(SystemTime::now()).unwrap();
-    let both = network.authority.roots_pem().to_owned();
+    let old = pki.ca.roots_pem().to_owned();
+    pki.ca.add_root(SystemTime::now()).unwrap();
+    let both = pki.ca.roots_pem().to_owned();
     for reloader in [&first, &second] {
         reloader.install_roots(both.as_bytes()).unwrap();
     }
-    assert!(network.authority.switch_root().unwrap());
-    assert!(!network.authority.switch_root().unwrap(), "once");
+    assert!(pki.ca.switch_root().unwrap());
+    assert!(!pki.ca.switch_root().unwrap(), "once");
     let renew = |paths: &CredentialsPaths| {
         let directory = paths.certificate.parent().unwrap();
-        network.authority.renew(directory, &"leaf".parse().unwrap(), RenewWhen::Now, SystemTime::now()).unwrap();
+        pki.ca.renew(directory, &"leaf".parse().unwrap(), RenewWhen::Now, SystemTime::now()).unwrap();
     };
-    let new = network.authority.roots_pem().replace(&old, "");
+    let new = pki.ca.roots_pem().replace(&old, "");
     let refused = first.install_roots(new.as_bytes()).unwrap_err();
     assert!(matches!(refused, InstallError::Roots(_)), "its own: {refused:?}");
     renew(&first_paths);
     first.reload().unwrap();
     let refused = first.install_roots(new.as_bytes()).unwrap_err();
-    assert!(matches!(refused, InstallError::CutsOff { node: 2 }), "{refused:?}");
-    assert_eq!(fs::read(&first_paths.roots).unwrap(), network.authority.roots_pem().as_bytes());
+    assert!(matches!(refused, InstallError::WouldDisconnectNode { node: 2 }), "{refused:?}");
+    assert_eq!(fs::read(&first_paths.roots).unwrap(), pki.ca.roots_pem().as_bytes());
 
     renew(&second_paths);
     second.reload().unwrap();

@@ -4,7 +4,7 @@
 //! ask(node, port) ─► ticket ─► CallBack on the node's control connection ─► the node calls: Answer(ticket) ─► the stream
 //! ```
 
-use plantao_client_core::transport::Stream;
+use plantao_net::transport::Stream;
 use plantao_proto::peer::v1::Port;
 use plantao_proto::peer::v1::control::CallBack;
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,16 +19,16 @@ const CONNECTIONS_PER_NODE_MAX: usize = 4;
 const QUEUED_MAX: usize = 256;
 
 /// The control connections that other nodes keep to this node, and the pending callbacks.
-pub(super) struct Callbacks(Mutex<State>);
+pub(super) struct Callbacks(Mutex<CallbackState>);
 
-struct State {
+struct CallbackState {
     /// The control connections of each node, oldest first.
-    listeners: BTreeMap<u64, Vec<Listener>>,
-    awaited: BTreeMap<u64, (u64, oneshot::Sender<Stream>)>,
+    listeners: BTreeMap<u64, Vec<ControlConnection>>,
+    pending_callbacks: BTreeMap<u64, (u64, oneshot::Sender<Stream>)>,
     next_ticket: u64,
 }
 
-struct Listener {
+struct ControlConnection {
     process_id: u64,
     is_suspended: Arc<AtomicBool>,
     requests: mpsc::Sender<CallBack>,
@@ -43,7 +43,11 @@ pub(super) struct Registration {
 impl Callbacks {
     /// Tickets begin at a random number, so that a callback meant for this node's previous process matches no ticket.
     pub(super) fn new(first_ticket: u64) -> Self {
-        Self(Mutex::new(State { listeners: BTreeMap::new(), awaited: BTreeMap::new(), next_ticket: first_ticket }))
+        Self(Mutex::new(CallbackState {
+            listeners: BTreeMap::new(),
+            pending_callbacks: BTreeMap::new(),
+            next_ticket: first_ticket,
+        }))
     }
 
     pub(super) fn register(&self, node: u64, process_id: u64) -> Registration {
@@ -53,11 +57,11 @@ impl Callbacks {
         if listeners.len() == CONNECTIONS_PER_NODE_MAX {
             listeners.remove(0);
         }
-        listeners.push(Listener { process_id, is_suspended: Arc::clone(&is_suspended), requests: sender });
+        listeners.push(ControlConnection { process_id, is_suspended: Arc::clone(&is_suspended), requests: sender });
         Registration { is_suspended, requests }
     }
 
-    pub(super) fn has(&self, node: u64) -> bool {
+    pub(super) fn has_control_connection(&self, node: u64) -> bool {
         self.state().listeners.contains_key(&node)
     }
 
@@ -69,16 +73,16 @@ impl Callbacks {
     ///
     /// # Errors
     /// The node has no control connection here, or loses it before it calls.
-    pub(super) async fn ask(&self, node: u64, port: Port) -> io::Result<Stream> {
+    pub(super) async fn request_callback(&self, node: u64, port: Port) -> io::Result<Stream> {
         let (sender, call) = oneshot::channel();
         let requests = {
             let mut state = self.state();
-            let listener = state.listeners.get(&node).and_then(|listeners| choose(listeners));
+            let listener = state.listeners.get(&node).and_then(|listeners| choose_control_connection(listeners));
             let requests = listener.ok_or(io::ErrorKind::NotConnected)?.requests.clone();
             let ticket = state.next_ticket;
             state.next_ticket = ticket.wrapping_add(1);
             requests.try_send(CallBack { ticket, port: port.into() }).map_err(|_| io::ErrorKind::WouldBlock)?;
-            state.awaited.insert(ticket, (node, sender));
+            state.pending_callbacks.insert(ticket, (node, sender));
             requests
         };
         tokio::select! {
@@ -89,19 +93,19 @@ impl Callbacks {
     }
 
     /// Hands a callback from `node` to the task that waits for `ticket`. An unexpected callback is closed.
-    pub(super) fn answer(&self, node: u64, ticket: u64, stream: Stream) {
+    pub(super) fn deliver_callback(&self, node: u64, ticket: u64, stream: Stream) {
         let mut state = self.state();
-        if state.awaited.get(&ticket).is_some_and(|(asked, _)| *asked == node)
-            && let Some((_, waiter)) = state.awaited.remove(&ticket)
+        if state.pending_callbacks.get(&ticket).is_some_and(|(requested_node, _)| *requested_node == node)
+            && let Some((_, waiter)) = state.pending_callbacks.remove(&ticket)
         {
             let _ = waiter.send(stream);
         }
     }
 
     /// Locks the state, and prunes closed connections and cancelled waits, which keeps both bounded.
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, CallbackState> {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        state.awaited.retain(|_, (_, waiter)| !waiter.is_closed());
+        state.pending_callbacks.retain(|_, (_, waiter)| !waiter.is_closed());
         state.listeners.retain(|_, listeners| {
             listeners.retain(|listener| !listener.requests.is_closed());
             !listeners.is_empty()
@@ -112,7 +116,7 @@ impl Callbacks {
 
 /// Chooses a node's control connection. A clone must not take callbacks from the server that connected first, unless that server
 /// is suspended. A process's newest connection wins, because the process opened it after losing the others.
-fn choose(listeners: &[Listener]) -> Option<&Listener> {
+fn choose_control_connection(listeners: &[ControlConnection]) -> Option<&ControlConnection> {
     let first = listeners.iter().min_by_key(|listener| listener.is_suspended.load(Ordering::Relaxed))?;
     listeners.iter().rfind(|listener| listener.process_id == first.process_id)
 }
@@ -124,26 +128,26 @@ mod tests {
     use futures_util::FutureExt as _;
 
     /// Returns the position of the control connection that receives a callback request for node 2.
-    fn asked(callbacks: &Callbacks, registrations: &mut [Registration]) -> Option<usize> {
-        drop(callbacks.ask(2, Port::Peer).now_or_never());
+    fn requested_position(callbacks: &Callbacks, registrations: &mut [Registration]) -> Option<usize> {
+        drop(callbacks.request_callback(2, Port::Peer).now_or_never());
         registrations.iter_mut().position(|registration| registration.requests.try_recv().is_ok())
     }
 
     #[tokio::test]
-    async fn a_clone_gets_calls_only_if_the_first_machine_is_suspended_or_gone() {
+    async fn a_clone_gets_calls_only_if_the_first_server_is_suspended_or_gone() {
         let callbacks = Callbacks::new(u64::MAX);
         let mut connections = vec![callbacks.register(2, 7), callbacks.register(2, 8)];
-        assert_eq!(asked(&callbacks, &mut connections), Some(0));
+        assert_eq!(requested_position(&callbacks, &mut connections), Some(0));
         connections.push(callbacks.register(2, 7));
-        assert_eq!(asked(&callbacks, &mut connections), Some(2), "the first machine has connected again");
+        assert_eq!(requested_position(&callbacks, &mut connections), Some(2), "the first machine has connected again");
         connections.remove(0);
         connections.swap(0, 1);
         connections[1].is_suspended.store(true, Ordering::Relaxed);
-        assert_eq!(asked(&callbacks, &mut connections), Some(0), "the clone knows that it is one");
+        assert_eq!(requested_position(&callbacks, &mut connections), Some(0), "the clone knows that it is one");
         connections.remove(0);
-        assert_eq!(asked(&callbacks, &mut connections), Some(0), "operators still reach a suspended node");
+        assert_eq!(requested_position(&callbacks, &mut connections), Some(0), "operators still reach a suspended node");
         connections.clear();
-        assert_eq!(callbacks.ask(2, Port::Peer).await.unwrap_err().kind(), io::ErrorKind::NotConnected);
-        assert!(callbacks.state().awaited.is_empty());
+        assert_eq!(callbacks.request_callback(2, Port::Peer).await.unwrap_err().kind(), io::ErrorKind::NotConnected);
+        assert!(callbacks.state().pending_callbacks.is_empty());
     }
 }

@@ -3,7 +3,7 @@
 use super::Tunnels;
 use super::callbacks::Registration;
 use super::server::TunnelTargets;
-use plantao_client_core::transport::{ClientConnection, ConnectError, ExpectedServer, Socket, Stream, tunnel};
+use plantao_net::transport::{ClientConnection, ConnectError, ExpectedServer, Socket, Stream, tunnel};
 use plantao_proto::peer::v1::control::CallBack;
 use plantao_proto::peer::v1::tunnel_request::{Answer, Listen, Purpose};
 use plantao_proto::peer::v1::{Control, TunnelRequest};
@@ -18,7 +18,7 @@ use tokio::time::{sleep, timeout};
 use tracing::debug;
 
 /// The ping interval is far below 30 s, after which the strictest routers drop an idle connection.
-const PING_EVERY: Duration = Duration::from_secs(2);
+const PING_INTERVAL: Duration = Duration::from_secs(2);
 /// A connection that is silent for this long is dead.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
 /// The delay between attempts to connect doubles from the minimum to the maximum.
@@ -29,19 +29,19 @@ const CALLS_MAX: usize = 256;
 
 impl Tunnels {
     /// Keeps the control connections that the map names. Never ends, and dropping it closes them.
-    pub(super) async fn keep_control_connections(&self, inlets: &TunnelTargets) -> Infallible {
+    pub(super) async fn keep_control_connections(&self, targets: &TunnelTargets) -> Infallible {
         let mut map = self.0.map.subscribe();
         let mut tasks = JoinSet::new();
-        let mut kept: BTreeMap<String, AbortHandle> = BTreeMap::new();
+        let mut running: BTreeMap<String, AbortHandle> = BTreeMap::new();
         loop {
             let wanted: Vec<String> = {
                 let map = map.borrow_and_update();
-                map.listens_at.iter().filter_map(|node| map.members.get(node)).chain(&map.hints).cloned().collect()
+                map.control_targets.iter().filter_map(|node| map.members.get(node)).chain(&map.hints).cloned().collect()
             };
-            kept.extract_if(.., |address, _| !wanted.contains(address)).for_each(|(_, task)| task.abort());
+            running.extract_if(.., |address, _| !wanted.contains(address)).for_each(|(_, task)| task.abort());
             for address in wanted {
-                let keep = self.clone().keep(address.clone(), inlets.clone());
-                kept.entry(address).or_insert_with(|| tasks.spawn(keep));
+                let keep_control_connection = self.clone().keep_control_connection(address.clone(), targets.clone());
+                running.entry(address).or_insert_with(|| tasks.spawn(keep_control_connection));
             }
             while tasks.try_join_next().is_some() {}
             // The sender lives as long as `self`.
@@ -49,18 +49,18 @@ impl Tunnels {
         }
     }
 
-    async fn keep(self, address: String, inlets: TunnelTargets) -> Infallible {
+    async fn keep_control_connection(self, address: String, targets: TunnelTargets) -> Infallible {
         let mut pause = PAUSE_MIN;
         loop {
             let connecting = async {
                 let mut connection = self.connect(&address).await?;
                 let listen = Purpose::Listen(Listen { process_id: self.0.process_id });
-                tunnel::ask(&mut connection, listen).await.map_err(ConnectError::Tcp)?;
+                tunnel::request_tunnel(&mut connection, listen).await.map_err(ConnectError::Tcp)?;
                 Ok::<_, ConnectError>(connection)
             };
             self.0.tls.network().look_up(&address).await;
             if let Ok(Ok(connection)) = timeout(self.detour_time_max(), connecting).await {
-                let Err(error) = self.listen(connection, &address, &inlets).await;
+                let Err(error) = self.listen(connection, &address, &targets).await;
                 debug!(%error, address, "a control connection ended");
                 pause = PAUSE_MIN;
             }
@@ -79,14 +79,14 @@ impl Tunnels {
         &self,
         connection: ClientConnection,
         address: &str,
-        inlets: &TunnelTargets,
+        targets: &TunnelTargets,
     ) -> io::Result<Infallible> {
         let (mut incoming, mut outgoing) = tokio::io::split(connection);
         let pings = async {
             loop {
                 let suspended = self.0.map.borrow().is_suspended;
                 tunnel::send(&mut outgoing, &Control { call_back: None, suspended }).await?;
-                sleep(PING_EVERY).await;
+                sleep(PING_INTERVAL).await;
             }
         };
         let requests = async {
@@ -95,7 +95,7 @@ impl Tunnels {
                 let request = receive(&mut incoming).await?.call_back;
                 while calls.try_join_next().is_some() {}
                 if let Some(request) = request.filter(|_| calls.len() < CALLS_MAX) {
-                    let call = self.clone().call_back(request, address.to_owned(), inlets.clone());
+                    let call = self.clone().call_back(request, address.to_owned(), targets.clone());
                     calls.spawn(timeout(self.detour_time_max(), call));
                 }
             }
@@ -106,12 +106,12 @@ impl Tunnels {
         }
     }
 
-    async fn call_back(self, request: CallBack, address: String, inlets: TunnelTargets) -> Result<(), ConnectError> {
-        let Some(inlet) = inlets.of(request.port()) else { return Ok(()) };
+    async fn call_back(self, request: CallBack, address: String, targets: TunnelTargets) -> Result<(), ConnectError> {
+        let Some(target) = targets.for_port(request.port()) else { return Ok(()) };
         let mut connection = self.connect(&address).await?;
         let answer = TunnelRequest { purpose: Some(Purpose::Answer(Answer { ticket: request.ticket })) };
         tunnel::send(&mut connection, &answer).await.map_err(ConnectError::Tcp)?;
-        inlet.accept(Stream::Foreign(Box::new(connection))).await;
+        target.accept(Stream::Foreign(Box::new(connection))).await;
         Ok(())
     }
 }
@@ -122,7 +122,7 @@ pub(super) async fn serve(connection: Box<dyn Socket>, registration: Registratio
     let (mut incoming, mut outgoing) = tokio::io::split(connection);
     let sending = async {
         loop {
-            let call_back = match timeout(PING_EVERY, requests.recv()).await {
+            let call_back = match timeout(PING_INTERVAL, requests.recv()).await {
                 // Newer connections of the node have displaced this one.
                 Ok(None) => return Err(io::ErrorKind::ConnectionAborted.into()),
                 Ok(request) => request,

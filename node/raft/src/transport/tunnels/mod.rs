@@ -14,7 +14,7 @@
 mod callbacks;
 mod control;
 mod server;
-mod splice;
+pub(super) mod splice;
 
 pub use plantao_proto::peer::v1::Port;
 pub use server::TunnelTargets;
@@ -22,8 +22,9 @@ pub use splice::splice;
 
 use super::RoundTrips;
 use callbacks::Callbacks;
-use plantao_client_core::transport::{
-    ChannelOptions, ClientConnection, ClientTls, ConnectError, ExpectedServer, Later, Stream, Target, race, tunnel,
+use plantao_net::transport::{
+    BoxedFuture, ChannelOptions, ClientConnection, ClientTls, ConnectError, ExpectedServer, Stream, Target, race,
+    tunnel,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -74,7 +75,7 @@ pub struct TunnelMap {
     /// For each member, the nodes that reach it and that this node reaches, both without a relay.
     pub relays: BTreeMap<u64, Vec<u64>>,
     /// The members to which this node keeps a control connection.
-    pub listens_at: BTreeSet<u64>,
+    pub control_targets: BTreeSet<u64>,
     /// Further addresses for control connections, where a relay that joined while this node was down may listen.
     pub hints: Vec<String>,
     /// This node takes no part in the cluster.
@@ -83,16 +84,16 @@ pub struct TunnelMap {
 
 /// Connects this node to its peers over the best working route. Cheap to clone.
 #[derive(Clone)]
-pub struct Tunnels(Arc<Inner>);
+pub struct Tunnels(Arc<TunnelsState>);
 
-struct Inner {
+struct TunnelsState {
     tls: ClientTls,
     /// Distinguishes this process from another one with the same certificate.
     process_id: u64,
     map: watch::Sender<TunnelMap>,
     callbacks: Callbacks,
     /// The route of the latest connection to each member.
-    latest: Mutex<BTreeMap<u64, RouteKind>>,
+    latest_routes: Mutex<BTreeMap<u64, RouteKind>>,
     round_trips: RoundTrips,
 }
 
@@ -107,24 +108,24 @@ impl Tunnels {
     pub fn new(tls: ClientTls, process_id: u64) -> Self {
         let map = watch::Sender::default();
         let callbacks = Callbacks::new(process_id);
-        Self(Arc::new(Inner {
+        Self(Arc::new(TunnelsState {
             tls,
             process_id,
             map,
             callbacks,
-            latest: Mutex::default(),
+            latest_routes: Mutex::default(),
             round_trips: RoundTrips::default(),
         }))
     }
 
     /// Replaces the map, and forgets the routes to nodes that are no longer members.
-    pub fn follow(&self, map: TunnelMap) {
-        self.latest().retain(|node, _| map.members.contains_key(node));
+    pub fn set_map(&self, map: TunnelMap) {
+        self.latest_routes().retain(|node, _| map.members.contains_key(node));
         self.0.map.send_if_modified(|known| std::mem::replace(known, map) != *known);
     }
 
     /// The nodes that keep a control connection here.
-    pub fn listeners(&self) -> BTreeSet<u64> {
+    pub fn control_connected_nodes(&self) -> BTreeSet<u64> {
         self.0.callbacks.nodes()
     }
 
@@ -141,12 +142,12 @@ impl Tunnels {
     }
 
     /// Returns the route of the latest connection to `node`.
-    pub(super) fn way(&self, node: u64) -> RouteKind {
-        self.latest().get(&node).copied().unwrap_or_default()
+    pub(super) fn route(&self, node: u64) -> RouteKind {
+        self.latest_routes().get(&node).copied().unwrap_or_default()
     }
 
-    pub(super) fn note(&self, node: u64, way: RouteKind) {
-        self.latest().insert(node, way);
+    pub(super) fn note_route(&self, node: u64, route: RouteKind) {
+        self.latest_routes().insert(node, route);
     }
 
     /// Connects to the peer port of `node`, whose address is `address`.
@@ -160,39 +161,40 @@ impl Tunnels {
         options: &ChannelOptions,
     ) -> Result<(ClientConnection, RouteKind), ConnectError> {
         let target = Target { address: address.to_owned(), expected: ExpectedServer::Node(node) };
-        let connect_timeout = options.connect_timeout + self.0.round_trips.to(node);
+        let connect_timeout = options.connect_timeout + self.0.round_trips.to_peer(node);
         let options = &ChannelOptions { connect_timeout, ..options.clone() };
         let direct = async { Ok((self.0.tls.dial(&target, options).await?, RouteKind::Direct)) };
         // A slow direct link must not lose to a detour, so it gets its whole timeout as a head start if it worked last time.
-        let head_start = if self.way(node) == RouteKind::Direct { options.connect_timeout } else { DIRECT_HEAD_START };
-        let (connection, way) =
+        let head_start =
+            if self.route(node) == RouteKind::Direct { options.connect_timeout } else { DIRECT_HEAD_START };
+        let (connection, route) =
             first_of(vec![Box::pin(direct), Box::pin(self.detour(node, options))], head_start).await?;
-        self.note(node, way);
-        Ok((connection, way))
+        self.note_route(node, route);
+        Ok((connection, route))
     }
 
     async fn detour(&self, node: u64, options: &ChannelOptions) -> Result<(ClientConnection, RouteKind), ConnectError> {
         let mut relays = self.0.map.borrow().relays.get(&node).cloned().unwrap_or_default();
-        let used = self.way(node).relay();
+        let used = self.route(node).relay();
         relays.sort_by_key(|relay| Some(*relay) != used);
-        let reverse = self.0.callbacks.has(node).then_some(RouteKind::Reverse);
-        let ways = reverse.into_iter().chain(relays.into_iter().take(RELAYS_MAX).map(RouteKind::Relayed));
-        let attempt = |way: RouteKind| -> Later<'_, _> {
+        let reverse = self.0.callbacks.has_control_connection(node).then_some(RouteKind::Reverse);
+        let routes = reverse.into_iter().chain(relays.into_iter().take(RELAYS_MAX).map(RouteKind::Relayed));
+        let attempt = |route: RouteKind| -> BoxedFuture<'_, _> {
             Box::pin(async move {
-                let stream = match way.relay() {
-                    Some(relay) => self.through(relay, node, Port::Peer, options.send_buffer_bytes).await?,
-                    None => self.0.callbacks.ask(node, Port::Peer).await.map_err(ConnectError::Tcp)?,
+                let stream = match route.relay() {
+                    Some(relay) => self.open_through(relay, node, Port::Peer, options.send_buffer_bytes).await?,
+                    None => self.0.callbacks.request_callback(node, Port::Peer).await.map_err(ConnectError::Tcp)?,
                 };
-                Ok((self.0.tls.secure(stream, ExpectedServer::Node(node)).await?, way))
+                Ok((self.0.tls.secure(stream, ExpectedServer::Node(node)).await?, route))
             })
         };
-        let connecting = first_of(ways.map(attempt).collect(), DETOUR_HEAD_START);
+        let connecting = first_of(routes.map(attempt).collect(), DETOUR_HEAD_START);
         let time_max = self.detour_time_max();
         timeout(time_max, connecting).await.map_err(|_| ConnectError::Timeout(time_max))?
     }
 
     /// A stream to `port` of `node` that `relay` opens. The two may be the same node.
-    async fn through(
+    async fn open_through(
         &self,
         relay: u64,
         node: u64,
@@ -200,7 +202,7 @@ impl Tunnels {
         send_buffer_bytes: Option<u32>,
     ) -> Result<Stream, ConnectError> {
         let stream = match self.needs_callback(relay) {
-            true => self.0.callbacks.ask(relay, Port::Peer).await,
+            true => self.0.callbacks.request_callback(relay, Port::Peer).await,
             false => self.call(relay, send_buffer_bytes).await,
         };
         let connection = tunnel::secure(&self.0.tls, stream.map_err(ConnectError::Tcp)?, ExpectedServer::Node(relay));
@@ -211,17 +213,17 @@ impl Tunnels {
     ///
     /// # Errors
     /// The node is not reached, or keeps that port closed.
-    pub async fn reach(&self, node: u64, port: Port) -> Result<Stream, ConnectError> {
+    pub async fn open_to_port(&self, node: u64, port: Port) -> Result<Stream, ConnectError> {
         match self.needs_callback(node) {
-            true => self.0.callbacks.ask(node, port).await.map_err(ConnectError::Tcp),
+            true => self.0.callbacks.request_callback(node, port).await.map_err(ConnectError::Tcp),
             // The member proves who it is and opens its own port, so no stranger at its address gets the caller's bytes.
-            false => self.through(node, node, port, None).await,
+            false => self.open_through(node, node, port, None).await,
         }
     }
 
     /// Whether to reach `node` through a callback instead of dialling it.
     fn needs_callback(&self, node: u64) -> bool {
-        self.0.callbacks.has(node) && self.latest().get(&node) != Some(&RouteKind::Direct)
+        self.0.callbacks.has_control_connection(node) && self.latest_routes().get(&node) != Some(&RouteKind::Direct)
     }
 
     /// Opens a connection without TLS to a member's address.
@@ -230,15 +232,15 @@ impl Tunnels {
         self.0.tls.network().connect(&address, send_buffer_bytes).await
     }
 
-    fn latest(&self) -> MutexGuard<'_, BTreeMap<u64, RouteKind>> {
-        self.0.latest.lock().unwrap_or_else(PoisonError::into_inner)
+    fn latest_routes(&self) -> MutexGuard<'_, BTreeMap<u64, RouteKind>> {
+        self.0.latest_routes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 async fn first_of<T>(
-    attempts: Vec<Later<'_, Result<T, ConnectError>>>,
+    attempts: Vec<BoxedFuture<'_, Result<T, ConnectError>>>,
     head_start: Duration,
 ) -> Result<T, ConnectError> {
-    let no_way = || ConnectError::Tcp(io::ErrorKind::HostUnreachable.into());
-    race(attempts, head_start).await.map_err(|error| error.unwrap_or_else(no_way))
+    let no_route = || ConnectError::Tcp(io::ErrorKind::HostUnreachable.into());
+    race(attempts, head_start).await.map_err(|error| error.unwrap_or_else(no_route))
 }

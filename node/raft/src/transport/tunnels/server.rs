@@ -9,11 +9,11 @@
 
 use super::super::acceptor::{ConnectionSender, PeerIdentity, TunnelCall};
 use super::super::plane::PlaneLayer;
-use super::super::shares::Shares;
+use super::super::quota::Quotas;
 use super::splice::splice;
 use super::{DETOUR_TIME_MIN, Tunnels, control};
-use plantao_client_core::identity::{Identity, Kind};
-use plantao_client_core::transport::{Socket, Stream, tunnel};
+use plantao_net::identity::{Identity, Kind};
+use plantao_net::transport::{Socket, Stream, tunnel};
 use plantao_proto::peer::v1::tunnel_request::{Open, Purpose};
 use plantao_proto::peer::v1::{Port, TunnelRequest, TunnelResponse};
 use std::io;
@@ -28,7 +28,7 @@ const TUNNELS_MAX: usize = 2_048;
 /// Limit on one caller's tunnels. A leader behind NAT has six lanes to each of fifty nodes.
 const TUNNELS_PER_CALLER_MAX: usize = 384;
 /// How often an open tunnel is checked against the caller's certificate and the membership.
-const RECHECK_EVERY: Duration = Duration::from_secs(2);
+const RECHECK_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The ports of this node that tunnels may reach.
 #[derive(Clone, Debug)]
@@ -39,16 +39,16 @@ pub struct TunnelTargets {
     pub admin: Option<ConnectionSender>,
     pub peer: ConnectionSender,
     /// The web app, for the gateway's visitors. `None` on a node that only relays.
-    pub page: Option<ConnectionSender>,
+    pub web_app: Option<ConnectionSender>,
 }
 
 impl TunnelTargets {
-    pub(super) fn of(&self, port: Port) -> Option<&ConnectionSender> {
+    pub(super) fn for_port(&self, port: Port) -> Option<&ConnectionSender> {
         match port {
             Port::Public => self.public.as_ref(),
             Port::Admin => self.admin.as_ref(),
             Port::Peer => Some(&self.peer),
-            Port::Page => self.page.as_ref(),
+            Port::Page => self.web_app.as_ref(),
             Port::Unspecified => None,
         }
     }
@@ -57,30 +57,31 @@ impl TunnelTargets {
 impl Tunnels {
     /// Serves the `calls` of the peer port, which `layer` guards, and keeps this node's own control connections. Dropping the
     /// future closes all relayed connections.
-    pub async fn serve(self, mut calls: mpsc::Receiver<TunnelCall>, layer: PlaneLayer, inlets: TunnelTargets) {
+    pub async fn serve(self, mut calls: mpsc::Receiver<TunnelCall>, layer: PlaneLayer, targets: TunnelTargets) {
         let accepting = async {
-            let callers = Shares::new(TUNNELS_PER_CALLER_MAX);
+            let callers = Quotas::new(TUNNELS_PER_CALLER_MAX);
             let mut open = JoinSet::new();
             while let Some(TunnelCall { connection, caller }) = calls.recv().await {
                 while open.try_join_next().is_some() {}
-                let share = Shares::take(&callers, caller.identity.actor_id()).filter(|_| open.len() < TUNNELS_MAX);
-                let Some(share) = share else {
+                let quota_permit =
+                    Quotas::try_acquire(&callers, caller.identity.actor_id()).filter(|_| open.len() < TUNNELS_MAX);
+                let Some(quota_permit) = quota_permit else {
                     debug!(identity = %caller.identity, "too many tunnels");
                     continue;
                 };
-                let visit =
-                    TunnelSession { tunnels: self.clone(), layer: layer.clone(), inlets: inlets.clone(), caller };
+                let session =
+                    TunnelSession { tunnels: self.clone(), layer: layer.clone(), targets: targets.clone(), caller };
                 open.spawn(async move {
-                    if let Err(error) = visit.serve(connection).await {
+                    if let Err(error) = session.serve(connection).await {
                         debug!(%error, "a tunnel ended");
                     }
-                    drop(share);
+                    drop(quota_permit);
                 });
             }
         };
         tokio::select! {
             () = accepting => {}
-            never = self.keep_control_connections(&inlets) => match never {},
+            never = self.keep_control_connections(&targets) => match never {},
         }
     }
 }
@@ -89,7 +90,7 @@ impl Tunnels {
 struct TunnelSession {
     tunnels: Tunnels,
     layer: PlaneLayer,
-    inlets: TunnelTargets,
+    targets: TunnelTargets,
     caller: PeerIdentity,
 }
 
@@ -112,14 +113,14 @@ impl TunnelSession {
                     Err(error)
                 }
                 Purpose::Answer(answer) => {
-                    callbacks.answer(node, answer.ticket, Stream::Foreign(connection));
+                    callbacks.deliver_callback(node, answer.ticket, Stream::Foreign(connection));
                     Ok(())
                 }
             }
         };
         let withdrawn = async {
             while self.check(&purpose).is_ok() {
-                sleep(RECHECK_EVERY).await;
+                sleep(RECHECK_INTERVAL).await;
             }
         };
         tokio::select! {
@@ -129,15 +130,16 @@ impl TunnelSession {
     }
 
     async fn open(&self, open: Open, mut connection: Box<dyn Socket>) -> io::Result<()> {
-        if Some(open.node_id) == self.own_number() {
-            let Some(inlet) = self.inlets.of(open.port()) else {
+        if Some(open.node_id) == self.own_node_id() {
+            let Some(target) = self.targets.for_port(open.port()) else {
                 return respond(&mut connection, "that port is closed to other servers").await;
             };
             respond(&mut connection, "").await?;
-            inlet.accept(Stream::Foreign(connection)).await;
+            target.accept(Stream::Foreign(connection)).await;
             return Ok(());
         }
-        let Ok(Ok(far)) = timeout(self.tunnels.detour_time_max(), self.tunnels.reach(open.node_id, open.port())).await
+        let Ok(Ok(far)) =
+            timeout(self.tunnels.detour_time_max(), self.tunnels.open_to_port(open.node_id, open.port())).await
         else {
             return respond(&mut connection, "the relay does not reach that node").await;
         };
@@ -148,16 +150,16 @@ impl TunnelSession {
     fn check(&self, purpose: &Purpose) -> Result<(), &'static str> {
         self.layer.check_certificate(&self.caller).map_err(|_| "the certificate is not valid any more")?;
         let map = self.tunnels.0.map.borrow();
-        permit(&self.caller.identity, purpose, self.own_number(), |node| map.members.contains_key(&node))
+        authorize(&self.caller.identity, purpose, self.own_node_id(), |node| map.members.contains_key(&node))
     }
 
-    fn own_number(&self) -> Option<u64> {
+    fn own_node_id(&self) -> Option<u64> {
         self.tunnels.0.tls.credentials().leaf().identity.node_id()
     }
 }
 
 /// Applies the table in the module comment. `own` is this node's id.
-fn permit(
+fn authorize(
     caller: &Identity,
     purpose: &Purpose,
     own: Option<u64>,
@@ -196,7 +198,7 @@ mod tests {
         // Node 3 relays, and the members are 1 to 3.
         let permitted = |caller: &str| -> String {
             let caller: Identity = format!("spiffe://clinica/{caller}").parse().unwrap();
-            let mark = |purpose| match permit(&caller, &purpose, Some(3), |node| (1..=3).contains(&node)) {
+            let mark = |purpose| match authorize(&caller, &purpose, Some(3), |node| (1..=3).contains(&node)) {
                 Ok(()) => '+',
                 Err(_) => '-',
             };

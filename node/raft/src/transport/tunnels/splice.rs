@@ -1,6 +1,6 @@
 //! Copies bytes between the two halves of a relayed connection.
 
-use plantao_client_core::transport::Stream;
+use plantao_net::transport::Stream;
 use std::io;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, ReadHalf, WriteHalf};
@@ -9,7 +9,7 @@ use tokio::time::timeout;
 /// The size of one TLS record. The relay buffers no more per direction, so a slow receiver slows the sender down.
 const BUFFER_BYTES: usize = 16 << 10;
 /// The two ends ping each other at least every 20 s, so a direction that is idle for this long is dead.
-const STANDSTILL_MAX: Duration = Duration::from_secs(60);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Copies bytes both ways until either side closes, fails or times out. Calls `on_use` whenever `one` has sent something.
 pub async fn splice(one: Stream, other: Stream, on_use: impl Fn()) -> io::Result<()> {
@@ -28,8 +28,8 @@ async fn copy(mut from: ReadHalf<Stream>, mut to: WriteHalf<Stream>, on_use: imp
             to.write_all(&buffer[..count]).await?;
             to.flush().await.map(|()| count)
         };
-        if timeout(STANDSTILL_MAX, step).await?? == 0 {
-            return timeout(STANDSTILL_MAX, to.shutdown()).await?;
+        if timeout(IDLE_TIMEOUT, step).await?? == 0 {
+            return timeout(IDLE_TIMEOUT, to.shutdown()).await?;
         }
         on_use();
     }

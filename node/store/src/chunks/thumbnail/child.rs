@@ -7,7 +7,7 @@
 //! The child gets no key and no environment. It limits its own memory and CPU time before it reads a byte.
 
 use super::{ContentType, EDGE_PIXELS_MAX, SOURCE_BYTES_MAX, ThumbnailError, thumbnail, thumbnail_of_upright_png};
-use plantao_domain::images::THUMBNAIL_BYTES_MAX;
+use plantao_node_rules::clinic::images::THUMBNAIL_BYTES_MAX;
 use procfs_core::FromRead as _;
 use procfs_core::process::Status;
 use rustix::fs::{MemfdFlags, memfd_create};
@@ -42,7 +42,7 @@ pub struct ThumbnailPermit(OwnedSemaphorePermit);
 /// A running child process. Dropping this kills it.
 pub struct ThumbnailProcess {
     child: Child,
-    _turn: OwnedSemaphorePermit,
+    _permit: OwnedSemaphorePermit,
 }
 
 impl Default for Thumbnailer {
@@ -53,12 +53,12 @@ impl Default for Thumbnailer {
 
 impl Thumbnailer {
     /// Makes no thumbnails. For a node that runs in a program other than `plantaod`, such as the simulation.
-    pub const fn none() -> Self {
+    pub const fn disabled() -> Self {
         Self { turn: None }
     }
 
     /// Whether an image of this type may get a thumbnail.
-    pub fn decodes(&self, kind: ContentType) -> bool {
+    pub fn can_decode(&self, kind: ContentType) -> bool {
         let has_decoder = match kind {
             ContentType::Jpeg | ContentType::Png => true,
             ContentType::Heic => Path::new(HEIF_THUMBNAILER).exists(),
@@ -85,7 +85,7 @@ impl ThumbnailPermit {
         // By default the allocator maps a gigabyte at start, before the child can set its memory limit.
         command.env_clear().env("MIMALLOC_ARENA_RESERVE", "32MiB");
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
-        Ok(ThumbnailProcess { child: command.spawn().map_err(stopped)?, _turn: self.0 })
+        Ok(ThumbnailProcess { child: command.spawn().map_err(stopped)?, _permit: self.0 })
     }
 }
 
@@ -136,7 +136,7 @@ fn limit_this_process() -> io::Result<()> {
     for (resource, most) in limits {
         setrlimit(resource, Rlimit { current: Some(most), maximum: Some(most) })?;
     }
-    crate::crypto::process::protect_process_memory().map_err(io::Error::other)
+    crate::crypto::process_protection::protect_process_memory().map_err(io::Error::other)
 }
 
 /// Returns the memory that already counts against the process's data limit.

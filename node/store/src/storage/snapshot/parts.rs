@@ -9,9 +9,9 @@
 //! The id is a digest of the header's meta, and one rule cuts the parts. Every node therefore makes the same parts from
 //! the same rows, and an interrupted transfer can resume from any other node.
 
-use crate::storage::state::meta::{self, META_BYTES, Reader};
-use crate::storage::state::{EntryId, StateMeta, digest, fill};
-use plantao_domain::view::Row;
+use crate::storage::state::meta::{FieldReader, META_BYTES};
+use crate::storage::state::{EntryId, StateMeta, digest, instance, meta};
+use plantao_node_rules::base::view::Row;
 
 const VERSION: u8 = 1;
 pub(super) const HEADER: u8 = 0;
@@ -48,13 +48,13 @@ pub(super) struct PartVerifier {
     content: [u8; 32],
     digest: blake3::Hasher,
     /// Whether the end part was accepted.
-    pub(super) ended: bool,
+    pub(super) is_complete: bool,
 }
 
 impl PartVerifier {
     /// Accepts one part. Returns `None`, and changes nothing, if the bytes cannot be part `next` of the snapshot `id`.
-    pub(super) fn take(&mut self, id: &SnapshotId, part: &[u8]) -> Option<()> {
-        if self.ended || part.len() > PART_BYTES_MAX || self.next > PARTS_MAX + 1 {
+    pub(super) fn accept_part(&mut self, id: &SnapshotId, part: &[u8]) -> Option<()> {
+        if self.is_complete || part.len() > PART_BYTES_MAX || self.next > PARTS_MAX + 1 {
             return None;
         }
         let (kind, rest) = part.split_first()?;
@@ -64,7 +64,9 @@ impl PartVerifier {
                 let mut last = self.last_key.clone();
                 let (mut rows, mut content) = (self.rows, self.content);
                 for (key, value) in decode_rows(rest)? {
-                    if last.as_ref().is_some_and(|last| *last >= key) || fill::check_row(&key, Some(&value)).is_err() {
+                    if last.as_ref().is_some_and(|last| *last >= key)
+                        || instance::check_row(&key, Some(&value)).is_err()
+                    {
                         return None;
                     }
                     rows += 1;
@@ -78,7 +80,7 @@ impl PartVerifier {
                 if !is_whole || part != self.end_part() {
                     return None;
                 }
-                self.ended = true;
+                self.is_complete = true;
             }
             _ => return None,
         }
@@ -108,7 +110,7 @@ pub(super) fn end_part(parts: u32, rows: u64, digest: &blake3::Hasher) -> Vec<u8
 }
 
 pub(super) fn decode_header(id: &SnapshotId, part: &[u8]) -> Option<StateMeta> {
-    let mut reader = Reader(part);
+    let mut reader = FieldReader(part);
     if reader.take()? != [HEADER, VERSION] || reader.take()? != *id {
         return None;
     }
@@ -138,7 +140,7 @@ pub(super) fn rows_part(rows: &[Row]) -> Vec<u8> {
 }
 
 pub(super) fn decode_rows(bytes: &[u8]) -> Option<Vec<Row>> {
-    let mut reader = Reader(bytes);
+    let mut reader = FieldReader(bytes);
     let mut rows = Vec::new();
     while !reader.0.is_empty() {
         let key_length = usize::from(u16::from_be_bytes(reader.take()?));
@@ -152,19 +154,19 @@ pub(super) fn decode_rows(bytes: &[u8]) -> Option<Vec<Row>> {
 /// and encoded again, and whether the end part was among them.
 pub fn reencode(id: &SnapshotId, parts: &[&[u8]]) -> (Vec<Vec<u8>>, bool) {
     let mut verifier = PartVerifier::default();
-    let mut made = Vec::new();
+    let mut reencoded = Vec::new();
     for part in parts {
         let before = verifier.clone();
-        if verifier.take(id, part).is_none() {
+        if verifier.accept_part(id, part).is_none() {
             break;
         }
-        made.push(match (part.first(), &verifier.meta) {
+        reencoded.push(match (part.first(), &verifier.meta) {
             (Some(&HEADER), Some(meta)) => header_part(id, meta),
             (Some(&ROWS), _) => rows_part(&part.get(1..).and_then(decode_rows).unwrap_or_default()),
             _ => before.end_part(),
         });
     }
-    (made, verifier.ended)
+    (reencoded, verifier.is_complete)
 }
 
 /// For `plantao_node::fuzzing`: the parts of a snapshot of these rows, and its id.
@@ -178,7 +180,7 @@ pub fn parts_of(rows: &[Row], applied: EntryId) -> (SnapshotId, Vec<Vec<u8>>) {
     let mut verifier = PartVerifier::default();
     let mut parts = vec![header_part(&id, &meta)];
     parts.extend((!rows.is_empty()).then(|| rows_part(rows)));
-    if parts.iter().all(|part| verifier.take(&id, part).is_some()) {
+    if parts.iter().all(|part| verifier.accept_part(&id, part).is_some()) {
         parts.push(verifier.end_part());
     }
     (id, parts)

@@ -8,31 +8,31 @@
 //! The checksum can only confirm rows. If it is missing or differs, the start decrypts every row and checks the content digest.
 
 use super::engine::{RawBatch, RawView, catch_panic};
-use super::history::is_history;
-use super::meta::Reader;
+use super::history_check::is_history;
+use super::meta::FieldReader;
 use super::{Error, StateMeta, rows};
 use crate::storage::keyspaces::CHECKSUM;
-use crate::storage::row_seal::RowSeal;
+use crate::storage::state::row_cipher::RowCipher;
 use siphasher::sip128::{Hasher128 as _, SipHasher13};
 use std::hash::Hasher as _;
 
 /// A sum over stored rows. Without the node's secret, nobody can change rows so that it stays the same.
 #[derive(Clone, Copy)]
-pub(crate) struct Checksum {
-    keyed: SipHasher13,
+pub(crate) struct StoredRowsChecksum {
+    hasher_key: SipHasher13,
     /// The sum over all rows outside the history, and over the parts of all long rows.
     sum: u128,
     history: u128,
 }
 
-impl Checksum {
+impl StoredRowsChecksum {
     /// Returns the checksum of an empty engine.
-    pub(crate) fn new(seal: &dyn RowSeal) -> Self {
-        Self { keyed: SipHasher13::new_with_key(&seal.checksum_key()), sum: 0, history: 0 }
+    pub(crate) fn new(cipher: &dyn RowCipher) -> Self {
+        Self { hasher_key: SipHasher13::new_with_key(&cipher.checksum_key()), sum: 0, history: 0 }
     }
 
-    fn of_row(&self, key: &[u8], stored: &[u8]) -> u128 {
-        let mut hasher = self.keyed;
+    fn hash_row(&self, key: &[u8], stored: &[u8]) -> u128 {
+        let mut hasher = self.hasher_key;
         hasher.write(&(key.len() as u32).to_le_bytes());
         hasher.write(key);
         hasher.write(stored);
@@ -40,14 +40,14 @@ impl Checksum {
     }
 
     pub(crate) fn add(&mut self, key: &[u8], stored: &[u8]) {
-        self.shift(key, self.of_row(key, stored));
+        self.add_to_sum(key, self.hash_row(key, stored));
     }
 
-    pub(super) fn remove(&mut self, key: &[u8], stored: &[u8]) {
-        self.shift(key, self.of_row(key, stored).wrapping_neg());
+    pub(crate) fn remove(&mut self, key: &[u8], stored: &[u8]) {
+        self.add_to_sum(key, self.hash_row(key, stored).wrapping_neg());
     }
 
-    fn shift(&mut self, key: &[u8], by: u128) {
+    fn add_to_sum(&mut self, key: &[u8], by: u128) {
         let sum = if is_history(key) { &mut self.history } else { &mut self.sum };
         *sum = sum.wrapping_add(by);
     }
@@ -92,23 +92,24 @@ impl Checksum {
 
     /// Adds the checksum row to `batch`. The row includes the content digest, which reveals later writes by a program without
     /// checksums.
-    pub(crate) fn put(&self, batch: &mut RawBatch, seal: &dyn RowSeal, meta: &StateMeta) {
+    pub(crate) fn put(&self, batch: &mut RawBatch, cipher: &dyn RowCipher, meta: &StateMeta) {
         let value = [meta.content.as_slice(), &self.sum.to_be_bytes(), &self.history.to_be_bytes()].concat();
-        batch.push((CHECKSUM.to_vec(), Some(seal.seal(CHECKSUM, &value))));
+        batch.push((CHECKSUM.to_vec(), Some(cipher.encrypt(CHECKSUM, &value))));
     }
 
     /// The checksum that was written with `meta`, if the engine has it.
-    pub(crate) fn read(raw: &dyn RawView, seal: &dyn RowSeal, meta: &StateMeta) -> Result<Option<Self>, Error> {
-        let value = catch_panic("read", || raw.get(CHECKSUM))?.and_then(|sealed| seal.open(CHECKSUM, &sealed).ok());
+    pub(crate) fn read(raw: &dyn RawView, cipher: &dyn RowCipher, meta: &StateMeta) -> Result<Option<Self>, Error> {
+        let value = catch_panic("read", || raw.get(CHECKSUM))?
+            .and_then(|ciphertext| cipher.decrypt(CHECKSUM, &ciphertext).ok());
         Ok(value.and_then(|value| {
-            let mut sums = Reader(value.strip_prefix(&meta.content)?);
+            let mut sums = FieldReader(value.strip_prefix(&meta.content)?);
             let [sum, history] = [sums.take()?, sums.take()?].map(u128::from_be_bytes);
-            Some(Self { sum, history, ..Self::new(seal) })
+            Some(Self { sum, history, ..Self::new(cipher) })
         }))
     }
 }
 
-impl PartialEq for Checksum {
+impl PartialEq for StoredRowsChecksum {
     fn eq(&self, other: &Self) -> bool {
         (self.sum, self.history) == (other.sum, other.history)
     }

@@ -2,7 +2,7 @@
 //! written once, above it. An engine does not encrypt, count or decide, and the store verifies what it returns.
 
 use super::Error;
-use plantao_domain::view::Order;
+use plantao_node_rules::base::view::Order;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// Why an engine failed.
@@ -33,7 +33,7 @@ const WRITE_BUFFER_BYTES: usize = 256 * 1024;
 pub type RawBatch = Vec<(Vec<u8>, Option<Vec<u8>>)>;
 
 /// A callback for each key and value of a range. Returning `false` stops the iteration.
-pub type Visit<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> bool;
+pub type RowVisitor<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> bool;
 
 /// Readable raw rows.
 pub trait RawView: Send + Sync {
@@ -41,7 +41,7 @@ pub trait RawView: Send + Sync {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError>;
 
     /// Visits the rows with `from <= key < to` in the given order. The caller ensures `from < to`.
-    fn range(&self, from: &[u8], to: &[u8], order: Order, visit: Visit<'_>) -> Result<(), EngineError>;
+    fn range(&self, from: &[u8], to: &[u8], order: Order, visit: RowVisitor<'_>) -> Result<(), EngineError>;
 }
 
 /// One open engine directory.
@@ -59,17 +59,17 @@ pub trait Engine: RawView {
     fn load(&self, batches: &mut dyn Iterator<Item = RawBatch>) -> Result<(), EngineError> {
         for batch in batches {
             self.write(batch)?;
-            self.wait_for_room();
+            self.wait_for_back_pressure();
         }
         Ok(())
     }
 
     /// Applies back pressure between writes: waits up to a second until the engine has flushed enough of its memory. Reads
     /// continue meanwhile.
-    fn wait_for_room(&self) {}
+    fn wait_for_back_pressure(&self) {}
 
     /// Whether copying the rows into a new directory would be worth its cost.
-    fn wants_rewrite(&self) -> bool {
+    fn needs_rewrite(&self) -> bool {
         false
     }
 

@@ -35,21 +35,21 @@ pub(crate) fn encode(meta: &StateMeta) -> Vec<u8> {
 
 /// Decodes the output of [`encode`], together with the separately stored membership. Returns `None` if either is damaged.
 pub(crate) fn decode(bytes: &[u8], membership: &[u8]) -> Option<StateMeta> {
-    let mut reader = Reader(bytes);
+    let mut reader = FieldReader(bytes);
     if reader.take::<1>()? != [VERSION] {
         return None;
     }
-    let some = match reader.take::<1>()? {
+    let has_applied = match reader.take::<1>()? {
         [0] => false,
         [1] => true,
         _ => return None,
     };
     let entry = EntryId { term: reader.u64()?, node: reader.u64()?, index: reader.u64()? };
-    if !some && entry != EntryId::default() {
+    if !has_applied && entry != EntryId::default() {
         return None;
     }
     let meta = StateMeta {
-        applied: some.then_some(entry),
+        applied: has_applied.then_some(entry),
         chain: reader.take()?,
         rows: reader.u64()?,
         content: reader.take()?,
@@ -58,11 +58,11 @@ pub(crate) fn decode(bytes: &[u8], membership: &[u8]) -> Option<StateMeta> {
     };
     let length = u32::from_be_bytes(reader.take()?) as usize;
     let digest: [u8; 32] = reader.take()?;
-    let whole = reader.0.is_empty()
+    let is_valid = reader.0.is_empty()
         && length == membership.len()
         && length <= MEMBERSHIP_BYTES_MAX
         && digest == *blake3::hash(membership).as_bytes();
-    whole.then_some(meta)
+    is_valid.then_some(meta)
 }
 
 /// For `plantao_node::fuzzing`.
@@ -71,9 +71,9 @@ pub fn reencode(bytes: &[u8], membership: &[u8]) -> Option<Vec<u8>> {
 }
 
 /// Reads fields from the front of a byte slice.
-pub(crate) struct Reader<'a>(pub(crate) &'a [u8]);
+pub(crate) struct FieldReader<'a>(pub(crate) &'a [u8]);
 
-impl<'a> Reader<'a> {
+impl<'a> FieldReader<'a> {
     pub(crate) fn take<const N: usize>(&mut self) -> Option<[u8; N]> {
         let (field, rest) = self.0.split_first_chunk::<N>()?;
         self.0 = rest;

@@ -9,12 +9,12 @@
 //! The digest in the head row prevents a part from an older version of the row from being accepted.
 
 use super::engine::{RawBatch, RawView, catch_panic};
-use super::meta::Reader;
+use super::meta::FieldReader;
 use super::{Error, ROW_BYTES_MAX};
 use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, part_key};
-use crate::storage::row_seal::RowSeal;
-use plantao_domain::ViewFault;
-use plantao_domain::view::{Order, Row};
+use crate::storage::state::row_cipher::RowCipher;
+use plantao_node_rules::ViewFault;
+use plantao_node_rules::base::view::{Order, Row};
 
 /// The plaintext size of one part. With up to 256 bytes of encryption overhead, a stored value stays within 4 KiB, the size that
 /// both engines were measured with.
@@ -28,7 +28,7 @@ fn damaged(key: &[u8]) -> Error {
 }
 
 /// How many part rows a value of this length has.
-fn parts_of(length: usize) -> u16 {
+fn part_count(length: usize) -> u16 {
     if length <= PART_BYTES {
         return 0;
     }
@@ -37,19 +37,19 @@ fn parts_of(length: usize) -> u16 {
 
 /// Returns the engine keys of a row and its parts, for a value of `length` bytes.
 pub(super) fn stored_keys(key: &[u8], length: usize) -> impl Iterator<Item = Vec<u8>> {
-    std::iter::once(key.to_vec()).chain((0..parts_of(length)).map(|number| part_key(key, number)))
+    std::iter::once(key.to_vec()).chain((0..part_count(length)).map(|number| part_key(key, number)))
 }
 
 /// Adds the raw rows that store `value` to `batch`; `None` deletes the row. `old_length` is the length of the replaced value, and
 /// is needed to delete its surplus parts.
 pub(crate) fn put(
     batch: &mut RawBatch,
-    seal: &dyn RowSeal,
+    cipher: &dyn RowCipher,
     key: &[u8],
     value: Option<&[u8]>,
     old_length: Option<usize>,
 ) {
-    let parts = value.map_or(0, |value| parts_of(value.len()));
+    let parts = value.map_or(0, |value| part_count(value.len()));
     match value {
         None => batch.push((key.to_vec(), None)),
         Some([]) => batch.push((key.to_vec(), Some(Vec::new()))),
@@ -57,7 +57,7 @@ pub(crate) fn put(
             let mut plaintext = Vec::with_capacity(value.len() + 1);
             plaintext.extend_from_slice(value);
             plaintext.push(WHOLE);
-            batch.push((key.to_vec(), Some(seal.seal(key, &plaintext))));
+            batch.push((key.to_vec(), Some(cipher.encrypt(key, &plaintext))));
         }
         Some(value) => {
             let length = u32::try_from(value.len()).expect("checked against ROW_BYTES_MAX before");
@@ -65,31 +65,36 @@ pub(crate) fn put(
             head.extend_from_slice(&length.to_be_bytes());
             head.extend_from_slice(blake3::hash(value).as_bytes());
             head.push(SPLIT);
-            batch.push((key.to_vec(), Some(seal.seal(key, &head))));
+            batch.push((key.to_vec(), Some(cipher.encrypt(key, &head))));
             for (number, bytes) in (0_u16..).zip(value.chunks(PART_BYTES)) {
                 let part = part_key(key, number);
-                let sealed = seal.seal(&part, bytes);
-                batch.push((part, Some(sealed)));
+                let ciphertext = cipher.encrypt(&part, bytes);
+                batch.push((part, Some(ciphertext)));
             }
         }
     }
-    for number in parts..old_length.map_or(0, parts_of) {
+    for number in parts..old_length.map_or(0, part_count) {
         batch.push((part_key(key, number), None));
     }
 }
 
 /// Decrypts the stored bytes of one row, and reads its parts if it has any.
-pub(crate) fn open(raw: &dyn RawView, seal: &dyn RowSeal, key: &[u8], stored: &[u8]) -> Result<Vec<u8>, Error> {
+pub(crate) fn decrypt_row(
+    raw: &dyn RawView,
+    cipher: &dyn RowCipher,
+    key: &[u8],
+    stored: &[u8],
+) -> Result<Vec<u8>, Error> {
     if stored.is_empty() {
         return Ok(Vec::new());
     }
-    let mut plaintext = seal.open(key, stored).map_err(|_| damaged(key))?;
+    let mut plaintext = cipher.decrypt(key, stored).map_err(|_| damaged(key))?;
     match plaintext.pop() {
         Some(WHOLE) => return Ok(plaintext),
         Some(SPLIT) => {}
         _ => return Err(damaged(key)),
     }
-    let mut head = Reader(&plaintext);
+    let mut head = FieldReader(&plaintext);
     let (Some(length), Some(digest), true) = (head.take(), head.take::<32>(), head.0.is_empty()) else {
         return Err(damaged(key));
     };
@@ -98,26 +103,26 @@ pub(crate) fn open(raw: &dyn RawView, seal: &dyn RowSeal, key: &[u8], stored: &[
         return Err(damaged(key));
     }
     let mut value = Vec::with_capacity(length);
-    for number in 0..parts_of(length) {
+    for number in 0..part_count(length) {
         let part = part_key(key, number);
-        let sealed = catch_panic("read", || raw.get(&part))?.ok_or_else(|| damaged(key))?;
-        value.extend_from_slice(&seal.open(&part, &sealed).map_err(|_| damaged(key))?);
+        let ciphertext = catch_panic("read", || raw.get(&part))?.ok_or_else(|| damaged(key))?;
+        value.extend_from_slice(&cipher.decrypt(&part, &ciphertext).map_err(|_| damaged(key))?);
     }
     if value.len() != length || *blake3::hash(&value).as_bytes() != digest { Err(damaged(key)) } else { Ok(value) }
 }
 
 /// Reads and decrypts one domain row.
-pub(crate) fn get(raw: &dyn RawView, seal: &dyn RowSeal, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
+pub(crate) fn get(raw: &dyn RawView, cipher: &dyn RowCipher, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
     match catch_panic("read", || raw.get(key))? {
         None => Ok(None),
-        Some(stored) => open(raw, seal, key, &stored).map(Some),
+        Some(stored) => decrypt_row(raw, cipher, key, &stored).map(Some),
     }
 }
 
 /// Reads and decrypts the domain rows of a range, up to `limit` rows or `bytes_max` of keys and values.
 pub(crate) fn range(
     raw: &dyn RawView,
-    seal: &dyn RowSeal,
+    cipher: &dyn RowCipher,
     (from, to): (&[u8], &[u8]),
     order: Order,
     limit: usize,
@@ -131,7 +136,7 @@ pub(crate) fn range(
     let mut bytes = 0_usize;
     let mut fault = None;
     catch_panic("read", || {
-        raw.range(from, to, order, &mut |key, stored| match open(raw, seal, key, stored) {
+        raw.range(from, to, order, &mut |key, stored| match decrypt_row(raw, cipher, key, stored) {
             Ok(value) => {
                 bytes = bytes.saturating_add(key.len() + value.len());
                 rows.push((key.to_vec(), value));

@@ -15,10 +15,10 @@ use raft_log::api::raft_log_writer::RaftLogWriter;
 use raft_log::codeq::{Decode, Encode};
 use raft_log::{DumpApi, RaftLogAction, WALRecord};
 
-use super::record::{EntryRun, Record, RecordPosition, damaged};
-use super::spans::Spans;
-use super::survey::Step;
-use super::{Ballot, EntryId, PayloadSeal, WalOptions, WalState};
+use super::damage_report::RecordEffect;
+use super::record::{EntryRun, RecordPosition, RecordSlice, damaged};
+use super::spans::RecordSpans;
+use super::{EntryId, PayloadCipher, StoredVote, WalOptions, WalState};
 
 /// The buffer for reading a log file when the log opens. The engine's default is 64 MiB.
 const READ_BUFFER_BYTES: usize = 1024 * 1024;
@@ -33,12 +33,12 @@ struct LogTypes;
 impl raft_log::Types for LogTypes {
     type LogId = RecordPosition;
     type LogPayload = EntryRun;
-    type Vote = Ballot;
-    type Callback = Synced;
+    type Vote = StoredVote;
+    type Callback = FlushCallback;
     type UserData = NoUserData;
 
-    fn log_index(place: &RecordPosition) -> u64 {
-        place.record
+    fn log_index(position: &RecordPosition) -> u64 {
+        position.record
     }
 
     fn payload_size(run: &EntryRun) -> u64 {
@@ -48,9 +48,9 @@ impl raft_log::Types for LogTypes {
 
 /// The open engine.
 #[derive(Debug)]
-pub(super) struct Engine {
+pub(super) struct LogEngine {
     log: raft_log::RaftLog<LogTypes>,
-    spans: Spans,
+    spans: RecordSpans,
     /// The size at which the engine closes a file.
     file_bytes: usize,
 }
@@ -58,21 +58,21 @@ pub(super) struct Engine {
 type Outcome = Box<dyn FnOnce(io::Result<()>) + Send>;
 
 /// A callback that the engine's thread calls once: with the result of a sync, or with an error if the engine stopped first.
-pub(super) struct Synced(Option<Outcome>);
+pub(super) struct FlushCallback(Option<Outcome>);
 
-impl Synced {
+impl FlushCallback {
     pub(super) fn new(outcome: impl FnOnce(io::Result<()>) + Send + 'static) -> Self {
         Self(Some(Box::new(outcome)))
     }
 
     /// Returns a callback, and a channel that receives its result.
-    pub(super) fn waiting() -> (Self, Receiver<io::Result<()>>) {
+    pub(super) fn with_receiver() -> (Self, Receiver<io::Result<()>>) {
         let (sender, receiver) = sync_channel(1);
         (Self::new(move |outcome| drop(sender.send(outcome))), receiver)
     }
 }
 
-impl raft_log::Callback for Synced {
+impl raft_log::Callback for FlushCallback {
     fn send(mut self, outcome: io::Result<()>) {
         if let Some(call) = self.0.take() {
             call(outcome);
@@ -80,7 +80,7 @@ impl raft_log::Callback for Synced {
     }
 }
 
-impl Drop for Synced {
+impl Drop for FlushCallback {
     fn drop(&mut self) {
         if let Some(call) = self.0.take() {
             call(Err(io::Error::other("the log engine has stopped")));
@@ -88,7 +88,7 @@ impl Drop for Synced {
     }
 }
 
-impl Engine {
+impl LogEngine {
     /// Opens or creates the log in `directory`, which must exist. Drops a torn last record.
     pub(super) fn open(directory: &Path, options: &WalOptions) -> io::Result<Self> {
         let directory = directory.to_str().ok_or_else(|| io::Error::from(io::ErrorKind::InvalidInput))?;
@@ -140,7 +140,7 @@ impl Engine {
 
     /// Whether the log holds every entry between the purged one and the last. The engine checks that records are consecutive, but
     /// does not notice a missing first file, because the second file starts with a checkpoint.
-    pub(super) fn is_whole(&self) -> bool {
+    pub(super) fn has_no_gap(&self) -> bool {
         let state = self.state();
         let first = state.purged.map_or(0, |id| id.index.saturating_add(1));
         match state.last {
@@ -152,7 +152,7 @@ impl Engine {
     }
 
     fn record(&self) -> u64 {
-        self.log.log_state().last().map_or(0, |place| place.record)
+        self.log.log_state().last().map_or(0, |position| position.record)
     }
 
     /// Appends runs, each given with the id of its first entry. A run must follow the last entry; an empty log may begin
@@ -163,14 +163,14 @@ impl Engine {
                 return Err(io::Error::new(io::ErrorKind::InvalidInput, "an entry does not follow the last one"));
             }
             let last = EntryId { index: first.index.saturating_add(u64::from(run.count).saturating_sub(1)), ..first };
-            let place = RecordPosition::new(self.record().saturating_add(1), Some(last));
-            self.log.append([(place, run)])?;
-            self.spans.add(first, place.end, place.record);
+            let position = RecordPosition::new(self.record().saturating_add(1), Some(last));
+            self.log.append([(position, run)])?;
+            self.spans.add(first, position.end, position.record);
         }
         Ok(())
     }
 
-    pub(super) fn save_vote(&mut self, ballot: Ballot) -> io::Result<()> {
+    pub(super) fn save_vote(&mut self, ballot: StoredVote) -> io::Result<()> {
         self.log.save_vote(ballot).map(drop)
     }
 
@@ -192,9 +192,9 @@ impl Engine {
         }
         // If the log begins after `keep`, all its entries are removed.
         let keep = keep.filter(|id| self.id_at(id.index) == Some(*id)).max(state.purged);
-        let place = RecordPosition::new(self.record().saturating_add(1), keep);
-        self.log.append([(place, EntryRun::default())])?;
-        self.spans.cut(place.end);
+        let position = RecordPosition::new(self.record().saturating_add(1), keep);
+        self.log.append([(position, EntryRun::default())])?;
+        self.spans.truncate_from(position.end);
         Ok(())
     }
 
@@ -216,18 +216,18 @@ impl Engine {
     pub(super) fn purge(&mut self, upto: EntryId) -> io::Result<()> {
         let state = self.state();
         let (record, upto) = if Some(upto) >= state.last {
-            self.spans = Spans::default();
+            self.spans = RecordSpans::default();
             // The purge takes a new record number, because nothing else records where an empty log continues.
             (self.record().saturating_add(1), upto)
         } else {
-            let Some(freed) = self.spans.free(upto.index) else { return Ok(()) };
+            let Some(freed) = self.spans.purge_through(upto.index) else { return Ok(()) };
             freed
         };
         self.log.purge(RecordPosition::new(record, Some(upto))).map(drop)
     }
 
     /// Passes the written records to the engine's thread, which syncs them and then calls `synced`.
-    pub(super) fn flush(&mut self, synced: Synced) -> io::Result<()> {
+    pub(super) fn flush(&mut self, synced: FlushCallback) -> io::Result<()> {
         self.log.flush(true, Some(synced)).map(drop)
     }
 
@@ -239,14 +239,14 @@ impl Engine {
 
     /// Reads the records that hold the entries `from..to`, and stops once `bytes_max` is reached. Returns at least one record if
     /// there is any.
-    pub(super) fn read(&self, from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<Record>> {
+    pub(super) fn read(&self, from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<RecordSlice>> {
         let mut records = Vec::new();
         let mut bytes = 0;
         for (record, first, requested) in self.spans.records(from, to) {
             let read = self.log.read(record, record.saturating_add(1)).next();
             let (_, run) = read.unwrap_or_else(|| Err(damaged("a record is gone")))?;
             bytes += run.bytes();
-            records.push(Record { first, run, requested });
+            records.push(RecordSlice { first, run, requested });
             if bytes >= bytes_max {
                 break;
             }
@@ -261,16 +261,16 @@ impl Engine {
 }
 
 /// Builds the map from entries to records. It reads the files sequentially, because the engine would read each record separately.
-fn spans(log: &raft_log::RaftLog<LogTypes>) -> io::Result<Spans> {
-    let purged = log.log_state().purged().map(|place| place.record);
-    let mut spans = Spans::default();
+fn spans(log: &raft_log::RaftLog<LogTypes>) -> io::Result<RecordSpans> {
+    let purged = log.log_state().purged().map(|position| position.record);
+    let mut spans = RecordSpans::default();
     log.dump().write_with(|_, _, read| {
         let (_, record) = read?;
-        let WALRecord::Action(RaftLogAction::Append(place, EntryRun { count, .. })) = record else { return Ok(()) };
-        match place.first(count) {
-            _ if Some(place.record) <= purged => {}
-            Some(first) if spans.accepts_next(first.index) => spans.add(first, place.end, place.record),
-            None if count == 0 => spans.cut(place.end),
+        let WALRecord::Action(RaftLogAction::Append(position, EntryRun { count, .. })) = record else { return Ok(()) };
+        match position.first(count) {
+            _ if Some(position.record) <= purged => {}
+            Some(first) if spans.accepts_next(first.index) => spans.add(first, position.end, position.record),
+            None if count == 0 => spans.truncate_from(position.end),
             _ => return Err(damaged("a record does not follow the one before it")),
         }
         Ok(())
@@ -279,7 +279,7 @@ fn spans(log: &raft_log::RaftLog<LogTypes>) -> io::Result<Spans> {
 }
 
 /// Decodes the record at the start of `bytes`, and returns it with its length. `None` unless the record passes every check.
-pub(super) fn read_record(bytes: &[u8], seal: &dyn PayloadSeal) -> Option<(Step, usize)> {
+pub(super) fn read_record(bytes: &[u8], cipher: &dyn PayloadCipher) -> Option<(RecordEffect, usize)> {
     // A quick test for the six record types, which fails at most offsets that a search through damaged bytes tries.
     if !matches!(bytes, [0, 0, 0, 0..=5, ..]) {
         return None;
@@ -287,17 +287,21 @@ pub(super) fn read_record(bytes: &[u8], seal: &dyn PayloadSeal) -> Option<(Step,
     let mut rest = bytes;
     let record = raft_log::RaftLogRecord::<LogTypes>::decode(&mut rest).ok()?;
     let step = match record {
-        WALRecord::Action(RaftLogAction::Append(place, EntryRun { count: 0, .. })) => Step::TruncateAfter(place.last()),
-        WALRecord::Action(RaftLogAction::Append(place, run)) => {
-            let first = place.first(run.count)?;
-            Step::Append { first, end: place.end, entries: run.open(first, seal).ok() }
+        WALRecord::Action(RaftLogAction::Append(position, EntryRun { count: 0, .. })) => {
+            RecordEffect::TruncateAfter(position.last())
+        }
+        WALRecord::Action(RaftLogAction::Append(position, run)) => {
+            let first = position.first(run.count)?;
+            RecordEffect::Append { first, end: position.end, entries: run.decrypt(first, cipher).ok() }
         }
         // This is the engine's own truncation record, which we never write.
         WALRecord::Action(RaftLogAction::TruncateAfter(_)) => return None,
-        WALRecord::Action(RaftLogAction::PurgeUpto(place)) => Step::PurgeUpTo(place.last()?),
-        WALRecord::Action(RaftLogAction::Commit(place)) => place.last().map_or(Step::Nothing, Step::Commit),
-        WALRecord::Action(RaftLogAction::SaveVote(_)) => Step::Nothing,
-        WALRecord::Checkpoint(state) => Step::Checkpoint {
+        WALRecord::Action(RaftLogAction::PurgeUpto(position)) => RecordEffect::PurgeUpTo(position.last()?),
+        WALRecord::Action(RaftLogAction::Commit(position)) => {
+            position.last().map_or(RecordEffect::Nothing, RecordEffect::Commit)
+        }
+        WALRecord::Action(RaftLogAction::SaveVote(_)) => RecordEffect::Nothing,
+        WALRecord::Checkpoint(state) => RecordEffect::Checkpoint {
             last: state.last().and_then(RecordPosition::last),
             purged: state.purged().and_then(RecordPosition::last),
         },

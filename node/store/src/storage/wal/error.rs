@@ -1,6 +1,8 @@
 //! The errors of the log, and what an operator should do about each.
 
-use plantao_message::text;
+use crate::storage::wal::payload_cipher::PayloadDecryptError;
+use crate::storage::wal::watermark::{LogIdentity, WatermarkError};
+use plantao_text::text;
 use std::fmt;
 use std::io;
 use std::path::PathBuf;
@@ -8,8 +10,6 @@ use std::sync::Arc;
 
 use super::{DamageReport, PAYLOAD_BYTES_MAX};
 use crate::storage::fs::FsError;
-use crate::storage::seal::OpenError;
-use crate::storage::watermark::{LogIdentity, WatermarkError};
 
 /// Why a call to the log failed. Every variant except [`OutOfOrder`](Self::OutOfOrder), [`VoteGoesBack`](Self::VoteGoesBack) and
 /// [`TooLarge`](Self::TooLarge) means that the node must stop.
@@ -40,10 +40,10 @@ pub enum WalError {
     TooLarge { index: u64, bytes: usize },
     /// An entry fails to decrypt: it is damaged, or the storage key is wrong.
     #[error("entry {index} of the raft log does not open")]
-    Sealed {
+    Decrypt {
         index: u64,
         #[source]
-        source: OpenError,
+        source: PayloadDecryptError,
     },
     /// An entry that the log should hold is missing or unreadable.
     #[error("entry {index} of the raft log cannot be read")]
@@ -107,7 +107,7 @@ pub enum OpenWalError {
         directory: PathBuf,
         node: u64,
         /// The value in which the log is behind.
-        what: WatermarkClaim,
+        what: WatermarkField,
         /// The value in the watermark.
         mark: Option<String>,
         /// The value in the log.
@@ -130,15 +130,15 @@ pub enum OpenWalError {
         "the raft log in {directory} lacks entries before its last one: a file of it is gone; the node must not vote \
          with it; remove it from the cluster and join with an empty data directory under a fresh id"
     )]
-    Hole { directory: PathBuf },
+    MissingEntries { directory: PathBuf },
     /// The log is intact, but was encrypted with another storage key.
     #[error("entry {index} of the raft log in {directory} does not open: is this the storage key of this node?")]
-    Sealed {
+    Decrypt {
         directory: PathBuf,
         /// The entry that failed to decrypt.
         index: u64,
         #[source]
-        source: OpenError,
+        source: PayloadDecryptError,
     },
     /// Another process has the log open.
     #[error("the raft log in {directory} is in use by another process")]
@@ -160,7 +160,7 @@ pub enum OpenWalError {
 
 /// The values in the watermark that the log must have reached.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum WatermarkClaim {
+pub enum WatermarkField {
     /// The last synced entry.
     LastEntry,
     /// The last purged entry.
@@ -168,7 +168,7 @@ pub enum WatermarkClaim {
     Vote,
 }
 
-impl fmt::Display for WatermarkClaim {
+impl fmt::Display for WatermarkField {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::LastEntry => "the last entry",

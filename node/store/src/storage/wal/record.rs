@@ -11,8 +11,8 @@
 //! never look like an early end, so every field that determines a record's length has its own check. The count and
 //! length of a run have a CRC-32. Each value has a leading tag, which exposes a flipped type or option byte at once.
 
-use super::{Ballot, EntryId, LogEntry, PayloadSeal};
-use crate::storage::seal::OpenError;
+use super::{EntryId, LogEntry, PayloadCipher, StoredVote};
+use crate::storage::wal::payload_cipher::PayloadDecryptError;
 use bytes::{Buf, Bytes};
 use raft_log::codeq::{Decode, Encode};
 use std::io::{self, Read, Write};
@@ -23,9 +23,9 @@ use std::ops::Range;
 const RUN_BYTES: usize = 32 * 1024;
 /// The size limit of an encrypted run, checked before a read allocates memory. It is far above `RUN_BYTES` plus the longest
 /// payload and the overhead of encryption.
-const SEALED_BYTES_MAX: u32 = 512 * 1024;
+const CIPHERTEXT_BYTES_MAX: u32 = 512 * 1024;
 
-const TAG_PLACE: u8 = b'P';
+const TAG_POSITION: u8 = b'P';
 const TAG_RUN: u8 = b'R';
 const TAG_VOTE: u8 = b'V';
 
@@ -62,26 +62,26 @@ impl RecordPosition {
 #[derive(Clone, Default)]
 pub(super) struct EntryRun {
     pub(super) count: u32,
-    sealed: Bytes,
+    ciphertext: Bytes,
 }
 
 /// Omits the ciphertext, because the engine prints records on unexpected errors, and it does not belong in service logs.
 impl std::fmt::Debug for EntryRun {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "EntryRun({} entries, {} bytes)", self.count, self.sealed.len())
+        write!(f, "EntryRun({} entries, {} bytes)", self.count, self.ciphertext.len())
     }
 }
 
 impl EntryRun {
     /// Returns a run without entries that only fills space.
     pub(super) fn padding() -> Self {
-        Self { count: 0, sealed: vec![0x55; RUN_BYTES * 8].into() }
+        Self { count: 0, ciphertext: vec![0x55; RUN_BYTES * 8].into() }
     }
 
     /// Encrypts consecutive entries into as few runs as possible. Returns each run with the id of its first entry.
-    pub(super) fn seal<'a>(
+    pub(super) fn encrypt<'a>(
         entries: impl IntoIterator<Item = &'a LogEntry>,
-        seal: &dyn PayloadSeal,
+        cipher: &dyn PayloadCipher,
     ) -> Vec<(EntryId, Self)> {
         let mut entries = entries.into_iter().peekable();
         let mut runs = Vec::new();
@@ -97,7 +97,7 @@ impl EntryRun {
                 frames.extend_from_slice(payload);
                 count += 1;
             }
-            runs.push((first, Self { count, sealed: seal.seal(first.index, &frames).into() }));
+            runs.push((first, Self { count, ciphertext: cipher.encrypt(first.index, &frames).into() }));
         }
         runs
     }
@@ -106,21 +106,25 @@ impl EntryRun {
     ///
     /// # Errors
     /// The run is damaged, or was encrypted for another index or with another key.
-    pub(super) fn open(&self, first: EntryId, seal: &dyn PayloadSeal) -> Result<Vec<LogEntry>, OpenError> {
-        let mut frames = Bytes::from(seal.open(first.index, &self.sealed)?);
+    pub(super) fn decrypt(
+        &self,
+        first: EntryId,
+        cipher: &dyn PayloadCipher,
+    ) -> Result<Vec<LogEntry>, PayloadDecryptError> {
+        let mut frames = Bytes::from(cipher.decrypt(first.index, &self.ciphertext)?);
         let mut entries = Vec::new();
         for index in (first.index..).take(self.count as usize) {
-            let length = frames.try_get_u32().map_err(|_| OpenError::Rejected)? as usize;
+            let length = frames.try_get_u32().map_err(|_| PayloadDecryptError::Rejected)? as usize;
             if length > frames.len() {
-                return Err(OpenError::Rejected);
+                return Err(PayloadDecryptError::Rejected);
             }
             entries.push(LogEntry { id: EntryId { index, ..first }, payload: frames.split_to(length) });
         }
-        if frames.is_empty() { Ok(entries) } else { Err(OpenError::Rejected) }
+        if frames.is_empty() { Ok(entries) } else { Err(PayloadDecryptError::Rejected) }
     }
 
     pub(super) fn bytes(&self) -> usize {
-        self.sealed.len()
+        self.ciphertext.len()
     }
 
     /// Encodes the tag, count and length, which the CRC covers.
@@ -134,17 +138,17 @@ impl EntryRun {
 
 /// A record that holds some of the entries that a read requested.
 #[derive(Debug)]
-pub(super) struct Record {
+pub(super) struct RecordSlice {
     pub(super) first: EntryId,
     pub(super) run: EntryRun,
     /// The indexes of the requested entries in this record.
     pub(super) requested: Range<u64>,
 }
 
-impl Record {
+impl RecordSlice {
     /// Decrypts the record, and returns the requested entries.
-    pub(super) fn open(&self, seal: &dyn PayloadSeal) -> Result<Vec<LogEntry>, OpenError> {
-        let mut entries = self.run.open(self.first, seal)?;
+    pub(super) fn decrypt(&self, cipher: &dyn PayloadCipher) -> Result<Vec<LogEntry>, PayloadDecryptError> {
+        let mut entries = self.run.decrypt(self.first, cipher)?;
         entries.retain(|entry| self.requested.contains(&entry.id.index));
         Ok(entries)
     }
@@ -158,19 +162,19 @@ impl Record {
 /// For `plantao_node::fuzzing`: decodes a position, a vote and a run from the front of `bytes`, and encodes each again.
 pub(super) fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
     fn one<T: Decode + Encode>(bytes: &[u8]) -> Option<Vec<u8>> {
-        let mut made = Vec::new();
-        T::decode(bytes).ok()?.encode(&mut made).ok()?;
-        Some(made)
+        let mut encoded = Vec::new();
+        T::decode(bytes).ok()?.encode(&mut encoded).ok()?;
+        Some(encoded)
     }
-    [one::<RecordPosition>(bytes), one::<Ballot>(bytes), one::<EntryRun>(bytes)]
+    [one::<RecordPosition>(bytes), one::<StoredVote>(bytes), one::<EntryRun>(bytes)]
 }
 
 /// For `plantao_node::fuzzing`.
-pub(super) fn run(sealed: &[u8]) -> Vec<u8> {
-    let mut made = Vec::new();
+pub(super) fn run(ciphertext: &[u8]) -> Vec<u8> {
+    let mut encoded = Vec::new();
     // Encoding fails before it writes anything, so an error gives an empty result.
-    let _ = EntryRun { count: 1, sealed: Bytes::copy_from_slice(sealed) }.encode(&mut made);
-    made
+    let _ = EntryRun { count: 1, ciphertext: Bytes::copy_from_slice(ciphertext) }.encode(&mut encoded);
+    encoded
 }
 
 pub(super) fn damaged(what: &'static str) -> io::Error {
@@ -183,13 +187,13 @@ fn read_tag(reader: &mut impl Read, expected: u8) -> io::Result<()> {
     if tag == [expected] { Ok(()) } else { Err(damaged("a value begins with the wrong tag")) }
 }
 
-fn read_number(reader: &mut impl Read) -> io::Result<u64> {
+fn read_u64(reader: &mut impl Read) -> io::Result<u64> {
     let mut bytes = [0; 8];
     reader.read_exact(&mut bytes)?;
     Ok(u64::from_be_bytes(bytes))
 }
 
-fn read_short(reader: &mut impl Read) -> io::Result<u32> {
+fn read_u32(reader: &mut impl Read) -> io::Result<u32> {
     let mut bytes = [0; 4];
     reader.read_exact(&mut bytes)?;
     Ok(u32::from_be_bytes(bytes))
@@ -197,7 +201,7 @@ fn read_short(reader: &mut impl Read) -> io::Result<u32> {
 
 impl Encode for RecordPosition {
     fn encode<W: Write>(&self, mut writer: W) -> io::Result<usize> {
-        let mut bytes = [TAG_PLACE; 33];
+        let mut bytes = [TAG_POSITION; 33];
         let (_, numbers) = bytes.split_at_mut(1);
         for (field, number) in numbers.as_chunks_mut().0.iter_mut().zip([self.record, self.term, self.node, self.end]) {
             *field = number.to_be_bytes();
@@ -209,13 +213,13 @@ impl Encode for RecordPosition {
 
 impl Decode for RecordPosition {
     fn decode<R: Read>(mut reader: R) -> io::Result<Self> {
-        read_tag(&mut reader, TAG_PLACE)?;
-        let mut number = || read_number(&mut reader);
+        read_tag(&mut reader, TAG_POSITION)?;
+        let mut number = || read_u64(&mut reader);
         Ok(Self { record: number()?, term: number()?, node: number()?, end: number()? })
     }
 }
 
-impl Encode for Ballot {
+impl Encode for StoredVote {
     fn encode<W: Write>(&self, mut writer: W) -> io::Result<usize> {
         writer.write_all(&[TAG_VOTE])?;
         writer.write_all(&self.term.to_be_bytes())?;
@@ -225,10 +229,10 @@ impl Encode for Ballot {
     }
 }
 
-impl Decode for Ballot {
+impl Decode for StoredVote {
     fn decode<R: Read>(mut reader: R) -> io::Result<Self> {
         read_tag(&mut reader, TAG_VOTE)?;
-        let (term, node) = (read_number(&mut reader)?, read_number(&mut reader)?);
+        let (term, node) = (read_u64(&mut reader)?, read_u64(&mut reader)?);
         let mut committed = [0];
         reader.read_exact(&mut committed)?;
         match committed {
@@ -241,28 +245,28 @@ impl Decode for Ballot {
 
 impl Encode for EntryRun {
     fn encode<W: Write>(&self, mut writer: W) -> io::Result<usize> {
-        let length = u32::try_from(self.sealed.len())
+        let length = u32::try_from(self.ciphertext.len())
             .ok()
-            .filter(|length| *length <= SEALED_BYTES_MAX)
+            .filter(|length| *length <= CIPHERTEXT_BYTES_MAX)
             .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "a sealed run is too large"))?;
         let head = Self::head(self.count, length);
         writer.write_all(&head)?;
         writer.write_all(&crc32fast::hash(&head).to_be_bytes())?;
-        writer.write_all(&self.sealed)?;
-        Ok(head.len() + 4 + self.sealed.len())
+        writer.write_all(&self.ciphertext)?;
+        Ok(head.len() + 4 + self.ciphertext.len())
     }
 }
 
 impl Decode for EntryRun {
     fn decode<R: Read>(mut reader: R) -> io::Result<Self> {
         read_tag(&mut reader, TAG_RUN)?;
-        let (count, length) = (read_short(&mut reader)?, read_short(&mut reader)?);
-        let check = read_short(&mut reader)?;
-        if check != crc32fast::hash(&Self::head(count, length)) || length > SEALED_BYTES_MAX {
+        let (count, length) = (read_u32(&mut reader)?, read_u32(&mut reader)?);
+        let check = read_u32(&mut reader)?;
+        if check != crc32fast::hash(&Self::head(count, length)) || length > CIPHERTEXT_BYTES_MAX {
             return Err(damaged("count and length of a run fail their check"));
         }
         let mut bytes = vec![0; length as usize];
         reader.read_exact(&mut bytes)?;
-        Ok(Self { count, sealed: bytes.into() })
+        Ok(Self { count, ciphertext: bytes.into() })
     }
 }

@@ -1,14 +1,14 @@
 //! Reads the entries of a log that may be damaged, or that was copied during a write. No node ever votes with such a log.
 
-use super::survey::{Step, read_steps};
-use super::{EntryId, LogEntry, PayloadSeal, SyncedPosition};
+use super::damage_report::{RecordEffect, read_record_effects};
+use super::{EntryId, LogEntry, PayloadCipher, SyncedPosition};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
 /// The entries that can be recovered from a log, from a given index on.
 #[derive(Default)]
-pub struct Salvage {
+pub struct SalvagedLog {
     /// The intact entries, by index.
     pub entries: BTreeMap<u64, LogEntry>,
     /// Entries below this index were committed.
@@ -17,17 +17,22 @@ pub struct Salvage {
     pub end: u64,
 }
 
-impl Salvage {
+impl SalvagedLog {
     /// Reads every file of the log, and keeps the entries from `from` on. Blocking.
     ///
     /// # Errors
     /// The files cannot be read.
-    pub fn of(directory: &Path, mark: Option<SyncedPosition>, from: u64, seal: &dyn PayloadSeal) -> io::Result<Self> {
+    pub fn read(
+        directory: &Path,
+        mark: Option<SyncedPosition>,
+        from: u64,
+        cipher: &dyn PayloadCipher,
+    ) -> io::Result<Self> {
         let mut log = Self::default();
         let after = |id: Option<EntryId>| id.map_or(0, |id| id.index.saturating_add(1));
-        read_steps(directory, seal, &mut |step| match step {
-            Step::Append { first, end, entries } => {
-                log.cut(first.index);
+        read_record_effects(directory, cipher, &mut |step| match step {
+            RecordEffect::Append { first, end, entries } => {
+                log.truncate_from(first.index);
                 log.entries.extend(
                     entries
                         .into_iter()
@@ -37,16 +42,18 @@ impl Salvage {
                 );
                 log.end = end;
             }
-            Step::TruncateAfter(keep) => log.cut(after(keep)),
-            Step::PurgeUpTo(id) | Step::Commit(id) => log.committed_end = log.committed_end.max(after(Some(id))),
-            Step::Checkpoint { purged, .. } => log.committed_end = log.committed_end.max(after(purged)),
-            Step::Nothing => {}
+            RecordEffect::TruncateAfter(keep) => log.truncate_from(after(keep)),
+            RecordEffect::PurgeUpTo(id) | RecordEffect::Commit(id) => {
+                log.committed_end = log.committed_end.max(after(Some(id)))
+            }
+            RecordEffect::Checkpoint { purged, .. } => log.committed_end = log.committed_end.max(after(purged)),
+            RecordEffect::Nothing => {}
         })?;
         log.end = log.end.max(after(mark.and_then(|mark| mark.last)));
         Ok(log)
     }
 
-    fn cut(&mut self, end: u64) {
+    fn truncate_from(&mut self, end: u64) {
         self.entries.split_off(&end);
         self.end = end;
     }

@@ -13,27 +13,27 @@ use std::ops::Range;
 
 /// The valid entries of one record: from its first entry up to the first entry of the next span, or to the end of the log.
 #[derive(Clone, Copy, Debug)]
-struct Span {
+struct RecordSpan {
     first: EntryId,
     record: u64,
 }
 
 #[derive(Default, Debug)]
-pub(super) struct Spans {
-    spans: VecDeque<Span>,
+pub(super) struct RecordSpans {
+    spans: VecDeque<RecordSpan>,
     /// The index after the last entry.
     end: u64,
 }
 
-impl Spans {
+impl RecordSpans {
     /// Records that `record` holds the entries from `first` up to, but not including, `end`.
     pub(super) fn add(&mut self, first: EntryId, end: u64, record: u64) {
-        self.spans.push_back(Span { first, record });
+        self.spans.push_back(RecordSpan { first, record });
         self.end = end;
     }
 
     /// Forgets the entries from `end` on.
-    pub(super) fn cut(&mut self, end: u64) {
+    pub(super) fn truncate_from(&mut self, end: u64) {
         while self.spans.pop_back_if(|span| span.first.index >= end).is_some() {}
         self.end = end;
     }
@@ -68,11 +68,11 @@ impl Spans {
     }
 
     /// Drops the records that have no entry after `index`. Returns the last dropped record number and the last dropped entry.
-    pub(super) fn free(&mut self, index: u64) -> Option<(u64, EntryId)> {
-        let stays = self.position(index.saturating_add(1))?;
-        let Span { first, record } = *self.spans.get(stays)?;
+    pub(super) fn purge_through(&mut self, index: u64) -> Option<(u64, EntryId)> {
+        let first_kept = self.position(index.saturating_add(1))?;
+        let RecordSpan { first, record } = *self.spans.get(first_kept)?;
         let last = self.id(first.index.checked_sub(1)?)?;
-        self.spans.drain(..stays);
+        self.spans.drain(..first_kept);
         Some((record.checked_sub(1)?, last))
     }
 }

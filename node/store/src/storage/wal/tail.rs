@@ -7,9 +7,9 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use super::damage_report::RecordEffect;
 use super::engine::read_record;
-use super::survey::Step;
-use super::{EntryId, PayloadSeal};
+use super::{EntryId, PayloadCipher};
 use crate::storage::fs::{FsError, overwrite_in_place, read_bounded};
 
 /// The size limit for reading a file. A log file exceeds its target size only by its last record.
@@ -19,40 +19,46 @@ const READS_MAX: u32 = 3;
 
 /// Rewrites the log from the record of `synced`, the last entry that is certainly on disk. Rewrites everything if the log no
 /// longer has that entry. The caller has already verified every record.
-pub(super) fn rewrite_tail(directory: &Path, synced: Option<EntryId>, seal: &dyn PayloadSeal) -> Result<(), FsError> {
+pub(super) fn rewrite_tail(
+    directory: &Path,
+    synced: Option<EntryId>,
+    cipher: &dyn PayloadCipher,
+) -> Result<(), FsError> {
     let failed = |source| FsError::Io { operation: "list", path: directory.to_owned(), source };
     let mut ends = Vec::new();
     for path in files(directory).map_err(failed)? {
-        let at = record_offset_of(synced, &read_bounded(&path, FILE_BYTES_MAX)?, seal);
+        let at = record_offset_of(synced, &read_bounded(&path, FILE_BYTES_MAX)?, cipher);
         ends.push((path, at.unwrap_or_default()));
         if at.is_some() {
             break;
         }
     }
     // Write the oldest file first, so that a power cut leaves a shorter log and never a hole.
-    ends.iter().rev().try_for_each(|(path, from)| overwrite_in_place(path, *from as u64, &read_end(path, *from, seal)?))
+    ends.iter()
+        .rev()
+        .try_for_each(|(path, from)| overwrite_in_place(path, *from as u64, &read_verified_tail(path, *from, cipher)?))
 }
 
 /// Returns the offset of the record that holds `entry`, if the file has it.
-fn record_offset_of(entry: Option<EntryId>, bytes: &[u8], seal: &dyn PayloadSeal) -> Option<usize> {
+fn record_offset_of(entry: Option<EntryId>, bytes: &[u8], cipher: &dyn PayloadCipher) -> Option<usize> {
     let has_entry = |first: EntryId, end| {
         entry.is_some_and(|id| id == EntryId { index: id.index, ..first } && (first.index..end).contains(&id.index))
     };
     let mut at = 0;
     loop {
-        match read_record(bytes.get(at..)?, seal)? {
-            (Step::Append { first, end, .. }, _) if has_entry(first, end) => return Some(at),
+        match read_record(bytes.get(at..)?, cipher)? {
+            (RecordEffect::Append { first, end, .. }, _) if has_entry(first, end) => return Some(at),
             (_, length) => at += length,
         }
     }
 }
 
 /// Reads a file from the record at offset `from` to its end, and retries unless every record is intact.
-fn read_end(path: &Path, from: usize, seal: &dyn PayloadSeal) -> Result<Vec<u8>, FsError> {
+fn read_verified_tail(path: &Path, from: usize, cipher: &dyn PayloadCipher) -> Result<Vec<u8>, FsError> {
     for _ in 0..READS_MAX {
         let mut bytes = read_bounded(path, FILE_BYTES_MAX)?;
         let end = bytes.split_off(from.min(bytes.len()));
-        if is_whole(&end, seal) {
+        if is_intact(&end, cipher) {
             return Ok(end);
         }
     }
@@ -62,10 +68,10 @@ fn read_end(path: &Path, from: usize, seal: &dyn PayloadSeal) -> Result<Vec<u8>,
 }
 
 /// Whether `bytes` consists only of intact records. That holds after the engine has opened the log and dropped a torn end.
-fn is_whole(mut bytes: &[u8], seal: &dyn PayloadSeal) -> bool {
+fn is_intact(mut bytes: &[u8], cipher: &dyn PayloadCipher) -> bool {
     while !bytes.is_empty() {
-        match read_record(bytes, seal) {
-            Some((Step::Append { entries: None, .. }, _)) | None => return false,
+        match read_record(bytes, cipher) {
+            Some((RecordEffect::Append { entries: None, .. }, _)) | None => return false,
             Some((_, length)) => bytes = bytes.get(length..).unwrap_or_default(),
         }
     }

@@ -4,17 +4,17 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use plantao_domain::{ClusterId, NodeId};
+use crate::storage::wal::payload_cipher::{PayloadCipher, PayloadDecryptError};
+use crate::storage::wal::watermark::LogIdentity;
+use plantao_node_rules::{ClusterId, NodeId};
 
 use super::{Wal, WalOptions};
 use crate::storage::fs::DataDir;
-use crate::storage::seal::{OpenError, PayloadSeal};
-use crate::storage::watermark::LogIdentity;
 
 /// A test cipher that encrypts nothing but detects every change. It prepends a keyed BLAKE3 tag over index and plaintext.
-pub struct TagSeal(pub [u8; 32]);
+pub struct TestPayloadCipher(pub [u8; 32]);
 
-impl TagSeal {
+impl TestPayloadCipher {
     fn tag(&self, index: u64, plaintext: &[u8]) -> [u8; 16] {
         let mut tag = [0; 16];
         let mut hasher = blake3::Hasher::new_keyed(&self.0);
@@ -23,19 +23,19 @@ impl TagSeal {
     }
 }
 
-impl PayloadSeal for TagSeal {
-    fn seal(&self, index: u64, plaintext: &[u8]) -> Vec<u8> {
+impl PayloadCipher for TestPayloadCipher {
+    fn encrypt(&self, index: u64, plaintext: &[u8]) -> Vec<u8> {
         [&self.tag(index, plaintext), plaintext].concat()
     }
 
-    fn open(&self, index: u64, sealed: &[u8]) -> Result<Vec<u8>, OpenError> {
-        let (tag, plaintext) = sealed.split_first_chunk::<16>().ok_or(OpenError::Rejected)?;
-        if *tag == self.tag(index, plaintext) { Ok(plaintext.to_vec()) } else { Err(OpenError::Rejected) }
+    fn decrypt(&self, index: u64, ciphertext: &[u8]) -> Result<Vec<u8>, PayloadDecryptError> {
+        let (tag, plaintext) = ciphertext.split_first_chunk::<16>().ok_or(PayloadDecryptError::Rejected)?;
+        if *tag == self.tag(index, plaintext) { Ok(plaintext.to_vec()) } else { Err(PayloadDecryptError::Rejected) }
     }
 }
 
-pub fn seal() -> Arc<dyn PayloadSeal> {
-    Arc::new(TagSeal([9; 32]))
+pub fn cipher() -> Arc<dyn PayloadCipher> {
+    Arc::new(TestPayloadCipher([9; 32]))
 }
 
 pub fn identity() -> LogIdentity {
@@ -44,5 +44,5 @@ pub fn identity() -> LogIdentity {
 
 /// Creates a new log under `directory`.
 pub fn create(directory: &Path) -> Wal {
-    Wal::create(&DataDir::new(directory), identity(), seal(), WalOptions::default()).unwrap()
+    Wal::create(&DataDir::new(directory), identity(), cipher(), WalOptions::default()).unwrap()
 }

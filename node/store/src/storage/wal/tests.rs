@@ -11,7 +11,7 @@ use std::path::Path;
 use std::time::Instant;
 
 use super::record::EntryRun;
-use super::testing::{create, identity, seal};
+use super::testing::{cipher, create, identity};
 use super::*;
 
 /// Returns the entry at `index` in `term`. Its payload is derived from both, so a reader can check it.
@@ -33,15 +33,15 @@ fn open(directory: &Path) -> Result<Wal, OpenWalError> {
 }
 
 fn open_with(directory: &Path, options: WalOptions) -> Result<Wal, OpenWalError> {
-    Wal::open(&DataDir::new(directory), identity(), seal(), options)
+    Wal::open(&DataDir::new(directory), identity(), cipher(), options)
 }
 
-fn ballot(term: u64) -> Ballot {
-    Ballot { term, node: 1, committed: false }
+fn ballot(term: u64) -> StoredVote {
+    StoredVote { term, node: 1, committed: false }
 }
 
 /// Options with small files, so that a few hundred entries fill several. The watermark is written only when it must be.
-fn small() -> WalOptions {
+fn small_options() -> WalOptions {
     WalOptions {
         chunk_bytes: 4096,
         cache_bytes: 1024,
@@ -80,9 +80,9 @@ fn chunk_files(directory: &Path) -> Vec<PathBuf> {
 }
 
 /// All entries that an engine holds.
-fn entries_of(engine: &Engine) -> Vec<LogEntry> {
+fn entries_of(engine: &LogEngine) -> Vec<LogEntry> {
     let records = engine.read(0, u64::MAX, usize::MAX).unwrap();
-    records.iter().flat_map(|record| record.open(&*seal()).unwrap()).collect()
+    records.iter().flat_map(|record| record.decrypt(&*cipher()).unwrap()).collect()
 }
 
 /// Appends `count` entries in records of ten.
@@ -117,7 +117,7 @@ async fn the_watermark_catches_up_without_another_call() {
     append(&wal, vec![entry(1, 0), entry(1, 1)]).await.unwrap();
     let synced = Instant::now();
     let path = DataDir::new(directory.path()).watermark();
-    while Watermark::open(&path).unwrap().mark().last != Some(entry(1, 1).id) {
+    while Watermark::open(&path).unwrap().position().last != Some(entry(1, 1).id) {
         assert!(synced.elapsed() < Duration::from_secs(30));
         tokio::task::yield_now().await;
     }
@@ -129,7 +129,7 @@ async fn the_watermark_catches_up_without_another_call() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn entries_stay_in_order_whichever_thread_writes_them() {
     let directory = fast_directory();
-    let wal = Wal::create(&DataDir::new(directory.path()), identity(), seal(), small()).unwrap();
+    let wal = Wal::create(&DataDir::new(directory.path()), identity(), cipher(), small_options()).unwrap();
     let voter = wal.clone();
     let voting = tokio::spawn(async move {
         for term in 1..200 {
@@ -144,7 +144,7 @@ async fn entries_stay_in_order_whichever_thread_writes_them() {
     voting.await.unwrap();
     wal.close().await.unwrap();
     drop(wal);
-    let wal = open_with(directory.path(), small()).unwrap();
+    let wal = open_with(directory.path(), small_options()).unwrap();
     let entries = wal.read(0..u64::MAX, None).await.unwrap();
     assert_eq!(entries, (0..2_000).map(|index| entry(1, index)).collect::<Vec<_>>());
     assert_eq!(wal.state().vote, Some(ballot(199)));
@@ -194,10 +194,10 @@ async fn commit_index_is_written_without_another_append() {
 /// A newer leader's entry may be committed while the truncation before it is still queued. The old entry at that index must not
 /// be applied after a crash.
 #[test]
-fn only_an_entry_that_the_log_holds_is_noted_as_committed() {
+fn commit_index_is_saved_only_for_an_entry_in_the_log() {
     let directory = tempfile::tempdir().unwrap();
-    let mut engine = Engine::open(directory.path(), &small()).unwrap();
-    let add = |engine: &mut Engine, entry| engine.append(EntryRun::seal([&entry], &*seal())).unwrap();
+    let mut engine = LogEngine::open(directory.path(), &small_options()).unwrap();
+    let add = |engine: &mut LogEngine, entry| engine.append(EntryRun::encrypt([&entry], &*cipher())).unwrap();
     add(&mut engine, entry(1, 0));
     add(&mut engine, entry(3, 1));
     let committed = entry(2, 1).id;
@@ -213,7 +213,7 @@ fn only_an_entry_that_the_log_holds_is_noted_as_committed() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn reads_from_disk_and_memory_give_one_consistent_log() {
     let directory = tempfile::tempdir().unwrap();
-    let wal = Wal::create(&DataDir::new(directory.path()), identity(), seal(), small()).unwrap();
+    let wal = Wal::create(&DataDir::new(directory.path()), identity(), cipher(), small_options()).unwrap();
     let reader = {
         let wal = wal.clone();
         tokio::spawn(async move {

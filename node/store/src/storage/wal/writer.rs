@@ -24,12 +24,12 @@ use std::time::Duration;
 
 use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot, watch};
 
-use super::engine::{Engine, Synced};
-use super::image::MemoryLog;
+use super::engine::{FlushCallback, LogEngine};
+use super::memory_log::MemoryLog;
 use super::record::EntryRun;
-use super::{Ballot, EntryId, LogEntry, WalError};
-use crate::storage::seal::PayloadSeal;
-use crate::storage::watermark::{SyncedPosition, Watermark};
+use super::{EntryId, LogEntry, StoredVote, WalError};
+use crate::storage::wal::payload_cipher::PayloadCipher;
+use crate::storage::wal::watermark::{SyncedPosition, Watermark};
 
 /// How many queued jobs share one sync at most. Their bytes are bounded by the queue's permits.
 const JOBS_PER_SYNC_MAX: usize = 4096;
@@ -49,41 +49,41 @@ pub(super) fn is_in_callback() -> bool {
 }
 
 /// The state that the callers' threads, the writer and the engine's thread share.
-pub(super) struct Shared {
-    pub(super) image: Mutex<MemoryLog>,
+pub(super) struct WalShared {
+    pub(super) memory_log: Mutex<MemoryLog>,
     /// `None` once the log is closed.
-    pub(super) engine: RwLock<Option<Engine>>,
-    pub(super) seal: Arc<dyn PayloadSeal>,
+    pub(super) engine: RwLock<Option<LogEngine>>,
+    pub(super) cipher: Arc<dyn PayloadCipher>,
     pub(super) watermark_writer: WatermarkWriter,
     /// The number of jobs that are queued, being written or being synced. It is incremented only under the memory log's lock.
-    pub(super) unfinished: AtomicUsize,
+    pub(super) unfinished_jobs: AtomicUsize,
     /// The first failure. It is never cleared.
     pub(super) failure: watch::Sender<Option<WalError>>,
 }
 
-impl Shared {
-    pub(super) fn image(&self) -> MutexGuard<'_, MemoryLog> {
+impl WalShared {
+    pub(super) fn memory_log(&self) -> MutexGuard<'_, MemoryLog> {
         // A panic under this lock is recorded as a failure of the writer, and readers get that error.
-        self.image.lock().unwrap_or_else(PoisonError::into_inner)
+        self.memory_log.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(super) fn check(&self) -> Result<(), WalError> {
         self.failure.borrow().clone().map_or(Ok(()), Err)
     }
 
-    fn with_engine<T>(&self, act: impl FnOnce(&mut Engine) -> io::Result<T>) -> Result<T, WalError> {
+    fn with_engine<T>(&self, act: impl FnOnce(&mut LogEngine) -> io::Result<T>) -> Result<T, WalError> {
         let mut engine = self.engine.write().unwrap_or_else(PoisonError::into_inner);
         act(engine.as_mut().ok_or(WalError::Closed)?).map_err(failed)
     }
 
     /// Writes and syncs the commit index. Every sync includes it, so this extra sync is needed only when the log goes idle.
     fn write_committed(&self) -> Result<(), WalError> {
-        let Some(committed) = self.image().state().committed else { return Ok(()) };
+        let Some(committed) = self.memory_log().state().committed else { return Ok(()) };
         let flushed = self.with_engine(|engine| {
             if !engine.commit(committed)? {
                 return Ok(None);
             }
-            let (synced, outcome) = Synced::waiting();
+            let (synced, outcome) = FlushCallback::with_receiver();
             engine.flush(synced)?;
             Ok(Some(outcome))
         })?;
@@ -93,10 +93,15 @@ impl Shared {
 
     /// Submits a job that is already in the memory log. A small append that cannot block is written on this thread if no other
     /// job is in progress; any other job is queued. The memory log stays locked until no later job can overtake this one.
-    pub(super) fn submit(self: &Arc<Self>, image: MutexGuard<'_, MemoryLog>, job: Job, queue: mpsc::Permit<'_, Job>) {
-        let is_alone = self.unfinished.fetch_add(1, Ordering::Relaxed) == 0;
+    pub(super) fn submit(
+        self: &Arc<Self>,
+        memory_log: MutexGuard<'_, MemoryLog>,
+        job: WalJob,
+        queue: mpsc::Permit<'_, WalJob>,
+    ) {
+        let is_alone = self.unfinished_jobs.fetch_add(1, Ordering::Relaxed) == 0;
         let entries = match &job {
-            Job::Append { entries, .. } if is_alone => entries,
+            WalJob::Append { entries, .. } if is_alone => entries,
             _ => return queue.send(job),
         };
         let bytes = entries.iter().map(|entry| entry.payload.len() + RECORD_BYTES).sum();
@@ -104,15 +109,15 @@ impl Shared {
         let Some(engine) = engine.as_mut().and_then(|engine| engine.as_mut()).filter(|it| it.has_room(bytes)) else {
             return queue.send(job);
         };
-        let committed = image.state().committed;
-        drop(image);
+        let committed = memory_log.state().committed;
+        drop(memory_log);
         let written = match committed {
             Some(id) => engine.commit(id).map(drop),
             None => Ok(()),
         };
-        let written = written.and_then(|()| engine.append(EntryRun::seal(entries, &*self.seal)));
+        let written = written.and_then(|()| engine.append(EntryRun::encrypt(entries, &*self.cipher)));
         let mut group = SyncGroup::default();
-        group.take(job);
+        group.add_job(job);
         match written {
             Ok(()) => self.sync(engine, group, |_| ()),
             Err(error) => drop(self.finish(group, Err(failed(error)))),
@@ -122,14 +127,15 @@ impl Shared {
     /// Asks the engine's thread to sync the written records. That thread then calls the group's callbacks, and finally `then`.
     fn sync(
         self: &Arc<Self>,
-        engine: &mut Engine,
+        engine: &mut LogEngine,
         group: SyncGroup,
         then: impl FnOnce(Result<(), WalError>) + Send + 'static,
     ) {
         let state = engine.state();
         let mark = SyncedPosition { last: state.last, purged: state.purged, vote: state.vote };
         let shared = Arc::clone(self);
-        let synced = Synced::new(move |outcome| then(shared.finish(group, outcome.map(|()| mark).map_err(failed))));
+        let synced =
+            FlushCallback::new(move |outcome| then(shared.finish(group, outcome.map(|()| mark).map_err(failed))));
         // If the flush cannot be submitted, dropping `synced` reports the error through its callback.
         let _ = engine.flush(synced);
     }
@@ -143,14 +149,14 @@ impl Shared {
                 self.watermark_writer.write()?;
             }
             if let Some((epoch, end)) = group.appended {
-                self.image().synced(epoch, end);
+                self.memory_log().note_synced(epoch, end);
             }
             Ok(())
         });
         if let Err(error) = &outcome {
-            self.fail(error);
+            self.poison(error);
         }
-        self.unfinished.fetch_sub(group.jobs, Ordering::Relaxed);
+        self.unfinished_jobs.fetch_sub(group.jobs, Ordering::Relaxed);
         let before = IN_CALLBACK.replace(true);
         for (done, _permit) in group.waiting {
             done.call(outcome.clone());
@@ -160,7 +166,7 @@ impl Shared {
     }
 
     /// Poisons the log: a failed sync may have dropped dirty pages, so nothing written later can be trusted.
-    fn fail(&self, error: &WalError) {
+    fn poison(&self, error: &WalError) {
         self.failure.send_if_modified(|failure| {
             let first = failure.is_none();
             if first {
@@ -202,16 +208,16 @@ impl Drop for Completion {
     }
 }
 
-pub(super) enum Job {
+pub(super) enum WalJob {
     Append { entries: Vec<LogEntry>, epoch: u64, permit: OwnedSemaphorePermit, done: Completion },
-    Vote { ballot: Ballot, done: Completion },
+    Vote { ballot: StoredVote, done: Completion },
     Truncate { keep: Option<EntryId> },
     Purge { upto: EntryId },
     CloseFile { done: Completion },
     Close { done: Completion },
 }
 
-impl Job {
+impl WalJob {
     fn entries(&self) -> Option<&[LogEntry]> {
         if let Self::Append { entries, .. } = self { Some(entries) } else { None }
     }
@@ -221,12 +227,12 @@ impl Job {
 /// the log never waits for a sync of the watermark.
 pub(super) struct WatermarkWriter {
     file: Mutex<Watermark>,
-    pending: Mutex<Pending>,
+    pending: Mutex<PendingWatermark>,
     wake: Condvar,
 }
 
 #[derive(Default)]
-struct Pending {
+struct PendingWatermark {
     mark: SyncedPosition,
     dirty: bool,
     closing: bool,
@@ -234,11 +240,11 @@ struct Pending {
 
 impl WatermarkWriter {
     pub(super) fn new(watermark: Watermark) -> Self {
-        let pending = Pending { mark: watermark.mark(), ..Pending::default() };
+        let pending = PendingWatermark { mark: watermark.position(), ..PendingWatermark::default() };
         Self { file: Mutex::new(watermark), pending: Mutex::new(pending), wake: Condvar::new() }
     }
 
-    fn pending(&self) -> MutexGuard<'_, Pending> {
+    fn pending(&self) -> MutexGuard<'_, PendingWatermark> {
         self.pending.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -261,7 +267,7 @@ impl WatermarkWriter {
     }
 
     /// Lowers the watermark to `keep` before the log is truncated. Its last entry stays if it is not beyond `keep`.
-    fn lower(&self, keep: Option<EntryId>) -> Result<(), WalError> {
+    fn lower_to(&self, keep: Option<EntryId>) -> Result<(), WalError> {
         self.change(|pending| {
             if pending.mark.last > keep {
                 pending.mark.last = keep;
@@ -270,7 +276,7 @@ impl WatermarkWriter {
         })
     }
 
-    fn change(&self, change: impl FnOnce(&mut Pending)) -> Result<(), WalError> {
+    fn change(&self, change: impl FnOnce(&mut PendingWatermark)) -> Result<(), WalError> {
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         let (mark, dirty) = {
             let mut pending = self.pending();
@@ -289,7 +295,7 @@ impl WatermarkWriter {
     }
 
     /// Writes the pending mark and the commit index at most `interval` after they change, until the log is closed.
-    fn follow(&self, interval: Duration, shared: &Shared) {
+    fn run_watermark_thread(&self, interval: Duration, shared: &WalShared) {
         // The last entries may be committed long after their sync. A node that restarts without a leader has only the stored
         // commit index.
         let mut awaits_commit = true;
@@ -305,10 +311,10 @@ impl WatermarkWriter {
             if closing || shared.check().is_err() {
                 return;
             }
-            let state = shared.image().state();
+            let state = shared.memory_log().state();
             awaits_commit = state.committed.map(|id| id.index) < state.last.map(|id| id.index);
             if let Err(error) = self.write().and_then(|()| shared.write_committed()) {
-                shared.fail(&error);
+                shared.poison(&error);
                 return;
             }
         }
@@ -316,42 +322,42 @@ impl WatermarkWriter {
 }
 
 pub(super) struct Writer {
-    shared: Arc<Shared>,
-    jobs: mpsc::Receiver<Job>,
+    shared: Arc<WalShared>,
+    jobs: mpsc::Receiver<WalJob>,
 }
 
 impl Writer {
     /// Starts the writer thread and the watermark's thread, and returns the writer's handle. The writer releases the directory
     /// and ends after a `Close`, or when all senders of the queue are dropped.
     pub(super) fn spawn(
-        shared: Arc<Shared>,
-        jobs: mpsc::Receiver<Job>,
+        shared: Arc<WalShared>,
+        jobs: mpsc::Receiver<WalJob>,
         mark_interval: Duration,
     ) -> io::Result<JoinHandle<()>> {
-        let follower = {
+        let watermark_thread = {
             let shared = Arc::clone(&shared);
             std::thread::Builder::new()
                 .name("raft-log-mark".to_owned())
-                .spawn(move || shared.watermark_writer.follow(mark_interval, &shared))?
+                .spawn(move || shared.watermark_writer.run_watermark_thread(mark_interval, &shared))?
         };
         let mut writer = Self { shared, jobs };
-        std::thread::Builder::new().name("raft-log-write".to_owned()).spawn(move || writer.run(follower))
+        std::thread::Builder::new().name("raft-log-write".to_owned()).spawn(move || writer.run(watermark_thread))
     }
 
-    fn run(&mut self, follower: JoinHandle<()>) {
+    fn run(&mut self, watermark_thread: JoinHandle<()>) {
         // Encryption is another module's code. If it panics, the waiting callers must get an error.
         let close = catch_unwind(AssertUnwindSafe(|| self.serve())).unwrap_or_else(|_| {
-            self.shared.fail(&WalError::Failed { source: Arc::new(io::Error::other("the writer panicked")) });
+            self.shared.poison(&WalError::Failed { source: Arc::new(io::Error::other("the writer panicked")) });
             None
         });
         self.jobs.close();
         self.shared.watermark_writer.close();
-        if follower.join().is_err() {
+        if watermark_thread.join().is_err() {
             tracing::error!("the watermark's thread panicked");
         }
         let closed = self.shared.check().and_then(|()| self.shared.watermark_writer.write());
         if let Err(error) = &closed {
-            self.shared.fail(error);
+            self.shared.poison(error);
         }
         let engine = self.shared.engine.write().unwrap_or_else(PoisonError::into_inner).take();
         // Joins the engine's thread and releases its lock on the directory.
@@ -381,7 +387,7 @@ impl Writer {
             let mut close = None;
             let mut group = SyncGroup::default();
             for job in batch {
-                close = group.take(job).or(close);
+                close = group.add_job(job).or(close);
             }
             let synced = match written {
                 Ok(()) => self.sync(group),
@@ -396,19 +402,19 @@ impl Writer {
     }
 
     /// Writes one job, or a series of consecutive appends, into the engine's buffers.
-    fn write(&self, jobs: &[Job]) -> Result<(), WalError> {
+    fn write(&self, jobs: &[WalJob]) -> Result<(), WalError> {
         match jobs {
-            [Job::Vote { ballot, .. }] => self.shared.with_engine(|engine| engine.save_vote(*ballot)),
-            [Job::Truncate { keep }] => {
-                self.shared.watermark_writer.lower(*keep)?;
+            [WalJob::Vote { ballot, .. }] => self.shared.with_engine(|engine| engine.save_vote(*ballot)),
+            [WalJob::Truncate { keep }] => {
+                self.shared.watermark_writer.lower_to(*keep)?;
                 self.shared.with_engine(|engine| engine.truncate_after(*keep))
             }
-            [Job::Purge { upto }] => self.shared.with_engine(|engine| engine.purge(*upto)),
-            [Job::CloseFile { .. }] => self.shared.with_engine(Engine::close_file),
-            [Job::Close { .. }] => Ok(()),
+            [WalJob::Purge { upto }] => self.shared.with_engine(|engine| engine.purge(*upto)),
+            [WalJob::CloseFile { .. }] => self.shared.with_engine(LogEngine::close_file),
+            [WalJob::Close { .. }] => Ok(()),
             appends => {
-                let entries = appends.iter().filter_map(Job::entries).flatten();
-                let runs = EntryRun::seal(entries, &*self.shared.seal);
+                let entries = appends.iter().filter_map(WalJob::entries).flatten();
+                let runs = EntryRun::encrypt(entries, &*self.shared.cipher);
                 self.shared.with_engine(|engine| engine.append(runs))
             }
         }
@@ -417,7 +423,7 @@ impl Writer {
     /// Syncs once for the whole group, and waits for the result. Jobs that arrive meanwhile share the next sync.
     fn sync(&self, group: SyncGroup) -> Result<(), WalError> {
         // The commit index is only a hint, so it joins this sync instead of causing a sync or a wake-up of its own.
-        let committed = self.shared.image().state().committed;
+        let committed = self.shared.memory_log().state().committed;
         let (sender, outcome) = sync_channel(1);
         self.shared.with_engine(|engine| {
             if let Some(id) = committed {
@@ -442,22 +448,22 @@ struct SyncGroup {
 
 impl SyncGroup {
     /// Adds a written job to the group. For a `Close` job, returns its callback instead.
-    fn take(&mut self, job: Job) -> Option<Completion> {
-        // A `Close` job is not counted in `unfinished`, because no write waits for it.
-        self.jobs += usize::from(!matches!(job, Job::Close { .. }));
+    fn add_job(&mut self, job: WalJob) -> Option<Completion> {
+        // A `Close` job is not counted in `unfinished_jobs`, because no write waits for it.
+        self.jobs += usize::from(!matches!(job, WalJob::Close { .. }));
         match job {
-            Job::Append { entries, epoch, permit, done } => {
+            WalJob::Append { entries, epoch, permit, done } => {
                 self.appended = entries.last().map(|last| (epoch, last.id.index + 1)).or(self.appended);
                 self.waiting.push((done, Some(permit)));
             }
-            Job::Vote { done, .. } => {
+            WalJob::Vote { done, .. } => {
                 self.vote = true;
                 self.waiting.push((done, None));
             }
-            Job::Truncate { .. } => self.appended = None,
-            Job::Purge { .. } => {}
-            Job::CloseFile { done } => self.waiting.push((done, None)),
-            Job::Close { done } => return Some(done),
+            WalJob::Truncate { .. } => self.appended = None,
+            WalJob::Purge { .. } => {}
+            WalJob::CloseFile { done } => self.waiting.push((done, None)),
+            WalJob::Close { done } => return Some(done),
         }
         None
     }

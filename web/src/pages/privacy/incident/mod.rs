@@ -3,23 +3,23 @@
 mod words;
 mod write;
 
-use super::proof::Proof;
+use super::proof::SignedFiles;
 use super::words::number;
-use super::{actors, acts_as_officer, alerts, change_as_officer, check_role, export_turn, freshest, incidents};
+use super::{actors, acts_as_officer, alerts, change_as_officer, check_role, export_permit, freshest_read, incidents};
 use super::{page, problem, spreadsheet};
-use crate::call::Answer;
-use crate::fields::{Fields, id_text};
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
-use crate::when;
+use crate::common::fields::{FormFields, id_text};
+use crate::common::problem::Problem;
+use crate::common::time;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use data_encoding::BASE64;
-use plantao_client::desk::{self, theft};
-use plantao_client::identity::Kind;
-use plantao_client::readable::day;
 use plantao_client::services::LOCAL;
+use plantao_fhir::readable::format_date;
+use plantao_messages::Lang;
+use plantao_net::identity::Kind;
+use plantao_privacy::{spreadsheets, theft};
 use plantao_proto::public::v1::{self, IncidentDecision};
-use plantao_text::Lang;
 
 pub(super) const PATH: &str = "/privacidade/incidente";
 /// The suggested period begins this long before the alert, or before the clinic knew.
@@ -27,16 +27,16 @@ const LOOK_BACK_MS: i64 = 24 * 60 * 60 * 1_000;
 
 #[derive(Template)]
 #[template(path = "privacy/incident.html")]
-struct File<'a> {
-    visit: &'a StaffRequest,
-    fields: &'a Fields,
+struct IncidentPage<'a> {
+    req: &'a StaffRequest,
+    fields: &'a FormFields,
     incident: v1::Incident,
     answer: v1::GetIncidentResponse,
     actors: Vec<v1::KnownActor>,
     /// The names of the current servers and backups.
     places: Vec<String>,
     /// The findings about a theft. Empty unless the incident's scope is a lost server or backup.
-    findings: Vec<theft::Finding>,
+    findings: Vec<theft::TheftFinding>,
     is_officer: bool,
 }
 
@@ -51,70 +51,71 @@ pub(super) fn href(number: u32) -> String {
     format!("{PATH}?id={number}")
 }
 
-pub(super) async fn show(mut visit: StaffRequest) -> Answer {
-    check_role(&visit)?;
-    let request = v1::GetIncidentRequest { read: freshest(&visit), number: visit.call.fields.parsed("id")? };
-    let mut answer = visit.cluster.patiently().get_incident(request).await.map_err(problem)?;
-    let (incident, is_officer) = (answer.incident.take().unwrap_or_default(), acts_as_officer(&visit));
+pub(super) async fn show(mut req: StaffRequest) -> PageResult {
+    check_role(&req)?;
+    let request = v1::GetIncidentRequest { read: freshest_read(&req), number: req.http.fields.parsed("id")? };
+    let mut answer = req.client.patiently().get_incident(request).await.map_err(problem)?;
+    let (incident, is_officer) = (answer.incident.take().unwrap_or_default(), acts_as_officer(&req));
     let mut places = Vec::new();
-    visit.call.fields.suggest_new_id()?;
+    req.http.fields.suggest_new_id()?;
     if is_officer && incident.closed_ms == 0 {
-        suggest(&mut visit, &incident).await?;
-        let known =
-            visit.cluster.get_residency(v1::GetResidencyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
+        suggest(&mut req, &incident).await?;
+        let known = req.client.get_residency(v1::GetResidencyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
         places.extend(known.places.into_iter().map(|place| place.name));
     }
-    let actors = actors::all(&visit).await?;
+    let actors = actors::all(&req).await?;
     let mut findings = Vec::new();
     if let Some(theft) = &answer.theft {
-        let lost = theft::lost_computers(&visit.cluster, theft).await;
-        findings = theft::findings(Lang::PtBr, theft, lost.as_deref(), &|ms| visit.zone.moment(ms));
+        let lost = theft::lost_servers(&req.client, theft).await;
+        findings = theft::findings(Lang::PtBr, theft, lost.as_deref(), &|ms| req.zone.moment(ms));
     }
     let file =
-        File { visit: &visit, fields: &visit.call.fields, incident, answer, actors, places, findings, is_officer };
-    page(&visit, incidents::PATH, &file)
+        IncidentPage { req: &req, fields: &req.http.fields, incident, answer, actors, places, findings, is_officer };
+    page(&req, incidents::PATH, &file)
 }
 
-pub(super) async fn save(visit: StaffRequest) -> Answer {
-    match change_as_officer(&visit, write::add_entry(&visit)).await {
-        Err(problem) => show(visit.with(problem)).await,
+pub(super) async fn save(req: StaffRequest) -> PageResult {
+    match change_as_officer(&req, write::add_entry(&req)).await {
+        Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
 /// Downloads the contacts of the affected patients.
-pub(super) async fn affected(visit: StaffRequest) -> Answer {
+pub(super) async fn affected(req: StaffRequest) -> PageResult {
     let download = async {
-        if !lists_patients(&visit) {
+        if !lists_patients(&req) {
             return Err(Problem::denied());
         }
-        visit.check_network()?;
-        let (number, _turn) = (visit.call.fields.parsed("id")?, export_turn(&visit).await?);
-        let patients = desk::all_affected(&visit.in_whole_network()?.patiently(), number).await.map_err(problem)?;
-        Ok(spreadsheet(&visit, &format!("afetados-{number}"), desk::sheets::affected(&patients)))
+        req.require_majority()?;
+        let (number, _permit) = (req.http.fields.parsed("id")?, export_permit(&req).await?);
+        let patients = plantao_privacy::list_affected_patients(&req.client_for_all_units()?.patiently(), number)
+            .await
+            .map_err(problem)?;
+        Ok(spreadsheet(&req, &format!("afetados-{number}"), spreadsheets::affected_patients_csv(&patients)))
     };
     match download.await {
-        Err(problem) => show(visit.with(problem)).await,
+        Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-fn lists_patients(visit: &StaffRequest) -> bool {
-    visit.has_role(Kind::Dpo) && visit.person.unit_ids.is_empty()
+fn lists_patients(req: &StaffRequest) -> bool {
+    req.has_role(Kind::Dpo) && req.person.unit_ids.is_empty()
 }
 
 /// Prefills the forms with the incident's current scope, or else with the alert's.
-async fn suggest(visit: &mut StaffRequest, incident: &v1::Incident) -> Result<(), Problem> {
-    let now = when::now_ms();
+async fn suggest(req: &mut StaffRequest, incident: &v1::Incident) -> Result<(), Problem> {
+    let now = time::now_ms();
     let scope = incident.scope.clone().unwrap_or_default();
     let (actor_ids, from_ms, last_ms) = if scope.actor_ids.is_empty() {
-        let alert = if incident.alert == 0 { None } else { alerts::find(visit, incident.alert).await? };
+        let alert = if incident.alert == 0 { None } else { alerts::find(req, incident.alert).await? };
         let began_ms = alert.as_ref().map_or(incident.known_ms, |alert| alert.at_ms);
         (Vec::from_iter(alert.map(|alert| alert.actor_id)), began_ms - LOOK_BACK_MS, now)
     } else {
         (scope.actor_ids, scope.from_ms, scope.to_ms - 1)
     };
-    let (zone, fields) = (&visit.zone, &mut visit.call.fields);
+    let (zone, fields) = (&req.zone, &mut req.http.fields);
     if fields.get("acao") != "identidades" {
         actor_ids.iter().for_each(|id| fields.suggest("quem", id_text(id)));
     }
@@ -131,7 +132,7 @@ async fn suggest(visit: &mut StaffRequest, incident: &v1::Incident) -> Result<()
     Ok(())
 }
 
-impl File<'_> {
+impl IncidentPage<'_> {
     fn changes(&self) -> bool {
         self.is_officer && self.incident.closed_ms == 0
     }
@@ -142,7 +143,7 @@ impl File<'_> {
 
     /// Returns the parts that the incident's file still lacks, each with the phase whose note would supply it.
     fn missing(&self) -> Vec<(&'static str, &'static str)> {
-        self.answer.missing().map(|phase| (words::lack(phase), words::phase(phase))).collect()
+        self.answer.missing().map(|phase| (words::missing_information(phase), words::phase(phase))).collect()
     }
 
     /// Whether the form for `action` is being shown again after a refusal.
@@ -157,7 +158,7 @@ impl File<'_> {
 
     fn next_step(&self) -> String {
         let incident = &self.incident;
-        match incidents::untold(incident) {
+        match incidents::parties_to_notify(incident) {
             "" if self.owes_declaration() => {
                 "Falta declarar à ANPD que os pacientes foram avisados, e por quais meios.".to_owned()
             }
@@ -170,7 +171,7 @@ impl File<'_> {
     }
 
     fn facts(&self) -> Vec<(&'static str, String)> {
-        let (incident, zone) = (&self.incident, &self.visit.zone);
+        let (incident, zone) = (&self.incident, &self.req.zone);
         let told = |ms| match ms {
             0 if incident.no_notice => "Dispensada: sem risco relevante".to_owned(),
             0 => "Ainda não".to_owned(),
@@ -181,7 +182,7 @@ impl File<'_> {
             ("Controlador", stated(&self.answer.controller)),
             ("Encarregado de dados", stated(&self.answer.officer)),
             ("A clínica soube em", zone.moment(incident.known_ms)),
-            ("Prazo para comunicar", day(&incident.due_day)),
+            ("Prazo para comunicar", format_date(&incident.due_day)),
             match incident.closed_ms {
                 0 => ("Fase", words::phase(incident.phase()).to_owned()),
                 ms => ("Encerrado em", zone.moment(ms)),
@@ -190,10 +191,10 @@ impl File<'_> {
             ("Comunicação aos pacientes", told(incident.patients_told_ms)),
         ];
         if !incident.supplement_due_day.is_empty() {
-            facts.push(("Prazo para complementar", day(&incident.supplement_due_day)));
+            facts.push(("Prazo para complementar", format_date(&incident.supplement_due_day)));
         }
         if self.owes_declaration() {
-            facts.push(("Prazo da declaração à ANPD", day(&incident.declaration_due_day)));
+            facts.push(("Prazo da declaração à ANPD", format_date(&incident.declaration_due_day)));
         } else if incident.declared_ms != 0 {
             facts.push(("Declaração à ANPD", zone.moment(incident.declared_ms)));
         }
@@ -204,7 +205,7 @@ impl File<'_> {
     }
 
     fn scope(&self) -> Option<String> {
-        Some(words::scope(&self.visit.zone, &self.actors, self.incident.scope.as_ref()?))
+        Some(words::scope(&self.req.zone, &self.actors, self.incident.scope.as_ref()?))
     }
 
     fn counts(&self) -> [(&'static str, String); 4] {
@@ -244,14 +245,14 @@ impl File<'_> {
     /// Returns the decisions that are possible in the incident's current state.
     fn decisions(&self) -> Vec<Choice> {
         let incident = &self.incident;
-        let (to_authority, to_patients) = (incident.authority_told_ms == 0, incident.patients_told_ms == 0);
+        let (to_regulator, to_patients) = (incident.authority_told_ms == 0, incident.patients_told_ms == 0);
         let all = [
-            (IncidentDecision::AuthorityTold, to_authority),
-            (IncidentDecision::AuthorityToldInPart, to_authority),
+            (IncidentDecision::AuthorityTold, to_regulator),
+            (IncidentDecision::AuthorityToldInPart, to_regulator),
             (IncidentDecision::SupplementSent, !incident.supplement_due_day.is_empty()),
             (IncidentDecision::PatientsTold, to_patients),
             (IncidentDecision::DeclarationSent, self.owes_declaration()),
-            (IncidentDecision::NoNotice, to_authority && to_patients && !incident.no_notice),
+            (IncidentDecision::NoNotice, to_regulator && to_patients && !incident.no_notice),
         ];
         let choice = |(decision, _): (IncidentDecision, bool)| {
             let value = i32::from(decision).to_string();
@@ -279,11 +280,11 @@ impl File<'_> {
             .collect()
     }
 
-    fn lines(&self) -> Vec<words::Line<'_>> {
-        self.answer.entries.iter().map(|entry| words::line(&self.visit.zone, &self.actors, entry)).collect()
+    fn lines(&self) -> Vec<words::EntryRow<'_>> {
+        self.answer.entries.iter().map(|entry| words::line(&self.req.zone, &self.actors, entry)).collect()
     }
 
-    fn proof(&self) -> Option<Proof> {
-        Proof::of(self.visit, format!("incidente-{}", self.incident.number), self.answer.report.as_ref())
+    fn proof(&self) -> Option<SignedFiles> {
+        SignedFiles::of(self.req, format!("incidente-{}", self.incident.number), self.answer.report.as_ref())
     }
 }

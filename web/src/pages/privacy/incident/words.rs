@@ -1,8 +1,8 @@
 //! Phases, decisions and scopes of an incident in words.
 
-use crate::fields::id_text;
+use crate::common::fields::id_text;
+use crate::common::time::Zone;
 use crate::pages::privacy::words::counted;
-use crate::when::Zone;
 use plantao_proto::public::v1::incident_entry::Step;
 use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase};
 
@@ -16,7 +16,7 @@ pub(super) const PHASES: [IncidentPhase; 6] = [
 ];
 
 /// One entry of the incident's file.
-pub(super) struct Line<'a> {
+pub(super) struct EntryRow<'a> {
     pub(super) title: &'static str,
     /// "22/12/2026 18:05 · Denise Alves"
     pub(super) origin: String,
@@ -48,7 +48,7 @@ pub(super) const fn phase_hint(phase: IncidentPhase) -> &'static str {
 }
 
 /// Names the information that the incident's file lacks without a note in this phase.
-pub(super) const fn lack(phase: IncidentPhase) -> &'static str {
+pub(super) const fn missing_information(phase: IncidentPhase) -> &'static str {
     match phase {
         IncidentPhase::Unspecified | IncidentPhase::Identification => "As circunstâncias e os tipos de dados atingidos",
         IncidentPhase::Assessment => "A avaliação do risco e dos possíveis danos",
@@ -90,7 +90,7 @@ pub(super) fn scope(zone: &Zone, actors: &[v1::KnownActor], scope: &v1::Incident
     format!("Os pacientes vistos ou alterados por {}, de {} a {last}.", names.join(", "), zone.moment(scope.from_ms))
 }
 
-pub(super) fn line<'a>(zone: &Zone, actors: &[v1::KnownActor], entry: &'a v1::IncidentEntry) -> Line<'a> {
+pub(super) fn line<'a>(zone: &Zone, actors: &[v1::KnownActor], entry: &'a v1::IncidentEntry) -> EntryRow<'a> {
     let (title, value) = match &entry.step {
         Some(Step::Phase(number)) => (phase(IncidentPhase::try_from(*number).unwrap_or_default()), String::new()),
         Some(Step::Decision(number)) => {
@@ -104,5 +104,5 @@ pub(super) fn line<'a>(zone: &Zone, actors: &[v1::KnownActor], entry: &'a v1::In
         Some(Step::KnownMs(ms)) => ("Data corrigida", format!("A clínica soube em {}.", zone.moment(*ms))),
         None => ("Anotação", String::new()),
     };
-    Line { title, origin: format!("{} · {}", zone.moment(entry.at_ms), entry.by), value, text: &entry.text }
+    EntryRow { title, origin: format!("{} · {}", zone.moment(entry.at_ms), entry.by), value, text: &entry.text }
 }

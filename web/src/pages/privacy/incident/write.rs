@@ -1,10 +1,10 @@
 //! The forms of an incident's file. Each adds one entry.
 
 use super::href;
+use crate::common::problem::Problem;
+use crate::common::time;
 use crate::pages::privacy::{check_tick, problem, typed_moment, typed_past, typed_text};
-use crate::problem::Problem;
-use crate::visit::StaffRequest;
-use crate::when;
+use crate::session::staff_request::StaffRequest;
 use plantao_client::Id;
 use plantao_proto::public::v1::incident_entry::Step;
 use plantao_proto::public::v1::{self, IncidentDecision};
@@ -14,14 +14,14 @@ const ACTORS_MAX: usize = 20;
 /// An end time that a person types includes its whole minute.
 const MINUTE_MS: i64 = 60_000;
 
-pub(super) async fn add_entry(visit: &StaffRequest) -> Result<String, Problem> {
-    let fields = &visit.call.fields;
+pub(super) async fn add_entry(req: &StaffRequest) -> Result<String, Problem> {
+    let fields = &req.http.fields;
     let text = |caption, length_min| typed_text(fields.get("texto"), caption, length_min..=TEXT_MAX);
     // The forms of one page share the field `novo`, so each makes an id of its own from it.
     let (nth, step, text) = match fields.get("acao") {
         "anotar" => (0, Step::Phase(fields.parsed("fase")?), text("Anotação", 1)?),
-        "identidades" => (1, Step::Scope(of_actors(visit)?), String::new()),
-        "perda" => (2, Step::Scope(of_lost_place(visit)?), String::new()),
+        "identidades" => (1, Step::Scope(of_actors(req)?), String::new()),
+        "perda" => (2, Step::Scope(of_lost_place(req)?), String::new()),
         "decidir" => {
             let decision = fields.parsed("decisao").map_err(|_| Problem::invalid("Marque o que foi feito."))?;
             if decision == i32::from(IncidentDecision::NoNotice) && !fields.has("texto") {
@@ -29,47 +29,47 @@ pub(super) async fn add_entry(visit: &StaffRequest) -> Result<String, Problem> {
             }
             (3, Step::Decision(decision), text("Detalhes", 0)?)
         }
-        "corrigir" => (4, Step::KnownMs(typed_past(visit, "quando")?), text("Motivo da correção", 1)?),
+        "corrigir" => (4, Step::KnownMs(typed_past(req, "quando")?), text("Motivo da correção", 1)?),
         "encerrar" => {
-            check_tick(visit)?;
+            check_tick(req)?;
             (5, Step::Decision(IncidentDecision::Closed.into()), text("Conclusão", 0)?)
         }
         _ => return Err(Problem::not_found()),
     };
-    let cluster = if matches!(step, Step::Scope(_)) { visit.cluster.patiently() } else { visit.cluster.clone() };
-    let done_ms = if fields.has("feito") { typed_past(visit, "feito")? } else { 0 };
+    let client = if matches!(step, Step::Scope(_)) { req.client.patiently() } else { req.client.clone() };
+    let done_ms = if fields.has("feito") { typed_past(req, "feito")? } else { 0 };
     let (number, entry) =
         (fields.parsed("id")?, v1::IncidentEntry { step: Some(step), text, done_ms, ..Default::default() });
     let request = v1::AddIncidentEntryRequest { header: None, id: fields.nth_new_id(nth)?, number, entry: Some(entry) };
-    cluster.add_incident_entry(request).await.map_err(problem)?;
+    client.add_incident_entry(request).await.map_err(problem)?;
     Ok(format!("{}&salvo=1", href(number)))
 }
 
-fn of_actors(visit: &StaffRequest) -> Result<v1::IncidentScope, Problem> {
-    let ids: Result<Vec<_>, _> = visit.call.fields.all("quem").map(|id| id.parse().map(Id::to_wire)).collect();
+fn of_actors(req: &StaffRequest) -> Result<v1::IncidentScope, Problem> {
+    let ids: Result<Vec<_>, _> = req.http.fields.all("quem").map(|id| id.parse().map(Id::to_wire)).collect();
     let actor_ids = ids.map_err(|_| Problem::field("quem"))?;
     if !(1..=ACTORS_MAX).contains(&actor_ids.len()) {
         return Err(Problem::invalid(&format!("Marque de 1 a {ACTORS_MAX} pessoas ou programas.")));
     }
-    let (from_ms, to_ms) = (typed_past(visit, "de")?, end(visit, "ate")?);
+    let (from_ms, to_ms) = (typed_past(req, "de")?, end(req, "ate")?);
     if to_ms <= from_ms {
         return Err(Problem::invalid("O período termina antes de começar."));
     }
     Ok(v1::IncidentScope { actor_ids, from_ms, to_ms, ..Default::default() })
 }
 
-fn of_lost_place(visit: &StaffRequest) -> Result<v1::IncidentScope, Problem> {
-    let fields = &visit.call.fields;
+fn of_lost_place(req: &StaffRequest) -> Result<v1::IncidentScope, Problem> {
+    let fields = &req.http.fields;
     let lost_place = typed_text(fields.get("lugar"), "O que foi perdido", 1..=100)?;
     let keys_lost = match fields.get("chaves") {
         "sim" => true,
         "nao" => false,
         _ => return Err(Problem::invalid("Responda se as chaves foram junto.")),
     };
-    Ok(v1::IncidentScope { lost_place, keys_lost, to_ms: end(visit, "perdido")?, ..Default::default() })
+    Ok(v1::IncidentScope { lost_place, keys_lost, to_ms: end(req, "perdido")?, ..Default::default() })
 }
 
 /// Returns the scope's end, never in the future. A future end would later list more patients than the file has counted.
-fn end(visit: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
-    Ok((typed_moment(visit, name)? + MINUTE_MS).min(when::now_ms()))
+fn end(req: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
+    Ok((typed_moment(req, name)? + MINUTE_MS).min(time::now_ms()))
 }

@@ -2,25 +2,25 @@
 
 use super::*;
 use crate::storage::keyspaces::CHECKSUM;
-use crate::storage::rebuild::RebuildReason;
-use crate::storage::row_seal::{OpenError as SealError, RowSeal};
-use crate::storage::state::fill::engines;
-use crate::storage::state::sealed::FrozenRows;
+use crate::storage::open_state::RebuildReason;
+use crate::storage::state::encrypted::FrozenRows;
+use crate::storage::state::instance::default_engine_opener;
+use crate::storage::state::row_cipher::{RowCipher, RowDecryptError as SealError};
 use std::sync::atomic::AtomicU64;
 
 /// The store's own rows: the meta, the membership and the checksum.
 const OWN_ROWS: u64 = 3;
 
-struct CountingSeal(Arc<dyn RowSeal>, AtomicU64);
+struct CountingCipher(Arc<dyn RowCipher>, AtomicU64);
 
-impl RowSeal for CountingSeal {
-    fn seal(&self, row_key: &[u8], plaintext: &[u8]) -> Vec<u8> {
-        self.0.seal(row_key, plaintext)
+impl RowCipher for CountingCipher {
+    fn encrypt(&self, row_key: &[u8], plaintext: &[u8]) -> Vec<u8> {
+        self.0.encrypt(row_key, plaintext)
     }
 
-    fn open(&self, row_key: &[u8], sealed: &[u8]) -> Result<Vec<u8>, SealError> {
+    fn decrypt(&self, row_key: &[u8], ciphertext: &[u8]) -> Result<Vec<u8>, SealError> {
         self.1.fetch_add(1, Ordering::Relaxed);
-        self.0.open(row_key, sealed)
+        self.0.decrypt(row_key, ciphertext)
     }
 
     fn checksum_key(&self) -> [u8; 16] {
@@ -29,15 +29,15 @@ impl RowSeal for CountingSeal {
 }
 
 /// Opens the store, and returns it with the number of rows that the start decrypted.
-fn start(place: &Place) -> (Arc<dyn StateStore>, u64) {
-    let seal = Arc::new(CountingSeal(Arc::clone(&place.seal), AtomicU64::new(0)));
-    let options = rebuild::Options { seal: seal.clone(), ..place.options.clone() };
-    let opened = rebuild::open(&options, &place.snapshots()).unwrap();
-    assert_eq!(opened.start, Start::Verified);
-    (opened.store, seal.1.load(Ordering::Relaxed))
+fn start(storage: &TestStorage) -> (Arc<dyn StateStore>, u64) {
+    let cipher = Arc::new(CountingCipher(Arc::clone(&storage.cipher), AtomicU64::new(0)));
+    let options = open_state::StateOptions { cipher: cipher.clone(), ..storage.options.clone() };
+    let opened = open_state::open(&options, &storage.snapshots()).unwrap();
+    assert_eq!(opened.origin, StateOrigin::Verified);
+    (opened.store, cipher.1.load(Ordering::Relaxed))
 }
 
-fn work(store: &dyn StateStore, random: &mut Random) {
+fn apply_random_batches(store: &dyn StateStore, random: &mut Random) {
     for _ in 0..40 {
         store.apply(batch(index(&store.meta()) + 1, random.changes(300, 30))).unwrap();
     }
@@ -52,20 +52,22 @@ fn a_start_decrypts_no_row_after_applies_an_installation_or_a_rewrite() {
     let rewrite = |store: &dyn StateStore, random: &mut Random| {
         let meanwhile = std::cell::Cell::new(Some(random));
         let is_wanted = || {
-            meanwhile.take().into_iter().for_each(|random| work(store, random));
+            meanwhile.take().into_iter().for_each(|random| apply_random_batches(store, random));
             true
         };
         store.rewrite(&is_wanted).unwrap();
     };
     for engine in ENGINES {
         let (root, mut random) = (tempfile::tempdir().unwrap(), Random(51));
-        let place = Place::new(root.path(), engine);
-        let mut store = place.open().0;
-        for (nth, step) in [work, install, work, rewrite, work].into_iter().enumerate() {
+        let storage = TestStorage::new(root.path(), engine);
+        let mut store = storage.open().0;
+        for (nth, step) in
+            [apply_random_batches, install, apply_random_batches, rewrite, apply_random_batches].into_iter().enumerate()
+        {
             step(&*store, &mut random);
             drop(store);
             let opened;
-            (store, opened) = start(&place);
+            (store, opened) = start(&storage);
             assert_eq!(opened, OWN_ROWS, "{engine:?}, step {nth}");
         }
     }
@@ -75,32 +77,37 @@ fn a_start_decrypts_no_row_after_applies_an_installation_or_a_rewrite() {
 fn rows_without_a_checksum_are_decrypted_once_and_then_get_one() {
     for engine in ENGINES {
         let (root, mut random) = (tempfile::tempdir().unwrap(), Random(52));
-        let place = Place::new(root.path(), engine);
-        work(&*place.open().0, &mut random);
-        let raw =
-            super::super::fill::EngineInstance::open(&engines(), engine, place.generation(), &*place.seal).unwrap();
+        let storage = TestStorage::new(root.path(), engine);
+        apply_random_batches(&*storage.open().0, &mut random);
+        let raw = super::super::instance::EngineInstance::open(
+            &default_engine_opener(),
+            engine,
+            storage.generation(),
+            &*storage.cipher,
+        )
+        .unwrap();
         raw.engine().write(vec![(CHECKSUM.to_vec(), None)]).unwrap();
         raw.engine().sync().unwrap();
         drop(raw);
-        let (store, opened) = start(&place);
+        let (store, opened) = start(&storage);
         assert!(opened > 100, "{engine:?}: {opened}");
-        work(&*store, &mut random);
+        apply_random_batches(&*store, &mut random);
         drop(store);
-        assert_eq!(start(&place).1, OWN_ROWS, "{engine:?}");
+        assert_eq!(start(&storage).1, OWN_ROWS, "{engine:?}");
     }
 }
 
 #[test]
 fn a_digest_mismatch_found_by_a_snapshot_causes_a_rebuild() {
     let root = tempfile::tempdir().unwrap();
-    let place = Place::new(root.path(), EngineKind::Fjall);
+    let storage = TestStorage::new(root.path(), EngineKind::Fjall);
     let (store, key) =
-        (place.open().0, (0x10..0xF0).map(|kind| vec![kind, 1]).find(|key| is_never_overwritten(key)).unwrap());
+        (storage.open().0, (0x10..0xF0).map(|kind| vec![kind, 1]).find(|key| is_never_overwritten(key)).unwrap());
     // The store does not look up the old value of a put-once row, so the digest counts both writes.
     for index in [1, 2] {
         store.apply(batch(index, Changes::from([(key.clone(), Some(vec![index as u8]))]))).unwrap();
     }
-    assert!(place.snapshots().build(&mut *store.freeze().unwrap()).is_err());
+    assert!(storage.snapshots().build(&mut *store.freeze().unwrap()).is_err());
     drop(store);
-    assert_eq!(place.open().1, Start::Rebuilt { reason: RebuildReason::Marked, from: None });
+    assert_eq!(storage.open().1, StateOrigin::Rebuilt { reason: RebuildReason::DistrustMarker, from: None });
 }

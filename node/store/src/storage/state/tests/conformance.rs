@@ -1,12 +1,12 @@
 //! Checks every engine against an in-memory model of the rows.
 
 use super::*;
-use crate::storage::state::{Error, Frozen};
-use plantao_domain::view::{Order, Row};
-use plantao_domain::{Overlay, View};
+use crate::storage::state::{Error, FrozenView};
+use plantao_node_rules::base::view::{Order, Row};
+use plantao_node_rules::{Overlay, View};
 
 fn check(store: &dyn StateStore, model: &MemView, at: u64) {
-    let (count, content) = figures(model);
+    let (count, content) = count_and_digest(model);
     let meta = store.meta();
     assert_eq!((index(&meta), meta.rows, meta.content), (at, count, content));
     assert_eq!(rows(store), model_rows(model));
@@ -27,13 +27,13 @@ fn check_range(store: &dyn View, model: &MemView, random: &mut Random) {
 }
 
 /// A frozen view of each engine that is being read, and the rows that both must show.
-struct Held {
+struct OpenFrozenViews {
     rows: Vec<Row>,
     at: u64,
-    views: Vec<(Box<dyn Frozen>, Vec<Row>)>,
+    views: Vec<(Box<dyn FrozenView>, Vec<Row>)>,
 }
 
-impl Held {
+impl OpenFrozenViews {
     fn new(stores: &[Arc<dyn StateStore>], model: &MemView, at: u64) -> Self {
         let views = stores.iter().map(|store| (store.freeze().unwrap(), Vec::new())).collect();
         Self { rows: model_rows(model), at, views }
@@ -41,11 +41,11 @@ impl Held {
 
     /// Reads one more part of each view, and returns whether all views have ended. An ended view must equal the rows at the
     /// freeze.
-    fn read_on(&mut self, random: &mut Random) -> bool {
+    fn read_next_parts(&mut self, random: &mut Random) -> bool {
         let mut has_ended = true;
         for (view, seen) in &mut self.views {
             assert_eq!(index(view.meta()), self.at);
-            let part = view.part(1 + random.below(60_000)).unwrap();
+            let part = view.next_part(1 + random.below(60_000)).unwrap();
             if part.is_empty() {
                 assert_eq!(*seen, self.rows);
             }
@@ -64,10 +64,10 @@ fn random_batches_with_reopening_snapshots_and_installation_equal_the_model() {
         println!("seed {seed}");
         let mut random = Random(seed);
         let dirs = ENGINES.map(|_| tempfile::tempdir().unwrap());
-        let places: Vec<_> = ENGINES.iter().zip(&dirs).map(|(kind, dir)| Place::new(dir.path(), *kind)).collect();
-        let mut stores: Vec<_> = places.iter().map(|place| place.open().0).collect();
+        let places: Vec<_> = ENGINES.iter().zip(&dirs).map(|(kind, dir)| TestStorage::new(dir.path(), *kind)).collect();
+        let mut stores: Vec<_> = places.iter().map(|storage| storage.open().0).collect();
         let mut model = MemView::default();
-        let (mut held, mut whole): (Option<Held>, usize) = (None, 0);
+        let (mut held, mut whole): (Option<OpenFrozenViews>, usize) = (None, 0);
         let mut at = 0;
         for step in 0..160 {
             at += 1 + random.below(3) as u64;
@@ -85,9 +85,9 @@ fn random_batches_with_reopening_snapshots_and_installation_equal_the_model() {
                     drop(std::mem::take(&mut stores));
                     stores = places
                         .iter()
-                        .map(|place| {
-                            let (store, start) = place.open();
-                            assert_eq!(start, Start::Verified);
+                        .map(|storage| {
+                            let (store, start) = storage.open();
+                            assert_eq!(start, StateOrigin::Verified);
                             store
                         })
                         .collect();
@@ -98,14 +98,14 @@ fn random_batches_with_reopening_snapshots_and_installation_equal_the_model() {
                         assert_eq!(store.checkpointed().unwrap().index, at);
                     }
                 }
-                2..5 if held.is_none() => held = Some(Held::new(&stores, &model, at)),
+                2..5 if held.is_none() => held = Some(OpenFrozenViews::new(&stores, &model, at)),
                 5 => {
                     // Each engine builds its own snapshot. The parts are the same, so either could resume the other's transfer.
                     let ids: Vec<_> = places
                         .iter()
                         .zip(&stores)
-                        .map(|(place, store)| {
-                            let snapshots = place.snapshots();
+                        .map(|(storage, store)| {
+                            let snapshots = storage.snapshots();
                             let built = snapshots.build(&mut *store.freeze().unwrap()).unwrap();
                             assert_eq!(**built.meta(), *store.meta());
                             *built.id()
@@ -120,7 +120,7 @@ fn random_batches_with_reopening_snapshots_and_installation_equal_the_model() {
                 }
                 _ => {}
             }
-            if held.as_mut().is_some_and(|held| held.read_on(&mut random)) {
+            if held.as_mut().is_some_and(|held| held.read_next_parts(&mut random)) {
                 held = None;
                 whole += 1;
             }
@@ -132,11 +132,11 @@ fn random_batches_with_reopening_snapshots_and_installation_equal_the_model() {
         }
         held.take();
         assert!(whole > 0);
-        for (place, store) in places.iter().zip(stores) {
+        for (storage, store) in places.iter().zip(stores) {
             check(&*store, &model, at);
             drop(store);
-            let (store, start) = place.open();
-            assert_eq!(start, Start::Verified);
+            let (store, start) = storage.open();
+            assert_eq!(start, StateOrigin::Verified);
             check(&*store, &model, at);
         }
     }
@@ -146,9 +146,9 @@ fn random_batches_with_reopening_snapshots_and_installation_equal_the_model() {
 fn an_invalid_batch_is_refused_and_changes_nothing() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
-        let place = Place::new(dir.path(), kind);
-        let (store, start) = place.open();
-        assert_eq!(start, Start::Created);
+        let storage = TestStorage::new(dir.path(), kind);
+        let (store, start) = storage.open();
+        assert_eq!(start, StateOrigin::Created);
         store.apply(batch(5, Changes::from([(vec![0x10], Some(b"kept".to_vec()))]))).unwrap();
         let before = store.meta();
         let put = |key: &[u8], value: Vec<u8>| Changes::from([(key.to_vec(), Some(value))]);
@@ -161,16 +161,16 @@ fn an_invalid_batch_is_refused_and_changes_nothing() {
         }
         let long = put(&[0x11], vec![0; super::super::ROW_BYTES_MAX + 1]);
         assert!(matches!(store.apply(batch(6, long)), Err(Error::TooLong { .. })));
-        let wide = Batch { membership: Some(vec![0; 65_537]), ..batch(6, Changes::new()) };
+        let wide = StateBatch { membership: Some(vec![0; 65_537]), ..batch(6, Changes::new()) };
         assert!(matches!(store.apply(wide), Err(Error::TooLong { .. })));
         assert_eq!(store.meta(), before);
         let longest = vec![7; super::super::ROW_BYTES_MAX];
         store.apply(batch(6, put(&[0x11], longest.clone()))).unwrap();
         let membership = vec![8; 65_536];
-        store.apply(Batch { membership: Some(membership.clone()), ..batch(8, Changes::new()) }).unwrap();
+        store.apply(StateBatch { membership: Some(membership.clone()), ..batch(8, Changes::new()) }).unwrap();
         drop(store);
-        let (store, start) = place.open();
-        assert_eq!(start, Start::Verified);
+        let (store, start) = storage.open();
+        assert_eq!(start, StateOrigin::Verified);
         assert_eq!(store.get(&[0x11]).unwrap(), Some(longest));
         assert_eq!(store.meta().membership, membership);
         assert_eq!(store.count(), 2);
@@ -179,10 +179,10 @@ fn an_invalid_batch_is_refused_and_changes_nothing() {
 
 /// The rules read the shared store through an overlay, while applies change it.
 #[test]
-fn a_shared_store_is_a_view_and_reads_of_one_closure_see_one_index() {
+fn reads_in_one_closure_see_one_log_index() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
-        let store = Place::new(dir.path(), kind).open().0;
+        let store = TestStorage::new(dir.path(), kind).open().0;
         let changes =
             |n: u64| (0..8_u8).map(|key| (vec![0x20, key], Some([n.to_le_bytes(); 700].concat()))).collect::<Changes>();
         store.apply(batch(1, changes(1))).unwrap();
@@ -218,10 +218,10 @@ fn a_shared_store_is_a_view_and_reads_of_one_closure_see_one_index() {
 
 /// The speed is not asserted, because it depends on the machine's load.
 #[test]
-fn speed_is_printed() {
+fn throughput_is_printed() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
-        let store = Place::new(dir.path(), kind).open().0;
+        let store = TestStorage::new(dir.path(), kind).open().0;
         let mut random = Random(7);
         let started = std::time::Instant::now();
         let (batches, per_batch) = (60_u64, 200_u64);
@@ -255,8 +255,8 @@ fn speed_is_printed() {
 fn put_once_rows_are_counted_without_a_lookup() {
     for engine in ENGINES {
         let root = tempfile::tempdir().unwrap();
-        let place = Place::new(root.path(), engine);
-        let (store, _) = place.open();
+        let storage = TestStorage::new(root.path(), engine);
+        let (store, _) = storage.open();
         let mut model = MemView::default();
         let key = |number: u64| [&[0x61_u8], number.to_be_bytes().as_slice()].concat();
         assert!(is_never_overwritten(&key(1)));
@@ -271,8 +271,8 @@ fn put_once_rows_are_counted_without_a_lookup() {
         }
         store.checkpoint().unwrap();
         drop(store);
-        let (store, start) = place.open();
-        assert_eq!(start, Start::Verified);
+        let (store, start) = storage.open();
+        assert_eq!(start, StateOrigin::Verified);
         check(&*store, &model, 50);
     }
 }

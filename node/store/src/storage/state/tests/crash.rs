@@ -17,11 +17,11 @@ fn child() {
     let Some(root) = std::env::var_os(CHILD) else { return };
     let root = PathBuf::from(root);
     let kind = if root.ends_with("sled") { EngineKind::Sled } else { EngineKind::Fjall };
-    let place = Place::new(&root, kind);
-    let snapshots = place.snapshots();
-    let opened = rebuild::open(&place.options, &snapshots).unwrap();
+    let storage = TestStorage::new(&root, kind);
+    let snapshots = storage.snapshots();
+    let opened = open_state::open(&storage.options, &snapshots).unwrap();
     let mut say = std::io::stdout();
-    writeln!(say, "\nstart {:?}", opened.start).unwrap();
+    writeln!(say, "\nstart {:?}", opened.origin).unwrap();
     let store = opened.store;
     loop {
         let n = index(&store.meta()) + 1;
@@ -73,15 +73,15 @@ fn after_each_kill_the_state_is_a_prefix_not_behind_the_checkpoint() {
             process.wait().unwrap();
             assert!(started && seen >= until, "{kind:?} round {round}: the child ended by itself");
 
-            let place = Place::new(&root, kind);
-            let (store, start) = place.open();
-            assert_eq!(start, Start::Verified, "{kind:?} round {round}");
+            let storage = TestStorage::new(&root, kind);
+            let (store, start) = storage.open();
+            assert_eq!(start, StateOrigin::Verified, "{kind:?} round {round}");
             let at = index(&store.meta());
             assert!(at >= durable, "{kind:?} round {round}: at {at}, durable {durable}");
             let mut model = MemView::default();
             (1..=at).for_each(|n| model.write(&nth(n)));
             assert_eq!(rows(&*store), model_rows(&model), "{kind:?} round {round}");
-            assert_eq!((store.meta().rows, store.meta().content), figures(&model));
+            assert_eq!((store.meta().rows, store.meta().content), count_and_digest(&model));
         }
         println!("{kind:?}: 12 kills, durable {durable}");
     }

@@ -2,9 +2,9 @@
 //! is exact or rebuilt, and never silently lacks rows.
 
 use super::*;
+use crate::storage::state::backends::fjall_engine::FjallEngine;
+use crate::storage::state::backends::layered_engine::LayeredEngine;
 use crate::storage::state::engine::Engine;
-use crate::storage::state_fjall::FjallEngine;
-use crate::storage::state_layered::LayeredEngine;
 use std::collections::BTreeMap;
 use std::fs::OpenOptions;
 use std::os::unix::fs::FileExt;
@@ -19,13 +19,13 @@ const CHILD_ENGINE: &str = "PLANTAO_TEST_DAMAGED_ENGINE";
 fn child() {
     let Some(root) = std::env::var_os(CHILD) else { return };
     let is_sled = std::env::var(CHILD_ENGINE).is_ok_and(|kind| kind == "Sled");
-    let place = Place::new(Path::new(&root), if is_sled { EngineKind::Sled } else { EngineKind::Fjall });
-    rebuild::open_with(&place.options, &place.snapshots(), small_engines()).unwrap();
+    let storage = TestStorage::new(Path::new(&root), if is_sled { EngineKind::Sled } else { EngineKind::Fjall });
+    open_state::open_with(&storage.options, &storage.snapshots(), small_engines()).unwrap();
 }
 
 /// Counts the starts that abort before one succeeds. fjall panics on some damage to a tree's version file, and again while it
 /// unwinds, which aborts the process.
-fn starts_that_die(root: &Path, kind: EngineKind) -> usize {
+fn count_aborted_starts(root: &Path, kind: EngineKind) -> usize {
     let dies = |_: &usize| {
         let process = Command::new(std::env::current_exe().unwrap())
             .args(["--exact", "storage::state::tests::damage::child"])
@@ -42,7 +42,7 @@ fn starts_that_die(root: &Path, kind: EngineKind) -> usize {
 }
 
 /// The real engines, with memtables so small that a few rows produce table files.
-fn small_engines() -> OpenEngine {
+fn small_engines() -> EngineOpener {
     Arc::new(|kind, dir| {
         Ok(match kind {
             EngineKind::Fjall => Box::new(FjallEngine::open_with(dir, 40_000)?) as Box<dyn Engine>,
@@ -52,19 +52,19 @@ fn small_engines() -> OpenEngine {
 }
 
 /// Returns the kind of a file: its relative path without digits.
-fn class(root: &Path, file: &Path) -> String {
+fn file_kind(root: &Path, file: &Path) -> String {
     let name = file.strip_prefix(root).unwrap().to_str().unwrap();
-    let mut class: String = name.chars().filter(|c| !c.is_ascii_hexdigit() || "bcdef".contains(*c)).collect();
-    class.truncate(60);
-    class
+    let mut file_kind: String = name.chars().filter(|c| !c.is_ascii_hexdigit() || "bcdef".contains(*c)).collect();
+    file_kind.truncate(60);
+    file_kind
 }
 
 /// Builds a state whose copies the test damages: rows at index 60, and a snapshot at index 40.
-fn subject(root: &Path, kind: EngineKind) -> (Place, MemView, MemView) {
-    let place = Place::new(root, kind);
+fn state_with_snapshot(root: &Path, kind: EngineKind) -> (TestStorage, MemView, MemView) {
+    let storage = TestStorage::new(root, kind);
     let (mut model, mut at_snapshot) = (MemView::default(), MemView::default());
     for third in 0..3_u64 {
-        let store = place.open_with(small_engines());
+        let store = storage.open_with(small_engines());
         for n in third * 20 + 1..=third * 20 + 20 {
             let changes = Random(n).changes(300, 30);
             model.write(&changes);
@@ -72,30 +72,30 @@ fn subject(root: &Path, kind: EngineKind) -> (Place, MemView, MemView) {
         }
         store.checkpoint().unwrap();
         if third == 1 {
-            place.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
+            storage.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
             at_snapshot = model.clone();
             if kind == EngineKind::Sled {
                 store.rewrite(&|| true).unwrap();
             }
         }
     }
-    (place, model, at_snapshot)
+    (storage, model, at_snapshot)
 }
 
 #[test]
 fn damage_to_any_file_gives_the_exact_rows_or_a_rebuild_and_never_fewer() {
     for kind in ENGINES {
         let original = tempfile::tempdir().unwrap();
-        let (_, model, at_snapshot) = subject(original.path(), kind);
+        let (_, model, at_snapshot) = state_with_snapshot(original.path(), kind);
         let mut classes: BTreeMap<String, Vec<PathBuf>> = BTreeMap::new();
         for file in files_under(original.path()) {
-            let class = class(original.path(), &file);
-            classes.entry(class).or_default().push(file.strip_prefix(original.path()).unwrap().to_owned());
+            let file_kind = file_kind(original.path(), &file);
+            classes.entry(file_kind).or_default().push(file.strip_prefix(original.path()).unwrap().to_owned());
         }
         let mut random = Random(11);
         let mut used = BTreeMap::new();
         let mut told = BTreeMap::<String, [u32; 2]>::new();
-        for (class, files) in &classes {
+        for (file_kind, files) in &classes {
             for round in 0..14 {
                 let copy = tempfile::tempdir().unwrap();
                 copy_tree(original.path(), copy.path());
@@ -118,37 +118,40 @@ fn damage_to_any_file_gives_the_exact_rows_or_a_rebuild_and_never_fewer() {
                     }
                 }
                 drop(damaged);
-                let place = Place::new(copy.path(), kind);
+                let storage = TestStorage::new(copy.path(), kind);
                 if kind == EngineKind::Fjall || name.iter().any(|part| part == "layer") {
                     let tried = tempfile::tempdir().unwrap();
                     copy_tree(copy.path(), tried.path());
-                    let deaths = starts_that_die(tried.path(), kind);
+                    let deaths = count_aborted_starts(tried.path(), kind);
                     if deaths > 0 {
-                        assert_eq!(deaths, 3, "{class} round {round}: the directory is given up at the fourth start");
-                        let (store, start) = Place::new(tried.path(), kind).open();
-                        assert_eq!(start, Start::Verified);
+                        assert_eq!(
+                            deaths, 3,
+                            "{file_kind} round {round}: the directory is given up at the fourth start"
+                        );
+                        let (store, start) = TestStorage::new(tried.path(), kind).open();
+                        assert_eq!(start, StateOrigin::Verified);
                         assert!(
                             (index(&store.meta()), rows(&*store)) == (40, model_rows(&at_snapshot)),
-                            "{class} round {round}"
+                            "{file_kind} round {round}"
                         );
-                        told.entry(class.clone()).or_default()[1] += 1;
+                        told.entry(file_kind.clone()).or_default()[1] += 1;
                         continue;
                     }
                 }
-                let opened = rebuild::open_with(&place.options, &place.snapshots(), small_engines()).unwrap();
+                let opened = open_state::open_with(&storage.options, &storage.snapshots(), small_engines()).unwrap();
                 let found = (index(&opened.store.meta()), rows(&*opened.store));
-                let counts = told.entry(class.clone()).or_default();
-                match opened.start {
-                    Start::Verified => {
+                let counts = told.entry(file_kind.clone()).or_default();
+                match opened.origin {
+                    StateOrigin::Verified => {
                         counts[0] += 1;
-                        assert!(found == (60, model_rows(&model)), "{kind:?} {class} round {round}: not exact");
+                        assert!(found == (60, model_rows(&model)), "{kind:?} {file_kind} round {round}: not exact");
                     }
-                    Start::Rebuilt { from: Some(from), .. } => {
+                    StateOrigin::Rebuilt { from: Some(from), .. } => {
                         counts[1] += 1;
                         assert_eq!(from.index, 40);
-                        assert!(found == (40, model_rows(&at_snapshot)), "{kind:?} {class} round {round}: rebuilt");
+                        assert!(found == (40, model_rows(&at_snapshot)), "{kind:?} {file_kind} round {round}: rebuilt");
                     }
-                    other => panic!("{kind:?} {class} round {round}: {other:?}"),
+                    other => panic!("{kind:?} {file_kind} round {round}: {other:?}"),
                 }
             }
         }

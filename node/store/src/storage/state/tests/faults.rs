@@ -1,10 +1,10 @@
 //! Tests engines that fail, panic or lose rows, and directories that are missing, foreign or mixed from several copies.
 
 use super::*;
-use crate::storage::rebuild::RebuildReason;
-use crate::storage::state::engine::{Engine, EngineError, RawBatch, RawView, Visit};
-use crate::storage::state::{Error, fill};
-use plantao_domain::view::Order;
+use crate::storage::open_state::RebuildReason;
+use crate::storage::state::engine::{Engine, EngineError, RawBatch, RawView, RowVisitor};
+use crate::storage::state::{Error, instance};
+use plantao_node_rules::base::view::Order;
 use std::sync::atomic::{AtomicBool, AtomicI64};
 
 /// The faults to inject into the wrapped engine.
@@ -17,23 +17,23 @@ struct Faults {
     writes: AtomicI64,
 }
 
-struct Faulty {
+struct FaultyEngine {
     inner: Box<dyn Engine>,
     faults: Arc<Faults>,
 }
 
-impl RawView for Faulty {
+impl RawView for FaultyEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
         assert!(!self.faults.read_panics.load(Ordering::SeqCst), "injected panic");
         self.inner.get(key)
     }
 
-    fn range(&self, from: &[u8], to: &[u8], order: Order, visit: Visit<'_>) -> Result<(), EngineError> {
+    fn range(&self, from: &[u8], to: &[u8], order: Order, visit: RowVisitor<'_>) -> Result<(), EngineError> {
         self.inner.range(from, to, order, visit)
     }
 }
 
-impl Engine for Faulty {
+impl Engine for FaultyEngine {
     /// Turns the write buffer off, so that an injected fault hits the apply that made the write.
     fn write_buffer_bytes_max(&self) -> usize {
         0
@@ -60,11 +60,11 @@ impl Engine for Faulty {
     }
 }
 
-fn faulty() -> (OpenEngine, Arc<Faults>) {
+fn faulty() -> (EngineOpener, Arc<Faults>) {
     let faults = Arc::new(Faults { writes: AtomicI64::new(-1), ..Faults::default() });
-    let (real, shared) = (fill::engines(), Arc::clone(&faults));
-    let open: OpenEngine = Arc::new(move |kind, dir| {
-        Ok(Box::new(Faulty { inner: real(kind, dir)?, faults: Arc::clone(&shared) }) as Box<dyn Engine>)
+    let (real, shared) = (instance::default_engine_opener(), Arc::clone(&faults));
+    let open: EngineOpener = Arc::new(move |kind, dir| {
+        Ok(Box::new(FaultyEngine { inner: real(kind, dir)?, faults: Arc::clone(&shared) }) as Box<dyn Engine>)
     });
     (open, faults)
 }
@@ -78,9 +78,9 @@ fn fill_to(store: &dyn StateStore, model: &mut MemView, from: u64, to: u64) {
     }
 }
 
-fn same(store: &dyn StateStore, model: &MemView, at: u64) {
+fn assert_matches_model(store: &dyn StateStore, model: &MemView, at: u64) {
     assert_eq!(index(&store.meta()), at);
-    assert_eq!((store.meta().rows, store.meta().content), figures(model));
+    assert_eq!((store.meta().rows, store.meta().content), count_and_digest(model));
     assert_eq!(rows(store), model_rows(model));
 }
 
@@ -88,9 +88,9 @@ fn same(store: &dyn StateStore, model: &MemView, at: u64) {
 fn a_failed_sync_moves_no_checkpoint_and_stops_the_store() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
-        let place = Place::new(dir.path(), kind);
+        let storage = TestStorage::new(dir.path(), kind);
         let (open, faults) = faulty();
-        let store = place.open_with(open);
+        let store = storage.open_with(open);
         let mut model = MemView::default();
         fill_to(&*store, &mut model, 1, 5);
         store.checkpoint().unwrap();
@@ -106,24 +106,24 @@ fn a_failed_sync_moves_no_checkpoint_and_stops_the_store() {
         assert!(store.get(&[0x10]).is_err());
         store.read(&mut |view, _| assert!(view.get(&[0x10]).is_err()));
         drop(store);
-        let (store, start) = place.open();
-        assert_eq!(start, Start::Verified);
-        same(&*store, &model, 9);
+        let (store, start) = storage.open();
+        assert_eq!(start, StateOrigin::Verified);
+        assert_matches_model(&*store, &model, 9);
     }
 }
 
 /// An engine that panics during a write may have written anything, so even a clean scan must not make it trusted.
 #[test]
-fn a_panic_in_the_engine_means_rebuild_from_the_snapshot_and_never_a_dead_node() {
+fn engine_panic_causes_a_rebuild_from_the_snapshot() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
-        let place = Place::new(dir.path(), kind);
+        let storage = TestStorage::new(dir.path(), kind);
         let (open, faults) = faulty();
-        let store = place.open_with(open.clone());
+        let store = storage.open_with(open.clone());
         let mut model = MemView::default();
         fill_to(&*store, &mut model, 1, 8);
         store.health().unwrap();
-        place.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
+        storage.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
         let (snapshot, mut model) = (model.clone(), model);
         fill_to(&*store, &mut model, 9, 12);
         faults.write_panics.store(true, Ordering::SeqCst);
@@ -133,26 +133,28 @@ fn a_panic_in_the_engine_means_rebuild_from_the_snapshot_and_never_a_dead_node()
         faults.write_panics.store(false, Ordering::SeqCst);
         drop(store);
 
-        let (store, start) = place.open();
-        let Start::Rebuilt { reason: RebuildReason::Marked, from: Some(from) } = start else { panic!("{start:?}") };
+        let (store, start) = storage.open();
+        let StateOrigin::Rebuilt { reason: RebuildReason::DistrustMarker, from: Some(from) } = start else {
+            panic!("{start:?}")
+        };
         assert_eq!(from.index, 8);
-        same(&*store, &snapshot, 8);
+        assert_matches_model(&*store, &snapshot, 8);
         // The log replays the rest.
         fill_to(&*store, &mut MemView::default(), 9, 12);
-        same(&*store, &model, 12);
+        assert_matches_model(&*store, &model, 12);
         drop(store);
-        assert_eq!(place.open().1, Start::Verified);
+        assert_eq!(storage.open().1, StateOrigin::Verified);
 
         faults.read_panics.store(true, Ordering::SeqCst);
-        let opened = rebuild::open_with(&place.options, &place.snapshots(), open.clone()).unwrap();
-        let Start::Rebuilt { reason: RebuildReason::Panicked, from: Some(_) } = opened.start else { panic!() };
+        let opened = open_state::open_with(&storage.options, &storage.snapshots(), open.clone()).unwrap();
+        let StateOrigin::Rebuilt { reason: RebuildReason::Panicked, from: Some(_) } = opened.origin else { panic!() };
         faults.read_panics.store(false, Ordering::SeqCst);
-        same(&*opened.store, &snapshot, 8);
-        let bad = |n: u8| place.options.dir.join(format!("bad-{n}"));
+        assert_matches_model(&*opened.store, &snapshot, 8);
+        let bad = |n: u8| storage.options.dir.join(format!("bad-{n}"));
         assert!(bad(1).is_dir() && bad(2).is_dir());
         drop(opened);
-        std::fs::write(place.options.dir.join("DISTRUST"), b"").unwrap();
-        place.open();
+        std::fs::write(storage.options.dir.join("DISTRUST"), b"").unwrap();
+        storage.open();
         assert!(!bad(1).exists() && bad(2).is_dir() && bad(3).is_dir());
     }
 }
@@ -162,7 +164,7 @@ fn a_panic_in_the_engine_means_rebuild_from_the_snapshot_and_never_a_dead_node()
 fn an_installation_that_fails_at_any_write_leaves_the_old_rows() {
     for kind in ENGINES {
         let other = tempfile::tempdir().unwrap();
-        let source = Place::new(other.path(), kind);
+        let source = TestStorage::new(other.path(), kind);
         let (from, mut newer) = (source.open().0, MemView::default());
         for n in 1..=30 {
             let mut changes = Random(n).changes(400, 60);
@@ -174,9 +176,9 @@ fn an_installation_that_fails_at_any_write_leaves_the_old_rows() {
         assert!(snapshot.parts() > 3, "{}", snapshot.parts());
 
         let dir = tempfile::tempdir().unwrap();
-        let place = Place::new(dir.path(), kind);
+        let storage = TestStorage::new(dir.path(), kind);
         let (open, faults) = faulty();
-        let store = place.open_with(open);
+        let store = storage.open_with(open);
         let mut model = MemView::default();
         fill_to(&*store, &mut model, 1, 6);
         let mut failures = 0;
@@ -188,21 +190,21 @@ fn an_installation_that_fails_at_any_write_leaves_the_old_rows() {
                 break;
             }
             failures += 1;
-            same(&*store, &model, 6);
+            assert_matches_model(&*store, &model, 6);
         }
         assert!(failures > 1, "{failures}");
-        same(&*store, &newer, 30);
-        let late = store.install(&StateMeta::default(), &mut fill::NoRows).unwrap_err();
+        assert_matches_model(&*store, &newer, 30);
+        let late = store.install(&StateMeta::default(), &mut instance::NoRows).unwrap_err();
         assert!(matches!(late, Error::OutOfOrder { applied: 30, .. }));
         let wrong = StateMeta { rows: snapshot.meta().rows + 1, ..(**snapshot.meta()).clone() };
         let late = store.install(&wrong, &mut snapshot.rows().unwrap()).unwrap_err();
         assert!(matches!(late, Error::SnapshotMismatch));
-        same(&*store, &newer, 30);
+        assert_matches_model(&*store, &newer, 30);
         drop(store);
-        let (store, start) = place.open();
-        assert_eq!(start, Start::Verified);
-        same(&*store, &newer, 30);
-        place.generation();
+        let (store, start) = storage.open();
+        assert_eq!(start, StateOrigin::Verified);
+        assert_matches_model(&*store, &newer, 30);
+        storage.generation();
     }
 }
 
@@ -236,15 +238,20 @@ fn rows_that_were_lost_moved_or_rolled_back_are_found_at_the_start() {
     for kind in ENGINES {
         for (what, edit) in edits {
             let dir = tempfile::tempdir().unwrap();
-            let place = Place::new(dir.path(), kind);
-            let store = place.open().0;
+            let storage = TestStorage::new(dir.path(), kind);
+            let store = storage.open().0;
             let mut model = MemView::default();
             let changes = (0..9).map(|n| (vec![0x20, n], Some(vec![n; 10 + usize::from(n) * 1000]))).collect();
             model.write(&changes);
             store.apply(batch(7, changes)).unwrap();
             drop(store);
-            let instance =
-                fill::EngineInstance::open(&fill::engines(), kind, place.generation(), &*place.seal).unwrap();
+            let instance = instance::EngineInstance::open(
+                &instance::default_engine_opener(),
+                kind,
+                storage.generation(),
+                &*storage.cipher,
+            )
+            .unwrap();
             let engine = instance.engine();
             let mut raw = Vec::new();
             engine
@@ -255,8 +262,8 @@ fn rows_that_were_lost_moved_or_rolled_back_are_found_at_the_start() {
                 .unwrap();
             edit(engine, &raw);
             drop(instance);
-            let (store, start) = place.open();
-            assert!(matches!(start, Start::Rebuilt { from: None, .. }), "{kind:?}: {what}: {start:?}");
+            let (store, start) = storage.open();
+            assert!(matches!(start, StateOrigin::Rebuilt { from: None, .. }), "{kind:?}: {what}: {start:?}");
             assert_eq!(store.count(), 0);
         }
     }
@@ -267,23 +274,23 @@ fn rows_that_were_lost_moved_or_rolled_back_are_found_at_the_start() {
 fn an_engine_rolled_back_before_the_checkpoint_is_set_aside() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
-        let place = Place::new(dir.path(), kind);
+        let storage = TestStorage::new(dir.path(), kind);
         let mut model = MemView::default();
-        let store = place.open().0;
+        let store = storage.open().0;
         fill_to(&*store, &mut model, 1, 5);
         drop(store);
-        let generation = place.generation();
+        let generation = storage.generation();
         let old = dir.path().join("old");
         copy_tree(&generation, &old);
-        let store = place.open().0;
+        let store = storage.open().0;
         fill_to(&*store, &mut model, 6, 9);
         store.checkpoint().unwrap();
         drop(store);
         std::fs::remove_dir_all(&generation).unwrap();
         copy_tree(&old, &generation);
-        let start = place.open().1;
+        let start = storage.open().1;
         let reason = RebuildReason::BehindCheckpoint { checkpoint: Some(9), found: Some(5) };
-        assert_eq!(start, Start::Rebuilt { reason, from: None });
+        assert_eq!(start, StateOrigin::Rebuilt { reason, from: None });
     }
 }
 
@@ -291,24 +298,24 @@ fn an_engine_rolled_back_before_the_checkpoint_is_set_aside() {
 fn another_clusters_or_nodes_directory_is_refused_and_left_alone() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
-        let place = Place::new(dir.path(), kind);
+        let storage = TestStorage::new(dir.path(), kind);
         let mut model = MemView::default();
-        let store = place.open().0;
+        let store = storage.open().0;
         fill_to(&*store, &mut model, 1, 5);
         drop(store);
-        let mut foreign = Place::new(dir.path(), kind);
+        let mut foreign = TestStorage::new(dir.path(), kind);
         foreign.options.owner.cluster = ClusterId::from_bytes([8; 16]);
-        assert!(matches!(foreign.try_open().map(drop), Err(OpenError::Foreign { node: NodeId(3), .. })));
-        let mut foreign = Place::new(dir.path(), kind);
+        assert!(matches!(foreign.try_open().map(drop), Err(OpenStateError::Foreign { node: NodeId(3), .. })));
+        let mut foreign = TestStorage::new(dir.path(), kind);
         foreign.options.owner.node = NodeId(4);
-        assert!(matches!(foreign.try_open().map(drop), Err(OpenError::Foreign { node: NodeId(3), .. })));
+        assert!(matches!(foreign.try_open().map(drop), Err(OpenStateError::Foreign { node: NodeId(3), .. })));
         // A quorum recovery raises the incarnation: its survivor keeps the state, which then refuses the older
         // identity.
-        let mut recovered = Place::new(dir.path(), kind);
+        let mut recovered = TestStorage::new(dir.path(), kind);
         recovered.options.owner.incarnation = 2;
-        assert_eq!(recovered.open().1, Start::Verified);
-        assert!(matches!(place.try_open().map(drop), Err(OpenError::NewerIncarnation { found: 2, ours: 1 })));
-        same(&*recovered.open().0, &model, 5);
+        assert_eq!(recovered.open().1, StateOrigin::Verified);
+        assert!(matches!(storage.try_open().map(drop), Err(OpenStateError::NewerIncarnation { found: 2, ours: 1 })));
+        assert_matches_model(&*recovered.open().0, &model, 5);
     }
 }
 
@@ -316,41 +323,41 @@ fn another_clusters_or_nodes_directory_is_refused_and_left_alone() {
 fn a_missing_or_endlessly_failing_directory_is_rebuilt_and_another_engine_converted() {
     for (kind, other) in [(EngineKind::Fjall, EngineKind::Sled), (EngineKind::Sled, EngineKind::Fjall)] {
         let dir = tempfile::tempdir().unwrap();
-        let place = Place::new(dir.path(), kind);
+        let storage = TestStorage::new(dir.path(), kind);
         let mut model = MemView::default();
-        let store = place.open().0;
+        let store = storage.open().0;
         fill_to(&*store, &mut model, 1, 9);
-        place.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
+        storage.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
         drop(store);
         let rebuilt = |reason: RebuildReason| {
-            let (store, start) = place.open();
-            assert!(matches!(start, Start::Rebuilt { reason: found, from: Some(_) } if found == reason));
-            same(&*store, &model, 9);
+            let (store, start) = storage.open();
+            assert!(matches!(start, StateOrigin::Rebuilt { reason: found, from: Some(_) } if found == reason));
+            assert_matches_model(&*store, &model, 9);
         };
-        std::fs::remove_dir_all(place.generation()).unwrap();
+        std::fs::remove_dir_all(storage.generation()).unwrap();
         rebuilt(RebuildReason::DirectoryMissing);
-        std::fs::write(place.options.dir.join("OPENING"), b"...").unwrap();
+        std::fs::write(storage.options.dir.join("OPENING"), b"...").unwrap();
         rebuilt(RebuildReason::NeverOpened { attempts: 3 });
-        std::fs::write(place.options.dir.join("OPENING"), b"..").unwrap();
-        assert_eq!(place.open().1, Start::Verified);
-        std::fs::remove_file(place.options.dir.join("CHECKPOINT")).unwrap();
+        std::fs::write(storage.options.dir.join("OPENING"), b"..").unwrap();
+        assert_eq!(storage.open().1, StateOrigin::Verified);
+        std::fs::remove_file(storage.options.dir.join("CHECKPOINT")).unwrap();
         rebuilt(RebuildReason::CheckpointMissing);
-        std::fs::write(place.options.dir.join("CHECKPOINT"), b"PLTCKPT1").unwrap();
+        std::fs::write(storage.options.dir.join("CHECKPOINT"), b"PLTCKPT1").unwrap();
         rebuilt(RebuildReason::CheckpointDamaged);
-        std::fs::remove_dir_all(&place.options.dir).unwrap();
+        std::fs::remove_dir_all(&storage.options.dir).unwrap();
         rebuilt(RebuildReason::CheckpointMissing);
-        let moved = Place::new(dir.path(), other);
+        let moved = TestStorage::new(dir.path(), other);
         let (store, start) = moved.open();
-        assert_eq!(start, Start::Converted { from: kind });
-        same(&*store, &model, 9);
+        assert_eq!(start, StateOrigin::Converted { from: kind });
+        assert_matches_model(&*store, &model, 9);
         drop(store);
         let (store, start) = moved.open();
-        assert_eq!(start, Start::Verified);
-        same(&*store, &model, 9);
+        assert_eq!(start, StateOrigin::Verified);
+        assert_matches_model(&*store, &model, 9);
         std::fs::remove_dir_all(dir.path().join("snapshots")).unwrap();
         std::fs::remove_dir_all(dir.path().join("state")).unwrap();
         drop(store);
-        assert_eq!(place.open().1, Start::Created);
+        assert_eq!(storage.open().1, StateOrigin::Created);
     }
 }
 
@@ -359,14 +366,14 @@ fn a_missing_or_endlessly_failing_directory_is_rebuilt_and_another_engine_conver
 fn a_directory_that_is_open_elsewhere_is_refused_and_left_alone() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
-        let place = Place::new(dir.path(), kind);
-        let (store, mut model) = (place.open().0, MemView::default());
+        let storage = TestStorage::new(dir.path(), kind);
+        let (store, mut model) = (storage.open().0, MemView::default());
         fill_to(&*store, &mut model, 1, 4);
-        assert!(matches!(place.try_open().map(drop), Err(OpenError::Busy)));
+        assert!(matches!(storage.try_open().map(drop), Err(OpenStateError::Busy)));
         fill_to(&*store, &mut model, 5, 8);
         drop(store);
-        let (store, start) = place.open();
-        assert_eq!(start, Start::Verified);
-        same(&*store, &model, 8);
+        let (store, start) = storage.open();
+        assert_eq!(start, StateOrigin::Verified);
+        assert_matches_model(&*store, &model, 8);
     }
 }

@@ -1,9 +1,9 @@
 //! A start that defers the history check serves at once, and never reports a lost row as absent.
 
 use super::*;
-use crate::storage::rebuild::{OpenedUnverified, RebuildReason};
-use crate::storage::state::fill::{EngineInstance, engines};
-use plantao_domain::view::Order;
+use crate::storage::open_state::{OpenedUnverified, RebuildReason};
+use crate::storage::state::instance::{EngineInstance, default_engine_opener};
+use plantao_node_rules::base::view::Order;
 
 const HEAD: u8 = 0x50;
 const VERSION: u8 = 0x51;
@@ -20,30 +20,33 @@ fn add_records(store: &dyn StateStore, batches: u64) {
     }
 }
 
-fn lose(place: &Place, key: Vec<u8>) {
-    let raw = EngineInstance::open(&engines(), place.options.engine, place.generation(), &*place.seal).unwrap();
+fn delete_row_from_engine(storage: &TestStorage, key: Vec<u8>) {
+    let raw =
+        EngineInstance::open(&default_engine_opener(), storage.options.engine, storage.generation(), &*storage.cipher)
+            .unwrap();
     raw.engine().write(vec![(key, None)]).unwrap();
     raw.engine().sync().unwrap();
 }
 
-fn start_quickly(place: &Place) -> rebuild::Opened {
-    let Ok(OpenedUnverified::Unverified(mut found)) = rebuild::find(&place.options, &place.snapshots(), engines())
+fn start_with_deferred_history(storage: &TestStorage) -> open_state::OpenedState {
+    let Ok(OpenedUnverified::UnverifiedState(mut found)) =
+        open_state::open_unverified(&storage.options, &storage.snapshots(), default_engine_opener())
     else {
         panic!("there are no rows to verify");
     };
     found.defer_history();
-    rebuild::finish(*found, &place.snapshots(), engines()).unwrap()
+    open_state::verify_or_rebuild(*found, &storage.snapshots(), default_engine_opener()).unwrap()
 }
 
 #[test]
 fn intact_history_passes_its_check_during_writes() {
     for engine in ENGINES {
         let root = tempfile::tempdir().unwrap();
-        let place = Place::new(root.path(), engine);
-        add_records(&*place.open().0, 100);
+        let storage = TestStorage::new(root.path(), engine);
+        add_records(&*storage.open().0, 100);
         for _ in 0..2 {
-            let rebuild::Opened { store, start } = start_quickly(&place);
-            assert_eq!(start, Start::Verified);
+            let open_state::OpenedState { store, origin: start } = start_with_deferred_history(&storage);
+            assert_eq!(start, StateOrigin::Verified);
             add_records(&*store, 5);
             std::thread::scope(|scope| {
                 scope.spawn(|| add_records(&*store, 30));
@@ -60,28 +63,31 @@ fn every_call_that_depends_on_a_lost_history_row_fails() {
         |store| store.get(&key(VERSION, 150)).is_ok(),
         |store| store.range(&[VERSION], &[VERSION + 1], Order::Descending, 3).is_ok(),
         |store| store.apply(batch(99, Changes::from([(key(VERSION, 150), None)]))).is_ok(),
-        |store| store.freeze().unwrap().part(1).is_ok(),
+        |store| store.freeze().unwrap().next_part(1).is_ok(),
     ];
     for (nth, (succeeds, engine)) in uses.into_iter().zip(ENGINES.into_iter().cycle()).enumerate() {
         let root = tempfile::tempdir().unwrap();
-        let place = Place::new(root.path(), engine);
-        add_records(&*place.open().0, 3);
-        lose(&place, key(VERSION, 150));
-        let store = start_quickly(&place).store;
+        let storage = TestStorage::new(root.path(), engine);
+        add_records(&*storage.open().0, 3);
+        delete_row_from_engine(&storage, key(VERSION, 150));
+        let store = start_with_deferred_history(&storage).store;
         add_records(&*store, 3);
         assert!(store.get(&key(VERSION, 151)).unwrap().is_some());
         assert_eq!(store.range(&[HEAD], &[VERSION], Order::Ascending, 1_000).unwrap().len(), 600);
         assert!(!succeeds(&*store), "use {nth}");
         drop(store);
-        assert_eq!(place.open().1, Start::Rebuilt { reason: RebuildReason::Marked, from: None });
+        assert_eq!(storage.open().1, StateOrigin::Rebuilt { reason: RebuildReason::DistrustMarker, from: None });
     }
 }
 
 #[test]
 fn the_start_itself_detects_a_lost_row_outside_the_history() {
     let root = tempfile::tempdir().unwrap();
-    let place = Place::new(root.path(), EngineKind::Fjall);
-    add_records(&*place.open().0, 3);
-    lose(&place, key(HEAD, 150));
-    assert!(matches!(start_quickly(&place).start, Start::Rebuilt { reason: RebuildReason::Count { .. }, .. }));
+    let storage = TestStorage::new(root.path(), EngineKind::Fjall);
+    add_records(&*storage.open().0, 3);
+    delete_row_from_engine(&storage, key(HEAD, 150));
+    assert!(matches!(
+        start_with_deferred_history(&storage).origin,
+        StateOrigin::Rebuilt { reason: RebuildReason::Count { .. }, .. }
+    ));
 }

@@ -1,10 +1,10 @@
 //! Both engines find and order every key. Callers choose their own ids, and inverted counters end in runs of `0xff`.
 
 use super::Random;
+use crate::storage::state::backends::fjall_engine::FjallEngine;
+use crate::storage::state::backends::layered_engine::LayeredEngine;
 use crate::storage::state::engine::Engine;
-use crate::storage::state_fjall::FjallEngine;
-use crate::storage::state_layered::LayeredEngine;
-use plantao_domain::view::Order;
+use plantao_node_rules::base::view::Order;
 use std::collections::BTreeMap;
 
 /// A row of this length fills one of sled's values, so that a dozen rows make a page.

@@ -10,12 +10,13 @@ mod keys;
 mod rewriting;
 mod transfer;
 
-use super::fill::OpenEngine;
-use super::testing::{ENGINES, Place, TestSeal, batch};
-use super::{Batch, EngineKind, StateMeta, StateStore, digest};
-use crate::storage::rebuild::{self, OpenError, Start};
-use plantao_domain::rows::is_never_overwritten;
-use plantao_domain::{Changes, ClusterId, MemView, NodeId};
+use super::instance::EngineOpener;
+use super::{EngineKind, StateBatch, StateMeta, StateStore, digest};
+use crate::storage::open_state;
+use crate::storage::open_state::{OpenStateError, StateOrigin};
+use crate::storage::testing::{ENGINES, TestRowCipher, TestStorage, batch};
+use plantao_node_rules::rows::is_never_overwritten;
+use plantao_node_rules::{Changes, ClusterId, MemView, NodeId};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -66,7 +67,7 @@ impl Random {
 }
 
 /// Returns the row count and content digest that a store with the model's rows must report.
-pub(crate) fn figures(model: &MemView) -> (u64, [u8; 32]) {
+pub(crate) fn count_and_digest(model: &MemView) -> (u64, [u8; 32]) {
     let mut content = digest::EMPTY;
     for (key, value) in model.rows() {
         digest::add(&mut content, key, value);
@@ -76,7 +77,7 @@ pub(crate) fn figures(model: &MemView) -> (u64, [u8; 32]) {
 
 /// All rows of a store.
 pub(crate) fn rows(store: &dyn StateStore) -> Vec<(Vec<u8>, Vec<u8>)> {
-    use plantao_domain::view::Order;
+    use plantao_node_rules::base::view::Order;
     store.range(&[0x10], &[0xF0], Order::Ascending, usize::MAX).unwrap()
 }
 

@@ -8,20 +8,20 @@ use std::sync::atomic::AtomicBool;
 fn a_rewrite_keeps_concurrent_changes_and_leaves_one_directory() {
     for engine in ENGINES {
         let root = tempfile::tempdir().unwrap();
-        let place = Place::new(root.path(), engine);
-        let ((store, _), mut model, mut random) = (place.open(), MemView::default(), Random(49));
+        let storage = TestStorage::new(root.path(), engine);
+        let ((store, _), mut model, mut random) = (storage.open(), MemView::default(), Random(49));
         let mut apply = |store: &dyn StateStore| {
             let changes = random.changes(3_000, 40);
             model.write(&changes);
             store.apply(batch(index(&store.meta()) + 1, changes)).unwrap();
         };
         (0..200).for_each(|_| apply(&*store));
-        let set_aside = place.options.dir.join("bad-1");
+        let set_aside = storage.options.dir.join("bad-1");
         std::fs::create_dir(&set_aside).unwrap();
-        let (before, is_done) = (place.generation(), AtomicBool::new(false));
+        let (before, is_done) = (storage.generation(), AtomicBool::new(false));
 
         assert!(matches!(store.rewrite(&|| false), Err(Error::FreezeOverflow)));
-        assert_eq!(place.generation(), before, "a rewrite that is given up changes nothing");
+        assert_eq!(storage.generation(), before, "a rewrite that is given up changes nothing");
         let old = std::thread::scope(|scope| {
             scope.spawn(|| {
                 for _ in (0..2_000).take_while(|_| !is_done.load(Ordering::Relaxed)) {
@@ -45,8 +45,8 @@ fn a_rewrite_keeps_concurrent_changes_and_leaves_one_directory() {
         assert!(!old.exists() && !set_aside.exists());
         assert_eq!(rows(&*store), model_rows(&model));
         drop(store);
-        let (store, start) = place.open();
-        assert!(matches!(start, Start::Verified), "{start:?}");
-        assert_eq!((store.meta().rows, store.meta().content), figures(&model));
+        let (store, start) = storage.open();
+        assert!(matches!(start, StateOrigin::Verified), "{start:?}");
+        assert_eq!((store.meta().rows, store.meta().content), count_and_digest(&model));
     }
 }

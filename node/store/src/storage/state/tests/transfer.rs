@@ -1,23 +1,23 @@
 //! Snapshot files: sending, resuming, refusing, surviving damage.
 
 use super::*;
-use crate::storage::snapshot::{Error, PART_BYTES_MAX, SnapshotReceiver, Snapshots, VerifiedSnapshot};
-use crate::storage::state::{Error as StateError, Frozen};
+use crate::storage::snapshot::{Error, PART_BYTES_MAX, SnapshotReceiver, SnapshotStore, VerifiedSnapshot};
+use crate::storage::state::{Error as StateError, FrozenView};
 use crate::storage::wal::{EntryId, WalState};
-use plantao_domain::view::Row;
+use plantao_node_rules::base::view::Row;
 
 /// Builds a state and a snapshot of it that has several parts.
-fn source(root: &Path) -> (Place, Arc<dyn StateStore>, Arc<VerifiedSnapshot>) {
-    let place = Place::new(root, EngineKind::Fjall);
-    let store = place.open().0;
+fn source(root: &Path) -> (TestStorage, Arc<dyn StateStore>, Arc<VerifiedSnapshot>) {
+    let storage = TestStorage::new(root, EngineKind::Fjall);
+    let store = storage.open().0;
     for n in 1..=40 {
         let mut changes = Random(n).changes(100, 20);
         changes.insert(vec![0xE0, n as u8], Some(vec![n as u8; 100_000]));
         store.apply(batch(n, changes)).unwrap();
     }
-    let snapshot = place.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
+    let snapshot = storage.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
     assert!(snapshot.parts() > 4, "{}", snapshot.parts());
-    (place, store, snapshot)
+    (storage, store, snapshot)
 }
 
 fn parts(snapshot: &Arc<VerifiedSnapshot>, first: u32) -> Vec<(u32, Vec<u8>)> {
@@ -25,12 +25,12 @@ fn parts(snapshot: &Arc<VerifiedSnapshot>, first: u32) -> Vec<(u32, Vec<u8>)> {
     std::iter::from_fn(|| reader.next_part().unwrap()).collect()
 }
 
-fn receiver_place(root: &Path, kind: EngineKind) -> Place {
-    let mut place = Place::new(root, kind);
-    place.seal = TestSeal::shared(8);
-    place.options.seal = Arc::clone(&place.seal);
-    place.options.owner.node = NodeId(8);
-    place
+fn receiver_storage(root: &Path, kind: EngineKind) -> TestStorage {
+    let mut storage = TestStorage::new(root, kind);
+    storage.cipher = TestRowCipher::shared(8);
+    storage.options.cipher = Arc::clone(&storage.cipher);
+    storage.options.owner.node = NodeId(8);
+    storage
 }
 
 #[test]
@@ -43,22 +43,22 @@ fn a_snapshot_is_sent_in_parts_resumed_and_installed_under_the_receivers_own_key
     assert_eq!(parts(&snapshot, 3), all[3..]);
     assert!(parts(&snapshot, 999).is_empty());
     for (kind, dir) in ENGINES.iter().zip(&dirs[1..]) {
-        let place = receiver_place(dir.path(), *kind);
-        let store = place.open().0;
-        let snapshots = place.snapshots();
+        let storage = receiver_storage(dir.path(), *kind);
+        let store = storage.open().0;
+        let snapshots = storage.snapshots();
         let mut receiver = snapshots.receive(*snapshot.id()).unwrap();
         for (number, part) in &all[..3] {
             assert_eq!(receiver.next_part(), *number);
-            receiver.take(*number, part).unwrap();
-            receiver.take(*number, part).unwrap();
+            receiver.accept_part(*number, part).unwrap();
+            receiver.accept_part(*number, part).unwrap();
         }
-        let early = receiver.take(4, &all[4].1).unwrap_err();
+        let early = receiver.accept_part(4, &all[4].1).unwrap_err();
         assert!(matches!(early, Error::OutOfOrder { expected: 3, offered: 4 }));
-        assert!(matches!(receiver.take(3, &all[2].1), Err(Error::Damaged { part: 3 })));
+        assert!(matches!(receiver.accept_part(3, &all[2].1), Err(Error::Damaged { part: 3 })));
         drop(receiver);
         drop(snapshots);
         // The node restarts in the middle, with the tail of its file torn.
-        let snapshots = place.snapshots();
+        let snapshots = storage.snapshots();
         assert!(snapshots.current().is_none());
         let name = std::fs::read_dir(dir.path().join("snapshots")).unwrap().next().unwrap().unwrap().path();
         let length = std::fs::metadata(&name).unwrap().len();
@@ -68,10 +68,10 @@ fn a_snapshot_is_sent_in_parts_resumed_and_installed_under_the_receivers_own_key
         assert!(matches!(snapshots.adopt(receiver), Err(Error::Incomplete { expected: 2 })));
         receiver = snapshots.receive(*snapshot.id()).unwrap();
         for (number, part) in parts(&snapshot, receiver.next_part()) {
-            receiver.take(number, &part).unwrap();
+            receiver.accept_part(number, &part).unwrap();
         }
         assert!(receiver.is_complete());
-        assert!(receiver.take(all.len() as u32, &all[0].1).is_err());
+        assert!(receiver.accept_part(all.len() as u32, &all[0].1).is_err());
         let received = snapshots.adopt(receiver).unwrap();
         assert_eq!(received.meta(), snapshot.meta());
         assert_eq!(parts(&received, 0), all);
@@ -79,7 +79,7 @@ fn a_snapshot_is_sent_in_parts_resumed_and_installed_under_the_receivers_own_key
         assert_eq!(store.meta(), from.meta());
         assert_eq!(rows(&*store), rows(&*from));
         // On disk the snapshot is encrypted with the receiver's key, so the sender's key cannot decrypt it.
-        let theirs = Place::new(dir.path(), *kind).snapshots();
+        let theirs = TestStorage::new(dir.path(), *kind).snapshots();
         assert!(theirs.current().is_none());
     }
 }
@@ -90,10 +90,10 @@ fn a_snapshot_with_a_part_altered_in_transit_is_never_adopted() {
     let dirs = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let (_, _, snapshot) = source(dirs[0].path());
     let all = parts(&snapshot, 0);
-    let snapshots = receiver_place(dirs[1].path(), EngineKind::Sled).snapshots();
+    let snapshots = receiver_storage(dirs[1].path(), EngineKind::Sled).snapshots();
     let mut random = Random(4);
     let send = |receiver: &mut SnapshotReceiver, parts: &[(u32, Vec<u8>)]| {
-        parts.iter().try_for_each(|(number, part)| receiver.take(*number, part))
+        parts.iter().try_for_each(|(number, part)| receiver.accept_part(*number, part))
     };
     for round in 0..60 {
         let mut changed = all.clone();
@@ -115,7 +115,7 @@ fn a_snapshot_with_a_part_altered_in_transit_is_never_adopted() {
             let mut receiver = snapshots.receive(*snapshot.id()).unwrap();
             let first = receiver.next_part() as usize;
             send(&mut receiver, &all[first..*number as usize]).unwrap();
-            assert!(receiver.take(*number, &part[..cut]).is_err(), "part {number} cut to {cut}");
+            assert!(receiver.accept_part(*number, &part[..cut]).is_err(), "part {number} cut to {cut}");
         }
     }
 }
@@ -123,9 +123,9 @@ fn a_snapshot_with_a_part_altered_in_transit_is_never_adopted() {
 #[test]
 fn only_the_newest_snapshot_file_is_kept_and_a_damaged_one_is_set_aside() {
     let dir = tempfile::tempdir().unwrap();
-    let (place, store, first) = source(dir.path());
+    let (storage, store, first) = source(dir.path());
     store.apply(batch(50, Random(50).changes(500, 60))).unwrap();
-    let second = place.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
+    let second = storage.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
     let files = || {
         let mut files = files_under(&dir.path().join("snapshots"));
         files.retain(|path| path.extension().is_some_and(|end| end == "snapshot"));
@@ -149,17 +149,17 @@ fn only_the_newest_snapshot_file_is_kept_and_a_damaged_one_is_set_aside() {
     damages.push(Vec::new());
     for bad in damages {
         std::fs::write(&newest, &bad).unwrap();
-        let opened = place.snapshots();
-        assert_eq!((opened.current().is_none(), opened.set_aside()), (true, 1));
-        assert_eq!((files().len(), place.snapshots().set_aside()), (0, 0));
+        let opened = storage.snapshots();
+        assert_eq!((opened.current().is_none(), opened.damaged_file_count()), (true, 1));
+        assert_eq!((files().len(), storage.snapshots().damaged_file_count()), (0, 0));
         let kept = files_under(&dir.path().join("snapshots")).len();
         assert!(kept <= 1, "{kept}");
         std::fs::write(&newest, &good).unwrap();
     }
-    assert_eq!(place.snapshots().current().unwrap().id(), second.id());
+    assert_eq!(storage.snapshots().current().unwrap().id(), second.id());
     for n in 51..55 {
         store.apply(batch(n, Random(n).changes(500, 60))).unwrap();
-        place.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
+        storage.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
         assert_eq!(files().len(), 1);
     }
     // An old handle can still read its snapshot after the file was removed.
@@ -170,16 +170,16 @@ fn only_the_newest_snapshot_file_is_kept_and_a_damaged_one_is_set_aside() {
 fn a_snapshot_damaged_at_runtime_stays_current_until_it_is_built_again() {
     for is_found_by_a_transfer in [true, false] {
         let dir = tempfile::tempdir().unwrap();
-        let ((place, store, sound), folder) = (source(dir.path()), dir.path().join("snapshots"));
+        let ((storage, store, sound), folder) = (source(dir.path()), dir.path().join("snapshots"));
         let (whole, file) = (parts(&sound, 0), files_under(&folder).remove(0));
-        let snapshots = Snapshots::find(&folder, Arc::clone(&place.seal)).unwrap();
+        let snapshots = SnapshotStore::open_unverified(&folder, Arc::clone(&storage.cipher)).unwrap();
         let mut bytes = std::fs::read(&file).unwrap();
         *bytes.last_mut().unwrap() ^= 1;
         std::fs::write(&file, bytes).unwrap();
         if is_found_by_a_transfer {
             assert!(snapshots.current().unwrap().reader(sound.parts() - 1).unwrap().next_part().is_err());
         } else {
-            snapshots.check_while_serving().unwrap();
+            snapshots.verify_newest_while_serving().unwrap();
         }
         assert!(snapshots.is_damaged());
         snapshots.build(&mut *store.freeze().unwrap()).unwrap();
@@ -188,17 +188,17 @@ fn a_snapshot_damaged_at_runtime_stays_current_until_it_is_built_again() {
 }
 
 /// A frozen view whose rows do not match its meta.
-struct Lying(Box<dyn Frozen>, Arc<StateMeta>);
+struct MismatchedView(Box<dyn FrozenView>, Arc<StateMeta>);
 
-impl Frozen for Lying {
+impl FrozenView for MismatchedView {
     fn report_mismatch(&self) {}
 
     fn meta(&self) -> &Arc<StateMeta> {
         &self.1
     }
 
-    fn part(&mut self, bytes_max: usize) -> Result<Vec<Row>, StateError> {
-        self.0.part(bytes_max)
+    fn next_part(&mut self, bytes_max: usize) -> Result<Vec<Row>, StateError> {
+        self.0.next_part(bytes_max)
     }
 
     fn is_nearly_full(&self) -> bool {
@@ -210,14 +210,14 @@ impl Frozen for Lying {
 #[test]
 fn rows_that_do_not_match_their_meta_never_become_a_snapshot() {
     let dir = tempfile::tempdir().unwrap();
-    let (place, store, first) = source(dir.path());
+    let (storage, store, first) = source(dir.path());
     store.apply(batch(50, Random(50).changes(100, 20))).unwrap();
     let meta = (*store.meta()).clone();
     let mut content = meta.content;
     content[9] ^= 1;
     for lie in [StateMeta { rows: meta.rows + 1, ..meta.clone() }, StateMeta { content, ..meta }] {
-        let snapshots = place.snapshots();
-        let built = snapshots.build(&mut Lying(store.freeze().unwrap(), Arc::new(lie)));
+        let snapshots = storage.snapshots();
+        let built = snapshots.build(&mut MismatchedView(store.freeze().unwrap(), Arc::new(lie)));
         assert!(matches!(built, Err(Error::Damaged { .. })));
         assert_eq!(snapshots.current().unwrap().id(), first.id());
         assert_eq!(files_under(&dir.path().join("snapshots")).len(), 1);
@@ -228,11 +228,11 @@ fn rows_that_do_not_match_their_meta_never_become_a_snapshot() {
 #[test]
 fn an_aborted_snapshot_leaves_no_file() {
     let dir = tempfile::tempdir().unwrap();
-    let (place, store, first) = source(dir.path());
+    let (storage, store, first) = source(dir.path());
     store.apply(batch(50, Random(50).changes(100, 20))).unwrap();
-    let snapshots = place.snapshots();
+    let snapshots = storage.snapshots();
     snapshots.cancel_builds();
-    assert!(matches!(snapshots.build(&mut *store.freeze().unwrap()), Err(Error::GivenUp)));
+    assert!(matches!(snapshots.build(&mut *store.freeze().unwrap()), Err(Error::Cancelled)));
     assert_eq!(snapshots.current().unwrap().id(), first.id());
     assert_eq!(files_under(&dir.path().join("snapshots")).len(), 1);
 }
@@ -246,7 +246,7 @@ fn installing_a_snapshot_clears_the_row_cache() {
     let (changed, new, gone) = (&theirs[0].0, &theirs[1].0, &vec![0x10; 20]);
     assert_eq!(from.get(gone).unwrap(), None);
     for (kind, dir) in ENGINES.iter().zip(&dirs[1..]) {
-        let store = receiver_place(dir.path(), *kind).open().0;
+        let store = receiver_storage(dir.path(), *kind).open().0;
         let ours = [changed, gone].map(|key| (key.clone(), Some(b"ours".to_vec())));
         store.apply(batch(1, ours.into())).unwrap();
         let read = || [changed, gone, new].map(|key| store.get(key).unwrap());
@@ -260,14 +260,14 @@ fn installing_a_snapshot_clears_the_row_cache() {
 fn a_snapshot_is_built_if_the_log_ends_before_the_state_or_starts_after_the_snapshot() {
     for engine in ENGINES {
         let root = tempfile::tempdir().unwrap();
-        let place = Place::new(root.path(), engine);
-        let store = place.open().0;
+        let storage = TestStorage::new(root.path(), engine);
+        let store = storage.open().0;
         let apply = |n: u64| store.apply(batch(n, Random(n).changes(20, 5))).unwrap();
         let log = |purged: Option<u64>, last: u64| {
             let id = |index| EntryId { term: 1, node: 1, index };
             WalState { vote: None, last: Some(id(last)), purged: purged.map(id), committed: None }
         };
-        let snapshots = place.snapshots();
+        let snapshots = storage.snapshots();
         let made = |log: &WalState| {
             let made = snapshots.build_if_behind_log(log, &*store).unwrap()?;
             assert_eq!(made.id(), snapshots.current().unwrap().id());

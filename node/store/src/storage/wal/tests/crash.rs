@@ -28,9 +28,9 @@ async fn acknowledged_writes_survive_a_crash() {
 
 /// A crash can tear only the last record, which was not acknowledged. The log must not treat that as damage.
 #[tokio::test]
-async fn a_torn_last_record_is_dropped_and_the_log_goes_on() {
+async fn torn_last_record_is_dropped_and_appends_continue() {
     let (directory, crashed) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let wal = Wal::create(&DataDir::new(directory.path()), identity(), seal(), small()).unwrap();
+    let wal = Wal::create(&DataDir::new(directory.path()), identity(), cipher(), small_options()).unwrap();
     append(&wal, (0..10).map(|index| entry(1, index)).collect()).await.unwrap();
     // Brings the watermark to entry 9.
     wal.save_vote(ballot(1)).await.unwrap();
@@ -42,12 +42,12 @@ async fn a_torn_last_record_is_dropped_and_the_log_goes_on() {
         copy(directory.path(), crashed.path());
         let [path] = chunk_files(crashed.path()).try_into().unwrap();
         fs::OpenOptions::new().write(true).open(&path).unwrap().set_len(length).unwrap();
-        let reopened = open_with(crashed.path(), small()).unwrap();
+        let reopened = open_with(crashed.path(), small_options()).unwrap();
         assert_eq!(reopened.state().last, Some(entry(1, 9).id), "cut to {length}");
         append(&reopened, vec![entry(2, 10)]).await.unwrap();
         reopened.close().await.unwrap();
         drop(reopened);
-        let again = open_with(crashed.path(), small()).unwrap();
+        let again = open_with(crashed.path(), small_options()).unwrap();
         assert_eq!(again.read(10..11, None).await.unwrap(), vec![entry(2, 10)]);
     }
 }
@@ -56,7 +56,7 @@ async fn a_torn_last_record_is_dropped_and_the_log_goes_on() {
 #[tokio::test]
 async fn a_truncation_is_not_mistaken_for_data_loss() {
     let (directory, crashed) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let wal = Wal::create(&DataDir::new(directory.path()), identity(), seal(), small()).unwrap();
+    let wal = Wal::create(&DataDir::new(directory.path()), identity(), cipher(), small_options()).unwrap();
     append(&wal, (0..10).map(|index| entry(2, index)).collect()).await.unwrap();
     wal.save_vote(ballot(2)).await.unwrap();
     copy(directory.path(), crashed.path());
@@ -85,14 +85,14 @@ async fn a_truncation_is_not_mistaken_for_data_loss() {
 
     // Simulate a crash after the watermark was lowered and before the log was truncated. The log is then ahead.
     let mut watermark = Watermark::open(&DataDir::new(crashed.path()).watermark()).unwrap();
-    watermark.write(SyncedPosition { last: Some(entry(2, 4).id), ..watermark.mark() }).unwrap();
+    watermark.write(SyncedPosition { last: Some(entry(2, 4).id), ..watermark.position() }).unwrap();
     assert_eq!(open(crashed.path()).unwrap().state().last, Some(entry(2, 9).id));
 }
 
 #[tokio::test]
 async fn a_purge_frees_files_and_survives_a_crash() {
     let (directory, crashed) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let wal = Wal::create(&DataDir::new(directory.path()), identity(), seal(), small()).unwrap();
+    let wal = Wal::create(&DataDir::new(directory.path()), identity(), cipher(), small_options()).unwrap();
     append_in_tens(&wal, 300).await;
     let (files, bytes) = (chunk_files(directory.path()).len(), wal.disk_bytes());
     wal.purge(entry(1, 249).id).await.unwrap();
@@ -107,7 +107,7 @@ async fn a_purge_frees_files_and_survives_a_crash() {
     wal.save_vote(ballot(1)).await.unwrap();
     assert!(wal.disk_bytes() < bytes);
     copy(directory.path(), crashed.path());
-    let reopened = open_with(crashed.path(), small()).unwrap();
+    let reopened = open_with(crashed.path(), small_options()).unwrap();
     assert_eq!(reopened.state(), wal.state());
     let expected: Vec<_> = (250..300).map(|index| entry(1, index)).collect();
     assert_eq!(reopened.read(0..u64::MAX, None).await.unwrap(), expected);
@@ -119,15 +119,15 @@ async fn a_purge_frees_files_and_survives_a_crash() {
     append(&reopened, vec![entry(6, 1001)]).await.unwrap();
     reopened.close().await.unwrap();
     drop(reopened);
-    let again = open_with(crashed.path(), small()).unwrap();
+    let again = open_with(crashed.path(), small_options()).unwrap();
     assert_eq!(again.read(0..u64::MAX, None).await.unwrap(), vec![entry(6, 1001)]);
     drop(again);
     // The watermark remembers the purge too: a log from before it is behind.
     fs::remove_dir_all(DataDir::new(crashed.path()).log()).unwrap();
     copy(&DataDir::new(directory.path()).log(), &DataDir::new(crashed.path()).log());
     assert!(matches!(
-        open_with(crashed.path(), small()),
-        Err(OpenWalError::BehindWatermark { what: WatermarkClaim::PurgedEntry, .. })
+        open_with(crashed.path(), small_options()),
+        Err(OpenWalError::BehindWatermark { what: WatermarkField::PurgedEntry, .. })
     ));
 }
 
@@ -156,7 +156,8 @@ async fn child_that_is_killed() {
     let Some(directory) = std::env::var_os(CHILD_DIRECTORY) else {
         return;
     };
-    let options = WalOptions { watermark_interval: Duration::from_millis(5), chunk_bytes: 16 * 1024, ..small() };
+    let options =
+        WalOptions { watermark_interval: Duration::from_millis(5), chunk_bytes: 16 * 1024, ..small_options() };
     let wal = open_with(Path::new(&directory), options).unwrap();
     let mut term = wal.state().vote.map_or(1, |vote| vote.term + 1);
     let started = Instant::now();
@@ -260,7 +261,7 @@ async fn child_whose_writes_fail() {
     let wal = open(Path::new(&directory)).unwrap();
     let failed = tokio::spawn({
         let wal = wal.clone();
-        async move { wal.failed().await }
+        async move { wal.wait_for_failure().await }
     });
     let mut index = wal.state().next_index();
     let error = loop {

@@ -1,7 +1,7 @@
 //! Tests flipped bits, and files that are truncated, missing, wiped or outdated. The log must either hold all acknowledged data
 //! or refuse to open.
 
-use super::super::testing::TagSeal;
+use super::super::testing::TestPayloadCipher;
 use super::*;
 use crate::storage::fs::FsError;
 
@@ -12,15 +12,15 @@ fn every_flipped_bit_in_the_log_is_detected() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let (alive, directory) = (fast_directory(), fast_directory());
     let options = WalOptions { watermark_interval: Duration::from_secs(3600), ..WalOptions::default() };
-    let wal = Wal::create(&DataDir::new(alive.path()), identity(), seal(), options).unwrap();
+    let wal = Wal::create(&DataDir::new(alive.path()), identity(), cipher(), options).unwrap();
     let (state, entries) = runtime.block_on(write_history(&wal, 75));
     copy(alive.path(), directory.path());
 
     let data = DataDir::new(directory.path());
-    assert!(Watermark::open(&data.watermark()).unwrap().mark().last.unwrap().index < 15);
+    assert!(Watermark::open(&data.watermark()).unwrap().position().last.unwrap().index < 15);
     let [path] = chunk_files(directory.path()).try_into().unwrap();
     let whole = fs::read(&path).unwrap();
-    let key = TagSeal([9; 32]);
+    let key = TestPayloadCipher([9; 32]);
     let (mut refused, mut same) = (0, 0);
     for position in 0..whole.len() {
         for bit in 0..8 {
@@ -31,7 +31,7 @@ fn every_flipped_bit_in_the_log_is_detected() {
             let mut flipped = whole.clone();
             flipped[position] ^= 1 << bit;
             fs::write(&path, &flipped).unwrap();
-            match examine(&data, identity(), &key, &WalOptions::default()) {
+            match open_and_verify(&data, identity(), &key, &WalOptions::default()) {
                 Err(_) => refused += 1,
                 Ok((engine, _)) => {
                     same += 1;
@@ -52,7 +52,7 @@ fn the_tail_rewrite_refuses_a_read_with_a_flipped_bit() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let directory = fast_directory();
     let data = DataDir::new(directory.path());
-    let wal = Wal::create(&data, identity(), seal(), WalOptions::default()).unwrap();
+    let wal = Wal::create(&data, identity(), cipher(), WalOptions::default()).unwrap();
     runtime.block_on(write_history(&wal, 75));
     runtime.block_on(wal.close()).unwrap();
     drop(wal);
@@ -62,11 +62,11 @@ fn the_tail_rewrite_refuses_a_read_with_a_flipped_bit() {
         let mut flipped = whole.clone();
         flipped[position] ^= 4;
         fs::write(&path, &flipped).unwrap();
-        let refused = tail::rewrite_tail(&data.log(), None, seal().as_ref()).unwrap_err();
+        let refused = tail::rewrite_tail(&data.log(), None, cipher().as_ref()).unwrap_err();
         assert!(matches!(refused, FsError::Io { operation: "read", .. }), "{refused}");
     }
     fs::write(&path, &whole).unwrap();
-    tail::rewrite_tail(&data.log(), Some(entry(2, 40).id), seal().as_ref()).unwrap();
+    tail::rewrite_tail(&data.log(), Some(entry(2, 40).id), cipher().as_ref()).unwrap();
     assert!(fs::read(&path).unwrap() == whole);
 }
 
@@ -77,9 +77,9 @@ fn every_flipped_bit_is_detected_in_a_log_of_several_files() {
     println!("seed {seed}");
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let directory = fast_directory();
-    let options = WalOptions { chunk_bytes: 2048, ..small() };
+    let options = WalOptions { chunk_bytes: 2048, ..small_options() };
     let data = DataDir::new(directory.path());
-    let wal = Wal::create(&data, identity(), seal(), options).unwrap();
+    let wal = Wal::create(&data, identity(), cipher(), options).unwrap();
     let (state, entries) = runtime.block_on(write_history(&wal, 100));
     runtime.block_on(wal.close()).unwrap();
     drop(wal);
@@ -87,7 +87,7 @@ fn every_flipped_bit_is_detected_in_a_log_of_several_files() {
     let files: Vec<_> =
         chunk_files(directory.path()).into_iter().map(|path| (fs::read(&path).unwrap(), path)).collect();
     assert!(files.len() > 3);
-    let key = TagSeal([9; 32]);
+    let key = TestPayloadCipher([9; 32]);
     let mut random = seed | 1;
     for (number, (whole, path)) in files.iter().enumerate() {
         for position in 0..whole.len() {
@@ -101,7 +101,7 @@ fn every_flipped_bit_is_detected_in_a_log_of_several_files() {
             let mut flipped = whole.clone();
             flipped[position] ^= 1 << (random >> 61);
             fs::write(path, &flipped).unwrap();
-            if let Ok((engine, _)) = examine(&data, identity(), &key, &options) {
+            if let Ok((engine, _)) = open_and_verify(&data, identity(), &key, &options) {
                 assert!(entries_of(&engine) == entries, "seed {seed} file {number} byte {position}");
                 assert_eq!(engine.state().vote, state.vote);
             }
@@ -128,7 +128,7 @@ fn a_log_cut_at_any_byte_is_refused_unless_nothing_is_missing() {
         fs::write(&path, &whole[..length]).unwrap();
         let deadline = Instant::now() + Duration::from_secs(30);
         let examined = loop {
-            match examine(&data, identity(), &TagSeal([9; 32]), &WalOptions::default()) {
+            match open_and_verify(&data, identity(), &TestPayloadCipher([9; 32]), &WalOptions::default()) {
                 // A child that another test has just forked shares the lock until it calls `exec`.
                 Err(OpenWalError::InUse { .. }) if Instant::now() < deadline => std::thread::yield_now(),
                 examined => break examined,
@@ -152,7 +152,7 @@ fn a_log_cut_at_any_byte_is_refused_unless_nothing_is_missing() {
 #[tokio::test]
 async fn a_missing_file_is_refused_whichever_it_is() {
     let (directory, damaged) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let wal = Wal::create(&DataDir::new(directory.path()), identity(), seal(), small()).unwrap();
+    let wal = Wal::create(&DataDir::new(directory.path()), identity(), cipher(), small_options()).unwrap();
     append_in_tens(&wal, 900).await;
     wal.close().await.unwrap();
     let count = chunk_files(directory.path()).len();
@@ -161,9 +161,9 @@ async fn a_missing_file_is_refused_whichever_it_is() {
         fs::remove_dir_all(damaged.path()).unwrap();
         copy(directory.path(), damaged.path());
         fs::remove_file(&chunk_files(damaged.path())[missing]).unwrap();
-        let error = open_with(damaged.path(), small()).unwrap_err();
+        let error = open_with(damaged.path(), small_options()).unwrap_err();
         let expected = match missing {
-            0 => matches!(error, OpenWalError::Hole { .. }),
+            0 => matches!(error, OpenWalError::MissingEntries { .. }),
             last if last == count - 1 => matches!(error, OpenWalError::BehindWatermark { .. }),
             _ => matches!(error, OpenWalError::Damaged { .. }),
         };
@@ -181,19 +181,19 @@ async fn a_wiped_directory_is_refused_under_the_same_identity() {
     append(&wal, vec![entry(1, 0)]).await.unwrap();
     wal.close().await.unwrap();
     drop(wal);
-    assert!(matches!(Wal::create(&data, identity(), seal(), small()), Err(OpenWalError::Exists { .. })));
+    assert!(matches!(Wal::create(&data, identity(), cipher(), small_options()), Err(OpenWalError::Exists { .. })));
 
-    let other = LogIdentity { node: plantao_domain::NodeId(3), ..identity() };
-    let refused = Wal::open(&data, other, seal(), small());
+    let other = LogIdentity { node: plantao_node_rules::NodeId(3), ..identity() };
+    let refused = Wal::open(&data, other, cipher(), small_options());
     assert!(matches!(refused, Err(OpenWalError::WrongIdentity { .. })));
-    let refused = Wal::open(&data, identity(), Arc::new(TagSeal([8; 32])), small());
-    assert!(matches!(refused, Err(OpenWalError::Sealed { index: 0, .. })));
+    let refused = Wal::open(&data, identity(), Arc::new(TestPayloadCipher([8; 32])), small_options());
+    assert!(matches!(refused, Err(OpenWalError::Decrypt { index: 0, .. })));
 
     let moved = directory.path().join("moved");
     fs::rename(data.watermark(), &moved).unwrap();
     assert!(matches!(open(directory.path()), Err(OpenWalError::NoWatermark { .. })));
     // `create` also refuses to replace a log that was used.
-    assert!(matches!(Wal::create(&data, identity(), seal(), small()), Err(OpenWalError::Exists { .. })));
+    assert!(matches!(Wal::create(&data, identity(), cipher(), small_options()), Err(OpenWalError::Exists { .. })));
     fs::write(data.watermark(), vec![1; 8192]).unwrap();
     assert!(matches!(open(directory.path()), Err(OpenWalError::NoWatermark { .. })));
     fs::rename(&moved, data.watermark()).unwrap();
@@ -232,7 +232,7 @@ async fn a_rolled_back_log_is_refused() {
     // The watermark has the vote as soon as `save_vote` returns, without a close.
     wal.save_vote(ballot(4)).await.unwrap();
     let error = restore().unwrap_err();
-    assert!(matches!(error, OpenWalError::BehindWatermark { what: WatermarkClaim::Vote, .. }), "{error:?}");
+    assert!(matches!(error, OpenWalError::BehindWatermark { what: WatermarkField::Vote, .. }), "{error:?}");
     assert!(error.to_string().contains("the vote was term 4, node 1, and is term 3, node 1"), "{error}");
     assert!(error.to_string().contains("under a fresh id"), "{error}");
 
@@ -242,5 +242,5 @@ async fn a_rolled_back_log_is_refused() {
     append(&wal, vec![entry(3, 10)]).await.unwrap();
     wal.close().await.unwrap();
     let error = restore().unwrap_err();
-    assert!(matches!(error, OpenWalError::BehindWatermark { what: WatermarkClaim::LastEntry, .. }), "{error:?}");
+    assert!(matches!(error, OpenWalError::BehindWatermark { what: WatermarkField::LastEntry, .. }), "{error:?}");
 }

@@ -5,13 +5,13 @@ use super::*;
 use proptest::prelude::*;
 
 #[derive(Clone, Debug)]
-enum Step {
+enum Operation {
     /// Appends this many entries, in a new term if the flag is set.
     Append(u8, bool),
     /// Appends this many entries one by one without waiting, so that several calls share a record.
     Burst(u8),
     /// Truncates this many entries from the end.
-    Cut(u8),
+    Truncate(u8),
     /// Purges all but this many entries. `PurgeBeyond` purges this far past the last entry.
     Purge(u8),
     PurgeBeyond(u8),
@@ -22,17 +22,17 @@ enum Step {
     Close,
 }
 
-fn step() -> impl Strategy<Value = Step> {
+fn step() -> impl Strategy<Value = Operation> {
     prop_oneof![
-        4 => (1_u8..40, any::<bool>()).prop_map(|(count, is_new)| Step::Append(count, is_new)),
-        2 => (2_u8..20).prop_map(Step::Burst),
-        3 => (0_u8..50).prop_map(Step::Cut),
-        2 => (0_u8..60).prop_map(Step::Purge),
-        1 => (0_u8..9).prop_map(Step::PurgeBeyond),
-        1 => (0_u8..30).prop_map(Step::Commit),
-        1 => Just(Step::Vote),
-        2 => Just(Step::Crash),
-        1 => Just(Step::Close),
+        4 => (1_u8..40, any::<bool>()).prop_map(|(count, is_new)| Operation::Append(count, is_new)),
+        2 => (2_u8..20).prop_map(Operation::Burst),
+        3 => (0_u8..50).prop_map(Operation::Truncate),
+        2 => (0_u8..60).prop_map(Operation::Purge),
+        1 => (0_u8..9).prop_map(Operation::PurgeBeyond),
+        1 => (0_u8..30).prop_map(Operation::Commit),
+        1 => Just(Operation::Vote),
+        2 => Just(Operation::Crash),
+        1 => Just(Operation::Close),
     ]
 }
 
@@ -73,38 +73,38 @@ async fn compare(wal: &Wal, model: &Model, is_started: bool) {
     }
 }
 
-async fn follow(steps: &[Step]) {
+async fn run_operations(steps: &[Operation]) {
     let mut directory = fast_directory();
-    let mut wal = Wal::create(&DataDir::new(directory.path()), identity(), seal(), small()).unwrap();
+    let mut wal = Wal::create(&DataDir::new(directory.path()), identity(), cipher(), small_options()).unwrap();
     let mut model = Model { term: 1, purged: None, entries: Vec::new() };
     let mut is_started = false;
     for step in steps {
         match step {
-            Step::Append(count, is_new) => {
+            Operation::Append(count, is_new) => {
                 model.term += u64::from(*is_new);
                 append(&wal, model.add(*count)).await.unwrap();
             }
-            Step::Burst(count) => {
+            Operation::Burst(count) => {
                 for entry in model.add(*count) {
                     wal.append(vec![entry], |synced| synced.unwrap()).await.unwrap();
                 }
                 wal.save_vote(ballot(model.term)).await.unwrap();
             }
-            Step::Cut(count) => {
+            Operation::Truncate(count) => {
                 model.entries.truncate(model.entries.len().saturating_sub((*count).into()));
                 model.term += 1;
                 wal.truncate_after(model.last()).await.unwrap();
                 // The vote's sync covers the truncation.
                 wal.save_vote(ballot(model.term)).await.unwrap();
             }
-            Step::Purge(kept) => {
+            Operation::Purge(kept) => {
                 let count = model.entries.len().saturating_sub((*kept).into());
                 let Some(upto) = model.entries.drain(..count).next_back() else { continue };
                 model.purged = Some(upto.id);
                 wal.purge(upto.id).await.unwrap();
                 wal.save_vote(ballot(model.term)).await.unwrap();
             }
-            Step::PurgeBeyond(distance) => {
+            Operation::PurgeBeyond(distance) => {
                 model.term += 1;
                 let index = model.last().map_or(0, |last| last.index + 1) + u64::from(*distance);
                 let upto = EntryId { index, ..entry(model.term, 0).id };
@@ -113,22 +113,22 @@ async fn follow(steps: &[Step]) {
                 wal.purge(upto).await.unwrap();
                 wal.save_vote(ballot(model.term)).await.unwrap();
             }
-            Step::Commit(behind) => {
+            Operation::Commit(behind) => {
                 let index = model.entries.len().saturating_sub(1 + usize::from(*behind));
                 wal.save_committed(model.entries.get(index).map(|entry| entry.id));
             }
-            Step::Vote => wal.save_vote(ballot(model.term)).await.unwrap(),
-            Step::Crash => {
+            Operation::Vote => wal.save_vote(ballot(model.term)).await.unwrap(),
+            Operation::Crash => {
                 let crashed = fast_directory();
                 copy(directory.path(), crashed.path());
                 drop(wal);
-                wal = open_with(crashed.path(), small()).unwrap();
+                wal = open_with(crashed.path(), small_options()).unwrap();
                 (directory, is_started) = (crashed, true);
             }
-            Step::Close => {
+            Operation::Close => {
                 wal.close().await.unwrap();
                 drop(wal);
-                wal = open_with(directory.path(), small()).unwrap();
+                wal = open_with(directory.path(), small_options()).unwrap();
                 is_started = true;
             }
         }
@@ -141,6 +141,6 @@ proptest! {
 
     #[test]
     fn the_log_matches_the_model_after_any_sequence_of_calls(steps in proptest::collection::vec(step(), 1..40)) {
-        tokio::runtime::Builder::new_current_thread().build().unwrap().block_on(follow(&steps));
+        tokio::runtime::Builder::new_current_thread().build().unwrap().block_on(run_operations(&steps));
     }
 }

@@ -1,0 +1,154 @@
+//! The ways in which a server can be degraded, and seeded pairs of such faults.
+
+use clap::ValueEnum;
+use plantao_chaos_common::seed::SeededRng;
+use std::fmt;
+use std::ops::Range;
+use std::str::FromStr;
+
+/// The leader, the other unit, and the off-site node.
+pub(super) const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+pub(super) enum Degradation {
+    /// No call to the disk returns.
+    HangingDisk,
+    /// A sync takes 300 ms.
+    SlowDisk,
+    /// A sync takes 500 ms, which is too long for a vote.
+    CrawlingDisk,
+    /// Another program has left 4 MiB.
+    FullDisk,
+    /// The first of two name servers is dead for all servers, and this one restarts.
+    DeadNameServer,
+    /// Both name servers are dead.
+    NoNameServer,
+    /// The server restarts with a clock 400 days behind.
+    ResetClock,
+    /// Every link between nodes has a round trip of 800 ms.
+    LongLines,
+    /// The server's link is cut repeatedly, each time for less than `notices.after`.
+    FlappingLine,
+    /// The server is killed repeatedly, and starts each time.
+    Restarts,
+    /// The server loses the address at which its staff open the web app.
+    NewAddress,
+    /// The server is off until it needs a snapshot, and one bit of the others' snapshots flips.
+    DamagedSnapshot,
+    /// The server's provider blocks the mail port.
+    BlockedMail,
+}
+
+impl Degradation {
+    pub(super) const fn is_disk_fault(self) -> bool {
+        matches!(self, Self::HangingDisk | Self::SlowDisk | Self::CrawlingDisk | Self::FullDisk)
+    }
+
+    pub(super) const fn is_dns_fault(self) -> bool {
+        matches!(self, Self::DeadNameServer | Self::NoNameServer)
+    }
+
+    pub(super) const fn stops_storing(self) -> bool {
+        matches!(self, Self::HangingDisk | Self::FullDisk)
+    }
+
+    pub(super) const fn restarts(self) -> bool {
+        self.is_dns_fault() || matches!(self, Self::ResetClock | Self::DamagedSnapshot)
+    }
+
+    pub(super) const fn is_intermittent(self) -> bool {
+        matches!(self, Self::FlappingLine | Self::Restarts)
+    }
+
+    /// Returns the positions in [`NODES`] that this ailment can affect.
+    const fn places(self) -> Range<usize> {
+        match self {
+            Self::LongLines => 0..1,
+            Self::NewAddress => 0..2,
+            Self::CrawlingDisk | Self::DamagedSnapshot => 1..NODES.len(),
+            _ => 0..NODES.len(),
+        }
+    }
+}
+
+/// An ailment on one node, written as `hanging-disk:centro` or `long-lines`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Fault {
+    pub(super) degradation: Degradation,
+    /// Position in [`NODES`].
+    pub(super) at: usize,
+}
+
+impl Fault {
+    /// Whether one of the two faults would undo the other.
+    fn excludes(self, other: Self) -> bool {
+        self == other
+            || (self.degradation.is_dns_fault() && other.degradation.is_dns_fault())
+            || (self.degradation.is_disk_fault()
+                && (other.degradation.is_disk_fault() || other.degradation == Degradation::Restarts)
+                && self.at == other.at)
+            || (self.degradation == Degradation::DamagedSnapshot && other.degradation == self.degradation)
+    }
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = self.degradation.to_possible_value().ok_or(fmt::Error)?;
+        match self.degradation {
+            Degradation::LongLines => out.write_str(name.get_name()),
+            _ => write!(out, "{}:{}", name.get_name(), NODES[self.at]),
+        }
+    }
+}
+
+impl FromStr for Fault {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let known = all();
+        let names = || Vec::from_iter(known.iter().map(Self::to_string)).join(", ");
+        known
+            .iter()
+            .copied()
+            .find(|fault| fault.to_string() == text)
+            .ok_or_else(|| format!("choose one of {}", names()))
+    }
+}
+
+pub(super) fn all() -> Vec<Fault> {
+    let on_each = |&degradation: &Degradation| degradation.places().map(move |at| Fault { degradation, at });
+    Degradation::value_variants().iter().flat_map(on_each).collect()
+}
+
+/// Returns the seed's two faults in injection order. A fault that restarts a server comes before a fault of its disk, because the
+/// server could not start afterwards. A damaged snapshot comes first, because only a healthy cluster truncates its log. An
+/// intermittent fault comes last, so that it overlaps the other fault.
+pub(super) fn pair(seed: u64) -> [Fault; 2] {
+    let (all, mut rng) = (all(), SeededRng::new(seed, 0));
+    loop {
+        let (Some(&first), Some(&second)) = (rng.one_of(&all), rng.one_of(&all)) else { continue };
+        if !first.excludes(second) && !second.excludes(first) {
+            let mut pair =
+                if first.at == second.at && second.degradation.restarts() { [second, first] } else { [first, second] };
+            pair.sort_by_key(|fault| {
+                (fault.degradation != Degradation::DamagedSnapshot, fault.degradation.is_intermittent())
+            });
+            return pair;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn release_gate_pairs_cover_every_ailment_and_parse_back() {
+        let drawn = Vec::from_iter((1..=33).flat_map(pair));
+        for degradation in Degradation::value_variants() {
+            assert!(drawn.iter().any(|fault| fault.degradation == *degradation), "{degradation:?}");
+        }
+        assert!(drawn.iter().all(|fault| fault.to_string().parse() == Ok(*fault)));
+        assert!("hanging-disk".parse::<Fault>().is_err_and(|why| why.contains("hanging-disk:cofre")));
+    }
+}

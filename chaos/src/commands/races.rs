@@ -1,0 +1,409 @@
+//! `chaos races`: clients of both units repeatedly race for one slot, while links between nodes are cut and healed. At most one
+//! client may win each race, the refusals must name the winner's booking, and the final agenda must agree.
+//!
+//! ```text
+//! race n   hour n of the agenda ─ one professional, room or patient whom all want ─ 2 to 64 programs, through any node that takes calls
+//! links    ├ cut off: one node, a pair, one way ┤ whole ├ cut off … ┤     until the last race is over
+//! ```
+
+use crate::process::link_faults::LinkFaults;
+use crate::process::testbed::Testbed;
+use crate::workload::history::{Booking, Operation, Outcome, Slot};
+use crate::workload::model::refusal;
+use crate::workload::{AGENDA_START_MS, agenda_of, write};
+use anyhow::{Context, bail};
+use futures_util::stream::{self, StreamExt};
+use plantao_chaos_common::command::{
+    CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
+};
+use plantao_chaos_common::final_checks::{print_replica_checks, replicas_are_equal};
+use plantao_chaos_common::seed::SeededRng;
+use plantao_client::{Cluster, ConnectOptions, Id};
+use plantao_node_local::local_cluster::checks::{OverlapReport, find_overlaps};
+use plantao_proto::public::v1;
+use serde::Serialize;
+use std::collections::BTreeMap;
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant, SystemTime};
+use tokio::sync::Barrier;
+use tokio::task::JoinSet;
+
+/// Maximum number of clients in one race.
+const CONTENDERS_MAX: u64 = 64;
+/// How long a booking is retried: longer than most cuts, so that few races end without a winner.
+const BOOKING_LIFETIME: Duration = Duration::from_secs(12);
+/// How long the registrations before the first race are retried.
+const REGISTRATION_LIFETIME: Duration = Duration::from_secs(60);
+const HOUR_MS: i64 = 60 * 60 * 1_000;
+const MINUTE_MS: i64 = 60 * 1_000;
+/// Minimum and maximum duration of a cut, and (below) of the time between two cuts.
+const CUT_DURATION: [Duration; 2] = [Duration::from_millis(300), Duration::from_secs(5)];
+const HEALED_DURATION: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(4)];
+/// Races between two progress lines.
+const PROGRESS_EVERY: u64 = 500;
+
+/// The options of `chaos races`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct RacesArgs {
+    /// How many races.
+    #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u64).range(1..=100_000))]
+    races: u64,
+    /// Most programs in a race; the least is two.
+    #[arg(long, default_value_t = CONTENDERS_MAX, value_parser = clap::value_parser!(u64).range(2..=CONTENDERS_MAX))]
+    clients: u64,
+    /// Races under way at once.
+    #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u64).range(1..=64))]
+    at_once: u64,
+    /// The seed that chooses the clients' requests and the cuts.
+    #[arg(long, default_value_t = 1)]
+    seed: u64,
+    #[command(flatten)]
+    common: CommonOptions,
+}
+
+#[derive(Debug, Default, Serialize)]
+struct Figures {
+    schema_version: u32,
+    seed: u64,
+    races: u64,
+    bookings_wanted: u64,
+    confirmed: u64,
+    /// Bookings that were refused because the slot was taken.
+    taken: u64,
+    unknown: u64,
+    not_done: u64,
+    cuts: u64,
+    /// Races that ended with no booking in the slot.
+    without_winner: u64,
+    /// The number of violations. `first_faults` describes the first few.
+    faults: u64,
+    first_faults: Vec<String>,
+    overlaps: OverlapReport,
+    digests_equal: bool,
+    took_ms: u64,
+    held: bool,
+}
+
+impl Figures {
+    fn fault(&mut self, what: String) {
+        self.faults += 1;
+        if self.first_faults.len() < 10 {
+            self.first_faults.push(what);
+        }
+    }
+}
+
+pub(crate) async fn run(arguments: &RacesArgs) -> anyhow::Result<ExitCode> {
+    let workspace = arguments.common.workspace()?;
+    until_signal(measure(arguments, &workspace)).await
+}
+
+async fn measure(arguments: &RacesArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+    let started = Instant::now();
+    let mut testbed = Testbed::start_with_link_faults(workspace, "chaos races").await?;
+    let client = testbed.cluster.connect(&ConnectOptions::default())?;
+    let people = Arc::new(RaceResources::of(arguments.seed));
+    people.register(&client).await?;
+    print_line(&format!(
+        "{} races of 2 to {} programs for one slot, links cut and healed, seed {}",
+        arguments.races, arguments.clients, arguments.seed
+    ));
+    let done = AtomicU64::new(0);
+    let racing = async {
+        let numbers = stream::iter(0..arguments.races);
+        let races = numbers.map(|nth| {
+            let (client, people, done) = (&client, &people, &done);
+            async move {
+                let race = Race::draw(arguments, people, nth);
+                let responses = race.run(client).await;
+                let count = done.fetch_add(1, Ordering::Relaxed) + 1;
+                if count.is_multiple_of(PROGRESS_EVERY) {
+                    print_line(&format!("{count:>6}  {} s", started.elapsed().as_secs()));
+                }
+                responses
+            }
+        });
+        races.buffer_unordered(usize::try_from(arguments.at_once).unwrap_or(1)).collect::<Vec<_>>().await
+    };
+    let mut figures = Figures { schema_version: 1, seed: arguments.seed, ..Figures::default() };
+    let responses = tokio::select! {
+        responses = racing => responses,
+        // `cut_links_randomly` returns only on an error.
+        ended = cut_links_randomly(&mut testbed, arguments.seed, &mut figures.cuts) => return ended,
+    };
+    testbed.set_link_faults(&LinkFaults::default())?;
+    testbed.cluster.settle().await?;
+    check_responses(&client, &people, responses, &mut figures).await?;
+    figures.overlaps = find_overlaps(&client).await?;
+    figures.digests_equal = replicas_are_equal(&testbed.cluster).await?;
+    testbed.cluster.stop_all().await?;
+    figures.took_ms = millis(started.elapsed());
+    figures.held = figures.faults == 0 && figures.overlaps.passed() && figures.digests_equal;
+    print_summary(&figures);
+    arguments.common.write(&figures)?;
+    Ok(exit_code(figures.held))
+}
+
+/// Cuts and heals links until the future is dropped.
+async fn cut_links_randomly(testbed: &mut Testbed, seed: u64, count: &mut u64) -> anyhow::Result<ExitCode> {
+    let mut rng = SeededRng::new(seed, 2);
+    let nodes = testbed.cluster.nodes().len();
+    loop {
+        tokio::time::sleep(rng.between(HEALED_DURATION[0], HEALED_DURATION[1])).await;
+        let mut cuts = LinkFaults::default();
+        let one = usize::try_from(rng.below(nodes as u64))?;
+        let other = (one + 1 + usize::try_from(rng.below(nodes as u64 - 1))?) % nodes;
+        match rng.below(3) {
+            0 => cuts.isolate(one, nodes),
+            1 => cuts.pairs.extend([(one, other), (other, one)]),
+            _ => drop(cuts.pairs.insert((one, other))),
+        }
+        testbed.set_link_faults(&cuts)?;
+        *count += 1;
+        tokio::time::sleep(rng.between(CUT_DURATION[0], CUT_DURATION[1])).await;
+        testbed.set_link_faults(&LinkFaults::default())?;
+    }
+}
+
+/// Enough professionals, rooms and patients for every client to have its own, so that a race contends for only one of them.
+struct RaceResources {
+    units: Vec<Id>,
+    practitioners: Vec<Id>,
+    /// The rooms alternate between the units.
+    rooms: Vec<Id>,
+    patients: Vec<Id>,
+}
+
+impl RaceResources {
+    fn of(seed: u64) -> Self {
+        let mut rng = SeededRng::new(seed, 0);
+        let mut ids = |count: u64| (0..count).map(|_| rng.id()).collect::<Vec<_>>();
+        Self {
+            units: ids(2),
+            practitioners: ids(CONTENDERS_MAX),
+            rooms: ids(CONTENDERS_MAX),
+            patients: ids(CONTENDERS_MAX),
+        }
+    }
+
+    fn unit(&self, nth: usize) -> Id {
+        self.units[nth % self.units.len()]
+    }
+
+    async fn register(&self, client: &Cluster) -> anyhow::Result<()> {
+        let units = self
+            .units
+            .iter()
+            .enumerate()
+            .map(|(nth, unit)| Operation::RegisterUnit { unit: *unit, slug: format!("corrida-{nth}") });
+        let of = |ids: &[Id], make: fn(Id, Id) -> Operation| -> Vec<Operation> {
+            ids.iter().enumerate().map(|(nth, id)| make(*id, self.unit(nth))).collect()
+        };
+        let all = units
+            .chain(of(&self.practitioners, |practitioner, unit| Operation::RegisterPractitioner { practitioner, unit }))
+            .chain(of(&self.rooms, |room, unit| Operation::RegisterRoom { room, unit }))
+            .chain(of(&self.patients, |patient, unit| Operation::RegisterPatient { patient, unit }));
+        for operation in all {
+            let outcome = write(client, &operation, &header(Id::random()?, REGISTRATION_LIFETIME)).await;
+            if !matches!(outcome, Outcome::Confirmed { .. }) {
+                bail!("races cannot be prepared: {operation:?} was told {outcome:?}");
+            }
+        }
+        Ok(())
+    }
+}
+
+fn header(request: Id, life: Duration) -> v1::RequestHeader {
+    let until = SystemTime::now() + life;
+    v1::RequestHeader { request_id: request.to_wire(), not_after_ms: plantao_net::time::unix_ms(until) }
+}
+
+/// The competing requests for one slot.
+struct Race {
+    nth: u64,
+    wanted: Vec<(Id, Operation)>,
+}
+
+/// The responses in one race, by booking id.
+struct RaceResponses {
+    nth: u64,
+    answers: BTreeMap<Id, Outcome>,
+}
+
+impl Race {
+    fn draw(arguments: &RacesArgs, people: &RaceResources, nth: u64) -> Self {
+        let mut rng = SeededRng::new(arguments.seed, (1 << 32) + nth);
+        let count = usize::try_from(2 + rng.below(arguments.clients - 1)).unwrap_or(2);
+        let from = usize::try_from(rng.below(CONTENDERS_MAX)).unwrap_or(0);
+        // Chooses what all contenders share: the professional, the room or the patient.
+        let shared = rng.below(3);
+        let wanted = (0..count).map(|contender| {
+            let own = |ids: &[Id], kind: u64| {
+                let at = if kind == shared { from } else { from + contender };
+                (ids[at % ids.len()], at % ids.len())
+            };
+            let ((room, of), (practitioner, _)) = (own(&people.rooms, 1), own(&people.practitioners, 0));
+            let (patient, _) = own(&people.patients, 2);
+            // Every booking covers minute 30 of the race's hour, so any two of them overlap.
+            let hour = AGENDA_START_MS + i64::try_from(nth).unwrap_or(0) * HOUR_MS;
+            let minutes = |rng: &mut SeededRng| i64::try_from(rng.below(30)).unwrap_or(0) * MINUTE_MS;
+            let start_ms = hour + minutes(&mut rng);
+            let end_ms = hour + 31 * MINUTE_MS + minutes(&mut rng);
+            let slot = Slot { unit: people.unit(of), practitioner, room, start_ms, end_ms };
+            let appointment = rng.id();
+            (rng.id(), Operation::Book { appointment, patient, slot })
+        });
+        Self { nth, wanted: wanted.collect() }
+    }
+
+    /// Sends all requests at the same moment.
+    async fn run(self, client: &Cluster) -> RaceResponses {
+        let line = Arc::new(Barrier::new(self.wanted.len()));
+        let mut programs = JoinSet::new();
+        for (nth, (request, operation)) in self.wanted.into_iter().enumerate() {
+            let (client, line) = (client.spread(nth), Arc::clone(&line));
+            programs.spawn(async move {
+                line.wait().await;
+                let outcome = write(&client, &operation, &header(request, BOOKING_LIFETIME)).await;
+                let Operation::Book { appointment, .. } = operation else { return None };
+                Some((appointment, outcome))
+            });
+        }
+        let answers = programs.join_all().await.into_iter().flatten().collect();
+        RaceResponses { nth: self.nth, answers }
+    }
+}
+
+/// Compares the responses with the final agenda.
+async fn check_responses(
+    client: &Cluster,
+    people: &RaceResources,
+    all: Vec<RaceResponses>,
+    figures: &mut Figures,
+) -> anyhow::Result<()> {
+    let hours = i64::try_from(all.len()).context("too many races")?;
+    let whole = (AGENDA_START_MS, AGENDA_START_MS + hours * HOUR_MS);
+    let mut held: BTreeMap<i64, Vec<Booking>> = BTreeMap::new();
+    for unit in &people.units {
+        for booking in agenda_of(client, *unit, whole).await?.into_values() {
+            held.entry((booking.slot.start_ms - AGENDA_START_MS).div_euclid(HOUR_MS)).or_default().push(booking);
+        }
+    }
+    for RaceResponses { nth, answers } in all {
+        figures.races += 1;
+        figures.bookings_wanted += answers.len() as u64;
+        let hour = i64::try_from(nth).unwrap_or(i64::MAX);
+        let holders: Vec<Id> = held.remove(&hour).unwrap_or_default().iter().map(|booking| booking.id).collect();
+        if holders.len() > 1 {
+            figures.fault(format!("race {nth}: {} bookings hold the slot", holders.len()));
+        }
+        if holders.iter().any(|holder| !answers.contains_key(holder)) {
+            figures.fault(format!("race {nth}: a booking that nobody asked for"));
+        }
+        let mut is_decided = false;
+        for (booking, outcome) in &answers {
+            match outcome {
+                Outcome::Confirmed { .. } => {
+                    figures.confirmed += 1;
+                    is_decided = true;
+                    if !holders.contains(booking) {
+                        figures.fault(format!("race {nth}: a booking was confirmed and is not there"));
+                    }
+                }
+                Outcome::Refused { code: refusal::SLOT_TAKEN, holder, .. } => {
+                    figures.taken += 1;
+                    is_decided = true;
+                    if holders.contains(booking) {
+                        figures.fault(format!("race {nth}: a booking was refused and is there"));
+                    }
+                    if holder.is_none_or(|holder| !holders.contains(&holder)) {
+                        figures.fault(format!("race {nth}: refused for a booking that does not hold the slot"));
+                    }
+                }
+                // A cut outlasted the request's deadline.
+                Outcome::Refused { code: refusal::EXPIRED, .. } | Outcome::Unknown => figures.unknown += 1,
+                Outcome::NotDone { .. } => {
+                    figures.not_done += 1;
+                    if holders.contains(booking) {
+                        figures.fault(format!("race {nth}: a booking that was not done is there"));
+                    }
+                }
+                other => figures.fault(format!("race {nth}: {other:?}")),
+            }
+        }
+        if holders.is_empty() {
+            figures.without_winner += 1;
+            if is_decided {
+                figures.fault(format!("race {nth}: it was decided, and nobody holds the slot"));
+            }
+        }
+    }
+    if !held.is_empty() {
+        figures.fault(format!("{} hours without a race have bookings", held.len()));
+    }
+    Ok(())
+}
+
+fn print_summary(figures: &Figures) {
+    let Figures { races, bookings_wanted, confirmed, taken, unknown, not_done, cuts, without_winner, .. } = figures;
+    print_line(&format!(
+        "{races} races, {bookings_wanted} bookings wanted, {cuts} cuts in {} s: {confirmed} confirmed, {taken} told who holds the slot, \
+         {unknown} unknown, {not_done} not done; {without_winner} races that the network could not decide in time",
+        figures.took_ms / 1_000
+    ));
+    print_line(&format!(
+        "at most one holder in each, and what was told is true: {}",
+        pass_or_fail(figures.faults == 0)
+    ));
+    for fault in &figures.first_faults {
+        print_line(&format!("  {fault}"));
+    }
+    print_replica_checks(figures.digests_equal, &figures.overlaps);
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    fn arguments(races: u64) -> RacesArgs {
+        use clap::Parser;
+        #[derive(Parser)]
+        struct Line {
+            #[command(flatten)]
+            races: RacesArgs,
+        }
+        Line::parse_from(["races", "--races", &races.to_string()]).races
+    }
+
+    #[test]
+    fn bookings_overlap_within_a_race_and_never_across_races() {
+        let (arguments, people) = (arguments(200), RaceResources::of(1));
+        let mut kinds = std::collections::BTreeSet::new();
+        for nth in 0..200 {
+            let race = Race::draw(&arguments, &people, nth);
+            assert!((2..=64).contains(&race.wanted.len()));
+            let slots: Vec<(Id, Slot)> = race
+                .wanted
+                .iter()
+                .filter_map(|(_, wanted)| match wanted {
+                    Operation::Book { patient, slot, .. } => Some((*patient, *slot)),
+                    _ => None,
+                })
+                .collect();
+            let hour = AGENDA_START_MS + nth as i64 * HOUR_MS;
+            for (at, (patient, slot)) in slots.iter().enumerate() {
+                assert!(hour <= slot.start_ms && slot.start_ms < slot.end_ms && slot.end_ms <= hour + HOUR_MS);
+                for (other_patient, other) in &slots[..at] {
+                    let shared =
+                        [slot.practitioner == other.practitioner, slot.room == other.room, patient == other_patient];
+                    assert!(slot.overlaps(other) && shared.iter().filter(|same| **same).count() == 1, "{shared:?}");
+                    kinds.insert(shared);
+                }
+            }
+        }
+        assert_eq!(kinds.len(), 3);
+    }
+}

@@ -1,0 +1,543 @@
+//! Injects the scheduled faults into real processes, and undoes each fault when it ends.
+
+use super::RealWorld;
+use super::link_faults::LinkFaults;
+use super::nat::{self, NetworkLayout};
+use super::repair::{DirectoryCopy, RepairState};
+use super::server_faults::{ClonedNode, PeerEndpoint};
+use super::testbed::Testbed;
+use crate::checks::{FakedSyncPeriod, Findings};
+use crate::faults::schedule::{DiskCall, Fault, FaultTarget, PlannedFault, SurvivingWrites};
+use crate::run::FaultSpan;
+use crate::workload::World;
+use anyhow::Context;
+use plantao_chaos_common::seed::SeededRng;
+use plantao_client::ConnectOptions;
+use plantao_proto::admin::v1 as admin;
+use rustix::process::{Pid, Signal, kill_process};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+/// How often the driver checks the nodes' processes and their memory.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// For this long after a disk or clock fault, a node's exit still counts as caused by that fault.
+const FAULT_EFFECT_MAX: Duration = Duration::from_secs(10);
+/// Downtime of a node that may have lost acknowledged writes. By then the others have elected a leader that has all writes.
+const DOWNTIME: Duration = Duration::from_secs(4);
+/// Rolled-back nodes must be members again within this time after the last fault.
+const REPAIR_TIME_MAX: Duration = Duration::from_secs(120);
+/// Timeout of a status request that looks for the leader.
+const STATUS_TIMEOUT: Duration = Duration::from_millis(400);
+
+/// One event of the schedule. The number is the fault's index in the plan.
+#[derive(Clone, Copy, Debug)]
+enum ScheduleEvent {
+    Begin(usize),
+    End(usize),
+    /// A flapping link goes down (`true`) or comes back (`false`).
+    Flip(usize, bool),
+}
+
+/// Drives the faults of one run.
+pub(super) struct Injector<'a> {
+    pub(super) testbed: &'a mut Testbed,
+    pub(super) world: &'a RealWorld,
+    began_ns: u64,
+    planned: Vec<PlannedFault>,
+    /// The faults whose start time has passed, by their index in the plan.
+    spans: BTreeMap<usize, FaultSpan>,
+    /// The active faults, by their index in the plan. The value is `false` while a flapping link is up.
+    active: BTreeMap<usize, bool>,
+    /// Nodes that a fault has stopped. They restart when the fault ends.
+    down: BTreeSet<usize>,
+    paused: BTreeSet<usize>,
+    /// Counters for the report: the fate of unsynced changes at power cuts, and the disk calls that hit a fault.
+    pub(super) disks: BTreeMap<String, u64>,
+    cuts: LinkFaults,
+    pub(super) repair: RepairState,
+    cloned_node: Option<ClonedNode>,
+    /// Describes each time that the cluster had no leader although the fault was over.
+    pub(super) leaderless: Vec<String>,
+    /// Random source for details of faults, such as the bit that flips.
+    rng: SeededRng,
+    memory_bytes: u64,
+}
+
+/// The driver's results after the last fault.
+pub(super) struct InjectorResults {
+    pub(super) spans: Vec<FaultSpan>,
+    /// The periods in which a node's disk lost durable data.
+    pub(super) faked_syncs: Vec<FakedSyncPeriod>,
+    /// The peak resident memory of any node.
+    pub(super) memory_bytes: u64,
+    /// Counters of disk faults.
+    pub(super) disks: BTreeMap<String, u64>,
+}
+
+impl<'a> Injector<'a> {
+    pub(super) fn new(
+        testbed: &'a mut Testbed,
+        world: &'a RealWorld,
+        planned: Vec<PlannedFault>,
+        rng: SeededRng,
+    ) -> Self {
+        Self {
+            began_ns: world.now_ns(),
+            testbed,
+            world,
+            planned,
+            spans: BTreeMap::new(),
+            active: BTreeMap::new(),
+            down: BTreeSet::new(),
+            paused: BTreeSet::new(),
+            disks: BTreeMap::new(),
+            cuts: LinkFaults::default(),
+            repair: RepairState::default(),
+            cloned_node: None,
+            leaderless: Vec::new(),
+            rng,
+            memory_bytes: 0,
+        }
+    }
+
+    /// Begins and ends each planned fault at its scheduled time.
+    pub(super) async fn run_schedule(&mut self, findings: &mut Findings) -> anyhow::Result<()> {
+        let mut steps = Vec::new();
+        for (nth, PlannedFault { from_ms, to_ms, fault }) in self.planned.iter().enumerate() {
+            steps.extend([(*from_ms, ScheduleEvent::Begin(nth)), (*to_ms, ScheduleEvent::End(nth))]);
+            if let Fault::Flap { every_ms, .. } = fault {
+                let times = (from_ms + every_ms..*to_ms).step_by(usize::try_from(*every_ms)?);
+                steps.extend(times.enumerate().map(|(flip, at)| (at, ScheduleEvent::Flip(nth, flip % 2 == 1))));
+            }
+        }
+        steps.sort_by_key(|(at, _)| *at);
+        for (at_ms, step) in steps {
+            self.wait(at_ms, findings).await?;
+            match step {
+                ScheduleEvent::Begin(nth) => self.begin(nth).await?,
+                ScheduleEvent::End(nth) => self.end(nth).await?,
+                ScheduleEvent::Flip(nth, is_cut) => {
+                    if let Some(cut) = self.active.get_mut(&nth) {
+                        *cut = is_cut;
+                        self.update_link_faults()?;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Ends the remaining faults, and waits until every node is ready.
+    pub(super) async fn heal(&mut self, findings: &mut Findings) -> anyhow::Result<()> {
+        let left: Vec<usize> = self.active.keys().copied().collect();
+        for nth in left {
+            self.end(nth).await?;
+        }
+        let (mended, failed) = (Instant::now() + REPAIR_TIME_MAX, "members");
+        while self.repair.is_under_way {
+            self.check_processes(findings).await;
+            if let Err(error) = self.repair_step().await {
+                findings.add(failed, format!("{error:#}"));
+                break;
+            }
+            if Instant::now() > mended {
+                findings.add(
+                    failed,
+                    format!("{REPAIR_TIME_MAX:?} after the last fault not every node is what it is to be"),
+                );
+                break;
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        self.check_processes(findings).await;
+        self.leaderless.drain(..).for_each(|what| findings.add("leaderless", what));
+        for at in 0..self.testbed.cluster.nodes().len() {
+            if self.testbed.cluster.start(at).await.is_err() {
+                // Retry once, because the first start may have overlapped with the end of a fault.
+                let again = self.testbed.cluster.start(at).await;
+                let name = self.testbed.cluster.nodes()[at].name();
+                findings.require(again.is_ok(), "start", || format!("{name} does not start: {again:?}"));
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn into_results(self) -> InjectorResults {
+        let Self { spans, repair, memory_bytes, disks, .. } = self;
+        InjectorResults { spans: spans.into_values().collect(), faked_syncs: repair.faked_syncs, memory_bytes, disks }
+    }
+
+    async fn wait(&mut self, at_ms: u64, findings: &mut Findings) -> anyhow::Result<()> {
+        let until_ns = self.began_ns + at_ms * 1_000_000;
+        loop {
+            self.check_processes(findings).await;
+            self.repair_step().await?;
+            let left = Duration::from_nanos(until_ns.saturating_sub(self.world.now_ns()));
+            if left.is_zero() {
+                return Ok(());
+            }
+            tokio::time::sleep(left.min(POLL_INTERVAL)).await;
+        }
+    }
+
+    /// Tracks peak memory, and reports a node that exited although no fault explains it.
+    async fn check_processes(&mut self, findings: &mut Findings) {
+        let resident = self.testbed.cluster.nodes().iter().filter_map(|node| node.resident_bytes());
+        self.memory_bytes = resident.max().unwrap_or(0).max(self.memory_bytes);
+        for at in self.testbed.cluster.crashed_nodes() {
+            let now_ns = self.world.now_ns();
+            // A node may need a moment to notice that it cannot continue.
+            let is_recent = |nth: &usize, span: &FaultSpan| {
+                let ago_ns = u128::from(now_ns.saturating_sub(span.to_ns));
+                self.active.contains_key(nth) || ago_ns < FAULT_EFFECT_MAX.as_nanos()
+            };
+            let met = |(nth, span): (&usize, &FaultSpan)| {
+                let may_end = span.fault.is_disk_fault() || span.fault.is_clock_fault();
+                span.left_out.is_none() && may_end && span.nodes.contains(&at) && is_recent(nth, span)
+            };
+            let is_expected = self.spans.iter().any(met);
+            let is_over =
+                !self.active.keys().filter_map(|nth| self.spans.get(nth)).any(|span| span.nodes.contains(&at));
+            let node = &self.testbed.cluster.nodes()[at];
+            findings.require(is_expected || self.down.contains(&at), "ended", || {
+                format!("{} ended by itself; its log: {}", node.name(), node.log().display())
+            });
+            self.down.insert(at);
+            if !is_expected || is_over {
+                // No active fault would restart this node when it ends.
+                let _ = self.testbed.cluster.spawn(at);
+                self.down.remove(&at);
+            }
+        }
+    }
+
+    async fn begin(&mut self, nth: usize) -> anyhow::Result<()> {
+        let fault = self.planned[nth].fault;
+        let count = self.testbed.cluster.nodes().len();
+        let found = match fault.target() {
+            Some(whom) => Some(self.resolve_target(whom).await),
+            None => None,
+        };
+        let nodes = fault.nodes(found, count);
+        let left_out = self.inject(nth, fault, &nodes).await?;
+        let from_ns = self.world.now_ns();
+        self.spans.insert(nth, FaultSpan { from_ns, to_ns: from_ns, fault, nodes, left_out });
+        if left_out.is_none() {
+            self.active.insert(nth, true);
+            self.update_link_faults()?;
+        }
+        Ok(())
+    }
+
+    /// Injects a fault, or returns the reason for skipping it.
+    async fn inject(&mut self, nth: usize, fault: Fault, nodes: &[usize]) -> anyhow::Result<Option<&'static str>> {
+        let is_held = |kind: &dyn Fn(&Fault) -> bool| {
+            let held = self.active.keys().filter_map(|other| self.spans.get(other));
+            held.filter(|span| kind(&span.fault)).any(|span| span.nodes.iter().any(|node| nodes.contains(node)))
+        };
+        let is_stopped = nodes.iter().any(|at| self.down.contains(at) || self.paused.contains(at));
+        let others = || self.active.keys().filter_map(|other| self.spans.get(other));
+        if self.repair.is_under_way || others().any(|span| span.fault.must_run_alone()) {
+            return Ok(Some("one copy may have lost something"));
+        }
+        if fault.must_run_alone() && (others().next().is_some() || !self.down.is_empty()) {
+            return Ok(Some("something else is wrong"));
+        }
+        if self.testbed.layout == NetworkLayout::Nat && nat::removes_the_relay(&fault, nodes) {
+            return Ok(Some("the units would lose each other for good"));
+        }
+        if fault.is_disk_fault() && is_held(&Fault::is_disk_fault) {
+            return Ok(Some("something is wrong with that disk already"));
+        }
+        // Bit rot scans all chunk directories, which can take a quarter of an hour on a stalled disk.
+        if matches!(fault, Fault::Rot(_)) && others().any(|span| span.fault.is_disk_fault()) {
+            return Ok(Some("something is wrong with a disk"));
+        }
+        let cluster = &mut self.testbed.cluster;
+        match fault {
+            Fault::Kill(_)
+            | Fault::KillAll
+            | Fault::Pause(_)
+            | Fault::PowerCut { .. }
+            | Fault::PowerCutAll { .. }
+            | Fault::DiskError { call: DiskCall::Read, .. }
+                if is_stopped =>
+            {
+                return Ok(Some("stopped already"));
+            }
+            Fault::Kill(_) => {
+                for at in nodes {
+                    cluster.kill(*at).await?;
+                    self.down.insert(*at);
+                }
+            }
+            Fault::KillAll => {
+                cluster.kill_all().await?;
+                self.down.extend(nodes);
+            }
+            Fault::Pause(_) => {
+                for at in nodes {
+                    signal(cluster.nodes()[*at].pid(), Signal::STOP)?;
+                    self.paused.insert(*at);
+                }
+            }
+            Fault::PowerCut { keep, .. } => {
+                for at in nodes {
+                    cluster.kill(*at).await?;
+                    self.down.insert(*at);
+                }
+                self.discard_unsynced(nodes, keep)?;
+            }
+            Fault::PowerCutAll { keep } => {
+                cluster.kill_all().await?;
+                self.down.extend(nodes);
+                self.discard_unsynced(nodes, keep)?;
+            }
+            Fault::DiskError { call, nth, .. } => {
+                let command = format!("fail {} {nth}", call.name());
+                for at in nodes {
+                    if call == DiskCall::Read {
+                        self.testbed.cluster.kill(*at).await?;
+                        self.start_with_disk_fault(*at, &command).await?;
+                    } else {
+                        self.testbed.command_disk(*at, &command)?;
+                    }
+                }
+            }
+            Fault::DiskStall { syncs_only, most_ms, .. } => {
+                for at in nodes {
+                    let which = if syncs_only { "sync" } else { "all" };
+                    self.testbed.command_disk(*at, &format!("stall {most_ms} {which}"))?;
+                }
+            }
+            Fault::LyingSync(_) => {
+                for at in nodes {
+                    self.testbed.command_disk(*at, "lie")?;
+                }
+            }
+            Fault::BitFlip { nth, .. } => {
+                for at in nodes {
+                    self.testbed.cluster.kill(*at).await?;
+                    tokio::time::sleep(DOWNTIME).await;
+                    self.start_with_disk_fault(*at, &format!("spoil {nth}")).await?;
+                }
+            }
+            Fault::ReadOnly(_) => {
+                for at in nodes {
+                    self.testbed.command_disk(*at, "read-only")?;
+                }
+            }
+            Fault::DiskFull(_) => {
+                for at in nodes {
+                    self.testbed.fill(*at, 0)?;
+                }
+            }
+            Fault::DiskLow { left_mib, .. } => {
+                if is_held(&|fault| matches!(fault, Fault::DiskFull(_) | Fault::DiskLow { .. })) {
+                    return Ok(Some("full already"));
+                }
+                for at in nodes {
+                    self.testbed.fill(*at, u64::from(left_mib) << 20)?;
+                }
+            }
+            Fault::Clock { offset_ms, .. } | Fault::Clocks { offset_ms, .. } => {
+                if is_held(&Fault::is_clock_fault) {
+                    return Ok(Some("moved already"));
+                }
+                for at in nodes {
+                    self.testbed.set_clock(*at, offset_ms)?;
+                }
+            }
+            Fault::RolledBack(_) | Fault::RolledBackPair { .. } => {
+                // Half of all copies are made while the node runs.
+                let is_stopped = self.rng.percent(50);
+                for at in nodes {
+                    if is_stopped {
+                        self.testbed.cluster.stop(*at).await?;
+                    }
+                    let (made_ns, files) = (self.world.now_ns(), self.testbed.copy_data_dir(*at)?);
+                    self.testbed.cluster.spawn(*at)?;
+                    self.repair.copies.push(DirectoryCopy { at: *at, made_ns, files });
+                }
+            }
+            Fault::Clone(_) => {
+                for at in nodes {
+                    self.cloned_node = Some(self.testbed.start_clone(*at)?);
+                }
+            }
+            Fault::NewAddress(_) => {
+                for at in nodes {
+                    self.testbed.relocate(&[(*at, PeerEndpoint::moved(*at))]).await?;
+                }
+            }
+            Fault::SwappedAddresses { one, other } => {
+                self.testbed.relocate(&[(one, PeerEndpoint::of(other)), (other, PeerEndpoint::of(one))]).await?;
+            }
+            Fault::StalledTransfer { stall_ms } => self.stalled_transfer(Duration::from_millis(stall_ms)).await?,
+            Fault::Rot(_) => {
+                for at in nodes {
+                    if !self.testbed.flip_chunk_bit(*at, &mut self.rng)? {
+                        return Ok(Some("no chunk yet"));
+                    }
+                }
+            }
+            Fault::Thin { kbit, .. } => {
+                if is_held(&|fault| matches!(fault, Fault::Thin { .. })) {
+                    return Ok(Some("thin already"));
+                }
+                for at in nodes {
+                    self.testbed.virtual_network()?.limit_rate(*at, Some(kbit))?;
+                }
+            }
+            Fault::NatFlush => self.testbed.flush_nat()?,
+            Fault::Switchover => {
+                let client = cluster.connect(&short_timeout_options())?;
+                let request = admin::TransferLeadershipRequest {
+                    to_node_id: 0,
+                    expect_leader_id: 0,
+                    reason: format!("caos {nth}"),
+                    failback: false,
+                };
+                // The switchover may be refused or have no effect. Neither is a violation.
+                tokio::spawn(async move { client.transfer_leadership(request).await.is_ok() });
+            }
+            Fault::Isolate(_)
+            | Fault::OneWay { .. }
+            | Fault::Cut { .. }
+            | Fault::Flap { .. }
+            | Fault::Loss { .. }
+            | Fault::Reset { .. }
+            | Fault::NoConnections
+            | Fault::Delay { .. } => {}
+        }
+        Ok(None)
+    }
+
+    /// Discards unsynced changes from the disks of these nodes, which must be dead.
+    fn discard_unsynced(&mut self, nodes: &[usize], keep: SurvivingWrites) -> anyhow::Result<()> {
+        for at in nodes {
+            for (name, count) in self.testbed.command_disk(*at, &format!("lose-power {}", keep.name()))? {
+                *self.disks.entry(name).or_default() += count;
+            }
+        }
+        Ok(())
+    }
+
+    /// Starts a dead node on a faulty disk. The node may refuse to start.
+    async fn start_with_disk_fault(&mut self, at: usize, command: &str) -> anyhow::Result<()> {
+        self.testbed.command_disk(at, command)?;
+        self.testbed.cluster.spawn(at)?;
+        if self.testbed.cluster.ready(at).await.is_err() {
+            *self.disks.entry("refused".to_owned()).or_default() += 1;
+            self.down.insert(at);
+        }
+        Ok(())
+    }
+
+    async fn end(&mut self, nth: usize) -> anyhow::Result<()> {
+        if self.active.remove(&nth).is_none() {
+            return Ok(());
+        }
+        let now_ns = self.world.now_ns();
+        let Some(span) = self.spans.get_mut(&nth) else { return Ok(()) };
+        span.to_ns = now_ns;
+        let (fault, nodes, from_ns) = (span.fault, span.nodes.clone(), span.from_ns);
+        match fault {
+            Fault::Clone(_) => {
+                if let Some(cloned_node) = self.cloned_node.take() {
+                    cloned_node.end().await?;
+                }
+            }
+            Fault::NewAddress(_) | Fault::SwappedAddresses { .. } => {
+                let homes: Vec<_> = nodes.iter().map(|at| (*at, PeerEndpoint::of(*at))).collect();
+                self.testbed.relocate(&homes).await?;
+            }
+            _ => {}
+        }
+        for at in nodes {
+            match fault {
+                Fault::Pause(_) => {
+                    signal(self.testbed.cluster.nodes()[at].pid(), Signal::CONT)?;
+                    self.paused.remove(&at);
+                }
+                Fault::DiskFull(_) | Fault::DiskLow { .. } => self.testbed.make_room(at)?,
+                Fault::LyingSync(_) => {
+                    self.testbed.cluster.kill(at).await?;
+                    self.record_lost_writes(at, from_ns);
+                    self.discard_unsynced(&[at], SurvivingWrites::Nothing)?;
+                    self.testbed.command_disk(at, "heal")?;
+                    self.down.insert(at);
+                    tokio::time::sleep(DOWNTIME).await;
+                }
+                Fault::DiskError { .. } | Fault::DiskStall { .. } | Fault::BitFlip { .. } | Fault::ReadOnly(_) => {
+                    *self.disks.entry("met".to_owned()).or_default() +=
+                        self.testbed.command_disk(at, "heal")?.get("met").copied().unwrap_or(0);
+                }
+                Fault::Clock { .. } | Fault::Clocks { .. } => self.testbed.set_clock(at, 0)?,
+                Fault::Thin { .. } => self.testbed.virtual_network()?.limit_rate(at, None)?,
+                _ => {}
+            }
+            let stops = fault.is_disk_fault()
+                || matches!(
+                    fault,
+                    Fault::Kill(_)
+                        | Fault::KillAll
+                        | Fault::Clock { .. }
+                        | Fault::Clocks { .. }
+                        | Fault::PowerCut { .. }
+                        | Fault::PowerCutAll { .. }
+                );
+            if stops && self.down.remove(&at) {
+                self.testbed.cluster.spawn(at)?;
+            }
+        }
+        if fault.must_run_alone() {
+            self.repair.begin();
+        }
+        self.update_link_faults()
+    }
+
+    /// Updates the packet filters of all nodes to match the active faults.
+    fn update_link_faults(&mut self) -> anyhow::Result<()> {
+        let count = self.testbed.cluster.nodes().len();
+        let mut cuts = LinkFaults::default();
+        for (nth, is_cut) in self.active.iter().filter(|(_, is_cut)| **is_cut) {
+            let Some(span) = self.spans.get(nth).filter(|_| *is_cut) else { continue };
+            cuts.add(&span.fault, &span.nodes, count);
+        }
+        if cuts != self.cuts {
+            self.testbed.set_link_faults(&cuts)?;
+            self.cuts = cuts;
+        }
+        Ok(())
+    }
+
+    /// Returns the position of the node that a fault targets, or 0 if no leader is found.
+    pub(super) async fn resolve_target(&self, whom: FaultTarget) -> usize {
+        let FaultTarget::Leader = whom else {
+            let FaultTarget::Node(at) = whom else { return 0 };
+            return at;
+        };
+        let Ok(client) = self.testbed.cluster.connect(&short_timeout_options()) else { return 0 };
+        let requests = client.admin_nodes().iter().map(|node| tokio::time::timeout(STATUS_TIMEOUT, node.get_status()));
+        let responses = futures_util::future::join_all(requests).await.into_iter().flatten().flatten();
+        let leading = responses.filter(|status| status.role() == admin::NodeRole::Leader);
+        let leader = leading.max_by_key(|status| status.term).map(|status| status.node_id);
+        leader.and_then(|id| self.testbed.cluster.position(id).ok()).unwrap_or(0)
+    }
+}
+
+/// Connection options with a short timeout, for status and admin requests.
+pub(super) fn short_timeout_options() -> ConnectOptions {
+    let mut options = ConnectOptions::default();
+    options.retry.attempt_timeout = STATUS_TIMEOUT;
+    options
+}
+
+/// Sends a signal to this one process only.
+pub(super) fn signal(pid: Option<u32>, signal: Signal) -> anyhow::Result<()> {
+    let pid = pid.and_then(|pid| Pid::from_raw(i32::try_from(pid).ok()?));
+    // A node that has just exited has no process id.
+    let Some(pid) = pid else { return Ok(()) };
+    kill_process(pid, signal).context("cannot signal a node")
+}

@@ -1,0 +1,309 @@
+//! `plantao backup auto`: plugging in a known disk starts its backup. The service `plantao-backup` runs it beside a node.
+//!
+//! ```text
+//! new device ─► UUID known and confirmed? ─► mount read-only ─► our id and key? ─► mount ─► back up ─► unmount ─► web app
+//! ```
+//! Each disk gets one attempt each time it is plugged in. An unknown disk is never mounted.
+//! The service reaches the cluster only through the node's socket, which serves only the RPCs that a backup needs.
+
+pub(super) mod mount;
+
+use super::auto::mount::MountMode;
+use super::job::BackupJob;
+use super::{job, record};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use clap::Args;
+use plantao_client::AdminNode;
+use plantao_messages::say;
+use plantao_net::archive;
+use plantao_net::archive::{ArchiveLocation, OtherTimelines, Recheck, Survey};
+use plantao_net::system::process::program;
+use plantao_net::system::volume::BlockDevice;
+use plantao_proto::admin::v1::{self, ArchiveCopy, CopyEvent, DiskState, GetArchiveResponse};
+use plantao_proto::public::v1::BackupProgress;
+use std::path::{Component, Path, PathBuf};
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, timeout};
+
+const DEVICE_SCAN_INTERVAL: Duration = Duration::from_secs(1);
+/// The polling interval. The node is also asked whenever a device appears or disappears.
+const NODE_POLL_INTERVAL: Duration = Duration::from_secs(60);
+/// A disk may not respond in its first seconds, so it is probed up to this many times.
+const PROBES_MAX: u8 = 5;
+
+/// Where the node is, and where disks go.
+#[derive(Debug, Args)]
+pub(crate) struct AutoArgs {
+    #[arg(long, value_name = "FILE", default_value = "/run/plantao/archive.sock", help = "help-archive-auto-socket")]
+    socket: PathBuf,
+    #[arg(long, value_name = "DIR", default_value = "/run/plantao-backup", help = "help-archive-auto-mount-point")]
+    mount_point: PathBuf,
+    #[arg(long, value_name = "FILE", help = "help-archive-auto-device")]
+    device: Vec<PathBuf>,
+}
+
+/// A device, for as long as it stays plugged in.
+struct PluggedDisk {
+    device: BlockDevice,
+    connection: u64,
+    /// The file system's UUID and type.
+    file_system: Option<(String, String)>,
+    probes: u8,
+    /// `None` until the node has been asked about this disk.
+    outcome: Option<DiskState>,
+    is_known: bool,
+    /// The copy that was found on the disk. The UUID alone does not identify it, because a clone has the same UUID.
+    copy: Option<ArchiveCopy>,
+}
+
+impl PluggedDisk {
+    fn may_hold(&self, copy: &ArchiveCopy) -> bool {
+        self.file_system.as_ref().is_some_and(|(uuid, _)| !uuid.is_empty() && *uuid == copy.volume)
+            && self.copy.as_ref().is_none_or(|found| found.id == copy.id)
+    }
+
+    fn state(&self) -> DiskState {
+        if self.is_known && self.device.is_in_use() { DiskState::InUse } else { self.outcome.unwrap_or_default() }
+    }
+}
+
+struct BackupService<'a> {
+    args: &'a AutoArgs,
+    session: &'a Session,
+    node: AdminNode,
+    disk_state: watch::Sender<DiskState>,
+    progress: watch::Sender<BackupProgress>,
+}
+
+pub(super) async fn run(mut args: AutoArgs, session: &Session) -> Result<Exit, Failure> {
+    args.mount_point = std::fs::create_dir_all(&args.mount_point)
+        .and_then(|()| args.mount_point.canonicalize())
+        .map_err(|source| Failure::Other { why: format!("{}: {source}", args.mount_point.display()) })?;
+    let (node, (disk_state, state)) = (AdminNode::at_socket(&args.socket), watch::channel(DiskState::Unspecified));
+    let progress = watch::Sender::default();
+    // A separate task, because probing a slow disk blocks.
+    tokio::spawn(publish_disk_state(node.clone(), state, progress.subscribe()));
+    session.out.print_remark(&say!(session.out.lang, "backup-waiting"));
+    BackupService { args: &args, session, node, disk_state, progress }.watch_devices().await
+}
+
+async fn publish_disk_state(
+    node: AdminNode,
+    mut state: watch::Receiver<DiskState>,
+    progress: watch::Receiver<BackupProgress>,
+) {
+    loop {
+        let request =
+            v1::ShowDiskRequest { state: (*state.borrow_and_update()).into(), progress: Some(*progress.borrow()) };
+        // A node that is down gets the state with a later request.
+        let _ = node.show_disk(request).await;
+        if matches!(timeout(DEVICE_SCAN_INTERVAL, state.changed()).await, Ok(Err(_))) {
+            return;
+        }
+    }
+}
+
+impl BackupService<'_> {
+    async fn watch_devices(&self) -> Result<Exit, Failure> {
+        let (mut disks, mut asked): (Vec<PluggedDisk>, Option<Instant>) = (Vec::new(), None);
+        loop {
+            if self.scan_devices(&mut disks) {
+                asked = None;
+            }
+            // No operator can restart this service remotely, and it must understand the formats of an upgraded node.
+            if disks.iter().all(|disk| disk.state() == DiskState::default()) && program::is_outdated() {
+                return Err(Failure::Other { why: program::exec_installed().to_string() });
+            }
+            self.publish_state(disks.iter().map(PluggedDisk::state).max().unwrap_or_default());
+            if asked.is_none_or(|at| at.elapsed() > NODE_POLL_INTERVAL)
+                && self.back_up_new_disks(&mut disks).await.is_ok()
+            {
+                asked = Some(Instant::now());
+            } else {
+                sleep(DEVICE_SCAN_INTERVAL).await;
+            }
+        }
+    }
+
+    fn publish_state(&self, state: DiskState) {
+        self.disk_state.send_if_modified(|disk_state| std::mem::replace(disk_state, state) != state);
+    }
+
+    /// Scans the devices, and returns whether a file system appeared or disappeared.
+    fn scan_devices(&self, disks: &mut Vec<PluggedDisk>) -> bool {
+        let wanted: Vec<PathBuf> = self.args.device.iter().filter_map(|path| path.canonicalize().ok()).collect();
+        let mut present = BlockDevice::all();
+        present.retain(|device| self.args.device.is_empty() || wanted.contains(&device.node()));
+        let before = disks.len();
+        disks.retain(|disk| present.contains(&disk.device) && disk.device.connection() == disk.connection);
+        let mut has_changed = disks.len() != before;
+        present.retain(|device| disks.iter().all(|disk| disk.device != *device));
+        disks.extend(present.into_iter().map(|device| PluggedDisk {
+            connection: device.connection(),
+            device,
+            file_system: None,
+            probes: 0,
+            outcome: None,
+            is_known: false,
+            copy: None,
+        }));
+        for disk in disks.iter_mut().filter(|disk| disk.file_system.is_none() && disk.probes < PROBES_MAX) {
+            disk.probes += 1;
+            disk.file_system = disk.device.file_system().filter(|(_, kind)| mount::is_supported(kind));
+            has_changed |= disk.file_system.is_some();
+        }
+        has_changed
+    }
+
+    /// Backs up to each new disk, and reports to the cluster which disks are plugged in.
+    async fn back_up_new_disks(&self, disks: &mut [PluggedDisk]) -> Result<(), Failure> {
+        for disk in disks.iter_mut().filter(|disk| disk.file_system.is_some() && disk.outcome.is_none()) {
+            let cluster_archive = self.node.get_archive(v1::GetArchiveRequest {}).await?;
+            // A node that has just started cannot say yet which archive is its own.
+            if cluster_archive.state() == v1::ArchiveState::Starting && cluster_archive.network_key.is_empty() {
+                return Err(Failure::NoArchive);
+            }
+            disk.outcome = Some(self.handle_disk(disk, &cluster_archive).await);
+        }
+        self.publish_state(disks.iter().map(PluggedDisk::state).max().unwrap_or_default());
+        let cluster_archive = self.node.get_archive(v1::GetArchiveRequest {}).await?;
+        for copy in cluster_archive.copies.iter().filter(|copy| copy.automatic) {
+            let is_here = disks.iter().any(|disk| disk.may_hold(copy));
+            if is_here == (copy.plugged_node_id == cluster_archive.node_id) {
+                continue;
+            }
+            // Fails at once: during a wait for a leader, the web app would keep showing a disk that was unplugged.
+            if !cluster_archive.has_leader {
+                return Err(Failure::NoLeader);
+            }
+            let event = if is_here { CopyEvent::PluggedIn } else { CopyEvent::Unplugged };
+            let request =
+                v1::NoteCopyEventRequest { copy_id: copy.id.clone(), event: event.into(), ..Default::default() };
+            self.node.note_copy_event(request).await?;
+        }
+        Ok(())
+    }
+
+    async fn handle_disk(&self, disk: &mut PluggedDisk, cluster_archive: &GetArchiveResponse) -> DiskState {
+        let (out, device) = (&self.session.out, disk.device.node().display().to_string());
+        let known: Vec<&ArchiveCopy> = cluster_archive.copies.iter().filter(|copy| disk.may_hold(copy)).collect();
+        disk.is_known = !known.is_empty();
+        let (state, line) = if known.is_empty() {
+            return DiskState::Unspecified;
+        } else if disk.device.is_in_use() {
+            // An operator is using the disk, and will unplug it right after unmounting it.
+            (DiskState::Unspecified, say!(out.lang, "backup-mounted-already", device))
+        } else if !known.iter().any(|copy| copy.automatic) {
+            (DiskState::Unconfirmed, say!(out.lang, "backup-unconfirmed", device))
+        } else {
+            self.publish_state(DiskState::Copying);
+            out.print_remark(&say!(out.lang, "backup-copying", device));
+            match self.back_up(disk, cluster_archive).await.inspect_err(|failure| out.print_failure(failure)) {
+                Ok(DiskState::Done) => (DiskState::Done, say!(out.lang, "backup-done", device)),
+                Ok(DiskState::Unconfirmed) => (DiskState::Unconfirmed, say!(out.lang, "backup-unconfirmed", device)),
+                Ok(_) | Err(_) => (DiskState::Failed, say!(out.lang, "backup-failed", device)),
+            }
+        };
+        out.print_remark(&line);
+        state
+    }
+
+    async fn back_up(
+        &self,
+        disk: &mut PluggedDisk,
+        cluster_archive: &GetArchiveResponse,
+    ) -> Result<DiskState, Failure> {
+        let (device, at) = (disk.device.node(), &self.args.mount_point);
+        let kind = disk.file_system.clone().unwrap_or_default().1;
+        let looking = async {
+            mount::mount(&device, &kind, at, MountMode::Read).await?;
+            let found = self.identify_copy(disk, cluster_archive).await;
+            mount::unmount(at).await.and(found)
+        };
+        let found = looking.await;
+        let nodes = [self.node.clone()];
+        // A known disk that does not mount, or that lost its copy, is a failed backup too.
+        if let Err(failure) = &found
+            && let Some(copy) = cluster_archive.copies.iter().find(|copy| copy.automatic && disk.may_hold(copy))
+        {
+            record::record_failure(&nodes, copy, failure, self.session).await;
+        }
+        let (copy, folder) = found?;
+        disk.copy = Some(copy.clone());
+        if !copy.automatic {
+            return Ok(DiskState::Unconfirmed);
+        }
+        if let Err(failure) = mount::mount(&device, &kind, at, MountMode::Write).await {
+            record::record_failure(&nodes, &copy, &failure, self.session).await;
+            return Err(failure);
+        }
+        let written = self.write_backup(disk, &copy, &folder, cluster_archive).await;
+        let unmounted = mount::unmount(at).await;
+        written.and_then(|state| unmounted.map(|()| state))
+    }
+
+    /// Finds the copy on the mounted disk, and its folder. A UUID can be forged, so the id and the signatures must match too.
+    async fn identify_copy(
+        &self,
+        disk: &PluggedDisk,
+        cluster_archive: &GetArchiveResponse,
+    ) -> Result<(ArchiveCopy, PathBuf), Failure> {
+        for copy in cluster_archive.copies.iter().filter(|copy| disk.may_hold(copy)) {
+            let below = Path::new(&copy.folder).components().filter(|part| matches!(part, Component::Normal(_)));
+            let folder = self.args.mount_point.join(below.collect::<PathBuf>());
+            let Ok(place) = ArchiveLocation::open(&folder.display().to_string()) else { continue };
+            // Opening resolves symlinks, and a symlink on the disk could point to a folder of this computer.
+            if Path::new(&place.to_string()) != folder
+                || place.copy_id().await?.is_none_or(|id| id.to_wire() != copy.id)
+            {
+                continue;
+            }
+            let catalogs = Survey::of(&place).await?.catalogs;
+            // A rotation changes the cluster's key, so the first key identifies the cluster.
+            let ours = &cluster_archive.first_network_key;
+            if !catalogs.is_empty() && catalogs.iter().all(|catalog| catalog.head.first_key().to_string() == *ours) {
+                return Ok((copy.clone(), folder));
+            }
+        }
+        Err(archive::Error::Empty { location: disk.device.node().display().to_string() }.into())
+    }
+
+    async fn write_backup(
+        &self,
+        disk: &mut PluggedDisk,
+        copy: &ArchiveCopy,
+        folder: &Path,
+        cluster_archive: &GetArchiveResponse,
+    ) -> Result<DiskState, Failure> {
+        let (place, owner) = (folder.display().to_string(), mount::owner(folder));
+        // The cluster's record keeps the path that the operator uses, not this service's mount point.
+        let (connection, plugged_node_id) = (disk.connection, cluster_archive.node_id);
+        let target = ArchiveCopy { connection, plugged_node_id, failure_code: 0, overdue: false, ..copy.clone() };
+        let job = BackupJob {
+            place: &place,
+            target,
+            name: None,
+            recheck: Recheck::Names,
+            other_timelines: OtherTimelines::Refuse,
+            web_app_progress: Some(&self.progress),
+            cluster_archive,
+        };
+        let updated = job::run_backup(job, vec![(self.node.clone(), cluster_archive.clone())], self.session).await;
+        let handed_back = match owner {
+            Some(owner) => mount::chown_to_owner(folder, &owner).await,
+            None => Ok(()),
+        };
+        let updated = updated?;
+        disk.copy = Some(updated.copy_record.clone());
+        handed_back?;
+        // A node that is cut off cannot record the backup, so its web app reports success from the copy alone.
+        Ok(if updated.exit == Exit::Done && (updated.is_recorded || !cluster_archive.has_leader) {
+            DiskState::Done
+        } else {
+            DiskState::Failed
+        })
+    }
+}

@@ -1,0 +1,445 @@
+//! `plantao compliance 321`: asks a node for a proof of the 3-2-1 rule, adds the state of the backups, then shows, saves and
+//! signs it.
+//!
+//! The signature covers the exact bytes of the JSON file, so that nobody needs our code to verify it.
+
+use super::NodeArchives;
+use super::view::{Formatter, copy_json};
+use crate::exit::Exit;
+use crate::failure::{Failure, error_chain};
+use crate::output::{Cell, Column, Format, Items, Output, Report, Table, Tone};
+use crate::session::{Session, ids};
+use crate::time;
+use clap::{Args, Subcommand};
+use indicatif::{ProgressBar, ProgressStyle};
+use plantao_messages::{Lang, say, size, span};
+use plantao_net::pki::ReportKey;
+use plantao_proto::admin::v1::{
+    ArchiveCopy, FindingKind, HolderAnswer, Proof, ProofFinding, ProofHolder, ProofProgress, ProofStep, ProveRequest,
+    Verdict,
+};
+use plantao_text::{Phrase, text};
+use serde_json::{Map, Value, json};
+use std::path::{Path, PathBuf};
+
+const DAY_MS: u64 = 24 * 3_600 * 1_000;
+
+/// Proofs of copies.
+#[derive(Debug, Subcommand)]
+pub(crate) enum ComplianceCommand {
+    #[command(name = "321", about = "help-compliance-three-two-one")]
+    ThreeTwoOne(ProofArgs),
+}
+
+/// How thoroughly, and what becomes of it.
+#[derive(Debug, Args)]
+pub(crate) struct ProofArgs {
+    #[arg(long, value_name = "N", default_value_t = 460, value_parser = clap::value_parser!(u32).range(1..=4_096), help = "help-compliance-proof-challenge")]
+    challenge: u32,
+    #[arg(long, value_name = "DAYS", default_value_t = 45, value_parser = clap::value_parser!(u64).range(1..=3_660), help = "help-compliance-proof-check-age")]
+    check_age: u64,
+    #[arg(long, value_name = "FILE", help = "help-compliance-proof-report")]
+    report: Option<PathBuf>,
+    #[arg(long, value_name = "KEY", requires = "report", help = "help-compliance-proof-sign")]
+    sign: Option<PathBuf>,
+}
+
+pub(crate) async fn run(command: ComplianceCommand, session: &Session) -> Result<Exit, Failure> {
+    let ComplianceCommand::ThreeTwoOne(args) = command;
+    // Loads the key first, so that an unusable key is reported before the work.
+    let key = args.sign.as_deref().map(ReportKey::read).transpose();
+    let key = key.map_err(|error| Failure::CaError { why: error_chain(&error) })?;
+    let proof = prove(&args, session).await?;
+    let report = view(&proof, &NodeArchives::fetch(session).await?.newest_response().copies, &Formatter::new(session));
+    if let Some(path) = &args.report {
+        let lang = session.out.lang;
+        let out = Output { format: Format::Json, lang, style: session.out.style, quiet: true };
+        let document = out.render(&report);
+        write(path, document.as_bytes())?;
+        if let Some(key) = &key {
+            let signature = key.sign(document.as_bytes());
+            let signature = signature.map_err(|error| Failure::CaError { why: error_chain(&error) })?;
+            let mut name = path.as_os_str().to_owned();
+            name.push(".sig");
+            write(Path::new(&name), &signature)?;
+        }
+    }
+    session.out.print_report(&report)?;
+    if let Some(path) = &args.report {
+        session.out.print_note(&text!("cli-report-written", file = path.display().to_string(), signed = key.is_some()));
+    }
+    Ok(match proof.verdict() {
+        Verdict::Holds | Verdict::HoldsSimulated => Exit::Done,
+        Verdict::DoesNotHold | Verdict::Unspecified => Exit::GoalNotMet,
+    })
+}
+
+fn write(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
+    std::fs::write(path, bytes).map_err(|source| Failure::Other { why: format!("{}: {source}", path.display()) })
+}
+
+async fn prove(args: &ProofArgs, session: &Session) -> Result<Proof, Failure> {
+    let (cluster, _) = session.admin()?;
+    let request =
+        ProveRequest { challenge_chunks: args.challenge, check_age_ms_max: args.check_age.saturating_mul(DAY_MS) };
+    let bar = if session.out.quiet { ProgressBar::hidden() } else { ProgressBar::new(0) };
+    let style = ProgressStyle::with_template("{msg} {bar:30} {pos}/{len}");
+    bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
+    let mut failure = None;
+    for node in Session::admin_nodes(&cluster) {
+        match node.prove(request, |progress| show_progress(&bar, &progress, session.out.lang)).await {
+            Ok(proof) => {
+                bar.finish_and_clear();
+                return Ok(proof);
+            }
+            Err(error) => failure = Some(Failure::from(error)),
+        }
+    }
+    bar.finish_and_clear();
+    Err(failure.unwrap_or(Failure::Connect { why: String::new() }))
+}
+
+fn show_progress(bar: &ProgressBar, progress: &ProofProgress, lang: Lang) {
+    let word = match progress.step() {
+        ProofStep::Held => Phrase("nodes"),
+        ProofStep::Challenge => Phrase("proved"),
+        ProofStep::Expected | ProofStep::Unspecified => Phrase("chunks"),
+    };
+    bar.set_message(lang.word(word));
+    bar.set_length(progress.total.max(progress.done));
+    bar.set_position(progress.done);
+}
+
+/// The name of a verdict in documents.
+pub(crate) fn verdict_key(verdict: Verdict) -> &'static str {
+    match verdict {
+        Verdict::Holds => "holds",
+        Verdict::HoldsSimulated => "holds (simulated media)",
+        Verdict::DoesNotHold | Verdict::Unspecified => "does not hold",
+    }
+}
+
+pub(crate) fn verdict_word(verdict: Verdict) -> (Phrase, Tone) {
+    match verdict {
+        Verdict::Holds => (Phrase("holds"), Tone::Good),
+        Verdict::HoldsSimulated => (Phrase("holds-simulated"), Tone::Good),
+        Verdict::DoesNotHold | Verdict::Unspecified => (Phrase("does-not-hold"), Tone::Bad),
+    }
+}
+
+pub(crate) fn answer_key(answer: HolderAnswer) -> &'static str {
+    match answer {
+        HolderAnswer::Answered => "answered",
+        HolderAnswer::Silent | HolderAnswer::Unspecified => "silent",
+        HolderAnswer::NoStore => "no_store",
+        HolderAnswer::Refuted => "refuted",
+    }
+}
+
+pub(crate) fn answer_cell(answer: HolderAnswer, lang: Lang) -> Cell {
+    let (word, tone) = match answer {
+        HolderAnswer::Answered => (Phrase("state-active"), Tone::Plain),
+        HolderAnswer::Silent | HolderAnswer::Unspecified => (Phrase("state-silent"), Tone::Bad),
+        HolderAnswer::NoStore => (Phrase("no-store"), Tone::Bad),
+        HolderAnswer::Refuted => (Phrase("refuted"), Tone::Bad),
+    };
+    Cell { text: lang.word(word).to_owned(), tone }
+}
+
+/// Formats an age in the largest whole unit that fits.
+pub(crate) fn format_age(ms: u64) -> String {
+    match ms / 1_000 {
+        seconds @ 0..=119 => format!("{seconds} s"),
+        seconds @ 120..=7_199 => format!("{} min", seconds / 60),
+        seconds @ 7_200..=172_799 => format!("{} h", seconds / 3_600),
+        seconds => format!("{} d", seconds / 86_400),
+    }
+}
+
+fn finding_key(kind: FindingKind) -> &'static str {
+    match kind {
+        FindingKind::Lost => "lost",
+        FindingKind::Awaited => "awaited",
+        FindingKind::Refuted => "refuted",
+        FindingKind::Overdue => "check_overdue",
+        FindingKind::Silent => "silent",
+        FindingKind::NoStore => "no_store",
+        FindingKind::State | FindingKind::Unspecified => "state",
+    }
+}
+
+fn holder_json(holder: &ProofHolder) -> Value {
+    json!({
+        "node_id": holder.node_id,
+        "name": holder.name,
+        "site": holder.site,
+        "country": holder.country,
+        "medium": holder.medium,
+        "disk": ids::hex(&holder.disk_id),
+        "simulated_media": holder.simulated_media,
+        "off_site": holder.off_site,
+        "answer": answer_key(holder.answer()),
+        "expected_chunks": holder.expected_chunks,
+        "expected_bytes": holder.expected_bytes,
+        "lost_chunks": holder.lost_chunks,
+        "awaited_chunks": holder.awaited_chunks,
+        "held_chunks": holder.held_chunks,
+        "held_bytes": holder.held_bytes,
+        "oldest_check_age_ms": holder.check_age_ms,
+        "bad_total": holder.bad_total,
+        "challenged": holder.challenged,
+        "proved": holder.proved,
+        "state_applied_index": holder.applied_index,
+        "state_check_age_ms": holder.state_check_age_ms,
+        "state_agrees": holder.state_agrees,
+    })
+}
+
+/// The most lines of findings that the table shows. The JSON document has all findings.
+const FINDINGS_SHOWN_MAX: usize = 10;
+
+/// Returns the first finding of each kind on each node, with the number of such findings.
+fn group_findings(findings: &[ProofFinding]) -> Vec<(&ProofFinding, u64)> {
+    let mut alike: Vec<(&ProofFinding, u64)> = Vec::new();
+    for finding in findings {
+        match alike.iter_mut().find(|(first, _)| (first.kind, first.node_id) == (finding.kind, finding.node_id)) {
+            Some((_, count)) => *count += 1,
+            None => alike.push((finding, 1)),
+        }
+    }
+    alike
+}
+
+fn view(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) -> Report {
+    let lang = reader.lang;
+    let rows = proof.holders.iter().map(|holder| {
+        let missing = holder.lost_chunks + holder.awaited_chunks;
+        let proved = Cell {
+            text: format!("{}/{}", holder.proved, holder.challenged),
+            tone: if holder.proved < holder.challenged { Tone::Bad } else { Tone::Plain },
+        };
+        let state = if holder.state_agrees { Phrase("yes") } else { Phrase("no") };
+        vec![
+            holder.name.as_str().into(),
+            holder.site.as_str().into(),
+            holder.country.as_str().into(),
+            holder.medium.as_str().into(),
+            lang.word(if holder.off_site { Phrase("yes") } else { Phrase("no") }).into(),
+            answer_cell(holder.answer(), lang),
+            holder.held_chunks.to_string().into(),
+            size(lang, holder.held_bytes).into(),
+            Cell { text: missing.to_string(), tone: if missing > 0 { Tone::Bad } else { Tone::Plain } },
+            proved,
+            format_age(holder.check_age_ms).into(),
+            lang.word(state).into(),
+            ids::hex(&holder.disk_id).chars().take(12).collect::<String>().into(),
+        ]
+    });
+    let objects = proof.objects.iter().map(|of| {
+        json!({
+            "kind": of.kind,
+            "objects": of.objects,
+            "bytes": of.bytes,
+            "fewest_copies": of.copies_least,
+            "fewest_media": of.media_least,
+            "fewest_off_site": of.off_site_least,
+            "without_three_copies": of.without_three,
+            "without_two_media": of.without_two,
+            "without_off_site_copy": of.without_one,
+        })
+    });
+    let findings = proof.findings.iter().map(|finding| {
+        json!({
+            "kind": finding_key(finding.kind()),
+            "node_id": finding.node_id,
+            "image_id": ids::format_id(&finding.image_id),
+            "chunk_id": ids::hex(&finding.chunk_id),
+        })
+    });
+    let (word, _) = verdict_word(proof.verdict());
+    let mut footer: Vec<String> = proof
+        .objects
+        .iter()
+        .map(|of| {
+            if of.kind == "images" && of.objects == 0 {
+                return say!(lang, "cli-proof-without-images");
+            }
+            say!(
+                lang,
+                "cli-proof-objects",
+                kind = of.kind,
+                objects = of.objects,
+                copies = of.copies_least,
+                media = of.media_least,
+                off_site = of.off_site_least,
+                short = of.without_three.max(of.without_two).max(of.without_one)
+            )
+        })
+        .collect();
+    let named = |id: u64| {
+        let holder = proof.holders.iter().find(|holder| holder.node_id == id);
+        holder.map_or_else(|| id.to_string(), |holder| holder.name.clone())
+    };
+    let alike = group_findings(&proof.findings);
+    let told: u64 = alike.iter().take(FINDINGS_SHOWN_MAX).map(|(_, count)| count).sum();
+    for (finding, count) in alike.into_iter().take(FINDINGS_SHOWN_MAX) {
+        let image = Some(ids::format_id(&finding.image_id)).filter(|id| !id.is_empty());
+        let kind = finding.kind().as_str_name().trim_start_matches("FINDING_KIND_").to_lowercase();
+        footer.push(say!(lang, "cli-proof-finding", kind, node = named(finding.node_id), image, count));
+    }
+    if proof.findings_total > told {
+        footer.push(say!(lang, "cli-more-findings", count = proof.findings_total - told));
+    }
+    if proof.verdict() == Verdict::DoesNotHold && proof.findings.is_empty() {
+        let has_nodes = proof.holders.len() >= 3 && proof.holders.iter().any(|holder| holder.off_site);
+        let medium = proof.holders.first().map_or("", |holder| &holder.medium);
+        footer.push(if !has_nodes {
+            say!(lang, "cli-too-few-nodes")
+        } else if proof.holders.iter().all(|holder| holder.medium == medium) {
+            format!("{} → {}", say!(lang, "finding-one-medium", medium), say!(lang, "finding-one-medium.fix"))
+        } else {
+            say!(lang, "cli-too-few-copies")
+        });
+    }
+    let until_ms = |copy: &ArchiveCopy| copy.period.unwrap_or_default().to_ms;
+    let offline = backups.iter().filter(|copy| copy.offline && copy.restorable).max_by_key(|copy| until_ms(copy));
+    let loss_ms = |copy| u64::try_from(proof.made_ms - until_ms(copy)).unwrap_or(0);
+    footer.extend(backups.iter().map(|copy| reader.describe_last_checks(copy)));
+    footer.push(match offline {
+        Some(copy) => say!(lang, "backup-total-loss", age = span(loss_ms(copy)), until = reader.time(until_ms(copy))),
+        None => say!(lang, "backup-total-loss-of-all"),
+    });
+    footer.push(format!("3-2-1: {}", lang.word(word)));
+    Report {
+        kind: "compliance_321",
+        head: Map::from_iter([
+            ("verdict".to_owned(), verdict_key(proof.verdict()).into()),
+            ("cluster".to_owned(), proof.cluster_name.as_str().into()),
+            ("cluster_id".to_owned(), ids::format_id(&proof.cluster_id).into()),
+            ("made_at".to_owned(), json!(time::rfc3339(proof.made_ms))),
+            ("made_by".to_owned(), json!({"node_id": proof.node_id, "name": proof.node_name})),
+            ("applied_index".to_owned(), proof.applied_index.into()),
+            ("linearizable".to_owned(), proof.linearizable.into()),
+            ("challenge_chunks".to_owned(), proof.challenge_chunks.into()),
+            ("check_age_max_ms".to_owned(), proof.check_age_ms_max.into()),
+            ("took_ms".to_owned(), proof.took_ms.into()),
+            ("objects".to_owned(), objects.collect::<Vec<_>>().into()),
+            ("backups".to_owned(), backups.iter().map(copy_json).collect()),
+            ("offline_backup_id".to_owned(), json!(offline.map(|copy| ids::hex(&copy.id)))),
+            ("total_loss_ms".to_owned(), json!(offline.map(loss_ms))),
+            ("findings_total".to_owned(), proof.findings_total.into()),
+            ("findings".to_owned(), findings.collect::<Vec<_>>().into()),
+        ]),
+        items: Items::Many("holders", proof.holders.iter().map(holder_json).collect()),
+        table: Table {
+            title: Some(proof.cluster_name.clone()),
+            footer,
+            ..Table::new(
+                vec![
+                    Column::left(Phrase("node")),
+                    Column::left(Phrase("site")),
+                    Column::left(Phrase("country")),
+                    Column::left(Phrase("medium")),
+                    Column::left(Phrase("off-site")),
+                    Column::left(Phrase("state")),
+                    Column::number(Phrase("chunks")),
+                    Column::number(Phrase("size")),
+                    Column::number(Phrase("missing")),
+                    Column::number(Phrase("proved")),
+                    Column::number(Phrase("checked")),
+                    Column::left(Phrase("same-state")),
+                    Column::left(Phrase("disk")).wide(),
+                ],
+                rows.collect(),
+            )
+        },
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed proofs for golden files.
+    use super::*;
+    use crate::backup::view::samples::disk;
+    use crate::golden::zone;
+    use crate::golden::{SAMPLE_TIME_MS, id};
+    use plantao_proto::admin::v1::ProofObjects;
+
+    fn holder(node_id: u64, name: &str, medium: &str) -> ProofHolder {
+        ProofHolder {
+            node_id,
+            name: name.into(),
+            site: name.into(),
+            country: "BR".into(),
+            medium: medium.into(),
+            off_site: node_id == 3,
+            disk_id: vec![u8::try_from(node_id).unwrap_or(0); 32].into(),
+            answer: HolderAnswer::Answered.into(),
+            expected_chunks: 120,
+            expected_bytes: 125_000_000,
+            held_chunks: 120,
+            held_bytes: 125_000_000,
+            check_age_ms: 3 * DAY_MS,
+            challenged: 120,
+            proved: 120,
+            applied_index: 918_204,
+            state_check_age_ms: 4_000_000,
+            state_agrees: true,
+            ..ProofHolder::default()
+        }
+    }
+
+    fn proof() -> Proof {
+        let objects = |kind: &str, objects, bytes| ProofObjects {
+            kind: kind.into(),
+            objects,
+            bytes,
+            copies_least: 3,
+            media_least: 2,
+            off_site_least: 1,
+            ..ProofObjects::default()
+        };
+        Proof {
+            cluster_id: id(9),
+            cluster_name: "estetica-sul".into(),
+            node_id: 1,
+            node_name: "centro".into(),
+            made_ms: SAMPLE_TIME_MS,
+            applied_index: 918_204,
+            linearizable: true,
+            challenge_chunks: 460,
+            check_age_ms_max: 45 * DAY_MS,
+            verdict: Verdict::Holds.into(),
+            holders: vec![holder(1, "centro", "ssd"), holder(2, "jardins", "ssd"), holder(3, "cofre", "hdd")],
+            objects: vec![objects("images", 32, 120_000_000), objects("state", 17_000, 0)],
+            took_ms: 431,
+            ..Proof::default()
+        }
+    }
+
+    pub(crate) fn holds(lang: Lang) -> Report {
+        view(&proof(), &[disk(3)], &Formatter { lang, zone: &zone() })
+    }
+
+    pub(crate) fn does_not_hold(lang: Lang) -> Report {
+        let mut proof = proof();
+        proof.objects.push(ProofObjects { kind: "backups".into(), objects: 740, ..proof.objects[0].clone() });
+        proof.verdict = Verdict::DoesNotHold.into();
+        proof.objects[0].copies_least = 2;
+        proof.objects[0].off_site_least = 0;
+        (proof.objects[0].without_three, proof.objects[0].without_one) = (12, 12);
+        let cofre = &mut proof.holders[2];
+        (cofre.answer, cofre.proved) = (HolderAnswer::Refuted.into(), 108);
+        proof.holders[1].lost_chunks = 1;
+        let finding = |kind: FindingKind, node_id, image| ProofFinding {
+            kind: kind.into(),
+            node_id,
+            image_id: image,
+            chunk_id: vec![7; 32].into(),
+        };
+        proof.findings = vec![finding(FindingKind::Lost, 2, id(4))];
+        proof.findings.extend((0..12).map(|_| finding(FindingKind::Refuted, 3, Default::default())));
+        proof.findings_total = 13;
+        view(&proof, &[disk(0)], &Formatter { lang, zone: &zone() })
+    }
+}

@@ -1,0 +1,136 @@
+//! Gets a computer's passwords from the cluster. A confirmation is valid once, so every step that can fail comes before it.
+//!
+//! ```text
+//! find the web app ─► ask ─► a manager confirms (not in a trial) ─► renew an expired account ─► collect
+//! ```
+
+use super::script::{self, RepositoryAccess};
+use super::{find_by_name, header};
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::session::calls::ClusterCalls;
+use plantao_messages::say;
+use plantao_proto::public::v1::{self, Computer, RepositoryServer};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// A web app repeats its offer every 15 seconds, and every 3 seconds until its node has accepted it.
+const WEB_APP_WAIT_MAX: Duration = Duration::from_secs(18);
+
+/// The unit whose web app is wanted.
+#[derive(Clone, Copy)]
+pub(super) struct UnitRef<'a> {
+    pub(super) id: &'a [u8],
+    pub(super) slug: &'a str,
+}
+
+impl<'a> UnitRef<'a> {
+    pub(super) fn from_computer(computer: &'a Computer) -> Self {
+        Self { id: &computer.unit_id, slug: &computer.unit }
+    }
+}
+
+/// Finds the web app of the node `via`, or else the unit's web app.
+pub(super) async fn find_web_app(
+    unit: UnitRef<'_>,
+    via: Option<&str>,
+    cluster: &ClusterCalls,
+    session: &Session,
+) -> Result<RepositoryServer, Failure> {
+    let (until, mut is_told) = (Instant::now() + WEB_APP_WAIT_MAX.min(session.timeout()), false);
+    loop {
+        let servers = cluster.list_computers().await?.servers;
+        if let Some(server) = choose_web_app(&servers, unit, via) {
+            return script::check_server(server).map(|()| server.clone());
+        }
+        if Instant::now() >= until {
+            return Err(Failure::NoWebApp { nodes: servers.into_iter().map(|server| server.node).collect() });
+        }
+        if !std::mem::replace(&mut is_told, true) {
+            session.advise(&say!(session.out.lang, "computer-awaits-page"));
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+fn choose_web_app<'a>(
+    servers: &'a [RepositoryServer],
+    unit: UnitRef<'_>,
+    via: Option<&str>,
+) -> Option<&'a RepositoryServer> {
+    let named = |name: &str| servers.iter().find(|server| server.node == name);
+    match via {
+        Some(node) => named(node),
+        None => servers.iter().find(|server| server.unit_id == unit.id).or_else(|| named(unit.slug)),
+    }
+}
+
+/// Replaces the password of a computer's account.
+pub(super) async fn renew_password(name: &str, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
+    cluster.renew_account(&header(session)?, v1::RenewAccountRequest { header: None, name: name.into() }).await?;
+    session.advise(&say!(session.out.lang, "computer-account-renewed", name));
+    Ok(())
+}
+
+/// Requests a handover, or continues this operator's open handover, and waits at most `wait_ms` for a manager.
+pub(super) async fn obtain_secrets(
+    (name, server): (&str, RepositoryServer),
+    wait_ms: u64,
+    cluster: &ClusterCalls,
+    session: &Session,
+) -> Result<RepositoryAccess, Failure> {
+    let request = v1::AskHandoverRequest { header: None, name: name.into() };
+    let number = cluster.ask_handover(&header(session)?, request).await?.version;
+    let (lang, until) = (session.out.lang, Instant::now() + Duration::from_millis(wait_ms));
+    let (clock, mut is_told) = (session.out.progress_bar(0, "{spinner} {elapsed} {msg}"), false);
+    let waiting = async {
+        loop {
+            let list = cluster.list_computers().await?;
+            let computer = find_by_name(list.computers, name)?;
+            let ours = computer.handover.as_ref().filter(|open| open.number == number);
+            if ours.ok_or(Failure::HandoverEnded)?.confirmed || list.trial {
+                return Ok(computer);
+            }
+            if !std::mem::replace(&mut is_told, true) {
+                clock.suspend(|| session.advise(&say!(lang, "computer-ask-manager", name, number)));
+            }
+            if Instant::now() >= until {
+                return Err(Failure::HandoverPending);
+            }
+            clock.set_message(say!(lang, "computer-awaits-manager"));
+            sleep(POLL_INTERVAL).await;
+        }
+    };
+    let confirmed = waiting.await;
+    clock.finish_and_clear();
+    // This comes after the wait, because the keys may have been rotated meanwhile.
+    if confirmed?.account_expired {
+        renew_password(name, cluster, session).await?;
+    }
+    let secrets = cluster.collect_secrets(name).await?;
+    script::check_secrets(&secrets)?;
+    Ok(RepositoryAccess { computer: name.to_owned(), server, secrets, as_of_ms: None })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn web_app_of_another_unit_is_used_only_when_named() {
+        let server = |(node, unit): (&str, &[u8])| RepositoryServer {
+            node: node.into(),
+            unit_id: unit.to_vec().into(),
+            ..RepositoryServer::default()
+        };
+        let servers = [("centro", &[][..]), ("jardins", &[]), ("servidor", &[1])].map(server);
+        let chosen =
+            |id, slug, via| choose_web_app(&servers, UnitRef { id, slug }, via).map(|server| server.node.as_str());
+        assert_eq!(chosen(&[1], "centro", None), Some("servidor"));
+        assert_eq!(chosen(&[2], "jardins", None), Some("jardins"));
+        assert_eq!(chosen(&[3], "moema", None), None);
+        assert_eq!(chosen(&[3], "moema", Some("centro")), Some("centro"));
+        assert_eq!(chosen(&[1], "centro", Some("cofre")), None);
+    }
+}

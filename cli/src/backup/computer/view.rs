@@ -1,0 +1,302 @@
+//! Computers as tables and as JSON, with what to do about each.
+
+use super::script::{RepositoryAccess, SnapshotChoice, short_id};
+use crate::backup::view::Formatter;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::ids;
+use crate::time::rfc3339_if_set;
+use plantao_messages::{Lang, say, size, span};
+use plantao_proto::public::v1::{BackupState, Computer, ListComputersResponse, ListSnapshotsResponse};
+use plantao_text::Phrase;
+use serde_json::{Map, Value, json};
+
+const DAY_MS: i64 = 24 * 3_600_000;
+
+/// The change that a command made to a computer.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum ComputerChange {
+    Set { is_changed: bool, has_other_period: bool },
+    Prune,
+    PruningEnded,
+    Repair,
+    Undelete { files: u64, is_reopened: bool },
+    Remove { is_changed: bool },
+}
+
+pub(super) fn list(reader: &Formatter<'_>, list: &ListComputersResponse) -> Report {
+    let mut table = table(reader, &list.computers);
+    table.footer.extend(list.computers.is_empty().then(|| say!(reader.lang, "computer-no-computers")));
+    Report {
+        kind: "computer_list",
+        head: list_head(list.as_of.as_ref()),
+        items: Items::Many("computers", list.computers.iter().map(to_json).collect()),
+        table,
+    }
+}
+
+pub(super) fn change_report(reader: &Formatter<'_>, computer: &Computer, change: ComputerChange) -> Report {
+    let (lang, name) = (reader.lang, &computer.name);
+    let program = format!("plantao-protect-{name}");
+    let on_windows =
+        format!(r#"powershell -ExecutionPolicy Bypass -File "C:\Program Files\plantao-protect\{name}\protect.ps1""#);
+    let mut table = table(reader, std::slice::from_ref(computer));
+    let mut commands = Vec::new();
+    let mut command = |arguments: &str| {
+        commands.push(format!("{program} {arguments}"));
+        format!("    {program} {arguments}")
+    };
+    let (action, is_changed, lines) = match change {
+        ComputerChange::Set { is_changed, has_other_period } => {
+            let lines = has_other_period.then(|| say!(lang, "computer-schedule-stays", name, unit = computer.unit));
+            ("protect.set", is_changed, Vec::from_iter(lines))
+        }
+        ComputerChange::Prune => {
+            let policy = retention_policy(computer);
+            let lines = vec![
+                say!(lang, "computer-on-computer", name),
+                say!(lang, "computer-look-at-snapshots"),
+                command("restic snapshots"),
+                say!(lang, "computer-try-policy"),
+                command(&format!("restic forget {policy} --dry-run")),
+                say!(lang, "computer-then-prune"),
+                // With `forget --prune`, restic may prune the data of a snapshot that the cluster did not let it delete.
+                command(&format!("restic forget {policy}")),
+                command("restic prune"),
+                say!(lang, "computer-on-windows", linux = program, windows = on_windows),
+                say!(lang, "computer-may-undelete", name),
+            ];
+            ("protect.prune", true, lines)
+        }
+        ComputerChange::PruningEnded => ("protect.prune", true, vec![say!(lang, "computer-pruning-ended", name)]),
+        ComputerChange::Repair => {
+            table.footer.retain(|line| *line != say!(lang, "computer-do-repair", name));
+            let lines = vec![
+                say!(lang, "computer-on-computer", name),
+                command("repair"),
+                say!(lang, "computer-repair-does"),
+                say!(lang, "computer-on-windows", linux = program, windows = on_windows),
+                say!(lang, "computer-after-repair"),
+            ];
+            ("protect.repair", true, lines)
+        }
+        ComputerChange::Undelete { files, is_reopened } => {
+            let lines = [
+                is_reopened.then(|| say!(lang, "computer-reopened", name)),
+                Some(say!(lang, "computer-files-restored", count = files)),
+            ];
+            ("protect.undelete", true, lines.into_iter().flatten().collect())
+        }
+        ComputerChange::Remove { is_changed } => {
+            ("protect.remove", is_changed, vec![say!(lang, "computer-stop-schedule", name)])
+        }
+    };
+    table.footer.extend(lines);
+    let files = if let ComputerChange::Undelete { files, .. } = change { Some(files) } else { None };
+    let head = [
+        ("action", json!(action)),
+        ("changed", json!(is_changed)),
+        ("restored_files", json!(files)),
+        ("commands", json!(commands)),
+    ];
+    let head = head.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
+    Report { kind: "computer_change", head, items: Items::One("computer", to_json(computer)), table }
+}
+
+/// Returns restic's retention policy: every backup of a month, then fewer. Each rule counts time and not snapshots, so fake
+/// snapshots cannot push out a recent one. restic counts from its newest snapshot, so the month is extended to include the last
+/// protected snapshot. Without the grouping option, the snapshots of an earlier list of folders would never expire.
+fn retention_policy(computer: &Computer) -> String {
+    let behind_ms =
+        if computer.last_protected_ms == 0 { 0 } else { computer.last_backup_ms - computer.last_protected_ms };
+    let days = (behind_ms / DAY_MS + 2).max(30);
+    format!("--group-by host --keep-within {days}d --keep-within-weekly 6m --keep-within-monthly 2y")
+}
+
+/// Says which snapshot the restore script takes, and which it skips.
+pub(super) fn describe_snapshot_choice(reader: &Formatter<'_>, found: &ListSnapshotsResponse) -> Vec<String> {
+    let lang = reader.lang;
+    let taken = match &found.last_complete {
+        Some(one) => say!(lang, "computer-takes-snapshot", id = short_id(one), time = time(reader, one.arrived_at_ms)),
+        None => say!(lang, "computer-nothing-complete"),
+    };
+    let newer = found.newer_incomplete.iter();
+    std::iter::once(taken)
+        .chain(newer.map(|one| {
+            say!(lang, "computer-is-incomplete", id = short_id(one), time = time(reader, one.arrived_at_ms))
+        }))
+        .collect()
+}
+
+/// The JSON report for programs. People get the script itself.
+pub(super) fn access(access: &RepositoryAccess, script: &str, choice: Option<&SnapshotChoice>) -> Report {
+    let head = [
+        ("computer", json!(access.computer)),
+        ("node", json!(access.server.node)),
+        ("repository", json!(access.repository())),
+        ("password", json!(access.secrets.restic_password)),
+        ("ca_pem", json!(access.server.ca_pem)),
+        ("snapshot", json!(choice.map(|choice| &choice.complete).filter(|id| !id.is_empty()))),
+        ("incomplete_snapshots", json!(choice.map_or(&[][..], |choice| &choice.newer_incomplete))),
+    ];
+    let head: Map<_, _> = head.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
+    Report { kind: "computer_access", head, items: Items::One("script", script.into()), table: Table::default() }
+}
+
+/// Adds each computer to the report of `plantao status`. The leader's warnings there say what to do.
+pub(crate) fn add_to_status(report: &mut Report, reader: &Formatter<'_>, computers: &[Computer]) {
+    if computers.is_empty() {
+        return;
+    }
+    report.head.insert("computers".to_owned(), computers.iter().map(to_json).collect());
+    report.table.footer.extend(computers.iter().map(|one| {
+        say!(
+            reader.lang,
+            "computer-last-protected",
+            name = one.name,
+            time = time(reader, one.last_protected_ms),
+            state = state(reader.lang, one).text
+        )
+    }));
+}
+
+pub(super) fn time(reader: &Formatter<'_>, ms: i64) -> String {
+    if ms == 0 {
+        reader.lang.word(Phrase("computer-never")).to_owned()
+    } else {
+        reader.zone.format_minute(ms, reader.lang)
+    }
+}
+
+fn table(reader: &Formatter<'_>, computers: &[Computer]) -> Table {
+    let lang = reader.lang;
+    let row = |one: &Computer| {
+        let percent = one.used_bytes.saturating_mul(100).checked_div(one.quota_bytes).unwrap_or(0);
+        vec![
+            one.name.as_str().into(),
+            one.unit.as_str().into(),
+            state(lang, one),
+            time(reader, one.last_protected_ms).into(),
+            time(reader, one.last_backup_ms).into(),
+            if one.every_ms == 0 { "–".into() } else { span(one.every_ms).into() },
+            format!("{} ({percent} %)", size(lang, one.used_bytes)).into(),
+            size(lang, one.quota_bytes).into(),
+            size(lang, one.deleted_bytes).into(),
+        ]
+    };
+    let columns = vec![
+        Column::left(Phrase("computer-computer")),
+        Column::left(Phrase("unit")),
+        Column::left(Phrase("state")),
+        Column::left(Phrase("computer-last-protected-word")),
+        Column::left(Phrase("computer-last-backup")).wide(),
+        Column::number(Phrase("computer-every")),
+        Column::number(Phrase("computer-used")),
+        Column::number(Phrase("computer-quota")),
+        Column::number(Phrase("computer-deleted")).wide(),
+    ];
+    let footer = computers.iter().flat_map(|one| advice(reader, one)).collect();
+    Table { footer, ..Table::new(columns, computers.iter().map(row).collect()) }
+}
+
+fn state_names(computer: &Computer) -> (&'static str, Phrase, Tone) {
+    match computer.state() {
+        BackupState::Protected => ("protected", Phrase("computer-protected"), Tone::Good),
+        BackupState::OnlyInUnit => ("only_in_unit", Phrase("computer-only-in-unit"), Tone::Warn),
+        BackupState::NeedsRepair => ("needs_repair", Phrase("computer-needs-repair"), Tone::Bad),
+        BackupState::Removed => ("removed", Phrase("computer-removed"), Tone::Plain),
+        BackupState::NoBackup | BackupState::Unspecified => ("no_backup", Phrase("computer-no-backup"), Tone::Warn),
+    }
+}
+
+/// The state of the newest snapshot. A computer whose backups have stopped since then is not called protected.
+fn state(lang: Lang, computer: &Computer) -> Cell {
+    let (_, word, tone) = state_names(computer);
+    let mut text = lang.word(word).to_owned();
+    if let Some(ms) = computer.time_left_ms.filter(|_| computer.state() == BackupState::OnlyInUnit) {
+        text = format!("{text}, {}", say!(lang, "computer-time-left", span = span(ms)));
+    }
+    let troubles = [
+        (computer.account_expired, Phrase("computer-expired")),
+        (computer.failed_at_ms != 0, Phrase("not-done")),
+        (computer.needs_script, Phrase("computer-needs-script")),
+        (computer.late, Phrase("computer-late")),
+    ];
+    match troubles.into_iter().find(|(is, _)| *is && computer.state() != BackupState::Removed) {
+        Some((_, trouble)) if word == Phrase("computer-protected") => {
+            Cell { text: lang.word(trouble).into(), tone: Tone::Bad }
+        }
+        Some((_, trouble)) => Cell { text: format!("{} ({text})", lang.word(trouble)), tone: Tone::Bad },
+        None => Cell { text, tone },
+    }
+}
+
+fn advice(reader: &Formatter<'_>, one: &Computer) -> Vec<String> {
+    let (lang, name, waiting) = (reader.lang, &one.name, size(reader.lang, one.waiting_bytes));
+    let first = match one.state() {
+        BackupState::Removed => {
+            return vec![say!(lang, "computer-is-removed", name, time = time(reader, one.restorable_until_ms))];
+        }
+        _ if one.account_expired => Some(say!(lang, "computer-do-renew", name)),
+        _ if one.failed_at_ms != 0 => {
+            Some(say!(lang, "computer-do-read-log", name, time = time(reader, one.failed_at_ms)))
+        }
+        _ if one.needs_script => Some(format!(
+            "■ {} → {}",
+            say!(lang, "finding-old-script", name),
+            say!(lang, "finding-old-script.fix", name)
+        )),
+        BackupState::OnlyInUnit if one.late || one.time_left_ms.is_none() => {
+            Some(say!(lang, "computer-do-look-at-links", name, size = waiting))
+        }
+        BackupState::OnlyInUnit => Some(say!(lang, "computer-copies-follow", name, size = waiting)),
+        BackupState::NoBackup => Some(say!(lang, "computer-do-first-backup", name)),
+        BackupState::Protected if one.late => Some(say!(lang, "computer-do-look-at-computer", name)),
+        _ => None,
+    };
+    let doubled = format!("{}GiB", one.quota_bytes.max(one.used_bytes).div_ceil(1 << 29));
+    let lines = [
+        (one.state() == BackupState::NeedsRepair).then(|| say!(lang, "computer-do-repair", name)),
+        first,
+        (one.used_bytes > one.quota_bytes / 10 * 9)
+            .then(|| say!(lang, "computer-do-raise-quota", name, size = doubled)),
+        (one.pruning_until_ms != 0)
+            .then(|| say!(lang, "computer-may-prune", name, time = time(reader, one.pruning_until_ms))),
+        one.handover.as_ref().map(|open| match open.confirmed {
+            true => say!(lang, "computer-handover-confirmed", name),
+            false => say!(lang, "computer-handover-waits", name),
+        }),
+    ];
+    lines.into_iter().flatten().collect()
+}
+
+fn to_json(one: &Computer) -> Value {
+    let handover = one.handover.as_ref().map(|open| {
+        json!({ "number": open.number, "asked_at": rfc3339_if_set(open.asked_at_ms), "confirmed": open.confirmed })
+    });
+    json!({
+        "name": one.name,
+        "id": ids::format_id(&one.id),
+        "unit": one.unit,
+        "unit_id": ids::format_id(&one.unit_id),
+        "state": state_names(one).0,
+        "added_at": rfc3339_if_set(one.added_at_ms),
+        "last_backup_at": rfc3339_if_set(one.last_backup_ms),
+        "last_protected_at": rfc3339_if_set(one.last_protected_ms),
+        "every_ms": one.every_ms,
+        "late": one.late,
+        "failed_at": rfc3339_if_set(one.failed_at_ms),
+        "account_expired": one.account_expired,
+        "needs_script": one.needs_script,
+        "quota_bytes": one.quota_bytes,
+        "used_bytes": one.used_bytes,
+        "deleted_files": one.deleted_files,
+        "deleted_bytes": one.deleted_bytes,
+        "waiting_bytes": one.waiting_bytes,
+        "time_left_ms": one.time_left_ms,
+        "pruning_until": rfc3339_if_set(one.pruning_until_ms),
+        "restorable_until": rfc3339_if_set(one.restorable_until_ms),
+        "lost_files": one.lost_files,
+        "handover": handover,
+    })
+}

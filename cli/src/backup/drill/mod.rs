@@ -1,0 +1,116 @@
+//! `plantao drill`: starts a drill, waits for it and shows the result. In a drill, a unit times a restore in a sandbox.
+
+pub(crate) mod view;
+
+use super::NodeArchives;
+use super::view::Formatter;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use clap::{Args, Subcommand, ValueEnum};
+use plantao_messages::say;
+use plantao_net::archive::is_bucket_url;
+use plantao_proto::admin::v1::{self, DrillScenario, DrillVerdict};
+use plantao_text::Phrase;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Recovery drills.
+#[derive(Debug, Subcommand)]
+pub(crate) enum DrillCommand {
+    #[command(about = "help-drill-run")]
+    Run(RunArgs),
+    #[command(about = "help-drill-list")]
+    List {
+        #[arg(long, help = "help-drill-list-overdue")]
+        overdue: bool,
+    },
+    #[command(about = "help-drill-report")]
+    Report {
+        #[arg(help = "help-drill-report-number")]
+        number: u32,
+        #[arg(long, value_name = "FILE", help = "help-drill-report-out")]
+        out: PathBuf,
+    },
+}
+
+/// Which disaster, where.
+#[derive(Debug, Args)]
+pub(crate) struct RunArgs {
+    #[arg(value_enum, help = "help-drill-run-scenario")]
+    scenario: Scenario,
+    #[arg(long, value_name = "NODE", help = "help-drill-run-node")]
+    node: Option<String>,
+    #[arg(long, value_name = "DIR", help = "help-drill-run-from")]
+    from: Option<String>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+enum Scenario {
+    Deletion = DrillScenario::Deletion as isize,
+    Corruption = DrillScenario::Corruption as isize,
+    Ransomware = DrillScenario::Ransomware as isize,
+    NetworkLoss = DrillScenario::NetworkLoss as isize,
+    StorageFailure = DrillScenario::StorageFailure as isize,
+}
+
+pub(crate) async fn run(command: DrillCommand, session: &Session) -> Result<Exit, Failure> {
+    match command {
+        DrillCommand::Run(args) => start(args, session).await,
+        DrillCommand::List { overdue } => {
+            let (node, _) = NodeArchives::fetch(session).await?.most_up_to_date_unit();
+            let mut listed = node.list_drills(v1::ListDrillsRequest {}).await?;
+            if !overdue {
+                return session.print_list(&view::list(&Formatter::new(session), &listed.drills));
+            }
+            listed.scenarios.retain(|scenario| scenario.overdue);
+            session.out.print_report(&view::overdue(&Formatter::new(session), &listed.scenarios))?;
+            Ok(if listed.scenarios.is_empty() { Exit::Done } else { Exit::GoalNotMet })
+        }
+        DrillCommand::Report { number, out } => report(number, &out, session).await,
+    }
+}
+
+async fn start(args: RunArgs, session: &Session) -> Result<Exit, Failure> {
+    if args.from.is_some() && args.scenario != Scenario::Ransomware {
+        return Err(Failure::BadValue {
+            field: "--from",
+            why: Phrase("cli-only-scenario-ransomware-reads-copy").to_string(),
+        });
+    }
+    // Paths are made absolute, because the node has another working directory.
+    let absolute =
+        |from: &String| Some(std::path::absolute(from).ok().filter(|_| !is_bucket_url(from))?.display().to_string());
+    let copy = args.from.as_ref().and_then(absolute).or(args.from).unwrap_or_default();
+    let (node, about) = NodeArchives::fetch(session).await?.only_node(args.node.as_deref())?.most_up_to_date_unit();
+    let number = node
+        .start_drill(v1::StartDrillRequest { scenario: args.scenario as i32, copy })
+        .await
+        .map_err(Failure::from_admin_error)?
+        .number;
+    if !session.out.quiet {
+        session.out.print_stderr(&say!(session.out.lang, "backup-drill-begun", number, node = about.node_name));
+    }
+    let clock = session.out.progress_bar(0, "{spinner} {elapsed}");
+    clock.enable_steady_tick(Duration::from_millis(200));
+    let drill = node.wait_for_drill(number).await;
+    clock.finish_and_clear();
+    let drill = drill?;
+    session.out.print_report(&view::drill_report(session.out.lang, &drill))?;
+    Ok(match drill.verdict() {
+        DrillVerdict::Passed => Exit::Done,
+        DrillVerdict::GoalMissed => Exit::GoalNotMet,
+        DrillVerdict::Failed => Exit::Integrity,
+        DrillVerdict::Stopped | DrillVerdict::Unspecified => Exit::Failed,
+    })
+}
+
+async fn report(number: u32, out: &Path, session: &Session) -> Result<Exit, Failure> {
+    let (node, _) = NodeArchives::fetch(session).await?.most_up_to_date_unit();
+    let signed = node.get_drill_report(v1::GetDrillReportRequest { number }).await?;
+    let paths = [out.to_owned(), out.with_added_extension("sig"), out.with_added_extension("pub")];
+    for (path, bytes) in paths.iter().zip([&signed.report, &signed.signature, signed.public_key.as_bytes()]) {
+        std::fs::write(path, bytes).map_err(|source| Failure::WriteFile { path: path.clone(), source })?;
+    }
+    session.print_list(&view::saved_report(session.out.lang, &paths.map(|path| path.display().to_string())))
+}

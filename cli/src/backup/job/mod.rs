@@ -1,0 +1,350 @@
+//! `plantao backup attach`, which runs a backup. `backup auto` uses the same routine when a disk is plugged in.
+//!
+//! ```text
+//! reread what is due ─► copy ─► read back ─► restore on trial, if due ─► delete expired files ─► record in the cluster
+//! ```
+
+pub(super) mod bucket_warnings;
+mod trial_restore;
+
+use super::identity::LocationIdentity;
+use super::job::trial_restore::TrialRestore;
+use super::outboxes::OutboxBackup;
+use super::progress::ProgressDisplay;
+use super::source_nodes::{BackupResult, copy_from_any_node, restorable_timeline};
+use super::target::RememberedDisks;
+use super::view::Formatter;
+use super::{LocationArgs, NodeArchives, identity, naming, outboxes, record, target, unplugged_disks};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::format_failure;
+use crate::session::country::{CountryArgs, CountryPrompt};
+use crate::session::names::RefusalSubject;
+use crate::session::{Session, country};
+use crate::time;
+use clap::Args;
+use plantao_client::AdminNode;
+use plantao_client::country::Country;
+use plantao_messages::{Lang, say};
+use plantao_net::archive::{ArchiveCopy, ArchiveLocation, CopyLabel, DAY_MS, Error, OtherTimelines, Recheck};
+use plantao_net::system::shell::shell_word;
+use plantao_proto::admin::v1::{self, CopyKind, GetArchiveResponse};
+use plantao_proto::public::v1::declare_country_request::Place as Declared;
+use plantao_proto::public::v1::{BackupProgress, backup_progress::Step};
+use serde_json::json;
+use std::path::Path;
+use tokio::sync::watch;
+
+/// Where to, and from where.
+#[derive(Debug, Args)]
+pub(crate) struct BackUpArgs {
+    #[command(flatten)]
+    to: LocationArgs,
+    #[arg(long, value_name = "NAME", value_parser = naming::parse_name, help = "help-archive-attach-name")]
+    name: Option<String>,
+    #[arg(long, value_name = "NODE", help = "help-archive-attach-node")]
+    node: Option<String>,
+    #[arg(long, help = "help-archive-attach-verify")]
+    verify: bool,
+    #[arg(long, help = "help-archive-attach-take-over")]
+    take_over: bool,
+    #[arg(long, help = "help-monthly-folder")]
+    folder: bool,
+    #[command(flatten)]
+    country: CountryArgs,
+}
+
+/// One backup run to a location that has passed the checks.
+pub(super) struct BackupJob<'a> {
+    /// The directory or bucket to open.
+    pub(super) place: &'a str,
+    /// The location as the cluster will record it.
+    pub(super) target: v1::ArchiveCopy,
+    /// A new name that the operator gives to the copy.
+    pub(super) name: Option<&'a str>,
+    pub(super) recheck: Recheck,
+    pub(super) other_timelines: OtherTimelines,
+    /// Publishes the progress to the unit's web app.
+    pub(super) web_app_progress: Option<&'a watch::Sender<BackupProgress>>,
+    /// The response of the most up-to-date node.
+    pub(super) cluster_archive: &'a GetArchiveResponse,
+}
+
+/// The result of a backup run that reached its end.
+pub(super) struct BackupOutcome {
+    pub(super) copy_record: v1::ArchiveCopy,
+    pub(super) is_recorded: bool,
+    pub(super) exit: Exit,
+}
+
+pub(super) async fn run(args: BackUpArgs, session: &Session) -> Result<Exit, Failure> {
+    let archives = NodeArchives::fetch(session).await?;
+    let cluster_archive = archives.newest_response().clone();
+    let nodes = archives.only_node(args.node.as_deref())?.nodes;
+    let (target, remembered) = (target::describe_location(&args.to.place), RememberedDisks::load(session));
+    target::check_not_nested(&target)?;
+    if !args.folder {
+        target::check_mounted(&target, &[cluster_archive.copies.as_slice(), &remembered.disks].concat())?;
+    }
+    let country = choose_country(&args.country, &target, &cluster_archive, session).await?;
+    if target.kind() != CopyKind::Bucket {
+        // Creates one level only: a missing parent means that the disk is not mounted. Opening the location reports any failure.
+        let _ = std::fs::create_dir(&args.to.place);
+    }
+    let recheck = if args.verify { Recheck::Content } else { Recheck::Names };
+    let other_timelines = if args.take_over { OtherTimelines::SetAside } else { OtherTimelines::Refuse };
+    let (place, name) = (&args.to.place, args.name.as_deref());
+    let job = BackupJob {
+        place,
+        target,
+        name,
+        recheck,
+        other_timelines,
+        web_app_progress: None,
+        cluster_archive: &cluster_archive,
+    };
+    let BackupOutcome { copy_record, is_recorded, exit } = run_backup(job, nodes, session).await?;
+    if copy_record.kind() == CopyKind::Folder {
+        remembered.remove(|disk| Path::new(&copy_record.place).starts_with(&disk.mount_point));
+    } else if is_recorded {
+        remembered.remove(|disk| disk.id == copy_record.id);
+    } else {
+        remembered.add(&copy_record);
+    }
+    if is_recorded && copy_record.kind() == CopyKind::Disk {
+        unplugged_disks::remember_disk(&copy_record, session);
+    }
+    match &country {
+        Some(country) if is_recorded => {
+            country::declare_or_warn(Declared::CopyId(copy_record.id), country, session).await
+        }
+        Some(country) => country::print_declare_hint(&Declared::CopyId(copy_record.id), country, session),
+        None => {}
+    }
+    Ok(exit)
+}
+
+/// Determines the copy's country. Prompts only before the first backup to a location that can leave this computer.
+async fn choose_country(
+    args: &CountryArgs,
+    target: &v1::ArchiveCopy,
+    cluster_archive: &GetArchiveResponse,
+    session: &Session,
+) -> Result<Option<Country>, Failure> {
+    let question = if !args.is_given() {
+        let is_asked = session.may_prompt() && cluster_archive.has_leader && target.kind() != CopyKind::Folder;
+        if is_asked && identity::is_new_location(target, &cluster_archive.copies).await {
+            CountryPrompt::Ask
+        } else {
+            CountryPrompt::Skip
+        }
+    } else if cluster_archive.has_leader || identity::is_new_location(target, &cluster_archive.copies).await {
+        CountryPrompt::Skip
+    } else {
+        // A script repeats its flags every night, and a cluster without a majority needs that backup most.
+        return Ok(None);
+    };
+    args.choose(&target.place, question, session).await
+}
+
+/// Brings the copy up to date, prints the report, and records success or failure in the cluster.
+pub(super) async fn run_backup(
+    job: BackupJob<'_>,
+    nodes: Vec<(AdminNode, GetArchiveResponse)>,
+    session: &Session,
+) -> Result<BackupOutcome, Failure> {
+    let known = &job.cluster_archive.copies;
+    let writers: Vec<_> = nodes.iter().filter(|(_, one)| one.has_leader).map(|(node, _)| node.clone()).collect();
+    // An unreachable bucket cannot return its id, so buckets are matched by name.
+    let has_this_name = |copy: &&v1::ArchiveCopy| copy.place.trim_end_matches('/') == job.place.trim_end_matches('/');
+    let buckets = known.iter().filter(|copy| copy.kind() == CopyKind::Bucket);
+    let mut tracked = Vec::from_iter(buckets.filter(has_this_name).max_by_key(|copy| copy.seen_ms));
+    let updating = async {
+        let place = ArchiveLocation::open(job.place)?;
+        if !place.is_bucket() {
+            tracked = identity::records_of_medium(&place, &job.target, known).await;
+        }
+        let identity = identity::identify_location(&place, &job.target, known).await?;
+        if let LocationIdentity::Same(id) = identity {
+            tracked = Vec::from_iter(known.iter().find(|copy| copy.id == id.to_wire()));
+        } else {
+            // Either this disk has lost the backup that was recorded for its file system, or that backup is on a clone.
+            for lost in tracked.iter().filter(|copy| !copy.volume.is_empty()) {
+                record::record_failure(&writers, lost, &record::damage_failure(), session).await;
+                session.out.print_stderr(&say!(
+                    session.out.lang,
+                    "backup-backup-lost",
+                    name = naming::display_name(&lost.name, &lost.id)
+                ));
+            }
+            tracked.retain(|copy| copy.kind() == CopyKind::Bucket);
+        }
+        // A clone carries another disk's record of verified files, and damage may lie in a quarter that is not due for rereading.
+        let is_suspect = identity == LocationIdentity::Duplicate || tracked.iter().copied().any(record::is_damaged);
+        let copy = ArchiveCopy::open(place.clone(), if is_suspect { Recheck::Content } else { job.recheck }).await?;
+        write_backup(&job, &place, copy, identity, nodes, session).await
+    };
+    let updated = Box::pin(updating).await;
+    match (&updated, tracked.first()) {
+        // These failures say nothing about the copy's health, so they are not recorded.
+        (Err(Failure::Archive(Error::InUse { .. }) | Failure::Output(_) | Failure::OutputClosed), _) => {}
+        (Err(Failure::BadValue { field: "--name", .. }), _) => {}
+        (Err(failure), Some(copy)) if failure.exit() != Exit::Denied => {
+            record::record_failure(&writers, copy, failure, session).await
+        }
+        _ => {}
+    }
+    updated
+}
+
+/// The result of the checks that follow a backup's last write.
+struct VerificationOutcome {
+    /// Damaged files that no node could replace.
+    damaged: usize,
+    /// Every file of the disk has been read since this time. `None` for a bucket, or if damage remains.
+    read_since_ms: Option<i64>,
+    trial: TrialRestore,
+}
+
+/// Verifies the copy, runs a trial restore if one is due, and deletes expired files only if both succeeded.
+async fn check_and_prune(
+    copy: &ArchiveCopy,
+    backup_result: &mut BackupResult,
+    (known, nodes): (Option<&v1::ArchiveCopy>, &[(AdminNode, GetArchiveResponse)]),
+    progress_display: &ProgressDisplay<'_>,
+    lang: Lang,
+) -> Result<VerificationOutcome, Error> {
+    let (place, (found, read_since_ms)) = (copy.location(), copy.finish().await?);
+    let damaged = restorable_timeline(place, found, &backup_result.catalog)?.1.len();
+    let is_due = backup_result.progress.repaired_files > 0
+        || known.is_none_or(|known| known.trial_due || known.paper != backup_result.catalog.head.recovery_key_number());
+    let mut trial = TrialRestore::NotDue;
+    if is_due && damaged == 0 && !place.is_bucket() {
+        progress_display.show(Step::Trial, 0, 0);
+        trial = TrialRestore::run(place, backup_result, nodes, lang).await?;
+    }
+    let (now_ms, until_ms) = (time::now_ms(), backup_result.catalog.head.until_ms);
+    if (now_ms - until_ms).abs() > DAY_MS {
+        // Cluster time stands still on a unit that is cut off, so warn only if some node has a leader.
+        backup_result
+            .remarks
+            .extend(nodes.iter().any(|(_, one)| one.has_leader).then(|| say!(lang, "backup-clocks-differ")));
+    } else if damaged == 0 && !matches!(trial, TrialRestore::Postponed(_)) {
+        copy.prune(&backup_result.catalog, now_ms.min(until_ms)).await?;
+    }
+    Ok(VerificationOutcome { damaged, read_since_ms, trial })
+}
+
+async fn write_backup(
+    job: &BackupJob<'_>,
+    place: &ArchiveLocation,
+    mut copy: ArchiveCopy,
+    identity: LocationIdentity,
+    nodes: Vec<(AdminNode, GetArchiveResponse)>,
+    session: &Session,
+) -> Result<BackupOutcome, Failure> {
+    let (lang, before) = (session.out.lang, place.label().await?);
+    let known_id = if let LocationIdentity::Same(id) = identity { Some(id) } else { None };
+    let known = job.cluster_archive.copies.iter().find(|copy| known_id.is_some_and(|id| copy.id == id.to_wire()));
+    let name =
+        naming::choose_name((known_id, &job.target), (job.name, before.name.clone()), &job.cluster_archive.copies)?;
+    let asked = Vec::from_iter(nodes.iter().map(|(node, _)| node.clone()));
+    let delivered = outboxes::list_delivered_files(place, &asked).await?;
+
+    let progress_display = ProgressDisplay::new(session, job.web_app_progress);
+    let found_damaged =
+        copy.reread(time::now_ms(), &|done, total| progress_display.show(Step::Rereading, done, total)).await?;
+    let mut backup_result =
+        copy_from_any_node(&mut copy, nodes.clone(), job.other_timelines, &progress_display, session).await?;
+    backup_result.progress.repaired_files = backup_result.progress.repaired_files.max(found_damaged as u64);
+    let (id, progress) = (place.put_copy_id(known_id).await?, backup_result.progress);
+    let recovery_keys =
+        job.cluster_archive.papers.iter().map(|recovery_key| (recovery_key.number, recovery_key.made_ms)).collect();
+    place.put_label(&CopyLabel { name: name.clone(), recovery_keys }).await?;
+    let delivered = if progress.missing_chunks == 0 { delivered.as_slice() } else { &[] };
+    let outboxes = OutboxBackup::update(place, &asked, delivered, lang).await?;
+    let warnings = place.renew_object_locks(time::now_ms().min(backup_result.catalog.head.until_ms)).await?;
+    let checked = check_and_prune(&copy, &mut backup_result, (known, &nodes), &progress_display, lang).await?;
+    let (mut holding, _) = restorable_timeline(place, copy.check().await?, &backup_result.catalog)?;
+    drop(progress_display);
+
+    let mut copy_record = v1::ArchiveCopy {
+        id: id.to_wire(),
+        period: holding.periods.last().copied(),
+        bytes: progress.held_bytes,
+        missing_chunks: progress.missing_chunks,
+        seen_ms: time::now_ms(),
+        keys_from_ms: place.keys_from_ms().await?.unwrap_or_default(),
+        name: name.clone().unwrap_or_default(),
+        paper: backup_result.catalog.head.recovery_key_number(),
+        ..job.target.clone()
+    };
+    // A cluster without a majority needs its backup most, so an outage does not fail the run.
+    let recorded = record::record_backup(&backup_result.node, &copy_record).await;
+    let is_outage = recorded.as_ref().is_err_and(|failure| matches!(failure.exit(), Exit::NoLeader | Exit::Unknown));
+    match &recorded {
+        Ok(()) if checked.damaged > 0 => {
+            record::record_failure(
+                std::slice::from_ref(&backup_result.node),
+                &copy_record,
+                &record::damage_failure(),
+                session,
+            )
+            .await
+        }
+        Ok(()) => {
+            let event =
+                if matches!(checked.trial, TrialRestore::Passed) { v1::CopyEvent::Tried } else { v1::CopyEvent::Read };
+            if let Some(read_since_ms) = checked.read_since_ms {
+                record::record_check(
+                    &backup_result.node,
+                    &copy_record,
+                    event,
+                    (read_since_ms, progress.repaired_files > 0),
+                    session,
+                )
+                .await;
+            }
+        }
+        Err(_) if is_outage => session.out.print_stderr(&say!(lang, "backup-not-noted-in-outage")),
+        Err(failure) => {
+            session.out.print_stderr(&say!(
+                lang,
+                "backup-not-noted",
+                why = format_failure(failure, lang, &RefusalSubject::default()).trim_end()
+            ));
+        }
+    }
+    if recorded.is_ok() {
+        copy_record = record::with_cluster_assessment(&backup_result.node, copy_record).await;
+    }
+    super::job::bucket_warnings::warn(&warnings, session);
+
+    let reader = Formatter::new(session);
+    let mut report = reader.backup_report(&copy_record, progress, job.cluster_archive);
+    if checked.damaged > 0 {
+        report.table.footer[0] =
+            say!(lang, "backup-damage-remains", files = checked.damaged, place = &shell_word(job.place));
+    } else if (is_outage || !outboxes.incomplete_nodes.is_empty()) && progress.missing_chunks == 0 {
+        report.table.footer[0] = say!(lang, "outbox-written-without-all");
+    }
+    report.table.footer.splice(..0, outboxes.lines);
+    report.head.insert("outbox_requests".to_owned(), outboxes.copied.into());
+    report.head.insert("outboxes_lacking".to_owned(), json!(outboxes.incomplete_nodes));
+    report.head.insert("damaged_files".to_owned(), checked.damaged.into());
+    report.head.insert("trial".to_owned(), checked.trial.json_key().into());
+    let repaired = progress.repaired_files.saturating_sub(checked.damaged as u64);
+    let repaired = (repaired > 0).then(|| say!(lang, "backup-repaired", files = repaired));
+    holding.remarks = backup_result.remarks.into_iter().chain(repaired).chain(checked.trial.line(lang)).collect();
+    let mut report = holding.add_to_report(report, &reader);
+    report.table.footer.extend((identity == LocationIdentity::Duplicate).then(|| say!(lang, "backup-clone-found")));
+    let is_newly_named = name != before.name && copy_record.kind() == CopyKind::Disk;
+    report.table.footer.extend(is_newly_named.then(|| say!(lang, "backup-write-on-disk", name = copy_record.name)));
+    session.out.print_report(&report)?;
+    let exit = match checked.damaged {
+        0 if progress.missing_chunks == 0 && !outboxes.is_partial => Exit::Done,
+        0 => Exit::Partial,
+        _ => Exit::Integrity,
+    };
+    Ok(BackupOutcome { copy_record, is_recorded: recorded.is_ok(), exit })
+}

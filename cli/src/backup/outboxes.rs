@@ -1,0 +1,109 @@
+//! Puts provisional work beside the archive, where `plantao outbox import` finds it, and removes it once the archive has it.
+
+use crate::failure::Failure;
+use futures_util::future::join_all;
+use plantao_client::AdminNode;
+use plantao_messages::{Lang, say};
+use plantao_net::archive::ArchiveLocation;
+use plantao_proto::admin::v1::{ExportOutboxRequest, ExportOutboxResponse, FindDeliveredRequest, GetOutboxResponse};
+use std::collections::BTreeSet;
+
+const FOLDER: &str = "outbox";
+const NAMES_AT_ONCE: usize = 1_000;
+/// More requests than an outbox can hold, even after an import.
+const REQUESTS_MAX: usize = 200_000;
+
+/// Lists the copy's outbox files whose work all of `nodes` already have. Call this before copying the archive from any of them.
+pub(super) async fn list_delivered_files(place: &ArchiveLocation, nodes: &[AdminNode]) -> Result<Vec<String>, Failure> {
+    let paths = if place.is_bucket() { Default::default() } else { place.list(FOLDER).await? };
+    // A deleted file may have left its checksum behind.
+    let paths = BTreeSet::from_iter(paths.into_keys().chain(place.paths_with_sum().await?));
+    let all = Vec::from_iter(paths.iter().filter_map(|path| path.strip_prefix("outbox/")).map(str::to_owned));
+    let mut delivered = BTreeSet::new();
+    for mut names in all.chunks(NAMES_AT_ONCE).map(<[String]>::to_vec) {
+        for node in nodes {
+            let found = node.find_delivered(FindDeliveredRequest { names: names.clone() }).await.unwrap_or_default();
+            names.retain(|name| found.names.contains(name));
+        }
+        delivered.extend(names);
+    }
+    let kept_parts = all.iter().filter(|name| !delivered.contains(*name)).filter_map(|name| name.rsplit_once('-'));
+    let needed = BTreeSet::from_iter(kept_parts.map(|(request, _)| format!("{request}.request")));
+    Ok(delivered.into_iter().filter(|name| name.split_once('-').is_none_or(|(_, end)| !needed.contains(end))).collect())
+}
+
+/// The result of copying the outboxes during a backup.
+#[derive(Default)]
+pub(super) struct OutboxBackup {
+    pub(super) copied: u32,
+    /// The nodes that have, or may have, work which the copy lacks.
+    pub(super) incomplete_nodes: BTreeSet<String>,
+    /// At least one node in `incomplete_nodes` certainly has such work.
+    pub(super) is_partial: bool,
+    pub(super) lines: Vec<String>,
+}
+
+impl OutboxBackup {
+    pub(super) async fn update(
+        place: &ArchiveLocation,
+        nodes: &[AdminNode],
+        delivered: &[String],
+        lang: Lang,
+    ) -> Result<Self, Failure> {
+        for name in delivered {
+            place.remove_with_sum(&format!("{FOLDER}/{name}")).await?;
+        }
+        let answers = nodes.iter().zip(join_all(nodes.iter().map(AdminNode::outbox)).await);
+        let answers = Vec::from_iter(answers.filter_map(|(node, answer)| Some((node, answer.ok()?))));
+        let elsewhere = answers.iter().flat_map(|(_, outbox)| &outbox.waiting_elsewhere);
+        let incomplete_nodes = elsewhere.filter(|name| answers.iter().all(|(_, outbox)| outbox.node_name != **name));
+        let mut all = Self { incomplete_nodes: incomplete_nodes.cloned().collect(), ..Self::default() };
+        let silent =
+            nodes.iter().map(AdminNode::address).filter(|it| answers.iter().all(|(node, _)| node.address() != *it));
+        all.incomplete_nodes.extend(silent.map(str::to_owned));
+        all.lines.extend(all.incomplete_nodes.iter().map(|name| say!(lang, "outbox-not-asked", node = name)));
+        for (node, GetOutboxResponse { node_name, requests, files, held_files, .. }) in answers {
+            // Outbox files stay out of buckets, whose object locks would keep them after their delivery, and after an erasure.
+            let count = requests + files + if place.is_bucket() { 0 } else { held_files };
+            if count == 0 {
+                continue;
+            }
+            if !place.is_bucket() && copy(place, node).await? {
+                all.copied += count;
+                all.lines.push(say!(lang, "outbox-copied", count, node = node_name));
+            } else {
+                all.lines.push(say!(lang, "outbox-not-copied", count, node = node_name));
+                all.is_partial |= all.incomplete_nodes.insert(node_name);
+            }
+        }
+        if all.copied == 0 && place.waiting_requests().await? > 0 {
+            all.lines.push(say!(lang, "outbox-still-on-copy", place));
+        }
+        Ok(all)
+    }
+}
+
+/// Copies a node's outbox, and returns whether every file arrived. Parts come before their request, as in the outbox itself.
+async fn copy(place: &ArchiveLocation, node: &AdminNode) -> Result<bool, Failure> {
+    let (mut name, mut is_whole) = (String::new(), true);
+    for _ in 0..REQUESTS_MAX {
+        let Ok(next) = node.export_outbox(ExportOutboxRequest { name }).await else { break };
+        if next.name.is_empty() {
+            return Ok(is_whole);
+        }
+        for name in next.part_names.clone() {
+            is_whole &=
+                write(place, &node.export_outbox(ExportOutboxRequest { name }).await.unwrap_or_default()).await?;
+        }
+        is_whole &= write(place, &next).await?;
+        name = next.name;
+    }
+    Ok(false)
+}
+
+async fn write(
+    place: &ArchiveLocation,
+    ExportOutboxResponse { name, content, .. }: &ExportOutboxResponse,
+) -> Result<bool, Failure> {
+    Ok(!content.is_empty() && place.write_with_sum(&format!("{FOLDER}/{name}"), content.clone()).await?)
+}

@@ -1,0 +1,86 @@
+//! `plantao backup prune`: shows which chunks a disk no longer needs, and removes them.
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Items, Report, Table};
+use crate::session::Session;
+use crate::time;
+use clap::Args;
+use plantao_messages::{Lang, say, size};
+use plantao_net::archive;
+use plantao_net::archive::{ArchiveLocation, ChunkPruning, ChunkTotals, Error, Recheck, UNREFERENCED_DAYS_MIN};
+use plantao_text::Phrase;
+use serde_json::{Map, json};
+
+/// Which disk.
+#[derive(Debug, Args)]
+pub(crate) struct PruneArgs {
+    #[arg(value_name = "DIR", help = "help-archive-prune-place")]
+    place: String,
+    #[arg(long, help = "help-archive-prune-dry-run")]
+    dry_run: bool,
+    #[arg(long, conflicts_with = "dry_run", help = "help-door-close-yes")]
+    yes: bool,
+}
+
+pub(super) async fn run(args: PruneArgs, session: &Session) -> Result<Exit, Failure> {
+    let (place, lang) = (ArchiveLocation::open(&args.place)?, session.out.lang);
+    let forgetting = ChunkPruning::plan(place.clone(), time::now_ms()).await?;
+    let fates = forgetting.totals();
+    let is_removed = !args.dry_run && fates.dead.chunks > 0;
+    if is_removed {
+        let question = [preview(lang, fates), vec![say!(lang, "backup-remove-chunks")]].concat().join("\n");
+        session.confirm_text(args.yes, &question)?;
+        let bar = session.out.progress_bar(fates.dead.chunks, "{wide_bar} {pos}/{len} {eta}");
+        let removed = forgetting.execute(&|| bar.inc(1)).await;
+        bar.finish_and_clear();
+        removed?;
+        if let Some(path) = archive::verify(&place, Recheck::Names, &|_, _| ()).await?.damaged.pop() {
+            return Err(Error::Damaged { path }.into());
+        }
+    }
+    session.out.print_report(&report(lang, &args.place, fates, is_removed))?;
+    Ok(Exit::Done)
+}
+
+fn describe_kept_chunks(lang: Lang, ChunkTotals { named, waiting, .. }: ChunkTotals) -> Vec<String> {
+    vec![
+        say!(lang, "backup-chunks-in-use", chunks = named.chunks, size = size(lang, named.bytes)),
+        say!(
+            lang,
+            "backup-chunks-waiting",
+            chunks = waiting.chunks,
+            size = size(lang, waiting.bytes),
+            days = UNREFERENCED_DAYS_MIN
+        ),
+    ]
+}
+
+fn preview(lang: Lang, fates: ChunkTotals) -> Vec<String> {
+    let mut lines = describe_kept_chunks(lang, fates);
+    lines.push(say!(lang, "backup-chunks-dead", chunks = fates.dead.chunks, size = size(lang, fates.dead.bytes)));
+    lines.extend((fates.dead.bytes > fates.named.bytes).then(|| say!(lang, "backup-most-chunks-dead")));
+    lines
+}
+
+pub(crate) fn report(lang: Lang, place: &str, fates: ChunkTotals, is_removed: bool) -> Report {
+    let footer = match is_removed {
+        true => [
+            describe_kept_chunks(lang, fates),
+            vec![say!(lang, "backup-chunks-removed", chunks = fates.dead.chunks, size = size(lang, fates.dead.bytes))],
+        ]
+        .concat(),
+        false => [preview(lang, fates), vec![say!(lang, "backup-no-chunk-removed")]].concat(),
+    };
+    let ChunkTotals { named, waiting, dead } = fates;
+    let value = json!({
+        "place": place, "removed": is_removed, "used_chunks": named.chunks, "used_bytes": named.bytes,
+        "waiting_chunks": waiting.chunks, "waiting_bytes": waiting.bytes, "dead_chunks": dead.chunks, "dead_bytes": dead.bytes,
+    });
+    Report {
+        kind: "archive_prune",
+        head: Map::new(),
+        items: Items::One("prune", value),
+        table: Table { footer, ..Table::pairs(lang, vec![(Phrase("backup-place"), place.into())]) },
+    }
+}

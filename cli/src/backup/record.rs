@@ -1,0 +1,118 @@
+//! Records the results of backups and checks in the cluster.
+
+use super::identity::{self, LocationIdentity};
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::time;
+use plantao_client::AdminNode;
+use plantao_messages::say;
+use plantao_net::archive::{ArchiveLocation, Error, is_bucket_url};
+use plantao_proto::admin::v1::{self, ArchiveCopy, CopyKind};
+
+/// A copy that was recorded below format level 5 has no kind. This suffix of its path marks a folder.
+const FOLDER_MARK: &str = "/.";
+
+/// Infers a copy's kind from its path, because its stored row may have no kind.
+pub(super) fn infer_kind(copy: &mut ArchiveCopy) {
+    if is_bucket_url(&copy.place) {
+        copy.set_kind(CopyKind::Bucket);
+    } else if let Some(place) = copy.place.strip_suffix(FOLDER_MARK) {
+        copy.place = place.to_owned();
+        copy.set_kind(CopyKind::Folder);
+    }
+}
+
+/// Records that `held` is up to date.
+pub(super) async fn record_backup(node: &AdminNode, held: &ArchiveCopy) -> Result<(), Failure> {
+    let request = v1::NoteCopyRequest { copy: Some(held.clone()), forget: false };
+    node.note_copy(request).await.map(drop).map_err(Failure::from_admin_error)
+}
+
+/// Returns `held` with the cluster's assessment of it, such as whether it is offline.
+pub(super) async fn with_cluster_assessment(node: &AdminNode, held: ArchiveCopy) -> ArchiveCopy {
+    let copies = node.get_archive(v1::GetArchiveRequest {}).await.unwrap_or_default().copies;
+    copies.into_iter().find(|copy| copy.id == held.id).unwrap_or(held)
+}
+
+/// Records a check that found no damage. Every file was read since `read_since_ms`.
+pub(super) async fn record_check(
+    node: &AdminNode,
+    copy: &ArchiveCopy,
+    event: v1::CopyEvent,
+    (read_since_ms, repaired): (i64, bool),
+    session: &Session,
+) {
+    let oldest_read_age_ms = u64::try_from(time::now_ms() - read_since_ms).unwrap_or(0);
+    let request = v1::NoteCopyEventRequest {
+        copy_id: copy.id.clone(),
+        event: event.into(),
+        oldest_read_age_ms,
+        repaired,
+        failure_code: 0,
+    };
+    if node.note_copy_event(request).await.is_err() && event != v1::CopyEvent::Read {
+        session.out.print_stderr(&say!(session.out.lang, "backup-trial-not-noted"));
+    }
+}
+
+/// Records a `verify` that began at `began_ms` and found no damage. Does nothing if the cluster is unreachable.
+pub(super) async fn record_intact(place: &ArchiveLocation, event: v1::CopyEvent, began_ms: i64, session: &Session) {
+    let Ok(archives) = super::NodeArchives::fetch(session).await else { return };
+    let (node, archive) = archives.most_up_to_date_unit();
+    // The check of a clone says nothing about its original.
+    let identity =
+        identity::identify_location(place, &super::target::describe_location(&place.to_string()), &archive.copies)
+            .await;
+    let is_this = |copy: &&ArchiveCopy| matches!(identity, Ok(LocationIdentity::Same(id)) if id.to_wire() == copy.id);
+    if let Some(copy) = archive.copies.iter().find(is_this).filter(|_| archive.has_leader) {
+        record_check(&node, copy, event, (began_ms, false), session).await;
+    }
+}
+
+/// Records that this copy is damaged, so that it no longer counts as restorable. Does nothing if the cluster is unreachable.
+pub(super) async fn record_damage(place: &ArchiveLocation, failure: &Failure, session: &Session) {
+    let Ok(archives) = super::NodeArchives::fetch(session).await else { return };
+    let (node, archive) = archives.most_up_to_date_unit();
+    for copy in
+        identity::records_of_medium(place, &super::target::describe_location(&place.to_string()), &archive.copies).await
+    {
+        record_failure(std::slice::from_ref(&node), copy, failure, session).await;
+    }
+}
+
+/// Whether a check has found this copy damaged since its last update.
+pub(super) fn is_damaged(copy: &ArchiveCopy) -> bool {
+    copy.failure_code == damage_failure().code()
+}
+
+pub(super) fn damage_failure() -> Failure {
+    Error::Damaged { path: String::new() }.into()
+}
+
+/// Records that the backup to a known copy failed, because nobody sees the exit code of a scheduled run.
+pub(super) async fn record_failure(nodes: &[AdminNode], copy: &ArchiveCopy, failure: &Failure, session: &Session) {
+    let (event, failure_code) = (v1::CopyEvent::Failed.into(), failure.code());
+    let request = v1::NoteCopyEventRequest { copy_id: copy.id.clone(), event, failure_code, ..Default::default() };
+    for node in nodes {
+        if node.note_copy_event(request.clone()).await.is_ok() {
+            return;
+        }
+    }
+    // With JSON output, a program expects the error to be the only line.
+    if !session.out.format.is_json() {
+        session.out.print_stderr(&say!(session.out.lang, "backup-failure-not-noted"));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_folder_that_was_recorded_without_a_kind_is_a_folder() {
+        let folder = ArchiveCopy { place: "/srv/pasta".into(), kind: CopyKind::Folder.into(), ..Default::default() };
+        let mut recorded = ArchiveCopy { place: "/srv/pasta/.".into(), ..Default::default() };
+        infer_kind(&mut recorded);
+        assert_eq!(recorded, folder);
+    }
+}

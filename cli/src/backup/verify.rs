@@ -1,0 +1,273 @@
+//! `plantao backup verify` and the check of `detach`: reports what can be restored from a backup copy.
+//!
+//! The replay with the recovery key runs in `plantaod`. The replay must apply the same rules as a restore, and the CLI contains
+//! none of those rules.
+
+use super::timelines::{RestorableTimeline, timeline_summaries};
+use super::view::{Formatter, periods};
+use super::{LocationArgs, naming, record, timelines};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Items, Report};
+use crate::session::Session;
+use clap::Args;
+use plantao_messages::{Lang, say};
+use plantao_net::archive;
+use plantao_net::archive::{ArchiveLocation, CopyLabel, Recheck, Timeline, TimelineChoiceError, Unfit, Verification};
+use plantao_net::system::shell::shell_word;
+use plantao_proto::admin::v1::CopyEvent;
+use plantao_text::{Phrase, text};
+use serde_json::{Map, Value, json};
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+
+/// The most damaged files that a table names. JSON lists all of them.
+const NAMED_MAX: usize = 20;
+
+/// Which copy, and how far to check it.
+#[derive(Debug, Args)]
+pub(crate) struct VerifyArgs {
+    #[command(flatten)]
+    copy: LocationArgs,
+    #[arg(long, value_name = "FILE", help = "help-monthly-recovery-file")]
+    recovery_file: Option<PathBuf>,
+    #[arg(
+        long = "ask-paper",
+        conflicts_with = "recovery_file",
+        help = "help-server-replay-check-ask-paper",
+        id = "ask_paper"
+    )]
+    ask_recovery_key: bool,
+    #[arg(long, value_name = "ID", help = "help-archive-verify-history")]
+    history: Option<String>,
+}
+
+/// How far a check went.
+pub(super) enum CheckDepth {
+    /// Only file names and lengths were checked.
+    Names,
+    /// Every byte and every signature was checked.
+    Content,
+    /// The archive was also replayed, which produced this report.
+    Replayed(Value),
+    /// The replay failed with this exit code, and has printed the reason.
+    ReplayFailed(Exit),
+}
+
+/// The result of a check.
+pub(super) struct CopyCheck<'a> {
+    pub(super) place: String,
+    pub(super) found: &'a Verification,
+    /// The timeline that a restore would use. `None` if a person must choose.
+    pub(super) chosen: Option<&'a Timeline>,
+    pub(super) depth: CheckDepth,
+    pub(super) extras: CopyExtras,
+}
+
+/// The data that a backup copy holds besides its archive.
+#[derive(Default)]
+pub(super) struct CopyExtras {
+    id: Option<plantao_client::Id>,
+    label: CopyLabel,
+    waiting_requests: usize,
+}
+
+impl CopyExtras {
+    async fn load(place: &ArchiveLocation) -> Result<Self, Failure> {
+        Ok(Self {
+            id: place.copy_id().await?,
+            label: place.label().await?,
+            waiting_requests: place.waiting_requests().await?,
+        })
+    }
+}
+
+pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit, Failure> {
+    let place = ArchiveLocation::open(&args.copy.place)?;
+    let began_ms = crate::time::now_ms();
+    let found = verify_files(&place, Recheck::Content, session).await;
+    match &found {
+        Err(failure @ Failure::Archive(archive::Error::Unfit { why: Unfit::ColdStorage, .. })) => {
+            Box::pin(record::record_damage(&place, failure, session)).await;
+        }
+        Err(Failure::Archive(archive::Error::Empty { .. })) => {
+            Box::pin(record::record_damage(&place, &record::damage_failure(), session)).await
+        }
+        Err(failure) if failure.exit() != Exit::Integrity => {}
+        Ok(found) if found.damaged.is_empty() => {}
+        _ => Box::pin(record::record_damage(&place, &record::damage_failure(), session)).await,
+    }
+    let found = found?;
+    let chosen = match found.timelines.choose(args.history.as_deref()) {
+        Err(TimelineChoiceError::NoSuchId) => {
+            return Err(Failure::NotFound { what: Phrase("id"), text: args.history.unwrap_or_default() });
+        }
+        chosen => chosen.ok(),
+    };
+    let depth = match chosen.filter(|_| args.ask_recovery_key || args.recovery_file.is_some()) {
+        Some(history) => replay(&place, args.recovery_file.as_deref(), history, session.out.lang).await?,
+        None => CheckDepth::Content,
+    };
+    // Only the default timeline is the cluster's, so the replay of another timeline is no trial restore.
+    let is_trial = matches!(depth, CheckDepth::Replayed(_)) && args.history.is_none();
+    let check =
+        CopyCheck { place: place.to_string(), found: &found, chosen, depth, extras: CopyExtras::load(&place).await? };
+    let exit = check.finish(session)?;
+    if exit == Exit::Done {
+        let event = if is_trial { CopyEvent::TriedWithKey } else { CopyEvent::Read };
+        Box::pin(record::record_intact(&place, event, began_ms, session)).await;
+    }
+    Ok(exit)
+}
+
+/// Checks names and lengths only.
+pub(super) async fn check_before_unplugging(place: &ArchiveLocation, session: &Session) -> Result<Exit, Failure> {
+    let found = verify_files(place, Recheck::Names, session).await?;
+    let chosen = found.timelines.choose(None).ok();
+    CopyCheck {
+        place: place.to_string(),
+        found: &found,
+        chosen,
+        depth: CheckDepth::Names,
+        extras: CopyExtras::load(place).await?,
+    }
+    .finish(session)
+}
+
+async fn verify_files(place: &ArchiveLocation, recheck: Recheck, session: &Session) -> Result<Verification, Failure> {
+    let bar = session.out.progress_bar(0, "{wide_bar} {pos}/{len} {eta}");
+    let on_file = |done, total| {
+        bar.set_length(total);
+        bar.set_position(done);
+    };
+    let found = archive::verify(place, recheck, &on_file).await;
+    bar.finish_and_clear();
+    super::job::bucket_warnings::warn(&place.read_warnings(), session);
+    Ok(found?)
+}
+
+/// `plantaod` writes its progress and its errors to our standard error.
+async fn replay(
+    place: &ArchiveLocation,
+    recovery_key: Option<&Path>,
+    timeline: &Timeline,
+    lang: Lang,
+) -> Result<CheckDepth, Failure> {
+    // If the CLI was called by a path, `plantaod` is beside it. Otherwise both are on the search path.
+    let cli_path = std::env::args_os().next().map(PathBuf::from).filter(|cli_path| cli_path.components().count() > 1);
+    let plantaod_path = cli_path.map(|cli_path| cli_path.with_file_name("plantaod")).filter(|path| path.exists());
+    let mut command = tokio::process::Command::new(plantaod_path.unwrap_or_else(|| "plantaod".into()));
+    command.args(["verify", "--output=json", if lang == Lang::PtBr { "--lang=pt-br" } else { "--lang=en" }]);
+    command.args(["--from", &place.to_string(), "--history", &timeline.id.to_string()]);
+    match recovery_key {
+        Some(file) => command.arg("--recovery-file").arg(file),
+        None => command.arg("--ask-paper"),
+    };
+    let running = command.stdout(Stdio::piped()).kill_on_drop(true).spawn().map_err(Failure::ReplayUnavailable)?;
+    let ended = running.wait_with_output().await.map_err(Failure::ReplayUnavailable)?;
+    Ok(match ended.status.code() {
+        Some(0) => CheckDepth::Replayed(
+            serde_json::from_slice(&ended.stdout).map_err(|error| Failure::ReplayUnavailable(error.into()))?,
+        ),
+        Some(code) if code == i32::from(Exit::Integrity.code()) => CheckDepth::ReplayFailed(Exit::Integrity),
+        _ => CheckDepth::ReplayFailed(Exit::Failed),
+    })
+}
+
+impl CopyCheck<'_> {
+    fn finish(&self, session: &Session) -> Result<Exit, Failure> {
+        let reader = Formatter::new(session);
+        let mut report = self.report(&reader);
+        reader.adapt_footer_to_location(&mut report, &super::target::describe_location(&self.place));
+        session.out.print_report(&report)?;
+        Ok(match self.depth {
+            _ if !self.found.damaged.is_empty() || self.missing_chunks() > 0 => Exit::Integrity,
+            CheckDepth::ReplayFailed(exit) => exit,
+            CheckDepth::Content if self.chosen.is_none() => Exit::Degraded,
+            CheckDepth::Names | CheckDepth::Content | CheckDepth::Replayed(_) => Exit::Done,
+        })
+    }
+
+    fn missing_chunks(&self) -> u64 {
+        let newest = self.chosen.map(|history| history.catalogs[0].head.series());
+        newest.and_then(|series| self.found.missing_chunks.get(&series).copied()).unwrap_or_default()
+    }
+
+    pub(super) fn report(&self, reader: &Formatter<'_>) -> Report {
+        let Verification { newest, files, damaged, timelines, .. } = self.found;
+        let holding = self.chosen.map(|chosen| RestorableTimeline::new(timelines, chosen));
+        let held = holding.as_ref().map_or(&[][..], |holding| &holding.periods);
+        let (grant, CopyExtras { id, label, waiting_requests }) = (&newest.head.grant, &self.extras);
+        let recovery_key = self.chosen.map_or(newest, |chosen| &chosen.catalogs[0]).head.recovery_key_number();
+        let replay = match &self.depth {
+            CheckDepth::Replayed(told) => json!({ "last_change_at": told["last_change_at"], "counts": told["counts"] }),
+            _ => Value::Null,
+        };
+        let value = json!({
+            "place": self.place, "cluster_name": grant.cluster, "network_key": grant.cluster_key.to_string(),
+            "periods": periods(held), "files": files, "damaged": damaged, "missing_chunks": self.missing_chunks(),
+            "branches": timelines::timelines_json(timelines.branches()), "restore": holding.as_ref().map(RestorableTimeline::to_json),
+            "replay": replay, "name": label.name, "paper": recovery_key, "outbox_requests": waiting_requests,
+        });
+        let footer = self.footer(holding.as_ref(), reader);
+        let mut table = reader.period_table(&self.place, held, (Phrase("cluster"), grant.cluster.clone()), footer);
+        let name = label.name.as_ref().zip(*id).map(|(name, id)| naming::display_name(name, id.as_bytes()));
+        reader.add_label(
+            &mut table,
+            name,
+            reader.recovery_key_name(recovery_key, label.recovery_keys.get(&recovery_key).copied().unwrap_or(0)),
+        );
+        Report { kind: "archive_check", head: Map::new(), items: Items::One("check", value), table }
+    }
+
+    fn footer(&self, holding: Option<&RestorableTimeline>, reader: &Formatter<'_>) -> Vec<String> {
+        let (Verification { files, damaged, timelines, .. }, lang) = (self.found, reader.lang);
+        let (quoted, chunks) = (shell_word(&self.place), self.missing_chunks());
+        let place = &*quoted;
+        let mut lines = match holding {
+            Some(holding) => holding.lines(reader),
+            None => timeline_summaries(text!("backup-several"), timelines.branches(), reader),
+        };
+        lines.extend(holding.is_none().then(|| say!(lang, "backup-choose-with-flag", place)));
+        lines.extend(damaged.iter().take(NAMED_MAX).cloned());
+        let is_whole = damaged.is_empty() && chunks == 0;
+        lines.push(match self.depth {
+            _ if !damaged.is_empty() => say!(lang, "backup-damaged", files = damaged.len(), place),
+            _ if chunks > 0 => say!(lang, "backup-lacks-images", chunks, place),
+            CheckDepth::Names => say!(lang, "backup-safe-to-unplug"),
+            _ => say!(lang, "backup-intact", files = *files),
+        });
+        // Names and lengths alone do not prove what can be restored.
+        let is_read = matches!(self.depth, CheckDepth::Content | CheckDepth::Replayed(_));
+        if let Some(holding) = holding.filter(|_| is_whole && is_read) {
+            // The wait for a restore is no gap, but it separates two periods.
+            let is_continuous = holding.gaps.is_empty() && holding.periods.len() == 1;
+            lines.extend(is_continuous.then(|| say!(lang, "backup-continuous")));
+            let time = holding.periods.last().map(|last| reader.time(last.to_ms));
+            lines.extend(time.map(|time| say!(lang, "backup-gives", time)));
+            lines.extend(holding.origin_line(reader));
+        }
+        let waiting = self.extras.waiting_requests;
+        lines.extend((waiting > 0).then(|| say!(lang, "backup-outbox-left", count = waiting, place)));
+        match &self.depth {
+            CheckDepth::Content if is_whole && holding.is_some() => {
+                lines.extend(
+                    [text!("backup-without-paper"), text!("backup-replay-next", place)].map(|one| lang.say(one)),
+                );
+            }
+            CheckDepth::Replayed(told) => {
+                lines.push(say!(lang, "backup-replayed", counts = &format_counts(&told["counts"], lang)));
+            }
+            CheckDepth::ReplayFailed(_) => lines.push(say!(lang, "backup-not-replayed")),
+            CheckDepth::Names | CheckDepth::Content => {}
+        }
+        lines
+    }
+}
+
+/// Formats the counts with the same message that a restore uses.
+fn format_counts(counts: &Value, lang: Lang) -> String {
+    let [patients, bookings, records, consents, images] =
+        ["patients", "bookings", "records", "consents", "images"].map(|kind| &counts[kind]);
+    say!(lang, "store-patients-bookings-records-consents-images", patients, bookings, records, consents, images)
+}

@@ -1,0 +1,410 @@
+//! Archives and copies as tables and as JSON.
+
+use super::naming;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::{Session, ids};
+use crate::time::{Zone, rfc3339, rfc3339_if_set};
+use plantao_messages::{Lang, say, size, span};
+use plantao_net::archive::BackupProgress;
+use plantao_net::system::shell::shell_word;
+use plantao_proto::admin::v1::{ArchiveCopy, ArchivePeriod, ArchiveState, CopyKind, GetArchiveResponse};
+use plantao_text::{Phrase, text};
+use serde_json::{Map, Value, json};
+
+/// The user's language and time zone.
+pub(crate) struct Formatter<'a> {
+    pub(crate) lang: Lang,
+    pub(crate) zone: &'a Zone,
+}
+
+impl<'a> Formatter<'a> {
+    pub(crate) fn new(session: &'a Session) -> Self {
+        Self { lang: session.out.lang, zone: &session.zone }
+    }
+
+    pub(crate) fn time(&self, ms: i64) -> String {
+        self.zone.format_second(ms, self.lang)
+    }
+
+    /// Returns the name that messages use for a recovery key. `made_ms` is 0 if the key's date is unknown.
+    pub(crate) fn recovery_key_name(&self, number: u32, made_ms: i64) -> String {
+        match made_ms {
+            0 => say!(self.lang, "keys-paper-without-date", number),
+            ms => say!(
+                self.lang,
+                "keys-paper-name",
+                number,
+                date = self.zone.format_minute(ms, self.lang).split(' ').next().unwrap_or_default()
+            ),
+        }
+    }
+
+    /// Adds the name of a copy and of its recovery key to a report's table.
+    pub(super) fn add_label(&self, table: &mut Table, name: Option<String>, recovery_key: String) {
+        let pairs = name
+            .map(|name| (Phrase("name"), name.into()))
+            .into_iter()
+            .chain([(Phrase("erasure-paper"), recovery_key.into())]);
+        table.rows.splice(1..1, Table::pairs(self.lang, pairs.collect()).rows);
+    }
+
+    pub(super) fn status(&self, nodes: &[&GetArchiveResponse], silent: &[String]) -> Report {
+        let (mut rows, mut values, mut footer) = (Vec::new(), Vec::new(), Vec::new());
+        for node in nodes {
+            let (key, word, tone) = state(node.state());
+            let state = Cell { text: self.lang.word(word).to_owned(), tone };
+            rows.push(self.row(
+                &node.node_name,
+                node.node_id.to_string(),
+                state,
+                &node.periods,
+                node.bytes,
+                node.now_ms,
+            ));
+            values.push(json!({
+                "medium": "node", "id": node.node_id.to_string(), "place": node.node_name, "state": key,
+                "periods": periods(&node.periods), "bytes": node.bytes, "seen_at": rfc3339(node.now_ms),
+                "image_backlog_bytes": node.image_backlog_bytes, "image_backlog_ms": node.image_backlog_ms,
+                "offline": false, "automatic": false, "failure_code": null, "name": null, "paper": null,
+                "restorable": null, "tried_at": null, "tried_with_recovery_key_at": null, "oldest_read_at": null,
+            }));
+            footer.extend(self.remarks(node, nodes));
+        }
+        for address in silent {
+            let state = Cell { text: self.lang.word(Phrase("state-silent")).to_owned(), tone: Tone::Bad };
+            rows.push(self.row(address, String::new(), state, &[], 0, 0));
+        }
+        let best = nodes.iter().max_by_key(|node| node.applied_index);
+        let (copies, now_ms) = best.map_or((&[][..], 0), |node| (&node.copies, node.now_ms));
+        for copy in copies {
+            let (_, word, tone) = copy_state(copy);
+            let state = Cell { text: self.lang.word(word).to_owned(), tone };
+            let id = ids::hex(&copy.id).chars().take(8).collect();
+            let place =
+                if copy.name.is_empty() { copy.place.clone() } else { format!("{}: {}", copy.name, copy.place) };
+            rows.push(self.row(&place, id, state, copy.period.as_slice(), copy.bytes, now_ms));
+            values.push(copy_json(copy));
+        }
+        footer.extend(copies.iter().map(|copy| self.describe_last_checks(copy)));
+        footer.extend(copies.iter().all(is_folder).then(|| say!(self.lang, "backup-no-copies")));
+        let key = nodes.iter().map(|node| &node.network_key).find(|key| !key.is_empty());
+        let words = [Phrase("backup-place"), Phrase("id"), Phrase("state"), Phrase("valid-from"), Phrase("until")];
+        let columns =
+            words.map(Column::left).into_iter().chain([Phrase("backup-age"), Phrase("size")].map(Column::number));
+        Report {
+            kind: "archive_status",
+            head: Map::from_iter([("network_key".to_owned(), json!(key)), ("silent".to_owned(), json!(silent))]),
+            items: Items::Many("copies", values),
+            table: Table { footer, ..Table::new(columns.collect(), rows) },
+        }
+    }
+
+    /// Says when a copy last had a trial restore, and when its files were last read.
+    pub(crate) fn describe_last_checks(&self, copy: &ArchiveCopy) -> String {
+        let time = |ms| if ms == 0 { say!(self.lang, "backup-never") } else { self.zone.format_minute(ms, self.lang) };
+        let name = naming::display_name(if copy.name.is_empty() { &copy.place } else { &copy.name }, &copy.id);
+        say!(
+            self.lang,
+            "backup-evidence",
+            name,
+            tried = time(copy.tried_ms),
+            with_key = time(copy.tried_with_key_ms),
+            read = time(copy.read_since_ms)
+        )
+    }
+
+    fn row(
+        &self,
+        place: &str,
+        id: String,
+        state: Cell,
+        periods: &[ArchivePeriod],
+        bytes: u64,
+        now_ms: i64,
+    ) -> Vec<Cell> {
+        let figures = periods.first().zip(periods.last()).map(|(first, last)| {
+            let age_ms = u64::try_from(now_ms - last.to_ms).unwrap_or(0);
+            [self.time(first.from_ms), self.time(last.to_ms), span(age_ms), size(self.lang, bytes)]
+        });
+        let figures = figures.unwrap_or_else(|| ["–"; 4].map(str::to_owned));
+        [place.into(), id.into(), state].into_iter().chain(figures.map(Cell::from)).collect()
+    }
+
+    fn remarks(&self, of: &GetArchiveResponse, all: &[&GetArchiveResponse]) -> Vec<String> {
+        let (node, bytes, ms) =
+            (of.node_name.as_str(), of.image_backlog_bytes, Some(of.image_backlog_ms).filter(|ms| *ms > 0));
+        let gaps = of.periods.windows(2).filter_map(|pair| {
+            let (from_ms, to_ms) = (pair[0].to_ms, pair[1].from_ms);
+            let (from, to) = (&self.time(from_ms), &self.time(to_ms));
+            let covers = |period: &ArchivePeriod| period.from_ms <= from_ms && to_ms <= period.to_ms;
+            let said = match all.iter().find(|other| other.periods.iter().any(covers)) {
+                Some(other) => text!("backup-gap-held-by", node, from, to, other = other.node_name),
+                None => text!("backup-gap", node, from, to),
+            };
+            // A restore targets a whole second, so a shorter gap does not matter.
+            (from != to).then(|| self.lang.say(said))
+        });
+        gaps.chain((bytes > 0).then(|| say!(self.lang, "backup-image-backlog", node, bytes, ms))).collect()
+    }
+
+    pub(super) fn backup_report(
+        &self,
+        copy: &ArchiveCopy,
+        progress: BackupProgress,
+        cluster_archive: &GetArchiveResponse,
+    ) -> Report {
+        let BackupProgress { written_files: files, written_bytes: bytes, missing_chunks, .. } = progress;
+        let outcome = if missing_chunks == 0 {
+            text!("backup-attached", files, bytes)
+        } else if cluster_archive.awaits_images {
+            text!("backup-images-awaited", count = missing_chunks)
+        } else {
+            text!("backup-missing-chunks", count = missing_chunks)
+        };
+        let mut footer = Vec::from_iter(self.lang.say(outcome).lines().map(str::to_owned));
+        footer.extend(self.folder_warning(copy));
+        // The backup service unmounts its disk by itself.
+        if medium(copy) == "disk" && copy.plugged_node_id == 0 {
+            footer.push(say!(self.lang, "backup-detach-next", place = &shell_word(&copy.place)));
+            footer.extend(copy.automatic.then(|| say!(self.lang, "backup-starts-by-itself")));
+        }
+        let mut table = self.period_table(
+            &copy.place,
+            copy.period.as_slice(),
+            (Phrase("size"), size(self.lang, copy.bytes)),
+            footer,
+        );
+        let made_ms = cluster_archive
+            .papers
+            .iter()
+            .find(|recovery_key| recovery_key.number == copy.paper)
+            .map_or(0, |recovery_key| recovery_key.made_ms);
+        let name = (!copy.name.is_empty()).then(|| naming::display_name(&copy.name, &copy.id));
+        self.add_label(&mut table, name, self.recovery_key_name(copy.paper, made_ms));
+        Report {
+            kind: "archive_attach",
+            head: Map::from_iter([
+                ("written_files".to_owned(), json!(files)),
+                ("written_bytes".to_owned(), json!(bytes)),
+                ("outbox_requests".to_owned(), json!(0)),
+                ("outboxes_lacking".to_owned(), json!([])),
+                ("damaged_files".to_owned(), json!(0)),
+                ("trial".to_owned(), json!("not_due")),
+            ]),
+            items: Items::One("copy", copy_json(copy)),
+            table,
+        }
+    }
+
+    /// Adapts the report's footer to the kind of location: only a disk can be unplugged, and a folder must not look like a disk.
+    pub(super) fn adapt_footer_to_location(&self, report: &mut Report, place: &ArchiveCopy) {
+        let (eject, footer) = (say!(self.lang, "backup-safe-to-unplug"), &mut report.table.footer);
+        if let Some(line) = footer.iter_mut().find(|line| **line == eject && place.kind() != CopyKind::Disk) {
+            *line = say!(self.lang, "backup-all-written");
+        }
+        footer.extend(footer.contains(&eject).then(|| say!(self.lang, "backup-report-the-departure")));
+        footer.extend(self.folder_warning(place));
+    }
+
+    fn folder_warning(&self, copy: &ArchiveCopy) -> Option<String> {
+        match copy.kind() {
+            CopyKind::Folder => Some(say!(self.lang, "backup-plain-folder", place = copy.place)),
+            CopyKind::Share => Some(say!(self.lang, "backup-shared-folder", place = copy.place)),
+            CopyKind::Disk | CopyKind::Bucket | CopyKind::Unspecified => None,
+        }
+    }
+
+    pub(super) fn forget_report(&self, copy: &ArchiveCopy) -> Report {
+        let footer = vec![say!(self.lang, "backup-forgotten")];
+        Report {
+            kind: "archive_forget",
+            head: Map::new(),
+            items: Items::One("copy", copy_json(copy)),
+            table: self.period_table(&copy.place, copy.period.as_slice(), (Phrase("id"), ids::hex(&copy.id)), footer),
+        }
+    }
+
+    pub(super) fn period_table(
+        &self,
+        place: &str,
+        periods: &[ArchivePeriod],
+        (word, more): (Phrase, String),
+        footer: Vec<String>,
+    ) -> Table {
+        let mut fields = vec![(Phrase("backup-place"), place.into()), (word, more.into())];
+        for period in periods {
+            fields.extend([
+                (Phrase("valid-from"), self.time(period.from_ms).into()),
+                (Phrase("until"), self.time(period.to_ms).into()),
+            ]);
+        }
+        Table { footer, ..Table::pairs(self.lang, fields) }
+    }
+}
+
+fn state(state: ArchiveState) -> (&'static str, Phrase, Tone) {
+    match state {
+        ArchiveState::Running => ("running", Phrase("state-active"), Tone::Plain),
+        ArchiveState::Starting | ArchiveState::Unspecified => ("starting", Phrase("backup-starting"), Tone::Plain),
+        ArchiveState::Paused => ("paused", Phrase("backup-paused"), Tone::Bad),
+        ArchiveState::Failing => ("failing", Phrase("failing"), Tone::Bad),
+        ArchiveState::Disabled => ("disabled", Phrase("backup-disabled"), Tone::Bad),
+    }
+}
+
+fn copy_state(copy: &ArchiveCopy) -> (&'static str, Phrase, Tone) {
+    match copy {
+        ArchiveCopy { failure_code: 1.., .. } => ("failing", Phrase("backup-backup-failed"), Tone::Bad),
+        _ if copy.overdue && copy.kind() == CopyKind::Bucket => ("overdue", Phrase("backup-bucket-overdue"), Tone::Bad),
+        ArchiveCopy { overdue: true, .. } => ("overdue", Phrase("backup-overdue"), Tone::Bad),
+        ArchiveCopy { missing_chunks: 1.., .. } => ("incomplete", Phrase("backup-incomplete"), Tone::Bad),
+        _ if copy.kind() == CopyKind::Folder => ("stored", Phrase("backup-folder"), Tone::Plain),
+        _ if copy.kind() == CopyKind::Share => ("stored", Phrase("backup-share"), Tone::Plain),
+        ArchiveCopy { plugged_node_id: 1.., .. } => ("stored", Phrase("backup-plugged-in"), Tone::Bad),
+        ArchiveCopy { offline: false, .. } => ("stored", Phrase("backup-not-seen-leaving"), Tone::Bad),
+        _ => ("stored", Phrase("backup-stored"), Tone::Plain),
+    }
+}
+
+fn medium(copy: &ArchiveCopy) -> &'static str {
+    match copy.kind() {
+        CopyKind::Disk | CopyKind::Unspecified => "disk",
+        CopyKind::Folder => "folder",
+        CopyKind::Share => "share",
+        CopyKind::Bucket => "bucket",
+    }
+}
+
+fn is_folder(copy: &ArchiveCopy) -> bool {
+    matches!(copy.kind(), CopyKind::Folder | CopyKind::Share)
+}
+
+pub(crate) fn copy_json(copy: &ArchiveCopy) -> Value {
+    json!({
+        "medium": medium(copy), "id": ids::hex(&copy.id), "place": copy.place, "state": copy_state(copy).0,
+        "periods": periods(copy.period.as_slice()), "bytes": copy.bytes, "seen_at": rfc3339(copy.seen_ms),
+        "image_backlog_bytes": null, "image_backlog_ms": null,
+        "offline": copy.offline, "automatic": copy.automatic, "restorable": copy.restorable, "tried_at": rfc3339_if_set(copy.tried_ms),
+        "tried_with_recovery_key_at": rfc3339_if_set(copy.tried_with_key_ms), "oldest_read_at": rfc3339_if_set(copy.read_since_ms),
+        "name": Some(&copy.name).filter(|name| !name.is_empty()), "paper": Some(copy.paper).filter(|recovery_key| *recovery_key != 0),
+        "failure_code": (copy.failure_code != 0).then(|| format!("PLT-{:04}", copy.failure_code)),
+    })
+}
+
+pub(super) fn periods(periods: &[ArchivePeriod]) -> Vec<Value> {
+    periods.iter().map(|period| json!({ "from": rfc3339(period.from_ms), "to": rfc3339(period.to_ms) })).collect()
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed responses: a node with two gaps, a paused node that covers one gap, an unreachable node, and a long-unused disk.
+
+    use super::*;
+    use crate::backup::timelines::RestorableTimeline;
+    use crate::backup::verify::{CheckDepth, CopyCheck, CopyExtras};
+    use crate::golden::{SAMPLE_TIME_MS, zone};
+    use plantao_net::archive::{
+        ArchiveGrant, Catalog, DAY_MS, FileKind, FileName, Head, Signer, Timelines, Verification,
+    };
+
+    fn days_ago(from: i64, to: i64) -> ArchivePeriod {
+        ArchivePeriod { from_ms: SAMPLE_TIME_MS - from * DAY_MS, to_ms: SAMPLE_TIME_MS - to * DAY_MS - 4_000 }
+    }
+
+    pub(crate) fn disk(days: i64) -> ArchiveCopy {
+        ArchiveCopy {
+            id: vec![0x3f; 16].into(),
+            place: "/media/HD externo".into(),
+            period: Some(days_ago(days + 30, days)),
+            bytes: 41_200_000_000,
+            missing_chunks: 0,
+            seen_ms: SAMPLE_TIME_MS - days * DAY_MS,
+            overdue: days > 31,
+            kind: CopyKind::Disk.into(),
+            name: "Azul".into(),
+            paper: 1,
+            offline: days > 0,
+            restorable: true,
+            tried_ms: SAMPLE_TIME_MS - (days + 14) * DAY_MS,
+            tried_with_key_ms: SAMPLE_TIME_MS - 200 * DAY_MS,
+            read_since_ms: SAMPLE_TIME_MS - (days + 21) * DAY_MS,
+            ..ArchiveCopy::default()
+        }
+    }
+
+    pub(crate) fn status(lang: Lang) -> Report {
+        let node = |node_id, name: &str, state: ArchiveState, periods| GetArchiveResponse {
+            node_id,
+            node_name: name.into(),
+            now_ms: SAMPLE_TIME_MS,
+            state: state.into(),
+            periods,
+            bytes: 830_000_000,
+            network_key: "9c".repeat(32),
+            copies: vec![disk(40)],
+            ..Default::default()
+        };
+        let centro = node(1, "centro", ArchiveState::Running, vec![days_ago(33, 30), days_ago(29, 9), days_ago(8, 0)]);
+        let cofre = node(3, "cofre\u{1b}[2J", ArchiveState::Paused, vec![days_ago(20, 1)]);
+        let cofre = GetArchiveResponse { image_backlog_bytes: 200_000_000, image_backlog_ms: 1_600_000, ..cofre };
+        Formatter { lang, zone: &zone() }.status(&[&centro, &cofre], &["10.0.0.2:7401".to_owned()])
+    }
+
+    pub(crate) fn backup_report(lang: Lang) -> Report {
+        let (zone, timelines) = (zone(), Timelines::from_catalogs([catalog()]));
+        let reader = Formatter { lang, zone: &zone };
+        let progress = BackupProgress { written_files: 312, written_bytes: 96_000_000, ..BackupProgress::default() };
+        RestorableTimeline::new(&timelines, &timelines.all()[0])
+            .add_to_report(reader.backup_report(&disk(0), progress, &GetArchiveResponse::default()), &reader)
+    }
+
+    pub(crate) fn forget_report(lang: Lang) -> Report {
+        Formatter { lang, zone: &zone() }.forget_report(&disk(40))
+    }
+
+    fn catalog() -> Catalog {
+        let (signer, cluster_id) = (Signer::from_seed(&[1; 32]), plantao_client::Id::from_bytes([1; 16]));
+        let key = signer.public();
+        let grant = ArchiveGrant {
+            cluster: "estetica-sul".into(),
+            cluster_id,
+            cluster_key: key,
+            recipient: [0; 32],
+            node: 1,
+            node_key: key,
+        };
+        let head = Head {
+            grant: grant.sign(&signer),
+            recovery_slot: Vec::new(),
+            incarnation: 1,
+            lineage: Vec::new(),
+            former_keys: Vec::new(),
+            erased: Vec::new(),
+            images: 0,
+            sequence: 1,
+            until_ms: SAMPLE_TIME_MS,
+        };
+        let file = FileName { kind: FileKind::Snapshot, first: 0, last: 7, time_ms: SAMPLE_TIME_MS - DAY_MS, part: 0 };
+        Catalog::sign(head, [(file, [7; 32])].into(), &signer)
+    }
+
+    pub(crate) fn damaged(lang: Lang) -> Report {
+        let newest = catalog();
+        let found = Verification {
+            damaged: newest.content_files().map(|(path, _)| path).collect(),
+            timelines: Timelines::from_catalogs([newest.clone()]),
+            missing_chunks: Default::default(),
+            newest,
+            files: 11,
+        };
+        let chosen = found.timelines.choose(None).ok();
+        CopyCheck {
+            place: "/media/backup".into(),
+            found: &found,
+            chosen,
+            depth: CheckDepth::Content,
+            extras: CopyExtras::default(),
+        }
+        .report(&Formatter { lang, zone: &zone() })
+    }
+}

@@ -1,0 +1,83 @@
+//! Finds and unlocks the certificate authority, for every command that signs.
+
+use crate::failure::{Failure, error_chain};
+use crate::input;
+use crate::session::{Session, context};
+use clap::Args;
+use plantao_client::AdminNode;
+use plantao_messages::say;
+use plantao_net::pki;
+use plantao_net::pki::{CertificateAuthority, IssuedRecord, Passphrase};
+use plantao_proto::admin::v1::GetCertificateRequest;
+use plantao_text::{Phrase, text};
+use std::path::PathBuf;
+
+const RECOVERY_KEY_BYTES_MAX: u64 = 4_096;
+
+#[derive(Debug, Args)]
+pub(crate) struct CaArgs {
+    #[arg(long, value_name = "DIR", help = "help-authority-dir")]
+    pub(crate) dir: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", env = "PLANTAO_RECOVERY_FILE", help = "help-authority-recovery-file")]
+    recovery_file: Option<PathBuf>,
+}
+
+impl CaArgs {
+    fn directory(&self, session: &Session) -> Result<PathBuf, Failure> {
+        let known = self.dir.clone().or_else(|| context::resolve(&session.global).ok()?.context.ca_directory);
+        match known {
+            Some(directory) => Ok(directory),
+            None if session.may_prompt() => {
+                Ok(input::prompt_line(&(say!(session.out.lang, "install-ask-medium") + ":"))?.into())
+            }
+            None => Err(Failure::BadValue { field: "--dir", why: Phrase("cli-name-directory-of-ca").to_string() }),
+        }
+    }
+
+    /// Opens the CA without unlocking it, which is enough to list its certificates. `None` if `--dir` names no CA.
+    pub(crate) fn open_for_listing(&self) -> Option<CertificateAuthority> {
+        CertificateAuthority::open(self.dir.as_ref()?).ok()
+    }
+
+    /// Opens the CA for signing, and asks for the recovery key if the CA is protected.
+    pub(crate) fn open_for_signing(&self, session: &Session) -> Result<CertificateAuthority, Failure> {
+        let directory = self.directory(session)?;
+        if !directory.join("authority.json").exists() {
+            let why = text!("cli-no-ca", directory).to_string();
+            return Err(Failure::CaError { why });
+        }
+        let ca = CertificateAuthority::open(&directory)?;
+        if !ca.is_protected() {
+            return Ok(ca);
+        }
+        let typed = match &self.recovery_file {
+            Some(file) => input::read_text_file(file, RECOVERY_KEY_BYTES_MAX)?,
+            None if session.may_prompt() => input::prompt_secret(&say!(session.out.lang, "install-ask-paper"))?,
+            None => return Err(Failure::BadValue { field: "--recovery-file", why: pki::Error::Locked.to_string() }),
+        };
+        Ok(CertificateAuthority::open_with(&directory, Some(Passphrase::new(&typed)))?)
+    }
+}
+
+/// Fails unless `node` trusts the CA. A restore makes a new CA, so the former drive has the right name and the wrong root.
+pub(crate) async fn refuse_untrusted(ca: &CertificateAuthority, node: &AdminNode) -> Result<(), Failure> {
+    let trusted = node.get_certificate(GetCertificateRequest {}).await?.trusted_roots;
+    if trusted.iter().any(|root| **root == *ca.root().as_bytes()) {
+        return Ok(());
+    }
+    Err(Failure::BadValue { field: "--dir", why: Phrase("cli-ca-belongs-to-another-cluster").to_string() })
+}
+
+/// Starts a new certificate's lease, if it needs one. Open `cluster` before the new certificate replaces any file.
+pub(crate) async fn start_lease(cluster: &plantao_client::Cluster, record: &IssuedRecord) -> Result<(), Failure> {
+    if record.marks().leased { cluster.admit(record.into()).await.map_err(Failure::from_admin_error) } else { Ok(()) }
+}
+
+impl From<pki::Error> for Failure {
+    fn from(error: pki::Error) -> Self {
+        match error {
+            pki::Error::WrongPassphrase => Self::WrongRecoveryKey,
+            error => Self::CaError { why: error_chain(&error) },
+        }
+    }
+}

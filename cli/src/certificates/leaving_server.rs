@@ -1,0 +1,250 @@
+//! The certificates whose keys are on a node's server, and their revocation when that server leaves.
+//!
+//! ```text
+//! find ─► announce ─► the operator confirms, the node leaves ─► revoke: the caller's own last
+//! ```
+//! The certificates are recognised by their names, so no record of the installation is needed.
+//! The list is made before a new server of the same name gets its certificates.
+
+use crate::certificates::operator_certificate;
+use crate::failure::Failure;
+use crate::session::{Session, context};
+use plantao_client::Cluster;
+use plantao_messages::say;
+use plantao_net::identity::{Identity, Slug};
+use plantao_net::pki::{CertificateAuthority, IssuedRecord, Request};
+use plantao_net::transport::{Distrust, unix_seconds};
+use plantao_proto::admin::v1::{Certificate, NodeStanding, Standing};
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant, SystemTime};
+
+const CLOSING_TIME_MAX: Duration = Duration::from_secs(20);
+
+/// The certificates on the servers that leave the cluster.
+#[derive(Default)]
+pub(crate) struct ServerCertificates {
+    nodes: Vec<NodeStanding>,
+    /// The certificates that are not yet revoked.
+    pub(crate) certificates: Vec<Certificate>,
+    /// Nodes whose own certificate the cluster cannot revoke, because it does not know that certificate.
+    nodes_with_unknown_certificate: Vec<u64>,
+    /// Warnings about what else stops working with these servers.
+    warnings: Vec<String>,
+    /// The leaving nodes that answered a moment ago.
+    running: Vec<u64>,
+}
+
+/// Returns the identities that an installation puts on this node's server.
+pub(crate) fn server_identities(cluster: &Slug, node: &NodeStanding) -> Vec<String> {
+    let own = Identity::Node { cluster: cluster.clone(), id: node.node_id };
+    let operator = node.name.parse().ok().map(|name| Request::for_operator(cluster, &name).identity);
+    [own, Request::for_web_app(cluster, node.node_id).identity]
+        .iter()
+        .chain(&operator)
+        .map(ToString::to_string)
+        .collect()
+}
+
+/// Shortens an identity to the form that `pki revoke` accepts, such as `operator/centro` or `node/2`.
+pub(crate) fn short_identity(identity: &str) -> &str {
+    identity.rmatch_indices('/').nth(1).map_or(identity, |(at, _)| &identity[at + 1..])
+}
+
+impl ServerCertificates {
+    /// The nodes that leave.
+    pub(crate) fn node_ids(&self) -> Vec<u64> {
+        self.nodes.iter().map(|node| node.node_id).collect()
+    }
+
+    /// Asks the cluster, and also reads the CA's list if the CA drive is present. That list includes certificates that were never
+    /// used.
+    pub(crate) async fn find(
+        session: &Session,
+        nodes: Vec<NodeStanding>,
+        ca: Option<&CertificateAuthority>,
+    ) -> Result<Self, Failure> {
+        let mut keys = Self {
+            nodes_with_unknown_certificate: nodes.iter().map(|node| node.node_id).collect(),
+            nodes,
+            ..Self::default()
+        };
+        if keys.nodes.is_empty() {
+            return Ok(keys);
+        }
+        let (client, _) = session.admin()?;
+        let (leader, _) = client.leader().await.ok_or(Failure::NoLeader)?;
+        let status = leader.get_status().await?;
+        let outboxes = futures_util::future::join_all(client.admin_nodes().iter().map(|node| node.outbox())).await;
+        for NodeStanding { node_id, name, .. } in keys.nodes.iter().filter(|node| node.member) {
+            let (lang, own) = (session.out.lang, outboxes.iter().flatten().find(|one| one.node_id == *node_id));
+            keys.running.extend(own.map(|one| one.node_id));
+            keys.warnings.extend(
+                own.filter(|one| one.requests + one.files + one.held_files > 0)
+                    .map(|_| say!(lang, "change-holds-work", name)),
+            );
+            let units = status
+                .door
+                .iter()
+                .flat_map(|gateway| &gateway.units)
+                .filter(|unit| unit.node_name == *name && unit.browsers > 0);
+            keys.warnings.extend(units.map(|unit| say!(lang, "change-suspends-browsers", name, count = unit.browsers)));
+        }
+        let Ok(cluster) = status.cluster_name.parse::<Slug>() else {
+            return Ok(keys);
+        };
+        // If a server's node rejoined under a new id, the server still has the web app certificate of the old id.
+        let members = leader.get_members().await?.nodes;
+        let earlier = members.iter().filter(|earlier| {
+            earlier.standing() == Standing::Removed
+                && !earlier.member
+                && keys.nodes.iter().any(|node| node.name == earlier.name)
+        });
+        let wanted: Vec<String> =
+            keys.nodes.iter().chain(earlier).flat_map(|node| server_identities(&cluster, node)).collect();
+        let known = client.certificates().await?.into_iter();
+        let mut all: Vec<_> =
+            known.filter_map(|known| Some((known.certificate?, known.revoked_ms.is_some()))).collect();
+        let now = unix_seconds(SystemTime::now());
+        for record in list_issued(session, ca).iter().filter(|record| record.not_after >= now) {
+            if wanted.contains(&record.identity) && all.iter().all(|(known, _)| known.serial != record.serial) {
+                all.push((record.into(), false));
+            }
+        }
+        keys.nodes_with_unknown_certificate.retain(|id| {
+            let identity = Identity::Node { cluster: cluster.clone(), id: *id }.to_string();
+            all.iter().all(|(known, _)| known.identity != identity)
+        });
+        let open = all.into_iter().filter(|(known, is_revoked)| !is_revoked && wanted.contains(&known.identity));
+        keys.certificates = open.map(|(known, _)| known).collect();
+        Ok(keys)
+    }
+
+    /// Leaves out the operator's certificates that may be on the server of `successor`, which has the same name. Those are all
+    /// that the CA has not issued before the successor's own.
+    pub(crate) fn exclude_successor_certificates(
+        &mut self,
+        successor: &NodeStanding,
+        ca: &CertificateAuthority,
+    ) -> Result<(), Failure> {
+        let (issued, shared) = (ca.list()?, server_identities(ca.cluster(), successor));
+        let own = issued.iter().filter(|record| shared.first() == Some(&record.identity));
+        let joined_at = own.map(|record| record.not_before).min().unwrap_or(i64::MIN);
+        let is_earlier = |serial: &str| issued.iter().any(|it| it.serial == serial && it.not_before < joined_at);
+        self.certificates.retain(|one| !shared.contains(&one.identity) || is_earlier(&one.serial));
+        Ok(())
+    }
+
+    /// Lists the certificates, before the operator confirms.
+    pub(crate) fn print_list(&self, session: &Session) {
+        self.warnings.iter().for_each(|warning| session.advise(warning));
+        if !self.certificates.is_empty() {
+            session.out.print_remark(&say!(session.out.lang, "member-will-revoke", names = names(&self.certificates)));
+        }
+    }
+
+    /// Whether this run authenticates with one of the certificates.
+    pub(crate) fn includes_own_certificate(&self, session: &Session) -> bool {
+        find_own_certificate(session, &self.certificates).is_some()
+    }
+
+    /// Revokes the certificates, and reports what remains valid. Returns the leaving nodes that confirmed that they have closed.
+    pub(crate) async fn revoke(&self, session: &Session) -> Result<Vec<u64>, Failure> {
+        let lang = session.out.lang;
+        // This run can make no request after its own certificate is revoked.
+        let early =
+            if self.includes_own_certificate(session) { Some(self.wait_until_closed(session).await?) } else { None };
+        if !self.certificates.is_empty() {
+            context::follow_members(&session.global).await;
+            revoke(session, self.certificates.clone()).await.inspect_err(|_| self.print_revoke_hint(session))?;
+            session.out.print_remark(&say!(lang, "member-revoked", names = names(&self.certificates)));
+        }
+        self.nodes_with_unknown_certificate
+            .iter()
+            .for_each(|node| session.out.print_stderr(&say!(lang, "member-not-known", node)));
+        for node in self.nodes.iter().filter(|node| node.keyed) {
+            session.out.print_stderr(&say!(lang, "member-root-key-stays", name = node.name));
+        }
+        let closed = if let Some(closed) = early { closed } else { self.wait_until_closed(session).await? };
+        for NodeStanding { node_id, name, .. } in &self.nodes {
+            let name = format!("{name} ({node_id})");
+            session.out.print_stderr(&if closed.contains(node_id) {
+                say!(lang, "change-closed", name)
+            } else {
+                say!(lang, "change-may-be-open", name)
+            });
+        }
+        Ok(closed)
+    }
+
+    /// Waits briefly for the running nodes to confirm that they have closed, and returns the nodes that did.
+    async fn wait_until_closed(&self, session: &Session) -> Result<Vec<u64>, Failure> {
+        let (cluster, until, mut closed) = (session.admin()?.0, Instant::now() + CLOSING_TIME_MAX, Vec::new());
+        while !self.nodes.is_empty() {
+            let members = async { cluster.leader().await?.0.get_members().await.ok() }.await.unwrap_or_default().nodes;
+            closed = self.node_ids();
+            closed.retain(|id| members.iter().any(|one| one.node_id == *id && one.closed_ms != 0));
+            if self.running.iter().all(|id| closed.contains(id)) || Instant::now() >= until {
+                break;
+            }
+            tokio::time::sleep(Duration::from_millis(300)).await;
+        }
+        Ok(closed)
+    }
+
+    /// Says how to revoke the certificates, for a command that ends before it can revoke them.
+    pub(crate) fn print_revoke_hint(&self, session: &Session) {
+        for node in self.nodes.iter().filter(|_| !self.certificates.is_empty()) {
+            session.out.print_stderr(&say!(
+                session.out.lang,
+                "member-revoke-later",
+                name = node.name,
+                node = node.node_id
+            ));
+        }
+    }
+}
+
+/// Warns, even with `--quiet`, if this run authenticates with one of `certificates`.
+pub(crate) fn warn_of_own(session: &Session, certificates: &[Certificate]) {
+    if let Some(own) = find_own_certificate(session, certificates) {
+        session.out.print_stderr(&say!(
+            session.out.lang,
+            "member-own-is-revoked",
+            name = short_identity(&own.identity)
+        ));
+    }
+}
+
+/// Revokes certificates in the cluster. The caller's own certificate comes last, because no request works after its revocation.
+pub(crate) async fn revoke(session: &Session, mut certificates: Vec<Certificate>) -> Result<(), Failure> {
+    let (cluster, own) = (session.admin()?.0, find_own_certificate(session, &certificates).cloned());
+    certificates.retain(|one| Some(one) != own.as_ref());
+    cluster.revoke(certificates).await.map_err(Failure::from_admin_error)?;
+    match cluster.revoke(own.into_iter().collect()).await {
+        // The node may close the connection before it answers.
+        Err(error) if !is_revoked(&cluster).await => Err(Failure::from_admin_error(error)),
+        _ => Ok(()),
+    }
+}
+
+async fn is_revoked(cluster: &Cluster) -> bool {
+    let asked = cluster.admin_nodes().iter().map(|node| cluster.distrust_at(node.address()));
+    futures_util::future::join_all(asked).await.into_iter().any(|found| matches!(found, Some(Distrust::Revoked)))
+}
+
+fn find_own_certificate<'a>(session: &Session, certificates: &'a [Certificate]) -> Option<&'a Certificate> {
+    let own = operator_certificate::own_certificate(session)?;
+    certificates.iter().find(|one| one.serial == own.serial)
+}
+
+/// Lists the CA's certificates, which needs no recovery key.
+fn list_issued(session: &Session, ca: Option<&CertificateAuthority>) -> Vec<IssuedRecord> {
+    let mounted =
+        || CertificateAuthority::open(&context::resolve(&session.global).ok()?.context.ca_directory?).ok()?.list().ok();
+    ca.map_or_else(mounted, |ca| ca.list().ok()).unwrap_or_default()
+}
+
+fn names(certificates: &[Certificate]) -> String {
+    let names: BTreeSet<&str> = certificates.iter().map(|one| short_identity(&one.identity)).collect();
+    Vec::from_iter(names).join(", ")
+}

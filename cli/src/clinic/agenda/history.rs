@@ -1,0 +1,145 @@
+//! `plantao agenda history`: every version of one booking, and why it changed.
+
+use super::{BookingFormatter, appointment, author, load_directory_names, slot_json};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table};
+use crate::session::{Session, ids};
+use crate::time;
+use clap::Args;
+use plantao_messages::say;
+use plantao_proto::public::v1::{Appointment, AppointmentVersion, ListAppointmentVersionsResponse};
+use plantao_text::{Phrase, text};
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+/// Which.
+#[derive(Debug, Args)]
+pub(crate) struct HistoryArgs {
+    #[arg(help = "help-agenda-step-appointment")]
+    appointment: String,
+}
+
+pub(super) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster()?;
+    let id = appointment(&args.appointment)?;
+    let found = cluster.appointment_versions(id).await?;
+    let names = load_directory_names(session, &cluster).await;
+    let formatter =
+        BookingFormatter { lang: session.out.lang, zone: &session.unit_zones(&cluster).await?, names: &names };
+    session.print_list(&view(&formatter, &ids::format_id(id.as_bytes()), &found))
+}
+
+/// Converts a version to a booking, so that their common fields are shown in the same way.
+fn version_to_booking(one: &AppointmentVersion) -> Appointment {
+    Appointment { slot: one.slot.clone(), state: one.state, encaixe: one.encaixe, ..Appointment::default() }
+}
+
+fn to_json(one: &AppointmentVersion) -> Value {
+    let mut value = slot_json(&version_to_booking(one));
+    value["version"] = one.version.into();
+    value["at"] = time::rfc3339(one.at_ms).into();
+    value["author_id"] = ids::format_id(&one.author_id).into();
+    value["author"] = (!one.author.is_empty()).then_some(one.author.as_str()).into();
+    value["service"] = one.service.as_str().into();
+    value["confirmed"] = one.confirmed.into();
+    value["reason"] = one.reason.as_str().into();
+    value["restored_version"] = (one.restored_version > 0).then_some(one.restored_version).into();
+    value
+}
+
+fn view(formatter: &BookingFormatter<'_>, id: &str, found: &ListAppointmentVersionsResponse) -> Report {
+    let told = |say| formatter.lang.say(&say);
+    let zone_of = |one: &AppointmentVersion| formatter.zone.of_unit(&one.slot.clone().unwrap_or_default().unit_id);
+    let row = |one: &AppointmentVersion| {
+        let (slot, zone) = (one.slot.clone().unwrap_or_default(), zone_of(one));
+        let restored = (one.restored_version > 0).then(|| told(text!("undo-restored", version = one.restored_version)));
+        let reason = [restored.unwrap_or_default(), one.reason.clone()];
+        let reason: Vec<String> = reason.into_iter().filter(|text| !text.is_empty()).collect();
+        vec![
+            Cell::version(one.version),
+            zone.format_minute_with_zone(one.at_ms, formatter.lang).into(),
+            zone.format_minute_with_zone(slot.start_ms, formatter.lang).into(),
+            formatter.names.of(&slot.practitioner_id).into(),
+            formatter.names.of(&slot.room_id).into(),
+            formatter.state(&version_to_booking(one)),
+            formatter.yes_or_no(one.encaixe),
+            reason.join(": ").into(),
+            author(&one.author, &one.author_id).into(),
+            formatter.yes_or_no(one.confirmed),
+            one.service.as_str().into(),
+        ]
+    };
+    let mut head = list_head(found.as_of.as_ref());
+    head.insert("appointment_id".to_owned(), id.into());
+    head.insert("patient_id".to_owned(), ids::format_id(&found.patient_id).into());
+    head.insert("older_missing".to_owned(), found.older_missing.into());
+    let columns = vec![
+        Column::number(Phrase("version")),
+        Column::left(Phrase("at")),
+        Column::left(Phrase("start")),
+        Column::left(Phrase("practitioner")),
+        Column::left(Phrase("room")),
+        Column::left(Phrase("state")),
+        Column::left(Phrase("encaixe")).wide(),
+        Column::left(Phrase("reason")),
+        Column::left(Phrase("author")),
+        Column::left(Phrase("confirmed")).wide(),
+        Column::left(Phrase("service")).wide(),
+    ];
+    let zones: BTreeSet<String> = found.versions.iter().map(|one| zone_of(one).names_at(one.at_ms)).collect();
+    let zones =
+        (!zones.is_empty()).then(|| say!(formatter.lang, "cli-time-zones", zones = Vec::from_iter(zones).join(", ")));
+    let footer = zones.into_iter().chain(found.older_missing.then(|| told(text!("undo-older-missing")))).collect();
+    Report {
+        kind: "appointment_history",
+        head,
+        items: Items::Many("versions", found.versions.iter().map(to_json).collect()),
+        table: Table { footer, ..Table::new(columns, found.versions.iter().map(row).collect()) },
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed responses for golden files: a booking that was made, cancelled by mistake, and restored.
+    use super::*;
+    use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
+    use crate::session::names::Names;
+    use plantao_messages::Lang;
+    use plantao_proto::public::v1::{AppointmentState, Slot};
+
+    pub(crate) fn some(lang: Lang) -> Report {
+        let version = |version: u32, state: AppointmentState, reason: &str, restored_version| AppointmentVersion {
+            version,
+            at_ms: SAMPLE_TIME_MS + i64::from(version) * 600_000,
+            author_id: id(7),
+            author: if version > 2 { "julia".into() } else { String::new() },
+            slot: Some(Slot {
+                unit_id: id(1),
+                practitioner_id: id(5),
+                room_id: id(6),
+                start_ms: SAMPLE_TIME_MS + 86_400_000,
+                end_ms: SAMPLE_TIME_MS + 88_200_000,
+            }),
+            state: state.into(),
+            encaixe: false,
+            reason: reason.into(),
+            restored_version,
+            service: "Retorno".into(),
+            ..AppointmentVersion::default()
+        };
+        let found = ListAppointmentVersionsResponse {
+            as_of: Some(sample_as_of()),
+            patient_id: id(9),
+            versions: vec![
+                version(4, AppointmentState::Booked, "cancelado por engano", 2),
+                version(3, AppointmentState::Cancelled, "engano\u{1b}[2J", 0),
+                version(2, AppointmentState::Booked, "", 0),
+            ],
+            older_missing: true,
+        };
+        let (zone, names) = (zone(), Names::fixed([(5, "Ana Souza")]));
+        view(&BookingFormatter { lang, zone: &zone, names: &names }, &ids::format_id(&[2; 16]), &found)
+    }
+}

@@ -1,0 +1,540 @@
+//! `plantao agenda list|get|history|book|move|amend|arrive|close|cancel|no-show|reopen`.
+
+mod amend;
+pub(crate) mod history;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::calls::ClusterCalls;
+use crate::session::names::Names;
+use crate::session::options::WriteOptions;
+use crate::session::{Session, WriteTarget, ids};
+use crate::time::Zone;
+use crate::{input, time};
+use clap::{Args, Subcommand};
+use plantao_messages::Lang;
+use plantao_net::id::{Id, LabelKind};
+use plantao_proto::public::v1::list_appointments_request::Of;
+use plantao_proto::public::v1::{
+    Appointment, AppointmentState, AsOf, BookRequest, ChangeAppointmentStateRequest, MoveAppointmentRequest, Slot,
+};
+use plantao_text::Phrase;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+/// The largest appointment document that the cluster accepts.
+const DOCUMENT_BYTES_MAX: u64 = plantao_proto::limits::APPOINTMENT_DOCUMENT_BYTES_MAX as u64;
+
+/// Appointments.
+#[derive(Debug, Subcommand)]
+pub(crate) enum AgendaCommand {
+    #[command(about = "help-agenda-list")]
+    List(ListArgs),
+    #[command(about = "help-agenda-get")]
+    Get(GetArgs),
+    #[command(about = "help-agenda-history")]
+    History(history::HistoryArgs),
+    #[command(about = "help-agenda-book")]
+    Book(BookArgs),
+    #[command(about = "help-agenda-move")]
+    Move(MoveArgs),
+    #[command(about = "help-agenda-amend")]
+    Amend(amend::AmendArgs),
+    #[command(about = "help-agenda-arrive")]
+    Arrive(StateChangeArgs),
+    #[command(about = "help-agenda-close")]
+    Close(StateChangeArgs),
+    #[command(about = "help-agenda-cancel")]
+    Cancel(StateChangeArgs),
+    #[command(about = "help-agenda-no-show")]
+    NoShow(StateChangeArgs),
+    #[command(about = "help-agenda-reopen")]
+    Reopen(StateChangeArgs),
+}
+
+/// Whose, and when.
+#[derive(Debug, Args)]
+pub(crate) struct ListArgs {
+    #[command(flatten)]
+    of: AgendaFilter,
+    #[arg(long, value_name = "DATE", conflicts_with_all = ["from", "to"], help = "help-agenda-list-day")]
+    day: Option<String>,
+    #[arg(long, value_name = "TIME", help = "help-agenda-list-from")]
+    from: Option<String>,
+    #[arg(long, value_name = "TIME", requires = "from", help = "help-agenda-list-to")]
+    to: Option<String>,
+}
+
+impl ListArgs {
+    /// A date given as `--to` is inclusive. Without `--to`, the list ends with the day of `--from`.
+    fn interval(&self, zone: &Zone) -> Result<(i64, i64), Failure> {
+        let Some(from) = &self.from else {
+            return zone.day(&self.day.clone().unwrap_or_else(|| zone.day_of(time::now_ms())));
+        };
+        let from_ms = zone.parse(from)?;
+        let to = self.to.clone().unwrap_or_else(|| zone.day_of(from_ms));
+        let to_ms = zone.day(&to).map(|(_, end_ms)| end_ms).or_else(|_| zone.parse(&to))?;
+        if to_ms <= from_ms {
+            return Err(Failure::BadValue { field: "--to", why: Phrase("cli-not-after").to_string() });
+        }
+        Ok((from_ms, to_ms))
+    }
+}
+
+#[derive(Clone, Debug, Args)]
+#[group(required = true, multiple = false)]
+struct AgendaFilter {
+    #[arg(long, value_name = "UNIT", help = "help-agenda-of-whom-unit")]
+    unit: Option<String>,
+    #[arg(long, value_name = "PRACTITIONER", help = "help-agenda-of-whom-practitioner")]
+    practitioner: Option<String>,
+    #[arg(long, value_name = "ROOM", help = "help-agenda-of-whom-room")]
+    room: Option<String>,
+    #[arg(long, value_name = "PATIENT", help = "help-agenda-of-whom-patient")]
+    patient: Option<String>,
+}
+
+/// Which.
+#[derive(Debug, Args)]
+pub(crate) struct GetArgs {
+    #[arg(help = "help-agenda-step-appointment")]
+    appointment: String,
+    #[arg(long, help = "help-agenda-get-content")]
+    content: bool,
+    #[arg(long, help = "help-agenda-get-raw")]
+    raw: bool,
+}
+
+/// Where and when.
+#[derive(Debug, Args)]
+struct SlotArgs {
+    #[arg(long, value_name = "UNIT", help = "help-agenda-slot-unit")]
+    unit: String,
+    #[arg(long, value_name = "PRACTITIONER", help = "help-agenda-slot-practitioner")]
+    practitioner: String,
+    #[arg(long, value_name = "ROOM", help = "help-agenda-slot-room")]
+    room: String,
+    #[arg(long, value_name = "TIME", help = "help-agenda-slot-start")]
+    start: String,
+    #[arg(long, value_name = "TIME", help = "help-agenda-slot-end")]
+    end: String,
+    #[arg(long, value_name = "REASON", help = "help-agenda-slot-encaixe")]
+    encaixe: Option<String>,
+}
+
+impl SlotArgs {
+    async fn slot(&self, cluster: &ClusterCalls, session: &Session) -> Result<Slot, Failure> {
+        // Reports a mistyped time before contacting the cluster.
+        session.zone.parse(&self.start).and(session.zone.parse(&self.end))?;
+        let unit_id = ids::resolve_unit(cluster, &self.unit).await?.to_wire();
+        let zone = session.unit_zones(cluster).await?.of_unit(&unit_id);
+        let (start_ms, end_ms) = (zone.parse(&self.start)?, zone.parse(&self.end)?);
+        Ok(Slot {
+            unit_id,
+            practitioner_id: ids::resolve_practitioner(cluster, &self.practitioner).await?.to_wire(),
+            room_id: ids::resolve_room(cluster, &self.room).await?.to_wire(),
+            start_ms,
+            end_ms,
+        })
+    }
+}
+
+/// Whom, where and when.
+#[derive(Debug, Args)]
+pub(crate) struct BookArgs {
+    #[arg(long, value_name = "PATIENT", help = "help-of-patient")]
+    patient: String,
+    #[command(flatten)]
+    slot: SlotArgs,
+    #[arg(long, value_name = "ID", help = "help-agenda-book-id")]
+    id: Option<String>,
+    #[arg(long, value_name = "FILE", help = "help-agenda-book-document")]
+    document: Option<PathBuf>,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+/// Which, and where to.
+#[derive(Debug, Args)]
+pub(crate) struct MoveArgs {
+    #[arg(help = "help-agenda-step-appointment")]
+    appointment: String,
+    #[arg(long, value_name = "N", help = "help-agenda-step-seen-version")]
+    seen_version: u32,
+    #[command(flatten)]
+    slot: SlotArgs,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+/// Which.
+#[derive(Debug, Args)]
+pub(crate) struct StateChangeArgs {
+    #[arg(help = "help-agenda-step-appointment")]
+    appointment: String,
+    #[arg(long, value_name = "N", help = "help-agenda-step-seen-version")]
+    seen_version: u32,
+    #[arg(long, default_value = "", hide_default_value = true, help = "help-agenda-step-reason")]
+    reason: String,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+pub(crate) async fn run(command: AgendaCommand, session: &Session) -> Result<Exit, Failure> {
+    match command {
+        AgendaCommand::List(args) => list(args, session).await,
+        AgendaCommand::Get(args) => get(args, session).await,
+        AgendaCommand::History(args) => history::run(args, session).await,
+        AgendaCommand::Book(args) => book(args, session).await,
+        AgendaCommand::Move(args) => move_booking(args, session).await,
+        AgendaCommand::Amend(args) => amend::run(args, session).await,
+        AgendaCommand::Arrive(args) => change_state(args, AppointmentState::Arrived, "agenda.arrive", session).await,
+        AgendaCommand::Close(args) => change_state(args, AppointmentState::Closed, "agenda.close", session).await,
+        AgendaCommand::Cancel(args) => change_state(args, AppointmentState::Cancelled, "agenda.cancel", session).await,
+        AgendaCommand::Reopen(args) => change_state(args, AppointmentState::Booked, "agenda.reopen", session).await,
+        AgendaCommand::NoShow(args) => change_state(args, AppointmentState::NoShow, "agenda.no_show", session).await,
+    }
+}
+
+async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
+    args.interval(&session.zone)?;
+    let cluster = session.cluster()?;
+    let AgendaFilter { unit, practitioner, room, patient } = args.of.clone();
+    let of = match (unit, practitioner, room, patient) {
+        (Some(unit), ..) => Of::UnitId(ids::resolve_unit(&cluster, &unit).await?.to_wire()),
+        (_, Some(one), ..) => Of::PractitionerId(ids::resolve_practitioner(&cluster, &one).await?.to_wire()),
+        (.., Some(room), _) => Of::RoomId(ids::resolve_room(&cluster, &room).await?.to_wire()),
+        (.., patient) => Of::PatientId(ids::resolve_patient(&cluster, &patient.unwrap_or_default()).await?.to_wire()),
+    };
+    let zone = &session.unit_zones(&cluster).await?;
+    let unit = match &of {
+        Of::UnitId(unit) => Some(unit.clone()),
+        Of::PractitionerId(id) => cluster
+            .practitioners(None)
+            .await
+            .unwrap_or_default()
+            .1
+            .into_iter()
+            .find(|one| one.id == id)
+            .map(|one| one.unit_id),
+        Of::RoomId(id) => {
+            cluster.rooms(None).await.unwrap_or_default().1.into_iter().find(|one| one.id == id).map(|one| one.unit_id)
+        }
+        Of::PatientId(_) => None,
+    };
+    let (from_ms, to_ms) = args.interval(&zone.of_unit(&unit.unwrap_or_default()))?;
+    let (at, appointments) = cluster.appointments(&of, from_ms, to_ms).await?;
+    let names = load_directory_names(session, &cluster).await;
+    let names = names.with_patients(session, &cluster, appointments.iter().map(|one| &*one.patient_id)).await;
+    let formatter = BookingFormatter { lang: session.out.lang, zone, names: &names };
+    session.print_list(&list_view(&formatter, at.as_ref(), &appointments))
+}
+
+/// Returns how to show professionals and rooms: by name for people, by label for programs that read a table.
+pub(super) async fn load_directory_names(session: &Session, cluster: &ClusterCalls) -> Names {
+    let names = Names::load_directory(session, cluster).await;
+    if names.are_for_people() || session.out.format.is_json() {
+        return names;
+    }
+    Names::labels(load_labels(cluster).await)
+}
+
+/// Returns the labels of professionals and rooms by id. Errors are ignored, because the table is usable without labels.
+async fn load_labels(cluster: &ClusterCalls) -> BTreeMap<Vec<u8>, String> {
+    let mut labels = BTreeMap::new();
+    if let Ok((_, all)) = cluster.practitioners(None).await {
+        labels.extend(all.into_iter().map(|one| (one.id.to_vec(), one.label)));
+    }
+    if let Ok((_, all)) = cluster.rooms(None).await {
+        labels.extend(all.into_iter().map(|one| (one.id.to_vec(), one.label)));
+    }
+    labels.retain(|_, label| !label.is_empty());
+    labels
+}
+
+async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster()?;
+    let id = appointment(&args.appointment)?;
+    let (at, found) = cluster.appointment(id, args.content || args.raw).await?;
+    if args.raw {
+        return session.print_document(at.as_ref(), &found.document);
+    }
+    let names = Names::load_directory(session, &cluster).await;
+    let names = names.with_patients(session, &cluster, std::iter::once(&*found.patient_id)).await;
+    let formatter =
+        BookingFormatter { lang: session.out.lang, zone: &session.unit_zones(&cluster).await?, names: &names };
+    session.print_list(&booking_view(&formatter, at.as_ref(), &found, args.content))
+}
+
+fn appointment(text: &str) -> Result<Id, Failure> {
+    ids::parse_id(Phrase("appointment"), LabelKind::Appointment, text)
+}
+
+async fn book(args: BookArgs, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster()?;
+    let document = match &args.document {
+        Some(path) => input::read_file(path, DOCUMENT_BYTES_MAX)?,
+        None => Vec::new(),
+    };
+    let slot = args.slot.slot(&cluster, session).await?;
+    let patient = ids::resolve_patient(&cluster, &args.patient).await?;
+    let header = session.write_header(&args.write)?;
+    let object = header.new_object_id(Phrase("appointment"), LabelKind::Appointment, args.id.as_deref())?;
+    let request = BookRequest {
+        header: None,
+        appointment_id: object.to_wire(),
+        patient_id: patient.to_wire(),
+        slot: Some(slot),
+        encaixe_reason: args.slot.encaixe.unwrap_or_default(),
+        document: document.into(),
+    };
+    let written = cluster.book(&header, request).await;
+    session.print_write_outcome(WriteTarget { action: "agenda.book", object }, &header, written)
+}
+
+async fn move_booking(args: MoveArgs, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster()?;
+    let object = appointment(&args.appointment)?;
+    let slot = args.slot.slot(&cluster, session).await?;
+    let header = session.write_header(&args.write)?;
+    let request = MoveAppointmentRequest {
+        header: None,
+        appointment_id: object.to_wire(),
+        seen_version: args.seen_version,
+        slot: Some(slot),
+        encaixe_reason: args.slot.encaixe.unwrap_or_default(),
+    };
+    let written = cluster.move_appointment(&header, request).await;
+    session.print_write_outcome(WriteTarget { action: "agenda.move", object }, &header, written)
+}
+
+async fn change_state(
+    args: StateChangeArgs,
+    state: AppointmentState,
+    action: &'static str,
+    session: &Session,
+) -> Result<Exit, Failure> {
+    let cluster = session.cluster()?;
+    let object = appointment(&args.appointment)?;
+    let header = session.write_header(&args.write)?;
+    let request = ChangeAppointmentStateRequest {
+        header: None,
+        appointment_id: object.to_wire(),
+        seen_version: args.seen_version,
+        state: state.into(),
+        reason: args.reason,
+    };
+    let written = cluster.change_appointment_state(&header, request).await;
+    session.print_write_outcome(WriteTarget { action, object }, &header, written)
+}
+
+/// How appointments are shown to people.
+pub(super) struct BookingFormatter<'a> {
+    pub(crate) lang: Lang,
+    pub(crate) zone: &'a Zone,
+    pub(crate) names: &'a Names,
+}
+
+impl BookingFormatter<'_> {
+    pub(crate) fn state(&self, appointment: &Appointment) -> Cell {
+        let (word, tone) = match appointment.state() {
+            AppointmentState::Unspecified => return "?".into(),
+            AppointmentState::Booked => (Phrase("booked"), Tone::Plain),
+            AppointmentState::Arrived => (Phrase("arrived"), Tone::Good),
+            AppointmentState::Closed => (Phrase("closed"), Tone::Plain),
+            AppointmentState::Cancelled => (Phrase("cancelled"), Tone::Plain),
+            AppointmentState::NoShow => (Phrase("no-show"), Tone::Warn),
+        };
+        Cell { text: self.lang.word(word).to_owned(), tone }
+    }
+
+    fn yes_or_no(&self, yes: bool) -> Cell {
+        self.lang.word(if yes { Phrase("yes") } else { Phrase("no") }).into()
+    }
+}
+
+/// Returns the login or certificate name that made a change, or its id if the cluster has no name for it.
+pub(super) fn author(name: &str, id: &[u8]) -> String {
+    if name.is_empty() { ids::format_id(id) } else { name.to_owned() }
+}
+
+/// The states' names in JSON.
+pub(crate) fn state_name(state: AppointmentState) -> &'static str {
+    match state {
+        AppointmentState::Unspecified => "unknown",
+        AppointmentState::Booked => "booked",
+        AppointmentState::Arrived => "arrived",
+        AppointmentState::Closed => "closed",
+        AppointmentState::Cancelled => "cancelled",
+        AppointmentState::NoShow => "no_show",
+    }
+}
+
+fn to_json(one: &Appointment) -> Value {
+    let mut value = slot_json(one);
+    value["id"] = ids::format_id(&one.id).into();
+    value["patient_id"] = ids::format_id(&one.patient_id).into();
+    value["version"] = one.version.into();
+    value
+}
+
+/// Returns a booking's slot and state as JSON.
+pub(super) fn slot_json(one: &Appointment) -> Value {
+    let slot = one.slot.clone().unwrap_or_default();
+    json!({
+        "unit_id": ids::format_id(&slot.unit_id),
+        "practitioner_id": ids::format_id(&slot.practitioner_id),
+        "room_id": ids::format_id(&slot.room_id),
+        "start": time::rfc3339(slot.start_ms),
+        "end": time::rfc3339(slot.end_ms),
+        "state": state_name(one.state()),
+        "encaixe": one.encaixe,
+    })
+}
+
+fn list_view(formatter: &BookingFormatter<'_>, at: Option<&AsOf>, appointments: &[Appointment]) -> Report {
+    let mut sorted: Vec<&Appointment> = appointments.iter().collect();
+    sorted.sort_by_cached_key(|one| {
+        one.slot.as_ref().map(|slot| (slot.start_ms, formatter.names.of(&slot.practitioner_id)))
+    });
+    let rows = sorted.into_iter().map(|one| {
+        let slot = one.slot.clone().unwrap_or_default();
+        vec![
+            formatter.zone.of_unit(&slot.unit_id).format_minute(slot.start_ms, formatter.lang).into(),
+            formatter.zone.of_unit(&slot.unit_id).format_minute(slot.end_ms, formatter.lang).into(),
+            formatter.names.of(&slot.practitioner_id).into(),
+            formatter.names.of(&slot.room_id).into(),
+            formatter.names.of(&one.patient_id).into(),
+            formatter.state(one),
+            formatter.yes_or_no(one.encaixe),
+            ids::format_id(&one.id).into(),
+            Cell::version(one.version),
+        ]
+    });
+    Report {
+        kind: "appointment_list",
+        head: list_head(at),
+        items: Items::Many("appointments", appointments.iter().map(to_json).collect()),
+        table: Table::new(
+            vec![
+                Column::left(Phrase("start")),
+                Column::left(Phrase("end")),
+                Column::left(Phrase("practitioner")),
+                Column::left(Phrase("room")),
+                // An id of 36 characters is for wide tables only.
+                Column { wide: !formatter.names.are_for_people(), ..Column::left(Phrase("patient")) },
+                Column::left(Phrase("state")),
+                Column::left(Phrase("encaixe")).wide(),
+                Column::left(Phrase("id")),
+                Column::number(Phrase("version")),
+            ],
+            rows.collect(),
+        ),
+    }
+}
+
+fn booking_view(formatter: &BookingFormatter<'_>, at: Option<&AsOf>, one: &Appointment, content: bool) -> Report {
+    let slot = one.slot.clone().unwrap_or_default();
+    let mut item = to_json(one);
+    let mut fields: Vec<(Phrase, Cell)> = vec![
+        (Phrase("id"), ids::format_id(&one.id).into()),
+        (Phrase("patient"), formatter.names.of(&one.patient_id).into()),
+        (Phrase("unit"), formatter.names.of(&slot.unit_id).into()),
+        (Phrase("practitioner"), formatter.names.of(&slot.practitioner_id).into()),
+        (Phrase("room"), formatter.names.of(&slot.room_id).into()),
+        (Phrase("start"), formatter.zone.of_unit(&slot.unit_id).format_minute(slot.start_ms, formatter.lang).into()),
+        (Phrase("end"), formatter.zone.of_unit(&slot.unit_id).format_minute(slot.end_ms, formatter.lang).into()),
+        (Phrase("state"), formatter.state(one)),
+        (Phrase("encaixe"), formatter.yes_or_no(one.encaixe)),
+        (Phrase("confirmed"), formatter.yes_or_no(one.confirmed)),
+        (Phrase("version"), Cell::version(one.version)),
+    ];
+    item["confirmed"] = one.confirmed.into();
+    if content {
+        let document = String::from_utf8_lossy(&one.document);
+        fields.push((Phrase("service"), one.service.as_str().into()));
+        item["service"] = one.service.as_str().into();
+        fields.push((Phrase("document"), document.as_ref().into()));
+        item["document"] = document.into();
+    }
+    Report {
+        kind: "appointment",
+        head: list_head(at),
+        items: Items::One("appointment", item),
+        table: Table::pairs(formatter.lang, fields),
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed answers for golden files.
+    use super::*;
+    use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
+
+    /// The list as a program gets it.
+    pub(crate) fn list(lang: Lang) -> Report {
+        let labels = BTreeMap::from([(vec![5; 16], "centro-prof-1".to_owned())]);
+        list_with_names(lang, &Names::labels(labels))
+    }
+
+    /// The list at a terminal, for a user who may not read every patient.
+    pub(crate) fn named(lang: Lang) -> Report {
+        list_with_names(lang, &Names::fixed([(5, "Dra. Ana Lima"), (6, "Sala 1")]))
+    }
+
+    /// The list with a provisional booking of a unit that is cut off.
+    pub(crate) fn forecast(lang: Lang) -> Report {
+        let slot = Slot {
+            unit_id: id(1),
+            practitioner_id: id(5),
+            room_id: id(6),
+            start_ms: SAMPLE_TIME_MS,
+            end_ms: SAMPLE_TIME_MS + 1_800_000,
+        };
+        let booking = Appointment {
+            id: id(2),
+            patient_id: id(9),
+            slot: Some(slot),
+            state: AppointmentState::Booked.into(),
+            version: plantao_proto::provisional::VERSION_MIN + 3,
+            ..Appointment::default()
+        };
+        let formatter =
+            BookingFormatter { lang, zone: &zone(), names: &Names::fixed([(5, "Dra. Ana Lima"), (6, "Sala 1")]) };
+        let at = AsOf {
+            provisional: true,
+            consistency: plantao_proto::public::v1::Consistency::Local.into(),
+            ..sample_as_of()
+        };
+        list_view(&formatter, Some(&at), &[booking])
+    }
+
+    fn list_with_names(lang: Lang, names: &Names) -> Report {
+        let one = |byte, state: AppointmentState, encaixe| Appointment {
+            id: id(byte),
+            patient_id: id(9),
+            slot: Some(Slot {
+                unit_id: id(1),
+                practitioner_id: id(5),
+                room_id: id(6),
+                start_ms: SAMPLE_TIME_MS + i64::from(byte) * 1_800_000,
+                end_ms: SAMPLE_TIME_MS + (i64::from(byte) + 1) * 1_800_000,
+            }),
+            state: state.into(),
+            encaixe,
+            version: u32::from(byte),
+            ..Appointment::default()
+        };
+        let zone = zone();
+        let formatter = BookingFormatter { lang, zone: &zone, names };
+        let all = [
+            one(1, AppointmentState::Booked, false),
+            one(2, AppointmentState::Arrived, true),
+            one(3, AppointmentState::NoShow, false),
+        ];
+        list_view(&formatter, Some(&sample_as_of()), &all)
+    }
+}

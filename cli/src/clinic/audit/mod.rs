@@ -1,0 +1,347 @@
+//! `plantao audit list|verify`: who did what, and whether the hash chain of the audit trail is intact.
+
+mod who;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Format, Items, Report, Table, Tone};
+use crate::session::names::Names;
+use crate::session::{Session, ids};
+use crate::time;
+use crate::time::Zone;
+use clap::{Args, Subcommand};
+use plantao_messages::{Lang, say};
+use plantao_net::id::Id;
+use plantao_proto::public::v1::{AsOf, AuditEntry, ListEntriesRequest, Module, VerifyTrailResponse};
+use plantao_text::{Phrase, text};
+use serde_json::{Value, json};
+
+/// The largest page that the cluster returns.
+const PAGE_ITEMS: u32 = 500;
+
+/// The audit trail.
+#[derive(Debug, Subcommand)]
+pub(crate) enum AuditCommand {
+    #[command(about = "help-audit-list")]
+    List(ListArgs),
+    #[command(about = "help-audit-verify")]
+    Verify,
+    #[command(about = "help-audit-who")]
+    Who(who::WhoArgs),
+}
+
+/// A part of the system that changes are told of.
+#[derive(Debug, Clone, Copy, clap::ValueEnum)]
+pub(crate) enum ModuleArg {
+    Directory,
+    Patients,
+    Agenda,
+    Records,
+    Consents,
+    Audit,
+    Cluster,
+    Keys,
+    Images,
+    Documents,
+    #[value(name = "unit_documents")]
+    UnitDocuments,
+    People,
+    Pending,
+    Privacy,
+    Backups,
+}
+
+impl From<ModuleArg> for Module {
+    fn from(module: ModuleArg) -> Self {
+        match module {
+            ModuleArg::Directory => Self::Directory,
+            ModuleArg::Patients => Self::Patients,
+            ModuleArg::Agenda => Self::Agenda,
+            ModuleArg::Records => Self::Records,
+            ModuleArg::Consents => Self::Consents,
+            ModuleArg::Audit => Self::Audit,
+            ModuleArg::Cluster => Self::Cluster,
+            ModuleArg::Keys => Self::Keys,
+            ModuleArg::Images => Self::Images,
+            ModuleArg::Documents => Self::Documents,
+            ModuleArg::UnitDocuments => Self::UnitDocuments,
+            ModuleArg::People => Self::People,
+            ModuleArg::Pending => Self::Pending,
+            ModuleArg::Privacy => Self::Privacy,
+            ModuleArg::Backups => Self::Backups,
+        }
+    }
+}
+
+/// A module's name, the same in every language, because it is what `--module` takes.
+pub(crate) fn module_name(module: Module) -> &'static str {
+    match module {
+        Module::Unspecified => "unknown",
+        Module::Directory => "directory",
+        Module::Patients => "patients",
+        Module::Agenda => "agenda",
+        Module::Records => "records",
+        Module::Consents => "consents",
+        Module::Audit => "audit",
+        Module::Cluster => "cluster",
+        Module::Keys => "keys",
+        Module::Images => "images",
+        Module::Documents => "documents",
+        Module::UnitDocuments => "unit_documents",
+        Module::People => "people",
+        Module::Pending => "pending",
+        Module::Privacy => "privacy",
+        Module::Backups => "backups",
+    }
+}
+
+/// Which.
+#[derive(Debug, Args)]
+pub(crate) struct ListArgs {
+    #[arg(
+        long,
+        value_name = "SEQUENCE",
+        default_value_t = 0,
+        hide_default_value = true,
+        help = "help-audit-list-from"
+    )]
+    from: u64,
+    #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=100_000), help = "help-audit-list-limit")]
+    limit: u32,
+    #[arg(long, value_name = "PATIENT", help = "help-audit-list-patient")]
+    patient: Option<String>,
+    #[arg(long, value_enum, value_name = "MODULE", help = "help-audit-list-module")]
+    module: Option<ModuleArg>,
+    #[arg(long, value_name = "UNIT", help = "help-agenda-of-whom-unit")]
+    unit: Option<String>,
+    #[arg(long, value_name = "UUID", help = "help-audit-list-actor")]
+    actor: Option<Id>,
+}
+
+pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster_without_provisional()?;
+    match command {
+        AuditCommand::List(args) => {
+            let wire = |id: Option<Id>| id.map(Id::to_wire).unwrap_or_default();
+            let patient = match &args.patient {
+                Some(text) => Some(ids::resolve_patient(&cluster, text).await?),
+                None => None,
+            };
+            let mut request = ListEntriesRequest {
+                read: None,
+                from_sequence: args.from,
+                patient_id: wire(patient),
+                module: args.module.map_or(Module::Unspecified, Module::from).into(),
+                unit_id: wire(ids::resolve_optional_unit(&cluster, args.unit.as_deref()).await?),
+                actor_id: wire(args.actor),
+                page_size: PAGE_ITEMS.min(args.limit),
+            };
+            let limit = usize::try_from(args.limit).unwrap_or(usize::MAX);
+            let mut entries = Vec::new();
+            let mut at = None;
+            loop {
+                let answer = cluster.audit_entries(request.clone()).await?;
+                at = at.or(answer.as_of);
+                entries.extend(answer.entries);
+                // The audit trail ends with a page that does not advance the sequence number.
+                if entries.len() >= limit || answer.next_sequence <= request.from_sequence {
+                    break;
+                }
+                request.from_sequence = answer.next_sequence;
+            }
+            entries.truncate(limit);
+            let names = Names::load_directory(session, &cluster).await;
+            let patients = entries.iter().filter(|_| session.out.format == Format::Wide).map(|one| &*one.patient_id);
+            let names = names.with_patients(session, &cluster, patients).await;
+            session.print_list(&list_view(session.out.lang, &session.zone, at.as_ref(), &entries, &names))
+        }
+        AuditCommand::Who(args) => who::run(args, session).await,
+        AuditCommand::Verify => {
+            let answer = cluster.verify_audit_trail().await?;
+            session.out.print_report(&verify_view(session.out.lang, &answer))?;
+            if answer.whole {
+                session.out.print_note(&text!("cli-trail-whole", entries = answer.entries));
+                Ok(Exit::Done)
+            } else {
+                Err(Failure::AuditTrailBroken { sequence: answer.broken_at })
+            }
+        }
+    }
+}
+
+fn to_json(entry: &AuditEntry) -> Value {
+    json!({
+        "sequence": entry.sequence,
+        "index": entry.index,
+        "at": time::rfc3339(entry.at_ms),
+        "actor_id": ids::format_id(&entry.actor_id),
+        "role": entry.role,
+        "actor_unit_id": ids::format_id(&entry.actor_unit_id),
+        "via_node_id": entry.via_node_id,
+        "module": module_name(entry.module()),
+        "action": entry.action,
+        "object_kind": entry.object_kind,
+        "object_id": ids::format_id(&entry.object_id),
+        "version": entry.version,
+        "patient_id": ids::format_id(&entry.patient_id),
+        "unit_id": ids::format_id(&entry.unit_id),
+        "request_id": ids::format_id(&entry.request_id),
+        "refusal": (entry.refusal != 0).then(|| format!("PLT-{:04}", entry.refusal)),
+        "previous": ids::hex(&entry.previous),
+        "made": time::rfc3339_if_set(entry.made_ms),
+    })
+}
+
+/// Returns the name of an entry's object. An object without a name shows its full id, which a next command may need.
+fn object_name(entry: &AuditEntry, names: &Names) -> String {
+    match entry.object_kind.as_str() {
+        "unit" | "practitioner" | "room" | "patient" => names.of(&entry.object_id),
+        "node" => <[u8; 8]>::try_from(&*entry.object_id)
+            .map_or_else(|_| String::new(), |id| u64::from_be_bytes(id).to_string()),
+        _ => ids::format_id(&entry.object_id),
+    }
+}
+
+fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, entries: &[AuditEntry], names: &Names) -> Report {
+    let rows = entries.iter().map(|entry| {
+        let refusal = if entry.refusal == 0 {
+            Cell::from("–")
+        } else {
+            Cell { text: format!("PLT-{:04}", entry.refusal), tone: Tone::Warn }
+        };
+        vec![
+            entry.sequence.to_string().into(),
+            zone.format_minute(entry.at_ms, lang).into(),
+            say!(lang, "audit-key", key = module_name(entry.module())).into(),
+            say!(lang, "audit-action", module = module_name(entry.module()), key = entry.action).into(),
+            say!(lang, "audit-key", key = entry.object_kind).into(),
+            object_name(entry, names).into(),
+            say!(lang, "audit-key", key = entry.role).into(),
+            refusal,
+            ids::format_id(&entry.actor_id).into(),
+            entry.via_node_id.to_string().into(),
+            names.of(&entry.patient_id).into(),
+            ids::format_id(&entry.request_id).into(),
+            zone.format_minute_if_set(entry.made_ms, lang).into(),
+        ]
+    });
+    Report {
+        kind: "audit_list",
+        head: list_head(at),
+        items: Items::Many("entries", entries.iter().map(to_json).collect()),
+        table: Table::new(
+            vec![
+                Column::number(Phrase("sequence")),
+                Column::left(Phrase("at")),
+                Column::left(Phrase("module")),
+                Column::left(Phrase("action")),
+                Column::left(Phrase("kind")),
+                Column::left(Phrase("object")),
+                Column::left(Phrase("access-role")),
+                Column::left(Phrase("refusal")),
+                Column::left(Phrase("actor")).wide(),
+                Column::number(Phrase("node")).wide(),
+                Column::left(Phrase("patient")).wide(),
+                Column::left(Phrase("request")).wide(),
+                Column { wide: entries.iter().all(|entry| entry.made_ms == 0), ..Column::left(Phrase("outbox-made")) },
+            ],
+            rows.collect(),
+        ),
+    }
+}
+
+fn verify_view(lang: Lang, answer: &VerifyTrailResponse) -> Report {
+    let (word, tone) = if answer.whole { (Phrase("yes"), Tone::Good) } else { (Phrase("no"), Tone::Bad) };
+    let node = answer.as_of.as_ref().map_or_else(|| "?".to_owned(), |at| at.node_id.to_string());
+    Report {
+        kind: "audit_verify",
+        head: list_head(answer.as_of.as_ref()),
+        items: Items::One(
+            "trail",
+            json!({
+                "whole": answer.whole,
+                "entries": answer.entries,
+                "broken_at": (answer.broken_at != 0).then_some(answer.broken_at),
+                "head": ids::hex(&answer.head),
+            }),
+        ),
+        table: Table::pairs(
+            lang,
+            vec![
+                (Phrase("whole"), Cell { text: lang.word(word).to_owned(), tone }),
+                (Phrase("count"), answer.entries.to_string().into()),
+                (Phrase("head"), ids::hex(&answer.head).into()),
+                (Phrase("node"), node.into()),
+            ],
+        ),
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed answers for golden files.
+    use super::*;
+    use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
+
+    pub(crate) fn list(lang: Lang) -> Report {
+        let entry = |sequence, refusal| AuditEntry {
+            sequence,
+            index: 40 + sequence,
+            at_ms: SAMPLE_TIME_MS,
+            actor_id: id(77),
+            role: "reception".into(),
+            via_node_id: 1,
+            module: Module::Agenda.into(),
+            action: "book".into(),
+            object_kind: "appointment".into(),
+            object_id: id(3),
+            version: 1,
+            patient_id: id(9),
+            unit_id: id(1),
+            request_id: id(88),
+            refusal,
+            previous: vec![0xaa; 32].into(),
+            ..AuditEntry::default()
+        };
+        list_view(lang, &zone(), Some(&sample_as_of()), &[entry(1, 0), entry(2, 1204)], &Names::default())
+    }
+
+    /// Entries with a node's action and a patient's name, as shown at a terminal.
+    pub(crate) fn named(lang: Lang) -> Report {
+        let node = AuditEntry {
+            at_ms: SAMPLE_TIME_MS,
+            module: Module::Images.into(),
+            action: "note_copies".into(),
+            object_kind: "node".into(),
+            object_id: vec![0, 0, 0, 0, 0, 0, 0, 3].into(),
+            role: "node".into(),
+            previous: vec![0xaa; 32].into(),
+            ..AuditEntry::default()
+        };
+        let read = AuditEntry {
+            at_ms: SAMPLE_TIME_MS,
+            made_ms: SAMPLE_TIME_MS - 3_600_000,
+            module: Module::Patients.into(),
+            action: "read".into(),
+            object_kind: "patient".into(),
+            object_id: id(9),
+            patient_id: id(9),
+            role: "reception".into(),
+            previous: vec![0xbb; 32].into(),
+            ..AuditEntry::default()
+        };
+        list_view(lang, &zone(), Some(&sample_as_of()), &[node, read], &Names::fixed([(9, "Ana Souza")]))
+    }
+
+    pub(crate) fn verify(lang: Lang) -> Report {
+        let answer = VerifyTrailResponse {
+            as_of: Some(sample_as_of()),
+            entries: 2,
+            whole: false,
+            broken_at: 2,
+            head: vec![0xbb; 32].into(),
+        };
+        verify_view(lang, &answer)
+    }
+}

@@ -1,0 +1,89 @@
+//! `plantao audit who`: one patient's audit trail, with names.
+
+use super::module_name;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Cell, Column, Items, Report, Table};
+use crate::session::{Session, ids};
+use crate::time;
+use clap::Args;
+use plantao_messages::say;
+use plantao_proto::public::v1::{Access, ListAccessesRequest};
+use plantao_text::Phrase;
+use serde_json::{Map, Value, json};
+
+#[derive(Debug, Args)]
+pub(crate) struct WhoArgs {
+    #[arg(long, value_name = "PATIENT", help = "help-audit-list-patient")]
+    patient: String,
+    #[arg(long, value_name = "TIME", help = "help-audit-who-since")]
+    since: Option<String>,
+}
+
+pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failure> {
+    let (since_ms, cluster) =
+        (args.since.map_or(Ok(0), |text| session.zone.parse_past(&text))?, session.cluster_without_provisional()?);
+    let patient_id = ids::resolve_patient(&cluster, &args.patient).await?.to_wire();
+    let (accesses, gaps) = cluster
+        .client()
+        .accesses_with_gaps(ListAccessesRequest {
+            read: Some(cluster.read_options()),
+            patient_id,
+            since_ms,
+            after_sequence: 0,
+        })
+        .await?;
+    crate::session::gaps::warn_of_gaps(session, &gaps);
+    let has_provisional = accesses.iter().flat_map(|access| &access.entry).any(|entry| entry.made_ms != 0);
+    let (items, rows) = accesses.into_iter().map(|access| view(access, session)).unzip();
+    let columns = [
+        Phrase("at"),
+        Phrase("name"),
+        Phrase("access-role"),
+        Phrase("unit"),
+        Phrase("action"),
+        Phrase("object"),
+        Phrase("certificate"),
+        Phrase("refusal"),
+    ];
+    let made = Column { wide: !has_provisional, ..Column::left(Phrase("outbox-made")) };
+    session.print_list(&Report {
+        kind: "access_list",
+        head: Map::new(),
+        items: Items::Many("accesses", items),
+        table: Table::new(columns.into_iter().map(Column::left).chain([made]).collect(), rows),
+    })
+}
+
+fn view(access: Access, session: &Session) -> (Value, Vec<Cell>) {
+    let Access { entry, name, name_then, program, unit, repetitions, first_ms } = access;
+    let (entry, lang) = (entry.unwrap_or_default(), session.out.lang);
+    let item = json!({
+        "sequence": entry.sequence, "at": time::rfc3339(entry.at_ms), "actor_id": ids::format_id(&entry.actor_id),
+        "name": name, "role": entry.role, "unit": unit, "program": program, "asserted": entry.asserted,
+        "module": module_name(entry.module()), "action": entry.action, "object_kind": entry.object_kind,
+        "object_id": ids::format_id(&entry.object_id), "refused": entry.refusal != 0,
+        "count": repetitions + 1, "first_at": time::rfc3339(first_ms),
+        "made": time::rfc3339_if_set(entry.made_ms),
+        "name_then": (!name_then.is_empty()).then_some(&name_then),
+    });
+    let name = if name.is_empty() { ids::format_id(&entry.actor_id) } else { name };
+    let name = if name_then.is_empty() { name } else { say!(lang, "cli-named-then", name, then = name_then) };
+    let name = if entry.asserted { say!(lang, "cli-asserted", name) } else { name };
+    let [role, action, object] =
+        [&entry.role, &entry.action, &entry.object_kind].map(|key| say!(lang, "audit-key", key).to_owned());
+    let object = match repetitions {
+        0 => object,
+        _ => say!(
+            lang,
+            "cli-repeated",
+            what = object,
+            count = repetitions + 1,
+            since = session.zone.format_second(first_ms, lang)
+        ),
+    };
+    let refusal = if entry.refusal == 0 { String::new() } else { format!("PLT-{}", entry.refusal) };
+    let (at, made) =
+        (session.zone.format_second(entry.at_ms, lang), session.zone.format_minute_if_set(entry.made_ms, lang));
+    (item, [at, name, role, unit, action, object, program, refusal, made].map(Cell::from).into())
+}

@@ -1,0 +1,310 @@
+//! `plantao consent list|get|grant|revoke`.
+
+use super::file::{self, DocumentFile};
+use super::image::waiting_request;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::input::DOCUMENT_BYTES_MAX;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::names::Names;
+use crate::session::options::WriteOptions;
+use crate::session::{Session, WriteTarget, ids};
+use crate::time::Zone;
+use crate::{input, time};
+use clap::{Args, Subcommand};
+use plantao_client::images::{KIND_CONSENT_FORM, NewDocument, PutOptions};
+use plantao_messages::{Lang, say};
+use plantao_net::id::{Id, LabelKind};
+use plantao_proto::public::v1::{AsOf, Consent, GrantConsentRequest, Purpose, RevokeConsentRequest};
+use plantao_text::Phrase;
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+/// Consents.
+#[derive(Debug, Subcommand)]
+pub(crate) enum ConsentCommand {
+    #[command(about = "help-consent-list")]
+    List {
+        #[arg(long, value_name = "PATIENT", help = "help-of-patient")]
+        patient: String,
+    },
+    #[command(about = "help-consent-get")]
+    Get {
+        #[arg(help = "help-consent-revoke-consent")]
+        consent: String,
+        #[arg(long, help = "help-consent-get-raw")]
+        raw: bool,
+    },
+    #[command(about = "help-consent-grant")]
+    Grant(GrantArgs),
+    #[command(about = "help-consent-revoke")]
+    Revoke(RevokeArgs),
+}
+
+/// For what a consent is.
+#[derive(Debug, Clone, Copy, clap::ValueEnum)]
+pub(crate) enum PurposeArg {
+    Treatment,
+    ClinicalImages,
+    Sharing,
+    Research,
+    Marketing,
+    Publication,
+    Privacy,
+}
+
+impl From<PurposeArg> for Purpose {
+    fn from(purpose: PurposeArg) -> Self {
+        match purpose {
+            PurposeArg::Treatment => Self::Treatment,
+            PurposeArg::ClinicalImages => Self::ClinicalImages,
+            PurposeArg::Sharing => Self::Sharing,
+            PurposeArg::Research => Self::Research,
+            PurposeArg::Marketing => Self::Marketing,
+            PurposeArg::Publication => Self::Publication,
+            PurposeArg::Privacy => Self::Privacy,
+        }
+    }
+}
+
+/// Of whom, for what, until when.
+#[derive(Debug, Args)]
+pub(crate) struct GrantArgs {
+    #[arg(long, value_name = "PATIENT", help = "help-of-patient")]
+    patient: String,
+    #[arg(long, value_name = "UNIT", help = "help-agenda-slot-unit")]
+    unit: String,
+    #[arg(long, value_enum, required = true, value_delimiter = ',', help = "help-consent-grant-purpose")]
+    purpose: Vec<PurposeArg>,
+    #[arg(long, value_name = "TIME", help = "help-consent-grant-from")]
+    from: String,
+    #[arg(long, value_name = "TIME", help = "help-consent-grant-until")]
+    until: Option<String>,
+    #[arg(long, value_name = "FILE", required_unless_present = "term", help = "help-consent-grant-document")]
+    document: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", help = "help-consent-grant-term")]
+    term: Option<PathBuf>,
+    #[arg(long, value_name = "ID", help = "help-agenda-book-id")]
+    id: Option<String>,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+/// Which, and why.
+#[derive(Debug, Args)]
+pub(crate) struct RevokeArgs {
+    #[arg(help = "help-consent-revoke-consent")]
+    consent: String,
+    #[arg(long, value_name = "N", help = "help-agenda-step-seen-version")]
+    seen_version: u32,
+    #[arg(long, help = "help-agenda-step-reason")]
+    reason: String,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster()?;
+    match command {
+        ConsentCommand::List { patient } => {
+            let patient = ids::resolve_patient(&cluster, &patient).await?;
+            let (at, consents) = cluster.consents(patient).await?;
+            session.print_list(&list_view(session.out.lang, &session.zone, at.as_ref(), &consents))
+        }
+        ConsentCommand::Get { consent, raw } => {
+            let (at, found) = cluster.consent(parse_consent_id(&consent)?).await?;
+            if raw {
+                return session.print_document(at.as_ref(), &found.document);
+            }
+            let names = Names::load_directory(session, &cluster).await;
+            let names = names.with_patients(session, &cluster, std::iter::once(&*found.patient_id)).await;
+            session.print_list(&consent_view(session.out.lang, &session.zone, at.as_ref(), &found, &names))
+        }
+        ConsentCommand::Grant(args) => {
+            let valid_from_ms = session.zone.parse(&args.from)?;
+            let valid_until_ms = args.until.as_deref().map_or(Ok(0), |until| session.zone.parse(until))?;
+            let (scan, small) = match args.document.as_deref() {
+                Some(path) if is_large(path) => (Some(path), None),
+                small => (None, small),
+            };
+            let document = small.map(|path| input::read_file(path, DOCUMENT_BYTES_MAX)).transpose()?;
+            let terms = scan.into_iter().chain(args.term.as_deref()).map(|path| Ok((path, DocumentFile::open(path)?)));
+            let terms = terms.collect::<Result<Vec<_>, Failure>>()?;
+            let unit = ids::resolve_unit(&cluster, &args.unit).await?;
+            let patient = ids::resolve_patient(&cluster, &args.patient).await?;
+            let header = session.write_header(&args.write)?;
+            let object = header.new_object_id(Phrase("consent"), LabelKind::Consent, args.id.as_deref())?;
+            let request = GrantConsentRequest {
+                header: None,
+                consent_id: object.to_wire(),
+                patient_id: patient.to_wire(),
+                unit_id: unit.to_wire(),
+                purposes: args.purpose.into_iter().map(|purpose| Purpose::from(purpose).into()).collect(),
+                valid_from_ms,
+                valid_until_ms,
+                document: document.unwrap_or_default().into(),
+            };
+            let written = cluster.grant_consent(&header, request).await;
+            let mut exit =
+                session.print_write_outcome(WriteTarget { action: "consent.grant", object }, &header, written)?;
+            // The consent is printed first: if the upload fails, `file put --consent` needs its id.
+            for (path, recovery_key) in terms {
+                let consent_form = NewDocument {
+                    consent_id: Some(object),
+                    ..recovery_key.document(Some(patient), unit, KIND_CONSENT_FORM)
+                };
+                let stored =
+                    Box::pin(file::store(session, &recovery_key, consent_form, None, PutOptions::default().patience))
+                        .await?;
+                if let Some(request_id) = waiting_request(&stored) {
+                    exit = session.print_provisional(request_id);
+                } else if let Some(file) = stored.image.filter(|_| scan == Some(path)) {
+                    session.advise(&say!(
+                        session.out.lang,
+                        "image-scan-kept-as-term",
+                        path = path.display(),
+                        document = ids::format_id(&file.id)
+                    ));
+                }
+            }
+            Ok(exit)
+        }
+        ConsentCommand::Revoke(args) => {
+            let object = parse_consent_id(&args.consent)?;
+            let header = session.write_header(&args.write)?;
+            let request = RevokeConsentRequest {
+                header: None,
+                consent_id: object.to_wire(),
+                seen_version: args.seen_version,
+                reason: args.reason,
+            };
+            let written = cluster.revoke_consent(&header, request).await;
+            session.print_write_outcome(WriteTarget { action: "consent.revoke", object }, &header, written)
+        }
+    }
+}
+
+/// Whether a file is too large to be the consent's own document. The standard input has no size.
+fn is_large(path: &Path) -> bool {
+    path != Path::new("-") && path.metadata().is_ok_and(|file| file.len() > DOCUMENT_BYTES_MAX)
+}
+
+fn parse_consent_id(text: &str) -> Result<Id, Failure> {
+    ids::parse_id(Phrase("consent"), LabelKind::Consent, text)
+}
+
+fn purposes(consent: &Consent) -> impl Iterator<Item = (&'static str, Option<Phrase>)> {
+    consent.purposes().map(|purpose| match purpose {
+        Purpose::Unspecified => ("unknown", None),
+        Purpose::Treatment => ("treatment", Some(Phrase("treatment"))),
+        Purpose::ClinicalImages => ("clinical_images", Some(Phrase("clinical-images"))),
+        Purpose::Sharing => ("sharing", Some(Phrase("sharing"))),
+        Purpose::Research => ("research", Some(Phrase("research"))),
+        Purpose::Marketing => ("marketing", Some(Phrase("marketing"))),
+        Purpose::Publication => ("publication", Some(Phrase("publication"))),
+        Purpose::Privacy => ("privacy", Some(Phrase("personal-data"))),
+    })
+}
+
+fn purposes_text(lang: Lang, consent: &Consent) -> String {
+    purposes(consent).map(|(_, word)| word.map_or("?", |word| lang.word(word))).collect::<Vec<_>>().join(", ")
+}
+
+fn to_json(consent: &Consent) -> Value {
+    let until = (consent.valid_until_ms != 0).then(|| time::rfc3339(consent.valid_until_ms));
+    json!({
+        "id": ids::format_id(&consent.id),
+        "patient_id": ids::format_id(&consent.patient_id),
+        "unit_id": ids::format_id(&consent.unit_id),
+        "purposes": purposes(consent).map(|(name, _)| name).collect::<Vec<_>>(),
+        "valid_from": time::rfc3339(consent.valid_from_ms),
+        "valid_until": until.flatten(),
+        "revoked": consent.revoked,
+        "version": consent.version,
+    })
+}
+
+fn until(lang: Lang, zone: &Zone, consent: &Consent) -> String {
+    if consent.valid_until_ms == 0 { "–".to_owned() } else { zone.format_minute(consent.valid_until_ms, lang) }
+}
+
+fn revoked_cell(lang: Lang, consent: &Consent) -> Cell {
+    let (word, tone) = if consent.revoked { (Phrase("yes"), Tone::Warn) } else { (Phrase("no"), Tone::Plain) };
+    Cell { text: lang.word(word).to_owned(), tone }
+}
+
+fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, consents: &[Consent]) -> Report {
+    let rows = consents.iter().map(|consent| {
+        vec![
+            purposes_text(lang, consent).into(),
+            zone.format_minute(consent.valid_from_ms, lang).into(),
+            until(lang, zone, consent).into(),
+            revoked_cell(lang, consent),
+            Cell::version(consent.version),
+            ids::format_id(&consent.id).into(),
+        ]
+    });
+    Report {
+        kind: "consent_list",
+        head: list_head(at),
+        items: Items::Many("consents", consents.iter().map(to_json).collect()),
+        table: Table::new(
+            vec![
+                Column::left(Phrase("purposes")),
+                Column::left(Phrase("valid-from")),
+                Column::left(Phrase("until")),
+                Column::left(Phrase("revoked")),
+                Column::number(Phrase("version")),
+                Column::left(Phrase("id")),
+            ],
+            rows.collect(),
+        ),
+    }
+}
+
+fn consent_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, consent: &Consent, names: &Names) -> Report {
+    let document = String::from_utf8_lossy(&consent.document);
+    let mut item = to_json(consent);
+    item["document_bytes"] = consent.document.len().into();
+    item["document"] = document.as_ref().into();
+    let fields: Vec<(Phrase, Cell)> = vec![
+        (Phrase("id"), ids::format_id(&consent.id).into()),
+        (Phrase("patient"), names.of(&consent.patient_id).into()),
+        (Phrase("unit"), names.of(&consent.unit_id).into()),
+        (Phrase("purposes"), purposes_text(lang, consent).into()),
+        (Phrase("valid-from"), zone.format_minute(consent.valid_from_ms, lang).into()),
+        (Phrase("until"), until(lang, zone, consent).into()),
+        (Phrase("revoked"), revoked_cell(lang, consent)),
+        (Phrase("version"), Cell::version(consent.version)),
+        (Phrase("document"), document.as_ref().into()),
+    ];
+    Report {
+        kind: "consent",
+        head: list_head(at),
+        items: Items::One("consent", item),
+        table: Table::pairs(lang, fields),
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed answers for golden files.
+    use super::*;
+    use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
+
+    pub(crate) fn list(lang: Lang) -> Report {
+        let consent = |byte, revoked| Consent {
+            id: id(byte),
+            patient_id: id(9),
+            unit_id: id(1),
+            purposes: vec![Purpose::Treatment.into(), Purpose::ClinicalImages.into(), 99],
+            valid_from_ms: SAMPLE_TIME_MS,
+            valid_until_ms: if revoked { SAMPLE_TIME_MS + 86_400_000 } else { 0 },
+            revoked,
+            version: 1 + u32::from(revoked),
+            ..Consent::default()
+        };
+        list_view(lang, &zone(), Some(&sample_as_of()), &[consent(7, false), consent(8, true)])
+    }
+}

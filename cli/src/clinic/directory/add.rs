@@ -1,0 +1,196 @@
+//! Commands that change the directory. Ids follow from labels as in `plantao import`, so a later import finds them.
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::calls::ClusterCalls;
+use crate::session::idempotence::Differences;
+use crate::session::options::WriteOptions;
+use crate::session::{Session, WriteTarget, ids};
+use crate::time;
+use crate::time::{ZONE_DEFAULT, Zone};
+use clap::Args;
+use plantao_client::Written;
+use plantao_messages::say;
+use plantao_net::id::LabelKind;
+use plantao_net::identity::{Slug, WHOLE_CLUSTER};
+use plantao_proto::public::v1;
+use plantao_text::{Phrase, code, text};
+
+#[derive(Debug, Args)]
+pub(crate) struct UnitArgs {
+    #[arg(value_name = "UNIT", help = "help-directory-add-zone-unit")]
+    slug: Slug,
+    #[arg(long, help = "help-person-change-name")]
+    name: String,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct InUnitArgs {
+    #[arg(help = "help-directory-add-in-unit-label")]
+    label: String,
+    #[arg(long, value_name = "UNIT", help = "help-directory-add-in-unit")]
+    unit: String,
+    #[arg(long, help = "help-person-change-name")]
+    name: String,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ZoneArgs {
+    #[arg(value_name = "UNIT", help = "help-directory-add-zone-unit")]
+    unit: String,
+    #[arg(value_name = "ZONE", help = "help-directory-add-zone-name")]
+    name: String,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+pub(super) async fn zone(args: ZoneArgs, session: &Session) -> Result<Exit, Failure> {
+    let (new, cluster) = (Zone::from_name(&args.name)?, session.cluster()?);
+    let (unit, header) = (ids::resolve_unit(&cluster, &args.unit).await?, session.write_header(&args.write)?);
+    let former = Zone::from_name(ZONE_DEFAULT)?.with_units(&cluster.unit_zones().await?).of_unit(&unit.to_wire());
+    let zone = Some(v1::UnitZone { unit_id: unit.to_wire(), name: new.name().to_owned() });
+    let written = cluster.set_unit_zone(&header, v1::SetUnitZoneRequest { header: None, zone }).await;
+    let exit = session.print_write_outcome(WriteTarget { action: "unit.zone", object: unit }, &header, written)?;
+    let (lang, now_ms) = (session.out.lang, time::now_ms());
+    if former.format_minute(now_ms, lang) != new.format_minute(now_ms, lang) {
+        session.advise(&say!(lang, "cli-zone-changed", former = former.name()));
+    }
+    Ok(exit)
+}
+
+pub(super) async fn unit(args: UnitArgs, session: &Session) -> Result<Exit, Failure> {
+    if args.slug.as_str() == WHOLE_CLUSTER {
+        return Err(Failure::BadValue { field: "UNIT", why: Phrase("cli-in-certificates-name-means-all").to_string() });
+    }
+    let (id, header) =
+        (ids::parse_id(Phrase("unit"), LabelKind::Unit, args.slug.as_str())?, session.write_header(&args.write)?);
+    let shown = format!("{} ({})", args.name, args.slug);
+    let (slug, name, cluster) = (args.slug.to_string(), args.name, session.cluster()?);
+    let unit = Some(v1::Unit { id: id.to_wire(), slug, name: name.clone(), ..Default::default() });
+    let written = cluster.register_unit(&header, v1::RegisterUnitRequest { header: None, unit }).await;
+    if may_exist(&written)
+        && let Some(found) = cluster.units().await?.1.into_iter().find(|found| found.id == id.to_wire())
+    {
+        let found = DirectoryEntry { name: &found.name, unit_id: &[], retired_ms: found.retired_ms };
+        check_matches_request(("unit", args.slug.as_str()), found, DirectoryEntry::new(&name, &[]), &cluster).await?;
+    }
+    let is_new = written.as_ref().is_ok_and(|done| done.changed);
+    let exit = session.print_added_entry(
+        (Phrase("unit"), &shown),
+        WriteTarget { action: "unit.add", object: id },
+        &header,
+        written,
+    )?;
+    if is_new {
+        session.advise(&say!(session.out.lang, "cli-zone-of-new-unit", unit = args.slug));
+    }
+    Ok(exit)
+}
+
+pub(super) async fn practitioner(args: InUnitArgs, session: &Session) -> Result<Exit, Failure> {
+    let (InUnitArgs { label, unit, name, write }, cluster) = (args, session.cluster()?);
+    let (id, unit_id) = (
+        ids::parse_id(Phrase("practitioner"), LabelKind::Practitioner, &label)?,
+        ids::resolve_unit(&cluster, &unit).await?.to_wire(),
+    );
+    let shown = format!("{name} ({label})");
+    let asked = v1::Practitioner { id: id.to_wire(), unit_id, name, label, ..Default::default() };
+    let practitioner = Some(asked.clone());
+    let header = session.write_header(&write)?;
+    let written =
+        cluster.register_practitioner(&header, v1::RegisterPractitionerRequest { header: None, practitioner }).await;
+    if may_exist(&written)
+        && let Some(found) = cluster.practitioners(None).await?.1.into_iter().find(|found| found.id == asked.id)
+    {
+        let found = DirectoryEntry { name: &found.name, unit_id: &found.unit_id, retired_ms: found.retired_ms };
+        check_matches_request(
+            ("practitioner", &asked.label),
+            found,
+            DirectoryEntry::new(&asked.name, &asked.unit_id),
+            &cluster,
+        )
+        .await?;
+    }
+    session.print_added_entry(
+        (Phrase("practitioner"), &shown),
+        WriteTarget { action: "practitioner.add", object: id },
+        &header,
+        written,
+    )
+}
+
+pub(super) async fn room(args: InUnitArgs, session: &Session) -> Result<Exit, Failure> {
+    let (InUnitArgs { label, unit, name, write }, cluster) = (args, session.cluster()?);
+    let (id, unit_id) =
+        (ids::parse_id(Phrase("room"), LabelKind::Room, &label)?, ids::resolve_unit(&cluster, &unit).await?.to_wire());
+    let shown = format!("{name} ({label})");
+    let asked = v1::Room { id: id.to_wire(), unit_id, name, label, ..Default::default() };
+    let room = Some(asked.clone());
+    let header = session.write_header(&write)?;
+    let written = cluster.register_room(&header, v1::RegisterRoomRequest { header: None, room }).await;
+    if may_exist(&written)
+        && let Some(found) = cluster.rooms(None).await?.1.into_iter().find(|found| found.id == asked.id)
+    {
+        let found = DirectoryEntry { name: &found.name, unit_id: &found.unit_id, retired_ms: found.retired_ms };
+        check_matches_request(
+            ("room", &asked.label),
+            found,
+            DirectoryEntry::new(&asked.name, &asked.unit_id),
+            &cluster,
+        )
+        .await?;
+    }
+    session.print_added_entry(
+        (Phrase("room"), &shown),
+        WriteTarget { action: "room.add", object: id },
+        &header,
+        written,
+    )
+}
+
+/// The values of a unit, room or professional that `add` sets. A unit has no `unit_id`.
+struct DirectoryEntry<'a> {
+    name: &'a str,
+    unit_id: &'a [u8],
+    retired_ms: i64,
+}
+
+impl<'a> DirectoryEntry<'a> {
+    const fn new(name: &'a str, unit_id: &'a [u8]) -> Self {
+        Self { name, unit_id, retired_ms: 0 }
+    }
+}
+
+/// Whether the cluster has kept an earlier entry with this id, by confirming or by refusing the write.
+fn may_exist(written: &Result<Written, Failure>) -> bool {
+    match written {
+        Ok(done) => !done.changed,
+        Err(failure) => failure.code() == code::ALREADY_EXISTS,
+    }
+}
+
+/// Fails if the entry `label` of the command `noun` is not as asked.
+async fn check_matches_request(
+    (noun, label): (&str, &str),
+    found: DirectoryEntry<'_>,
+    asked: DirectoryEntry<'_>,
+    cluster: &ClusterCalls,
+) -> Result<(), Failure> {
+    let mut differences = Differences::default();
+    differences.compare("--name", found.name, asked.name);
+    if found.unit_id != asked.unit_id {
+        let (_, units) = cluster.units().await?;
+        let slug = |id: &[u8]| {
+            units.iter().find(|unit| unit.id == id).map_or_else(|| ids::format_id(id), |unit| unit.slug.clone())
+        };
+        differences.compare("--unit", slug(found.unit_id), slug(asked.unit_id));
+    }
+    if found.retired_ms != 0 {
+        differences.add(text!("install-is-retired", label));
+    }
+    differences.ensure_none(text!("install-change-entry", noun))
+}

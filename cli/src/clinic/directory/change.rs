@@ -1,0 +1,80 @@
+//! Commands that rename and retire units, professionals and rooms.
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::calls::ClusterCalls;
+use crate::session::options::WriteOptions;
+use crate::session::{Session, WriteTarget, ids};
+use clap::Args;
+use plantao_client::Id;
+use plantao_messages::say;
+use plantao_proto::public::v1::{self, EntryKind};
+
+#[derive(Debug, Args)]
+pub(crate) struct RenameArgs {
+    #[arg(help = "help-directory-change-retire-label")]
+    label: String,
+    #[arg(long, help = "help-person-change-name")]
+    name: String,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RetireArgs {
+    #[arg(help = "help-directory-change-retire-label")]
+    label: String,
+    #[arg(long, help = "help-directory-change-retire-undo")]
+    undo: bool,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+pub(super) async fn rename(kind: EntryKind, args: RenameArgs, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster()?;
+    let (id, header) = (find(&cluster, kind, &args.label).await?, session.write_header(&args.write)?);
+    let request = v1::RenameEntryRequest { header: None, kind: kind.into(), id: id.to_wire(), name: args.name };
+    let action = match kind {
+        EntryKind::Practitioner => "practitioner.rename",
+        EntryKind::Room => "room.rename",
+        EntryKind::Unit | EntryKind::Unspecified => "unit.rename",
+    };
+    session.print_write_outcome(
+        WriteTarget { action, object: id },
+        &header,
+        cluster.rename_entry(&header, request).await,
+    )
+}
+
+pub(super) async fn retire(kind: EntryKind, args: RetireArgs, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster()?;
+    let (id, header) = (find(&cluster, kind, &args.label).await?, session.write_header(&args.write)?);
+    let request = v1::RetireEntryRequest { header: None, kind: kind.into(), id: id.to_wire(), undo: args.undo };
+    let action = match kind {
+        EntryKind::Practitioner => "practitioner.retire",
+        EntryKind::Room => "room.retire",
+        EntryKind::Unit | EntryKind::Unspecified => "unit.retire",
+    };
+    let exit = session.print_write_outcome(
+        WriteTarget { action, object: id },
+        &header,
+        cluster.retire_entry(&header, request).await,
+    )?;
+    if kind == EntryKind::Unit && !args.undo && exit == Exit::Done {
+        session.advise(&say!(session.out.lang, "change-what-remains"));
+        let items =
+            crate::session::leader_todo::fetch_leader_todo(session).await.into_iter().flat_map(|(_, list)| list.items);
+        for item in items.filter(|item| item.id.starts_with("retired-")) {
+            session.advise(&format!("▲ {} → {}", item.what, item.remedy));
+        }
+    }
+    Ok(exit)
+}
+
+async fn find(cluster: &ClusterCalls, kind: EntryKind, text: &str) -> Result<Id, Failure> {
+    match kind {
+        EntryKind::Practitioner => ids::resolve_practitioner(cluster, text).await,
+        EntryKind::Room => ids::resolve_room(cluster, text).await,
+        EntryKind::Unit | EntryKind::Unspecified => ids::resolve_unit(cluster, text).await,
+    }
+}

@@ -1,0 +1,313 @@
+//! `plantao unit|practitioner|room list|add|rename|retire`: the structure that bookings refer to.
+
+mod add;
+mod change;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::json::list_head;
+use crate::output::{Column, Items, Report, Table};
+use crate::session::names::Names;
+use crate::session::{Session, ids};
+use crate::time;
+use crate::time::{ZONE_DEFAULT, Zone};
+use clap::{Args, Subcommand};
+use plantao_messages::{Lang, say};
+use plantao_proto::public::v1::{AsOf, EntryKind, FormerName, Practitioner, Room, Unit};
+use plantao_text::Phrase;
+use serde_json::json;
+
+/// Units.
+#[derive(Debug, Subcommand)]
+pub(crate) enum UnitCommand {
+    #[command(about = "help-directory-list-3")]
+    List,
+    #[command(about = "help-directory-add-3")]
+    Add(add::UnitArgs),
+    #[command(about = "help-directory-rename-3")]
+    Rename(change::RenameArgs),
+    #[command(about = "help-directory-retire-3")]
+    Retire(change::RetireArgs),
+    #[command(about = "help-directory-zone")]
+    Zone(add::ZoneArgs),
+}
+
+/// Professionals.
+#[derive(Debug, Subcommand)]
+pub(crate) enum PractitionerCommand {
+    #[command(about = "help-directory-list-2")]
+    List(UnitFilter),
+    #[command(about = "help-directory-add-2")]
+    Add(add::InUnitArgs),
+    #[command(about = "help-directory-rename-2")]
+    Rename(change::RenameArgs),
+    #[command(about = "help-directory-retire-2")]
+    Retire(change::RetireArgs),
+}
+
+/// Rooms.
+#[derive(Debug, Subcommand)]
+pub(crate) enum RoomCommand {
+    #[command(about = "help-directory-list")]
+    List(UnitFilter),
+    #[command(about = "help-directory-add")]
+    Add(add::InUnitArgs),
+    #[command(about = "help-directory-rename")]
+    Rename(change::RenameArgs),
+    #[command(about = "help-directory-retire")]
+    Retire(change::RetireArgs),
+}
+
+/// Of which unit.
+#[derive(Debug, Args)]
+pub(crate) struct UnitFilter {
+    #[arg(long, value_name = "UNIT", help = "help-directory-of-unit")]
+    unit: Option<String>,
+}
+
+/// Runs `plantao unit`.
+pub(crate) async fn units(command: UnitCommand, session: &Session) -> Result<Exit, Failure> {
+    match command {
+        UnitCommand::Add(args) => add::unit(args, session).await,
+        UnitCommand::Rename(args) => change::rename(EntryKind::Unit, args, session).await,
+        UnitCommand::Retire(args) => change::retire(EntryKind::Unit, args, session).await,
+        UnitCommand::Zone(args) => add::zone(args, session).await,
+        UnitCommand::List => {
+            let cluster = session.cluster()?;
+            let (at, units) = cluster.units().await?;
+            session.print_list(&unit_view(
+                &Zone::from_name(ZONE_DEFAULT)?.with_units(&cluster.unit_zones().await?),
+                at.as_ref(),
+                &units,
+                session.out.lang,
+            ))
+        }
+    }
+}
+
+/// Runs `plantao practitioner`.
+pub(crate) async fn practitioners(command: PractitionerCommand, session: &Session) -> Result<Exit, Failure> {
+    let unit = match command {
+        PractitionerCommand::List(UnitFilter { unit }) => unit,
+        PractitionerCommand::Rename(args) => return change::rename(EntryKind::Practitioner, args, session).await,
+        PractitionerCommand::Retire(args) => return change::retire(EntryKind::Practitioner, args, session).await,
+        PractitionerCommand::Add(args) => return add::practitioner(args, session).await,
+    };
+    let cluster = session.cluster()?;
+    let unit = ids::resolve_optional_unit(&cluster, unit.as_deref()).await?;
+    let (at, practitioners) = cluster.practitioners(unit).await?;
+    let names = Names::load_directory(session, &cluster).await;
+    let rows = practitioners.iter().map(LabelledEntry::of_practitioner).collect::<Vec<_>>();
+    session.print_list(&labelled_view(
+        "practitioner_list",
+        "practitioners",
+        at.as_ref(),
+        &rows,
+        &names,
+        session.out.lang,
+    ))
+}
+
+/// Runs `plantao room`.
+pub(crate) async fn rooms(command: RoomCommand, session: &Session) -> Result<Exit, Failure> {
+    let unit = match command {
+        RoomCommand::List(UnitFilter { unit }) => unit,
+        RoomCommand::Rename(args) => return change::rename(EntryKind::Room, args, session).await,
+        RoomCommand::Retire(args) => return change::retire(EntryKind::Room, args, session).await,
+        RoomCommand::Add(args) => return add::room(args, session).await,
+    };
+    let cluster = session.cluster()?;
+    let unit = ids::resolve_optional_unit(&cluster, unit.as_deref()).await?;
+    let (at, rooms) = cluster.rooms(unit).await?;
+    let names = Names::load_directory(session, &cluster).await;
+    let rows = rooms.iter().map(LabelledEntry::of_room).collect::<Vec<_>>();
+    session.print_list(&labelled_view("room_list", "rooms", at.as_ref(), &rows, &names, session.out.lang))
+}
+
+fn unit_view(zone: &Zone, at: Option<&AsOf>, units: &[Unit], lang: Lang) -> Report {
+    let values = units.iter().map(|unit| {
+        let own = zone.of_unit(&unit.id);
+        json!({
+            "id": ids::format_id(&unit.id), "slug": unit.slug, "name": unit.name, "time_zone": own.name(),
+            "retired_at": retired_at(unit.retired_ms), "former_names": former_names(&unit.former_names),
+        })
+    });
+    let mut sorted: Vec<&Unit> = units.iter().collect();
+    sorted.sort_by_cached_key(|unit| (unit.retired_ms != 0, natural_sort_key(&unit.slug)));
+    // Time zones get no column, because scripts read the three existing columns as TSV.
+    let zones =
+        sorted.iter().map(|unit| (&unit.slug, zone.of_unit(&unit.id))).filter(|(_, own)| own.name() != zone.name());
+    let footer = zones.map(|(slug, own)| format!("{slug}: {}", own.name())).collect();
+    let rows = sorted.into_iter().map(|unit| {
+        vec![
+            unit.slug.as_str().into(),
+            display_name(&unit.name, unit.retired_ms, lang).into(),
+            ids::format_id(&unit.id).into(),
+        ]
+    });
+    Report {
+        kind: "unit_list",
+        head: list_head(at),
+        items: Items::Many("units", values.collect()),
+        table: Table {
+            footer,
+            ..Table::new(
+                vec![Column::left(Phrase("slug")), Column::left(Phrase("name")), Column::left(Phrase("id")).wide()],
+                rows.collect(),
+            )
+        },
+    }
+}
+
+fn retired_at(retired_ms: i64) -> Option<String> {
+    time::rfc3339(retired_ms).filter(|_| retired_ms != 0)
+}
+
+pub(super) fn former_names(names: &[FormerName]) -> Vec<&str> {
+    names.iter().map(|former| former.name.as_str()).collect()
+}
+
+/// Marks a retired entry in its name instead of a new column, because scripts read the columns as TSV.
+fn display_name(name: &str, retired_ms: i64, lang: Lang) -> String {
+    if retired_ms == 0 { name.to_owned() } else { say!(lang, "cli-retired", name) }
+}
+
+/// Returns a case-insensitive key for natural order: `sala-2` before `sala-10`.
+fn natural_sort_key(text: &str) -> Vec<(String, u64)> {
+    let text = plantao_net::normalize::fold(text);
+    let (mut parts, mut rest) = (Vec::new(), text.as_str());
+    while !rest.is_empty() {
+        let letters = rest.find(|c: char| c.is_ascii_digit()).unwrap_or(rest.len());
+        let (word, after) = rest.split_at(letters);
+        let digits = after.find(|c: char| !c.is_ascii_digit()).unwrap_or(after.len());
+        let (number, after) = after.split_at(digits);
+        parts.push((word.to_owned(), number.parse().unwrap_or(0)));
+        rest = after;
+    }
+    parts
+}
+
+/// The fields that professionals and rooms have in common.
+struct LabelledEntry<'a> {
+    id: String,
+    unit: String,
+    unit_id: &'a [u8],
+    name: &'a str,
+    label: &'a str,
+    retired_ms: i64,
+    former_names: &'a [FormerName],
+}
+
+impl<'a> LabelledEntry<'a> {
+    fn of_practitioner(one: &'a Practitioner) -> Self {
+        Self {
+            id: ids::format_id(&one.id),
+            unit: ids::format_id(&one.unit_id),
+            unit_id: &one.unit_id,
+            name: &one.name,
+            label: &one.label,
+            retired_ms: one.retired_ms,
+            former_names: &one.former_names,
+        }
+    }
+
+    fn of_room(one: &'a Room) -> Self {
+        Self {
+            id: ids::format_id(&one.id),
+            unit: ids::format_id(&one.unit_id),
+            unit_id: &one.unit_id,
+            name: &one.name,
+            label: &one.label,
+            retired_ms: one.retired_ms,
+            former_names: &one.former_names,
+        }
+    }
+}
+
+fn labelled_view(
+    kind: &'static str,
+    key: &'static str,
+    at: Option<&AsOf>,
+    rows: &[LabelledEntry<'_>],
+    names: &Names,
+    lang: Lang,
+) -> Report {
+    let values = rows.iter().map(|one| {
+        json!({
+            "id": one.id, "unit_id": one.unit, "name": one.name, "label": one.label,
+            "retired_at": retired_at(one.retired_ms), "former_names": former_names(one.former_names),
+        })
+    });
+    let mut sorted: Vec<&LabelledEntry<'_>> = rows.iter().collect();
+    sorted.sort_by_cached_key(|one| {
+        (names.of(one.unit_id), one.retired_ms != 0, natural_sort_key(one.name), natural_sort_key(one.label))
+    });
+    let cells = sorted.into_iter().map(|one| {
+        vec![
+            one.label.into(),
+            display_name(one.name, one.retired_ms, lang).into(),
+            one.id.as_str().into(),
+            names.of(one.unit_id).into(),
+        ]
+    });
+    Report {
+        kind,
+        head: list_head(at),
+        items: Items::Many(key, values.collect()),
+        table: Table::new(
+            vec![
+                Column::left(Phrase("label")),
+                Column::left(Phrase("name")),
+                Column::left(Phrase("id")),
+                Column::left(Phrase("unit")).wide(),
+            ],
+            cells.collect(),
+        ),
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed answers for golden files.
+    use super::*;
+    use crate::golden::{id, sample_as_of};
+
+    pub(crate) fn units(lang: Lang) -> Report {
+        let unit = |byte, slug: &str, name: &str| Unit {
+            id: id(byte),
+            slug: slug.into(),
+            name: name.into(),
+            ..Unit::default()
+        };
+        unit_view(
+            &crate::golden::zone(),
+            Some(&sample_as_of()),
+            &[unit(1, "centro", "Clínica Centro"), unit(2, "jardins", "Jardins\u{1b}[31m\u{202e}")],
+            lang,
+        )
+    }
+
+    pub(crate) fn rooms(lang: Lang) -> Report {
+        let room = |byte, label: &str| Room {
+            id: id(byte),
+            unit_id: id(1),
+            name: format!("Sala {byte}"),
+            label: label.into(),
+            ..Room::default()
+        };
+        let rooms = [
+            room(3, "centro-sala-1"),
+            room(4, "centro-sala-2"),
+            Room { retired_ms: sample_as_of().time_ms, ..room(2, "centro-laser") },
+        ];
+        let rows = rooms.iter().map(LabelledEntry::of_room).collect::<Vec<_>>();
+        labelled_view("room_list", "rooms", Some(&sample_as_of()), &rows, &Names::fixed([(1, "Clínica Centro")]), lang)
+    }
+
+    #[test]
+    fn names_sort_in_natural_order() {
+        let mut names = ["sala-10", "Sala-2", "sala-1a", "", "10", "9", "sala"];
+        names.sort_by_cached_key(|name| natural_sort_key(name));
+        assert_eq!(names, ["", "9", "10", "sala", "sala-1a", "Sala-2", "sala-10"]);
+    }
+}

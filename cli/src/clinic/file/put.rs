@@ -1,0 +1,172 @@
+//! `plantao file put`. The same command again finds the same document, so it is safe to repeat after any failure.
+
+use super::{file_id, view};
+use crate::clinic::image::{TransferProgress, put_failure, waiting_request};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::calls::ClusterCalls;
+use crate::session::{Session, ids};
+use clap::{ArgGroup, Args};
+use plantao_client::images::{
+    self, FileSource, IMAGE_BYTES_MAX, ImageSource, KIND_CONSENT_FORM, NewDocument, Progress, PutError, PutOptions,
+};
+use plantao_net::id::{Id, LabelKind};
+use plantao_proto::public::v1;
+use plantao_text::{Phrase, code};
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, UNIX_EPOCH};
+
+/// The most distinct files of one owner that can have the same kind, date and size.
+const ID_CANDIDATES_MAX: u32 = 1_000;
+/// Error codes that mean that the id is taken: by another description, a removed file, other bytes, or another digest.
+const CODES_OF_TAKEN_ID: [u32; 4] = [code::ALREADY_EXISTS, code::FILE_WITHDRAWN, code::OTHER_BYTES, code::OTHER_DIGEST];
+
+/// What, and of whom.
+#[derive(Debug, Args)]
+#[command(group(ArgGroup::new("owner").required(true).multiple(true)))]
+pub(crate) struct PutArgs {
+    #[arg(value_name = "FILE", help = "help-file-put-path")]
+    path: PathBuf,
+    #[arg(long, value_name = "PATIENT", group = "owner", help = "help-file-put-patient")]
+    patient: Option<String>,
+    #[arg(long, value_name = "UNIT", group = "owner", help = "help-file-put-unit")]
+    unit: Option<String>,
+    #[arg(long, help = "help-file-put-kind")]
+    kind: Option<String>,
+    #[arg(long, value_name = "CONSENT", requires = "patient", conflicts_with = "kind", help = "help-file-put-consent")]
+    consent: Option<String>,
+    #[arg(long, value_name = "TIME", help = "help-file-put-date")]
+    date: Option<String>,
+    #[arg(long, value_name = "ID", help = "help-agenda-book-id")]
+    id: Option<String>,
+    #[arg(long, value_name = "TEXT", help = "help-file-put-remarks")]
+    remarks: Option<String>,
+    #[arg(long, value_name = "SEC", default_value_t = 600, value_parser = crate::time::seconds_parser(1..=86_400), help = "help-image-put-wait")]
+    wait: u64,
+}
+
+/// An open file that can become a document.
+pub(crate) struct DocumentFile {
+    path: PathBuf,
+    source: Arc<dyn ImageSource>,
+    changed_ms: i64,
+}
+
+impl DocumentFile {
+    pub(crate) fn open(path: &Path) -> Result<Self, Failure> {
+        let unreadable = |source| Failure::ReadFile { path: path.to_owned(), source };
+        let metadata = fs::metadata(path).map_err(unreadable)?;
+        if !metadata.is_file() {
+            // A pipe has no size, and cannot be reread after a lost connection.
+            return Err(unreadable(io::Error::new(io::ErrorKind::InvalidInput, Phrase("cli-not-plain-file").local())));
+        }
+        if !(1..=IMAGE_BYTES_MAX).contains(&metadata.len()) {
+            return Err(Failure::BadValue { field: "FILE", why: Phrase("cli-document-from-1-byte").to_string() });
+        }
+        let source = Arc::new(File::open(path).and_then(FileSource::new).map_err(unreadable)?);
+        let changed = metadata.modified().ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok());
+        let changed_ms = changed.and_then(|since| i64::try_from(since.as_millis()).ok()).unwrap_or(0);
+        Ok(Self { path: path.to_owned(), source, changed_ms })
+    }
+
+    /// Describes the document for this file. [`store`] assigns the id.
+    pub(crate) fn document(&self, patient_id: Option<Id>, unit_id: Id, kind: &str) -> NewDocument {
+        NewDocument {
+            id: Id::from_bytes([0; 16]),
+            patient_id,
+            unit_id,
+            consent_id: None,
+            kind: kind.to_owned(),
+            date_ms: self.changed_ms,
+            name: self.path.file_name().unwrap_or_default().to_string_lossy().into_owned(),
+            remarks: String::new(),
+        }
+    }
+
+    fn derive_id(&self, document: &NewDocument, nth: u32) -> Id {
+        let owner = document.patient_id.unwrap_or(document.unit_id);
+        images::image_id(owner, &format!("document {}", document.kind), document.date_ms, self.source.bytes(), nth)
+    }
+}
+
+pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
+    let kind = match args.kind.as_deref() {
+        None if args.consent.is_some() => KIND_CONSENT_FORM,
+        // The list shows the kinds in Portuguese, so people type those words.
+        Some("termo") => KIND_CONSENT_FORM,
+        Some("laudo") => "report",
+        Some("contrato") => "contract",
+        None | Some("outro") => "other",
+        Some(kind) => kind,
+    };
+    if !(1..=64).contains(&kind.len()) || !kind.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+        return Err(Failure::BadValue { field: "--kind", why: Phrase("cli-1-to-64-letters").to_string() });
+    }
+    let (date_ms, own_id) = (args.date.map(|date| session.zone.parse(&date)).transpose()?, args.id.as_deref());
+    let own_id = own_id.map(file_id).transpose()?;
+    let file = DocumentFile::open(&args.path)?;
+
+    let calls = session.cluster()?;
+    let patient = match &args.patient {
+        Some(patient) => Some(ids::resolve_patient(&calls, patient).await?),
+        None => None,
+    };
+    let unit = match (patient, &args.unit) {
+        (Some(patient), None) => patient_unit(&calls, patient).await?,
+        (_, unit) => ids::resolve_unit(&calls, unit.as_deref().unwrap_or_default()).await?,
+    };
+    let mut document = file.document(patient, unit, kind);
+    document.date_ms = date_ms.unwrap_or(document.date_ms);
+    document.remarks = args.remarks.unwrap_or_default();
+    if let Some((consent, patient)) = args.consent.as_deref().zip(patient) {
+        document.consent_id = Some(resolve_consent(&calls, patient, consent).await?);
+    }
+    let committed = store(session, &file, document, own_id, Duration::from_secs(args.wait)).await?;
+    session.out.print_report(&view::put(session.out.lang, &args.path, &committed))?;
+    Ok(waiting_request(&committed).map_or(Exit::Done, |request_id| session.print_provisional(request_id)))
+}
+
+async fn patient_unit(calls: &ClusterCalls, patient: Id) -> Result<Id, Failure> {
+    let (_, found) = calls.patient(patient, 0).await?;
+    Id::from_wire(&found.unit_id)
+        .map_err(|_| Failure::BadResponse { why: Phrase("cli-id-missing-in-answer").to_string() })
+}
+
+async fn resolve_consent(calls: &ClusterCalls, patient: Id, text: &str) -> Result<Id, Failure> {
+    if let Ok(id) = text.parse() {
+        return Ok(id);
+    }
+    let (_, consents) = calls.consents(patient).await?;
+    let candidates = consents.iter().filter_map(|one| Some((Id::from_wire(&one.id).ok()?, String::new())));
+    ids::pick_candidate(Phrase("consent"), LabelKind::Consent, text, &candidates.collect::<Vec<_>>())
+}
+
+/// Stores a document, with a progress bar. Without `own_id`, uses the first derived id that is free or holds the same file.
+pub(crate) async fn store(
+    session: &Session,
+    file: &DocumentFile,
+    mut document: NewDocument,
+    own_id: Option<Id>,
+    timeout: Duration,
+) -> Result<v1::ImageCommitted, Failure> {
+    let calls = session.cluster()?;
+    // With the digest in its intent, an upload that was interrupted cannot be continued with another file.
+    let sha256 = images::digest(&file.source).await.map_err(|error| put_failure(&file.path, error.into()))?;
+    let options = PutOptions { patience: timeout, sha256: Some(sha256), is_there: false, document: Default::default() };
+    let bar = TransferProgress::new(session, file.source.bytes());
+    let is_taken = |error: &PutError| error.code().is_some_and(|code| CODES_OF_TAKEN_ID.contains(&code));
+    let mut nth = 0;
+    let stored = loop {
+        document.id = own_id.unwrap_or_else(|| file.derive_id(&document, nth));
+        let tell = |progress: Progress| bar.show(session, 0, &progress);
+        match calls.client().put_document(&document, Arc::clone(&file.source), &options, tell).await {
+            Err(error) if is_taken(&error) && own_id.is_none() && nth < ID_CANDIDATES_MAX => nth += 1,
+            stored => break stored,
+        }
+    };
+    bar.clear();
+    stored.map_err(|error| put_failure(&file.path, error))
+}

@@ -1,0 +1,165 @@
+//! Documents as tables and as JSON. The functions are pure, and golden files cover them.
+
+use crate::clinic::image::{status_name, text_or_null, waiting_request};
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::ids;
+use crate::time;
+use crate::time::Zone;
+use plantao_client::images::is_new;
+use plantao_messages::{Lang, say, size};
+use plantao_proto::public::v1::{AsOf, File, Image, ImageCommitted, MediaType};
+use plantao_text::Phrase;
+use serde_json::{Map, Value, json};
+use std::path::Path;
+
+fn to_json(file: &File) -> Value {
+    let stored = file.stored.clone().unwrap_or_default();
+    let withdrawal = file.withdrawal.as_ref();
+    let restorable_until = withdrawal.map(|it| it.restorable_until_ms).filter(|until| *until != 0);
+    json!({
+        "id": ids::format_id(&stored.id),
+        "patient_id": text_or_null(&ids::format_id(&stored.patient_id)),
+        "unit_id": ids::format_id(&stored.unit_id),
+        "consent_id": text_or_null(&ids::format_id(&stored.consent_id)),
+        "file_kind": stored.kind,
+        "is_image": stored.media_type() != MediaType::Document,
+        "name": text_or_null(&stored.name),
+        "remarks": text_or_null(&stored.remarks),
+        "bytes": stored.bytes,
+        "sha256": text_or_null(&ids::hex(&stored.sha256)),
+        "date": time::rfc3339(stored.taken_ms),
+        "committed": time::rfc3339(stored.committed_ms),
+        "status": status_name(&stored),
+        "copies": stored.copies,
+        "sites": stored.sites,
+        "withdrawn": withdrawal.and_then(|it| time::rfc3339(it.at_ms)),
+        "reason": withdrawal.map(|it| it.reason.as_str()).filter(|reason| !reason.is_empty()),
+        "restorable_until": restorable_until.and_then(time::rfc3339),
+    })
+}
+
+pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, files: &[File]) -> Report {
+    let mut columns = vec![
+        Column::left(Phrase("at")),
+        Column::left(Phrase("kind")),
+        Column::left(Phrase("name")),
+        Column::number(Phrase("size")),
+        Column::number(Phrase("copies")),
+        Column::left(Phrase("consent")).wide(),
+        Column::left(Phrase("id")),
+    ];
+    if files.iter().any(|file| file.withdrawal.is_some()) {
+        columns.extend([Phrase("withdrawn"), Phrase("reason"), Phrase("restorable-until")].map(Column::left));
+    }
+    let row = |file: &File| {
+        let stored = file.stored.clone().unwrap_or_default();
+        let mut cells: Vec<Cell> = vec![
+            zone.format_minute(stored.taken_ms, lang).into(),
+            say!(lang, "audit-key", key = stored.kind).into(),
+            stored.name.as_str().into(),
+            size(lang, stored.bytes).into(),
+            Cell {
+                text: stored.copies.to_string(),
+                tone: if stored.provisional { Tone::Provisional } else { Tone::Plain },
+            },
+            ids::format_id(&stored.consent_id).into(),
+            ids::format_id(&stored.id).into(),
+        ];
+        if let Some(withdrawal) = &file.withdrawal {
+            let until = withdrawal.restorable_until_ms;
+            let until = if until == 0 { "–".to_owned() } else { zone.format_minute(until, lang) };
+            cells
+                .extend([zone.format_minute(withdrawal.at_ms, lang), withdrawal.reason.clone(), until].map(Cell::from));
+        }
+        cells
+    };
+    Report {
+        kind: "file_list",
+        head: list_head(at),
+        items: Items::Many("files", files.iter().map(to_json).collect()),
+        table: Table::new(columns, files.iter().map(row).collect()),
+    }
+}
+
+pub(super) fn put(lang: Lang, path: &Path, committed: &ImageCommitted) -> Report {
+    let stored = committed.image.clone().unwrap_or_default();
+    let (outcome, word) = match is_new(committed) {
+        _ if stored.provisional => ("provisional", Phrase("outbox-provisional")),
+        true => ("stored", Phrase("confirmed")),
+        false => ("unchanged", Phrase("already-so")),
+    };
+    let (mut item, mut fields) = transferred(lang, path, &stored);
+    item["outcome"] = outcome.into();
+    item["status"] = status_name(&stored).into();
+    item["copies"] = stored.copies.into();
+    item["sites"] = stored.sites.into();
+    fields.insert(0, (Phrase("outcome"), lang.word(word).into()));
+    fields.push((Phrase("sites"), stored.sites.to_string().into()));
+    if let Some(request_id) = waiting_request(committed) {
+        item["request_id"] = request_id.to_string().into();
+        fields.push((Phrase("request"), request_id.to_string().into()));
+    }
+    Report { kind: "file_put", head: Map::new(), items: Items::One("file", item), table: Table::pairs(lang, fields) }
+}
+
+pub(super) fn get_report(lang: Lang, path: &Path, stored: &Image) -> Report {
+    let (item, fields) = transferred(lang, path, stored);
+    Report { kind: "file_get", head: Map::new(), items: Items::One("file", item), table: Table::pairs(lang, fields) }
+}
+
+fn transferred(lang: Lang, path: &Path, stored: &Image) -> (Value, Vec<(Phrase, Cell)>) {
+    let (id, path, sha256) = (ids::format_id(&stored.id), path.display().to_string(), ids::hex(&stored.sha256));
+    let item = json!({ "id": id, "path": path, "bytes": stored.bytes, "sha256": sha256 });
+    let fields = vec![
+        (Phrase("id"), id.into()),
+        (Phrase("file"), path.into()),
+        (Phrase("size"), size(lang, stored.bytes).into()),
+        (Phrase("sha256"), sha256.into()),
+    ];
+    (item, fields)
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed answers for golden files.
+    use super::*;
+    use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
+    use plantao_proto::public::v1::{FileWithdrawal, ImageStatus};
+
+    fn contract() -> Image {
+        Image {
+            id: id(3),
+            unit_id: id(1),
+            kind: "contract".into(),
+            media_type: MediaType::Document.into(),
+            name: "aluguel\u{1b}[2J.pdf".into(),
+            bytes: 1_936_540,
+            sha256: vec![0xab; 32].into(),
+            taken_ms: SAMPLE_TIME_MS,
+            committed_ms: SAMPLE_TIME_MS,
+            status: ImageStatus::Protected.into(),
+            copies: 3,
+            sites: 3,
+            ..Default::default()
+        }
+    }
+
+    pub(crate) fn removed(lang: Lang) -> Report {
+        let removal = FileWithdrawal {
+            at_ms: SAMPLE_TIME_MS,
+            restorable_until_ms: SAMPLE_TIME_MS + 30 * 86_400_000,
+            ..Default::default()
+        };
+        let file = File { stored: Some(contract()), withdrawal: Some(removal), ..Default::default() };
+        list(lang, &zone(), Some(&sample_as_of()), &[file])
+    }
+
+    pub(crate) fn put(lang: Lang) -> Report {
+        super::put(lang, Path::new("aluguel.pdf"), &ImageCommitted { image: Some(contract()), ..Default::default() })
+    }
+
+    pub(crate) fn get(lang: Lang) -> Report {
+        get_report(lang, Path::new("aluguel.pdf"), &contract())
+    }
+}

@@ -1,0 +1,48 @@
+//! Compares the patients that DICOM headers name with each other, and with the patient of the chart.
+
+use super::files::{InputFile, Selection};
+use crate::failure::Failure;
+use plantao_import::matching::dicom_header::{HeaderMatch, is_other_code, match_header};
+use plantao_import_read::PatientRef;
+use plantao_proto::public::v1::Demographics;
+
+/// Each header is compared with at most this many distinct earlier headers. One person's name has few spellings.
+const SPELLINGS_MAX: usize = 100;
+
+/// Refuses folders whose files name several patients. On a CD with an index, two different patient codes also count as two
+/// patients.
+pub(super) fn check_one_patient(selection: &Selection) -> Result<(), Failure> {
+    let mut seen: Vec<(&InputFile, &PatientRef)> = Vec::new();
+    for file in selection.files.iter().filter(|file| file.is_in_folder) {
+        let Some(who) = file.header.as_ref().filter(|who| seen.iter().all(|(_, known)| known != who)) else { continue };
+        let is_another = |known: &PatientRef| match match_header(who, known).min(match_header(known, who)) {
+            HeaderMatch::Same => false,
+            HeaderMatch::Unconfirmed => !selection.indexes.is_empty() && is_other_code(known, who),
+            HeaderMatch::Other => true,
+        };
+        if let Some((first, _)) = seen.iter().find(|(_, known)| is_another(known)) {
+            return Err(Failure::SeveralPatients { one: first.path.clone(), other: file.path.clone() });
+        }
+        if seen.len() < SPELLINGS_MAX {
+            seen.push((file, who));
+        }
+    }
+    Ok(())
+}
+
+/// Refuses a file that clearly belongs to another person. Returns the first file whose header does not confirm the patient.
+pub(super) fn check_patient<'a>(
+    files: &'a [InputFile],
+    patient: &Demographics,
+) -> Result<Option<&'a InputFile>, Failure> {
+    let mut unconfirmed = None;
+    for file in files {
+        let Some(header) = &file.header else { continue };
+        match HeaderMatch::compare(header, patient) {
+            HeaderMatch::Other => return Err(Failure::OtherPatient { path: file.path.clone() }),
+            HeaderMatch::Same => {}
+            HeaderMatch::Unconfirmed => unconfirmed = unconfirmed.or(Some(file)),
+        }
+    }
+    Ok(unconfirmed)
+}

@@ -1,0 +1,498 @@
+//! `plantao image put|get|list|show|verify`. Files are stored and retrieved by id. A file's name is kept only with
+//! `--keep-names`, and is then encrypted.
+
+mod dicom_headers;
+mod files;
+mod series;
+pub(crate) mod view;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::calls::ClusterCalls;
+use crate::session::names::Names;
+use crate::session::options::PatientListOptions;
+use crate::session::{Session, ids};
+use crate::{input, time};
+use clap::{Args, Subcommand};
+use files::{InputFile, Selection, find};
+use futures_util::StreamExt;
+use indicatif::{ProgressBar, ProgressStyle};
+use plantao_client::images::{
+    self, FileSource, NewImage, Progress, PutError, PutOptions, ReadError, Replace, upload_id,
+};
+use plantao_messages::say;
+use plantao_net::id::{Id, LabelKind};
+use plantao_proto::public::v1;
+use plantao_text::{Phrase, Text, code, text};
+use series::{ImageDates, ImageSlot, Series};
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+use view::{UploadResult, UploadTotals};
+pub(super) use view::{status_name, text_or_null, waiting_request};
+
+/// The read limit for remarks, in bytes. It is no lower than the cluster's limit.
+const REMARKS_BYTES_MAX: u64 = 4 << 10;
+/// The default kind of an image.
+const DEFAULT_KIND: &str = "photo";
+
+/// Clinical images.
+#[derive(Debug, Subcommand)]
+pub(crate) enum ImageCommand {
+    #[command(about = "help-image-put")]
+    Put(PutArgs),
+    #[command(about = "help-image-get")]
+    Get(GetArgs),
+    #[command(about = "help-image-list")]
+    List(PatientListOptions),
+    #[command(about = "help-image-show")]
+    Show {
+        #[arg(help = "help-image-show-image")]
+        image: String,
+    },
+    #[command(about = "help-image-verify")]
+    Verify {
+        #[arg(help = "help-image-show-image")]
+        image: String,
+    },
+}
+
+/// What, and of whom.
+#[derive(Debug, Args)]
+pub(crate) struct PutArgs {
+    #[arg(required = true, value_name = "FILE|DIR", help = "help-image-put-paths")]
+    paths: Vec<PathBuf>,
+    #[arg(long, value_name = "PATIENT", help = "help-of-patient")]
+    patient: String,
+    #[arg(long, value_name = "CONSENT", help = "help-image-put-consent")]
+    consent: String,
+    #[arg(long, value_name = "UNIT", help = "help-image-put-unit")]
+    unit: Option<String>,
+    #[arg(long, default_value = DEFAULT_KIND, help = "help-image-put-kind")]
+    kind: String,
+    #[arg(long, value_name = "APPOINTMENT", help = "help-image-put-visit")]
+    visit: Option<String>,
+    #[arg(long, value_name = "TIME", help = "help-image-put-taken")]
+    taken: Option<String>,
+    #[arg(long, value_name = "ID", help = "help-agenda-book-id")]
+    id: Option<String>,
+    #[arg(long, value_name = "TEXT", help = "help-image-put-remarks")]
+    remarks: Option<String>,
+    #[arg(long, help = "help-image-put-keep-names")]
+    keep_names: bool,
+    #[arg(long, help = "help-image-put-ignore-dicom-patient")]
+    ignore_dicom_patient: bool,
+    #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u8).range(1..=32), help = "help-image-put-at-once")]
+    at_once: u8,
+    #[arg(long, value_name = "SEC", default_value_t = 600, value_parser = time::seconds_parser(1..=86_400), help = "help-image-put-wait")]
+    wait: u64,
+}
+
+/// Which, and where to.
+#[derive(Debug, Args)]
+pub(crate) struct GetArgs {
+    #[arg(required = true, value_name = "IMAGE", help = "help-image-get-images")]
+    images: Vec<String>,
+    #[arg(long, value_name = "DIR", default_value = ".", help = "help-image-get-out")]
+    out: PathBuf,
+    #[arg(long, help = "help-image-get-thumbnail")]
+    thumbnail: bool,
+    #[arg(long, value_name = "FIRST-LAST", value_parser = range, help = "help-image-get-range")]
+    range: Option<(u64, u64)>,
+    #[arg(long, help = "help-file-get-force")]
+    force: bool,
+}
+
+pub(crate) async fn run(command: ImageCommand, session: &Session) -> Result<Exit, Failure> {
+    match command {
+        ImageCommand::Put(args) => Box::pin(put(args, session)).await,
+        ImageCommand::Get(args) => Box::pin(get(args, session)).await,
+        ImageCommand::List(args) => {
+            let cluster = session.cluster()?;
+            let patient = ids::resolve_patient(&cluster, &args.patient).await?;
+            let (at, images) = cluster.images(patient, args.newest_first).await?;
+            session.print_list(&view::list(session.out.lang, &session.zone, at.as_ref(), time::now_ms(), &images))
+        }
+        ImageCommand::Show { image } => {
+            let cluster = session.cluster()?;
+            let (at, image) = cluster.image(parse_image_id(&image)?).await?;
+            let names = Names::load_directory(session, &cluster).await;
+            let names = names.with_patients(session, &cluster, std::iter::once(&*image.patient_id)).await;
+            let shown = view::ImageFormatter { lang: session.out.lang, zone: &session.zone, now_ms: time::now_ms() };
+            session.print_list(&view::show(&shown, at.as_ref(), &image, &names))
+        }
+        ImageCommand::Verify { image } => {
+            let answer = session.cluster()?.verify_image(parse_image_id(&image)?).await?;
+            session.out.print_report(&view::verify(session.out.lang, time::now_ms(), &answer))?;
+            view::verify_exit_code(&answer)
+        }
+    }
+}
+
+fn parse_image_id(text: &str) -> Result<Id, Failure> {
+    ids::parse_id(Phrase("image"), LabelKind::Image, text)
+}
+
+/// Parses `FIRST-LAST` or `FIRST-` into offset and length. A length of 0 means up to the end.
+fn range(text: &str) -> Result<(u64, u64), String> {
+    let bad = || Phrase("cli-first-and-last-byte").to_string();
+    let (first, last) = text.split_once('-').ok_or_else(bad)?;
+    let number = |text: &str| {
+        let digits = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+        text.parse::<u64>().ok().filter(|_| digits).ok_or_else(bad)
+    };
+    let first = number(first)?;
+    if last.is_empty() {
+        return Ok((first, 0));
+    }
+    let length = number(last)?.checked_sub(first).and_then(|length| length.checked_add(1)).ok_or_else(bad)?;
+    Ok((first, length))
+}
+
+/// One progress bar for all files of a command. The bar moves back if a lost connection discards uploaded bytes.
+pub(super) struct TransferProgress {
+    bar: ProgressBar,
+    by_file: Mutex<HashMap<usize, u64>>,
+}
+
+impl TransferProgress {
+    pub(crate) fn new(session: &Session, bytes: u64) -> Self {
+        let bar = if session.out.quiet { ProgressBar::hidden() } else { ProgressBar::new(bytes) };
+        let template = "{msg:16} {wide_bar} {bytes}/{total_bytes} {bytes_per_sec} {eta}";
+        bar.set_style(ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar()));
+        Self { bar, by_file: Mutex::default() }
+    }
+
+    pub(crate) fn show(&self, session: &Session, file: usize, progress: &Progress) {
+        match progress {
+            Progress::Sent { bytes } | Progress::Resumed { bytes } => {
+                self.bar.set_message("");
+                self.set(file, *bytes);
+            }
+            Progress::Waiting { .. } => self.bar.set_message(session.out.lang.word(Phrase("awaits-site"))),
+        }
+    }
+
+    pub(crate) fn clear(&self) {
+        self.bar.finish_and_clear();
+    }
+
+    pub(crate) fn set(&self, file: usize, bytes: u64) {
+        let mut by_file = self.by_file.lock().unwrap_or_else(PoisonError::into_inner);
+        by_file.insert(file, bytes);
+        self.bar.set_position(by_file.values().sum());
+    }
+}
+
+/// The fields that all images of a command share.
+struct SharedImageFields {
+    patient: Id,
+    unit: Id,
+    visit: Option<Id>,
+    consent: Id,
+    kind: String,
+    remarks: String,
+    options: PutOptions,
+}
+
+async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
+    let taken = args.taken.as_deref().map(|text| session.zone.parse(text)).transpose()?;
+    let visit = args.visit.as_deref().map(|text| ids::parse_id(Phrase("appointment"), LabelKind::Appointment, text));
+    let visit = visit.transpose()?;
+    let id = args.id.as_deref().map(parse_image_id).transpose()?;
+    let remarks = args.remarks.map(|text| if text == "-" { input::read_stdin(REMARKS_BYTES_MAX) } else { Ok(text) });
+    let remarks = remarks.transpose()?.unwrap_or_default();
+    let kind_fits = (1..=64).contains(&args.kind.len()) && args.kind.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    if !kind_fits {
+        return Err(Failure::BadValue { field: "--kind", why: Phrase("cli-1-to-64-letters").to_string() });
+    }
+    let selection = find(&args.paths)?;
+    dicom_headers::check_one_patient(&selection)?;
+    let Selection { files, skipped, indexes } = selection;
+    if id.is_some() && files.len() != 1 {
+        return Err(Failure::BadValue { field: "--id", why: Phrase("cli-works-with-single-file").to_string() });
+    }
+    let calls = session.cluster()?;
+    let patient = ids::resolve_patient(&calls, &args.patient).await?;
+    let (_, consents) = calls.consents(patient).await?;
+    let candidates = consents.iter().filter_map(|one| Some((Id::from_wire(&one.id).ok()?, String::new())));
+    let consent =
+        ids::pick_candidate(Phrase("consent"), LabelKind::Consent, &args.consent, &candidates.collect::<Vec<_>>())?;
+    let unit = match &args.unit {
+        Some(unit) => ids::resolve_unit(&calls, unit).await?,
+        // Without `--unit`, the image gets the unit of its consent.
+        None => consents
+            .iter()
+            .find(|one| one.id == consent.as_bytes().as_slice())
+            .and_then(|one| Id::from_wire(&one.unit_id).ok())
+            .ok_or_else(|| Failure::NotFound { what: Phrase("consent"), text: args.consent.clone() })?,
+    };
+    if !args.ignore_dicom_patient {
+        check_headers(&calls, patient, &files, session).await?;
+    }
+    for index in &indexes {
+        session.advise(&say!(session.out.lang, "image-index-left-out", path = index.display()));
+    }
+    let timeout = Duration::from_secs(args.wait);
+    let options = PutOptions { patience: timeout, ..PutOptions::default() };
+    let common = SharedImageFields { patient, unit, visit, consent, kind: args.kind, remarks, options };
+    let bar = TransferProgress::new(session, files.iter().map(|file| file.bytes).sum());
+    let started = Instant::now();
+    let has_clocks = files.iter().any(|file| file.taken_at.is_some());
+    let zone =
+        if has_clocks { session.unit_zones(&calls).await?.of_unit(unit.as_bytes()) } else { session.zone.clone() };
+    let mut series = Series::read(&calls, patient, &common.kind, files.len()).await?;
+    let mut images = Vec::new();
+    for file in &files {
+        let dates = ImageDates::for_file(file, taken, &zone);
+        let placed = match id {
+            Some(id) => series.use_given_id(id, dates),
+            None => series.assign_id(file, dates).await?,
+        };
+        images.push(common.image(file, placed, args.keep_names));
+    }
+    let cluster = calls.client();
+    let (common, bar) = (&common, &bar);
+    let putting = files.iter().zip(&images).enumerate().map(|(nth, (file, image))| async move {
+        let done = put_one(cluster, common, file, image, |progress| bar.show(session, nth, &progress));
+        (nth, Box::pin(done).await)
+    });
+    // Collected first: a stream over a closure that borrows would not be `Send`.
+    let putting: Vec<_> = putting.collect();
+    let mut done: Vec<_> =
+        futures_util::stream::iter(putting).buffer_unordered(usize::from(args.at_once)).collect().await;
+    bar.clear();
+    done.sort_by_key(|(nth, _)| *nth);
+    let puts: Vec<UploadResult> = files
+        .iter()
+        .zip(&images)
+        .zip(done)
+        .map(|((file, image), (_, result))| UploadResult {
+            file: file.path.clone(),
+            id: image.image_id,
+            bytes: file.bytes,
+            result,
+        })
+        .collect();
+    report_uploads(puts, &skipped, started.elapsed(), session)
+}
+
+/// Reading the patient is audited, so it happens only if a DICOM header names a patient.
+async fn check_headers(
+    calls: &ClusterCalls,
+    patient: Id,
+    files: &[InputFile],
+    session: &Session,
+) -> Result<(), Failure> {
+    if files.iter().all(|file| file.header.is_none()) {
+        return Ok(());
+    }
+    let (_, found) = calls.patient(patient, 0).await?;
+    let person = found.combined.or(found.demographics).unwrap_or_default();
+    if let Some(file) = dicom_headers::check_patient(files, &person)? {
+        session.advise(&say!(session.out.lang, "image-unconfirmed-patient", path = file.path.display()));
+    }
+    Ok(())
+}
+
+fn report_uploads(
+    mut puts: Vec<UploadResult>,
+    skipped: &[PathBuf],
+    elapsed: Duration,
+    session: &Session,
+) -> Result<Exit, Failure> {
+    let totals = UploadTotals::new(&puts, skipped, elapsed);
+    session.out.print_report(&view::put(session.out.lang, time::now_ms(), &puts, &totals))?;
+    for path in skipped {
+        session.out.print_note(&text!("cli-no-image", path = path.display().to_string()));
+    }
+    if totals.provisional > 0 {
+        session.advise(&say!(session.out.lang, "outbox-files-saved-provisionally", count = totals.provisional));
+    }
+    if totals.failed == 0 && totals.provisional > 0 {
+        return Ok(if skipped.is_empty() { Exit::Provisional } else { Exit::Partial });
+    }
+    if totals.failed == 0 {
+        session.out.print_note(&text!(
+            "cli-images-put",
+            images = totals.put,
+            unchanged = totals.unchanged,
+            rate = plantao_messages::decimal(session.out.lang, totals.rate() as f64 / 1e6, 1)
+        ));
+        return Ok(if skipped.is_empty() { Exit::Done } else { Exit::Partial });
+    }
+    if let [UploadResult { result: Err(_), .. }] = puts.as_slice()
+        && let Some(UploadResult { file, result: Err(error), .. }) = puts.pop()
+    {
+        return Err(put_failure(&file, error));
+    }
+    for put in &puts {
+        if let Err(error) = &put.result {
+            let code = error.code().map(|code| format!(" (PLT-{code:04})")).unwrap_or_default();
+            session.out.print_note(&Text::of(&format_args!(
+                "▲ {}: {error}{code} → {}",
+                put.file.display(),
+                error.help()
+            )));
+        }
+    }
+    Ok(Exit::Partial)
+}
+
+async fn put_one(
+    cluster: &plantao_client::Cluster,
+    common: &SharedImageFields,
+    file: &InputFile,
+    image: &NewImage,
+    on_progress: impl FnMut(Progress),
+) -> Result<v1::ImageCommitted, PutError> {
+    let opened = std::fs::File::open(&file.path).and_then(FileSource::new);
+    let source = opened.map_err(images::SourceError::Read)?;
+    cluster.put_image_with(image, Arc::new(source), &common.options, on_progress).await
+}
+
+impl SharedImageFields {
+    fn image(&self, file: &InputFile, placed: ImageSlot, keep_names: bool) -> NewImage {
+        let ImageSlot { id: image_id, taken_ms } = placed;
+        let name = file.path.file_name().filter(|_| keep_names).map(|name| name.to_string_lossy().into_owned());
+        NewImage {
+            upload_id: upload_id(image_id),
+            image_id,
+            patient_id: self.patient,
+            unit_id: self.unit,
+            visit_id: self.visit,
+            consent_id: self.consent,
+            kind: self.kind.clone(),
+            media_type: file.media_type,
+            taken_ms,
+            name: name.unwrap_or_default(),
+            remarks: self.remarks.clone(),
+        }
+    }
+}
+
+/// Converts the upload error of a command's only image into the command's failure.
+pub(super) fn put_failure(path: &Path, error: PutError) -> Failure {
+    match error {
+        PutError::Call(error) => Failure::from(error),
+        PutError::CutShort => Failure::FileTruncated { path: path.to_owned() },
+        PutError::UnknownType => Failure::NotAnImage { path: path.to_owned() },
+        PutError::Waiting { message } => Failure::NotDurableYet { why: message },
+        PutError::Source(images::SourceError::Read(source)) => Failure::ReadFile { path: path.to_owned(), source },
+        error => Failure::ReadFile { path: path.to_owned(), source: std::io::Error::other(error.to_string()) },
+    }
+}
+
+async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
+    let ids = args.images.iter().map(|text| parse_image_id(text)).collect::<Result<Vec<_>, _>>()?;
+    let calls = session.cluster()?;
+    let cluster = calls.client();
+    let (offset, length) = args.range.unwrap_or_default();
+    let variant = if args.thumbnail { v1::ImageVariant::Thumbnail } else { v1::ImageVariant::Original };
+    let request = |id: Id| v1::ReadImageRequest {
+        read: Some(calls.read_options()),
+        image_id: id.to_wire(),
+        variant: variant.into(),
+        offset,
+        length,
+        copy_request: 0,
+    };
+    if args.out == Path::new("-") {
+        let [id] = ids.as_slice() else {
+            return Err(Failure::BadValue {
+                field: "--out",
+                why: Phrase("cli-standard-output-works-with-single").to_string(),
+            });
+        };
+        let written = cluster.read_image(request(*id), |piece| session.out.bytes(&piece)).await;
+        return match written {
+            Ok(header) => {
+                if header.image.as_ref().is_some_and(view::is_for_treatment_only) {
+                    session.advise(&say!(session.out.lang, "image-treatment-only"));
+                }
+                // The empty write flushes the output.
+                session.out.write_raw(b"").map(|()| Exit::Done)
+            }
+            Err(ReadError::Sink(error)) => Err(Failure::from_output_error(error)),
+            Err(error) => Err(get_failure(Path::new("-"), error)),
+        };
+    }
+    let bar = TransferProgress::new(session, 0);
+    let (mut got, mut without_thumbnail) = (Vec::new(), Vec::new());
+    for (nth, id) in ids.iter().copied().enumerate() {
+        let name = |header: &v1::ImageHeader| file_name(id, header, args.thumbnail);
+        let replace = if args.force { Replace::Always } else { Replace::Never };
+        let saved = Box::pin(cluster.save_image(request(id), &args.out, name, replace, |bytes| {
+            bar.set(nth, bytes);
+        }));
+        match saved.await {
+            Ok((path, header)) => got.push((id, path, header)),
+            Err(ReadError::Call(error)) if error.code() == Some(code::NO_THUMBNAIL) && ids.len() > 1 => {
+                without_thumbnail.push((id, error));
+            }
+            Err(error) => {
+                bar.clear();
+                // Reports the downloaded images before the error that stopped the rest.
+                session.out.print_report(&view::get_report(session.out.lang, &got))?;
+                return Err(get_failure(&args.out, error));
+            }
+        }
+    }
+    bar.clear();
+    session.out.print_report(&view::get_report(session.out.lang, &got))?;
+    for (id, _) in &without_thumbnail {
+        session.advise(&say!(session.out.lang, "image-no-thumbnail", image = id));
+    }
+    // The exit code is the same as for a single image.
+    without_thumbnail.pop().map_or(Ok(Exit::Done), |(_, error)| Err(error.into()))
+}
+
+/// Returns `<id>.jpg`, `<id>.thumbnail.jpg` or `<id>.1024-2047.part`. A byte range is not a valid image, so it ends in `.part`.
+fn file_name(id: Id, header: &v1::ImageHeader, thumbnail: bool) -> String {
+    let small = if thumbnail { ".thumbnail" } else { "" };
+    if header.length < header.bytes {
+        return format!("{id}{small}.{}-{}.part", header.offset, header.offset + header.length.saturating_sub(1));
+    }
+    format!("{id}{small}.{}", images::extension(header.media_type()))
+}
+
+pub(super) fn get_failure(path: &Path, error: ReadError) -> Failure {
+    match error {
+        ReadError::Call(error) => Failure::from(error),
+        ReadError::Sink(source) => Failure::WriteFile { path: path.to_owned(), source },
+        ReadError::OtherDigest => Failure::ImageDamaged { why: "SHA-256".to_owned() },
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn byte_range_includes_both_ends() {
+        assert_eq!(range("0-1023"), Ok((0, 1_024)));
+        assert_eq!(range("7-7"), Ok((7, 1)));
+        assert_eq!(range("1024-"), Ok((1_024, 0)));
+        for bad in ["", "-", "-5", "5", "9-8", "0x1-2", "+1-2", "1-2-3", "0-18446744073709551615"] {
+            assert!(range(bad).is_err(), "{bad}");
+        }
+    }
+
+    // A byte range under the name of the whole image would be mistaken for the image.
+    #[test]
+    fn files_are_named_by_id_and_byte_ranges_get_a_distinct_name() {
+        let id = Id::from_bytes([7; 16]);
+        let header = |offset, length| v1::ImageHeader {
+            media_type: v1::MediaType::Png.into(),
+            bytes: 100,
+            offset,
+            length,
+            ..Default::default()
+        };
+        assert_eq!(file_name(id, &header(0, 100), false), format!("{id}.png"));
+        assert_eq!(file_name(id, &header(0, 100), true), format!("{id}.thumbnail.png"));
+        assert_eq!(file_name(id, &header(10, 20), false), format!("{id}.10-29.part"));
+    }
+}

@@ -1,0 +1,573 @@
+//! Images as tables and as JSON. The functions are pure, and golden files cover them.
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::ids;
+use crate::session::names::Names;
+use crate::time;
+use crate::time::Zone;
+use plantao_client::images::{PutError, is_new, name, provisional_request_id};
+use plantao_messages::{Lang, say, size};
+use plantao_net::id::Id;
+use plantao_proto::public::v1::{
+    AsOf, Image, ImageCommitted, ImageCopy, ImageHeader, ImageStatus, MediaType, VerifyImageResponse,
+};
+use plantao_text::{Phrase, text};
+use serde_json::{Map, Value, json};
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// After this wait an off-site copy counts as late.
+const OFF_SITE_MS_MAX: u64 = 4 * 3_600_000;
+
+/// The result of uploading one file.
+#[derive(Debug)]
+pub(super) struct UploadResult {
+    pub(super) file: PathBuf,
+    pub(super) id: Id,
+    pub(super) bytes: u64,
+    pub(super) result: Result<ImageCommitted, PutError>,
+}
+
+/// The totals over all files of a command.
+#[derive(Debug, Default)]
+pub(super) struct UploadTotals {
+    pub(super) put: u64,
+    pub(super) unchanged: u64,
+    pub(super) failed: u64,
+    pub(super) provisional: u64,
+    skipped: Vec<String>,
+    /// The size of the images that are new and acknowledged.
+    bytes: u64,
+    elapsed: Duration,
+}
+
+impl UploadTotals {
+    pub(super) fn new(puts: &[UploadResult], skipped: &[PathBuf], elapsed: Duration) -> Self {
+        let skipped = skipped.iter().map(|path| path.display().to_string()).collect();
+        let mut totals = Self { skipped, elapsed, ..Self::default() };
+        for put in puts {
+            match &put.result {
+                Ok(committed) if waiting_request(committed).is_some() => totals.provisional += 1,
+                Ok(committed) if is_new(committed) => {
+                    totals.put += 1;
+                    totals.bytes += put.bytes;
+                }
+                Ok(_) => totals.unchanged += 1,
+                Err(_) => totals.failed += 1,
+            }
+        }
+        totals
+    }
+
+    /// Returns the throughput in bytes per second.
+    pub(super) fn rate(&self) -> u64 {
+        (self.bytes as f64 / self.elapsed.as_secs_f64().max(1e-3)) as u64
+    }
+}
+
+/// Returns how long an image has waited for its off-site copy, or `None` if the copy exists. Uses the caller's clock, because
+/// cluster time stands still while nobody writes.
+fn off_site_wait_ms(image: &Image, now_ms: i64) -> Option<u64> {
+    (!image.off_site).then(|| u64::try_from(now_ms.saturating_sub(image.committed_ms)).unwrap_or(0))
+}
+
+/// The request with which a file waits in an outbox; `None` if the file is acknowledged.
+pub(in crate::clinic) fn waiting_request(committed: &ImageCommitted) -> Option<Id> {
+    let image = committed.image.as_ref().filter(|image| image.provisional)?;
+    Id::from_wire(&image.id).ok().map(provisional_request_id)
+}
+
+/// Whether an import stored the image without a consent.
+pub(super) fn is_for_treatment_only(image: &Image) -> bool {
+    image.consent_id.is_empty() && image.media_type() != MediaType::Document
+}
+
+/// Adds a footnote about the restriction if the table has an image that is for treatment only.
+fn with_restriction<'a>(mut table: Table, lang: Lang, mut images: impl Iterator<Item = &'a Image>) -> Table {
+    if images.any(is_for_treatment_only) {
+        table.footer.push(say!(lang, "image-treatment-only"));
+    }
+    table
+}
+
+fn kind(image: &Image, lang: Lang) -> Cell {
+    let kind = say!(lang, "audit-key", key = image.kind);
+    if is_for_treatment_only(image) {
+        return Cell { text: format!("{kind} · {}", say!(lang, "image-without-consent")), tone: Tone::Warn };
+    }
+    kind.into()
+}
+
+fn status(image: &Image, now_ms: i64, lang: Lang) -> Cell {
+    if image.provisional {
+        return Cell { text: lang.word(Phrase("outbox-only-here")).to_owned(), tone: Tone::Warn };
+    }
+    let (word, mut tone) = match image.status() {
+        ImageStatus::AtRisk => (Phrase("image-at-risk"), Tone::Bad),
+        ImageStatus::Committed => (Phrase("image-committed"), Tone::Warn),
+        ImageStatus::Replicated => (Phrase("image-replicated"), Tone::Plain),
+        ImageStatus::Protected => (Phrase("image-protected"), Tone::Good),
+        ImageStatus::Unspecified => (Phrase("role-unknown"), Tone::Warn),
+    };
+    let mut text = lang.word(word).to_owned();
+    if let Some(waited_ms) = off_site_wait_ms(image, now_ms) {
+        let late = waited_ms >= OFF_SITE_MS_MAX;
+        if late && tone != Tone::Bad {
+            tone = Tone::Warn;
+        }
+        text.push_str(" · ");
+        text.push_str(&say!(lang, "cli-off-site-awaited", waited_ms, late));
+    }
+    Cell { text, tone }
+}
+
+pub(in crate::clinic) fn status_name(image: &Image) -> &'static str {
+    match image.status() {
+        _ if image.provisional => "provisional",
+        ImageStatus::AtRisk => "at_risk",
+        ImageStatus::Committed => "committed",
+        ImageStatus::Replicated => "replicated",
+        ImageStatus::Protected => "protected",
+        ImageStatus::Unspecified => "unknown",
+    }
+}
+
+/// Turns an empty string into `null`. List responses leave some fields empty.
+pub(in crate::clinic) fn text_or_null(text: &str) -> Value {
+    if text.is_empty() { Value::Null } else { text.into() }
+}
+
+fn to_json(image: &Image, now_ms: i64) -> Value {
+    let waited_ms = off_site_wait_ms(image, now_ms);
+    json!({
+        "id": ids::format_id(&image.id),
+        "upload_id": ids::format_id(&image.upload_id),
+        "patient_id": ids::format_id(&image.patient_id),
+        "unit_id": ids::format_id(&image.unit_id),
+        "visit_id": text_or_null(&ids::format_id(&image.visit_id)),
+        "consent_id": ids::format_id(&image.consent_id),
+        "image_kind": image.kind,
+        "media_type": name(image.media_type()),
+        "bytes": image.bytes,
+        "taken": time::rfc3339(image.taken_ms),
+        "committed": time::rfc3339(image.committed_ms),
+        "sender_id": ids::format_id(&image.sender_id),
+        "thumbnail": image.thumbnail,
+        "status": status_name(image),
+        "copies": image.copies,
+        "sites": image.sites,
+        "off_site": image.off_site,
+        "awaits_off_site": !image.off_site,
+        "awaits_off_site_ms": waited_ms,
+        "off_site_late": waited_ms.is_some_and(|waited_ms| waited_ms >= OFF_SITE_MS_MAX),
+        "sha256": text_or_null(&ids::hex(&image.sha256)),
+        "treatment_only": is_for_treatment_only(image),
+    })
+}
+
+pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, now_ms: i64, images: &[Image]) -> Report {
+    let rows = images.iter().map(|image| {
+        vec![
+            zone.format_minute(image.taken_ms, lang).into(),
+            kind(image, lang),
+            name(image.media_type()).into(),
+            size(lang, image.bytes).into(),
+            status(image, now_ms, lang),
+            image.copies.to_string().into(),
+            image.sites.to_string().into(),
+            ids::format_id(&image.visit_id).into(),
+            ids::format_id(&image.id).into(),
+        ]
+    });
+    let columns = vec![
+        Column::left(Phrase("taken")),
+        Column::left(Phrase("kind")),
+        Column::left(Phrase("media-type")),
+        Column::number(Phrase("size")),
+        Column::left(Phrase("state")),
+        Column::number(Phrase("copies")),
+        Column::number(Phrase("sites")).wide(),
+        Column::left(Phrase("visit")).wide(),
+        Column::left(Phrase("id")),
+    ];
+    Report {
+        kind: "image_list",
+        head: list_head(at),
+        items: Items::Many("images", images.iter().map(|image| to_json(image, now_ms)).collect()),
+        table: with_restriction(Table::new(columns, rows.collect()), lang, images.iter()),
+    }
+}
+
+pub(super) struct ImageFormatter<'a> {
+    pub(super) lang: Lang,
+    pub(super) zone: &'a Zone,
+    pub(super) now_ms: i64,
+}
+
+pub(super) fn show(shown: &ImageFormatter<'_>, at: Option<&AsOf>, image: &Image, names: &Names) -> Report {
+    let ImageFormatter { lang, zone, now_ms } = *shown;
+    let mut item = to_json(image, now_ms);
+    item["name"] = text_or_null(&image.name);
+    item["remarks"] = text_or_null(&image.remarks);
+    let consent = if is_for_treatment_only(image) {
+        say!(lang, "image-without-consent")
+    } else {
+        ids::format_id(&image.consent_id)
+    };
+    let mut fields: Vec<(Phrase, Cell)> = vec![
+        (Phrase("id"), ids::format_id(&image.id).into()),
+        (Phrase("patient"), names.of(&image.patient_id).into()),
+        (Phrase("unit"), names.of(&image.unit_id).into()),
+        (Phrase("consent"), consent.into()),
+        (Phrase("visit"), ids::format_id(&image.visit_id).into()),
+        (Phrase("kind"), say!(lang, "audit-key", key = image.kind).into()),
+        (Phrase("media-type"), name(image.media_type()).into()),
+        (Phrase("size"), size(lang, image.bytes).into()),
+        (Phrase("taken"), zone.format_minute(image.taken_ms, lang).into()),
+        (Phrase("committed"), zone.format_minute(image.committed_ms, lang).into()),
+        (Phrase("state"), status(image, now_ms, lang)),
+        (Phrase("copies"), image.copies.to_string().into()),
+        (Phrase("sites"), image.sites.to_string().into()),
+        (Phrase("author"), ids::format_id(&image.sender_id).into()),
+        (Phrase("sha256"), ids::hex(&image.sha256).into()),
+        (Phrase("name"), image.name.as_str().into()),
+        (Phrase("remarks"), image.remarks.as_str().into()),
+    ];
+    fields.retain(|(_, cell)| !cell.text.is_empty());
+    let table = with_restriction(Table::pairs(lang, fields), lang, std::iter::once(image));
+    Report { kind: "image", head: list_head(at), items: Items::One("image", item), table }
+}
+
+pub(super) fn put(lang: Lang, now_ms: i64, puts: &[UploadResult], totals: &UploadTotals) -> Report {
+    let row = |put: &UploadResult| {
+        let (outcome, state, copies) = match &put.result {
+            Ok(committed) => {
+                let image = committed.image.clone().unwrap_or_default();
+                let word = match is_new(committed) {
+                    _ if image.provisional => Phrase("outbox-provisional"),
+                    true => Phrase("stored"),
+                    false => Phrase("already-so"),
+                };
+                (lang.word(word).into(), status(&image, now_ms, lang), image.copies.to_string())
+            }
+            Err(PutError::Waiting { .. }) => {
+                let failed = Cell { text: lang.word(Phrase("not-stored")).to_owned(), tone: Tone::Bad };
+                (failed, lang.word(Phrase("awaits-site")).into(), String::new())
+            }
+            Err(error) => {
+                let failed = Cell { text: lang.word(Phrase("not-stored")).to_owned(), tone: Tone::Bad };
+                (failed, error.code().map(|code| format!("PLT-{code:04}")).unwrap_or_default().into(), String::new())
+            }
+        };
+        let mut cells = vec![
+            put.file.display().to_string().into(),
+            outcome,
+            state,
+            copies.into(),
+            size(lang, put.bytes).into(),
+            put.id.to_string().into(),
+        ];
+        if totals.provisional > 0 {
+            let request = put.result.as_ref().ok().and_then(waiting_request);
+            cells.push(request.map(|id| id.to_string()).unwrap_or_default().into());
+        }
+        cells
+    };
+    let item = |put: &UploadResult| {
+        let mut item = json!({
+            "file": put.file.display().to_string(),
+            "id": put.id.to_string(),
+            "bytes": put.bytes,
+            "outcome": "failed",
+        });
+        match &put.result {
+            Ok(committed) => {
+                let image = committed.image.clone().unwrap_or_default();
+                item["outcome"] = if is_new(committed) { "stored".into() } else { "unchanged".into() };
+                if let Some(request_id) = waiting_request(committed) {
+                    item["outcome"] = "provisional".into();
+                    item["request_id"] = request_id.to_string().into();
+                }
+                item["sha256"] = text_or_null(&ids::hex(&image.sha256));
+                item["status"] = status_name(&image).into();
+                item["copies"] = image.copies.into();
+                item["sites"] = image.sites.into();
+                item["off_site"] = image.off_site.into();
+            }
+            Err(error) => {
+                if error.is_unknown() {
+                    item["outcome"] = "unknown".into();
+                }
+                item["code"] = error.code().map(|code| format!("PLT-{code:04}")).into();
+                item["why"] = error.to_string().into();
+                item["help"] = error.help().into();
+            }
+        }
+        item
+    };
+    let head = json!({
+        "stored": totals.put,
+        "unchanged": totals.unchanged,
+        "failed": totals.failed,
+        "provisional": totals.provisional,
+        "skipped_files": totals.skipped,
+        "stored_bytes": totals.bytes,
+        "elapsed_ms": u64::try_from(totals.elapsed.as_millis()).unwrap_or(u64::MAX),
+        "bytes_per_second": totals.rate(),
+    });
+    let Value::Object(head) = head else { unreachable!("an object was written") };
+    let mut columns = vec![
+        Column::left(Phrase("file")),
+        Column::left(Phrase("outcome")),
+        Column::left(Phrase("state")),
+        Column::number(Phrase("copies")).wide(),
+        Column::number(Phrase("size")),
+        Column::left(Phrase("id")),
+    ];
+    columns.extend((totals.provisional > 0).then_some(Column::left(Phrase("request"))));
+    Report {
+        kind: "image_put",
+        head,
+        items: Items::Many("images", puts.iter().map(item).collect()),
+        table: Table::new(columns, puts.iter().map(row).collect()),
+    }
+}
+
+pub(super) fn get_report(lang: Lang, files: &[(Id, PathBuf, ImageHeader)]) -> Report {
+    let rows = files.iter().map(|(id, path, header)| {
+        vec![path.display().to_string().into(), size(lang, header.length).into(), id.to_string().into()]
+    });
+    let items = files.iter().map(|(id, path, header)| {
+        json!({
+            "id": id.to_string(),
+            "file": path.display().to_string(),
+            "media_type": name(header.media_type()),
+            "bytes": header.length,
+            "offset": header.offset,
+            "sha256": text_or_null(&header.image.as_ref().map(|image| ids::hex(&image.sha256)).unwrap_or_default()),
+            "treatment_only": header.image.as_ref().is_some_and(is_for_treatment_only),
+        })
+    });
+    let columns = vec![Column::left(Phrase("file")), Column::number(Phrase("size")), Column::left(Phrase("id"))];
+    let images = files.iter().filter_map(|(_, _, header)| header.image.as_ref());
+    Report {
+        kind: "image_get",
+        head: Map::new(),
+        items: Items::Many("files", items.collect()),
+        table: with_restriction(Table::new(columns, rows.collect()), lang, images),
+    }
+}
+
+pub(super) fn verify(lang: Lang, now_ms: i64, answer: &VerifyImageResponse) -> Report {
+    let yes = |it: bool| lang.word(if it { Phrase("yes") } else { Phrase("no") }).to_owned();
+    let count =
+        |number: u32, tone: Tone| Cell { text: number.to_string(), tone: if number == 0 { Tone::Plain } else { tone } };
+    let row = |copy: &ImageCopy| {
+        vec![
+            format!("{} ({})", copy.site, copy.node_id).into(),
+            copy.country.as_str().into(),
+            copy.medium.as_str().into(),
+            yes(copy.off_site).into(),
+            yes(copy.placed).into(),
+            yes(copy.receipt).into(),
+            copy.chunks.to_string().into(),
+            copy.good.to_string().into(),
+            count(copy.bad, Tone::Bad),
+            count(copy.unknown, Tone::Warn),
+        ]
+    };
+    let item = |copy: &ImageCopy| {
+        json!({
+            "node_id": copy.node_id,
+            "site": copy.site,
+            "country": copy.country,
+            "medium": copy.medium,
+            "off_site": copy.off_site,
+            "placed": copy.placed,
+            "receipt": copy.receipt,
+            "chunks": copy.chunks,
+            "good": copy.good,
+            "bad": copy.bad,
+            "unknown": copy.unknown,
+        })
+    };
+    let image = answer.image.clone().unwrap_or_default();
+    let mut head = list_head(answer.as_of.as_ref());
+    head.insert("image".to_owned(), to_json(&image, now_ms));
+    head.insert("whole".to_owned(), answer.whole.into());
+    let mut table = Table::new(
+        vec![
+            Column::left(Phrase("site")),
+            Column::left(Phrase("country")).wide(),
+            Column::left(Phrase("medium")),
+            Column::left(Phrase("off-site")),
+            Column::left(Phrase("placed")).wide(),
+            Column::left(Phrase("receipt")).wide(),
+            Column::number(Phrase("chunks")),
+            Column::number(Phrase("proven")),
+            Column::number(Phrase("damaged")),
+            Column::number(Phrase("not-asked")),
+        ],
+        answer.copies.iter().map(row).collect(),
+    );
+    let say = if answer.whole { text!("cli-image-whole") } else { text!("cli-image-not-whole") };
+    table.footer.push(lang.say(&say));
+    Report { kind: "image_verify", head, items: Items::Many("copies", answer.copies.iter().map(item).collect()), table }
+}
+
+/// Returns the exit code or the failure of `image verify`.
+pub(super) fn verify_exit_code(answer: &VerifyImageResponse) -> Result<Exit, Failure> {
+    let sum = |count: fn(&ImageCopy) -> u32| answer.copies.iter().map(|copy| u64::from(count(copy))).sum::<u64>();
+    let bad = sum(|copy| copy.bad);
+    if !answer.whole {
+        return Err(Failure::ImageDamaged { why: "SHA-256".to_owned() });
+    }
+    if bad > 0 {
+        return Err(Failure::ImageDamaged { why: text!("cli-chunks", bad).to_string() });
+    }
+    Ok(if sum(|copy| copy.unknown) > 0 { Exit::Partial } else { Exit::Done })
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed answers for golden files.
+    use super::*;
+    use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
+    use plantao_client::error::{Error, Refusal};
+    use plantao_proto::public::v1::{Confirmed, MediaType, WriteOutcome, write_outcome::Outcome};
+    use plantao_text::Text;
+
+    fn image(byte: u8, status: ImageStatus) -> Image {
+        Image {
+            id: id(byte),
+            upload_id: id(byte + 100),
+            patient_id: id(9),
+            unit_id: id(1),
+            visit_id: if byte == 3 { id(8) } else { Default::default() },
+            consent_id: id(4),
+            kind: "before\u{1b}".into(),
+            media_type: if byte == 3 { MediaType::Jpeg.into() } else { MediaType::Dicom.into() },
+            bytes: 1_936_540,
+            taken_ms: SAMPLE_TIME_MS,
+            committed_ms: SAMPLE_TIME_MS - if byte == 5 { OFF_SITE_MS_MAX.cast_signed() } else { 60_000 },
+            sender_id: id(77),
+            thumbnail: byte == 3,
+            status: status.into(),
+            copies: status as u32,
+            sites: 2,
+            off_site: status == ImageStatus::Protected,
+            ..Default::default()
+        }
+    }
+
+    pub(crate) fn list(lang: Lang) -> Report {
+        use ImageStatus::{AtRisk, Committed, Protected, Replicated};
+        let images = [image(3, Protected), image(5, Replicated), image(6, Committed), image(7, AtRisk)];
+        super::list(lang, &zone(), Some(&sample_as_of()), SAMPLE_TIME_MS, &images)
+    }
+
+    fn image_with_metadata() -> Image {
+        let sha256 = vec![0xab; 32].into();
+        let (name, remarks) = ("joelho\u{202e}.jpg".into(), "antes\u{1b}[2J".into());
+        Image { sha256, name, remarks, ..image(3, ImageStatus::Replicated) }
+    }
+
+    pub(crate) fn show(lang: Lang) -> Report {
+        let shown = ImageFormatter { lang, zone: &zone(), now_ms: SAMPLE_TIME_MS };
+        super::show(
+            &shown,
+            Some(&sample_as_of()),
+            &image_with_metadata(),
+            &Names::fixed([(1, "Clínica Centro"), (9, "Ana Souza")]),
+        )
+    }
+
+    pub(crate) fn put(lang: Lang) -> Report {
+        let committed = |changed| ImageCommitted {
+            as_of: Some(sample_as_of()),
+            outcome: Some(WriteOutcome {
+                outcome: Some(Outcome::Confirmed(Confirmed { version: 1, changed, ..Default::default() })),
+                index: 7,
+            }),
+            image: Some(image_with_metadata()),
+        };
+        let put = |file: &str, byte, result| UploadResult {
+            file: file.into(),
+            id: Id::from_bytes([byte; 16]),
+            bytes: 1_936_540,
+            result,
+        };
+        let refusal = Refusal {
+            text: Text::Literal("the consent does not cover clinical images of this patient now\u{1b}".into()),
+            code: 1302,
+            message: "the consent does not cover clinical images of this patient now\u{1b}".into(),
+            help: "grant another".into(),
+            held: None,
+            current_version: None,
+            existing_patient: None,
+            index: 41,
+            request_id: Id::from_bytes([88; 16]),
+            clock_ms: None,
+            is_provisional: false,
+        };
+        let puts = [
+            put("fotos/0.jpg", 3, Ok(committed(true))),
+            put("fotos/1.jpg", 4, Ok(committed(false))),
+            put("fotos/\u{1b}2.jpg", 5, Err(PutError::Call(Error::Refused(Box::new(refusal))))),
+            put("fotos/3.jpg", 6, Err(PutError::Waiting { message: "waiting for off-site".into() })),
+        ];
+        let totals = UploadTotals::new(&puts, &["fotos/notas.txt".into()], Duration::from_millis(250));
+        super::put(lang, SAMPLE_TIME_MS, &puts, &totals)
+    }
+
+    pub(crate) fn get(lang: Lang) -> Report {
+        let header = ImageHeader {
+            image: Some(image_with_metadata()),
+            media_type: MediaType::Jpeg.into(),
+            bytes: 1_936_540,
+            length: 1_936_540,
+            ..Default::default()
+        };
+        let id = Id::from_bytes([3; 16]);
+        get_report(lang, &[(id, format!("fotos/{id}.jpg").into(), header)])
+    }
+
+    pub(super) fn answer(bad: u32, unknown: u32, whole: bool) -> VerifyImageResponse {
+        let copy = |node_id, site: &str, off_site, bad, unknown| ImageCopy {
+            node_id,
+            site: site.into(),
+            country: "BR".into(),
+            medium: if off_site { "hdd" } else { "ssd" }.into(),
+            off_site,
+            placed: true,
+            receipt: true,
+            chunks: 3,
+            good: 3 - bad - unknown,
+            bad,
+            unknown,
+        };
+        let copies = vec![copy(1, "centro", false, bad, 0), copy(3, "cofre", true, 0, unknown)];
+        VerifyImageResponse { as_of: Some(sample_as_of()), image: Some(image_with_metadata()), whole, copies }
+    }
+
+    pub(crate) fn verify(lang: Lang) -> Report {
+        super::verify(lang, SAMPLE_TIME_MS, &answer(1, 2, true))
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn damaged_image_never_exits_with_0() {
+        assert_eq!(verify_exit_code(&samples::answer(0, 0, true)).unwrap(), Exit::Done);
+        assert_eq!(verify_exit_code(&samples::answer(0, 1, true)).unwrap(), Exit::Partial);
+        assert_eq!(verify_exit_code(&samples::answer(1, 0, true)).unwrap_err().exit(), Exit::Integrity);
+        assert_eq!(verify_exit_code(&samples::answer(0, 0, false)).unwrap_err().exit(), Exit::Integrity);
+    }
+}

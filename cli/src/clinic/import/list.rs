@@ -1,0 +1,168 @@
+//! `plantao import list`: the imports that the cluster has recorded, and the sources that it expects regularly.
+
+use super::args::FileArgs;
+use super::view::count;
+use crate::exit::Exit;
+use crate::failure::{Failure, error_chain};
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::calls::ClusterCalls;
+use crate::session::{Session, ids};
+use crate::time;
+use crate::time::Zone;
+use plantao_messages::{Lang, say, span};
+use plantao_net::id::Id;
+use plantao_proto::imports::OPEN_QUESTIONS;
+use plantao_proto::public::v1::{
+    GetSourceRequest, Import, ListImportsRequest, ListImportsResponse, NoteImportRequest, NoteSourceRequest, Page,
+    RegularSource, Shortfall,
+};
+use plantao_text::Phrase;
+use serde_json::{Value, json};
+use std::time::SystemTime;
+
+const PAGE_ITEMS: u32 = 500;
+/// More than a century of one import each night.
+pub(super) const IMPORTS_MAX: u32 = 50_000;
+
+pub(super) async fn run(limit: u32, session: &Session) -> Result<Exit, Failure> {
+    let listed = fetch(&session.cluster_without_provisional()?, limit.min(IMPORTS_MAX)).await?;
+    session.print_list(&view(session.out.lang, &session.zone, &listed))
+}
+
+/// Returns the newest `limit` imports as one response, whose page token is empty if there are no more.
+pub(super) async fn fetch(calls: &ClusterCalls, limit: u32) -> Result<ListImportsResponse, Failure> {
+    let page = |size: u32, token| async move {
+        let request = ListImportsRequest { read: Some(calls.read_options()), page: Some(Page { size, token }) };
+        calls.client().list_imports(request).await
+    };
+    let mut listed = page(limit.min(PAGE_ITEMS), Default::default()).await?;
+    for _ in 0..IMPORTS_MAX / PAGE_ITEMS {
+        let missing = limit.saturating_sub(u32::try_from(listed.imports.len()).unwrap_or(u32::MAX));
+        if missing == 0 || listed.next_page_token.is_empty() {
+            break;
+        }
+        let next = page(missing.min(PAGE_ITEMS), listed.next_page_token).await?;
+        listed.imports.extend(next.imports);
+        listed.next_page_token = next.next_page_token;
+    }
+    Ok(listed)
+}
+
+/// Handles `--every 0` without files: the cluster stops expecting the source.
+pub(super) async fn end_source(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
+    let (calls, lang) = (session.cluster_without_provisional()?, session.out.lang);
+    let source = args.source.clone().unwrap_or_default();
+    let asked = GetSourceRequest { read: Some(calls.read_options()), name: source.clone(), ..Default::default() };
+    let has_shortfall = calls.client().get_source(asked).await.is_ok_and(|it| {
+        it.shortfall.unwrap_or_default() != Shortfall::default()
+            || it.open_titles.iter().any(|title| title == OPEN_QUESTIONS)
+    });
+    // A mistyped name must not look like success.
+    if !has_shortfall && !fetch(&calls, 1).await?.sources.iter().any(|expected| expected.name == source) {
+        return Err(Failure::NotFoundOnNode { why: Phrase("cli-no-such-source-expected").to_string() });
+    }
+    if args.dry_run {
+        session.out.print_remark(&say!(lang, "import-dry-run"));
+        return Ok(Exit::Done);
+    }
+    let said = say!(lang, "import-source-ended", name = source_name(&source, lang));
+    if has_shortfall {
+        let request = NoteSourceRequest {
+            name: source.clone(),
+            shortfall: Some(Shortfall::default()),
+            close_titles: vec![OPEN_QUESTIONS.to_owned()],
+            ..Default::default()
+        };
+        calls.client().note_source(request).await?;
+    }
+    let id = Id::in_order(SystemTime::now()).map_err(|error| Failure::Other { why: error_chain(&error) })?.to_wire();
+    let import = Import { id, source, every_ms: Some(0), is_finished: true, ..Import::default() };
+    calls.client().note_import(NoteImportRequest { header: None, import: Some(import) }).await?;
+    if session.out.format.is_json() {
+        session.out.print_report(&view(lang, &session.zone, &fetch(&calls, 1).await?))?;
+    }
+    session.advise(&said);
+    Ok(Exit::Done)
+}
+
+pub(super) fn view(lang: Lang, zone: &Zone, listed: &ListImportsResponse) -> Report {
+    let columns = vec![
+        Column::left(Phrase("id")),
+        Column::left(Phrase("start")),
+        Column::left(Phrase("import-source")),
+        Column::number(Phrase("new-ones")),
+        Column::number(Phrase("import-updated")),
+        Column::number(Phrase("import-problems-word")),
+        Column::left(Phrase("state")),
+        Column::left(Phrase("author")).wide(),
+    ];
+    let row = |import: &Import| {
+        let (state, tone) = match import {
+            Import { undone_ms: 1.., .. } => (Phrase("import-undone-word"), Tone::Plain),
+            Import { is_finished: true, .. } => (Phrase("import-finished"), Tone::Plain),
+            _ => (Phrase("import-unfinished"), Tone::Warn),
+        };
+        vec![
+            ids::format_id(&import.id).into(),
+            zone.format_minute(import.begun_ms, lang).into(),
+            import.source.as_str().into(),
+            count(import.created, Tone::Plain),
+            count(import.changed, Tone::Plain),
+            count(import.problems, Tone::Warn),
+            Cell { text: lang.word(state).to_owned(), tone },
+            import.author_name.as_str().into(),
+        ]
+    };
+    let has_more = !listed.next_page_token.is_empty();
+    let mut footer: Vec<String> = has_more.then(|| say!(lang, "import-more-imports")).into_iter().collect();
+    footer.extend(listed.sources.iter().map(|source| source_line(source, zone, lang)));
+    let mut head = list_head(listed.as_of.as_ref());
+    head.insert("has_more".to_owned(), has_more.into());
+    head.insert("sources".to_owned(), listed.sources.iter().map(source_json).collect());
+    Report {
+        kind: "import_list",
+        head,
+        items: Items::Many("imports", listed.imports.iter().map(import_json).collect()),
+        table: Table { footer, ..Table::new(columns, listed.imports.iter().map(row).collect()) },
+    }
+}
+
+pub(super) fn source_name(name: &str, lang: Lang) -> String {
+    if name.is_empty() { say!(lang, "import-unnamed-source") } else { name.to_owned() }
+}
+
+fn source_line(source: &RegularSource, zone: &Zone, lang: Lang) -> String {
+    let (name, every) = (source_name(&source.name, lang), span(source.every_ms.unsigned_abs()));
+    let last = zone.format_minute(source.last_ms, lang);
+    if source.is_late {
+        say!(lang, "import-source-late", name, every, last)
+    } else {
+        say!(lang, "import-source-on-time", name, every, last)
+    }
+}
+
+fn source_json(source: &RegularSource) -> Value {
+    json!({
+        "name": source.name,
+        "every_ms": source.every_ms,
+        "last_export": time::rfc3339_if_set(source.last_ms),
+        "is_late": source.is_late,
+    })
+}
+
+fn import_json(import: &Import) -> Value {
+    json!({
+        "id": ids::format_id(&import.id),
+        "source": import.source,
+        "author_name": import.author_name,
+        "begun": time::rfc3339(import.begun_ms),
+        "exported": time::rfc3339_if_set(import.exported_ms),
+        "undone": time::rfc3339_if_set(import.undone_ms),
+        "is_update": import.is_update,
+        "is_finished": import.is_finished,
+        "created": import.created,
+        "changed": import.changed,
+        "problems": import.problems,
+    })
+}

@@ -1,0 +1,123 @@
+//! `plantao import PATH…`, `import list` and `import undo`. The client library does the import; this module prompts and reports.
+//!
+//! ```text
+//! input ─► importer ─► proofs ─► view (standard output), story (standard error), refused (files)
+//!             ▲                    │
+//!             └────── held ◄───────┘   a person decides, and the import runs again
+//! ```
+
+mod args;
+mod command_line;
+mod explanation;
+mod failures;
+mod held_patients;
+mod input;
+mod list;
+mod progress;
+mod proofs;
+mod refused_rows;
+#[cfg(test)]
+pub(crate) mod samples;
+mod undo;
+mod view;
+mod words;
+
+pub(crate) use args::{ImportArgs, interpretations_with_folder_as_path};
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use args::{FileArgs, ImportCommand};
+use command_line::CommandLine;
+use plantao_import::{ImportReport, Importer, SourceZone};
+use plantao_messages::say;
+use plantao_text::Phrase;
+use progress::ProgressMeter;
+use proofs::ImportChecks;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub(crate) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Failure> {
+    let ImportArgs { command, files } = args;
+    match command {
+        // `import --dry-run undo ID` must not undo anything.
+        Some(_) if files != FileArgs::default() => {
+            Err(Failure::BadValue { field: "import", why: Phrase("cli-list-and-undo-take-their").to_string() })
+        }
+        Some(ImportCommand::List { limit }) => list::run(limit, session).await,
+        Some(ImportCommand::Undo(args)) => undo::run(args, session).await,
+        None if files.paths.is_empty() && files.every == Some(Duration::ZERO) && !files.print_columns => {
+            list::end_source(&files, session).await
+        }
+        None if files.paths.is_empty() => {
+            let why = Phrase("cli-name-files-to-import").to_string();
+            Err(Failure::BadValue { field: "--every", why })
+        }
+        None if files.print_columns => {
+            let corrections = input::read_corrections(&files)?;
+            let export = input::open(&files, &corrections, session).await?;
+            session.out.write_raw(corrections.to_toml(export.outlines()).as_bytes())?;
+            Ok(Exit::Done)
+        }
+        None => import(&files, session).await,
+    }
+}
+
+async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
+    let mut options = args.options()?;
+    // Without the flag, each unit's own zone counts.
+    options.zone = session.global.zone.as_deref().and_then(SourceZone::named);
+    let calls = session.cluster_without_provisional()?;
+    let corrections = input::read_corrections(args)?;
+    let earlier = Importer::new(calls.client()).with_options(options.clone()).remembered_corrections().await;
+    let export = input::open(args, &corrections.layer_over(earlier.clone().unwrap_or_default()), session).await?;
+    let refused =
+        args.refused.as_deref().map(|path| refused_rows::RefusedRowsFolder::prepare(path, &args.paths)).transpose()?;
+    let (lang, command_line) = (session.out.lang, CommandLine::current());
+    loop {
+        let meter = ProgressMeter::for_import(session);
+        let importer = Importer::new(calls.client()).with_options(options.clone());
+        let on_progress = |progress| meter.show(progress);
+        let report = match &earlier {
+            Ok(_) => Box::pin(importer.run_export(Arc::clone(&export), &on_progress)).await,
+            Err(error) => Ok(ImportReport::unreachable(&options, error)),
+        };
+        let report = report.map_err(|error| failures::import_failure(error, args, lang))?;
+        // The imported data is reported even if a proof or an output file fails afterwards.
+        let proofs = Box::pin(ImportChecks::run(args, &options, &export, &calls, &on_progress)).await;
+        drop(meter);
+        let (proofs, proof_failure) =
+            proofs.map_or_else(|failure| (ImportChecks::default(), Some(failure)), |it| (it, None));
+        let written = refused.as_ref().map(|folder| folder.write(&export, &report, lang));
+
+        explanation::files(&report, lang).iter().for_each(|line| session.advise(line));
+        session.out.print_report(&view::report(lang, &report, &proofs))?;
+        if report.appointments.new > 0 && !report.units_without_zone.is_empty() {
+            let units = Vec::from_iter(report.units_without_zone.iter().map(String::as_str)).join(", ");
+            session.advise(&say!(lang, "cli-zone-assumed", units));
+        }
+        let lines = match &written {
+            Some(Ok(lines)) => lines.clone(),
+            None if !report.refused_rows.is_empty() => vec![say!(lang, "import-how-to-get-refused")],
+            Some(Err(_)) | None => Vec::new(),
+        };
+        let outcome = explanation::ImportExplanation {
+            report: &report,
+            proofs: &proofs,
+            refused: &lines,
+            command_line: &command_line,
+            lang,
+        };
+        outcome.lines().iter().for_each(|line| session.out.print_remark(line));
+        if let Some(failure) = proof_failure.or(written.and_then(Result::err)) {
+            return Err(failure);
+        }
+
+        let decisions = held_patients::ask_about_held_patients(&report, session)?;
+        if decisions.is_empty() {
+            return proofs.exit_code(&report);
+        }
+        session.out.print_remark(&say!(lang, "import-importing-again", count = decisions.len()));
+        options.decisions.extend(decisions);
+    }
+}

@@ -1,0 +1,179 @@
+//! `plantao import undo`: counts what an undo would change, asks for confirmation, applies it, and reports what stays.
+
+use super::args::UndoArgs;
+use super::command_line::CommandLine;
+use super::list::{self, IMPORTS_MAX};
+use super::progress::ProgressMeter;
+use super::view::count;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Column, Items, Report, Table, Tone};
+use crate::session::{Session, ids};
+use crate::time::Zone;
+use plantao_import::{UndoMode, undo_import};
+use plantao_messages::{Lang, say};
+use plantao_net::id::{Id, LabelKind};
+use plantao_proto::public::v1::{Import, UndoCount, UndoStep};
+use plantao_text::Phrase;
+use serde_json::{Map, json};
+
+const IDS_SHOWN: usize = 3;
+const CHANGING_STEPS: [UndoStep; 2] = [UndoStep::Withdrawn, UndoStep::Restored];
+/// Outcomes in which an undo deliberately leaves an item as it is.
+const SKIPPED_STEPS: [UndoStep; 2] = [UndoStep::LeftChanged, UndoStep::LeftRevoked];
+/// Outcomes in which an item should have been undone, but was not.
+const FAILED_STEPS: [UndoStep; 2] = [UndoStep::LeftTaken, UndoStep::LeftDenied];
+
+pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failure> {
+    let (calls, out, lang) = (session.cluster_without_provisional()?, &session.out, session.out.lang);
+    let imports = list::fetch(&calls, IMPORTS_MAX).await?.imports;
+    let (id, import) = choose_import(args.import.as_deref(), &imports)?;
+    for earlier in interrupted_before(&import, &imports) {
+        let command = format!("{} import undo {}", CommandLine::current().program, ids::format_id(&earlier.id));
+        session.advise(&say!(lang, "import-interrupted-run-stays", count = earlier.created + earlier.changed, command));
+    }
+    let planned = Box::pin(undo_import(calls.client(), id, UndoMode::Count, &|_| {})).await?;
+    let plan = view(lang, &session.zone, &import, &planned, UndoMode::Count);
+    let changing = total(&planned, &CHANGING_STEPS);
+    if args.dry_run || changing == 0 {
+        if !planned.is_empty() || out.format.is_json() {
+            out.print_report(&plan)?;
+        }
+        out.print_remark(&if changing == 0 {
+            say!(lang, "import-nothing-to-undo")
+        } else {
+            say!(lang, "import-dry-run")
+        });
+        return Ok(exit_code(&planned));
+    }
+    if !args.yes {
+        session.advise(plan.table.text(lang, out.style, false).trim_end());
+    }
+    session.confirm_text(args.yes, &say!(lang, "import-ask-undo", count = changing))?;
+
+    let (meter, all) = (ProgressMeter::for_undo(session), planned.iter().map(|counted| counted.count).sum::<u64>());
+    let done = Box::pin(undo_import(calls.client(), id, UndoMode::Apply, &|done| meter.set(done, all.max(done)))).await;
+    drop(meter);
+    let done = done.inspect_err(|_| {
+        session.advise(&say!(
+            lang,
+            "import-undo-interrupted",
+            command = format!("{} import undo {id}", CommandLine::current().program)
+        ));
+    })?;
+    // A person who has just seen the same table needs only the last line.
+    if args.yes || out.format.is_json() || done != planned {
+        out.print_report(&view(lang, &session.zone, &import, &done, UndoMode::Apply))?;
+    }
+    session.advise(&match (total(&done, &FAILED_STEPS), total(&done, &SKIPPED_STEPS)) {
+        (0, 0) => say!(lang, "import-undone"),
+        (0, staying) => say!(lang, "import-undone-but", count = staying),
+        (failing, _) => say!(lang, "import-undone-in-part", count = failing),
+    });
+    Ok(exit_code(&done))
+}
+
+/// Chooses the import to undo. The default is the newest import that changed something, even if it was undone. A repeated
+/// `--last` therefore continues an interrupted undo, and never reaches the previous import.
+fn choose_import(named: Option<&str>, imports: &[Import]) -> Result<(Id, Import), Failure> {
+    let imports = imports.iter().filter_map(|import| Some((Id::from_wire(&import.id).ok()?, import.clone())));
+    let Some(text) = named else {
+        // The list is ordered by the importing computers' clocks, but cluster time is more reliable.
+        let changing = imports.filter(|(_, import)| import.created + import.changed > 0);
+        let last = changing.max_by_key(|(_, import)| import.begun_ms);
+        return last
+            .ok_or_else(|| Failure::NotFoundOnNode { why: Phrase("cli-no-import-changed-anything").to_string() });
+    };
+    let imports: Vec<(Id, Import)> = imports.collect();
+    let candidates: Vec<(Id, String)> = imports.iter().map(|(id, _)| (*id, String::new())).collect();
+    // Imports have no labels, so any kind of label serves.
+    let id = ids::pick_candidate(Phrase("id"), LabelKind::Record, text, &candidates)?;
+    let found = imports.into_iter().find(|(known, _)| *known == id);
+    found.ok_or_else(|| Failure::NotFound { what: Phrase("id"), text: text.to_owned() })
+}
+
+/// Returns the same source's interrupted runs just before `import`, the newest first. They imported part of the same files.
+fn interrupted_before<'a>(import: &Import, imports: &'a [Import]) -> Vec<&'a Import> {
+    let mut earlier = Vec::from_iter(
+        imports.iter().filter(|other| other.source == import.source && other.begun_ms < import.begun_ms),
+    );
+    earlier.sort_by_key(|other| std::cmp::Reverse(other.begun_ms));
+    let interrupted = earlier.into_iter().take_while(|other| !other.is_finished);
+    interrupted.filter(|other| other.undone_ms == 0 && other.created + other.changed > 0).collect()
+}
+
+fn total(counts: &[UndoCount], steps: &[UndoStep]) -> u64 {
+    counts.iter().filter(|counted| steps.contains(&counted.step())).map(|counted| counted.count).sum()
+}
+
+fn exit_code(counts: &[UndoCount]) -> Exit {
+    if total(counts, &FAILED_STEPS) == 0 { Exit::Done } else { Exit::Partial }
+}
+
+/// Returns the JSON keys of the kind and the step, such as `patient` and `left_changed`.
+fn json_keys(counted: &UndoCount) -> (String, String) {
+    let kind = counted.kind().as_str_name().trim_start_matches("ITEM_KIND_");
+    let step = counted.step().as_str_name().trim_start_matches("UNDO_STEP_");
+    (kind.to_lowercase(), step.to_lowercase())
+}
+
+pub(super) fn view(lang: Lang, zone: &Zone, import: &Import, counts: &[UndoCount], mode: UndoMode) -> Report {
+    let (mut rows, mut footer, mut items) = (Vec::new(), Vec::new(), Vec::new());
+    for counted in counts {
+        let (kind, step) = json_keys(counted);
+        let tone = if FAILED_STEPS.contains(&counted.step()) { Tone::Warn } else { Tone::Plain };
+        rows.push(vec![
+            say!(lang, "import-item-kind", key = kind).into(),
+            count(counted.count, tone),
+            say!(lang, "import-undo-step", key = step).into(),
+        ]);
+        let staying: Vec<String> = counted.ids.iter().map(|id| ids::format_id(id)).collect();
+        if !staying.is_empty() {
+            let first: Vec<&str> = staying.iter().take(IDS_SHOWN).map(String::as_str).collect();
+            let more = counted.count.saturating_sub(first.len() as u64);
+            let more =
+                if more > 0 { format!(" {}", say!(lang, "import-and-more", count = more)) } else { String::new() };
+            footer.push(say!(
+                lang,
+                "import-staying",
+                kind = say!(lang, "import-item-kind", key = kind),
+                ids = first.join(", ") + &more
+            ));
+        }
+        items.push(json!({"item": kind, "step": step, "count": counted.count, "ids": staying}));
+    }
+    let (id, source) = (ids::format_id(&import.id), list::source_name(&import.source, lang));
+    let title = say!(lang, "import-undo-title", id, source, at = zone.format_minute(import.begun_ms, lang));
+    let columns = vec![Column::left(Phrase("kind")), Column::number(Phrase("count")), Column::left(Phrase("outcome"))];
+    Report {
+        kind: "import_undo",
+        head: Map::from_iter([
+            ("import_id".to_owned(), id.into()),
+            ("is_applied".to_owned(), matches!(mode, UndoMode::Apply).into()),
+        ]),
+        items: Items::Many("counts", items),
+        table: Table { title: Some(title), footer, ..Table::new(columns, rows) },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn undo_names_the_interrupted_runs_since_the_last_finished_run() {
+        let run = |begun_ms, is_finished| Import { begun_ms, is_finished, created: 5, ..Import::default() };
+        let imports = [
+            run(1, false),
+            run(2, true),
+            run(3, false),
+            Import { undone_ms: 9, ..run(4, false) },
+            Import { source: "outra".to_owned(), ..run(5, true) },
+            run(6, false),
+            run(7, true),
+            run(8, false),
+        ];
+        let named = interrupted_before(&imports[6], &imports);
+        assert_eq!(Vec::from_iter(named.iter().map(|import| import.begun_ms)), [6, 3]);
+    }
+}

@@ -1,0 +1,74 @@
+//! The result of an import on the standard output: the table of counts, and the whole report as JSON.
+
+use super::proofs::ImportChecks;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use plantao_import::{ConflictReport, ImportReport, ItemCounts, ReadBackReport};
+use plantao_messages::Lang;
+use plantao_text::{Phrase, Text, text};
+use serde_json::{Map, Value, json};
+
+/// Scripts address rows and columns by position, so new rows and columns go last.
+pub(super) fn report(lang: Lang, import: &ImportReport, proofs: &ImportChecks) -> Report {
+    let rows = [
+        (Phrase("unit"), &import.organizations),
+        (Phrase("practitioner"), &import.practitioners),
+        (Phrase("room"), &import.locations),
+        (Phrase("patient"), &import.patients),
+        (Phrase("record"), &import.records),
+        (Phrase("consent"), &import.consents),
+        (Phrase("appointment"), &import.appointments),
+        (Phrase("image"), &import.images),
+        (Phrase("document"), &import.documents),
+    ];
+    let columns = vec![
+        Column::left(Phrase("kind")),
+        Column::number(Phrase("read")),
+        Column::number(Phrase("new-ones")),
+        Column::number(Phrase("unchanged")),
+        Column::number(Phrase("refused")),
+        Column::number(Phrase("failed")),
+        Column::number(Phrase("different")),
+        Column::number(Phrase("import-updated")),
+    ];
+    let row = |(kind, tally): (Phrase, &ItemCounts)| {
+        vec![
+            lang.word(kind).into(),
+            count(tally.read, Tone::Plain),
+            count(tally.new, Tone::Plain),
+            count(tally.unchanged, Tone::Plain),
+            count(tally.refused, Tone::Warn),
+            count(tally.failed, Tone::Bad),
+            count(tally.different, Tone::Warn),
+            count(tally.updated, Tone::Plain),
+        ]
+    };
+    let footer = proofs.conflicting.iter().map(|report| lang.say(conflicts(report))).collect();
+    Report {
+        kind: "import",
+        head: Map::from_iter([
+            ("nothing_changed".to_owned(), import.nothing_changed().into()),
+            ("read_back".to_owned(), by_endpoint(&proofs.read_back)),
+            ("images_read_back".to_owned(), by_endpoint(&proofs.images_read_back)),
+            ("conflicting".to_owned(), json!(proofs.conflicting)),
+        ]),
+        items: Items::One("import", json!(import)),
+        table: Table { footer, ..Table::new(columns, rows.map(row).to_vec()) },
+    }
+}
+
+/// Returns a number cell that is coloured only if the number is not zero.
+pub(super) fn count(number: u64, tone: Tone) -> Cell {
+    Cell { text: number.to_string(), tone: if number == 0 { Tone::Plain } else { tone } }
+}
+
+fn by_endpoint(reports: &[(String, ReadBackReport)]) -> Value {
+    reports.iter().map(|(endpoint, report)| json!({"endpoint": endpoint, "report": report})).collect()
+}
+
+fn conflicts(report: &ConflictReport) -> Text {
+    let ConflictReport { submitted, refused, accepted, otherwise, .. } = *report;
+    if accepted == 0 && otherwise == 0 {
+        return text!("cli-conflicts-refused", submitted, refused);
+    }
+    text!("cli-conflicts", submitted, refused, accepted, otherwise)
+}

@@ -1,0 +1,112 @@
+//! `plantao outbox result`: the results of provisional requests. The exit code lets a script wait for the decision.
+
+use crate::clinic::image::text_or_null;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::{Session, ids};
+use crate::time;
+use crate::time::Zone;
+use plantao_client::Id;
+use plantao_messages::{Lang, say};
+use plantao_proto::public::v1::{RequestResult, ResultState};
+use plantao_text::Phrase;
+use serde_json::{Map, json};
+
+pub(super) async fn run(requests: &[Id], session: &Session) -> Result<Exit, Failure> {
+    let results = session.cluster()?.accepting_provisional().request_results(requests).await?;
+    session.out.print_report(&view(session.out.lang, &session.zone, &results))?;
+    Ok(exit_code(&results))
+}
+
+/// A request that is still waiting takes precedence, so that a script can repeat the command until the exit code changes.
+fn exit_code(results: &[RequestResult]) -> Exit {
+    let ranked = [
+        (ResultState::Waiting, Exit::Provisional),
+        (ResultState::Unspecified, Exit::NotFound),
+        (ResultState::Discarded, Exit::Refused),
+        (ResultState::Refused, Exit::Refused),
+        (ResultState::Pending, Exit::Degraded),
+    ];
+    let first = ranked.into_iter().find(|(state, _)| results.iter().any(|result| result.state() == *state));
+    first.map_or(Exit::Done, |(_, exit)| exit)
+}
+
+/// The key in JSON, and the word and tone for people.
+fn state(result: &RequestResult) -> (&'static str, Phrase, Tone) {
+    match result.state() {
+        ResultState::Unspecified => ("unknown", Phrase("unknown"), Tone::Warn),
+        ResultState::Waiting => ("waiting", Phrase("outbox-waiting"), Tone::Warn),
+        ResultState::Confirmed => ("confirmed", Phrase("confirmed"), Tone::Good),
+        ResultState::Pending => ("pending", Phrase("outbox-waits-for-person"), Tone::Warn),
+        ResultState::Resolved => ("resolved", Phrase("outbox-resolved"), Tone::Good),
+        ResultState::Discarded => ("discarded", Phrase("outbox-discarded"), Tone::Bad),
+        ResultState::Refused => ("refused", Phrase("outbox-refused"), Tone::Bad),
+    }
+}
+
+pub(super) fn view(lang: Lang, zone: &Zone, results: &[RequestResult]) -> Report {
+    let version = |result: &RequestResult| (result.state() == ResultState::Confirmed).then_some(result.version);
+    let code = |result: &RequestResult| (result.code != 0).then(|| format!("PLT-{:04}", result.code));
+    let item = |result: &RequestResult| {
+        json!({
+            "request_id": ids::format_id(&result.request_id),
+            "state": state(result).0,
+            "version": version(result),
+            "code": code(result),
+            "pending_id": text_or_null(&ids::format_id(&result.pending_id)),
+            "made": time::rfc3339_if_set(result.made_ms),
+            "decided": time::rfc3339_if_set(result.decided_ms),
+        })
+    };
+    let row = |result: &RequestResult| {
+        let (_, word, tone) = state(result);
+        vec![
+            ids::format_id(&result.request_id).into(),
+            Cell { text: lang.word(word).to_owned(), tone },
+            version(result).map(|version| version.to_string()).unwrap_or_default().into(),
+            code(result).unwrap_or_default().into(),
+            zone.format_minute_if_set(result.made_ms, lang).into(),
+            zone.format_minute_if_set(result.decided_ms, lang).into(),
+            ids::format_id(&result.pending_id).into(),
+        ]
+    };
+    let has = |state: ResultState| results.iter().any(|result| result.state() == state);
+    let columns = vec![
+        Column::left(Phrase("request")),
+        Column::left(Phrase("outcome")),
+        Column::number(Phrase("version")),
+        Column::left(Phrase("refusal")),
+        Column::left(Phrase("outbox-made")),
+        Column::left(Phrase("outbox-decided")).wide(),
+        Column { wide: !has(ResultState::Pending), ..Column::left(Phrase("outbox-pending")) },
+    ];
+    let mut table = Table::new(columns, results.iter().map(row).collect());
+    table.footer.extend(has(ResultState::Pending).then(|| say!(lang, "outbox-see-item")));
+    table.footer.extend(has(ResultState::Unspecified).then(|| say!(lang, "outbox-unknown-request")));
+    Report {
+        kind: "outbox_result",
+        head: Map::new(),
+        items: Items::Many("results", results.iter().map(item).collect()),
+        table,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use ResultState::{Confirmed, Discarded, Pending, Resolved, Unspecified, Waiting};
+
+    #[test]
+    fn exit_code_is_0_only_if_every_request_took_effect() {
+        let code = |states: &[ResultState]| {
+            let result = |state: &ResultState| RequestResult { state: (*state).into(), ..RequestResult::default() };
+            exit_code(&states.iter().map(result).collect::<Vec<_>>()).code()
+        };
+        assert_eq!(code(&[Confirmed, Resolved]), 0);
+        assert_eq!(code(&[Confirmed, Pending]), 4);
+        assert_eq!(code(&[Pending, Discarded]), 6);
+        assert_eq!(code(&[Confirmed, Unspecified]), 7);
+        assert_eq!(code(&[Discarded, Unspecified, Waiting]), 13);
+    }
+}

@@ -1,0 +1,207 @@
+//! Outboxes as tables and as JSON. The functions are pure, and golden files cover them.
+
+use crate::clinic::image::text_or_null;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::ids;
+use crate::time;
+use crate::time::Zone;
+use plantao_messages::{Lang, say, size};
+use plantao_proto::admin::v1::{GetOutboxResponse, MirrorState, OutboxEntry, OutboxState};
+use plantao_text::Phrase;
+use serde_json::{Map, Value, json};
+
+pub(super) struct OutboxFormatter<'a> {
+    pub(super) lang: Lang,
+    pub(super) zone: &'a Zone,
+    /// The table has a row for each request instead of each node.
+    pub(super) entries: bool,
+}
+
+impl OutboxFormatter<'_> {
+    /// `silent` has each address without an answer, and why.
+    pub(super) fn report(&self, outboxes: &[GetOutboxResponse], silent: &[(String, String)]) -> Report {
+        let lang = self.lang;
+        let mut table = if self.entries { self.entry_table(outboxes) } else { self.node_table(outboxes) };
+        table.footer.extend(outboxes.iter().flat_map(|outbox| self.advice(outbox)));
+        for (address, why) in silent {
+            table.footer.push(say!(lang, "outbox-no-answer", address, why));
+        }
+        // A node that is cut off may still have items that are closed, or lack new ones.
+        let best = outboxes.iter().min_by_key(|outbox| outbox.cut_off_since_ms != 0);
+        let open = best.map_or(0, |outbox| outbox.pending.len());
+        table.footer.extend((open > 0).then(|| say!(lang, "outbox-open-items", count = open)));
+        let silent: Vec<Value> =
+            silent.iter().map(|(address, why)| json!({ "address": address, "why": why })).collect();
+        Report {
+            kind: "outbox",
+            head: Map::from_iter([("open_pending".to_owned(), open.into()), ("silent".to_owned(), silent.into())]),
+            items: Items::Many("nodes", outboxes.iter().map(to_json).collect()),
+            table,
+        }
+    }
+
+    fn node_table(&self, outboxes: &[GetOutboxResponse]) -> Table {
+        let row = |outbox: &GetOutboxResponse| {
+            let mirror = match outbox.mirror() {
+                MirrorState::Unspecified => "–".into(),
+                MirrorState::Whole => self.lang.word(Phrase("state-up-to-date")).into(),
+                MirrorState::Failing => self.cell(Phrase("failing"), Tone::Warn),
+            };
+            vec![
+                outbox.node_name.as_str().into(),
+                outbox.unit.as_str().into(),
+                self.state(outbox),
+                outbox.requests.to_string().into(),
+                outbox.files.to_string().into(),
+                size(self.lang, outbox.file_bytes).into(),
+                mirror,
+                outbox.sign_ins.to_string().into(),
+                outbox.held_files.to_string().into(),
+            ]
+        };
+        let columns = vec![
+            Column::left(Phrase("outbox-node")),
+            Column::left(Phrase("unit")),
+            Column::left(Phrase("state")),
+            Column::number(Phrase("outbox-changes")),
+            Column::number(Phrase("outbox-files")),
+            Column::number(Phrase("size")),
+            Column::left(Phrase("outbox-mirror")),
+            Column::number(Phrase("outbox-sign-ins")).wide(),
+            Column {
+                wide: outboxes.iter().all(|one| one.held_files == 0),
+                ..Column::number(Phrase("outbox-held-files"))
+            },
+        ];
+        Table::new(columns, outboxes.iter().map(row).collect())
+    }
+
+    fn entry_table(&self, outboxes: &[GetOutboxResponse]) -> Table {
+        let columns = vec![
+            Column::left(Phrase("outbox-node")),
+            Column::number(Phrase("sequence")),
+            Column::left(Phrase("outbox-made")),
+            Column::left(Phrase("action")),
+            Column::number(Phrase("size")),
+            Column::left(Phrase("state")),
+            Column::left(Phrase("request")),
+        ];
+        let mut table = Table::new(columns, Vec::new());
+        for outbox in outboxes {
+            table.rows.extend(outbox.entries.iter().map(|entry| self.entry_row(&outbox.node_name, entry)));
+            let all = [outbox.requests, outbox.files, outbox.sign_ins, outbox.held_files].map(u64::from);
+            if all.iter().sum::<u64>() > outbox.entries.len() as u64 {
+                table.footer.push(say!(
+                    self.lang,
+                    "outbox-more-entries",
+                    node = outbox.node_name,
+                    shown = outbox.entries.len()
+                ));
+            }
+        }
+        table
+    }
+
+    fn entry_row(&self, node: &str, entry: &OutboxEntry) -> Vec<Cell> {
+        vec![
+            node.into(),
+            entry.position.to_string().into(),
+            self.zone.format_minute(entry.made_ms, self.lang).into(),
+            say!(self.lang, "outbox-key", key = entry.action).into(),
+            size(self.lang, entry.bytes).into(),
+            self.lang
+                .word(if entry.held { Phrase("outbox-waits-for-person") } else { Phrase("outbox-waiting") })
+                .into(),
+            ids::format_id(&entry.request_id).into(),
+        ]
+    }
+
+    fn state(&self, outbox: &GetOutboxResponse) -> Cell {
+        match outbox.state() {
+            OutboxState::Unspecified | OutboxState::LevelTooLow => "?".into(),
+            OutboxState::Ready if has_work(outbox) => self.cell(Phrase("outbox-delivering-word"), Tone::Warn),
+            OutboxState::Ready => self.cell(Phrase("outbox-ready"), Tone::Plain),
+            OutboxState::Accepting => self.cell(Phrase("outbox-accepting-word"), Tone::Warn),
+            OutboxState::TurnedOff => self.cell(Phrase("outbox-turned-off-word"), Tone::Plain),
+            OutboxState::NoUnit => self.cell(Phrase("outbox-no-unit-word"), Tone::Plain),
+            OutboxState::Sealed => self.cell(Phrase("outbox-sealed-word"), Tone::Plain),
+            OutboxState::OldCopy => self.cell(Phrase("outbox-old-copy-word"), Tone::Bad),
+            OutboxState::CutOffTooLong => self.cell(Phrase("outbox-cut-off-too-long-word"), Tone::Bad),
+            OutboxState::Full => self.cell(Phrase("outbox-full-word"), Tone::Bad),
+        }
+    }
+
+    /// Explains the node's state, and says what to do.
+    fn advice(&self, outbox: &GetOutboxResponse) -> impl Iterator<Item = String> {
+        let (lang, node) = (self.lang, &outbox.node_name);
+        let since = self.zone.format_minute(outbox.cut_off_since_ms, lang);
+        let state = match outbox.state() {
+            OutboxState::Unspecified | OutboxState::LevelTooLow => None,
+            OutboxState::Ready => has_work(outbox).then(|| say!(lang, "outbox-delivering", node)),
+            OutboxState::Accepting if outbox.until_ms == 0 => {
+                Some(say!(lang, "outbox-accepting-without-end", node, since))
+            }
+            OutboxState::Accepting => Some(say!(
+                lang,
+                "outbox-accepting",
+                node,
+                since,
+                until = self.zone.format_minute(outbox.until_ms, lang)
+            )),
+            OutboxState::TurnedOff => Some(say!(lang, "outbox-turned-off", node)),
+            OutboxState::NoUnit => Some(say!(lang, "outbox-no-unit", node)),
+            OutboxState::Sealed => Some(say!(lang, "outbox-sealed", node)),
+            OutboxState::OldCopy => Some(say!(lang, "outbox-old-copy", node)),
+            OutboxState::CutOffTooLong => Some(say!(lang, "outbox-cut-off-too-long", node, since)),
+            OutboxState::Full => Some(say!(lang, "outbox-full", node)),
+        };
+        state
+            .into_iter()
+            .chain((outbox.mirror() == MirrorState::Failing).then(|| say!(lang, "outbox-mirror-fails", node)))
+    }
+
+    fn cell(&self, word: Phrase, tone: Tone) -> Cell {
+        Cell { text: self.lang.word(word).to_owned(), tone }
+    }
+}
+
+fn has_work(outbox: &GetOutboxResponse) -> bool {
+    outbox.requests > 0 || outbox.files > 0
+}
+
+fn to_json(outbox: &GetOutboxResponse) -> Value {
+    let entry = |entry: &OutboxEntry| {
+        json!({
+            "position": entry.position,
+            "request_id": ids::format_id(&entry.request_id),
+            "action": entry.action,
+            "made": time::rfc3339(entry.made_ms),
+            "bytes": entry.bytes,
+            "held": entry.held,
+        })
+    };
+    let state = match outbox.state() {
+        OutboxState::Unspecified => "unknown".to_owned(),
+        state => state.as_str_name().trim_start_matches("OUTBOX_STATE_").to_lowercase(),
+    };
+    let mirror = match outbox.mirror() {
+        MirrorState::Unspecified => "none",
+        MirrorState::Whole => "whole",
+        MirrorState::Failing => "failing",
+    };
+    json!({
+        "node_id": outbox.node_id,
+        "name": outbox.node_name,
+        "unit": text_or_null(&outbox.unit),
+        "state": state,
+        "cut_off_since": time::rfc3339_if_set(outbox.cut_off_since_ms),
+        "until": time::rfc3339_if_set(outbox.until_ms),
+        "requests": outbox.requests,
+        "files": outbox.files,
+        "file_bytes": outbox.file_bytes,
+        "sign_ins": outbox.sign_ins,
+        "held_files": outbox.held_files,
+        "mirror": mirror,
+        "entries": outbox.entries.iter().map(entry).collect::<Vec<_>>(),
+    })
+}

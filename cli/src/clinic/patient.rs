@@ -1,0 +1,554 @@
+//! `plantao patient list|get|find|register|amend|merge`.
+//!
+//! People's names and numbers come from files or standard input. Flags also work, if the operator accepts that the values end up
+//! in the shell's history.
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table};
+use crate::session::calls::{ClusterCalls, Find};
+use crate::session::names::Names;
+use crate::session::options::WriteOptions;
+use crate::session::{Session, WriteTarget, ids};
+use crate::{input, time};
+use clap::{Args, Subcommand};
+use plantao_client::patients::{death_date, display_name, displayed_demographics, overlaps_another};
+use plantao_messages::{Lang, say, size};
+use plantao_net::id::{Id, LabelKind};
+use plantao_net::normalize::fold;
+use plantao_proto::provisional::is_provisional;
+use plantao_proto::public::v1::MergePatientsRequest;
+use plantao_proto::public::v1::list_appointments_request::Of;
+use plantao_proto::public::v1::{
+    AmendPatientRequest, AsOf, Demographics, Patient, PatientSummary, RegisterPatientRequest,
+};
+use plantao_text::{Phrase, text};
+use serde::Deserialize;
+use serde_json::Map;
+use serde_json::{Value, json};
+use std::path::PathBuf;
+
+/// Largest demographics file: the document is at most 48 KiB, and escapes may triple it.
+const FILE_BYTES_MAX: u64 = 256 << 10;
+/// How far ahead a merge looks for bookings that overlap: ten years.
+const OVERLAP_HORIZON_MS: i64 = 3_660 * 86_400_000;
+
+/// Patients.
+#[derive(Debug, Subcommand)]
+pub(crate) enum PatientCommand {
+    #[command(about = "help-patient-list")]
+    List,
+    #[command(about = "help-patient-get")]
+    Get {
+        #[arg(help = "help-patient-amend-patient")]
+        patient: String,
+        #[arg(
+            long,
+            value_name = "N",
+            default_value_t = 0,
+            hide_default_value = true,
+            help = "help-patient-get-version"
+        )]
+        version: u32,
+    },
+    #[command(about = "help-patient-find")]
+    Find(FindArgs),
+    #[command(about = "help-patient-register")]
+    Register(RegisterArgs),
+    #[command(about = "help-patient-amend")]
+    Amend(AmendArgs),
+    #[command(about = "help-patient-merge")]
+    Merge(MergeArgs),
+}
+
+/// By what.
+#[derive(Debug, Args)]
+#[group(required = true, multiple = false)]
+pub(crate) struct FindArgs {
+    #[arg(value_name = "TEXT", help = "help-patient-find-text")]
+    text: Option<String>,
+    #[arg(long, help = "help-patient-find-cpf")]
+    cpf: Option<String>,
+    #[arg(long, help = "help-patient-find-phone")]
+    phone: Option<String>,
+    #[arg(long, help = "help-patient-find-name")]
+    name: Option<String>,
+}
+
+/// Who.
+#[derive(Debug, Args)]
+pub(crate) struct RegisterArgs {
+    #[arg(long, value_name = "UNIT", help = "help-patient-register-unit")]
+    unit: String,
+    #[arg(long, value_name = "ID", help = "help-agenda-book-id")]
+    id: Option<String>,
+    #[command(flatten)]
+    who: DemographicsArguments,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+/// Who, and the version that was seen.
+#[derive(Debug, Args)]
+pub(crate) struct AmendArgs {
+    #[arg(help = "help-patient-amend-patient")]
+    patient: String,
+    #[arg(long, value_name = "N", help = "help-agenda-step-seen-version")]
+    seen_version: u32,
+    #[command(flatten)]
+    who: DemographicsArguments,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct MergeArgs {
+    #[arg(value_name = "PATIENT", help = "help-patient-merge-duplicate")]
+    duplicate: String,
+    #[arg(long, value_name = "PATIENT", help = "help-patient-merge-into")]
+    into: String,
+    #[arg(long, help = "help-patient-merge-undo")]
+    undo: bool,
+    #[arg(long, help = "help-door-close-yes")]
+    yes: bool,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+/// Demographics, from a file or from flags.
+#[derive(Debug, Args)]
+pub(crate) struct DemographicsArguments {
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["name", "social_name", "cpf", "phone", "email", "birth_date"],
+        required_unless_present_any = ["name", "social_name", "cpf", "phone", "email", "birth_date"], help = "help-patient-who-from")]
+    from: Option<PathBuf>,
+    #[arg(long, help = "help-patient-who-name")]
+    name: Option<String>,
+    #[arg(long, value_name = "NAME", help = "help-patient-who-social-name")]
+    social_name: Option<String>,
+    #[arg(long, help = "help-patient-who-cpf")]
+    cpf: Option<String>,
+    #[arg(long, help = "help-patient-who-phone")]
+    phone: Vec<String>,
+    #[arg(long, help = "help-patient-who-email")]
+    email: Option<String>,
+    #[arg(long, value_name = "DATE", help = "help-patient-who-birth-date")]
+    birth_date: Option<String>,
+    #[arg(long, value_name = "FILE", help = "help-patient-who-document")]
+    document: Option<PathBuf>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct DemographicsFile {
+    name: String,
+    social_name: Option<String>,
+    #[serde(default)]
+    cpf: String,
+    #[serde(default)]
+    phones: Vec<String>,
+    #[serde(default)]
+    email: String,
+    #[serde(default)]
+    birth_date: String,
+}
+
+impl DemographicsArguments {
+    fn read(self) -> Result<Demographics, Failure> {
+        let document = match &self.document {
+            Some(path) => input::read_file(path, input::DOCUMENT_BYTES_MAX)?,
+            None => Vec::new(),
+        };
+        let Some(path) = &self.from else {
+            return Ok(Demographics {
+                name: self.name.unwrap_or_default(),
+                social_name: self.social_name,
+                death: None,
+                cpf: self.cpf.unwrap_or_default(),
+                phones: self.phone,
+                email: self.email.unwrap_or_default(),
+                birth_date: time::parse_birth_date(&self.birth_date.unwrap_or_default()),
+                document: document.into(),
+            });
+        };
+        let bytes = input::read_file(path, FILE_BYTES_MAX)?;
+        // Bytes that are not text stay as they are, so that the parser refuses them.
+        let text = plantao_formats::text_file::decode(&bytes);
+        let json = text.as_ref().map_or(bytes.as_slice(), |text| text.as_bytes());
+        let file: DemographicsFile = serde_json::from_slice(json).map_err(|error| Failure::BadValue {
+            field: "--from",
+            // The message of `serde_json` may quote patient data, so only the line number is shown.
+            why: text!("cli-not-json-object-of-name", line = error.line()).to_string(),
+        })?;
+        Ok(Demographics {
+            name: file.name,
+            social_name: file.social_name,
+            death: None,
+            cpf: file.cpf,
+            phones: file.phones,
+            email: file.email,
+            birth_date: time::parse_birth_date(&file.birth_date),
+            document: document.into(),
+        })
+    }
+
+    /// Merges the flags into `old`. Without a name, the flags correct single fields and the other fields stay.
+    fn merge_into(self, old: Demographics) -> Result<Demographics, Failure> {
+        Ok(Demographics {
+            cpf: self.cpf.unwrap_or(old.cpf),
+            phones: if self.phone.is_empty() { old.phones } else { self.phone },
+            email: self.email.unwrap_or(old.email),
+            birth_date: self.birth_date.map_or(old.birth_date, |day| time::parse_birth_date(&day)),
+            document: self
+                .document
+                .map(|path| input::read_file(&path, input::DOCUMENT_BYTES_MAX))
+                .transpose()?
+                .map_or(old.document, Into::into),
+            name: old.name,
+            social_name: self.social_name,
+            death: None,
+        })
+    }
+}
+
+pub(crate) async fn run(command: PatientCommand, session: &Session) -> Result<Exit, Failure> {
+    match command {
+        PatientCommand::List => {
+            let cluster = session.cluster()?;
+            let (at, patients) = cluster.patients().await?;
+            let names = Names::load_directory(session, &cluster).await;
+            let names = names.with_patients(session, &cluster, patients.iter().map(|one| &*one.id)).await;
+            session.print_list(&list_view(at.as_ref(), &patients, &names))
+        }
+        PatientCommand::Get { patient, version } => {
+            let cluster = session.cluster()?;
+            let id = ids::resolve_patient(&cluster, &patient).await?;
+            let (at, patient) = cluster.patient(id, version).await?;
+            let names = Names::load_directory(session, &cluster).await;
+            if !patient.merged_into_id.is_empty() && !session.out.format.is_json() {
+                session.out.print_remark(&say!(
+                    session.out.lang,
+                    "cli-merged-into",
+                    main = ids::format_id(&patient.merged_into_id)
+                ));
+            }
+            session.print_list(&patient_view(session.out.lang, at.as_ref(), &patient, &names))
+        }
+        PatientCommand::Merge(args) => merge(args, session).await,
+        PatientCommand::Find(args) => find(args, session).await,
+        PatientCommand::Register(args) => register(args, session).await,
+        PatientCommand::Amend(args) => amend(args, session).await,
+    }
+}
+
+async fn find(args: FindArgs, session: &Session) -> Result<Exit, Failure> {
+    let by = match (args.cpf, args.phone, args.name) {
+        (Some(cpf), ..) => Find::Cpf(input::flag_or_stdin(cpf)?),
+        (_, Some(phone), _) => Find::Phone(input::flag_or_stdin(phone)?),
+        (.., Some(name)) => Find::Name(input::flag_or_stdin(name)?),
+        _ => match input::flag_or_stdin(args.text.unwrap_or_default())? {
+            // A plain name uses the search that tolerates no typos, because a script would not expect fuzzy matches.
+            text if text.contains(char::is_alphabetic) && !text.contains(|c: char| c.is_ascii_digit() || c == '@') => {
+                Find::Name(text)
+            }
+            other => Find::Text(other),
+        },
+    };
+    let found = session.cluster()?.find_patients(by).await?;
+    if found.more {
+        session.out.print_note(&text!("cli-more-patients"));
+    }
+    session.print_list(&find_view(session.out.lang, found.as_of.as_ref(), &found.patients, found.more))
+}
+
+async fn register(args: RegisterArgs, session: &Session) -> Result<Exit, Failure> {
+    let cluster: ClusterCalls = session.cluster()?;
+    let unit = ids::resolve_unit(&cluster, &args.unit).await?;
+    let header = session.write_header(&args.write)?;
+    let patient = match args.id.as_deref() {
+        Some(text) => ids::resolve_patient_label(&cluster, text).await?,
+        None => header.new_object_id(Phrase("patient"), LabelKind::Patient, None)?,
+    };
+    let request = RegisterPatientRequest {
+        header: None,
+        patient_id: patient.to_wire(),
+        unit_id: unit.to_wire(),
+        demographics: Some(args.who.read()?),
+    };
+    // The search for similar patients is only advice, so its failure does not stop the registration.
+    let like = cluster.find_patients(Find::Like(request.demographics.clone().unwrap_or_default())).await;
+    let mut like = like.map(|found| found.patients).unwrap_or_default();
+    let written = cluster.register_patient(&header, request).await;
+    like.retain(|known| written.is_ok() && known.id != patient.to_wire());
+    for known in like.iter().filter(|_| !session.out.format.is_json()) {
+        session.out.print_remark(&say!(
+            session.out.lang,
+            "cli-probable-duplicate",
+            name = describe_patient(known, session.out.lang),
+            new = patient,
+            known = ids::format_id(&known.id)
+        ));
+    }
+    let head = (!like.is_empty())
+        .then(|| ("probable_duplicates".to_owned(), like.iter().map(|known| ids::format_id(&known.id)).collect()));
+    session.print_write_outcome_with(
+        Map::from_iter(head),
+        WriteTarget { action: "patient.register", object: patient },
+        &header,
+        written,
+    )
+}
+
+fn describe_patient(patient: &Patient, lang: Lang) -> String {
+    let who = displayed_demographics(patient);
+    format!("{} {}", display_name(&who), time::format_birth_date(&who.birth_date, lang)).trim_end().to_owned()
+}
+
+async fn merge(args: MergeArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, lang) = (session.cluster()?, session.out.lang);
+    let (duplicate, main) =
+        (ids::resolve_patient(&cluster, &args.duplicate).await?, ids::resolve_patient(&cluster, &args.into).await?);
+    if !args.yes && !args.undo {
+        let (one, other) = (cluster.patient(duplicate, 0).await?.1, cluster.patient(main, 0).await?.1);
+        session.confirm_text(
+            false,
+            &say!(lang, "cli-merge", duplicate = describe_patient(&one, lang), main = describe_patient(&other, lang)),
+        )?;
+    }
+    let header = session.write_header(&args.write)?;
+    let request = MergePatientsRequest {
+        header: None,
+        duplicate_id: duplicate.to_wire(),
+        main_id: main.to_wire(),
+        undo: args.undo,
+    };
+    let written = cluster.merge_patients(&header, request).await;
+    let overlapping =
+        if written.is_ok() && !args.undo { warn_of_overlaps(session, &cluster, main).await } else { Vec::new() };
+    let head = (!overlapping.is_empty()).then(|| ("overlapping_appointments".to_owned(), overlapping.into()));
+    session.print_write_outcome_with(
+        Map::from_iter(head),
+        WriteTarget { action: "patient.merge", object: duplicate },
+        &header,
+        written,
+    )
+}
+
+/// Warns of each future booking of the merged patient that overlaps another booking, and returns their ids.
+async fn warn_of_overlaps(session: &Session, cluster: &ClusterCalls, patient: Id) -> Vec<String> {
+    let (lang, now) = (session.out.lang, time::now_ms());
+    let Ok((_, all)) = cluster.appointments(&Of::PatientId(patient.to_wire()), now, now + OVERLAP_HORIZON_MS).await
+    else {
+        session.out.print_remark(&say!(lang, "cli-bookings-unchecked", patient));
+        return Vec::new();
+    };
+    let zones = session.unit_zones(cluster).await.unwrap_or_else(|_| session.zone.clone());
+    let mut found = Vec::new();
+    for booking in all.iter().filter(|booking| overlaps_another(booking, &all)) {
+        let (id, slot) = (ids::format_id(&booking.id), booking.slot.clone().unwrap_or_default());
+        if !session.out.format.is_json() {
+            let start = zones.of_unit(&slot.unit_id).format_minute_with_zone(slot.start_ms, lang);
+            session.out.print_remark(&say!(lang, "cli-booked-twice", start, id, version = booking.version));
+        }
+        found.push(id);
+    }
+    found
+}
+
+async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster()?;
+    let patient = ids::resolve_patient(&cluster, &args.patient).await?;
+    let header = session.write_header(&args.write)?;
+    let who = match (&args.who.name, &args.who.from) {
+        (None, None) => {
+            // A provisional version has no row after its delivery, so read the current one. The write is refused if the two
+            // differ.
+            let version = if is_provisional(args.seen_version) { 0 } else { args.seen_version };
+            let (_, seen) = match cluster.patient(patient, version).await {
+                // If only the version is unknown, the write's refusal names the current one.
+                Err(Failure::NotFoundOnNode { .. }) => cluster.patient(patient, 0).await?,
+                seen => seen?,
+            };
+            args.who.merge_into(seen.demographics.unwrap_or_default())?
+        }
+        _ => args.who.read()?,
+    };
+    let request = AmendPatientRequest {
+        header: None,
+        patient_id: patient.to_wire(),
+        seen_version: args.seen_version,
+        demographics: Some(who),
+    };
+    let written = cluster.amend_patient(&header, request).await;
+    session.print_write_outcome(WriteTarget { action: "patient.amend", object: patient }, &header, written)
+}
+
+fn list_view(at: Option<&AsOf>, patients: &[PatientSummary], names: &Names) -> Report {
+    let values = patients.iter().map(
+        |one| json!({"id": ids::format_id(&one.id), "unit_id": ids::format_id(&one.unit_id), "version": one.version}),
+    );
+    let mut sorted: Vec<&PatientSummary> = patients.iter().collect();
+    sorted.sort_by_cached_key(|one| fold(&names.of(&one.id)));
+    // A pipe gets no names, because each name is an audited read.
+    let skipped = usize::from(!names.are_for_people());
+    let rows = sorted.into_iter().map(|one| {
+        let texts = [names.of(&one.id), ids::format_id(&one.id), names.of(&one.unit_id)];
+        texts.into_iter().skip(skipped).map(Cell::from).chain([Cell::version(one.version)]).collect()
+    });
+    Report {
+        kind: "patient_list",
+        head: list_head(at),
+        items: Items::Many("patients", values.collect()),
+        table: Table::new(
+            [
+                Column::left(Phrase("name")),
+                Column::left(Phrase("id")),
+                Column::left(Phrase("unit")),
+                Column::number(Phrase("version")),
+            ]
+            .into_iter()
+            .skip(skipped)
+            .collect(),
+            rows.collect(),
+        ),
+    }
+}
+
+fn to_json(patient: &Patient) -> Value {
+    let who = displayed_demographics(patient);
+    json!({
+        "id": ids::format_id(&patient.id),
+        "unit_id": ids::format_id(&patient.unit_id),
+        "version": patient.version,
+        "merged_into_id": Some(ids::format_id(&patient.merged_into_id)).filter(|id| !id.is_empty()),
+        "name": who.name,
+        "social_name": who.social_name,
+        "duplicate_ids": patient.duplicate_ids.iter().map(|id| ids::format_id(id)).collect::<Vec<_>>(),
+        "cpf": who.cpf,
+        "phones": who.phones,
+        "email": who.email,
+        "birth_date": who.birth_date,
+        "death": death_date(&who),
+        "document_bytes": who.document.len(),
+    })
+}
+
+/// Formats a CPF in the Brazilian way, as `529.982.247-25`. Text without exactly 11 digits is unchanged.
+fn cpf(text: &str, lang: Lang) -> String {
+    let eleven = text.len() == 11 && text.bytes().all(|byte| byte.is_ascii_digit());
+    if eleven && lang == Lang::PtBr {
+        format!("{}.{}.{}-{}", &text[..3], &text[3..6], &text[6..9], &text[9..])
+    } else {
+        text.to_owned()
+    }
+}
+
+fn day_of_death(day: &str, lang: Lang) -> String {
+    if day == plantao_client::clinical::UNKNOWN_DAY { "?".to_owned() } else { time::format_birth_date(day, lang) }
+}
+
+fn patient_view(lang: Lang, at: Option<&AsOf>, patient: &Patient, names: &Names) -> Report {
+    let who = displayed_demographics(patient);
+    let mut fields: Vec<(Phrase, Cell)> = vec![
+        (Phrase("id"), ids::format_id(&patient.id).into()),
+        (Phrase("unit"), names.of(&patient.unit_id).into()),
+        (Phrase("version"), Cell::version(patient.version)),
+    ];
+    fields.extend(death_date(&who).map(|day| (Phrase("death"), day_of_death(&day, lang).into())));
+    fields.extend(who.social_name.map(|name| (Phrase("social-name"), name.into())));
+    fields.extend([
+        (Phrase("name"), who.name.into()),
+        (Phrase("cpf"), cpf(&who.cpf, lang).into()),
+        (Phrase("phones"), who.phones.join(", ").into()),
+        (Phrase("email"), who.email.into()),
+        (Phrase("birth-date"), time::format_birth_date(&who.birth_date, lang).into()),
+        (Phrase("document"), size(lang, who.document.len() as u64).into()),
+    ]);
+    Report {
+        kind: "patient",
+        head: list_head(at),
+        items: Items::One("patient", to_json(patient)),
+        table: Table::pairs(lang, fields),
+    }
+}
+
+fn find_view(lang: Lang, at: Option<&AsOf>, patients: &[Patient], more: bool) -> Report {
+    let mut head = list_head(at);
+    head.insert("more".to_owned(), more.into());
+    let rows = patients.iter().map(|one| {
+        let who = displayed_demographics(one);
+        vec![
+            death_date(&who)
+                .map_or_else(
+                    || display_name(&who).to_owned(),
+                    |_| format!("{} ({})", display_name(&who), lang.word(Phrase("death"))),
+                )
+                .into(),
+            cpf(&who.cpf, lang).into(),
+            time::format_birth_date(&who.birth_date, lang).into(),
+            who.phones.join(", ").into(),
+            ids::format_id(&one.id).into(),
+            Cell::version(one.version),
+        ]
+    });
+    Report {
+        kind: "patient_find",
+        head,
+        items: Items::Many("patients", patients.iter().map(to_json).collect()),
+        table: Table::new(
+            vec![
+                Column::left(Phrase("name")),
+                Column::left(Phrase("cpf")),
+                Column::left(Phrase("birth-date")),
+                Column::left(Phrase("phones")).wide(),
+                Column::left(Phrase("id")),
+                Column {
+                    wide: !patients.iter().any(|one| is_provisional(one.version)),
+                    ..Column::number(Phrase("version"))
+                },
+            ],
+            rows.collect(),
+        ),
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed answers for golden files.
+    use super::*;
+    use crate::golden::{id, sample_as_of};
+
+    fn ana() -> Patient {
+        Patient {
+            id: id(9),
+            unit_id: id(1),
+            version: 2,
+            demographics: Some(Demographics {
+                name: "Ana\u{1b}]0;x\u{7} d'Ávila \u{202e}Conceição".into(),
+                cpf: "529.982.247-25".into(),
+                phones: vec!["+55 11 90000-0000".into()],
+                email: "ana@example.invalid".into(),
+                birth_date: "1980-02-29".into(),
+                ..Demographics::default()
+            }),
+            ..Patient::default()
+        }
+    }
+
+    #[test]
+    fn cpf_is_formatted_with_dots_and_dash() {
+        assert_eq!(cpf("52998224725", Lang::PtBr), "529.982.247-25");
+        assert_eq!(cpf("52998224725", Lang::En), "52998224725");
+        for other in ["", "529.982.247-25", "5299822472é"] {
+            assert_eq!(cpf(other, Lang::PtBr), other);
+        }
+    }
+
+    pub(crate) fn get(lang: Lang) -> Report {
+        patient_view(lang, Some(&sample_as_of()), &ana(), &Names::fixed([(1, "Clínica Centro")]))
+    }
+
+    pub(crate) fn find(lang: Lang) -> Report {
+        find_view(lang, Some(&sample_as_of()), &[ana()], false)
+    }
+}

@@ -1,0 +1,244 @@
+//! Pending items as tables and as JSON. The functions are pure, and golden files cover them.
+
+use crate::clinic::agenda::{BookingFormatter, slot_json};
+use crate::clinic::image::text_or_null;
+use crate::output::{Cell, Column, Items, Report, Table};
+use crate::session::ids;
+use crate::time;
+use crate::time::Zone;
+use plantao_messages::{Lang, codes, say, size};
+use plantao_proto::admin::v1::PendingSummary;
+use plantao_proto::public::v1::{
+    Appointment, Demographics, Pending, PendingContent, PendingStep, PendingTopic, Slot, SlotHolder,
+};
+use plantao_text::Phrase;
+use serde_json::{Map, Value, json};
+
+/// Converts an item to the admin plane's summary, so that all roles get the same list.
+pub(super) fn summary(item: &Pending, unit: String) -> PendingSummary {
+    PendingSummary {
+        id: item.id.clone(),
+        unit,
+        topic: item.topic().as_str_name().trim_start_matches("PENDING_TOPIC_").to_lowercase(),
+        code: item.code,
+        made_ms: item.made_ms,
+        last_made_ms: item.last_made_ms,
+        opened_ms: item.opened_ms,
+        count: item.count,
+        node_id: item.node_id,
+    }
+}
+
+pub(super) fn list(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> Report {
+    let row = |item: &PendingSummary| {
+        vec![
+            zone.format_minute(item.made_ms, lang).into(),
+            item.unit.as_str().into(),
+            say!(lang, "outbox-key", key = item.topic).into(),
+            item.count.to_string().into(),
+            code(item.code).unwrap_or_default().into(),
+            ids::format_id(&item.id).into(),
+            zone.format_minute(item.opened_ms, lang).into(),
+            item.node_id.to_string().into(),
+        ]
+    };
+    let columns = vec![
+        Column::left(Phrase("outbox-made")),
+        Column::left(Phrase("unit")),
+        Column::left(Phrase("outbox-topic")),
+        Column::number(Phrase("count")),
+        Column::left(Phrase("refusal")),
+        Column::left(Phrase("id")),
+        Column::left(Phrase("outbox-opened")).wide(),
+        Column::number(Phrase("outbox-node")).wide(),
+    ];
+    let lost = items.iter().filter(|item| item.topic == "lost");
+    let footer = lost.flat_map(|item| {
+        let period = lost_period(lang, zone, item.made_ms, item.last_made_ms);
+        [
+            format!("{}: {period}", item.unit),
+            format!("  {}", say!(lang, "outbox-how-to-close-loss", id = ids::format_id(&item.id))),
+        ]
+    });
+    Report {
+        kind: "pending_list",
+        head: Map::new(),
+        items: Items::Many("items", items.iter().map(summary_json).collect()),
+        table: Table { footer: footer.collect(), ..Table::new(columns, items.iter().map(row).collect()) },
+    }
+}
+
+/// `people.zone` must be the time zone of the item's unit.
+pub(super) fn show(formatter: &BookingFormatter<'_>, item: &Pending, unit: String) -> Report {
+    let (lang, summary) = (formatter.lang, summary(item, unit));
+    let mut fields: Vec<(Phrase, String)> = vec![
+        (Phrase("id"), ids::format_id(&item.id)),
+        (Phrase("unit"), summary.unit.clone()),
+        (Phrase("outbox-topic"), say!(lang, "outbox-key", key = summary.topic).to_owned()),
+        (Phrase("refusal"), refusal(lang, item.code)),
+        (Phrase("outbox-made"), formatter.zone.format_minute(item.made_ms, lang)),
+        (Phrase("count"), item.count.to_string()),
+    ];
+    fields.extend(item.content.iter().flat_map(|content| content_fields(formatter, content)));
+    let fields = fields.into_iter().filter(|(_, text)| !text.is_empty()).map(|(word, text)| (word, Cell::from(text)));
+    let mut value = summary_json(&summary);
+    value["may_apply"] = item.may_apply.into();
+    value["may_discard"] = item.may_discard.into();
+    value["content"] = item.content.as_ref().map(content_json).into();
+    Report {
+        kind: "pending",
+        head: Map::new(),
+        items: Items::One("item", value),
+        table: Table { footer: advice(formatter, item), ..Table::pairs(lang, fields.collect()) },
+    }
+}
+
+fn code(number: u32) -> Option<String> {
+    (number != 0).then(|| format!("PLT-{number:04}"))
+}
+
+fn refusal(lang: Lang, number: u32) -> String {
+    let code = code(number).unwrap_or_default();
+    codes::find(number).map_or_else(|| code.clone(), |known| format!("{} ({code})", known.what(lang)))
+}
+
+fn lost_period(lang: Lang, zone: &Zone, from_ms: i64, to_ms: i64) -> String {
+    say!(lang, "outbox-lost-period", from = zone.format_minute(from_ms, lang), to = zone.format_minute(to_ms, lang))
+}
+
+/// Explains the item, and lists the commands that the caller may use on it.
+fn advice(formatter: &BookingFormatter<'_>, item: &Pending) -> Vec<String> {
+    let (lang, id) = (formatter.lang, ids::format_id(&item.id));
+    let meaning = match item.topic() {
+        PendingTopic::SameCpf => Some(say!(lang, "outbox-to-merge")),
+        PendingTopic::Review => Some(say!(lang, "outbox-to-review")),
+        PendingTopic::Lost => Some(lost_period(lang, formatter.zone, item.made_ms, item.last_made_ms)),
+        _ => None,
+    };
+    let is_taken = item.content.as_ref().is_some_and(|content| content.holder.is_some());
+    let lines = [
+        meaning,
+        (item.may_apply && !is_taken).then(|| say!(lang, "outbox-how-to-apply", id)),
+        (item.may_apply && is_taken).then(|| say!(lang, "outbox-how-to-rebook", id)),
+        item.may_discard.then(|| say!(lang, "outbox-how-to-discard", id)),
+        (!item.may_apply && !item.may_discard).then(|| say!(lang, "outbox-not-yours")),
+    ];
+    lines.into_iter().flatten().collect()
+}
+
+fn content_fields(formatter: &BookingFormatter<'_>, content: &PendingContent) -> Vec<(Phrase, String)> {
+    let booking = |one: &Appointment| {
+        let slot = slot_text(formatter, &one.slot.clone().unwrap_or_default());
+        join_parts(&[slot, formatter.state(one).text, one.service.clone()])
+    };
+    let mut fields = vec![
+        (Phrase("author"), content.author_name.clone()),
+        (Phrase("patient"), join_parts(&[content.patient_name.clone(), ids::format_id(&content.patient_id)])),
+        (Phrase("phones"), content.phones.join(", ")),
+        (Phrase("outbox-other-patient"), ids::format_id(&content.existing_patient_id)),
+    ];
+    fields.extend(content.wanted.iter().map(|one| (Phrase("outbox-wanted"), booking(one))));
+    fields.extend(content.wanted_patient.clone().map(|who| (Phrase("outbox-wanted"), patient_text(who))));
+    fields.extend(content.current.iter().map(|one| (Phrase("outbox-in-network"), booking(one))));
+    fields.extend(content.holder.iter().map(|one| (Phrase("outbox-held-by"), holder_text(formatter, one))));
+    for step in &content.steps {
+        let (made, action) = (formatter.zone.format_minute(step.made_ms, formatter.lang), action(step));
+        let told =
+            [made, say!(formatter.lang, "outbox-key", key = action).to_owned(), step.kind.clone(), step.reason.clone()];
+        fields.push((Phrase("request"), join_parts(&told)));
+        fields.push((Phrase("content"), step_content(formatter.lang, step)));
+    }
+    fields
+}
+
+fn slot_text(formatter: &BookingFormatter<'_>, slot: &Slot) -> String {
+    let crate::time::FormattedSlot { day, from, to } =
+        formatter.zone.format_slot(slot.start_ms, slot.end_ms, formatter.lang);
+    join_parts(&[
+        format!("{day} {from}–{to}"),
+        formatter.names.of(&slot.practitioner_id),
+        formatter.names.of(&slot.room_id),
+    ])
+}
+
+fn holder_text(formatter: &BookingFormatter<'_>, holder: &SlotHolder) -> String {
+    match &holder.slot {
+        Some(slot) => join_parts(&[slot_text(formatter, slot), holder.unit_name.clone(), holder.patient_name.clone()]),
+        None => say!(formatter.lang, "outbox-blocked"),
+    }
+}
+
+fn patient_text(who: Demographics) -> String {
+    join_parts(&[who.name, who.cpf, who.birth_date, who.phones.join(", "), who.email])
+}
+
+fn step_content(lang: Lang, step: &PendingStep) -> String {
+    if let Some(who) = step.demographics.clone() {
+        return patient_text(who);
+    }
+    match &step.file {
+        Some(file) => join_parts(&[file.name.clone(), size(lang, file.bytes), ids::format_id(&step.object_id)]),
+        None => String::from_utf8_lossy(&step.document).into_owned(),
+    }
+}
+
+fn join_parts(parts: &[String]) -> String {
+    parts.iter().filter(|part| !part.is_empty()).map(String::as_str).collect::<Vec<_>>().join(" · ")
+}
+
+fn action(step: &PendingStep) -> String {
+    step.action().as_str_name().trim_start_matches("PENDING_ACTION_").to_lowercase()
+}
+
+fn summary_json(item: &PendingSummary) -> Value {
+    json!({
+        "id": ids::format_id(&item.id),
+        "unit": item.unit,
+        "topic": item.topic,
+        "code": code(item.code),
+        "made": time::rfc3339(item.made_ms),
+        "last_made": time::rfc3339(item.last_made_ms),
+        "opened": time::rfc3339(item.opened_ms),
+        "count": item.count,
+        "node_id": item.node_id,
+    })
+}
+
+fn content_json(content: &PendingContent) -> Value {
+    let holder = |holder: &SlotHolder| {
+        json!({
+            "resource_id": holder.resource.as_ref().map(|resource| ids::format_id(&resource.id)),
+            "start": holder.slot.as_ref().and_then(|slot| time::rfc3339(slot.start_ms)),
+            "end": holder.slot.as_ref().and_then(|slot| time::rfc3339(slot.end_ms)),
+            "unit_name": text_or_null(&holder.unit_name),
+            "patient_name": text_or_null(&holder.patient_name),
+        })
+    };
+    json!({
+        "author": text_or_null(&content.author_name),
+        "patient_id": text_or_null(&ids::format_id(&content.patient_id)),
+        "patient_name": text_or_null(&content.patient_name),
+        "phones": content.phones,
+        "existing_patient_id": text_or_null(&ids::format_id(&content.existing_patient_id)),
+        "wanted": content.wanted.as_ref().map(slot_json),
+        "current": content.current.as_ref().map(slot_json),
+        "holder": content.holder.as_ref().map(holder),
+        "steps": content.steps.iter().map(step_json).collect::<Vec<_>>(),
+    })
+}
+
+fn step_json(step: &PendingStep) -> Value {
+    let demographics = step.demographics.as_ref().map(|who| {
+        json!({ "name": who.name, "cpf": who.cpf, "birth_date": who.birth_date, "phones": who.phones, "email": who.email })
+    });
+    json!({
+        "request_id": ids::format_id(&step.request_id),
+        "made": time::rfc3339(step.made_ms),
+        "action": action(step),
+        "object_id": ids::format_id(&step.object_id),
+        "object_kind": text_or_null(&step.kind),
+        "reason": text_or_null(&step.reason),
+        "document": text_or_null(&String::from_utf8_lossy(&step.document)),
+        "demographics": demographics,
+    })
+}

@@ -1,0 +1,257 @@
+//! `plantao person`: creates the first manager, and lets an operator administer other people. Managers use the web app.
+
+mod view;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::calls::ClusterCalls;
+use crate::session::idempotence::Differences;
+use crate::session::{Session, gaps, ids};
+use clap::{ArgGroup, Args, Subcommand};
+use plantao_client::services::{Amended, Invited, roles_of};
+use plantao_client::{Id, Written};
+use plantao_messages::say;
+use plantao_net::identity::Kind;
+use plantao_proto::public::v1::{
+    AmendPersonRequest, Duties, InvitePersonRequest, ListPeopleRequest, ListProgramsRequest, ManagePersonRequest,
+    Person, PersonChange, PersonState, SettleDutiesRequest,
+};
+use plantao_text::{Phrase, text};
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum PersonCommand {
+    #[command(about = "help-person-list")]
+    List {
+        #[arg(long, help = "help-person-list-due")]
+        due: bool,
+    },
+    #[command(about = "help-person-invite")]
+    Invite {
+        #[command(flatten)]
+        who: Login,
+        #[arg(long, help = "help-person-change-name")]
+        name: String,
+        #[arg(long, required = true, value_name = "ROLE", value_delimiter = ',', help = "help-person-invite-role")]
+        #[arg(value_parser = crate::session::options::person_role_parser())]
+        role: Vec<Kind>,
+        #[arg(long, value_name = "UNIT", value_delimiter = ',', help = "help-person-invite-unit")]
+        unit: Vec<String>,
+    },
+    #[command(about = "help-person-change")]
+    Change(ChangeArgs),
+    #[command(about = "help-person-confirm")]
+    Confirm {
+        #[command(flatten)]
+        who: Login,
+        #[arg(long = "ask-paper", help = "help-person-confirm-ask-paper", id = "ask_paper")]
+        ask_recovery_key: bool,
+        #[arg(long, value_name = "FILE", conflicts_with = "ask_paper", help = "help-person-confirm-recovery-file")]
+        recovery_file: Option<PathBuf>,
+    },
+    #[command(about = "help-person-decline")]
+    Decline(Login),
+    #[command(about = "help-person-reset")]
+    Reset(Login),
+    #[command(about = "help-person-end")]
+    End {
+        #[command(flatten)]
+        who: Login,
+        #[arg(long, help = "help-door-close-yes")]
+        yes: bool,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Login {
+    #[arg(help = "help-person-login")]
+    login: String,
+}
+
+#[derive(Debug, Args)]
+#[command(group(ArgGroup::new("what").required(true).multiple(true)))]
+pub(crate) struct ChangeArgs {
+    #[command(flatten)]
+    who: Login,
+    #[arg(long, group = "what", help = "help-person-change-name")]
+    name: Option<String>,
+    #[arg(long, group = "what", value_name = "ROLE", value_delimiter = ',', help = "help-person-change-role")]
+    #[arg(value_parser = crate::session::options::person_role_parser())]
+    role: Vec<Kind>,
+    #[arg(long, group = "what", value_name = "UNIT", value_delimiter = ',', help = "help-person-change-unit")]
+    unit: Vec<String>,
+    #[arg(long, group = "what", conflicts_with = "unit", help = "help-person-change-all-units")]
+    all_units: bool,
+    #[arg(long, group = "what", value_name = "PRACTITIONER", help = "help-person-change-practitioner")]
+    practitioner: Option<String>,
+    #[arg(long, group = "what", conflicts_with = "practitioner", help = "help-person-change-no-practitioner")]
+    no_practitioner: bool,
+}
+
+pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exit, Failure> {
+    let calls = session.cluster()?;
+    let invited = |Invited { person, token }| (vec![person], Some(token));
+    let (shown, token) = match command {
+        PersonCommand::List { due } => {
+            (list_people(&calls).await?.into_iter().filter(|one| !due || one.review_due).collect(), None)
+        }
+        PersonCommand::Invite { who, name, role, unit } => {
+            let asked = resolve_duties(&calls, &role, &unit).await?;
+            let is_it = |one: &Person| one.login.eq_ignore_ascii_case(&who.login) && one.state() != PersonState::Ended;
+            if let Some(found) = list_people(&calls).await?.into_iter().find(is_it) {
+                check_matches_invitation(&found, &name, &asked, &calls).await?;
+                let has_no_password = matches!(found.state(), PersonState::Invited | PersonState::Unconfirmed);
+                session.report_change(view::report(&[found], None, &calls, session).await, false)?;
+                if has_no_password {
+                    session.advise(&say!(session.out.lang, "install-link-was-shown", login = who.login));
+                }
+                return Ok(Exit::Done);
+            }
+            let Duties { mut roles, unit_ids } = asked;
+            let role = roles.pop().unwrap_or_default();
+            let request = InvitePersonRequest {
+                login: who.login,
+                name,
+                role,
+                other_roles: roles,
+                unit_ids,
+                ..Default::default()
+            };
+            let (shown, token) = invited(calls.client().invite(request).await?);
+            session.report_change(view::report(&shown, token, &calls, session).await, true)?;
+            return Ok(Exit::Done);
+        }
+        PersonCommand::Change(args) => {
+            let Amended { person, token } = change(args, &calls).await?;
+            (vec![person], token)
+        }
+        PersonCommand::Reset(who) => invited(calls.client().reset(who.find(&calls).await?.0).await?),
+        PersonCommand::Confirm { who, ask_recovery_key, recovery_file }
+            if ask_recovery_key || recovery_file.is_some() =>
+        {
+            let (id, _) = who.find(&calls).await?;
+            crate::security::keys::confirm_person_with_recovery_key(id, recovery_file.as_deref(), &calls, session)
+                .await?;
+            (vec![who.find(&calls).await?.1], None)
+        }
+        PersonCommand::Confirm { who, .. } => (vec![who.confirm(&calls).await?], None),
+        PersonCommand::Decline(who) => (vec![who.decline(&calls).await?], None),
+        PersonCommand::End { who, yes } => {
+            session
+                .confirm_text(yes, &say!(session.out.lang, "cli-end-person", name = who.find(&calls).await?.1.name))?;
+            let (person, written) = who.manage(&calls, PersonChange::End).await?;
+            if written.is_provisional {
+                let mut report = view::report(&[person], None, &calls, session).await;
+                report.head.insert("provisional_request_id".to_owned(), written.request_id.to_string().into());
+                session.out.print_report(&report)?;
+                return Ok(session.print_provisional(written.request_id));
+            }
+            name_exposed_programs(&calls, session).await;
+            gaps::warn_of_gaps_with(session, &gaps::fetch_gaps(session).await, Phrase("cli-access-goes-on"));
+            (vec![person], None)
+        }
+    };
+    session.print_list(&view::report(&shown, token, &calls, session).await)
+}
+
+/// Names the programs that need a new secret. Errors are ignored: the change has succeeded, and `plantao todo` counts them too.
+async fn name_exposed_programs(calls: &ClusterCalls, session: &Session) {
+    let listed = calls.client().list_programs(ListProgramsRequest { read: Some(calls.read_options()) }).await;
+    for program in listed.unwrap_or_default().programs.into_iter().filter(|program| program.needs_new_secret) {
+        session.advise(&say!(session.out.lang, "cli-needs-new-secret", program = program.name));
+    }
+}
+
+async fn list_people(calls: &ClusterCalls) -> Result<Vec<Person>, Failure> {
+    Ok(calls.client().list_people(ListPeopleRequest { read: Some(calls.read_options()) }).await?.people)
+}
+
+async fn resolve_duties(calls: &ClusterCalls, roles: &[Kind], units: &[String]) -> Result<Duties, Failure> {
+    let mut duties = Duties { roles: roles.iter().map(Kind::to_string).collect(), unit_ids: Vec::new() };
+    for unit in units {
+        duties.unit_ids.push(ids::resolve_unit(calls, unit).await?.to_wire());
+    }
+    Ok(duties)
+}
+
+/// Fails if a person who has the login is not as the invitation describes them.
+async fn check_matches_invitation(
+    found: &Person,
+    name: &str,
+    asked: &Duties,
+    calls: &ClusterCalls,
+) -> Result<(), Failure> {
+    let (units, mut differences) = (calls.units().await?.1, Differences::default());
+    let listed = |names: BTreeSet<&str>| Vec::from_iter(names).join(",");
+    let roles = |roles: &[String]| listed(roles.iter().map(String::as_str).collect());
+    let slugs =
+        |ids: &[_]| listed(units.iter().filter(|unit| ids.contains(&unit.id)).map(|unit| &*unit.slug).collect());
+    differences.compare("--name", &found.name, name.trim());
+    differences.compare("--role", roles(roles_of(found)), roles(&asked.roles));
+    differences.compare("--unit", slugs(&found.unit_ids), slugs(&asked.unit_ids));
+    differences.ensure_none(text!("install-change-person", login = found.login))
+}
+
+async fn change(args: ChangeArgs, calls: &ClusterCalls) -> Result<Amended, Failure> {
+    let (_, person) = args.who.find(calls).await?;
+    let mut request = AmendPersonRequest { without_practitioner: args.no_practitioner, ..Default::default() };
+    if let Some(name) = args.name {
+        // On the wire an empty name means "unchanged", which would be a silent success here.
+        if name.is_empty() {
+            return Err(Failure::BadValue { field: "--name", why: Phrase("service-must-not-empty").to_string() });
+        }
+        request.name = name;
+    }
+    if let Some(practitioner) = &args.practitioner {
+        request.practitioner_id = ids::resolve_practitioner(calls, practitioner).await?.to_wire();
+    }
+    let (keeps_roles, keeps_units) = (args.role.is_empty(), args.unit.is_empty() && !args.all_units);
+    if !(keeps_roles && keeps_units) {
+        let asked = resolve_duties(calls, &args.role, &args.unit).await?;
+        request.duties = Some(Duties {
+            roles: if keeps_roles { roles_of(&person).to_vec() } else { asked.roles },
+            unit_ids: if keeps_units { person.unit_ids.clone() } else { asked.unit_ids },
+        });
+    }
+    Ok(calls.client().amend(&person, request).await?)
+}
+
+impl Login {
+    async fn find(&self, calls: &ClusterCalls) -> Result<(Id, Person), Failure> {
+        let found = list_people(calls).await?.into_iter().find(|one| one.login.eq_ignore_ascii_case(&self.login));
+        found
+            .and_then(|one| Some((Id::from_wire(&one.id).ok()?, one)))
+            .ok_or_else(|| Failure::NotFoundOnNode { why: Phrase("cli-person-not-known").to_string() })
+    }
+
+    async fn manage(&self, calls: &ClusterCalls, change: PersonChange) -> Result<(Person, Written), Failure> {
+        let person_id = self.find(calls).await?.1.id;
+        let request = ManagePersonRequest { person_id, change: change.into(), ..Default::default() };
+        let written = calls.client().manage_person(request).await?;
+        Ok((self.find(calls).await?.1, written))
+    }
+
+    /// If an invitation and a change of roles both wait, each needs a call of its own.
+    async fn confirm(&self, calls: &ClusterCalls) -> Result<Person, Failure> {
+        let (_, person) = self.find(calls).await?;
+        if person.proposed.is_none() || person.state() == PersonState::Unconfirmed {
+            return Ok(self.manage(calls, PersonChange::Confirm).await?.0);
+        }
+        let request =
+            SettleDutiesRequest { header: None, person_id: person.id, duties: person.proposed, decline: false };
+        calls.client().settle_duties(request).await?;
+        Ok(self.find(calls).await?.1)
+    }
+
+    async fn decline(&self, calls: &ClusterCalls) -> Result<Person, Failure> {
+        let (_, person) = self.find(calls).await?;
+        if person.proposed.is_none() {
+            return Err(Failure::NotFoundOnNode { why: Phrase("cli-no-change-of-roles").to_string() });
+        }
+        let request =
+            SettleDutiesRequest { header: None, person_id: person.id, duties: person.proposed, decline: true };
+        calls.client().settle_duties(request).await?;
+        Ok(self.find(calls).await?.1)
+    }
+}

@@ -1,0 +1,133 @@
+//! The list of people, and the sentences below it.
+
+use crate::clinic::directory::former_names;
+use crate::output::{Cell, Column, Items, Report, Table};
+use crate::session::calls::ClusterCalls;
+use crate::session::web_app_addresses::WebAppAddress;
+use crate::session::{Session, ids, web_app_addresses};
+use crate::time;
+use plantao_client::services::roles_of;
+use plantao_messages::{Lang, say};
+use plantao_net::identity::Kind;
+use plantao_proto::public::v1::{Person, PersonState, Unit};
+use plantao_text::Phrase;
+use serde_json::{Map, Value, json};
+
+/// `token` belongs to a new invitation for the only person in `people`.
+pub(super) async fn report(
+    people: &[Person],
+    token: Option<String>,
+    calls: &ClusterCalls,
+    session: &Session,
+) -> Report {
+    let words = PersonFormatter { lang: session.out.lang, units: calls.units().await.unwrap_or_default().1 };
+    let (mut link, mut footer) = (None, Vec::new());
+    if let (Some(token), [person]) = (token, people) {
+        let (mut web_apps, units) =
+            (web_app_addresses::fetch_addresses(calls.client()).await, words.slugs(&person.unit_ids));
+        web_apps.sort_by_key(|web_app| !units.contains(&web_app.node));
+        let address = web_apps.first().map_or("", |web_app| web_app.address.as_str());
+        footer = words.invitation(person, link.insert(format!("https://{address}/convite/{token}")), &web_apps);
+    }
+    footer.extend(people.iter().filter_map(|one| words.proposal(one)));
+    let unlinked = people.iter().filter(|one| one.link_has_ended);
+    footer.extend(unlinked.map(|one| say!(words.lang, "cli-link-has-ended", login = one.login)));
+    let waiting = people.iter().filter(|one| one.wait_minutes > 0);
+    footer.extend(
+        waiting
+            .map(|one| say!(words.lang, "cli-link-waits", login = one.login, hours = (one.wait_minutes / 60).max(1))),
+    );
+    let columns = [Phrase("name"), Phrase("identity"), Phrase("access-role"), Phrase("unit"), Phrase("state")]
+        .map(Column::left)
+        .into();
+    Report {
+        kind: "person_list",
+        head: Map::from_iter([("link".to_owned(), link.into())]),
+        items: Items::Many("people", people.iter().map(|one| words.item(one)).collect()),
+        table: Table { footer, ..Table::new(columns, people.iter().map(|one| words.row(one)).collect()) },
+    }
+}
+
+struct PersonFormatter {
+    lang: Lang,
+    units: Vec<Unit>,
+}
+
+impl PersonFormatter {
+    fn item(&self, one: &Person) -> Value {
+        let proposed =
+            one.proposed.as_ref().map(|duties| json!({"roles": duties.roles, "units": self.slugs(&duties.unit_ids)}));
+        json!({
+            "id": ids::format_id(&one.id), "login": one.login, "name": one.name, "role": one.role, "roles": roles_of(one),
+            "units": self.slugs(&one.unit_ids), "state": state(one), "proposed": proposed,
+            "practitioner_id": (!one.practitioner_id.is_empty()).then(|| ids::format_id(&one.practitioner_id)),
+            "former_names": former_names(&one.former_names),
+            "reviewed_at": time::rfc3339(one.reviewed_ms), "review_due": one.review_due,
+            "wait_minutes": (one.wait_minutes > 0).then_some(one.wait_minutes),
+        })
+    }
+
+    fn row(&self, one: &Person) -> Vec<Cell> {
+        let state = say!(self.lang, "audit-key", key = &state(one)).to_owned();
+        let texts = [one.name.clone(), one.login.clone(), self.roles(roles_of(one)), self.places(&one.unit_ids), state];
+        texts.map(Cell::from).into()
+    }
+
+    /// `link` leads to the first of `pages`.
+    fn invitation(&self, person: &Person, link: &str, web_apps: &[WebAppAddress]) -> Vec<String> {
+        let lang = self.lang;
+        let mut lines: Vec<String> = say!(lang, "cli-invitation", link).lines().map(str::to_owned).collect();
+        lines.push(say!(lang, "cli-other-address"));
+        lines.extend(web_apps.iter().skip(1).map(|web_app| format!("  {}: https://{}", web_app.node, web_app.address)));
+        if person.state() == PersonState::Unconfirmed && person.wait_minutes == 0 {
+            let is_manager = person.role == Kind::Manager.as_str();
+            lines.push(if is_manager {
+                say!(lang, "cli-needs-manager", login = person.login)
+            } else {
+                say!(lang, "cli-needs-second")
+            });
+        }
+        if matches!(person.state(), PersonState::Active | PersonState::Locked) {
+            lines.push(say!(lang, "cli-needs-authenticator"));
+        }
+        if !person.former_names.is_empty() {
+            lines.push(say!(
+                lang,
+                "cli-former-names",
+                login = person.login,
+                names = former_names(&person.former_names).join(", ")
+            ));
+        }
+        lines
+    }
+
+    fn proposal(&self, person: &Person) -> Option<String> {
+        let duties = person.proposed.as_ref()?;
+        Some(say!(
+            self.lang,
+            "cli-proposed",
+            login = person.login,
+            roles = self.roles(&duties.roles),
+            units = self.places(&duties.unit_ids)
+        ))
+    }
+
+    fn roles(&self, roles: &[String]) -> String {
+        roles.iter().map(|role| say!(self.lang, "audit-key", key = role)).collect::<Vec<_>>().join(", ")
+    }
+
+    fn places(&self, unit_ids: &[impl AsRef<[u8]>]) -> String {
+        if unit_ids.is_empty() { say!(self.lang, "cli-whole-network") } else { self.slugs(unit_ids).join(", ") }
+    }
+
+    fn slugs(&self, unit_ids: &[impl AsRef<[u8]>]) -> Vec<String> {
+        let slug = |id: &[u8]| {
+            self.units.iter().find(|unit| unit.id == id).map_or_else(|| ids::format_id(id), |unit| unit.slug.clone())
+        };
+        unit_ids.iter().map(|id| slug(id.as_ref())).collect()
+    }
+}
+
+fn state(person: &Person) -> String {
+    person.state().as_str_name().trim_start_matches("PERSON_STATE_").to_lowercase()
+}

@@ -1,0 +1,341 @@
+//! `plantao record list|get|add|amend|withdraw`. A record's content is printed only on request, and then byte for byte.
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::input::DOCUMENT_BYTES_MAX;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table};
+use crate::session::names::Names;
+use crate::session::options::{PatientListOptions, WriteOptions};
+use crate::session::{Session, WriteTarget, ids};
+use crate::time::Zone;
+use crate::{input, time};
+use clap::{Args, Subcommand};
+use plantao_messages::{Lang, say};
+use plantao_net::id::{Id, LabelKind};
+use plantao_net::time::TIME_MS_MIN;
+use plantao_proto::public::v1::{
+    AddRecordRequest, AmendRecordRequest, AsOf, Gap, GetRecordResponse, ListRecordsRequest, RecordHead,
+    WithdrawRecordRequest,
+};
+use plantao_text::Phrase;
+use serde_json::{Value, json};
+use std::path::PathBuf;
+
+/// Patient records.
+#[derive(Debug, Subcommand)]
+pub(crate) enum RecordCommand {
+    #[command(about = "help-record-list")]
+    List(ListArgs),
+    #[command(about = "help-record-get")]
+    Get(GetArgs),
+    #[command(about = "help-record-add")]
+    Add(AddArgs),
+    #[command(about = "help-record-amend")]
+    Amend(AmendArgs),
+    #[command(about = "help-record-withdraw")]
+    Withdraw(WithdrawArgs),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ListArgs {
+    #[command(flatten)]
+    of: PatientListOptions,
+    #[arg(long, help = "help-record-list-withdrawn")]
+    withdrawn: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct WithdrawArgs {
+    #[arg(help = "help-record-amend-record")]
+    record: String,
+    #[arg(long, value_name = "N", help = "help-agenda-step-seen-version")]
+    seen_version: u32,
+    #[arg(long, help = "help-agenda-step-reason")]
+    reason: String,
+    #[arg(long, help = "help-record-withdraw-undo")]
+    undo: bool,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+/// Which.
+#[derive(Debug, Args)]
+pub(crate) struct GetArgs {
+    #[arg(help = "help-record-amend-record")]
+    record: String,
+    #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true, help = "help-patient-get-version")]
+    version: u32,
+    #[arg(long, help = "help-consent-get-raw")]
+    raw: bool,
+}
+
+/// What.
+#[derive(Debug, Args)]
+pub(crate) struct AddArgs {
+    #[arg(long, value_name = "PATIENT", help = "help-of-patient")]
+    patient: String,
+    #[arg(long, value_name = "UNIT", help = "help-agenda-slot-unit")]
+    unit: String,
+    #[arg(long, help = "help-record-add-kind")]
+    kind: String,
+    #[arg(long, value_name = "TIME", help = "help-record-add-authored")]
+    authored: Option<String>,
+    #[arg(long, value_name = "FILE", help = "help-record-amend-document")]
+    document: PathBuf,
+    #[arg(long, value_name = "ID", help = "help-agenda-book-id")]
+    id: Option<String>,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+/// Which, and what instead.
+#[derive(Debug, Args)]
+pub(crate) struct AmendArgs {
+    #[arg(help = "help-record-amend-record")]
+    record: String,
+    #[arg(long, value_name = "N", help = "help-agenda-step-seen-version")]
+    seen_version: u32,
+    #[arg(long, help = "help-agenda-step-reason")]
+    reason: String,
+    #[arg(long, value_name = "FILE", help = "help-record-amend-document")]
+    document: PathBuf,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+pub(crate) async fn run(command: RecordCommand, session: &Session) -> Result<Exit, Failure> {
+    match command {
+        RecordCommand::List(args) => list(args, session).await,
+        RecordCommand::Get(args) => get(args, session).await,
+        RecordCommand::Add(args) => add(args, session).await,
+        RecordCommand::Amend(args) => amend(args, session).await,
+        RecordCommand::Withdraw(args) => withdraw(args, session).await,
+    }
+}
+
+async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, lang) = (session.cluster()?, session.out.lang);
+    let patient_id = ids::resolve_patient(&cluster, &args.of.patient).await?.to_wire();
+    let (newest_first, with_withdrawn) = (args.of.newest_first, args.withdrawn);
+    let request = ListRecordsRequest { patient_id, newest_first, with_withdrawn, ..Default::default() };
+    let (mut listed, zone) = (cluster.records(request).await?, load_unit_zones(session, &cluster).await);
+    listed.records.retain(|head| head.withdrawn == args.withdrawn);
+    let exit = session.print_list(&list_view(lang, &zone, listed.as_of.as_ref(), &listed.records, &listed.gaps))?;
+    for gap in plantao_fhir::readable::gap_sentences(lang, &listed.gaps, &|ms| zone.format_minute(ms, lang)) {
+        session.advise(&crate::output::escape::sanitize(&format!("▲ {gap}")));
+    }
+    Ok(exit)
+}
+
+/// The zones of the units, for a table. A role that may not read the directory gets the default zone.
+async fn load_unit_zones(session: &Session, cluster: &crate::session::calls::ClusterCalls) -> Zone {
+    let known = if session.out.format.is_json() { None } else { session.unit_zones(cluster).await.ok() };
+    known.unwrap_or_else(|| session.zone.clone())
+}
+
+fn record(text: &str) -> Result<Id, Failure> {
+    ids::parse_id(Phrase("record"), LabelKind::Record, text)
+}
+
+async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster()?;
+    let answer = cluster.record(record(&args.record)?, args.version).await?;
+    if answer.head.as_ref().is_some_and(|head| head.withdrawn) && !session.out.format.is_json() {
+        session.out.print_remark(&say!(session.out.lang, "cli-record-withdrawn"));
+    }
+    if args.raw {
+        return session.print_document(answer.as_of.as_ref(), &answer.document);
+    }
+    let names = Names::load_directory(session, &cluster).await;
+    let patient = answer.head.iter().map(|head| &*head.patient_id);
+    let names = names.with_patients(session, &cluster, patient).await;
+    session.print_list(&record_view(session.out.lang, &load_unit_zones(session, &cluster).await, &answer, &names))
+}
+
+async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster()?;
+    let authored_ms = match &args.authored {
+        Some(text) => session.zone.parse(text)?,
+        // The current time would differ when the request is repeated, and a repeated request must be identical.
+        None if args.write.request_id.is_some() => {
+            return Err(Failure::BadValue {
+                field: "--authored",
+                why: Phrase("cli-needed-with-request-id").to_string(),
+            });
+        }
+        None => time::now_ms(),
+    };
+    let document = input::read_file(&args.document, DOCUMENT_BYTES_MAX)?;
+    let unit = ids::resolve_unit(&cluster, &args.unit).await?;
+    let patient = ids::resolve_patient(&cluster, &args.patient).await?;
+    let header = session.write_header(&args.write)?;
+    let object = header.new_object_id(Phrase("record"), LabelKind::Record, args.id.as_deref())?;
+    let request = AddRecordRequest {
+        header: None,
+        record_id: object.to_wire(),
+        patient_id: patient.to_wire(),
+        unit_id: unit.to_wire(),
+        kind: args.kind,
+        authored_ms,
+        document: document.into(),
+    };
+    let written = cluster.add_record(&header, request).await;
+    session.print_write_outcome(WriteTarget { action: "record.add", object }, &header, written)
+}
+
+async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster()?;
+    let object = record(&args.record)?;
+    let document = input::read_file(&args.document, DOCUMENT_BYTES_MAX)?;
+    let header = session.write_header(&args.write)?;
+    let request = AmendRecordRequest {
+        header: None,
+        record_id: object.to_wire(),
+        seen_version: args.seen_version,
+        reason: args.reason,
+        document: document.into(),
+        authored_ms: None,
+    };
+    let written = cluster.amend_record(&header, request).await;
+    session.print_write_outcome(WriteTarget { action: "record.amend", object }, &header, written)
+}
+
+async fn withdraw(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure> {
+    let (object, header) = (record(&args.record)?, session.write_header(&args.write)?);
+    let request = WithdrawRecordRequest {
+        header: None,
+        record_id: object.to_wire(),
+        seen_version: args.seen_version,
+        reason: args.reason,
+        undo: args.undo,
+    };
+    let written = session.cluster()?.withdraw_record(&header, request).await;
+    session.print_write_outcome(WriteTarget { action: "record.withdraw", object }, &header, written)
+}
+
+fn to_json(head: &RecordHead) -> Value {
+    let mut value = json!({
+        "id": ids::format_id(&head.id),
+        "patient_id": ids::format_id(&head.patient_id),
+        "unit_id": ids::format_id(&head.unit_id),
+        "record_kind": head.kind,
+        "authored": time::rfc3339(head.authored_ms),
+        "version": head.version,
+        "written": time::rfc3339(head.written_ms),
+        "author_id": ids::format_id(&head.author_id),
+        "withdrawn": head.withdrawn,
+    });
+    if head.made_ms != 0 {
+        value["made"] = time::rfc3339(head.made_ms).into();
+    }
+    value
+}
+
+/// An import gives the earliest possible time to records whose source has no date.
+fn authored(lang: Lang, zone: &Zone, ms: i64) -> String {
+    if ms == TIME_MS_MIN { lang.word(Phrase("no-date")).to_owned() } else { zone.format_minute(ms, lang) }
+}
+
+fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, records: &[RecordHead], gaps: &[Gap]) -> Report {
+    let rows = records.iter().map(|head| {
+        vec![
+            authored(lang, &zone.of_unit(&head.unit_id), head.authored_ms).into(),
+            head.kind.as_str().into(),
+            Cell::version(head.version),
+            zone.of_unit(&head.unit_id).format_minute_with_zone(head.written_ms, lang).into(),
+            ids::format_id(&head.author_id).into(),
+            ids::format_id(&head.id).into(),
+        ]
+    });
+    let mut report = Report {
+        kind: "record_list",
+        head: list_head(at),
+        items: Items::Many("records", records.iter().map(to_json).collect()),
+        table: Table::new(
+            vec![
+                Column::left(Phrase("authored")),
+                Column::left(Phrase("kind")),
+                Column::number(Phrase("version")),
+                Column::left(Phrase("written")).wide(),
+                Column::left(Phrase("author")).wide(),
+                Column::left(Phrase("id")),
+            ],
+            rows.collect(),
+        ),
+    };
+    let kinds = gaps.iter().map(|gap| gap.kind().as_str_name().trim_start_matches("GAP_KIND_").to_lowercase());
+    report.head.insert("gaps".to_owned(), kinds.collect());
+    report
+}
+
+fn record_view(lang: Lang, zone: &Zone, answer: &GetRecordResponse, names: &Names) -> Report {
+    let head = answer.head.clone().unwrap_or_default();
+    let document = String::from_utf8_lossy(&answer.document);
+    let mut item = to_json(&head);
+    item["reason"] = answer.reason.as_str().into();
+    item["document_bytes"] = answer.document.len().into();
+    item["document"] = document.as_ref().into();
+    let mut fields: Vec<(Phrase, Cell)> = vec![
+        (Phrase("id"), ids::format_id(&head.id).into()),
+        (Phrase("patient"), names.of(&head.patient_id).into()),
+        (Phrase("unit"), names.of(&head.unit_id).into()),
+        (Phrase("kind"), head.kind.into()),
+        (Phrase("authored"), authored(lang, &zone.of_unit(&head.unit_id), head.authored_ms).into()),
+        (Phrase("version"), Cell::version(head.version)),
+        (Phrase("written"), zone.of_unit(&head.unit_id).format_minute_with_zone(head.written_ms, lang).into()),
+        (Phrase("author"), ids::format_id(&head.author_id).into()),
+    ];
+    if head.made_ms != 0 {
+        fields.push((
+            Phrase("outbox-made"),
+            zone.of_unit(&head.unit_id).format_minute_with_zone(head.made_ms, lang).into(),
+        ));
+    }
+    if !answer.reason.is_empty() {
+        fields.push((Phrase("reason"), answer.reason.as_str().into()));
+    }
+    fields.push((Phrase("document"), document.as_ref().into()));
+    Report {
+        kind: "record",
+        head: list_head(answer.as_of.as_ref()),
+        items: Items::One("record", item),
+        table: Table::pairs(lang, fields),
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed answers for golden files.
+    use super::*;
+    use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
+
+    fn head(byte: u8) -> RecordHead {
+        RecordHead {
+            id: id(byte),
+            patient_id: id(9),
+            unit_id: id(1),
+            kind: "Observation".into(),
+            authored_ms: SAMPLE_TIME_MS,
+            version: 2,
+            written_ms: SAMPLE_TIME_MS + 60_000,
+            author_id: id(77),
+            ..RecordHead::default()
+        }
+    }
+
+    pub(crate) fn list(lang: Lang) -> Report {
+        list_view(lang, &zone(), Some(&sample_as_of()), &[head(3), head(4)], &[])
+    }
+
+    pub(crate) fn get(lang: Lang) -> Report {
+        let answer = GetRecordResponse {
+            as_of: Some(sample_as_of()),
+            head: Some(head(3)),
+            document: b"{\"a\":\"\x1b[2J\"}\r\n\xff".to_vec().into(),
+            reason: "exame trocado".into(),
+            author_name: String::new(),
+        };
+        record_view(lang, &zone(), &answer, &Names::fixed([(1, "Clínica Centro"), (9, "Ana Souza")]))
+    }
+}

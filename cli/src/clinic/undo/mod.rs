@@ -1,0 +1,132 @@
+//! `plantao undo plan|apply`. The node decides what is restored, and in which order. This module requests the plan, shows it,
+//! asks for confirmation, and follows the progress.
+
+mod scope;
+pub(crate) mod view;
+
+use crate::clinic::agenda;
+use crate::clinic::agenda::BookingFormatter;
+use crate::exit::Exit;
+use crate::failure::{Failure, error_chain};
+use crate::output::Format;
+use crate::session::names::Names;
+use crate::session::{Session, context, ids};
+use crate::time::Zone;
+use clap::{Args, Subcommand};
+use plantao_messages::say;
+use plantao_net::id::Id;
+use plantao_proto::public::v1::{ApplyRestoreRequest, PlanRestoreRequest};
+use plantao_text::{code, text};
+use scope::ScopeArgs;
+use view::PlanView;
+
+/// Digits of a plan's number in a command: enough to distinguish two plans.
+const PLAN_DIGITS: usize = 8;
+
+/// Undo.
+#[derive(Debug, Subcommand)]
+pub(crate) enum UndoCommand {
+    #[command(about = "help-restore-plan")]
+    Plan(ScopeArgs),
+    #[command(about = "help-restore-apply")]
+    Apply(ApplyArgs),
+}
+
+/// What, why, and whether to ask.
+#[derive(Debug, Args)]
+pub(crate) struct ApplyArgs {
+    #[command(flatten)]
+    scope: ScopeArgs,
+    #[arg(long, value_name = "TEXT", help = "help-restore-apply-reason")]
+    reason: String,
+    #[arg(long, value_name = "PLAN", value_parser = parse_plan_number, help = "help-restore-apply-plan")]
+    plan: Option<String>,
+    #[arg(long, help = "help-door-close-yes")]
+    yes: bool,
+}
+
+fn parse_plan_number(text: &str) -> Result<String, &'static str> {
+    let is_one = (PLAN_DIGITS..=64).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    if is_one { Ok(text.to_lowercase()) } else { Err("8 to 64 hexadecimal digits") }
+}
+
+pub(crate) async fn run(command: UndoCommand, session: &Session) -> Result<Exit, Failure> {
+    let ended = match command {
+        UndoCommand::Plan(args) => plan(&args, session).await,
+        UndoCommand::Apply(args) => apply(args, session).await,
+    };
+    if matches!(ended, Err(Failure::Denied { .. })) && !session.out.format.is_json() {
+        session.out.print_remark(&say!(session.out.lang, "cli-undo-needs-certificate"));
+    }
+    ended
+}
+
+async fn plan(args: &ScopeArgs, session: &Session) -> Result<Exit, Failure> {
+    let (shown, zones, names) = fetch_plan(args, session).await?;
+    session.out.print_report(&shown.plan_report(&BookingFormatter {
+        lang: session.out.lang,
+        zone: &zones,
+        names: &names,
+    }))?;
+    Ok(Exit::Done)
+}
+
+async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
+    let (shown, zones, names) = fetch_plan(&args.scope, session).await?;
+    let formatter = BookingFormatter { lang: session.out.lang, zone: &zones, names: &names };
+    let digest = ids::hex(&shown.plan.summary.plan_digest);
+    if args.plan.as_ref().is_some_and(|seen| !digest.starts_with(seen)) {
+        let why = format!("{} ≠ {}", args.plan.unwrap_or_default(), digest.get(..PLAN_DIGITS).unwrap_or(&digest));
+        return Err(Failure::Refused { code: code::OTHER_PLAN, why, help: None });
+    }
+    let total = shown.plan.summary.returns + shown.plan.summary.cancels;
+    if total == 0 {
+        session.out.print_report(&shown.done_report(&formatter, Default::default()))?;
+        return Ok(shown.exit());
+    }
+    if !args.yes && !session.out.quiet {
+        // A user who gives the plan's number has already seen the plan, so a summary is enough.
+        let table = shown.confirmation_table(&formatter, args.plan.is_none());
+        let wide = session.out.format == Format::Wide;
+        session.out.print_stderr(table.text(session.out.lang, session.out.style, wide).trim_end());
+    }
+    let settings = context::resolve(&session.global)?.context;
+    let label = if settings.label.is_empty() { settings.cluster } else { settings.label };
+    session.confirm(args.yes, &text!("cli-ask", label))?;
+
+    let bar = session.out.progress_bar(total, "{wide_bar} {pos}/{len} {eta}");
+    let request = ApplyRestoreRequest {
+        scope: Some(shown.scope.scope.clone()),
+        at_ms: shown.scope.at_ms,
+        reason: args.reason,
+        restore_id: Id::random().map_err(|error| Failure::Other { why: error_chain(&error) })?.to_wire(),
+        // With `--yes` and no `--plan`, the user wants the scope restored even if the plan has just changed.
+        plan_digest: if args.yes && args.plan.is_none() {
+            Default::default()
+        } else {
+            shown.plan.summary.plan_digest.clone()
+        },
+    };
+    let mut done = view::UndoProgress::default();
+    let cluster = session.cluster_without_provisional()?;
+    let on_done = |restored: &_| {
+        bar.inc(done.add(restored));
+    };
+    let left = Box::pin(cluster.apply_restore(request, on_done)).await;
+    bar.finish_and_clear();
+    let left = PlanView { plan: left?, ..shown };
+    session.out.print_report(&left.done_report(&formatter, done))?;
+    Ok(left.exit())
+}
+
+/// Asks for a plan, for the zones of the units, and for the names of professionals and rooms.
+async fn fetch_plan(args: &ScopeArgs, session: &Session) -> Result<(PlanView, Zone, Names), Failure> {
+    let cluster = session.cluster_without_provisional()?;
+    args.check_times(&session.zone)?;
+    let zones = session.unit_zones(&cluster).await?;
+    let asked = Box::pin(args.resolve(&cluster, &zones)).await?;
+    let request = PlanRestoreRequest { scope: Some(asked.scope.clone()), at_ms: asked.at_ms };
+    let plan = Box::pin(cluster.plan_restore(request)).await?;
+    let names = agenda::load_directory_names(session, &cluster).await;
+    Ok((PlanView { scope: asked, plan, command: args.command(&session.global) }, zones, names))
+}

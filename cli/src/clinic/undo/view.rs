@@ -1,0 +1,463 @@
+//! A plan for people and programs: old and new side by side, then what is left and why, then the next command.
+
+use super::PLAN_DIGITS;
+use super::scope::ResolvedScope;
+use crate::clinic::agenda::{BookingFormatter, author, slot_json};
+use crate::clinic::audit::module_name;
+use crate::exit::Exit;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::ids;
+use crate::time;
+use plantao_client::services::RestorePlan;
+use plantao_messages::{Lang, say};
+use plantao_proto::public::v1::apply_restore_response::Done as Restored;
+use plantao_proto::public::v1::{Appointment, Module, RestoreAction, RestoreItem, RestoreObstacle};
+use plantao_text::{Phrase, Text, text};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// The counts of the items that have been restored so far.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct UndoProgress(ItemCounts);
+
+impl UndoProgress {
+    /// Counts a batch of restored items, and returns its size.
+    pub(super) fn add(&mut self, restored: &Restored) -> u64 {
+        let count = restored.ids.len() as u64;
+        add(&mut self.0, restored.module(), count);
+        count
+    }
+}
+
+fn add(counts: &mut ItemCounts, module: Module, count: u64) {
+    match module {
+        Module::Agenda => counts.appointments += count,
+        Module::Patients => counts.patients += count,
+        Module::Records => counts.records += count,
+        _ => {}
+    }
+}
+
+/// A plan, and the request that produced it.
+#[derive(Debug)]
+pub(super) struct PlanView {
+    pub(super) scope: ResolvedScope,
+    pub(super) plan: RestorePlan,
+    /// The command that applies the plan, without its reason.
+    pub(super) command: String,
+}
+
+/// The number of items of each kind.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+struct ItemCounts {
+    appointments: u64,
+    patients: u64,
+    records: u64,
+}
+
+impl ItemCounts {
+    /// Returns a text such as "357 appointments, 3 patients and 1 record".
+    fn text(self) -> Text {
+        let counted = [
+            (self.appointments > 0).then(|| text!("undo-appointments", count = self.appointments)),
+            (self.patients > 0).then(|| text!("undo-patients", count = self.patients)),
+            (self.records > 0).then(|| text!("undo-records", count = self.records)),
+        ];
+        let mut first = Vec::from_iter(counted.into_iter().flatten());
+        match first.pop() {
+            None => text!("undo-nothing"),
+            Some(only) if first.is_empty() => only,
+            Some(last) => text!("cli-both", one = first, other = last),
+        }
+    }
+}
+
+impl PlanView {
+    /// Succeeds if the whole scope is restored. Items that were created later always stay, and do not count as failures.
+    pub(super) fn exit(&self) -> Exit {
+        let stays = |item: &RestoreItem| item.obstacle() == RestoreObstacle::MadeSince;
+        let is_whole = self.plan.items.iter().all(stays) && self.plan.summary.denied.is_empty();
+        if is_whole { Exit::Done } else { Exit::Partial }
+    }
+
+    fn digest(&self) -> String {
+        ids::hex(&self.plan.summary.plan_digest)
+    }
+
+    fn is_to_do(item: &&RestoreItem) -> bool {
+        item.action() != RestoreAction::Leave
+    }
+
+    /// The report of `undo plan`.
+    pub(super) fn plan_report(&self, formatter: &BookingFormatter<'_>) -> Report {
+        let mut footer = self.describe_planned_changes(formatter.lang);
+        if self.plan.items.iter().any(|item| Self::is_to_do(&item)) {
+            let digest = self.digest();
+            let command = format!("{} --plan {}", self.command, digest.get(..PLAN_DIGITS).unwrap_or(&digest));
+            footer.push(say!(formatter.lang, "undo-next", command));
+        }
+        self.report("restore_plan", None, formatter, footer)
+    }
+
+    /// The table before a confirmation: the whole plan, or only its summary.
+    pub(super) fn confirmation_table(&self, formatter: &BookingFormatter<'_>, whole: bool) -> Table {
+        let footer = self.describe_planned_changes(formatter.lang);
+        if whole { Table { footer, ..self.table(formatter) } } else { self.summary(formatter.lang, footer) }
+    }
+
+    /// The report of `undo apply`.
+    pub(super) fn done_report(&self, formatter: &BookingFormatter<'_>, done: UndoProgress) -> Report {
+        let lang = formatter.lang;
+        let mut footer = Vec::new();
+        if done.0 == ItemCounts::default() && self.plan.items.is_empty() && self.plan.summary.denied.is_empty() {
+            footer.push(say!(lang, "undo-nothing-to-do"));
+        } else {
+            footer.push(say!(lang, "undo-returned", what = done.0.text()));
+            if self.plan.items.is_empty() && self.plan.summary.denied.is_empty() {
+                footer.push(say!(lang, "undo-nothing-left"));
+            }
+        }
+        let again = self.plan.summary.returns + self.plan.summary.cancels;
+        if again > 0 {
+            footer.push(say!(lang, "undo-try-again", count = again));
+        }
+        footer.extend(self.general_obstacles(lang));
+        self.report("restore", Some(done), formatter, footer)
+    }
+
+    fn describe_planned_changes(&self, lang: Lang) -> Vec<String> {
+        let mut back = ItemCounts::default();
+        for item in self.plan.items.iter().filter(|item| item.action() == RestoreAction::Return) {
+            add(&mut back, item.module(), 1);
+        }
+        let summary = &self.plan.summary;
+        let lines = [
+            (back != ItemCounts::default()).then_some(text!("undo-would-return", what = back.text())),
+            (summary.cancels > 0).then_some(text!("undo-would-cancel", count = summary.cancels)),
+            (summary.returns + summary.cancels == 0).then_some(text!("undo-nothing-to-do")),
+            (summary.left > 0).then_some(text!("undo-stays", count = summary.left)),
+        ];
+        lines.into_iter().flatten().map(|say| lang.say(say)).chain(self.general_obstacles(lang)).collect()
+    }
+
+    /// Lists the obstacles that concern the caller or the cluster rather than a single item.
+    fn general_obstacles(&self, lang: Lang) -> Vec<String> {
+        let summary = &self.plan.summary;
+        let mut by_roles: BTreeMap<Vec<String>, ItemCounts> = BTreeMap::new();
+        for denied in &summary.denied {
+            add(by_roles.entry(denied.roles.clone()).or_default(), denied.module(), denied.count);
+        }
+        let mut lines: Vec<String> = by_roles
+            .into_iter()
+            .map(|(roles, what)| {
+                say!(
+                    lang,
+                    "undo-denied",
+                    what = what.text(),
+                    roles = roles.into_iter().reduce(|one, other| say!(lang, "cli-either", one, other))
+                )
+            })
+            .collect();
+        lines.extend(
+            self.scope.merges.iter().map(|(duplicate, main)| say!(lang, "cli-undo-keeps-merge", duplicate, main)),
+        );
+        lines
+    }
+
+    /// Returns the title: the time that is restored, in the time zone in which it was parsed.
+    fn title(&self, lang: Lang) -> String {
+        let ResolvedScope { zone, at_ms, .. } = &self.scope;
+        say!(lang, "undo-title", at = format!("{}, {}", zone.format_minute(*at_ms, lang), zone.names_at(*at_ms)))
+    }
+
+    /// The table of a plan without items. It still shows the time, because a wrong time zone is one reason to find nothing.
+    fn summary(&self, lang: Lang, footer: Vec<String>) -> Table {
+        Table { pairs: true, footer: [vec![self.title(lang)], footer].concat(), ..Table::default() }
+    }
+
+    fn report(
+        &self,
+        kind: &'static str,
+        done: Option<UndoProgress>,
+        formatter: &BookingFormatter<'_>,
+        footer: Vec<String>,
+    ) -> Report {
+        let summary = &self.plan.summary;
+        let mut head = list_head(summary.as_of.as_ref());
+        head.insert("at".to_owned(), time::rfc3339(self.scope.at_ms).into());
+        head.insert("zone".to_owned(), self.scope.zone.name().into());
+        if let Some(UndoProgress(counts)) = done {
+            let ItemCounts { appointments, patients, records } = counts;
+            let restored = json!({ "appointments": appointments, "patients": patients, "records": records });
+            head.insert("restored".to_owned(), restored);
+        }
+        head.insert("returns".to_owned(), summary.returns.into());
+        head.insert("cancels".to_owned(), summary.cancels.into());
+        head.insert("left".to_owned(), summary.left.into());
+        let denied = summary.denied.iter().map(
+            |denied| json!({ "module": module_name(denied.module()), "count": denied.count, "roles": denied.roles }),
+        );
+        head.insert("denied".to_owned(), denied.collect());
+        head.insert("plan".to_owned(), self.digest().into());
+        head.insert("level_needed".to_owned(), (summary.level_needed > 0).then_some(summary.level_needed).into());
+        let table = match self.plan.items.as_slice() {
+            [] => self.summary(formatter.lang, footer),
+            _ => Table { footer, ..self.table(formatter) },
+        };
+        let items = Items::Many("items", self.plan.items.iter().map(to_json).collect());
+        Report { kind, head, items, table }
+    }
+
+    /// Lists the items to restore first, then the items that stay.
+    fn table(&self, formatter: &BookingFormatter<'_>) -> Table {
+        // A patient whose own data is restored is shown under the earlier name, because the name may be what was overwritten.
+        let own = self.plan.items.iter().filter(|item| !item.patient_name_then.is_empty());
+        let names: BTreeMap<&[u8], &str> =
+            own.map(|item| (item.patient_id.as_ref(), item.patient_name_then.as_str())).collect();
+        let (to_do, stays): (Vec<_>, Vec<_>) = self.plan.items.iter().partition(Self::is_to_do);
+        let row = |item: &RestoreItem| {
+            let name = names.get(item.patient_id.as_ref()).copied().unwrap_or(&item.patient_name);
+            let (now, then) = before_and_after(formatter, item);
+            vec![
+                subject(formatter, item).into(),
+                name.into(),
+                now.into(),
+                then,
+                formatter.zone.of_unit(&item.unit_id).format_minute_with_zone(item.changed_ms, formatter.lang).into(),
+                author(&item.changed_by, &item.changed_by_id).into(),
+                ids::format_id(&item.id).into(),
+            ]
+        };
+        let columns = vec![
+            Column::left(Phrase("what")),
+            Column::left(Phrase("patient")),
+            Column::left(Phrase("now")),
+            Column::left(Phrase("then")),
+            Column::left(Phrase("at")).wide(),
+            Column::left(Phrase("author")).wide(),
+            Column::left(Phrase("id")).wide(),
+        ];
+        let title = self.title(formatter.lang);
+        Table { title: Some(title), ..Table::new(columns, to_do.into_iter().chain(stays).map(row).collect()) }
+    }
+}
+
+fn subject(formatter: &BookingFormatter<'_>, item: &RestoreItem) -> String {
+    let word = |word| formatter.lang.word(word).to_owned();
+    match item.module() {
+        Module::Agenda => word(Phrase("appointment")),
+        Module::Records => {
+            let at = formatter.zone.of_unit(&item.unit_id).format_minute_with_zone(item.authored_ms, formatter.lang);
+            format!("{} {} {at}", word(Phrase("record")), item.record_kind)
+        }
+        _ => word(Phrase("patient")),
+    }
+}
+
+/// Returns an item's current state, and its state after the restore.
+fn before_and_after(formatter: &BookingFormatter<'_>, item: &RestoreItem) -> (String, Cell) {
+    let lang = formatter.lang;
+    let plain = |text: String| Cell { text, tone: Tone::Plain };
+    let now = match (&item.now, item.module()) {
+        (Some(now), _) if !is_only_amended(item) => format_booking(formatter, now, item.then.as_ref()),
+        (None, Module::Patients) if item.patient_name != item.patient_name_then => item.patient_name.clone(),
+        _ => say!(lang, "undo-version", version = item.seen_version),
+    };
+    let then = match item.action() {
+        RestoreAction::Cancel => plain(say!(lang, "undo-will-be-cancelled")),
+        RestoreAction::Leave | RestoreAction::Unspecified => {
+            let is_expected = item.obstacle() == RestoreObstacle::MadeSince;
+            let tone = if is_expected { Tone::Plain } else { Tone::Warn };
+            Cell { text: lang.say(obstacle(item)), tone }
+        }
+        RestoreAction::Return => plain(match (&item.then, item.module()) {
+            (Some(then), _) if !is_only_amended(item) => format_booking(formatter, then, item.now.as_ref()),
+            (None, Module::Patients) if item.patient_name != item.patient_name_then => item.patient_name_then.clone(),
+            _ => say!(lang, "undo-as-in-version", version = item.to_version),
+        }),
+    };
+    (now, then)
+}
+
+/// Whether only the service or the confirmation differs, which a plan does not show.
+fn is_only_amended(item: &RestoreItem) -> bool {
+    item.now.as_ref().map(slot_json) == item.then.as_ref().map(slot_json)
+}
+
+/// Formats a booking as `23/12/2026 09:00 (-03) agendado`, with the professional and the room if they differ in `other`.
+fn format_booking(formatter: &BookingFormatter<'_>, one: &Appointment, other: Option<&Appointment>) -> String {
+    let slot = one.slot.clone().unwrap_or_default();
+    let other = other.and_then(|other| other.slot.clone()).unwrap_or_else(|| slot.clone());
+    let mut text = format!(
+        "{} {}",
+        formatter.zone.of_unit(&slot.unit_id).format_minute_with_zone(slot.start_ms, formatter.lang),
+        formatter.state(one).text
+    );
+    for (mine, others) in [(&slot.practitioner_id, &other.practitioner_id), (&slot.room_id, &other.room_id)] {
+        if mine != others {
+            text.push_str(&format!(" · {}", formatter.names.of(mine)));
+        }
+    }
+    text
+}
+
+fn obstacle(item: &RestoreItem) -> Phrase {
+    match item.obstacle() {
+        RestoreObstacle::Unspecified => Phrase("undo-stays-unknown"),
+        RestoreObstacle::ChangedLater => Phrase("undo-stays-changed-later"),
+        RestoreObstacle::MadeSince => Phrase("undo-stays-made-since"),
+        RestoreObstacle::SlotTaken => Phrase("undo-stays-slot-taken"),
+        RestoreObstacle::WaitsForAnother => Phrase("undo-stays-waits-for-another"),
+        RestoreObstacle::CircleTooLarge => Phrase("undo-stays-circle-too-large"),
+        RestoreObstacle::DuplicatePatient => Phrase("undo-stays-duplicate-patient"),
+        RestoreObstacle::Retired => Phrase("undo-stays-retired"),
+        RestoreObstacle::NotKept => Phrase("undo-stays-not-kept"),
+    }
+}
+
+fn to_json(item: &RestoreItem) -> Value {
+    let some = |bytes: &[u8]| (!bytes.is_empty()).then(|| ids::format_id(bytes));
+    let name = |name: &str| (!name.is_empty()).then(|| name.to_owned());
+    let action = match item.action() {
+        RestoreAction::Return => "return",
+        RestoreAction::Cancel => "cancel",
+        RestoreAction::Leave | RestoreAction::Unspecified => "leave",
+    };
+    let obstacle = item.obstacle().as_str_name().trim_start_matches("RESTORE_OBSTACLE_").to_lowercase();
+    json!({
+        "module": module_name(item.module()),
+        "id": ids::format_id(&item.id),
+        "patient_id": ids::format_id(&item.patient_id),
+        "patient_name": item.patient_name,
+        "patient_name_then": name(&item.patient_name_then),
+        "unit_id": ids::format_id(&item.unit_id),
+        "action": action,
+        "obstacle": (item.obstacle() != RestoreObstacle::Unspecified).then_some(obstacle),
+        "holder_appointment_id": some(&item.holder_appointment_id),
+        "version": item.seen_version,
+        "to_version": (item.to_version > 0).then_some(item.to_version),
+        "now": item.now.as_ref().map(slot_json),
+        "then": item.then.as_ref().map(slot_json),
+        "record_kind": name(&item.record_kind),
+        "authored": (item.module() == Module::Records).then(|| time::rfc3339(item.authored_ms)),
+        "changed_at": time::rfc3339(item.changed_ms),
+        "changed_by_id": ids::format_id(&item.changed_by_id),
+        "changed_by": name(&item.changed_by),
+    })
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed plans: the day after somebody cancelled an agenda, as reception sees it.
+    use super::*;
+    use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
+    use crate::session::names::Names;
+    use plantao_proto::public::v1::{AppointmentState, RestoreScope, RestoreSummary, Slot, restore_summary::Denied};
+
+    const HOUR: i64 = 3_600_000;
+
+    fn booking(byte: u8, state: AppointmentState, hour: i64, who: u8) -> Appointment {
+        let (start_ms, end_ms) = (SAMPLE_TIME_MS + hour * HOUR, SAMPLE_TIME_MS + hour * HOUR + HOUR / 2);
+        let slot = Slot { unit_id: id(1), practitioner_id: id(who), room_id: id(6), start_ms, end_ms };
+        Appointment {
+            id: id(byte),
+            patient_id: id(9),
+            slot: Some(slot),
+            state: state.into(),
+            version: 1,
+            ..Appointment::default()
+        }
+    }
+
+    fn item(byte: u8, module: Module, action: RestoreAction) -> RestoreItem {
+        RestoreItem {
+            module: module.into(),
+            id: id(byte),
+            patient_id: id(9),
+            patient_name: "XXXX\u{1b}[2J".into(),
+            unit_id: id(1),
+            action: action.into(),
+            seen_version: 2,
+            to_version: 1,
+            changed_ms: SAMPLE_TIME_MS,
+            changed_by_id: id(7),
+            changed_by: "julia".into(),
+            ..RestoreItem::default()
+        }
+    }
+
+    fn items() -> Vec<RestoreItem> {
+        use AppointmentState::{Booked, Cancelled};
+        use RestoreAction::{Leave, Return};
+        vec![
+            RestoreItem { patient_name_then: "Maria Aparecida da Silva".into(), ..item(9, Module::Patients, Return) },
+            RestoreItem {
+                now: Some(booking(2, Cancelled, 24, 5)),
+                then: Some(booking(2, Booked, 24, 5)),
+                ..item(2, Module::Agenda, Return)
+            },
+            RestoreItem {
+                now: Some(booking(3, Booked, 30, 4)),
+                then: Some(booking(3, Booked, 25, 5)),
+                obstacle: RestoreObstacle::SlotTaken.into(),
+                holder_appointment_id: id(8),
+                ..item(3, Module::Agenda, Leave)
+            },
+            RestoreItem {
+                now: Some(booking(8, Booked, 25, 5)),
+                obstacle: RestoreObstacle::MadeSince.into(),
+                seen_version: 1,
+                to_version: 0,
+                ..item(8, Module::Agenda, Leave)
+            },
+            RestoreItem {
+                record_kind: "Observation".into(),
+                authored_ms: SAMPLE_TIME_MS - 30 * HOUR,
+                ..item(4, Module::Records, Return)
+            },
+        ]
+    }
+
+    fn report(
+        lang: Lang,
+        show: impl Fn(&PlanView, &BookingFormatter<'_>) -> Report,
+        items: Vec<RestoreItem>,
+    ) -> Report {
+        let count = |leave| items.iter().filter(|item| (item.action() == RestoreAction::Leave) == leave).count() as u64;
+        let denied = Denied { module: Module::Records.into(), count: 50, roles: vec!["clinician".into()] };
+        let summary = RestoreSummary {
+            as_of: Some(sample_as_of()),
+            returns: count(false),
+            left: count(true),
+            denied: if items.is_empty() { Vec::new() } else { vec![denied] },
+            plan_digest: vec![0x5f; 32].into(),
+            ..RestoreSummary::default()
+        };
+        let (zone, names) = (zone(), Names::fixed([(5, "Ana Souza")]));
+        let formatter = BookingFormatter { lang, zone: &zone, names: &names };
+        let command = "plantao undo apply --unit centro --at '21/11/2026 14:32'".to_owned();
+        let plan = RestorePlan { items, summary };
+        let scope = ResolvedScope {
+            scope: RestoreScope::default(),
+            at_ms: SAMPLE_TIME_MS,
+            zone: zone.clone(),
+            merges: Vec::new(),
+        };
+        show(&PlanView { scope, plan, command }, &formatter)
+    }
+
+    pub(crate) fn plan(lang: Lang) -> Report {
+        report(lang, PlanView::plan_report, items())
+    }
+
+    pub(crate) fn nothing(lang: Lang) -> Report {
+        report(lang, PlanView::plan_report, Vec::new())
+    }
+
+    pub(crate) fn applied(lang: Lang) -> Report {
+        let done = UndoProgress(ItemCounts { appointments: 357, patients: 1, records: 50 });
+        let left = items().into_iter().filter(|item| item.action() == RestoreAction::Leave).collect();
+        report(lang, |shown, formatter| shown.done_report(formatter, done), left)
+    }
+}

@@ -1,0 +1,124 @@
+//! `plantao watch`: changes as they happen, one line each, until Ctrl-C. The client resumes it after a lost connection.
+
+use crate::clinic::audit::{ModuleArg, module_name};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Format, SCHEMA_VERSION};
+use crate::session::{Session, ids};
+use crate::time;
+use crate::time::Zone;
+use clap::Args;
+use plantao_client::services::{WatchError, WatchEvent};
+use plantao_messages::{Lang, say};
+use plantao_proto::public::v1::{Change, Module, WatchRequest};
+use plantao_text::text;
+use serde_json::json;
+use tokio_stream::StreamExt;
+
+/// What.
+#[derive(Debug, Args)]
+pub(crate) struct WatchArgs {
+    #[arg(long, value_name = "INDEX", default_value_t = 0, hide_default_value = true, help = "help-watch-from")]
+    from: u64,
+    #[arg(long, value_name = "UNIT", help = "help-directory-of-unit")]
+    unit: Option<String>,
+    #[arg(long, value_enum, value_name = "MODULE", value_delimiter = ',', help = "help-watch-module")]
+    module: Vec<ModuleArg>,
+    #[arg(long, value_name = "N", help = "help-watch-count")]
+    count: Option<u64>,
+}
+
+pub(crate) async fn run(args: WatchArgs, session: &Session) -> Result<Exit, Failure> {
+    let calls = session.cluster_without_provisional()?;
+    let unit = ids::resolve_optional_unit(&calls, args.unit.as_deref()).await?;
+    let request = WatchRequest {
+        from_index: args.from,
+        unit_id: unit.map(|unit| unit.to_wire()).unwrap_or_default(),
+        modules: args.module.into_iter().map(|module| Module::from(module).into()).collect(),
+    };
+    let mut left = args.count.unwrap_or(u64::MAX);
+    let mut events = std::pin::pin!(calls.client().watch(request));
+    while left > 0 {
+        let event = match events.next().await {
+            Some(event) => event.map_err(watch_failure)?,
+            None => break,
+        };
+        match event {
+            WatchEvent::Started { from_index } | WatchEvent::Resumed { from_index } => {
+                session.out.print_note(&text!("cli-watching", from = from_index));
+            }
+            WatchEvent::Progress { .. } => {}
+            WatchEvent::Change(change) => {
+                session
+                    .out
+                    .write_raw(format_line(session.out.format, session.out.lang, &session.zone, &change).as_bytes())?;
+                left -= 1;
+            }
+        }
+    }
+    Ok(Exit::Done)
+}
+
+fn watch_failure(error: WatchError) -> Failure {
+    match error {
+        WatchError::Compacted { list_from_index } => Failure::Compacted { list_from_index },
+        WatchError::Lost(error) => Failure::from(error),
+    }
+}
+
+/// Formats a change as one line in every format, because a stream has no end at which a JSON document could close.
+fn format_line(format: Format, lang: Lang, zone: &Zone, change: &Change) -> String {
+    let patient = ids::format_id(&change.patient_id);
+    if format.is_json() {
+        let document = json!({
+            "schema_version": SCHEMA_VERSION,
+            "kind": "change",
+            "index": change.index,
+            "at": time::rfc3339(change.at_ms),
+            "module": module_name(change.module()),
+            "action": change.action,
+            "object_kind": change.object_kind,
+            "object_id": ids::format_id(&change.object_id),
+            "version": change.version,
+            "unit_id": ids::format_id(&change.unit_id),
+            "patient_id": patient,
+        });
+        return crate::output::escape::json(&document.to_string()) + "\n";
+    }
+    let told = |key: &str| if format == Format::Tsv { key.to_owned() } else { say!(lang, "audit-key", key).to_owned() };
+    let fields = [
+        change.index.to_string(),
+        zone.format_second(change.at_ms, lang),
+        told(module_name(change.module())),
+        told(&change.action),
+        told(&change.object_kind),
+        ids::format_id(&change.object_id),
+        format!("v{}", change.version),
+    ];
+    let separator = if format == Format::Tsv { "\t" } else { "  " };
+    fields.map(|field| crate::output::escape::sanitize(&field)).join(separator) + "\n"
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed changes for golden files.
+    use super::*;
+    use crate::golden::{SAMPLE_TIME_MS, id, zone};
+
+    pub(crate) fn lines() -> String {
+        let change = Change {
+            index: 42,
+            at_ms: SAMPLE_TIME_MS,
+            module: Module::Agenda.into(),
+            action: "create".into(),
+            object_kind: "appointment".into(),
+            object_id: id(3),
+            version: 1,
+            unit_id: id(1),
+            patient_id: id(9),
+        };
+        [(Format::Table, Lang::PtBr), (Format::Table, Lang::En), (Format::Tsv, Lang::En), (Format::Jsonl, Lang::PtBr)]
+            .map(|(format, lang)| format_line(format, lang, &zone(), &change))
+            .concat()
+    }
+}

@@ -1,0 +1,187 @@
+//! `plantao gateway open|close|show`: the failover gateway, through which staff and programs reach another unit.
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::monitoring::status;
+use crate::output::{Items, Report, Table};
+use crate::session::Session;
+use crate::{input, time};
+use clap::{Args, Subcommand};
+use plantao_client::{AdminNode, Cluster};
+use plantao_messages::{Lang, gateway as say, say};
+use plantao_proto::admin::v1::{Door, DoorUnit, GetStatusResponse, NodeRole, OpenDoorRequest};
+use plantao_text::Phrase;
+use serde_json::{Map, Value, json};
+use std::path::PathBuf;
+
+const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
+const PROGRAMS_PORT: u32 = 7404;
+const FILE_BYTES_MAX: u64 = 16 << 10;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum GatewayCommand {
+    #[command(about = "help-door-open")]
+    Open(OpenArgs),
+    #[command(about = "help-door-close")]
+    Close {
+        #[arg(long, help = "help-door-close-yes")]
+        yes: bool,
+    },
+    #[command(about = "help-door-show")]
+    Show,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct OpenArgs {
+    #[arg(value_name = "NAME", help = "help-door-open-name")]
+    name: Option<String>,
+    #[arg(long, help = "help-door-open-programs")]
+    programs: bool,
+    #[arg(long, conflicts_with = "programs", help = "help-door-open-no-programs")]
+    no_programs: bool,
+    #[arg(long, conflicts_with = "certificate", help = "help-door-open-without-caa")]
+    without_caa: bool,
+    #[arg(long, conflicts_with_all = ["certificate", "without_caa"], help = "help-door-open-with-caa")]
+    with_caa: bool,
+    #[arg(long, value_name = "PORT", help = "help-door-open-port")]
+    port: Option<u16>,
+    #[arg(long, value_name = "PORT", requires = "programs", help = "help-door-open-programs-port")]
+    programs_port: Option<u16>,
+    #[arg(long, value_name = "PORT", conflicts_with = "certificate", help = "help-door-open-challenge-port")]
+    challenge_port: Option<u16>,
+    #[arg(long, value_name = "URL", conflicts_with = "certificate", help = "help-door-open-acme")]
+    acme: Option<String>,
+    #[arg(long, value_name = "FILE", requires = "acme", help = "help-door-open-acme-ca")]
+    acme_ca: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", requires = "certificate_key", help = "help-door-open-certificate")]
+    certificate: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", requires = "certificate", help = "help-door-open-certificate-key")]
+    certificate_key: Option<PathBuf>,
+}
+
+pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Exit, Failure> {
+    let ((cluster, _), lang) = (session.admin()?, session.out.lang);
+    let (mut remarks, mut exit, mut changed) = (Vec::new(), Exit::Done, None);
+    let gateway = match command {
+        GatewayCommand::Show => choose_node_with_root_key(&cluster).await?.1.door,
+        GatewayCommand::Close { yes } => {
+            let (node, status) = choose_node_with_root_key(&cluster).await?;
+            let units = status.door.iter().flat_map(|gateway| &gateway.units);
+            let relying: Vec<&str> =
+                units.filter(|unit| unit.lack == "no-page" && unit.browsers > 0).map(|unit| &*unit.node_name).collect();
+            if !relying.is_empty() {
+                session.out.print_remark(&say!(lang, "gateway-in-use", units = relying.join(", ")));
+                session.confirm_text(yes, &say!(lang, "gateway-close-anyway"))?;
+            }
+            node.close_door().await.map_err(Failure::from_admin_error)?.door
+        }
+        GatewayCommand::Open(args) => {
+            let (node, status) = choose_node_with_root_key(&cluster).await?;
+            // If the gateway never opened, its settings come from a failed attempt and are not reused.
+            let former = status.door.filter(|gateway| gateway.open || gateway.certificate_not_after_ms != 0);
+            let request = build_open_request(args, former.clone().unwrap_or_default())?;
+            session.out.print_remark(&say!(lang, "gateway-opening", node = status.node_name));
+            let opened = node.open_door(request).await.map_err(Failure::from_leadership_error)?;
+            let settings = |gateway: Option<Door>| gateway.map(|gateway| Door { units: Vec::new(), ..gateway });
+            changed = Some(settings(former) != settings(opened.door.clone()));
+            remarks.push(say!(lang, "gateway-opened"));
+            if !opened.not_revoked.is_empty() {
+                remarks.push(say!(lang, "gateway-not-revoked", why = opened.not_revoked));
+                exit = Exit::Partial;
+            }
+            opened.door
+        }
+    };
+    let report = view(&gateway.unwrap_or_default(), session);
+    match changed {
+        Some(changed) => session.report_change(report, changed)?,
+        None => session.out.print_report(&report)?,
+    }
+    remarks.iter().for_each(|remark| session.out.print_remark(remark));
+    Ok(exit)
+}
+
+/// Chooses a node with the root key, which alone can decrypt the gateway's secrets. Prefers the leader, which is most up to date.
+async fn choose_node_with_root_key(cluster: &Cluster) -> Result<(AdminNode, GetStatusResponse), Failure> {
+    let asked = status::poll_status(cluster).await;
+    let why = asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
+    let answers =
+        cluster.admin_nodes().iter().zip(asked).filter_map(|(admin, asked)| Some((admin, asked.answer.ok()?)));
+    let chosen = answers.max_by_key(|(_, own)| (own.leader_id != 0, own.unsealed, own.role() == NodeRole::Leader));
+    chosen.map(|(admin, status)| (admin.clone(), status)).ok_or(Failure::Connect { why })
+}
+
+fn build_open_request(args: OpenArgs, former: Door) -> Result<OpenDoorRequest, Failure> {
+    let read =
+        |file: Option<PathBuf>| file.map_or(Ok(String::new()), |file| input::read_text_file(&file, FILE_BYTES_MAX));
+    let is_supplied = args.certificate.is_some();
+    let certificate_pem = read(args.certificate)?;
+    if is_supplied && certificate_pem.is_empty() {
+        return Err(Failure::Invalid { why: Phrase("cli-file-holds-no-certificate").to_string() });
+    }
+    let port = |given: Option<u16>, former, usual| given.map_or(if former == 0 { usual } else { former }, u32::from);
+    let has_programs = args.programs || (former.programs_port != 0 && !args.no_programs);
+    let was_supplied = former.certificate_not_after_ms != 0 && former.caa_record.is_empty();
+    let kept = Some(former.acme_directory).filter(|directory| was_supplied || !directory.is_empty());
+    Ok(OpenDoorRequest {
+        name: args.name.unwrap_or(former.name),
+        port: port(args.port, former.port, 443),
+        challenge_port: port(args.challenge_port, former.challenge_port, 80),
+        programs_port: if has_programs { port(args.programs_port, former.programs_port, PROGRAMS_PORT) } else { 0 },
+        acme_directory: args.acme.or(kept).unwrap_or_else(|| LETS_ENCRYPT.to_owned()),
+        acme_roots_pem: read(args.acme_ca)?,
+        without_caa: args.without_caa || (former.without_caa && !args.with_caa),
+        certificate_pem,
+        key_pem: read(args.certificate_key)?,
+    })
+}
+
+fn view(gateway: &Door, session: &Session) -> Report {
+    let (lang, at) = (session.out.lang, |port| format!("{}:{port}", gateway.name));
+    let mut footer = vec![match gateway.open {
+        true => say!(
+            lang,
+            "gateway-open",
+            address = at(gateway.port),
+            until = session.zone.format_minute(gateway.certificate_not_after_ms, lang)
+        ),
+        false => say!(lang, "gateway-closed"),
+    }];
+    footer.extend(
+        (gateway.open && gateway.programs_port != 0)
+            .then(|| say!(lang, "gateway-programs", address = at(gateway.programs_port))),
+    );
+    footer.extend(
+        (!gateway.caa_record.is_empty()).then(|| say!(lang, "gateway-caa-record", record = gateway.caa_record)),
+    );
+    footer.extend(staff_lines(gateway, lang));
+    let table = Table { footer, ..Table::new(Vec::new(), Vec::new()) };
+    Report { kind: "door", head: Map::new(), items: Items::One("door", gateway_json(gateway)), table }
+}
+
+/// Returns one line for all units that are ready, and one line for each requirement that other units lack.
+pub(crate) fn staff_lines(gateway: &Door, lang: Lang) -> Vec<String> {
+    let mut groups: Vec<(&str, Vec<&str>)> = Vec::new();
+    for DoorUnit { node_name, lack, .. } in &gateway.units {
+        match groups.iter_mut().find(|(known, _)| known == lack) {
+            Some((_, names)) => names.push(node_name),
+            None => groups.push((lack, vec![node_name])),
+        }
+    }
+    groups.iter().map(|(lack, names)| say::readiness_line(lang, &names.join(", "), lack)).collect()
+}
+
+pub(crate) fn gateway_json(gateway: &Door) -> Value {
+    let text = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
+    let port = |port: u32| Some(port).filter(|port| gateway.open && *port != 0);
+    let unit = |unit: &DoorUnit| json!({"node": unit.node_name, "ready": unit.lack.is_empty(), "lack": text(&unit.lack), "browsers": unit.browsers});
+    json!({
+        "open": gateway.open,
+        "name": text(&gateway.name),
+        "port": port(gateway.port),
+        "programs_port": port(gateway.programs_port),
+        "certificate_not_after": Some(gateway.certificate_not_after_ms).filter(|ms| *ms != 0).and_then(time::rfc3339),
+        "caa_record": text(&gateway.caa_record),
+        "units": gateway.units.iter().map(unit).collect::<Vec<_>>(),
+    })
+}

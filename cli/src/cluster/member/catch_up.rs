@@ -1,0 +1,195 @@
+//! The end of `member add`: waits until the new node has caught up, and chooses the voters. A repeated command does the same.
+
+use super::{is_reachable, leader_and_members};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::monitoring::status;
+use crate::monitoring::status::Status;
+use crate::output::{Items, Report, Table};
+use crate::session::{Session, context};
+use plantao_client::AdminNode;
+use plantao_messages::say;
+use plantao_proto::admin::v1::{self, GetMembersResponse, NodeStanding, Standing};
+use plantao_text::text;
+use serde_json::{Map, json};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(300);
+const PROGRESS_EVERY: Duration = Duration::from_secs(5);
+/// After the confirmation, the new server may be silent for this long.
+const SILENCE_MAX: Duration = Duration::from_secs(120);
+/// A unit fetches the root key within a second of joining, and stretching a passphrase for its slot takes some more.
+const KEY_TIME_MAX: Duration = Duration::from_secs(30);
+
+/// Returns the newest node of this name that was not removed.
+pub(super) fn member_named<'a>(members: &'a GetMembersResponse, name: &str) -> Option<&'a NodeStanding> {
+    members.nodes.iter().rfind(|node| node.standing() != Standing::Removed && node.name == name)
+}
+
+/// Finishes `member add` for a node that has joined earlier.
+pub(super) async fn confirm_member(node: &NodeStanding, session: &Session) -> Result<Exit, Failure> {
+    let name = node.name.as_str();
+    let caught_up = wait_for_existing_member(node, session).await?;
+    // A learner that an operator or the leader has demoted stays one.
+    let (members, has_promoted) =
+        choose_voters(node.node_id, name, caught_up, |learner| learner.decided_ms == 0, session).await?;
+    session.out.print_remark(&say!(session.out.lang, "install-is-member", name, node = node.node_id));
+    session.report_change(report(node.node_id, &members), has_promoted)?;
+    wait_for_root_key(|unit| unit == name, session).await
+}
+
+/// Promotes `eligible` learners until the cluster has the right number of voters. Also returns whether it promoted any.
+pub(super) async fn choose_voters(
+    id: u64,
+    name: &str,
+    (leader, members): (AdminNode, GetMembersResponse),
+    eligible: fn(&NodeStanding) -> bool,
+    session: &Session,
+) -> Result<(GetMembersResponse, bool), Failure> {
+    let lacking = voter_count_for(current_members(&members).count()).saturating_sub(decided_voters(&members));
+    let is_ready =
+        |node: &&NodeStanding| node.standing() == Standing::Learner && is_reachable(&members, node) && eligible(node);
+    let promote = |node: &NodeStanding| v1::MemberChange { node_id: node.node_id, to: Standing::Voter.into() };
+    let changes: Vec<_> = current_members(&members).filter(is_ready).take(lacking).map(promote).collect();
+    if changes.is_empty() {
+        return Ok((members, false));
+    }
+    let request = v1::ChangeMembersRequest { changes, reason: format!("member add {name}"), ..Default::default() };
+    super::change::send_to_leader(&session.admin()?.0, leader, request).await?;
+    Ok((wait_until_caught_up(id, name, session).await?.1, true))
+}
+
+/// Waits until a new node has caught up, and returns the leader with its list of members.
+pub(super) async fn wait_until_caught_up(
+    id: u64,
+    name: &str,
+    session: &Session,
+) -> Result<(AdminNode, GetMembersResponse), Failure> {
+    poll_until_caught_up(id, name, SILENCE_MAX, session).await?.ok_or_else(|| silent_node_failure(id))
+}
+
+/// Waits for a node that has joined earlier. One that stays silent may have lost its disk, so it is no success.
+pub(super) async fn wait_for_existing_member(
+    node: &NodeStanding,
+    session: &Session,
+) -> Result<(AdminNode, GetMembersResponse), Failure> {
+    let name = node.name.as_str();
+    poll_until_caught_up(node.node_id, name, session.timeout(), session).await?.ok_or_else(|| {
+        Failure::ExistsWithOtherValues {
+            why: text!("install-member-is-silent", name, node = node.node_id).to_string(),
+            remedy: text!("cli-node-name", name).to_string(),
+        }
+    })
+}
+
+/// Copying may take hours, so the wait ends with `None` only once the leader has missed the node for `silence_max`.
+async fn poll_until_caught_up(
+    id: u64,
+    name: &str,
+    silence_max: Duration,
+    session: &Session,
+) -> Result<Option<(AdminNode, GetMembersResponse)>, Failure> {
+    let (mut heard_at, mut reported_at, lang) = (Instant::now(), Instant::now(), session.out.lang);
+    loop {
+        sleep(POLL_INTERVAL).await;
+        context::follow_members(&session.global).await;
+        let (leader, members) = match leader_and_members(&session.admin()?.0).await {
+            Ok(answer) => answer,
+            Err(_) if heard_at.elapsed() < SILENCE_MAX => continue,
+            Err(failure) => return Err(failure),
+        };
+        let node = current_members(&members).find(|node| node.node_id == id && is_reachable(&members, node));
+        let lag = node.and_then(|node| node.lag_entries);
+        let is_busy = members.steps.iter().any(|step| step.node_id == id || step.state() == v1::StepState::Next);
+        if node.is_some_and(super::view::is_up_to_date) && !is_busy {
+            context::follow_members(&session.global).await;
+            return Ok(Some((leader, members)));
+        }
+        if node.is_some() {
+            heard_at = Instant::now();
+        } else if heard_at.elapsed() >= silence_max {
+            return Ok(None);
+        }
+        if reported_at.elapsed() >= PROGRESS_EVERY {
+            reported_at = Instant::now();
+            let line = lag.map_or_else(
+                || say!(lang, "install-waiting-for-start", name),
+                |lag| say!(lang, "install-catching-up", name, entries = lag),
+            );
+            session.out.print_remark(&line);
+        }
+    }
+}
+
+/// Says what the cluster has now, and which step comes next.
+pub(super) async fn print_next_steps(
+    name: &str,
+    members: &GetMembersResponse,
+    session: &Session,
+) -> Result<(), Failure> {
+    let (lang, all) = (session.out.lang, current_members(members).count());
+    let voters = current_members(members).filter(|node| node.voter).count();
+    session.out.print_remark(&say!(lang, "install-caught-up", name, machines = all, voters));
+    if voters < 3 {
+        session.out.print_remark(&say!(lang, "install-none-may-fail"));
+    }
+    let (units, (cluster, _)) = (current_members(members).filter(|node| node.keyed).count(), session.admin()?);
+    let is_gateway_closed =
+        async || cluster.leader().await.is_some_and(|(_, own)| own.door.is_some_and(|gateway| !gateway.open));
+    if units >= 2 && all > units && is_gateway_closed().await {
+        session.out.print_remark(&say!(lang, "gateway-suggestion"));
+    }
+    Ok(())
+}
+
+/// Describes a node for a program. A person has read the same in sentences.
+pub(super) fn report(id: u64, members: &GetMembersResponse) -> Report {
+    let node = members.nodes.iter().find(|node| node.node_id == id).cloned().unwrap_or_default();
+    let item = json!({"node_id": id, "name": node.name, "voter": node.voter, "answers": is_reachable(members, &node)});
+    let table = Table::new(Vec::new(), Vec::new());
+    Report { kind: "new_member", head: Map::new(), items: Items::One("new_member", item), table }
+}
+
+/// Waits until the reachable units that `meant` selects have the root key. A unit cannot work without that key.
+pub(super) async fn wait_for_root_key(meant: impl Fn(&str) -> bool, session: &Session) -> Result<Exit, Failure> {
+    let began = Instant::now();
+    loop {
+        let sealed = Status::merge(&status::poll_status(&session.admin()?.0).await).map(|status| status.sealed_units());
+        let sealed = Vec::from_iter(sealed.into_iter().flatten().filter(|name| meant(name)));
+        if sealed.is_empty() {
+            return Ok(Exit::Done);
+        }
+        if began.elapsed() >= KEY_TIME_MAX {
+            session.out.print_stderr(&say!(session.out.lang, "member-still-sealed", names = sealed.join(", ")));
+            return Ok(Exit::GoalNotMet);
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Whether the next node that joins gets a vote.
+pub(super) fn next_node_gets_vote(members: &GetMembersResponse) -> bool {
+    decided_voters(members) < voter_count_for(current_members(members).count() + 1)
+}
+
+/// A fourth or sixth voter would tolerate no further failure, and more than five slow every write.
+const fn voter_count_for(servers: usize) -> usize {
+    match servers {
+        0..=2 => servers,
+        3 | 4 => 3,
+        _ => 5,
+    }
+}
+
+pub(super) fn current_members(members: &GetMembersResponse) -> impl Iterator<Item = &NodeStanding> {
+    members.nodes.iter().filter(|node| !matches!(node.standing(), Standing::Leaving | Standing::Removed))
+}
+
+fn decided_voters(members: &GetMembersResponse) -> usize {
+    current_members(members).filter(|node| node.standing() == Standing::Voter).count()
+}
+
+fn silent_node_failure(node: u64) -> Failure {
+    Failure::MembersUnderWay { why: text!("cli-new-server-not-answer", node).to_string() }
+}

@@ -1,0 +1,194 @@
+//! Membership changes: each gets a dry run, is shown and confirmed, is committed, and is followed until it is complete.
+
+use super::{find, leader_and_members, role_word};
+use crate::certificates::leaving_server::ServerCertificates;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::monitoring::status;
+use crate::monitoring::status::Status;
+use crate::output::{Items, Report, Table};
+use crate::security::lock::departing_servers::DepartingServers;
+use crate::session::Session;
+use clap::Args;
+use plantao_client::{AdminNode, Cluster, Error};
+use plantao_messages::say;
+use plantao_proto::admin::v1::{
+    ChangeMembersRequest, ChangeMembersResponse, GetMembersResponse, MemberChange, MemberStep, NodeStanding, Standing,
+    StepState,
+};
+use plantao_text::{Phrase, code, text};
+use serde_json::{Map, json};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// The interval for polling a change's progress.
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
+/// The interval between progress lines while files are copied.
+const PROGRESS_EVERY: Duration = Duration::from_secs(2);
+/// Long enough for several elections with the slow timers.
+const HANDOVER_TIME_MAX: Duration = Duration::from_secs(10);
+
+/// Some nodes and a reason.
+#[derive(Debug, Args)]
+pub(crate) struct ChangeArgs {
+    #[arg(value_name = "NODE", required = true, num_args = 1..=50, help = "help-member-change-nodes")]
+    nodes: Vec<String>,
+    #[arg(long, value_name = "TEXT", help = "help-upgrade-finalize-reason")]
+    reason: String,
+    #[arg(long, help = "help-member-change-allow-fewer-voters")]
+    allow_fewer_voters: bool,
+    #[arg(long, help = "help-door-close-yes")]
+    yes: bool,
+}
+
+/// Promotes nodes to voters, or demotes them to learners.
+pub(super) async fn change_role(args: ChangeArgs, to: Standing, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin()?;
+    let (_, members) = leader_and_members(&cluster).await?;
+    let nodes = args.nodes.iter().map(|text| find(&members, text)).collect::<Result<Vec<_>, _>>()?;
+    let request = ChangeMembersRequest {
+        changes: nodes.iter().map(|node| MemberChange { node_id: node.node_id, to: to.into() }).collect(),
+        reason: args.reason,
+        allow_fewer_voters: args.allow_fewer_voters,
+        ..ChangeMembersRequest::default()
+    };
+    nodes.iter().for_each(|node| print_plan(session, node, to));
+    dry_run(&cluster, session, &request).await?;
+    session.confirm(args.yes, &text!("cli-ask", label))?;
+    commit_change(&cluster, session, request, &ServerCertificates::default()).await
+}
+
+pub(super) fn print_plan(session: &Session, node: &NodeStanding, to: Standing) {
+    let plan = text!("member-plan", name = node.name, from = role_word(node.standing()), to = role_word(to));
+    session.out.print_note(&plan);
+}
+
+/// Sends the change to the leader as a dry run, and prints its consequences.
+pub(super) async fn dry_run(
+    cluster: &Cluster,
+    session: &Session,
+    request: &ChangeMembersRequest,
+) -> Result<ChangeMembersResponse, Failure> {
+    let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
+    // The dry run accepts a loss of files, because the removal asks about them separately.
+    let trial = ChangeMembersRequest { dry_run: true, accept_loss: request.at_once, ..request.clone() };
+    let would = send_to_leader(cluster, leader, trial).await?;
+    let after = current_status(cluster).await.map(|status| status.after_changes(&request.changes));
+    let (may_lose, relays) =
+        after.map(|after| (after.failure_margin().unwrap_or(0), after.relays())).unwrap_or_default();
+    let (voters, answering) = (would.voters, would.answering);
+    session.out.print_note(&text!("member-forecast", voters, answering, may_lose));
+    relays.iter().for_each(|relay| session.out.print_remark(&relay.describe(session.out.lang)));
+    if !would.crowded_site.is_empty() {
+        session.out.print_remark(&say!(session.out.lang, "member-crowded-site", site = would.crowded_site));
+    }
+    if voters % 2 == 0 && voters > 0 {
+        session.out.print_note(&text!("member-even", voters, fewer = voters - 1, may_lose = (voters - 1) / 2));
+    }
+    Ok(would)
+}
+
+pub(super) async fn current_status(cluster: &Cluster) -> Option<Status> {
+    Status::merge(&status::poll_status(cluster).await)
+}
+
+/// Commits the change, and follows its steps until they are done or the timeout expires.
+/// Revokes `keys` last, because a leaving node may have to vote on its own removal.
+pub(super) async fn commit_change(
+    cluster: &Cluster,
+    session: &Session,
+    request: ChangeMembersRequest,
+    keys: &ServerCertificates,
+) -> Result<Exit, Failure> {
+    let (leader, status) = cluster.leader().await.ok_or(Failure::NoLeader)?;
+    let locks = DepartingServers::block(session, &status.members, &keys.node_ids()).await;
+    let decided = locks.undo_if_removal_failed(session, send_to_leader(cluster, leader, request).await).await?;
+    session.out.print_note(&text!("member-accepted", version = decided.layout_version));
+    let members = wait_until_complete(cluster, session, decided.layout_version, keys).await?;
+    let may_lose = current_status(cluster).await.and_then(|status| status.failure_margin()).unwrap_or(0);
+    let mut report = locks.add_to_report(session, completion_report(session, &decided, &members, may_lose));
+    report.head.insert("closed".to_owned(), json!(keys.revoke(session).await?));
+    session.out.print_report(&report)?;
+    Ok(Exit::Done)
+}
+
+/// Sends the request, and follows the leader. After a failure, leadership often moves twice: to any voter, then to a preferred
+/// one.
+pub(super) async fn send_to_leader(
+    cluster: &Cluster,
+    mut leader: AdminNode,
+    request: ChangeMembersRequest,
+) -> Result<ChangeMembersResponse, Failure> {
+    let deadline = Instant::now() + HANDOVER_TIME_MAX;
+    loop {
+        match leader.change_members(request.clone()).await {
+            Err(Error::Unavailable(answer)) if answer.code == Some(code::UNAVAILABLE) && Instant::now() < deadline => {}
+            answer => return answer.map_err(Failure::from_admin_error),
+        }
+        sleep(POLL_INTERVAL).await;
+        leader = cluster.leader().await.map_or(leader, |(next, _)| next);
+    }
+}
+
+/// Waits until a leader has this layout version and no steps left. Waits for a node's files to be copied only if `keys` leave
+/// with that node. The timeout restarts whenever a step advances.
+pub(super) async fn wait_until_complete(
+    cluster: &Cluster,
+    session: &Session,
+    version: u32,
+    keys: &ServerCertificates,
+) -> Result<GetMembersResponse, Failure> {
+    let (mut advanced, mut told) = (Instant::now(), String::new());
+    loop {
+        // The leader itself may be leaving, so each round looks up the current leader.
+        if let Ok((_, mut members)) = leader_and_members(cluster).await
+            && members.layout_version >= version
+        {
+            let is_long = |step: &MemberStep| matches!(step.state(), StepState::Copying | StepState::OnlyCopy);
+            members.steps.retain(|step| !is_long(step) || keys.node_ids().contains(&step.node_id));
+            if members.steps.is_empty() {
+                return Ok(members);
+            }
+            let waits_for = super::view::steps(&members, session.out.lang).join("; ");
+            if waits_for != told && (advanced.elapsed() >= PROGRESS_EVERY || !members.steps.iter().all(is_long)) {
+                session.out.print_stderr(&waits_for);
+                (advanced, told) = (Instant::now(), waits_for);
+            }
+        }
+        if advanced.elapsed() >= Duration::from_secs(session.global.timeout) {
+            keys.print_revoke_hint(session);
+            return Err(Failure::MembersUnderWay { why: told });
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+fn completion_report(
+    session: &Session,
+    decided: &ChangeMembersResponse,
+    members: &GetMembersResponse,
+    may_lose: usize,
+) -> Report {
+    let lang = session.out.lang;
+    let voters: Vec<u64> = members.nodes.iter().filter(|node| node.voter).map(|node| node.node_id).collect();
+    let names = members.nodes.iter().filter(|node| node.voter).map(|node| node.name.as_str());
+    let names: Vec<&str> = names.collect();
+    let say = text!("member-done", version = members.layout_version);
+    Report {
+        kind: "member_change",
+        head: Map::new(),
+        items: Items::One(
+            "member_change",
+            json!({
+                "layout_version": members.layout_version,
+                "changed": decided.changed,
+                "voters": voters,
+                "may_lose": may_lose,
+            }),
+        ),
+        table: Table::pairs(
+            lang,
+            vec![(Phrase("outcome"), lang.say(&say).into()), (Phrase("nodes"), names.join(", ").into())],
+        ),
+    }
+}

@@ -1,0 +1,262 @@
+//! `plantao member`: shows and changes the members and the voters. The cluster decides which changes are safe. This module shows
+//! the plan, asks for confirmation, sends the change to the leader, and follows it until it is complete.
+//!
+//! ```text
+//! promote, demote, remove, replace ─► asked as a trial ─► plan, question ─► decided ─► steps, until they are done
+//! add NAME, replace --invite or --request ─► an invitation or a request file ─► admission ─► plantaod join
+//! add, reinit, replace without --with ─► token ─► plantaod join
+//! ```
+
+mod admission;
+mod catch_up;
+mod change;
+mod invite;
+mod join;
+mod removal;
+mod request_file;
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+pub(crate) mod samples;
+mod view;
+
+use crate::exit::Exit;
+use crate::failure::{Failure, error_chain};
+use crate::monitoring::status;
+use crate::monitoring::status::Status;
+use crate::session::Session;
+use crate::time;
+use clap::{Args, Subcommand};
+use plantao_client::{AdminNode, Cluster};
+use plantao_messages::say;
+use plantao_proto::admin::v1::{GetMembersResponse, MemberChange, NodeStanding, Standing};
+use plantao_text::{Phrase, text};
+use std::collections::BTreeMap;
+use view::{MemberFormatter, MembershipOverview};
+
+/// A node counts as reachable if the leader heard from it within this time.
+const REACHABLE_WITHIN_MS: u64 = 2_000;
+
+/// Who is a member.
+#[derive(Debug, Subcommand)]
+pub(crate) enum MemberCommand {
+    #[command(about = "help-member-list")]
+    List(ListArgs),
+    #[command(about = "help-member-show")]
+    Show(ShowArgs),
+    #[command(about = "help-member-add")]
+    Add(join::AddArgs),
+    #[command(about = "help-member-diff")]
+    Diff,
+    #[command(about = "help-member-promote")]
+    Promote(change::ChangeArgs),
+    #[command(about = "help-member-demote")]
+    Demote(change::ChangeArgs),
+    #[command(about = "help-member-replace")]
+    Replace(join::ReplaceArgs),
+    #[command(about = "help-member-remove")]
+    Remove(removal::RemoveArgs),
+    #[command(about = "help-member-reinit")]
+    Reinit(join::ReinitArgs),
+}
+
+/// Which of them.
+#[derive(Debug, Args)]
+pub(crate) struct ListArgs {
+    #[arg(long, help = "help-member-list-all")]
+    all: bool,
+}
+
+/// Which one.
+#[derive(Debug, Args)]
+pub(crate) struct ShowArgs {
+    #[arg(value_name = "NODE", help = "help-member-join-reinit-node")]
+    node: String,
+}
+
+pub(crate) async fn run(command: MemberCommand, session: &Session) -> Result<Exit, Failure> {
+    match command {
+        MemberCommand::List(args) => {
+            let (cluster, label) = session.admin()?;
+            let picture = fetch_membership(&cluster, session).await?;
+            session.print_list(&picture.list(&view(session, &label), args.all))
+        }
+        MemberCommand::Show(args) => {
+            let (cluster, label) = session.admin()?;
+            let picture = fetch_membership(&cluster, session).await?;
+            let node = find(&picture.members, &args.node)?.node_id;
+            session.out.print_report(&picture.member_report(&view(session, &label), node))?;
+            Ok(Exit::Done)
+        }
+        MemberCommand::Add(args) => join::add(args, session).await,
+        MemberCommand::Diff => {
+            let (cluster, label) = session.admin()?;
+            session.out.print_report(&fetch_membership(&cluster, session).await?.diff(&view(session, &label)))?;
+            Ok(Exit::Done)
+        }
+        MemberCommand::Promote(args) => change::change_role(args, Standing::Voter, session).await,
+        MemberCommand::Demote(args) => change::change_role(args, Standing::Learner, session).await,
+        MemberCommand::Remove(args) => removal::remove(args, session).await,
+        MemberCommand::Replace(args) => join::replace(args, session).await,
+        MemberCommand::Reinit(args) => join::reinit(args, session).await,
+    }
+}
+
+fn view<'a>(session: &'a Session, label: &'a str) -> MemberFormatter<'a> {
+    MemberFormatter { lang: session.out.lang, zone: &session.zone, label, now_ms: time::now_ms() }
+}
+
+/// The leader's members. With `--stale`, the command needs no leader.
+async fn fetch_membership(cluster: &Cluster, session: &Session) -> Result<MembershipOverview, Failure> {
+    let members =
+        if session.global.stale { newest_members(cluster).await? } else { leader_and_members(cluster).await?.1 };
+    let statuses = status::poll_status(cluster).await;
+    let steps = Vec::from_iter(members.steps.iter().map(|step| MemberChange { node_id: step.node_id, to: step.to }));
+    let spare = |changes: &[MemberChange]| {
+        Status::merge(&statuses).and_then(|status| status.after_changes(changes).failure_margin()).unwrap_or(0)
+    };
+    let may_lose = (spare(&[]), spare(&steps));
+    let statuses = statuses.into_iter().filter_map(|asked| asked.answer.ok());
+    let versions: BTreeMap<u64, String> = statuses.map(|status| (status.node_id, status.version)).collect();
+    Ok(MembershipOverview { members, versions, may_lose })
+}
+
+/// The members as the leader has them, or else the node with the latest term and layout.
+async fn newest_members(cluster: &Cluster) -> Result<GetMembersResponse, Failure> {
+    let asked = futures_util::future::join_all(cluster.admin_nodes().iter().map(AdminNode::get_members)).await;
+    let why = asked.iter().find_map(|answer| answer.as_ref().err().map(|error| error_chain(error))).unwrap_or_default();
+    let answers = asked.into_iter().flatten();
+    answers
+        .max_by_key(|one| (one.term, one.leader_id == one.node_id, one.layout_version))
+        .ok_or(Failure::Connect { why })
+}
+
+/// Returns the leader and its view of the members.
+async fn leader_and_members(cluster: &Cluster) -> Result<(AdminNode, GetMembersResponse), Failure> {
+    let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
+    let members = leader.get_members().await?;
+    Ok((leader, members))
+}
+
+/// Finds a node by name, id or name prefix. Among nodes with the same name, the node that was not removed wins.
+fn find<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStanding, Failure> {
+    let number = text.parse::<u64>().ok();
+    if let Some(node) = members.nodes.iter().find(|node| Some(node.node_id) == number) {
+        return Ok(node);
+    }
+    let of = |fits: &dyn Fn(&NodeStanding) -> bool| -> Vec<&'a NodeStanding> {
+        let all: Vec<_> = members.nodes.iter().filter(|node| fits(node)).collect();
+        let here: Vec<_> = all.iter().copied().filter(|node| node.standing() != Standing::Removed).collect();
+        if here.is_empty() { all } else { here }
+    };
+    let mut found = of(&|node| node.name == text);
+    if found.is_empty() && !text.is_empty() {
+        found = of(&|node| node.name.starts_with(text));
+    }
+    match found.as_slice() {
+        [node] => Ok(node),
+        [] => Err(Failure::NotFound { what: Phrase("node"), text: text.to_owned() }),
+        many => Err(Failure::AmbiguousId {
+            what: Phrase("node"),
+            text: text.to_owned(),
+            matches: many.iter().take(5).map(|node| format!("{} ({})", node.name, node.node_id)).collect(),
+        }),
+    }
+}
+
+/// As [`find`], for a command that removes a node. A repeated command means the node of that name that is leaving, and never its
+/// replacement.
+fn find_to_remove<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStanding, Failure> {
+    let leaving = members.nodes.iter().find(|node| node.name == text && node.standing() == Standing::Leaving);
+    leaving.map_or_else(|| find(members, text), Ok)
+}
+
+/// Whether the leader has recently heard from this node.
+fn is_reachable(members: &GetMembersResponse, node: &NodeStanding) -> bool {
+    node.node_id == members.leader_id || node.last_contact_ms.is_some_and(|silent| silent <= REACHABLE_WITHIN_MS)
+}
+
+/// Warns that a unit's unreachable node may hold provisional work that no other node has.
+fn warn_of_outbox(session: &Session, members: &GetMembersResponse, node: &NodeStanding) {
+    if node.keyed && !is_reachable(members, node) {
+        session.advise(&say!(session.out.lang, "outbox-keep-the-disk", node = node.name));
+    }
+}
+
+/// Returns the nodes with this name or id whose servers are gone: removed or unreachable.
+pub(crate) async fn find_gone_nodes(session: &Session, text: &str) -> Result<Vec<NodeStanding>, Failure> {
+    let (_, members) = leader_and_members(&session.admin()?.0).await?;
+    let found =
+        find(&members, text).or_else(|failure| members.nodes.iter().find(|node| node.name == text).ok_or(failure))?;
+    let is_meant = |node: &&NodeStanding| match text.parse::<u64>() {
+        Ok(_) => node.node_id == found.node_id,
+        Err(_) => node.name == found.name,
+    };
+    let gone: Vec<NodeStanding> = members
+        .nodes
+        .iter()
+        .filter(is_meant)
+        .filter(|node| !(node.member && is_reachable(&members, node)))
+        .cloned()
+        .collect();
+    if gone.is_empty() {
+        let why = text!("cli-node-works", text).to_string();
+        return Err(Failure::BadValue { field: "--machine", why });
+    }
+    Ok(gone)
+}
+
+fn role_word(standing: Standing) -> Phrase {
+    match standing {
+        Standing::Voter => Phrase("member-voter"),
+        Standing::Learner | Standing::Unspecified => Phrase("member-learner"),
+        Standing::Leaving => Phrase("member-leaving"),
+        Standing::Removed => Phrase("removed"),
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::*;
+
+    fn members() -> GetMembersResponse {
+        let node = |node_id, name: &str, standing: Standing| NodeStanding {
+            node_id,
+            name: name.into(),
+            standing: standing.into(),
+            ..NodeStanding::default()
+        };
+        let nodes = vec![
+            node(1, "centro", Standing::Voter),
+            node(2, "jardins", Standing::Removed),
+            node(3, "jardins", Standing::Voter),
+            node(4, "jardim-2", Standing::Learner),
+        ];
+        GetMembersResponse { nodes, ..GetMembersResponse::default() }
+    }
+
+    #[test]
+    fn node_is_found_by_name_id_or_name_prefix() {
+        let members = members();
+        let number = |text: &str| find(&members, text).map(|node| node.node_id);
+        assert_eq!(number("centro").unwrap(), 1);
+        assert_eq!(number("2").unwrap(), 2, "a number means one node only, removed or not");
+        assert_eq!(number("jardins").unwrap(), 3, "the one that was not removed");
+        assert_eq!(number("c").unwrap(), 1);
+        assert!(matches!(number("jard"), Err(Failure::AmbiguousId { matches, .. }) if matches.len() == 2));
+        assert!(matches!(number("moema"), Err(Failure::NotFound { .. })));
+        assert!(matches!(number(""), Err(Failure::NotFound { .. })));
+    }
+
+    /// When two operators act at once, a script must distinguish "retry later" from a permanent refusal.
+    #[test]
+    fn each_membership_refusal_has_its_exit_code() {
+        for code in [1203, 1721, 1722, 1723, 2621, 2623, 2624, 2626] {
+            assert_eq!(Exit::from_error_code(code), Exit::Refused, "{code}");
+        }
+        assert_eq!(Exit::from_error_code(1724), Exit::Busy);
+        assert_eq!(Exit::from_error_code(2622), Exit::Busy);
+        assert_eq!(Failure::MembersUnderWay { why: String::new() }.exit(), Exit::Unknown);
+        assert_eq!(Failure::WrongNodeName { expected: "a".into(), actual: "b".into() }.exit(), Exit::Refused);
+    }
+}

@@ -1,0 +1,146 @@
+//! Removes a node. A reachable node stays until other nodes have its files. The operator first sees which files rely on the node.
+
+use super::change::{self, current_status};
+use super::{find_to_remove, is_reachable, leader_and_members, warn_of_outbox};
+use crate::certificates::leaving_server::{ServerCertificates, warn_of_own};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::{ConfirmationSubject, Session};
+use clap::Args;
+use plantao_messages::say;
+use plantao_net::pki::CertificateAuthority;
+use plantao_proto::admin::v1::{
+    ChangeMembersRequest, GetMembersResponse, MemberChange, NodeStanding, Reliance, Standing,
+};
+use plantao_text::{Phrase, text};
+use std::path::{Path, PathBuf};
+
+/// One node that goes for good.
+#[derive(Debug, Args)]
+pub(crate) struct RemoveArgs {
+    #[arg(value_name = "NODE", help = "help-member-join-reinit-node")]
+    pub(super) node: String,
+    #[arg(long, value_name = "TEXT", help = "help-upgrade-finalize-reason")]
+    pub(super) reason: String,
+    #[arg(long, help = "help-member-change-allow-fewer-voters")]
+    pub(super) allow_fewer_voters: bool,
+    #[command(flatten)]
+    pub(super) haste: ForcedRemovalArgs,
+    #[arg(long, value_name = "NAME", help = "help-member-join-reinit-confirm")]
+    pub(super) confirm: Option<String>,
+    #[arg(long, value_name = "DIR", help = "help-authority-dir")]
+    pub(super) dir: Option<PathBuf>,
+}
+
+/// Whether the cluster waits for the files of a node that leaves.
+#[derive(Debug, Args)]
+pub(super) struct ForcedRemovalArgs {
+    #[arg(long, help = "help-member-removal-haste-now")]
+    now: bool,
+    #[arg(long, help = "help-member-removal-haste-accept-loss")]
+    accept_loss: bool,
+}
+
+impl ForcedRemovalArgs {
+    const fn is_given(&self) -> bool {
+        self.now || self.accept_loss
+    }
+
+    /// Refuses these flags, for a command that ends before the node leaves.
+    pub(super) fn refuse(&self) -> Result<(), Failure> {
+        if self.is_given() {
+            return Err(Failure::BadValue { field: "--now", why: Phrase("cli-needs-invite").local().to_owned() });
+        }
+        Ok(())
+    }
+
+    /// Shows the files that rely on `node`, and asks before any is lost. Returns the request that removes the node.
+    pub(super) async fn preview(
+        &self,
+        session: &Session,
+        members: &GetMembersResponse,
+        node: &NodeStanding,
+    ) -> Result<ChangeMembersRequest, Failure> {
+        let at_once = self.is_given() || !is_reachable(members, node);
+        let lost_files = print_files_at_risk(session, node, at_once).await?;
+        let is_loss = at_once && lost_files > 0;
+        if is_loss && !self.accept_loss && session.may_prompt() {
+            session.confirm_text(false, &say!(session.out.lang, "member-ask-loss", lost = lost_files))?;
+        } else if is_loss && !self.accept_loss {
+            return Err(Failure::NeedsConfirmation { flag: "--accept-loss".into() });
+        }
+        let changes = vec![MemberChange { node_id: node.node_id, to: Standing::Removed.into() }];
+        Ok(ChangeMembersRequest { changes, at_once, accept_loss: is_loss || self.accept_loss, ..Default::default() })
+    }
+}
+
+/// Says how many files would have one copy or none without `node`, and returns the number of the latter.
+pub(super) async fn print_files_at_risk(session: &Session, node: &NodeStanding, at_once: bool) -> Result<u64, Failure> {
+    let (leader, _) = session.admin()?.0.leader().await.ok_or(Failure::NoLeader)?;
+    let reliance = leader.reliance_on(node.node_id).await?.filter(|_| node.standing() != Standing::Removed);
+    let Some(Reliance { single_files, lost_files }) = reliance else { return Ok(0) };
+    let lang = session.out.lang;
+    if at_once {
+        session.out.print_stderr(&say!(
+            lang,
+            "member-leaves-at-once",
+            name = node.name,
+            single = single_files,
+            lost = lost_files
+        ));
+    } else {
+        session.out.print_remark(&say!(
+            lang,
+            "member-stays-as-source",
+            name = node.name,
+            single = single_files,
+            lost = lost_files
+        ));
+    }
+    if at_once && lost_files > 0 {
+        session.out.print_stderr(&say!(lang, "member-recover-files", name = node.name));
+    }
+    Ok(lost_files)
+}
+
+/// Runs `member remove`.
+pub(super) async fn remove(args: RemoveArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin()?;
+    let (_, members) = leader_and_members(&cluster).await?;
+    let node = find_to_remove(&members, &args.node)?;
+    change::print_plan(session, node, Standing::Removed);
+    warn_of_outbox(session, &members, node);
+    let removal = args.haste.preview(session, &members, node).await?;
+    let request = ChangeMembersRequest { reason: args.reason, allow_fewer_voters: args.allow_fewer_voters, ..removal };
+    change::dry_run(&cluster, session, &request).await?;
+    let keys = find_leaving_certificates(session, node, args.dir.as_deref()).await?;
+    session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &node.name, &label)?;
+    change::commit_change(&cluster, session, request, &keys).await
+}
+
+/// Finds and names the certificates that leave with this node. `dir` is the CA's directory, if the operator has named it.
+pub(super) async fn find_leaving_certificates(
+    session: &Session,
+    node: &NodeStanding,
+    dir: Option<&Path>,
+) -> Result<ServerCertificates, Failure> {
+    refuse_removing_relay(session, node).await?;
+    let ca = dir.map(CertificateAuthority::open).transpose()?;
+    let keys = ServerCertificates::find(session, vec![node.clone()], ca.as_ref()).await?;
+    keys.print_list(session);
+    warn_of_own(session, &keys.certificates);
+    Ok(keys)
+}
+
+/// Refuses to remove a relay through which units reach each other, because no command would work afterwards.
+pub(super) async fn refuse_removing_relay(session: &Session, node: &NodeStanding) -> Result<(), Failure> {
+    if node.standing() != Standing::Leaving
+        && current_status(&session.admin()?.0)
+            .await
+            .is_some_and(|now| now.relays().iter().any(|relay| relay.name == node.name))
+    {
+        let why = text!("cli-units-reach-each-other", name = node.name).to_string();
+        return Err(Failure::BadValue { field: "NODE", why });
+    }
+    Ok(())
+}

@@ -1,0 +1,244 @@
+//! `--request` of `plantao member add` and `replace`: admits the server that wrote a request file, and writes the answer for it.
+//!
+//! The serial numbers that the cluster knows tell which key each node id went to. So a repeated command tells the same server from
+//! one that was wiped and asks again under the same name, and no request gets a second node id.
+
+use super::admission::{Admission, JoinKind};
+use super::{catch_up, is_reachable, leader_and_members};
+use crate::certificates::ca::refuse_untrusted;
+use crate::failure::Failure;
+use crate::input;
+use crate::output::Report;
+use crate::session::Session;
+use crate::session::idempotence::Differences;
+use clap::Args;
+use plantao_messages::say;
+use plantao_net::identity::Identity;
+use plantao_net::pki::{
+    CertificateAuthority, CertificateTerms, IssuedRecord, JoinFile, Request, applicant_of, confirmation_code,
+    matches_request, roots_in, serial_ending,
+};
+use plantao_net::transport::unix_seconds;
+use plantao_proto::admin::v1::{AcceptApplicantRequest, Applicant};
+use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse, JoinRequest};
+use plantao_text::text;
+use prost::Message as _;
+use std::fs;
+use std::path::PathBuf;
+use std::time::{Duration, SystemTime};
+
+/// A request or an answer has a few KiB, and fifty members add less than 20.
+const FILE_BYTES_MAX: u64 = 256 << 10;
+
+#[derive(Debug, Args)]
+pub(super) struct FileArgs {
+    #[arg(
+        long,
+        value_name = "FILE",
+        requires = "answer",
+        conflicts_with = "call",
+        help = "help-member-join-add-request"
+    )]
+    request: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", requires = "request", help = "help-member-join-add-answer")]
+    answer: Option<PathBuf>,
+}
+
+/// A request file that was read, and the place for its answer.
+pub(super) struct RequestFile {
+    request: ApplyRequest,
+    node: JoinRequest,
+    pub(super) applicant: Applicant,
+    out: PathBuf,
+    /// The answer that is at `out` already.
+    existing_answer: Option<ApplyResponse>,
+}
+
+impl FileArgs {
+    pub(super) fn read(&self) -> Result<Option<RequestFile>, Failure> {
+        let Some((file, out)) = self.request.as_ref().zip(self.answer.clone()) else { return Ok(None) };
+        let request = ApplyRequest::from_text(&input::read_file(file, FILE_BYTES_MAX)?).unwrap_or_default();
+        let Some((node, applicant)) = request.node.clone().zip(applicant_of(&request)) else {
+            let why = text!("install-not-a-join-file", file, label = ApplyRequest::LABEL).to_string();
+            return Err(Failure::BadValue { field: "--request", why });
+        };
+        let existing_answer = out.exists().then(|| input::read_file(&out, FILE_BYTES_MAX)).transpose()?;
+        let refusal =
+            || Failure::BadValue { field: "--answer", why: text!("install-not-overwritten", file = out).to_string() };
+        let existing_answer =
+            existing_answer.map(|bytes| ApplyResponse::from_text(&bytes).ok_or_else(refusal)).transpose()?;
+        // A node id is used up by the time that the answer is written, so an unwritable place must fail now.
+        let draft = out.with_added_extension("new");
+        let tried = fs::write(&draft, "").and_then(|()| fs::remove_file(&draft));
+        tried.map_err(|source| Failure::WriteFile { path: out.clone(), source })?;
+        Ok(Some(RequestFile { request, node, applicant, out, existing_answer }))
+    }
+}
+
+impl RequestFile {
+    /// Returns the node id that an earlier run has given to this request.
+    pub(super) async fn answered_node(&self, session: &Session) -> Result<Option<u64>, Failure> {
+        let Some(ending) = serial_ending(&self.applicant.request_pem) else { return Ok(None) };
+        let known = session.admin()?.0.certificates().await?.into_iter().filter_map(|known| known.certificate);
+        Ok(known.filter(|known| known.serial.ends_with(&ending)).find_map(|known| match known.identity.parse() {
+            Ok(Identity::Node { id, .. }) => Some(id),
+            _ => None,
+        }))
+    }
+
+    /// Returns the answer that is there already, if it gives `node` to this request.
+    fn own_answer(&self, node: u64) -> Option<&ApplyResponse> {
+        self.existing_answer.as_ref().filter(|answer| {
+            answer.joined.as_ref().is_some_and(|joined| joined.node_id == node)
+                && matches_request(answer.certificate_pem.as_bytes(), &self.applicant.request_pem)
+        })
+    }
+}
+
+/// Returns the report for a program, and whether anything has changed.
+pub(super) async fn run(
+    admission: &Admission<'_>,
+    files: RequestFile,
+    lifetime: Duration,
+) -> Result<(Report, bool), Failure> {
+    let (Admission { session, ca, name, .. }, applicant) = (admission, &files.applicant);
+    check_matches_request(admission, &files)?;
+    let ((cluster, _), lang) = (session.admin()?, session.out.lang);
+    let (leader, members) = leader_and_members(&cluster).await?;
+    refuse_untrusted(ca, &leader).await?;
+    let code = confirmation_code(
+        [&applicant.request_pem, &applicant.page_request_pem],
+        &applicant.peer_address,
+        &applicant.hosts,
+    );
+    session.advise(&say!(lang, "install-request-is-from", name, address = applicant.peer_address, code));
+
+    let answered_node = files.answered_node(session).await?;
+    let member = catch_up::member_named(&members, name.as_str()).filter(|member| Some(member.node_id) == answered_node);
+    if let (Some(node), None) = (answered_node, member) {
+        return Err(request_used_failure(node));
+    }
+    let started = member.filter(|member| member.voter || is_reachable(&members, member));
+    let (id, has_changed, answer) = match started {
+        None => answer(admission, &files, answered_node, lifetime).await?,
+        Some(member) => {
+            if !is_reachable(&members, member) {
+                catch_up::wait_for_existing_member(member, session).await?;
+            }
+            let why = text!("install-needs-no-answer", name).to_string();
+            let answer = files.own_answer(member.node_id).ok_or(Failure::BadValue { field: "--answer", why })?;
+            (member.node_id, false, answer.clone())
+        }
+    };
+
+    let expiry = find_issued_record(ca, &answer.new_node_certificate_pem).map(|record| record.not_after);
+    let until_ms = expiry.unwrap_or_default().saturating_mul(1_000);
+    let mut report = catch_up::report(id, &super::leader_and_members(&cluster).await?.1);
+    report.head.insert("not_after".to_owned(), crate::time::rfc3339(until_ms).into());
+    if started.is_none() {
+        let (until, flags) =
+            (session.zone.format_minute(until_ms, lang), if admission.is_keyed() { "" } else { " --off-site" });
+        session.advise(&say!(lang, "install-answered", name, node = id, file = files.out.display(), until, flags));
+    }
+    Ok((report, has_changed))
+}
+
+/// Makes sure that a server that has not started has a node id and a valid answer. Also returns whether that changed anything.
+async fn answer(
+    admission: &Admission<'_>,
+    files: &RequestFile,
+    answered_node: Option<u64>,
+    lifetime: Duration,
+) -> Result<(u64, bool, ApplyResponse), Failure> {
+    let (Admission { ca, name, .. }, applicant, now) = (admission, &files.applicant, SystemTime::now());
+    // The certificate of a node without an id, as in a join by hand, carries the answer's expiry under the CA's signature.
+    let new_node = Request {
+        identity: Identity::NewNode { cluster: ca.cluster().clone(), name: name.clone() },
+        names: Vec::new(),
+        terms: CertificateTerms { lifetime: Some(lifetime), ..CertificateTerms::default() },
+    };
+    let expiring =
+        files.existing_answer.as_ref().and_then(|answer| find_issued_record(ca, &answer.new_node_certificate_pem));
+    if expiring.as_ref().is_some_and(|record| record.identity != new_node.identity.to_string()) {
+        let why = text!("install-not-overwritten", file = files.out).to_string();
+        return Err(Failure::BadValue { field: "--answer", why });
+    }
+    if let Some(node) = answered_node {
+        refuse_revoked(admission, node).await?;
+    }
+    let is_current = |record: &IssuedRecord| {
+        (record.not_before..record.not_after).contains(&unix_seconds(now))
+            && Request::from_record(record).is_ok_and(|found| found.terms.lifetime == Some(lifetime))
+    };
+    let own_answer = answered_node.and_then(|node| files.own_answer(node));
+    if let Some((id, answer)) = answered_node.zip(own_answer).filter(|_| expiring.iter().any(is_current)) {
+        return Ok((id, admission.record_country_and_leases(applicant, id, answer).await?, answer.clone()));
+    }
+
+    let request = AcceptApplicantRequest {
+        applicant: Some(applicant.clone()),
+        node: files.node.encode_to_vec().into(),
+        node_id: answered_node.unwrap_or_default(),
+        ..Default::default()
+    };
+    let (id, mut answer) = admission.assign_id(request, None).await?;
+    match own_answer {
+        Some(ApplyResponse { certificate_pem, page_certificate_pem, .. }) => {
+            (answer.certificate_pem, answer.page_certificate_pem) =
+                (certificate_pem.clone(), page_certificate_pem.clone());
+        }
+        None => admission.sign(applicant, id, &mut answer)?,
+    }
+    answer.new_node_certificate_pem = ca.sign_request(&applicant.request_pem, &new_node, now)?.certificate_pem;
+    // The cluster knows every answer that exists.
+    admission.record_country_and_leases(applicant, id, &answer).await?;
+    answer.save(&files.out).map_err(|source| Failure::WriteFile { path: files.out.clone(), source })?;
+    Ok((id, true, answer))
+}
+
+/// Returns the CA's record of a certificate, unless it is revoked.
+fn find_issued_record(ca: &CertificateAuthority, pem: &str) -> Option<IssuedRecord> {
+    ca.record_of(pem.as_bytes()).ok().flatten()
+}
+
+async fn refuse_revoked(Admission { session, ca, .. }: &Admission<'_>, node: u64) -> Result<(), Failure> {
+    let identity = Identity::Node { cluster: ca.cluster().clone(), id: node }.to_string();
+    let revoked = session.admin()?.0.certificates().await?.into_iter().filter(|known| known.revoked_ms.is_some());
+    if revoked.filter_map(|known| known.certificate).any(|known| known.identity == identity)
+        || ca.list()?.iter().any(|record| record.identity == identity && record.revoked.is_some())
+    {
+        return Err(request_used_failure(node));
+    }
+    Ok(())
+}
+
+fn request_used_failure(node: u64) -> Failure {
+    Failure::BadValue { field: "--request", why: text!("install-request-is-spent", node).to_string() }
+}
+
+/// Fails if the request is not for the node that the operator has described. Only the operator decides who gets the root key.
+fn check_matches_request(
+    admission: &Admission<'_>,
+    RequestFile { request, node, .. }: &RequestFile,
+) -> Result<(), Failure> {
+    let mut differences = Differences::default();
+    // The new server trusts every root of its request, so a retired one must not be among them.
+    let [trusted, current] =
+        [request.roots_pem.as_str(), admission.ca.roots_pem()].map(|pem| roots_in(pem.as_bytes()).unwrap_or_default());
+    if !trusted.contains(&admission.ca.root()) || !trusted.iter().all(|root| current.contains(root)) {
+        differences.add(text!("install-other-ca", file = "--ca"));
+    }
+    differences.compare("--name", &node.name, &admission.name);
+    if request.keyed != admission.is_keyed() {
+        differences.add(text!("install-other-purpose", is = if request.keyed { "unit" } else { "off-site" }));
+    }
+    // A request without `--site` has the node's name there. Two nodes in one building would then count as two sites.
+    if let JoinKind::Replacement { old, .. } = &admission.place
+        && node.site == node.name
+        && old.site != node.site
+    {
+        differences.add(text!("install-site-is-inherited", name = old.name, site = old.site));
+    }
+    admission.country.iter().for_each(|country| differences.compare("--country", &node.country, country));
+    differences.ensure_none_for_flag("--request")
+}

@@ -1,0 +1,378 @@
+//! Members as tables and as JSON. These are pure functions of the leader's response.
+
+use super::role_word;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::ids;
+use crate::time;
+use crate::time::Zone;
+use plantao_messages::{Lang, say};
+use plantao_proto::admin::v1::{GetMembersResponse, MemberStep, NodeStanding, Standing, StepState};
+use plantao_text::{Phrase, Text, text};
+use serde_json::{Map, Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Entries that a healthy follower may lack at any moment.
+const BEHIND_ENTRIES: u64 = 200;
+/// A node counts as lost if the leader has not heard from it for longer than this. `status` uses the same limit.
+const SILENT_MS: u64 = 5_000;
+
+/// Checks the age of the missing entries as well as their number, because a few entries can hold a whole import.
+pub(super) fn is_up_to_date(node: &NodeStanding) -> bool {
+    let is_recent = node.lag_ms.is_some_and(|age| age <= SILENT_MS);
+    node.lag_entries.is_some_and(|lag| lag == 0 || (lag <= BEHIND_ENTRIES && is_recent))
+}
+
+pub(super) struct MemberFormatter<'a> {
+    pub(super) lang: Lang,
+    pub(super) zone: &'a Zone,
+    /// The context's name for this cluster.
+    pub(super) label: &'a str,
+    pub(super) now_ms: i64,
+}
+
+/// One node's view of the members, and the version that each node reports.
+pub(super) struct MembershipOverview {
+    pub(super) members: GetMembersResponse,
+    pub(super) versions: BTreeMap<u64, String>,
+    /// How many nodes may fail as `status` counts them, now and once the steps are done.
+    pub(super) may_lose: (usize, usize),
+}
+
+fn step_wait_reason(step: &MemberStep) -> Text {
+    match step.state() {
+        StepState::Next => text!("member-waits-next"),
+        StepState::CatchingUp => text!("member-waits-catching-up", lag = step.lag_entries),
+        StepState::Silent => text!("member-waits-silent"),
+        StepState::Unsafe => text!("member-waits-unsafe"),
+        StepState::NoSuccessor => text!("member-waits-no-successor"),
+        StepState::Copying => text!("member-waits-copying", files = step.files),
+        StepState::OnlyCopy => text!("member-waits-only-copy", files = step.files),
+        StepState::Later | StepState::Unspecified => text!("member-waits-later"),
+    }
+}
+
+/// Each step in a few words: `moema: → voter (under way)`.
+pub(super) fn steps(members: &GetMembersResponse, lang: Lang) -> Vec<String> {
+    let name = |id: u64| {
+        let node = members.nodes.iter().find(|node| node.node_id == id);
+        node.map_or_else(|| id.to_string(), |node| node.name.clone())
+    };
+    let told = |step: &MemberStep| {
+        let waits = text!("member-waits", to = role_word(step.to()), waits = step_wait_reason(step));
+        format!("{}: {}", name(step.node_id), lang.say(waits))
+    };
+    members.steps.iter().map(told).collect()
+}
+
+fn state_name(state: StepState) -> &'static str {
+    match state {
+        StepState::Next => "next",
+        StepState::CatchingUp => "catching_up",
+        StepState::Silent => "silent",
+        StepState::Unsafe => "unsafe",
+        StepState::Later | StepState::Unspecified => "later",
+        StepState::NoSuccessor => "no_successor",
+        StepState::Copying => "copying",
+        StepState::OnlyCopy => "only_copy",
+    }
+}
+
+fn standing_name(standing: Standing) -> &'static str {
+    match standing {
+        Standing::Voter => "voter",
+        Standing::Learner | Standing::Unspecified => "learner",
+        Standing::Leaving => "leaving",
+        Standing::Removed => "removed",
+    }
+}
+
+impl MembershipOverview {
+    /// Lists the members. With `all`, removed nodes are included.
+    pub(super) fn list(&self, view: &MemberFormatter<'_>, all: bool) -> Report {
+        let shown = |node: &&NodeStanding| all || node.standing() != Standing::Removed || node.member;
+        let nodes: Vec<&NodeStanding> = self.members.nodes.iter().filter(shown).collect();
+        let columns = vec![
+            Column::number(Phrase("id")),
+            Column::left(Phrase("node")),
+            Column::left(Phrase("role")),
+            Column::left(Phrase("state")),
+            Column::number(Phrase("lag")),
+            Column::number(Phrase("contact")),
+            Column::left(Phrase("site")),
+            Column::left(Phrase("medium")),
+            Column::number(Phrase("copies")),
+            Column::left(Phrase("country")).wide(),
+            Column::left(Phrase("version")).wide(),
+            Column::left(Phrase("address")).wide(),
+        ];
+        let rows = nodes.iter().map(|node| self.row(node, view)).collect();
+        let table =
+            Table { title: Some(self.title(view)), footer: self.footer(view.lang), ..Table::new(columns, rows) };
+        let items = nodes.iter().map(|node| self.member_json(node)).collect();
+        Report { kind: "member_list", head: self.json_head(), items: Items::Many("members", items), table }
+    }
+
+    pub(super) fn member_report(&self, view: &MemberFormatter<'_>, id: u64) -> Report {
+        let lang = view.lang;
+        let node = self.members.nodes.iter().find(|node| node.node_id == id).cloned().unwrap_or_default();
+        let (state, tone) = self.state(&node, lang);
+        let dash = || "–".to_owned();
+        let moment = |ms: i64| if ms == 0 { dash() } else { view.zone.format_minute(ms, lang) };
+        let mut fields: Vec<(Phrase, Cell)> = vec![
+            (Phrase("node"), node.name.as_str().into()),
+            (Phrase("id"), node.node_id.to_string().into()),
+            (Phrase("role"), self.role(&node, lang).into()),
+            (Phrase("state"), Cell { text: state, tone }),
+            (Phrase("lag"), self.lag(&node, lang).into()),
+            (Phrase("contact"), contact(&node).into()),
+            (Phrase("site"), node.site.as_str().into()),
+            (Phrase("country"), node.country.as_str().into()),
+            (Phrase("medium"), node.medium.as_str().into()),
+            (Phrase("copies"), copies(&node).into()),
+            (Phrase("version"), self.version(&node).into()),
+            (Phrase("address"), node.peer_address.as_str().into()),
+            (Phrase("start"), moment(node.joined_ms).into()),
+        ];
+        if node.decided_ms != 0 {
+            fields.push((Phrase("at"), moment(node.decided_ms).into()));
+            fields.push((Phrase("actor"), ids::format_id(&node.decided_by).into()));
+            fields.push((Phrase("reason"), node.reason.as_str().into()));
+        }
+        Report {
+            kind: "member",
+            head: self.json_head(),
+            items: Items::One("member", self.member_json(&node)),
+            table: Table { footer: self.footer(lang), ..Table::pairs(lang, fields) },
+        }
+    }
+
+    /// The members as they are, and as they will be once the change in progress is done.
+    pub(super) fn diff(&self, view: &MemberFormatter<'_>) -> Report {
+        let lang = view.lang;
+        let is = |node: &NodeStanding| if node.voter { Standing::Voter } else { Standing::Learner };
+        let after = |node: &NodeStanding| {
+            let step = self.members.steps.iter().find(|step| step.node_id == node.node_id);
+            step.map_or(node.standing(), MemberStep::to)
+        };
+        let nodes: Vec<&NodeStanding> =
+            self.members.nodes.iter().filter(|node| node.standing() != Standing::Removed || node.member).collect();
+        let row = |node: &&NodeStanding| -> Vec<Cell> {
+            let (now, then) = (role_word(is(node)), role_word(after(node)));
+            let (text, tone) = if now == then {
+                ("=".to_owned(), Tone::Plain)
+            } else {
+                (format!("→ {}", lang.word(then)), if then == Phrase("removed") { Tone::Bad } else { Tone::Warn })
+            };
+            vec![
+                node.node_id.to_string().into(),
+                node.name.as_str().into(),
+                lang.word(now).into(),
+                Cell { text, tone },
+                self.state(node, lang).0.into(),
+                node.site.as_str().into(),
+            ]
+        };
+        let of = |standing: &dyn Fn(&NodeStanding) -> Standing| {
+            let voters: Vec<_> = nodes.iter().filter(|node| standing(node) == Standing::Voter).collect();
+            let sites: BTreeSet<&str> = voters.iter().map(|node| node.site.as_str()).collect();
+            (voters.len(), sites.len())
+        };
+        let (now, then) = (of(&is), of(&after));
+        let change = |now: usize, then: usize| format!("{now} → {then}");
+        let mut footer = vec![say!(
+            lang,
+            "member-becomes",
+            voters = change(now.0, then.0),
+            may_lose = change(self.may_lose.0, self.may_lose.1),
+            sites = change(now.1, then.1)
+        )];
+        footer.extend(steps(&self.members, lang));
+        let columns = vec![
+            Column::number(Phrase("id")),
+            Column::left(Phrase("node")),
+            Column::left(Phrase("role")),
+            Column::left(Phrase("outcome")),
+            Column::left(Phrase("state")),
+            Column::left(Phrase("site")),
+        ];
+        let rows = nodes.iter().map(row).collect();
+        let table = Table { title: Some(self.title(view)), footer, ..Table::new(columns, rows) };
+        let mut head = self.json_head();
+        let figures = |(voters, sites): (usize, usize), may_lose: usize| json!({"voters": voters, "may_lose": may_lose, "sites": sites});
+        head.insert("now".into(), figures(now, self.may_lose.0));
+        head.insert("after".into(), figures(then, self.may_lose.1));
+        let items = nodes.iter().map(|node| {
+            json!({
+                "node_id": node.node_id,
+                "name": node.name,
+                "site": node.site,
+                "standing": standing_name(node.standing()),
+            })
+        });
+        Report { kind: "member_diff", head, items: Items::Many("members", items.collect()), table }
+    }
+
+    fn title(&self, view: &MemberFormatter<'_>) -> String {
+        format!(
+            "{}: {} ({}){} · {}",
+            view.lang.word(Phrase("cluster")),
+            self.members.cluster_name,
+            ids::hex(&self.members.cluster_id).chars().take(8).collect::<String>(),
+            crate::output::title_label(&self.members.cluster_name, view.label),
+            view.zone.format_second(view.now_ms, view.lang),
+        )
+    }
+
+    fn voters(&self) -> usize {
+        self.members.nodes.iter().filter(|node| node.voter).count()
+    }
+
+    fn footer(&self, lang: Lang) -> Vec<String> {
+        let voters = self.voters();
+        let version = self.members.layout_version;
+        let mut footer = vec![say!(lang, "member-voters", voters, may_lose = self.may_lose.0, version)];
+        let after = self.members.replace_silent_after_ms;
+        if after > 0 {
+            let after = plantao_messages::span(after);
+            footer.push(say!(lang, "member-stand-in", after));
+        }
+        footer
+    }
+
+    fn json_head(&self) -> Map<String, Value> {
+        let step = |step: &MemberStep| {
+            json!({
+                "node_id": step.node_id,
+                "to": standing_name(step.to()),
+                "state": state_name(step.state()),
+                "lag_entries": step.lag_entries,
+                "files": step.files,
+            })
+        };
+        let voters = self.voters();
+        let value = json!({
+            "cluster_name": self.members.cluster_name,
+            "cluster_id": ids::hex(&self.members.cluster_id),
+            "leader_id": (self.members.leader_id != 0).then_some(self.members.leader_id),
+            "layout_version": self.members.layout_version,
+            "voters": voters,
+            "may_lose": self.may_lose.0,
+            "steps": self.members.steps.iter().map(step).collect::<Vec<_>>(),
+            "replace_silent_after_ms": self.members.replace_silent_after_ms,
+        });
+        match value {
+            Value::Object(map) => map,
+            _ => Map::new(),
+        }
+    }
+
+    fn member_json(&self, node: &NodeStanding) -> Value {
+        json!({
+            "node_id": node.node_id,
+            "name": node.name,
+            "role": if !node.member { "none" }
+                else if node.node_id == self.members.leader_id { "leader" }
+                else if node.voter { "voter" } else { "learner" },
+            "standing": standing_name(node.standing()),
+            "site": node.site,
+            "country": node.country,
+            "medium": node.medium,
+            "keyed": node.keyed,
+            "lag_entries": node.lag_entries,
+            "lag_ms": node.lag_ms,
+            "last_contact_ms": node.last_contact_ms,
+            "expected_chunks": node.expected_chunks,
+            "received_chunks": node.received_chunks,
+            "version": self.versions.get(&node.node_id),
+            "peer_address": node.peer_address,
+            "joined": time::rfc3339(node.joined_ms),
+            "decided": (node.decided_ms != 0).then(|| time::rfc3339(node.decided_ms)),
+            "decided_by": (!node.decided_by.is_empty()).then(|| ids::format_id(&node.decided_by)),
+            "reason": node.reason,
+            "replaces_node_id": (node.replaces_node_id != 0).then_some(node.replaces_node_id),
+        })
+    }
+
+    fn role(&self, node: &NodeStanding, lang: Lang) -> String {
+        match (node.member, node.voter) {
+            (true, _) if node.node_id == self.members.leader_id => lang.word(Phrase("role-leader")).to_owned(),
+            (true, true) => lang.word(Phrase("role-voter")).to_owned(),
+            (true, false) => lang.word(Phrase("role-learner")).to_owned(),
+            (false, _) => "–".to_owned(),
+        }
+    }
+
+    /// Returns the node's pending step, or else its state.
+    fn state(&self, node: &NodeStanding, lang: Lang) -> (String, Tone) {
+        if let Some(step) = self.members.steps.iter().find(|step| step.node_id == node.node_id) {
+            let waits = text!("member-waits", to = role_word(step.to()), waits = step_wait_reason(step));
+            return (lang.say(waits), Tone::Warn);
+        }
+        let word = |word| lang.word(word).to_owned();
+        let leads = node.node_id == self.members.leader_id;
+        let knows = self.members.leader_id == self.members.node_id && self.members.leader_id != 0;
+        match node {
+            _ if !node.member && node.standing() == Standing::Removed => (lang.say(Phrase("removed")), Tone::Plain),
+            _ if leads => (word(Phrase("state-active")), Tone::Good),
+            _ if !knows => ("–".to_owned(), Tone::Plain),
+            _ if node.last_contact_ms.is_none_or(|silent| silent > SILENT_MS) => {
+                (word(Phrase("state-silent")), Tone::Bad)
+            }
+            _ if !is_up_to_date(node) => (word(Phrase("state-behind")), Tone::Warn),
+            _ => (word(Phrase("state-up-to-date")), Tone::Good),
+        }
+    }
+
+    fn lag(&self, node: &NodeStanding, lang: Lang) -> String {
+        match (node.lag_entries, node.lag_ms) {
+            _ if node.node_id == self.members.leader_id => "–".to_owned(),
+            (Some(entries @ 1..), Some(ms @ 1_000..)) => {
+                format!("{}, {} s", say!(lang, "cli-lacking", entries), ms / 1_000)
+            }
+            (Some(entries), _) => say!(lang, "cli-lacking", entries),
+            (None, _) => "–".to_owned(),
+        }
+    }
+
+    fn version(&self, node: &NodeStanding) -> String {
+        self.versions.get(&node.node_id).cloned().unwrap_or_else(|| "–".to_owned())
+    }
+
+    fn row(&self, node: &NodeStanding, view: &MemberFormatter<'_>) -> Vec<Cell> {
+        let (state, tone) = self.state(node, view.lang);
+        let mark = match tone {
+            Tone::Good | Tone::Plain => '●',
+            Tone::Warn | Tone::Provisional => '▲',
+            Tone::Bad => '■',
+        };
+        vec![
+            node.node_id.to_string().into(),
+            Cell { text: format!("{mark} {}", node.name), tone },
+            self.role(node, view.lang).into(),
+            state.into(),
+            self.lag(node, view.lang).into(),
+            contact(node).into(),
+            node.site.as_str().into(),
+            node.medium.as_str().into(),
+            copies(node).into(),
+            node.country.as_str().into(),
+            self.version(node).into(),
+            node.peer_address.as_str().into(),
+        ]
+    }
+}
+
+fn contact(node: &NodeStanding) -> String {
+    match node.last_contact_ms {
+        None => "–".to_owned(),
+        Some(ms @ ..10_000) => format!("{ms} ms"),
+        Some(ms) => plantao_messages::span(ms),
+    }
+}
+
+fn copies(node: &NodeStanding) -> String {
+    if node.expected_chunks == 0 {
+        return "–".to_owned();
+    }
+    format!("{}/{}", node.received_chunks, node.expected_chunks)
+}

@@ -1,0 +1,176 @@
+//! `plantao quorum recover`: a running survivor continues without the lost majority. That node asks its peers and decides whether
+//! it may. The CLI shows what may be lost, has the user type the cluster's name, and waits until the node is back.
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::monitoring::status;
+use crate::monitoring::status::Status;
+use crate::output::{Items, Report, Table};
+use crate::session::{ConfirmationSubject, Session};
+use crate::time;
+use clap::Args;
+use plantao_client::{AdminNode, Cluster};
+use plantao_messages::Lang;
+use plantao_proto::admin::v1::{GetStatusResponse, NodeRole, RecoverQuorumRequest, RecoverQuorumResponse};
+use plantao_text::{Phrase, text};
+use serde_json::{Map, json};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// The interval for polling the node.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Who goes on, and why.
+#[derive(Debug, Args)]
+pub(crate) struct RecoverArgs {
+    #[arg(long, value_name = "NODE", help = "help-quorum-recover-keep")]
+    keep: String,
+    #[arg(long, value_name = "TEXT", help = "help-quorum-recover-reason")]
+    reason: String,
+    #[arg(long, help = "help-upgrade-finalize-dry-run")]
+    dry_run: bool,
+    #[arg(long, help = "help-quorum-recover-units-lost")]
+    units_lost: bool,
+    #[arg(long, value_name = "NAME", help = "help-upgrade-finalize-confirm")]
+    confirm: Option<String>,
+}
+
+pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin()?;
+    let (node, before) = find(Session::admin_nodes(&cluster), &args.keep).await?;
+    if !args.units_lost {
+        refuse_for_lost_relay(&cluster, session).await?;
+    }
+    let request = RecoverQuorumRequest {
+        node_id: before.node_id,
+        cluster_name: before.cluster_name.clone(),
+        reason: args.reason,
+        dry_run: true,
+    };
+    let note = |say| session.out.print_note(&say);
+    let would = node.recover_quorum(request.clone()).await.map_err(Failure::from_admin_error)?;
+    let lang = session.out.lang;
+    let silent: Vec<_> = would.voters.iter().filter(|voter| !voter.answers).map(|voter| voter.name.clone()).collect();
+    let at = session.zone.format_second(would.last_write_ms, lang);
+    note(text!("quorum-plan", keep = before.node_name, incarnation = would.incarnation));
+    note(text!("quorum-silent", names = silent));
+    note(text!("quorum-loss", index = would.last_log_index, at));
+    if args.dry_run {
+        note(text!("quorum-would-do"));
+        session.out.print_report(&report(lang, &before, &would, false))?;
+        return Ok(Exit::Done);
+    }
+    session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Cluster, &before.cluster_name, &label)?;
+    let done = match node.recover_quorum(RecoverQuorumRequest { dry_run: false, ..request }).await {
+        Ok(done) => done,
+        // The node may have stopped before its response arrived. Its incarnation will show whether it recovered.
+        Err(error) if error.code().is_none() => would,
+        Err(error) => return Err(Failure::from_admin_error(error)),
+    };
+    note(text!("quorum-accepted"));
+    wait_until_leader(&node, done.incarnation, session).await?;
+    session.out.print_report(&report(lang, &before, &done, true))?;
+    note(text!("quorum-next"));
+    Ok(Exit::Done)
+}
+
+/// Units behind a lost relay may still be running with acknowledged writes of their own, which a recovery would discard.
+async fn refuse_for_lost_relay(cluster: &Cluster, session: &Session) -> Result<(), Failure> {
+    let known = crate::session::context::resolve(&session.global)?.context.nodes;
+    let Some(relay) = Status::merge(&status::poll_status(cluster).await).and_then(|status| status.lost_relay(&known))
+    else {
+        return Ok(());
+    };
+    plantao_messages::relay::lost_relay_advice(session.out.lang, relay)
+        .lines()
+        .for_each(|line| session.out.print_stderr(line));
+    let why = Phrase("cli-other-units-may-still-running").local();
+    Err(Failure::BadValue { field: "--keep", why: why.to_owned() })
+}
+
+/// Returns the node with this name or id, and its status. The node must answer, because no other node can recover for it.
+async fn find(nodes: Vec<AdminNode>, wanted: &str) -> Result<(AdminNode, GetStatusResponse), Failure> {
+    let asked = futures_util::future::join_all(nodes.iter().map(AdminNode::get_status)).await;
+    let mut found = nodes.into_iter().zip(asked).filter_map(|(node, answer)| Some((node, answer.ok()?)));
+    let is_it = |status: &GetStatusResponse| status.node_name == wanted || status.node_id.to_string() == wanted;
+    let not_there = || Failure::NotFound { what: Phrase("node"), text: wanted.to_owned() };
+    found.find(|(_, status)| is_it(status)).ok_or_else(not_there)
+}
+
+/// Waits until the node is the leader in the new incarnation.
+async fn wait_until_leader(node: &AdminNode, incarnation: u32, session: &Session) -> Result<(), Failure> {
+    let deadline = Instant::now() + Duration::from_secs(session.global.timeout);
+    loop {
+        if let Ok(status) = node.get_status().await
+            && status.incarnation >= incarnation
+            && status.role() == NodeRole::Leader
+        {
+            return Ok(());
+        }
+        if Instant::now() >= deadline {
+            return Err(Failure::RecoveryUnderWay);
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+fn report(lang: Lang, node: &GetStatusResponse, response: &RecoverQuorumResponse, done: bool) -> Report {
+    let voters = response.voters.iter().map(|voter| {
+        json!({
+            "node_id": voter.node_id,
+            "name": voter.name,
+            "answers": voter.answers,
+            "applied_index": voter.answers.then_some(voter.applied_index),
+        })
+    });
+    let say = if done { text!("quorum-done", incarnation = response.incarnation) } else { text!("quorum-would-do") };
+    Report {
+        kind: "quorum_recovery",
+        head: Map::new(),
+        items: Items::One(
+            "quorum_recovery",
+            json!({
+                "cluster_name": node.cluster_name,
+                "node_id": node.node_id,
+                "name": node.node_name,
+                "recovered": done,
+                "incarnation": response.incarnation,
+                "last_index": response.last_log_index,
+                "last_write_at": time::rfc3339(response.last_write_ms),
+                "voters": voters.collect::<Vec<_>>(),
+            }),
+        ),
+        table: Table::pairs(
+            lang,
+            vec![
+                (Phrase("outcome"), lang.say(&say).into()),
+                (Phrase("node"), node.node_name.as_str().into()),
+                (Phrase("index"), response.last_log_index.to_string().into()),
+            ],
+        ),
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+pub(crate) mod samples {
+    //! Fixed responses for golden files: one of three nodes survives.
+    use super::*;
+    use crate::golden::SAMPLE_TIME_MS;
+    use plantao_proto::admin::v1::recover_quorum_response::Voice;
+
+    pub(crate) fn recovered(lang: Lang) -> Report {
+        let voice =
+            |node_id, name: &str, answers| Voice { node_id, name: name.into(), answers, applied_index: 918_204 };
+        let voters = vec![voice(1, "centro", false), voice(2, "jardins", false), voice(3, "cofre", true)];
+        let response =
+            RecoverQuorumResponse { incarnation: 2, last_log_index: 918_204, last_write_ms: SAMPLE_TIME_MS, voters };
+        let node = GetStatusResponse {
+            cluster_name: "estetica-sul".into(),
+            node_id: 3,
+            node_name: "cofre".into(),
+            ..GetStatusResponse::default()
+        };
+        report(lang, &node, &response, true)
+    }
+}

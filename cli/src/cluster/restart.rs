@@ -1,0 +1,323 @@
+//! `plantao restart`: restarts processes one at a time, and stops at the first process that does not recover.
+//!
+//! ```text
+//! nodes without a vote ─► the off-site node ─► units ─► the leader; each node's web apps follow it
+//! for each: can the others carry on? ─► restart ─► a new process answers ─► it has caught up, and has its key ─► it stays up
+//! ```
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::monitoring::servers::{Server, Servers};
+use crate::monitoring::status;
+use crate::monitoring::status::Status;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::Session;
+use clap::Args;
+use plantao_client::topology::Topology;
+use plantao_client::{Cluster, Error};
+use plantao_messages::{Lang, say};
+use plantao_proto::admin::v1::{GetStatusResponse, Member, NodeRole, Process, RestartProcessRequest};
+use plantao_text::{Phrase, Text};
+use serde_json::{Map, json};
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
+/// How long the other nodes may take to reconnect after the previous step.
+const SETTLE_TIME_MAX: Duration = Duration::from_secs(20);
+/// A node must stay up this long, so that a program that fails right after its start does not reach the next node.
+const NODE_UPTIME_MIN: Duration = Duration::from_secs(3);
+/// A node considers a web app running until ten seconds after its last report.
+const WEB_APP_UPTIME_MIN: Duration = Duration::from_secs(13);
+/// A web app reports to its node once a second whether a new program is installed. A script may have just installed one.
+const WEB_APP_REPORT_DELAY_MAX: Duration = Duration::from_secs(3);
+
+#[derive(Debug, Args)]
+pub(crate) struct RestartArgs {
+    #[arg(value_name = "NODE", help = "help-restart-node")]
+    node: Option<String>,
+    #[arg(long, help = "help-restart-page")]
+    page: bool,
+    #[arg(long, help = "help-restart-outdated")]
+    outdated: bool,
+    #[arg(long, requires = "node", help = "help-restart-force")]
+    force: bool,
+    #[arg(long, value_name = "SEC", default_value_t = 300, value_parser = crate::time::seconds_parser(5..=86_400), help = "help-restart-wait")]
+    wait: u64,
+    #[arg(long, help = "help-restart-dry-run")]
+    dry_run: bool,
+    #[arg(long, help = "help-door-close-yes")]
+    yes: bool,
+}
+
+struct RestartStep<'a> {
+    server: &'a Server,
+    /// The process as it was before the restart.
+    process: Process,
+    had_worked: bool,
+    outcome: RestartOutcome,
+}
+
+enum RestartOutcome {
+    Planned,
+    /// The process is running again, with this version.
+    Restarted(String),
+    /// The process was not restarted, for this reason.
+    Refused(String),
+    Missing,
+    /// An earlier step failed.
+    Skipped,
+}
+
+struct RollingRestart<'a> {
+    args: &'a RestartArgs,
+    cluster: &'a Cluster,
+    /// The language of the sentences in the report.
+    lang: Lang,
+}
+
+pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Failure> {
+    let ((cluster, label), lang) = (session.admin()?, session.out.lang);
+    let run = RollingRestart {
+        args: &args,
+        cluster: &cluster,
+        lang: if session.out.format.is_json() { Lang::En } else { lang },
+    };
+    if args.outdated {
+        sleep(WEB_APP_REPORT_DELAY_MAX).await;
+    }
+    let servers = Servers::fetch(&cluster, session).await?;
+    let mut steps = run.plan(&servers).await?;
+    if !steps.is_empty() {
+        print_plan(&steps, &servers, session);
+        session.confirm_text(args.yes || args.dry_run, &say!(lang, "process-ask", label))?;
+    }
+    let mut exit = Exit::Done;
+    for step in steps.iter_mut().filter(|_| !args.dry_run) {
+        if exit != Exit::Done {
+            step.outcome = RestartOutcome::Skipped;
+            continue;
+        }
+        session.advise(&say!(lang, "process-restarting", name = step.label(lang)));
+        step.outcome = run.run_step(step).await?;
+        exit = match step.outcome {
+            RestartOutcome::Refused(_) => Exit::Refused,
+            RestartOutcome::Missing => Exit::GoalNotMet,
+            _ => Exit::Done,
+        };
+    }
+    session.out.print_report(&run.report(&steps))?;
+    Ok(exit)
+}
+
+fn print_plan(steps: &[RestartStep<'_>], servers: &Servers, session: &Session) {
+    let lang = session.out.lang;
+    session.advise(&say!(
+        lang,
+        "process-plan",
+        names = Vec::from_iter(steps.iter().map(|step| step.label(lang))).join(" → ")
+    ));
+    for member in steps.iter().filter(|step| step.is_node()).map(|step| &step.server.member) {
+        let answers = servers.all.iter().filter_map(|server| Some(&server.answer.as_ref()?.1));
+        if is_needed(member.node_id, &servers.status, answers) {
+            session.advise(&say!(lang, "process-pauses", name = member.name));
+        }
+    }
+}
+
+/// Whether the others cannot carry on without `node`. The CLI applies the rule of a maintenance itself, because the leader still
+/// runs the former version during an upgrade.
+fn is_needed<'a>(node: u64, status: &Status, answers: impl Iterator<Item = &'a GetStatusResponse>) -> bool {
+    let ids = |is_meant: &dyn Fn(&Member) -> bool| {
+        BTreeSet::from_iter(status.members().filter(|it| is_meant(it)).map(|it| it.node_id))
+    };
+    let running = ids(&|it| it.node_id == node || status.is_working(it.node_id));
+    let links = answers.filter(|own| own.leader_id == own.node_id).flat_map(|leader| &leader.links);
+    let topology = Topology::new(ids(&|it| it.role() != NodeRole::Learner), &running, links);
+    let units = ids(&|it| it.keyed && status.can_rely_on(it.node_id));
+    topology.with_unfit(ids(&|it| !status.can_rely_on(it.node_id))).outage_obstacle(node, &units).is_some()
+}
+
+impl RestartStep<'_> {
+    fn is_node(&self) -> bool {
+        self.process.page.is_empty()
+    }
+
+    fn stays_up(&self) -> Duration {
+        if self.is_node() { NODE_UPTIME_MIN } else { WEB_APP_UPTIME_MIN }
+    }
+
+    fn label(&self, lang: Lang) -> String {
+        self.server.label(&self.process, lang)
+    }
+}
+
+impl RollingRestart<'_> {
+    /// Fails unless every chosen node is reachable, so that no restart begins that cannot finish.
+    async fn plan<'a>(&self, servers: &'a Servers) -> Result<Vec<RestartStep<'a>>, Failure> {
+        let mut chosen = match &self.args.node {
+            Some(name) => vec![servers.find(name)?],
+            None => Vec::from_iter(&servers.all),
+        };
+        chosen.sort_by_key(|it| {
+            (it.member.role() == NodeRole::Leader, it.member.role() != NodeRole::Learner, it.member.keyed)
+        });
+        let mut steps = Vec::new();
+        for server in chosen {
+            let processes = server.processes(0, self.lang).await?.into_iter();
+            let had_worked = server
+                .answer
+                .as_ref()
+                .is_some_and(|(_, own)| own.leader_id != 0 && (own.unsealed || !server.member.keyed));
+            steps.extend(processes.map(|process| RestartStep {
+                server,
+                process,
+                had_worked,
+                outcome: RestartOutcome::Planned,
+            }));
+        }
+        steps.retain(|step| !(self.args.page && step.is_node()));
+        if steps.is_empty() {
+            return Err(Failure::NotFoundOnNode {
+                why: say!(self.lang, "process-no-page", node = self.args.node.as_deref().unwrap_or("*")),
+            });
+        }
+        // An unresponsive web app is included, because its version is unknown.
+        steps.retain(|step| !self.args.outdated || step.process.outdated || !step.process.answers);
+        // Unresponsive web apps go first: if the new program broke them, the run must stop before another unit loses its web app.
+        if self.args.node.is_none() {
+            steps.sort_by_key(|step| step.process.answers);
+        }
+        Ok(steps)
+    }
+
+    async fn run_step(&self, step: &RestartStep<'_>) -> Result<RestartOutcome, Failure> {
+        let until = Instant::now() + SETTLE_TIME_MAX;
+        let run = loop {
+            match self.run_id_if_safe(step).await {
+                Ok(run) => break run,
+                Err(why) if Instant::now() >= until => return Ok(RestartOutcome::Refused(why)),
+                Err(_) => sleep(POLL_INTERVAL).await,
+            }
+        };
+        let restarting = async {
+            loop {
+                match step.server.node(self.lang)?.restart_process(RestartProcessRequest { run }).await {
+                    Ok(answer) if answer.obstacle.is_empty() => return Ok(self.wait_for_restart(step, run).await),
+                    Ok(answer) => return Ok(self.refusal(step, Text::Literal(answer.obstacle))),
+                    // The request or its response was lost. Safety is checked again, because another voter may fail before the
+                    // link returns.
+                    Err(Error::Unavailable(_)) => self.wait_until_ready(step).await,
+                    Err(error) => return Err(Failure::from(error)),
+                }
+            }
+        };
+        timeout(Duration::from_secs(self.args.wait) + step.stays_up(), restarting)
+            .await
+            .unwrap_or(Ok(RestartOutcome::Missing))
+    }
+
+    async fn wait_until_ready(&self, step: &RestartStep<'_>) {
+        sleep(POLL_INTERVAL).await;
+        while self.run_id_if_safe(step).await.is_err() {
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Returns the id of the process run to end, or the reason why a restart is unsafe at the moment.
+    async fn run_id_if_safe(&self, step: &RestartStep<'_>) -> Result<u64, String> {
+        let (lang, own) = (self.lang, &step.server.member);
+        if step.is_node() && !self.args.force {
+            let asked = status::poll_status(self.cluster).await;
+            let now = Status::merge(&asked).ok_or_else(|| say!(lang, "process-silent", node = own.name))?;
+            if now.is_paused() {
+                return Err(say!(lang, "process-in-pause"));
+            }
+            let others = now.members().filter(|it| it.node_id != own.node_id && it.role() != NodeRole::Learner);
+            let unwell = Vec::from_iter(others.filter(|it| !now.is_working(it.node_id)).map(|it| it.name.as_str()));
+            // With all voters well, waiting cannot help: the cluster always needs this node, and the plan has said so.
+            if !unwell.is_empty() && is_needed(own.node_id, &now, asked.iter().flat_map(|one| &one.answer)) {
+                return Err(say!(lang, "process-unsafe-now", names = unwell.join(", ")));
+            }
+        }
+        match self.process_now(step).await {
+            Some(process) => Ok(process.run),
+            None if step.is_node() => Err(say!(lang, "process-silent", node = own.name)),
+            None => Err(say!(lang, "process-page-silent", page = step.label(lang), node = own.name)),
+        }
+    }
+
+    async fn wait_for_restart(&self, step: &RestartStep<'_>, ended: u64) -> RestartOutcome {
+        let mut working: Option<(u64, Instant)> = None;
+        loop {
+            sleep(POLL_INTERVAL).await;
+            match self.process_now(step).await {
+                Some(process) if process.run == ended && !process.obstacle.is_empty() => {
+                    return self.refusal(
+                        step,
+                        plantao_proto::refusal::received_text(process.obstacle_text.as_ref(), process.obstacle),
+                    );
+                }
+                Some(process) if process.run != ended && self.is_working(step).await => {
+                    let since =
+                        working.filter(|(run, _)| *run == process.run).map_or_else(Instant::now, |(_, since)| since);
+                    if since.elapsed() >= step.stays_up() {
+                        return RestartOutcome::Restarted(process.version);
+                    }
+                    working = Some((process.run, since));
+                }
+                _ => working = None,
+            }
+        }
+    }
+
+    /// A web app works if it reports. A node that did not work before the restart only has to answer.
+    async fn is_working(&self, step: &RestartStep<'_>) -> bool {
+        !step.is_node()
+            || !step.had_worked
+            || Status::merge(&status::poll_status(self.cluster).await)
+                .is_some_and(|now| now.is_working(step.server.member.node_id))
+    }
+
+    async fn process_now(&self, step: &RestartStep<'_>) -> Option<Process> {
+        let all = step.server.processes(0, self.lang).await.ok()?;
+        all.into_iter().find(|process| process.page == step.process.page && process.answers)
+    }
+
+    fn refusal(&self, step: &RestartStep<'_>, why: Text) -> RestartOutcome {
+        RestartOutcome::Refused(say!(self.lang, "process-obstacle", name = step.label(self.lang), why))
+    }
+
+    fn report(&self, steps: &[RestartStep<'_>]) -> Report {
+        let (lang, mut values) = (self.lang, Vec::new());
+        let mut table =
+            Table::new([Phrase("what"), Phrase("outcome"), Phrase("version")].map(Column::left).into(), Vec::new());
+        for step in steps {
+            let (key, text, tone, why) = match &step.outcome {
+                RestartOutcome::Planned => ("planned", say!(lang, "process-planned"), Tone::Plain, None),
+                RestartOutcome::Restarted(_) => ("back", say!(lang, "process-back"), Tone::Good, None),
+                RestartOutcome::Refused(why) => {
+                    ("refused", say!(lang, "process-refused"), Tone::Warn, Some(why.clone()))
+                }
+                RestartOutcome::Missing => (
+                    "missing",
+                    say!(lang, "process-missing"),
+                    Tone::Bad,
+                    Some(say!(lang, "process-not-back", name = step.label(lang), seconds = self.args.wait)),
+                ),
+                RestartOutcome::Skipped => ("untouched", say!(lang, "process-untouched"), Tone::Plain, None),
+            };
+            let version =
+                if let RestartOutcome::Restarted(version) = &step.outcome { version } else { &step.process.version };
+            let web_app = (!step.is_node()).then_some(&step.process.page);
+            values.push(
+                json!({"node": step.server.member.name, "page": web_app, "outcome": key, "version": version, "why": why}),
+            );
+            table.rows.push(vec![step.label(lang).into(), Cell { text, tone }, version.as_str().into()]);
+            table.footer.extend(why);
+        }
+        table.footer.extend(steps.is_empty().then(|| say!(lang, "process-nothing-outdated")));
+        Report { kind: "restart", head: Map::new(), items: Items::Many("steps", values), table }
+    }
+}

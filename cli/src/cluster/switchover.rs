@@ -1,0 +1,189 @@
+//! `plantao switchover` and `plantao failback`: a planned change of leader. The CLI shows the plan first. The cluster checks that
+//! the change is safe, and hands over only to a voter that has caught up.
+
+use crate::cluster::leadership;
+use crate::cluster::leadership::ConfirmationArgs;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::monitoring::status::{Status, StatusFormatter};
+use crate::monitoring::{history, status};
+use crate::output::{Items, Report, Table};
+use crate::session::Session;
+use crate::time;
+use clap::{Args, Subcommand};
+use plantao_client::Cluster;
+use plantao_client::services::TransferError;
+use plantao_messages::{Lang, say};
+use plantao_proto::admin::v1::{GetHistoryRequest, TransferLeadershipRequest, TransferLeadershipResponse};
+use plantao_text::{Phrase, Text, text};
+use serde_json::{Map, json};
+
+/// To whom, from whom, and when.
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub(crate) struct SwitchoverArgs {
+    #[command(subcommand)]
+    command: Option<SwitchoverCommand>,
+    #[arg(long, value_name = "NODE", help = "help-switchover-to")]
+    to: Option<String>,
+    #[arg(long, value_name = "NODE", help = "help-switchover-failback-expect-leader")]
+    expect_leader: Option<String>,
+    #[arg(long, value_name = "TIME", conflicts_with = "expect_leader", help = "help-switchover-at")]
+    at: Option<String>,
+    #[arg(long, value_name = "TEXT", help = "help-failover-reason")]
+    reason: Option<String>,
+    #[arg(long, help = "help-door-close-yes")]
+    yes: bool,
+}
+
+/// The switchover that waits for its time.
+#[derive(Debug, Subcommand)]
+enum SwitchoverCommand {
+    #[command(about = "help-switchover-cancel")]
+    Cancel(ConfirmationArgs),
+}
+
+/// From whom.
+#[derive(Debug, Args)]
+pub(crate) struct FailbackArgs {
+    #[arg(long, value_name = "NODE", help = "help-switchover-failback-expect-leader")]
+    expect_leader: Option<String>,
+    #[arg(long, value_name = "TEXT", help = "help-failover-reason")]
+    reason: Option<String>,
+    #[arg(long, help = "help-door-close-yes")]
+    yes: bool,
+}
+
+pub(crate) async fn run(mut args: SwitchoverArgs, session: &Session) -> Result<Exit, Failure> {
+    if let Some(SwitchoverCommand::Cancel(consent)) = args.command.take() {
+        return leadership::cancel(consent, session).await;
+    }
+    if let Some(at) = &args.at {
+        let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
+        return leadership::schedule(at, args.to.as_deref(), reason, args.yes, session).await;
+    }
+    transfer_leadership(args, false, session).await
+}
+
+/// Runs a failback: a switchover to the node that the cluster prefers as its leader.
+pub(crate) async fn failback(args: FailbackArgs, session: &Session) -> Result<Exit, Failure> {
+    let FailbackArgs { expect_leader, reason, yes } = args;
+    transfer_leadership(SwitchoverArgs { command: None, to: None, expect_leader, at: None, reason, yes }, true, session)
+        .await
+}
+
+async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin()?;
+    let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
+    let before = print_status(&cluster, session, &label, &text!("cli-before")).await?;
+    let leader = before.leader.clone().ok_or(Failure::NoLeader)?;
+    let to = match &args.to {
+        Some(text) => {
+            let member = before.find(text);
+            Some(member.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: text.clone() })?.clone())
+        }
+        None => None,
+    };
+    if let Some(expected) = &args.expect_leader
+        && before.find(expected).map(|member| member.node_id) != Some(leader.id)
+    {
+        return Err(Failure::UnexpectedLeader { expected: expected.clone(), actual: leader.name });
+    }
+    session.out.print_note(&text!(
+        "cli-plan",
+        from = leader.name,
+        to = to.as_ref().map_or_else(|| say!(session.out.lang, "cli-any-voter"), |member| member.name.clone()),
+        behind = to.as_ref().and_then(|member| before.lag(member.node_id))
+    ));
+    session.out.print_note(&estimate_interruption(&cluster).await);
+    session.confirm(args.yes, &text!("cli-ask", label))?;
+    let request = TransferLeadershipRequest {
+        to_node_id: to.map_or(0, |member| member.node_id),
+        // The user confirmed the plan for this leader, so the request must fail if the leader has changed.
+        expect_leader_id: leader.id,
+        reason,
+        failback,
+    };
+    let done = cluster.transfer_leadership(request).await.map_err(|error| match error {
+        TransferError::NoLeader => Failure::NoLeader,
+        TransferError::Call(error) => Failure::from_leadership_error(error),
+    })?;
+    let after = print_status(&cluster, session, &label, &text!("cli-after")).await;
+    let name = |id: u64| {
+        let known = before.find(&id.to_string());
+        known.map_or_else(|| id.to_string(), |member| member.name.clone())
+    };
+    let (from, to) = (name(done.from_node_id), name(done.to_node_id));
+    session.out.print_report(&view(session.out.lang, &done, &from, &to))?;
+    if done.from_node_id != done.to_node_id {
+        session.out.print_note(&text!("lead-undo"));
+    }
+    // The switchover is done even if the status after it is unavailable.
+    if let Err(failure) = after {
+        session.out.print_failure(&failure);
+    }
+    Ok(Exit::Done)
+}
+
+/// Estimates the interruption from this cluster's earlier switchovers. Nothing depends on the estimate, so errors are ignored.
+async fn estimate_interruption(cluster: &Cluster) -> Text {
+    let found = history::fetch_newest_history(cluster, GetHistoryRequest::default()).await.ok();
+    match found.as_ref().and_then(|(found, _)| history::median_switchover_gap(found)) {
+        Some((count, median_ms)) => text!("lead-expected", count, median_ms),
+        None => text!("lead-nothing-measured"),
+    }
+}
+
+/// Prints the cluster's status on standard error, before or after the switchover.
+async fn print_status(cluster: &Cluster, session: &Session, label: &str, moment: &Text) -> Result<Status, Failure> {
+    let asked = status::poll_status(cluster).await;
+    let status = Status::merge(&asked).ok_or_else(|| Failure::Connect {
+        why: asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default(),
+    })?;
+    if !session.out.format.is_json() && !session.out.quiet {
+        let now_ms = time::now_ms();
+        let report = status.view(&StatusFormatter { lang: session.out.lang, zone: &session.zone, label, now_ms });
+        session.out.print_note(moment);
+        let style = crate::output::Style { coloured: false, ..session.out.style };
+        session.out.print_stderr(report.table.text(session.out.lang, style, false).trim_end());
+    }
+    Ok(status)
+}
+
+fn view(lang: Lang, done: &TransferLeadershipResponse, from: &str, to: &str) -> Report {
+    let moved = done.from_node_id != done.to_node_id;
+    let say = if moved {
+        text!("lead-gap", from, to, term = done.term, gap_ms = done.gap_ms)
+    } else {
+        text!("lead-leads-already", node = to)
+    };
+    Report {
+        kind: "switchover",
+        head: Map::new(),
+        items: Items::One(
+            "switchover",
+            json!({
+                "from_node_id": done.from_node_id,
+                "from": from,
+                "to_node_id": done.to_node_id,
+                "to": to,
+                "changed": moved,
+                "term": done.term,
+                "took_ms": done.took_ms,
+                "write_gap_ms": done.gap_ms,
+            }),
+        ),
+        table: Table::pairs(lang, vec![(Phrase("outcome"), lang.say(&say).into())]),
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! A fixed switchover for golden files.
+    use super::*;
+
+    pub(crate) fn done(lang: Lang) -> Report {
+        let done = TransferLeadershipResponse { from_node_id: 1, to_node_id: 2, took_ms: 52, gap_ms: 37, term: 19 };
+        view(lang, &done, "centro", "jardins")
+    }
+}

@@ -1,0 +1,63 @@
+//! `plantao token create`: a single-use token with which a node joins. It is shown once, and only on standard output.
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Items, Report, Table};
+use crate::session::Session;
+use crate::time;
+use clap::{Args, Subcommand};
+use plantao_proto::admin::v1::CreateJoinTokenRequest;
+use plantao_text::{Phrase, text};
+use serde_json::{Map, json};
+
+const HOUR_MS: u64 = 3_600_000;
+
+/// Tokens with which nodes join.
+#[derive(Debug, Subcommand)]
+pub(crate) enum TokenCommand {
+    #[command(about = "help-token-create")]
+    Create(CreateArgs),
+}
+
+/// For what kind of node.
+#[derive(Debug, Args)]
+pub(crate) struct CreateArgs {
+    #[arg(long, help = "help-token-create-off-site")]
+    off_site: bool,
+    #[arg(long, help = "help-token-create-learner")]
+    learner: bool,
+    #[arg(long, value_name = "HOURS", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=168), help = "help-token-create-hours")]
+    hours: u64,
+    #[arg(long, help = "help-door-close-yes")]
+    yes: bool,
+}
+
+pub(crate) async fn run(command: TokenCommand, session: &Session) -> Result<Exit, Failure> {
+    let TokenCommand::Create(args) = command;
+    let (cluster, label) = session.admin()?;
+    session.confirm(args.yes, &text!("cli-ask", label))?;
+    let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
+    let request = CreateJoinTokenRequest {
+        keyed: !args.off_site,
+        voter: !args.learner,
+        lifetime_ms: args.hours.saturating_mul(HOUR_MS),
+    };
+    let created = leader.create_join_token(request).await?;
+    session.out.print_report(&Report {
+        kind: "join_token",
+        head: Map::new(),
+        items: Items::One(
+            "join_token",
+            json!({"token": created.token, "not_after": time::rfc3339(created.not_after_ms)}),
+        ),
+        table: Table::pairs(
+            session.out.lang,
+            vec![
+                (Phrase("token"), created.token.as_str().into()),
+                (Phrase("not-after"), session.zone.format_minute(created.not_after_ms, session.out.lang).into()),
+            ],
+        ),
+    })?;
+    session.out.print_note(&text!("cli-token-once"));
+    Ok(Exit::Done)
+}

@@ -1,0 +1,294 @@
+//! `plantao upgrade`: shows each node's version and format level during a rolling upgrade, and finalizes the upgrade. The cluster
+//! checks the preconditions. This module shows them, asks for confirmation, and sends the request to the leader.
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::monitoring::status;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::{ConfirmationSubject, Session};
+use crate::time;
+use clap::{Args, Subcommand};
+use plantao_client::{AdminNode, Cluster};
+use plantao_messages::Lang;
+use plantao_proto::admin::v1::{FinalizeUpgradeRequest, GetUpgradeResponse, NodeProgram, Warning};
+use plantao_text::{Phrase, Text, text};
+use serde_json::{Map, json};
+
+/// Rolling upgrades.
+#[derive(Debug, Subcommand)]
+pub(crate) enum UpgradeCommand {
+    #[command(about = "help-upgrade-status")]
+    Status,
+    #[command(about = "help-upgrade-finalize")]
+    Finalize(FinalizeArgs),
+}
+
+/// To where, and why.
+#[derive(Debug, Args)]
+pub(crate) struct FinalizeArgs {
+    #[arg(long, value_name = "LEVEL", value_parser = clap::value_parser!(u32).range(2..), help = "help-upgrade-finalize-to")]
+    to: Option<u32>,
+    #[arg(long, value_name = "TEXT", help = "help-upgrade-finalize-reason")]
+    reason: String,
+    #[arg(long, help = "help-upgrade-finalize-dry-run")]
+    dry_run: bool,
+    #[arg(long, value_name = "NAME", help = "help-upgrade-finalize-confirm")]
+    confirm: Option<String>,
+}
+
+pub(crate) async fn run(command: UpgradeCommand, session: &Session) -> Result<Exit, Failure> {
+    match command {
+        UpgradeCommand::Status => {
+            let (cluster, _) = session.admin()?;
+            let (picture, asked) = tokio::join!(fetch_upgrade_state(&cluster, session), status::poll_status(&cluster));
+            let unserved = asked.iter().find_map(|one| status::unserved_level_warning(one.answer.as_ref().ok()?));
+            let lang = session.out.lang;
+            session
+                .out
+                .print_report(&report(&picture?.1, unserved, lang, &|ms| session.zone.format_minute(ms, lang)))?;
+            Ok(Exit::Done)
+        }
+        UpgradeCommand::Finalize(args) => finalize(args, session).await,
+    }
+}
+
+/// Asks the leader. With `--stale` and no leader, it asks all nodes.
+async fn fetch_upgrade_state(cluster: &Cluster, session: &Session) -> Result<(AdminNode, GetUpgradeResponse), Failure> {
+    if let Some((leader, _)) = cluster.leader().await {
+        let answer = leader.get_upgrade().await?;
+        return Ok((leader, answer));
+    }
+    if !session.global.stale {
+        return Err(Failure::NoLeader);
+    }
+    let (nodes, mut first) = (Session::admin_nodes(cluster), None);
+    let asked = futures_util::future::join_all(nodes.iter().map(AdminNode::get_upgrade)).await;
+    let mut answers = Vec::new();
+    for (node, answer) in nodes.into_iter().zip(asked) {
+        match answer {
+            Ok(answer) => answers.push((node, answer)),
+            Err(error) => first = first.or(Some(error)),
+        }
+    }
+    // The node that knows the highest format level is the most up to date.
+    let newest = answers.into_iter().max_by_key(|(_, one)| (one.level, one.term));
+    newest.ok_or_else(|| first.map_or(Failure::NoLeader, Failure::from))
+}
+
+/// Returns the newest format level that every node supports. `None` if a node does not answer.
+fn common_level(picture: &GetUpgradeResponse) -> Option<u32> {
+    let reads = picture.nodes.iter().map(|node| node.answers.then_some(node.level_max));
+    reads.collect::<Option<Vec<u32>>>()?.into_iter().min()
+}
+
+/// Returns the format level that an upgrade leads to: the newest that any node supports.
+fn target_level(picture: &GetUpgradeResponse) -> u32 {
+    picture.nodes.iter().map(|node| node.level_max).max().unwrap_or_default().max(picture.level)
+}
+
+fn state(node: &NodeProgram, target: u32) -> Text {
+    match node.level_max {
+        _ if !node.answers => text!("upgrade-silent"),
+        newest if newest < target => text!("upgrade-reads-up-to", level = newest),
+        _ => text!("upgrade-ready"),
+    }
+}
+
+fn translate(lang: Lang, say: Text) -> String {
+    lang.say(&say)
+}
+
+fn report(
+    picture: &GetUpgradeResponse,
+    unserved: Option<&Warning>,
+    lang: Lang,
+    minute: &dyn Fn(i64) -> String,
+) -> Report {
+    let (common, target) = (common_level(picture), target_level(picture));
+    let waiting: Vec<String> = picture
+        .nodes
+        .iter()
+        .filter(|node| state(node, target) != text!("upgrade-ready"))
+        .map(|node| node.name.clone())
+        .collect();
+    let can_end = common.filter(|common| *common > picture.level);
+    let next = if !waiting.is_empty() {
+        text!("upgrade-goes-on", waiting)
+    } else if let Some(to) = can_end {
+        text!("upgrade-can-end", to)
+    } else {
+        text!("upgrade-nothing")
+    };
+    let mut footer = vec![translate(lang, text!("upgrade-level", level = picture.level, common))];
+    if picture.raised_ms != 0 {
+        footer.push(format!("{}: {} · {}", lang.word(Phrase("at")), minute(picture.raised_ms), picture.reason));
+    }
+    // While a node does not serve, upgrading one node at a time would stop the clinic.
+    footer.push(match unserved {
+        Some(fault) => format!("■ {} → {}", lang.say(fault.problem()), lang.say(fault.fix())),
+        None => translate(lang, next),
+    });
+    let row = |node: &NodeProgram| {
+        let state = state(node, target);
+        let tone = if state == text!("upgrade-ready") { Tone::Plain } else { Tone::Bad };
+        let known = |text: String| if node.answers { text } else { "–".to_owned() };
+        let role = if node.voter { Phrase("role-voter") } else { Phrase("role-learner") };
+        vec![
+            Cell::from(node.node_id.to_string()),
+            node.name.as_str().into(),
+            lang.word(role).into(),
+            known(node.version.clone()).into(),
+            known(format!("{}–{}", node.level_min, node.level_max)).into(),
+            Cell { text: translate(lang, state), tone },
+        ]
+    };
+    let value = |node: &NodeProgram| {
+        json!({
+            "node_id": node.node_id,
+            "name": node.name,
+            "voter": node.voter,
+            "answers": node.answers,
+            "version": node.answers.then_some(&node.version),
+            "level_min": node.answers.then_some(node.level_min),
+            "level_max": node.answers.then_some(node.level_max),
+            "ready": state(node, target) == text!("upgrade-ready"),
+        })
+    };
+    let columns = vec![
+        Column::number(Phrase("id")),
+        Column::left(Phrase("node")),
+        Column::left(Phrase("role")),
+        Column::left(Phrase("version")),
+        Column::left(Phrase("levels")),
+        Column::left(Phrase("state")),
+    ];
+    Report {
+        kind: "upgrade",
+        head: Map::from_iter([
+            ("cluster_name".to_owned(), json!(picture.cluster_name)),
+            ("level".to_owned(), json!(picture.level)),
+            ("raised_at".to_owned(), json!((picture.raised_ms != 0).then(|| time::rfc3339(picture.raised_ms)))),
+            ("reason".to_owned(), json!((picture.raised_ms != 0).then_some(&picture.reason))),
+            ("common_level_max".to_owned(), json!(common)),
+            ("can_finalize_to".to_owned(), json!(can_end)),
+            ("waits_for".to_owned(), json!(waiting)),
+        ]),
+        items: Items::Many("nodes", picture.nodes.iter().map(value).collect()),
+        table: Table { footer, ..Table::new(columns, picture.nodes.iter().map(row).collect()) },
+    }
+}
+
+async fn finalize(args: FinalizeArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin()?;
+    let (node, seen) = fetch_upgrade_state(&cluster, session).await?;
+    // If some node does not support this level, the dry run below names that node.
+    let to = args
+        .to
+        .unwrap_or_else(|| common_level(&seen).filter(|common| *common > seen.level).unwrap_or(target_level(&seen)));
+    let note = |say| session.out.print_note(&say);
+    let request =
+        FinalizeUpgradeRequest { seen_level: seen.level, to_level: to, reason: args.reason.clone(), dry_run: false };
+    if to > seen.level {
+        note(text!("upgrade-plan", from = seen.level, to));
+        note(text!("upgrade-no-way-back", to));
+        crate::monitoring::todo::warn_of_router_users(session).await;
+        let trial = FinalizeUpgradeRequest { dry_run: true, ..request.clone() };
+        node.finalize_upgrade(trial).await.map_err(Failure::from_admin_error)?;
+        if !args.dry_run {
+            session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Cluster, &seen.cluster_name, &label)?;
+        }
+    }
+    let (level, changed) = if args.dry_run || to <= seen.level {
+        (seen.level, false)
+    } else {
+        let done = node.finalize_upgrade(request).await.map_err(Failure::from_admin_error)?;
+        (done.level, done.changed)
+    };
+    session.out.print_report(&finalize_report(
+        session.out.lang,
+        seen.level,
+        level,
+        (to > seen.level).then_some(to),
+        changed,
+    ))?;
+    Ok(Exit::Done)
+}
+
+fn finalize_report(lang: Lang, before: u32, level: u32, asked: Option<u32>, changed: bool) -> Report {
+    let say = match asked {
+        Some(_) if changed => text!("upgrade-done", level),
+        Some(to) if to > level => text!("upgrade-would-do"),
+        _ => text!("upgrade-already-so", level),
+    };
+    Report {
+        kind: "upgrade_finalize",
+        head: Map::new(),
+        items: Items::One(
+            "upgrade_finalize",
+            json!({"level_before": before, "level": level, "level_asked": asked.unwrap_or(level), "changed": changed}),
+        ),
+        table: Table::pairs(
+            lang,
+            vec![
+                (Phrase("outcome"), translate(lang, say).into()),
+                (Phrase("levels"), format!("{before} → {level}").into()),
+            ],
+        ),
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+pub(crate) mod samples {
+    //! Fixed responses: two of three nodes upgraded, all nodes upgraded, and a finalized upgrade.
+    use super::*;
+    use crate::golden::{SAMPLE_TIME_MS, zone};
+
+    fn node(node_id: u64, name: &str, version: &str, level_max: u32) -> NodeProgram {
+        let (answers, voter) = (level_max > 0, name != "moema");
+        NodeProgram { node_id, name: name.into(), voter, answers, version: version.into(), level_min: 1, level_max }
+    }
+
+    fn fetch_upgrade_state(nodes: Vec<NodeProgram>) -> GetUpgradeResponse {
+        let cluster_name = "estetica-sul".into();
+        GetUpgradeResponse { cluster_name, node_id: 1, leader_id: 1, term: 18, level: 1, nodes, ..Default::default() }
+    }
+
+    fn shown(lang: Lang, picture: &GetUpgradeResponse) -> Report {
+        report(picture, None, lang, &|ms| zone().format_minute(ms, lang))
+    }
+
+    pub(crate) fn under_way(lang: Lang) -> Report {
+        let nodes = vec![
+            node(1, "centro", "0.1.0", 1),
+            node(2, "jardins", "0.2.0\u{1b}[2J", 2),
+            node(3, "cofre", "0.2.0", 2),
+            node(4, "moema", "", 0),
+        ];
+        shown(lang, &fetch_upgrade_state(nodes))
+    }
+
+    pub(crate) fn can_end(lang: Lang) -> Report {
+        let nodes = vec![node(1, "centro", "0.2.0", 2), node(2, "jardins", "0.2.0", 2), node(3, "cofre", "0.2.0", 2)];
+        shown(lang, &fetch_upgrade_state(nodes))
+    }
+
+    pub(crate) fn ended(lang: Lang) -> Report {
+        let nodes = vec![node(1, "centro", "0.2.0", 2), node(2, "jardins", "0.2.0", 2), node(3, "cofre", "0.2.0", 2)];
+        let reason = "todos na 0.2.0".into();
+        shown(lang, &GetUpgradeResponse { level: 2, raised_ms: SAMPLE_TIME_MS, reason, ..fetch_upgrade_state(nodes) })
+    }
+
+    pub(crate) fn finalized(lang: Lang) -> Report {
+        finalize_report(lang, 1, 2, Some(2), true)
+    }
+
+    #[test]
+    fn one_silent_or_outdated_node_blocks_the_next_format_level() {
+        let mut all = fetch_upgrade_state(vec![node(1, "centro", "0.2.0", 2), node(2, "jardins", "0.2.0", 3)]);
+        assert_eq!((common_level(&all), target_level(&all)), (Some(2), 3));
+        all.nodes.push(node(3, "cofre", "", 0));
+        assert_eq!((common_level(&all), state(&all.nodes[2], 2)), (None, text!("upgrade-silent")));
+        assert_eq!(state(&all.nodes[0], 3), text!("upgrade-reads-up-to", level = 2));
+    }
+}

@@ -1,0 +1,235 @@
+//! `plantao digest`: asks every node for the digest of its state, and compares the digests at the same log index.
+//!
+//! Nodes apply at their own pace, so they are asked again until all of them were seen at one common index.
+
+use crate::exit::Exit;
+use crate::failure::{Failure, error_chain};
+use crate::monitoring::status;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::{Session, ids};
+use clap::Args;
+use plantao_proto::admin::v1::GetDigestResponse;
+use plantao_text::{Phrase, Text, text};
+use serde_json::{Map, json};
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+/// The pause between two polling rounds.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+/// For how long.
+#[derive(Debug, Args)]
+pub(crate) struct DigestArgs {
+    #[arg(long, value_name = "SEC", default_value_t = 15, value_parser = crate::time::seconds_parser(0..=3_600), help = "help-digest-wait")]
+    wait: u64,
+}
+
+/// The digests received so far, by log index and then by node.
+#[derive(Debug, Default)]
+struct DigestComparison {
+    digests: BTreeMap<u64, BTreeMap<u64, GetDigestResponse>>,
+    /// The last response or error of each endpoint.
+    last: BTreeMap<String, Result<GetDigestResponse, String>>,
+    /// The names that nodes have reported, by node id.
+    names: BTreeMap<u64, String>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+enum DigestVerdict {
+    /// Two nodes have different digests at this index.
+    Differ(u64),
+    /// All nodes that respond have the same digest at this index.
+    Equal { index: u64, nodes: usize },
+    /// No common index yet, or fewer than two nodes.
+    Undecided,
+}
+
+impl DigestComparison {
+    fn add_response(&mut self, address: String, answer: Result<GetDigestResponse, String>) {
+        if let Ok(answer) = &answer {
+            self.digests.entry(answer.applied_index).or_default().insert(answer.node_id, answer.clone());
+        }
+        self.last.insert(address, answer);
+    }
+
+    fn verdict(&self) -> DigestVerdict {
+        let same = |a: &GetDigestResponse, b: &GetDigestResponse| {
+            a.content == b.content && a.chain == b.chain && a.rows == b.rows
+        };
+        for (index, nodes) in &self.digests {
+            let mut answers = nodes.values();
+            if let Some(first) = answers.next()
+                && !answers.all(|answer| same(first, answer))
+            {
+                return DigestVerdict::Differ(*index);
+            }
+        }
+        let answering = self.last.values().filter(|answer| answer.is_ok()).count();
+        self.digests.iter().rev().find(|(_, nodes)| answering >= 2 && nodes.len() >= answering).map_or(
+            DigestVerdict::Undecided,
+            |(index, nodes)| DigestVerdict::Equal { index: *index, nodes: nodes.len() },
+        )
+    }
+
+    fn silent_endpoints(&self) -> impl Iterator<Item = Text> {
+        self.last.iter().filter_map(|(address, answer)| {
+            let why = answer.as_ref().err()?.clone();
+            Some(text!("cli-digest-missing", node = address, why))
+        })
+    }
+
+    fn view(&self, verdict: &DigestVerdict) -> Report {
+        let shown: Vec<&GetDigestResponse> = match verdict {
+            DigestVerdict::Differ(index) | DigestVerdict::Equal { index, .. } => {
+                self.digests.get(index).map(|nodes| nodes.values().collect()).unwrap_or_default()
+            }
+            DigestVerdict::Undecided => self.last.values().filter_map(|answer| answer.as_ref().ok()).collect(),
+        };
+        let tone = if matches!(verdict, DigestVerdict::Differ(_)) { Tone::Bad } else { Tone::Plain };
+        let rows = shown.iter().map(|one| {
+            let name = self.names.get(&one.node_id).cloned();
+            vec![
+                Cell { text: name.unwrap_or_else(|| one.node_id.to_string()), tone },
+                one.applied_index.to_string().into(),
+                one.rows.to_string().into(),
+                ids::hex(&one.content).chars().take(16).collect::<String>().into(),
+                ids::hex(&one.chain).chars().take(16).collect::<String>().into(),
+                one.engine.as_str().into(),
+            ]
+        });
+        let values = shown.iter().map(|one| {
+            json!({
+                "node_id": one.node_id,
+                "name": self.names.get(&one.node_id),
+                "applied_index": one.applied_index,
+                "rows": one.rows,
+                "content": ids::hex(&one.content),
+                "chain": ids::hex(&one.chain),
+                "engine": one.engine,
+            })
+        });
+        let (outcome, index) = match verdict {
+            DigestVerdict::Differ(index) => ("differ", Some(*index)),
+            DigestVerdict::Equal { index, .. } => ("equal", Some(*index)),
+            DigestVerdict::Undecided => ("not_compared", None),
+        };
+        let silent: Vec<_> = self.last.iter().filter(|(_, answer)| answer.is_err()).map(|(at, _)| at).collect();
+        Report {
+            kind: "digest",
+            head: Map::from_iter([
+                ("outcome".to_owned(), outcome.into()),
+                ("index".to_owned(), index.into()),
+                ("silent_endpoints".to_owned(), json!(silent)),
+            ]),
+            items: Items::Many("nodes", values.collect()),
+            table: Table::new(
+                vec![
+                    Column::left(Phrase("node")),
+                    Column::number(Phrase("index")),
+                    Column::number(Phrase("rows")),
+                    Column::left(Phrase("content")),
+                    Column::left(Phrase("chain")),
+                    Column::left(Phrase("engine")),
+                ],
+                rows.collect(),
+            ),
+        }
+    }
+}
+
+pub(crate) async fn run(args: DigestArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, _) = session.admin()?;
+    let until = Instant::now() + Duration::from_secs(args.wait);
+    let mut comparison = DigestComparison::default();
+    loop {
+        let mut asking = tokio::task::JoinSet::new();
+        for node in Session::admin_nodes(&cluster) {
+            asking.spawn(async move {
+                let answer = node.get_digest().await.map_err(|error| error_chain(&error));
+                (node.address().to_owned(), answer)
+            });
+        }
+        for (address, answer) in asking.join_all().await {
+            comparison.add_response(address, answer);
+        }
+        if comparison.verdict() != DigestVerdict::Undecided || Instant::now() >= until {
+            break;
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+    let statuses = status::poll_status(&cluster).await.into_iter().filter_map(|asked| asked.answer.ok());
+    comparison.names = statuses.map(|status| (status.node_id, status.node_name)).collect();
+    let verdict = comparison.verdict();
+    let answering = comparison.last.values().filter(|answer| answer.is_ok()).count();
+    if answering == 0 {
+        let why = comparison.last.into_values().find_map(Result::err).unwrap_or_default();
+        return Err(Failure::Connect { why });
+    }
+    session.out.print_report(&comparison.view(&verdict))?;
+    let mut missing = false;
+    for say in comparison.silent_endpoints() {
+        missing = true;
+        session.out.print_note(&say);
+    }
+    match verdict {
+        DigestVerdict::Differ(index) => Err(Failure::DigestsDiffer { index }),
+        DigestVerdict::Equal { index, nodes } => {
+            session.out.print_note(&text!("cli-digests-equal", nodes, index));
+            Ok(if missing { Exit::Partial } else { Exit::Done })
+        }
+        DigestVerdict::Undecided => {
+            session.out.print_note(&text!("cli-digests-not-compared", nodes = answering));
+            Ok(Exit::GoalNotMet)
+        }
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed responses and their comparisons.
+    use super::*;
+
+    fn digest(node_id: u64, applied_index: u64, byte: u8) -> GetDigestResponse {
+        GetDigestResponse {
+            node_id,
+            applied_index,
+            content: vec![byte; 32].into(),
+            chain: vec![0xc0; 32].into(),
+            rows: 17_000,
+            engine: if node_id == 3 { "sled" } else { "fjall" }.into(),
+        }
+    }
+
+    fn comparison(answers: &[(u64, u64, u8)]) -> DigestComparison {
+        let mut comparison = DigestComparison::default();
+        for (node, index, byte) in answers {
+            comparison.add_response(format!("127.0.0.1:720{node}"), Ok(digest(*node, *index, *byte)));
+        }
+        comparison
+    }
+
+    pub(crate) fn equal() -> Report {
+        let mut comparison = comparison(&[(1, 50, 0xab), (2, 50, 0xab), (3, 50, 0xab)]);
+        comparison.names = BTreeMap::from([(1, "centro".to_owned()), (3, "cofre".to_owned())]);
+        comparison.view(&comparison.verdict())
+    }
+
+    pub(crate) fn differ() -> Report {
+        let comparison = comparison(&[(1, 50, 0xab), (2, 50, 0xac)]);
+        comparison.view(&comparison.verdict())
+    }
+
+    /// Nodes that are at different indexes say nothing about each other, and one node alone proves nothing.
+    #[test]
+    fn only_answers_at_the_same_index_are_compared() {
+        assert_eq!(comparison(&[(1, 50, 1), (2, 51, 2)]).verdict(), DigestVerdict::Undecided);
+        assert_eq!(comparison(&[(1, 50, 1)]).verdict(), DigestVerdict::Undecided);
+        assert_eq!(
+            comparison(&[(1, 50, 1), (2, 51, 2), (1, 51, 2)]).verdict(),
+            DigestVerdict::Equal { index: 51, nodes: 2 }
+        );
+        assert_eq!(comparison(&[(1, 50, 1), (2, 50, 2)]).verdict(), DigestVerdict::Differ(50));
+        assert_eq!(comparison(&[(1, 50, 1), (2, 50, 2), (1, 51, 3), (2, 51, 3)]).verdict(), DigestVerdict::Differ(50));
+        assert_eq!(comparison(&[(1, 50, 1), (2, 50, 1), (3, 49, 9)]).verdict(), DigestVerdict::Undecided);
+    }
+}

@@ -1,0 +1,362 @@
+//! `plantao doctor`: collects each node's diagnosis, and adds the checks that only the caller can make. The CLI's own findings
+//! are a pure function of the gathered data, so that golden files and tests can cover them.
+//!
+//! ```text
+//! every admin endpoint: Diagnose + GetStatus, with the time that took ─┐
+//! every public endpoint: does anybody listen?                         ─┼► Diagnostics ─► findings ─► table, JSON, exit
+//! own certificates and keys                                           ─┘
+//! ```
+
+mod client_checks;
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+pub(crate) mod samples;
+
+use crate::certificates::operator_certificate;
+use crate::exit::Exit;
+use crate::failure::{Failure, error_chain};
+use crate::monitoring::status::{NodePair, Status, StatusProbe, with_code};
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::reachability::try_port;
+use crate::session::{Session, context};
+use crate::time;
+use clap::Args;
+use client_checks::{Credential, Diagnostics, NodeAnswer};
+use plantao_client::{AdminNode, Cluster};
+use plantao_messages::{Lang, say};
+use plantao_net::config::{Context, KnownNode};
+use plantao_net::transport::{Credentials, CredentialsPaths};
+use plantao_proto::admin::v1::{Check, CheckVerdict, Urgency, Warning, warning::Scope};
+use plantao_text::{Phrase, Text, text};
+use serde_json::{Map, Value, json};
+use std::collections::BTreeSet;
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+use std::time::SystemTime;
+use tokio::task::JoinSet;
+
+/// The number of pairs among five nodes.
+const PAIRS_SHOWN_MAX: usize = 10;
+/// The check id for faults that belong to no other check.
+const OTHER_FAULTS_CHECK_ID: &str = "D40";
+
+/// How much.
+#[derive(Debug, Args)]
+pub(crate) struct DoctorArgs {
+    #[arg(long, help = "help-doctor-all")]
+    all: bool,
+}
+
+pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, _) = session.admin()?;
+    let context = context::resolve(&session.global)?.context;
+    if session.out.style.framed && !session.out.format.is_json() {
+        session.out.print_note(&text!("health-asking", nodes = context.admin_endpoints.len()));
+    }
+    let diagnostics = Diagnostics {
+        keys_outside_key_store: operator_certificate::keys_outside_key_store(session, &context),
+        ..gather(&cluster, &context).await
+    };
+    if diagnostics.nodes.iter().all(|node| node.answer.is_err()) {
+        let why = diagnostics.nodes.iter().find_map(|node| node.answer.as_ref().err()).cloned();
+        return Err(Failure::Connect { why: why.unwrap_or_default() });
+    }
+    let risks =
+        Vec::from_iter(diagnostics.nodes.iter().flat_map(|node| &node.status).flat_map(|own| &own.accepted_risks));
+    let is_accepted =
+        |it: &Finding| (it.verdict == CheckVerdict::Attention || it.is_limit) && risks.contains(&&it.todo_id);
+    let (accepted, findings): (Vec<_>, Vec<_>) =
+        findings(&diagnostics).into_iter().partition(|it| !args.all && is_accepted(it));
+    let mut report = report(&diagnostics, &findings, args.all, session.out.lang);
+    report.table.footer.extend((!accepted.is_empty()).then(|| {
+        say!(
+            session.out.lang,
+            "todo-accepted-count",
+            count = BTreeSet::from_iter(accepted.iter().map(|it| (&it.id, &it.case))).len()
+        )
+    }));
+    session.out.print_report(&report)?;
+    let has_alarm = status(&diagnostics).is_some_and(|status| status.has_alarm() || !status.faults.is_empty());
+    Ok(if has_alarm { Exit::Degraded } else { exit_code(&findings) })
+}
+
+async fn gather(cluster: &Cluster, context: &Context) -> Diagnostics {
+    let mut asking = JoinSet::new();
+    for (position, node) in Session::admin_nodes(cluster).into_iter().enumerate() {
+        asking.spawn(async move { (position, diagnose_node(&node).await) });
+    }
+    let timeout = crate::session::reachability::hang_threshold(
+        cluster,
+        cluster.policy().read_deadline,
+        std::time::Duration::ZERO,
+    );
+    let mut knocking = JoinSet::new();
+    for (position, address) in context.endpoints.iter().cloned().enumerate() {
+        let known = context.nodes.iter().find(|node| node.endpoint == address);
+        if known.is_some_and(|node| node.behind_nat) {
+            continue;
+        }
+        let admin = known.and_then(KnownNode::ports).map(|ports| ports.admin());
+        knocking.spawn(async move {
+            let answer = try_port(&address, timeout).await;
+            // If the admin port is unreachable too, the unit's router forwards only the peer port, which is no fault.
+            let is_local = match (&answer, admin) {
+                (Err(_), Some(admin)) => try_port(&admin, timeout).await.is_err(),
+                _ => false,
+            };
+            (!is_local).then_some((position, address, answer))
+        });
+    }
+    let mut nodes = asking.join_all().await;
+    nodes.sort_by_key(|(position, _)| *position);
+    let mut public: Vec<_> = knocking.join_all().await.into_iter().flatten().collect();
+    public.sort_by_key(|(position, ..)| *position);
+    let mut credentials = vec![load_credential(context, &context.cert, &context.key)];
+    if let (Some(cert), Some(key)) = (&context.admin_cert, &context.admin_key) {
+        credentials.push(load_credential(context, cert, key));
+    }
+    Diagnostics {
+        now_ms: time::now_ms(),
+        nodes: nodes.into_iter().map(|(_, node)| node).collect(),
+        public: public.into_iter().map(|(_, address, answer)| (address, answer)).collect(),
+        credentials: credentials.into_iter().flatten().collect(),
+        keys_outside_key_store: None,
+    }
+}
+
+async fn diagnose_node(node: &AdminNode) -> NodeAnswer {
+    let address = node.address().to_owned();
+    let sent_ms = time::now_ms();
+    let health = node.get_health().await;
+    let got_ms = time::now_ms();
+    let (answer, status) = tokio::join!(node.diagnose(), node.get_status());
+    NodeAnswer {
+        address,
+        answer: answer.map_err(|error| error_chain(&error)),
+        status: status.ok(),
+        clock: health.ok().map(|health| client_checks::ClockSample {
+            sent_ms,
+            received_ms: got_ms,
+            node_time_ms: health.now_ms,
+        }),
+    }
+}
+
+/// Returns `None` if the certificate is unreadable, but in that case the command has already failed.
+fn load_credential(context: &Context, cert: &Path, key: &Path) -> Option<Credential> {
+    let paths = CredentialsPaths { certificate: cert.to_owned(), key: key.to_owned(), roots: context.ca.clone() };
+    let credentials = Credentials::load(&paths, SystemTime::now()).ok()?;
+    Some(Credential {
+        file: cert.display().to_string(),
+        not_after: credentials.leaf().not_after,
+        renewal_due: credentials.leaf().renewal_due(),
+        key_mode: std::fs::metadata(key).ok()?.mode() & 0o777,
+    })
+}
+
+/// One finding, from a node or from the CLI.
+#[derive(Clone, Debug)]
+struct Finding {
+    id: String,
+    case: String,
+    verdict: CheckVerdict,
+    /// The node or address that the finding concerns. Empty for the cluster or for this computer.
+    subject: String,
+    values: Vec<String>,
+    observation: Text,
+    help: Text,
+    /// The finding's id in `plantao todo`, under which an operator accepts a risk. Empty for the CLI's own findings.
+    todo_id: String,
+    /// The finding is a known limit of a supported layout.
+    is_limit: bool,
+}
+
+impl Finding {
+    fn of_node(node: &str, check: &Check) -> Self {
+        let finding = check.finding.as_ref();
+        Self {
+            id: check.id.clone(),
+            case: check.case.clone(),
+            verdict: check.verdict(),
+            subject: finding.map_or(node, |finding| &finding.subject).to_owned(),
+            values: check.values.clone(),
+            observation: finding.map_or_else(|| Text::Literal(check.seen.clone()), |finding| finding.problem()),
+            help: finding.map_or_else(|| Text::Literal(check.help.clone()), |finding| finding.fix()),
+            todo_id: finding.map(|finding| finding.id.clone()).unwrap_or_default(),
+            is_limit: finding.is_some_and(|finding| finding.urgency() == Urgency::Limit),
+        }
+    }
+
+    /// Converts a fault that no other check has reported.
+    fn of_fault(fault: &Warning) -> Self {
+        Self {
+            id: OTHER_FAULTS_CHECK_ID.to_owned(),
+            case: fault.case.to_lowercase().replace('_', "-"),
+            verdict: fault.verdict(),
+            subject: fault.subject.clone(),
+            values: fault.values.clone(),
+            observation: with_code(fault),
+            help: fault.fix(),
+            todo_id: fault.id.clone(),
+            is_limit: false,
+        }
+    }
+
+    /// Returns the observation and the advice.
+    fn describe(&self, lang: Lang) -> (String, String) {
+        (lang.say(&self.observation), lang.say(&self.help))
+    }
+
+    fn is_ok(&self) -> bool {
+        self.verdict == CheckVerdict::Ok
+    }
+}
+
+fn findings(diagnostics: &Diagnostics) -> Vec<Finding> {
+    let status = status(diagnostics);
+    let source = status.as_ref().map(Status::source_id);
+    let mut all = client_checks::findings(diagnostics);
+    for answer in diagnostics.nodes.iter().filter_map(|node| node.answer.as_ref().ok()) {
+        for check in &answer.checks {
+            let new = Finding::of_node(&answer.node_name, check);
+            let counts = match check.finding.as_ref().map(|finding| finding.scope()).unwrap_or_default() {
+                Scope::Unspecified => true,
+                Scope::Anyone => all.iter().all(|known| known.todo_id != new.todo_id),
+                Scope::Leader => source.is_none_or(|source| source == answer.node_id),
+            };
+            all.extend(counts.then_some(new));
+        }
+    }
+    let mut others = Vec::from_iter(status.iter().flat_map(|status| &status.faults).map(Finding::of_fault));
+    others.retain(|other| all.iter().all(|known| known.todo_id != other.todo_id));
+    all.extend(others);
+    // Sorts by severity, the worst first, then by check, then by node.
+    all.sort_by(|one, other| {
+        let key = |finding: &Finding| (severity(finding.verdict), finding.id.clone(), finding.subject.clone());
+        key(one).cmp(&key(other))
+    });
+    all
+}
+
+fn severity(verdict: CheckVerdict) -> u8 {
+    match verdict {
+        CheckVerdict::Bad => 0,
+        CheckVerdict::Attention => 1,
+        CheckVerdict::Unknown | CheckVerdict::Unspecified => 2,
+        CheckVerdict::Ok => 3,
+    }
+}
+
+fn exit_code(findings: &[Finding]) -> Exit {
+    let wrong = findings.iter().any(|finding| severity(finding.verdict) <= 1);
+    if wrong { Exit::Degraded } else { Exit::Done }
+}
+
+fn verdict_key(verdict: CheckVerdict) -> &'static str {
+    match verdict {
+        CheckVerdict::Ok => "ok",
+        CheckVerdict::Attention => "attention",
+        CheckVerdict::Bad => "bad",
+        CheckVerdict::Unknown | CheckVerdict::Unspecified => "unknown",
+    }
+}
+
+/// Returns the advice, the worst finding first. Nodes that need the same advice share one line.
+fn advice(findings: &[Finding], lang: Lang) -> Vec<Text> {
+    let mut advice: Vec<(&str, Vec<&str>, String)> = Vec::new();
+    for finding in findings.iter().filter(|finding| !finding.is_ok()) {
+        let (_, help) = finding.describe(lang);
+        match advice.iter_mut().find(|(id, _, same)| *id == finding.id && *same == help) {
+            _ if help.is_empty() => {}
+            Some((_, subject, _)) if subject.contains(&finding.subject.as_str()) => {}
+            Some((_, subject, _)) => subject.push(&finding.subject),
+            None => advice.push((&finding.id, vec![&finding.subject], help)),
+        }
+    }
+    let told = advice.into_iter().map(|(id, subject, help)| text!("health-now", id, node = subject.join(", "), help));
+    told.collect()
+}
+
+fn report(diagnostics: &Diagnostics, findings: &[Finding], all: bool, lang: Lang) -> Report {
+    let mut report = view(findings, all, lang);
+    let status = status(diagnostics);
+    add_pairs(&mut report, &status.as_ref().map(Status::pairs).unwrap_or_default(), all, lang);
+    report.head.insert("claims".to_owned(), status.as_ref().map_or(json!([]), Status::claims_json));
+    if let Some(status) = status {
+        report.table.footer.splice(0..0, status.claims_table(lang));
+    }
+    if let Some(gateway) = client_checks::gateway_state(diagnostics).filter(|gateway| !gateway.open) {
+        report.table.footer.extend(crate::cluster::gateway::staff_lines(gateway, lang));
+    }
+    report
+}
+
+fn status(diagnostics: &Diagnostics) -> Option<Status> {
+    let asked = |node: &NodeAnswer| StatusProbe {
+        address: node.address.clone(),
+        answer: node.status.clone().ok_or_else(String::new),
+    };
+    Status::merge(&diagnostics.nodes.iter().map(asked).collect::<Vec<_>>())
+}
+
+/// Adds how each pair of nodes is connected. In a large cluster, the direct links are listed only with `all`.
+fn add_pairs(report: &mut Report, pairs: &[NodePair], all: bool, lang: Lang) {
+    report.head.insert("pairs".to_owned(), pairs.iter().map(NodePair::json).collect());
+    let shown = pairs.iter().filter(|pair| all || pairs.len() <= PAIRS_SHOWN_MAX || !pair.is_direct());
+    let lines: Vec<(String, String)> = shown.map(|pair| (pair.ends.join(" ⇄ "), pair.describe(lang))).collect();
+    let Some(width) = lines.iter().map(|(ends, _)| ends.chars().count()).max() else { return };
+    let lines = lines.iter().map(|(ends, way)| format!("  {ends:<width$}  {way}"));
+    report.table.footer.splice(0..0, std::iter::once(say!(lang, "link-heading")).chain(lines));
+}
+
+fn view(findings: &[Finding], all: bool, lang: Lang) -> Report {
+    let count = |verdict| findings.iter().filter(|finding| finding.verdict == verdict).count();
+    let (attention, bad) = (count(CheckVerdict::Attention), count(CheckVerdict::Bad));
+    let fine = count(CheckVerdict::Ok);
+    let unknown = findings.len() - fine - attention - bad;
+    let items = findings.iter().map(|finding| {
+        let (observation, help) = finding.describe(Lang::En);
+        json!({
+            "id": finding.id,
+            "case": finding.case,
+            "verdict": verdict_key(finding.verdict),
+            "limit": finding.is_limit,
+            "about": (!finding.subject.is_empty()).then_some(&finding.subject),
+            "seen": observation,
+            "help": (!help.is_empty()).then_some(help),
+            "values": finding.values,
+        })
+    });
+    let rows = findings.iter().filter(|finding| all || !finding.is_ok() || finding.is_limit).map(|finding| {
+        let (mark, word, tone) = match finding.verdict {
+            _ if finding.is_limit => ('–', Phrase("health-limit"), Tone::Plain),
+            CheckVerdict::Ok => ('●', Phrase("health-works"), Tone::Good),
+            CheckVerdict::Attention => ('▲', Phrase("health-look"), Tone::Warn),
+            CheckVerdict::Bad => ('■', Phrase("health-bad"), Tone::Bad),
+            CheckVerdict::Unknown | CheckVerdict::Unspecified => ('?', Phrase("unknown"), Tone::Plain),
+        };
+        vec![
+            Cell { text: format!("{mark} {}", finding.id), tone },
+            say!(lang, "health-subject-of", id = finding.id).into(),
+            if finding.subject.is_empty() { "–".into() } else { finding.subject.as_str().into() },
+            lang.word(word).into(),
+            finding.describe(lang).0.into(),
+        ]
+    });
+    let mut footer = vec![say!(lang, "health-looked", fine, attention, bad, unknown)];
+    footer.extend(advice(findings, lang).into_iter().map(|now| lang.say(&now)));
+    let head: [(&str, Value); 4] =
+        [("ok", fine.into()), ("attention", attention.into()), ("bad", bad.into()), ("unknown", unknown.into())];
+    let columns = [Phrase("health-check"), Phrase("health-subject")].map(Column::left).into_iter();
+    let columns = columns.chain([
+        Column::left(Phrase("node")),
+        Column::left(Phrase("health-result")),
+        Column::left(Phrase("health-seen")),
+    ]);
+    Report {
+        kind: "doctor",
+        head: Map::from_iter(head.map(|(key, value)| (key.to_owned(), value))),
+        items: Items::Many("checks", items.collect()),
+        table: Table { footer, ..Table::new(columns.collect(), rows.collect()) },
+    }
+}

@@ -1,0 +1,179 @@
+//! `plantao health`: asks each admin endpoint whether its node is healthy. The request is small and fast, for monitoring probes.
+
+use crate::exit::Exit;
+use crate::failure::{Failure, error_chain};
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::Session;
+use plantao_client::Cluster;
+use plantao_messages::{Lang, decimal};
+use plantao_proto::admin::v1::GetHealthResponse;
+use plantao_text::Phrase;
+use serde_json::{Map, json};
+use std::time::{Duration, Instant};
+use tokio::task::JoinSet;
+
+/// The health check of one endpoint.
+pub(crate) struct HealthProbe {
+    address: String,
+    took: Duration,
+    answer: Result<GetHealthResponse, String>,
+}
+
+pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
+    let (cluster, _) = session.admin()?;
+    let probes = probe_all(&cluster).await;
+    if probes.iter().all(|probe| probe.answer.is_err()) {
+        let why = probes.iter().find_map(|probe| probe.answer.as_ref().err()).cloned().unwrap_or_default();
+        return Err(Failure::Connect { why });
+    }
+    session.out.print_report(&view(&probes, session.out.lang))?;
+    Ok(exit_code(&probes))
+}
+
+/// Asks all admin endpoints concurrently.
+pub(crate) async fn probe_all(cluster: &Cluster) -> Vec<HealthProbe> {
+    let mut asking = JoinSet::new();
+    for (position, node) in Session::admin_nodes(cluster).into_iter().enumerate() {
+        asking.spawn(async move {
+            let began = Instant::now();
+            let answer = node.get_health().await.map_err(|error| error_chain(&error));
+            (position, HealthProbe { address: node.address().to_owned(), took: began.elapsed(), answer })
+        });
+    }
+    let mut asked = asking.join_all().await;
+    asked.sort_by_key(|(position, _)| *position);
+    asked.into_iter().map(|(_, probe)| probe).collect()
+}
+
+impl HealthProbe {
+    /// Returns the node's response, or `None` if it did not answer.
+    pub(crate) fn answer(&self) -> Option<&GetHealthResponse> {
+        self.answer.as_ref().ok()
+    }
+
+    /// `host:port`.
+    pub(crate) fn address(&self) -> &str {
+        &self.address
+    }
+
+    fn healthy(&self) -> bool {
+        self.answer().is_some_and(|answer| answer.healthy)
+    }
+
+    /// Returns why the node is unhealthy or unreachable. Empty if the node is healthy.
+    pub(crate) fn error(&self, lang: Lang) -> String {
+        match &self.answer {
+            Ok(answer) => {
+                let told = answer.faults.iter().map(|fault| lang.say(super::status::with_code(fault)));
+                told.collect::<Vec<_>>().join("; ")
+            }
+            Err(why) => why.clone(),
+        }
+    }
+}
+
+/// If no node knows a leader, the cluster cannot write. Otherwise any unhealthy node makes the cluster degraded.
+fn exit_code(probes: &[HealthProbe]) -> Exit {
+    if !probes.iter().filter_map(HealthProbe::answer).any(|answer| answer.leader_id != 0) {
+        Exit::NoLeader
+    } else if probes.iter().all(HealthProbe::healthy) {
+        Exit::Done
+    } else {
+        Exit::Degraded
+    }
+}
+
+fn view(probes: &[HealthProbe], lang: Lang) -> Report {
+    let items = probes.iter().map(|probe| {
+        let answer = probe.answer();
+        json!({
+            "address": probe.address,
+            "node_id": answer.map(|answer| answer.node_id),
+            "name": answer.map(|answer| answer.node_name.clone()),
+            "healthy": probe.healthy(),
+            "took_ms": u64::try_from(probe.took.as_millis()).unwrap_or(u64::MAX),
+            "leader_id": answer.map(|answer| answer.leader_id).filter(|leader| *leader != 0),
+            "term": answer.map(|answer| answer.term),
+            "applied_index": answer.map(|answer| answer.applied_index),
+            "error": Some(probe.error(Lang::En)).filter(|error| !error.is_empty()),
+        })
+    });
+    let rows = probes.iter().map(|probe| {
+        let (mark, word, tone) = match (probe.healthy(), &probe.answer) {
+            (true, _) => ('●', Phrase("yes"), Tone::Good),
+            (false, Ok(_)) => ('▲', Phrase("no"), Tone::Warn),
+            (false, Err(_)) => ('■', Phrase("no"), Tone::Bad),
+        };
+        let name = probe.answer().map_or("–", |answer| answer.node_name.as_str());
+        let error = probe.error(lang);
+        vec![
+            Cell { text: format!("{mark} {}", probe.address), tone },
+            name.into(),
+            lang.word(word).into(),
+            format!("{} ms", decimal(lang, probe.took.as_secs_f64() * 1_000.0, 1)).into(),
+            if error.is_empty() { "–".into() } else { error.into() },
+        ]
+    });
+    let columns = vec![
+        Column::left(Phrase("address")),
+        Column::left(Phrase("node")),
+        Column::left(Phrase("health-healthy")),
+        Column::number(Phrase("health-took")),
+        Column::left(Phrase("errors")),
+    ];
+    Report {
+        kind: "health",
+        head: Map::new(),
+        items: Items::Many("endpoints", items.collect()),
+        table: Table::new(columns, rows.collect()),
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+pub(crate) mod samples {
+    //! Fixed answers for golden files.
+    use super::*;
+    use plantao_proto::admin::v1::Warning;
+
+    fn probe(node_id: u64, name: &str) -> HealthProbe {
+        let answer = GetHealthResponse {
+            node_id,
+            node_name: name.into(),
+            healthy: true,
+            term: 18,
+            leader_id: 1,
+            applied_index: 918_204,
+            ..GetHealthResponse::default()
+        };
+        HealthProbe {
+            address: format!("10.0.0.{node_id}:7401"),
+            took: Duration::from_micros(2_340),
+            answer: Ok(answer),
+        }
+    }
+
+    fn sample_probes() -> Vec<HealthProbe> {
+        let mut sealed = probe(2, "jardins");
+        let answer = sealed.answer.as_mut().unwrap();
+        answer.healthy = false;
+        answer.faults =
+            vec![Warning { code: 2001, message: "this node is sealed\u{1b}[2J".into(), ..Default::default() }];
+        let silent = HealthProbe { answer: Err(crate::golden::connection_refused()), ..probe(3, "cofre") };
+        vec![probe(1, "centro"), sealed, silent]
+    }
+
+    pub(crate) fn list(lang: Lang) -> Report {
+        view(&sample_probes(), lang)
+    }
+
+    #[test]
+    fn exit_code_distinguishes_healthy_degraded_and_no_leader() {
+        assert_eq!(exit_code(&[probe(1, "centro"), probe(2, "jardins")]), Exit::Done);
+        assert_eq!(exit_code(&sample_probes()), Exit::Degraded);
+        let mut lost = probe(1, "centro");
+        let answer = lost.answer.as_mut().unwrap();
+        (answer.leader_id, answer.healthy) = (0, false);
+        assert_eq!(exit_code(&[lost]), Exit::NoLeader);
+    }
+}

@@ -1,0 +1,404 @@
+//! `plantao history`: each change of leader and each outage, as the nodes have recorded them.
+
+use crate::exit::Exit;
+use crate::failure::{Failure, error_chain};
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::Session;
+use crate::time;
+use crate::time::Zone;
+use clap::Args;
+use plantao_client::Cluster;
+use plantao_messages::{Lang, say};
+use plantao_proto::admin::v1::Stoppage;
+use plantao_proto::admin::v1::{
+    GetHistoryRequest, GetHistoryResponse, LeadCause, LeadKind, LeadershipChange, QuorumRecovery,
+};
+use plantao_text::{Phrase, text};
+use serde_json::{Map, Value, json};
+
+/// The median of this many recent switchovers predicts the interruption of the next switchover.
+const SWITCHOVERS_IN_MEDIAN: usize = 5;
+
+/// Acknowledged entries that a change of leader loses: none, because Raft elects only a node that has them all. Only a quorum
+/// recovery can lose entries, and its row shows a bound on the loss.
+const ENTRIES_LOST_BY_ELECTION: u64 = 0;
+/// A new leader writes its row within this time of the end of an outage.
+const ROW_DELAY_MS_MAX: i64 = 2_000;
+
+/// Which.
+#[derive(Debug, Args)]
+pub(crate) struct HistoryArgs {
+    #[arg(long, value_name = "TIME", help = "help-history-since")]
+    since: Option<String>,
+    #[arg(short = 'n', long, value_name = "COUNT", default_value_t = 100,
+        value_parser = clap::value_parser!(u32).range(1..=1_000), help = "help-history-limit")]
+    limit: u32,
+}
+
+pub(crate) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, _) = session.admin()?;
+    let since_ms = args.since.as_deref().map(|text| session.zone.parse_past(text)).transpose()?.unwrap_or(0);
+    let (found, led) = fetch_newest_history(&cluster, GetHistoryRequest { limit: args.limit, since_ms }).await?;
+    if !led && !session.global.stale {
+        return Err(Failure::NoLeader);
+    }
+    session.print_list(&view(&found, args.limit, session.out.lang, &session.zone))
+}
+
+/// Returns the history of the node with the highest applied index, and whether any node that answered is the leader.
+pub(crate) async fn fetch_newest_history(
+    cluster: &Cluster,
+    request: GetHistoryRequest,
+) -> Result<(GetHistoryResponse, bool), Failure> {
+    let nodes = Session::admin_nodes(cluster);
+    let asked = futures_util::future::join_all(nodes.iter().map(|node| node.get_history(request))).await;
+    let mut why = String::new();
+    let answers = asked.into_iter().filter_map(|answer| answer.map_err(|error| why = error_chain(&error)).ok());
+    let answers: Vec<GetHistoryResponse> = answers.collect();
+    // A follower keeps naming a dead leader, so only a node's claim about itself counts.
+    let led = answers.iter().any(|answer| answer.leader_id == answer.node_id);
+    let best = answers.into_iter().max_by_key(|answer| answer.applied_index);
+    best.map(|best| (best, led)).ok_or(Failure::Connect { why })
+}
+
+/// Returns how many recent switchovers were measured, and the median of their interruptions in milliseconds.
+pub(crate) fn median_switchover_gap(found: &GetHistoryResponse) -> Option<(usize, u64)> {
+    let planned = found.changes.iter().filter(|change| change.kind() == LeadKind::Planned);
+    let mut gaps: Vec<u64> = planned.filter_map(|change| change.gap_ms).take(SWITCHOVERS_IN_MEDIAN).collect();
+    gaps.sort_unstable();
+    gaps.get(gaps.len() / 2).map(|gap| (gaps.len(), *gap))
+}
+
+fn name(id: u64, name: &str) -> String {
+    match (id, name) {
+        (0, _) => "–".to_owned(),
+        (id, "") => id.to_string(),
+        (_, name) => name.to_owned(),
+    }
+}
+
+enum HistoryEntry<'a> {
+    Change(LeadershipChange),
+    Outage(&'a Stoppage),
+    Recovery(&'a QuorumRecovery),
+}
+
+/// Merges changes of leader, outages and quorum recoveries, the latest first, up to `limit` entries.
+fn entries(found: &GetHistoryResponse, limit: u32) -> Vec<HistoryEntry<'_>> {
+    let (mut changes, mut outages) = (found.changes.clone(), Vec::new());
+    for stoppage in &found.stoppages {
+        let is_within = |at_ms: i64| (stoppage.start_ms..=stoppage.end_ms + ROW_DELAY_MS_MAX).contains(&at_ms);
+        // An outage and the election that ends it are one entry. A single node's outage merges only if it was no longer than the
+        // election.
+        let is_same = |change: &&mut LeadershipChange| {
+            is_within(change.at_ms)
+                && (stoppage.node_id == 0
+                    || length_ms(stoppage) <= change.gap_ms.unwrap_or(0) + ROW_DELAY_MS_MAX.unsigned_abs())
+        };
+        match changes.iter_mut().find(is_same) {
+            Some(change) if stoppage.node_id == 0 => change.gap_ms = change.gap_ms.max(Some(length_ms(stoppage))),
+            Some(_) => {}
+            None => outages.push((stoppage.end_ms, HistoryEntry::Outage(stoppage))),
+        }
+    }
+    let changes = changes.into_iter().map(|change| (change.at_ms, HistoryEntry::Change(change))).chain(outages);
+    let recoveries = found.recoveries.iter().map(|recovery| (recovery.at_ms, HistoryEntry::Recovery(recovery)));
+    let mut entries: Vec<_> = changes.chain(recoveries).collect();
+    entries.sort_by_key(|(at_ms, _)| std::cmp::Reverse(*at_ms));
+    entries.into_iter().map(|(_, entry)| entry).take(usize::try_from(limit).unwrap_or(usize::MAX)).collect()
+}
+
+fn view(found: &GetHistoryResponse, limit: u32, lang: Lang, zone: &Zone) -> Report {
+    let entries = entries(found, limit);
+    let rows = entries.iter().map(|entry| match entry {
+        HistoryEntry::Change(change) => change_row(change, lang, zone),
+        HistoryEntry::Outage(stoppage) => outage_row(stoppage, lang, zone),
+        HistoryEntry::Recovery(recovery) => recovery_row(recovery, lang, zone),
+    });
+    let values = entries.iter().map(|entry| match entry {
+        HistoryEntry::Change(change) => to_json(change),
+        HistoryEntry::Outage(stoppage) => outage_json(stoppage),
+        HistoryEntry::Recovery(recovery) => recovery_json(recovery),
+    });
+    let leadership = |word| Column::left(word);
+    let number = |word| Column::number(word);
+    Report {
+        kind: "history",
+        head: Map::from_iter([
+            ("node_id".to_owned(), found.node_id.into()),
+            ("applied_index".to_owned(), found.applied_index.into()),
+            ("leader_id".to_owned(), (found.leader_id != 0).then_some(found.leader_id).into()),
+        ]),
+        items: Items::Many("changes", values.collect()),
+        table: Table::new(
+            vec![
+                Column::number(Phrase("term")),
+                Column::left(Phrase("at")),
+                Column::left(Phrase("kind")),
+                leadership(Phrase("lead-path")),
+                leadership(Phrase("lead-cause")),
+                number(Phrase("lead-detection")),
+                number(Phrase("lead-write-gap")),
+                number(Phrase("lead-loss")),
+            ],
+            rows.collect(),
+        ),
+    }
+}
+
+/// Returns the word for how a node became leader. `None` for a kind that only a newer node knows.
+const fn kind_word(kind: LeadKind) -> Option<Phrase> {
+    Some(match kind {
+        LeadKind::Unspecified => return None,
+        LeadKind::Planned => Phrase("lead-planned"),
+        LeadKind::Automatic => Phrase("lead-automatic"),
+        LeadKind::Drill => Phrase("lead-drill"),
+        LeadKind::Forced => Phrase("lead-forced"),
+    })
+}
+
+const fn cause_word(cause: LeadCause) -> Option<Phrase> {
+    Some(match cause {
+        LeadCause::Unspecified => return None,
+        LeadCause::Silence => Phrase("lead-silence"),
+        LeadCause::Start => Phrase("lead-started"),
+        LeadCause::HandedOver => Phrase("lead-handed-over"),
+        LeadCause::Switchover => Phrase("lead-switchover"),
+        LeadCause::Scheduled => Phrase("lead-scheduled"),
+        LeadCause::Failback => Phrase("lead-failback"),
+        LeadCause::Preferred => Phrase("lead-preferred"),
+        LeadCause::Drain => Phrase("lead-drained"),
+        LeadCause::Clock => Phrase("clock"),
+        LeadCause::Failover => Phrase("lead-failover"),
+    })
+}
+
+fn dash() -> String {
+    "–".to_owned()
+}
+
+fn change_row(change: &LeadershipChange, lang: Lang, zone: &Zone) -> Vec<Cell> {
+    let seconds = |ms: Option<u64>| ms.map_or_else(dash, |ms| format_seconds(ms, lang));
+    let word = |word: Option<Phrase>| word.map_or_else(dash, |word| lang.word(word).to_owned());
+    let cause = word(cause_word(change.cause()));
+    let cause = if change.reason.is_empty() { cause } else { format!("{cause}: {}", change.reason) };
+    let tone = if change.kind() == LeadKind::Planned { Tone::Plain } else { Tone::Warn };
+    let path =
+        format!("{} → {}", name(change.from_node_id, &change.from_name), name(change.to_node_id, &change.to_name));
+    vec![
+        change.term.to_string().into(),
+        zone.format_second(change.at_ms, lang).into(),
+        Cell { text: word(kind_word(change.kind())), tone },
+        path.into(),
+        cause.into(),
+        seconds(change.detected_ms).into(),
+        seconds(change.gap_ms).into(),
+        ENTRIES_LOST_BY_ELECTION.to_string().into(),
+    ]
+}
+
+fn length_ms(stoppage: &Stoppage) -> u64 {
+    stoppage.end_ms.abs_diff(stoppage.start_ms)
+}
+
+fn outage_row(stoppage: &Stoppage, lang: Lang, zone: &Zone) -> Vec<Cell> {
+    let place = if stoppage.node_id == 0 {
+        say!(lang, "cli-whole-network")
+    } else {
+        say!(lang, "cli-only-node", node = stoppage.node_name)
+    };
+    vec![
+        dash().into(),
+        zone.format_second(stoppage.end_ms, lang).into(),
+        Cell { text: say!(lang, "cli-outage"), tone: Tone::Warn },
+        place.into(),
+        say!(lang, "cli-no-majority").into(),
+        dash().into(),
+        format_seconds(length_ms(stoppage), lang).into(),
+        ENTRIES_LOST_BY_ELECTION.to_string().into(),
+    ]
+}
+
+/// An outage has the same JSON keys as a change of leader, so that a script reads all entries in one loop.
+fn outage_json(stoppage: &Stoppage) -> Value {
+    let (from_node_id, from_name) = (stoppage.node_id, stoppage.node_name.clone());
+    let mut entry = to_json(&LeadershipChange {
+        at_ms: stoppage.end_ms,
+        gap_ms: Some(length_ms(stoppage)),
+        from_node_id,
+        from_name,
+        ..Default::default()
+    });
+    entry["kind"] = "outage".into();
+    entry["cause"] = if from_node_id == 0 { "no_majority" } else { "cut_off" }.into();
+    (entry["to"], entry["to_node_id"]) = (Value::Null, Value::Null);
+    entry
+}
+
+fn surviving_nodes(recovery: &QuorumRecovery) -> Vec<String> {
+    let names = recovery.kept_names.iter().map(String::as_str).chain(std::iter::repeat(""));
+    recovery.kept_node_ids.iter().zip(names).map(|(id, told)| name(*id, told)).collect()
+}
+
+fn recovery_row(recovery: &QuorumRecovery, lang: Lang, zone: &Zone) -> Vec<Cell> {
+    let loss = text!(
+        "lead-lost-after",
+        index = recovery.last_index,
+        at = recovery.last_write_ms.map(|at_ms| zone.format_second(at_ms, lang))
+    );
+    vec![
+        recovery.last_term.to_string().into(),
+        zone.format_second(recovery.at_ms, lang).into(),
+        Cell { text: lang.word(Phrase("recovery")).to_owned(), tone: Tone::Bad },
+        format!("– → {}", surviving_nodes(recovery).join(", ")).into(),
+        lang.word(Phrase("lead-majority-lost")).into(),
+        dash().into(),
+        dash().into(),
+        Cell { text: lang.say(&loss), tone: Tone::Bad },
+    ]
+}
+
+/// Formats seconds with two decimals, using the language's decimal separator.
+fn format_seconds(ms: u64, lang: Lang) -> String {
+    let hundredths = ms.saturating_add(5) / 10;
+    let mark = if lang == Lang::PtBr { ',' } else { '.' };
+    format!("{}{mark}{:02} s", hundredths / 100, hundredths % 100)
+}
+
+fn to_json(change: &LeadershipChange) -> Value {
+    let known = |id: u64| (id != 0).then_some(id);
+    json!({
+        "term": change.term,
+        "at": time::rfc3339(change.at_ms),
+        "kind": change.kind().as_str_name().trim_start_matches("LEAD_KIND_").to_lowercase(),
+        "cause": change.cause().as_str_name().trim_start_matches("LEAD_CAUSE_").to_lowercase(),
+        "reason": change.reason,
+        "from_node_id": known(change.from_node_id),
+        "from": known(change.from_node_id).map(|id| name(id, &change.from_name)),
+        "to_node_id": change.to_node_id,
+        "to": name(change.to_node_id, &change.to_name),
+        "detected_ms": change.detected_ms,
+        "write_gap_ms": change.gap_ms,
+        "lost_entries": ENTRIES_LOST_BY_ELECTION,
+        "recovery": Value::Null,
+    })
+}
+
+/// Uses the JSON keys of a change of leader where they apply. The number of lost entries is unknown; only the last kept index is
+/// known.
+fn recovery_json(recovery: &QuorumRecovery) -> Value {
+    json!({
+        "term": recovery.last_term,
+        "at": time::rfc3339(recovery.at_ms),
+        "kind": "recovery",
+        "cause": "majority_lost",
+        "reason": "",
+        "from_node_id": Value::Null,
+        "from": Value::Null,
+        "to_node_id": recovery.kept_node_ids.first(),
+        "to": surviving_nodes(recovery).first(),
+        "detected_ms": Value::Null,
+        "write_gap_ms": Value::Null,
+        "lost_entries": Value::Null,
+        "recovery": {
+            "incarnation": recovery.incarnation,
+            "last_index": recovery.last_index,
+            "last_write_at": recovery.last_write_ms.and_then(time::rfc3339),
+            "kept_node_ids": recovery.kept_node_ids,
+            "dropped_voter_ids": recovery.dropped_voter_ids,
+        },
+    })
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! A fixed history for golden files.
+    use super::*;
+    use crate::golden::{SAMPLE_TIME_MS, zone};
+
+    pub(crate) fn some(lang: Lang) -> Report {
+        view(&sample_response(), 100, lang, &zone())
+    }
+
+    pub(crate) fn sample_response() -> GetHistoryResponse {
+        let change = |term, kind: LeadKind, cause: LeadCause, from: u64, to: u64| LeadershipChange {
+            term,
+            at_ms: SAMPLE_TIME_MS - i64::try_from(20 - term).unwrap_or(0) * 86_400_000,
+            kind: kind.into(),
+            cause: cause.into(),
+            reason: String::new(),
+            from_node_id: from,
+            from_name: ["", "centro", "jardins", "cofre"]
+                .get(usize::try_from(from).unwrap_or(0))
+                .unwrap_or(&"")
+                .to_string(),
+            to_node_id: to,
+            to_name: ["", "centro", "jardins", "cofre"]
+                .get(usize::try_from(to).unwrap_or(0))
+                .unwrap_or(&"")
+                .to_string(),
+            detected_ms: (kind == LeadKind::Automatic && from != 0).then_some(1_604),
+            gap_ms: (from != 0).then_some(if kind == LeadKind::Planned { 37 } else { 2_896 }),
+        };
+        GetHistoryResponse {
+            stoppages: Vec::new(),
+            node_id: 1,
+            applied_index: 918_204,
+            leader_id: 2,
+            recoveries: vec![
+                QuorumRecovery {
+                    incarnation: 2,
+                    at_ms: SAMPLE_TIME_MS - 3 * 86_400_000 + 1,
+                    kept_node_ids: vec![3],
+                    kept_names: vec!["cofre".into()],
+                    last_term: 17,
+                    last_index: 911_002,
+                    last_write_ms: Some(SAMPLE_TIME_MS - 4 * 86_400_000),
+                    dropped_voter_ids: vec![1, 2],
+                },
+                QuorumRecovery {
+                    at_ms: SAMPLE_TIME_MS - 30 * 86_400_000,
+                    kept_node_ids: vec![9],
+                    ..QuorumRecovery::default()
+                },
+            ],
+            changes: vec![
+                LeadershipChange {
+                    reason: "troca de nobreak\u{1b}[2J".into(),
+                    ..change(19, LeadKind::Planned, LeadCause::Switchover, 1, 2)
+                },
+                change(18, LeadKind::Automatic, LeadCause::Silence, 3, 1),
+                change(17, LeadKind::Planned, LeadCause::Preferred, 1, 3),
+                change(2, LeadKind::Automatic, LeadCause::Start, 0, 1),
+            ],
+        }
+    }
+
+    #[test]
+    fn limit_counts_leader_changes_and_outages_together() {
+        let found = sample_response();
+        let at = |entries: Vec<HistoryEntry<'_>>| -> Vec<i64> {
+            let at = entries.iter().map(|entry| match entry {
+                HistoryEntry::Outage(stoppage) => stoppage.end_ms,
+                HistoryEntry::Change(change) => change.at_ms,
+                HistoryEntry::Recovery(recovery) => recovery.at_ms,
+            });
+            at.collect()
+        };
+        let all = at(entries(&found, 100));
+        assert!(all.len() == 6 && all.is_sorted_by(|one, next| one >= next), "{all:?}");
+        assert_eq!(at(entries(&found, 3)), all[..3]);
+    }
+
+    #[test]
+    fn median_counts_only_planned_changes() {
+        let mut found = sample_response();
+        assert_eq!(median_switchover_gap(&found), Some((2, 37)));
+        for change in &mut found.changes {
+            change.gap_ms = None;
+        }
+        assert_eq!(median_switchover_gap(&found), None);
+        assert_eq!(format_seconds(2_896, Lang::PtBr), "2,90 s");
+        assert_eq!(format_seconds(37, Lang::En), "0.04 s");
+    }
+}

@@ -1,0 +1,84 @@
+//! Shared by `logs`, `support` and `restart`: the members with their admin ports, and the processes of each member.
+
+use super::status::{self, Status};
+use crate::failure::Failure;
+use crate::session::Session;
+use plantao_client::{AdminNode, Cluster, Error};
+use plantao_messages::{Lang, say};
+use plantao_proto::admin::v1::{GetStatusResponse, ListProcessesRequest, Member, Process};
+use plantao_text::Phrase;
+use serde_json::{Value, json};
+
+/// The cluster's servers at one moment.
+pub(crate) struct Servers {
+    pub(crate) status: Status,
+    pub(crate) all: Vec<Server>,
+}
+
+pub(crate) struct Server {
+    pub(crate) member: Member,
+    /// `None` if the node does not answer the CLI.
+    pub(crate) answer: Option<(AdminNode, GetStatusResponse)>,
+}
+
+impl Servers {
+    pub(crate) async fn fetch(cluster: &Cluster, session: &Session) -> Result<Self, Failure> {
+        let asked = status::poll_status(cluster).await;
+        let status = Status::merge(&asked).ok_or_else(|| status::no_answer_failure(&asked, session))?;
+        let answers =
+            cluster.admin_nodes().iter().zip(&asked).filter_map(|(node, one)| Some((node, one.answer.as_ref().ok()?)));
+        let server = |member: &Member| {
+            let answer = answers.clone().find(|(_, own)| own.node_id == member.node_id);
+            Server { member: member.clone(), answer: answer.map(|(node, own)| (node.clone(), own.clone())) }
+        };
+        Ok(Self { all: status.members().map(server).collect(), status })
+    }
+
+    /// Finds a server by its node's name or id.
+    pub(crate) fn find(&self, text: &str) -> Result<&Server, Failure> {
+        let found =
+            self.status.find(text).and_then(|member| self.all.iter().find(|one| one.member.node_id == member.node_id));
+        found.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: text.to_owned() })
+    }
+}
+
+impl Server {
+    pub(crate) fn node(&self, lang: Lang) -> Result<&AdminNode, Failure> {
+        let node = self.answer.as_ref().map(|(node, _)| node);
+        node.ok_or_else(|| Failure::Other { why: say!(lang, "process-silent", node = self.member.name) })
+    }
+
+    /// Returns the node's process and then its web apps, each with the last `lines` lines of its log.
+    pub(crate) async fn processes(&self, lines: u32, lang: Lang) -> Result<Vec<Process>, Failure> {
+        let listed = self.node(lang)?.list_processes(ListProcessesRequest { lines }).await;
+        Ok(listed.map_err(|error| failure(error, &self.member.name, lang))?.processes)
+    }
+
+    pub(crate) fn label(&self, process: &Process, lang: Lang) -> String {
+        if process.page.is_empty() {
+            self.member.name.clone()
+        } else {
+            say!(lang, "process-page-of", node = self.member.name, address = process.page)
+        }
+    }
+
+    pub(crate) fn to_json(&self, process: &Process) -> Value {
+        json!({
+            "node": self.member.name,
+            "page": (!process.page.is_empty()).then_some(&process.page),
+            "version": process.version,
+            "answers": process.answers,
+            "outdated": process.outdated,
+            "lines": process.log,
+        })
+    }
+}
+
+/// These requests have no field that can be invalid, so `Invalid` means that the node has not started the service yet.
+pub(crate) fn failure(error: Error, node: &str, lang: Lang) -> Failure {
+    if matches!(error, Error::Invalid(_)) {
+        Failure::Other { why: say!(lang, "process-still-starting", node) }
+    } else {
+        error.into()
+    }
+}

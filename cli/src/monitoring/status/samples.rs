@@ -1,0 +1,341 @@
+//! Fixed responses: three healthy nodes, and the same cluster with one node lost.
+
+use super::*;
+use crate::golden::{SAMPLE_TIME_MS, connection_refused, zone};
+use crate::output::Report;
+use plantao_messages::Lang;
+use plantao_proto::admin::v1::{LeadPause, LeadPolicy, Urgency, warning::Scope};
+
+fn member(node_id: u64, name: &str, site: &str, role: NodeRole) -> Member {
+    Member {
+        node_id,
+        name: name.into(),
+        site: site.into(),
+        country: "BR".into(),
+        medium: if name == "cofre" { "hdd" } else { "ssd" }.into(),
+        peer_address: format!("10.0.0.{node_id}:7001"),
+        role: role.into(),
+        keyed: name != "cofre",
+        matched_index: 918_204,
+        last_contact_ms: (role != NodeRole::Leader).then_some(40),
+        behind_ms: Some(0),
+        clock_offset_ms: (role != NodeRole::Leader).then_some(i64::try_from(node_id).unwrap() - 4),
+        clock_uncertainty_ms: (role != NodeRole::Leader).then_some(1),
+        disk_fails: false,
+        is_locked: name != "cofre",
+        may_hold_old_keys: name == "jardins",
+        lacks_evidence: false,
+        has_stand_in: false,
+    }
+}
+
+fn members() -> Vec<Member> {
+    vec![
+        member(1, "centro", "sp-centro", NodeRole::Leader),
+        member(2, "jardins", "sp-jardins", NodeRole::Voter),
+        member(3, "cofre", "campinas", NodeRole::Voter),
+    ]
+}
+
+fn own(node_id: u64, role: NodeRole, applied_index: u64) -> GetStatusResponse {
+    let members = members();
+    let name = members.iter().find(|member| member.node_id == node_id).unwrap().name.clone();
+    GetStatusResponse {
+        cluster_id: vec![0x7f, 0x3a, 0x9c, 0x21, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16].into(),
+        cluster_name: "estetica-sul".into(),
+        incarnation: 1,
+        node_id,
+        unsealed: name != "cofre",
+        engine: if name == "cofre" { "sled" } else { "fjall" }.into(),
+        node_name: name,
+        role: role.into(),
+        term: 18,
+        leader_id: 1,
+        last_log_index: 918_204,
+        committed_index: 918_204,
+        applied_index,
+        members: if role == NodeRole::Leader {
+            members
+        } else {
+            members
+                .into_iter()
+                .map(|member| Member { matched_index: 0, last_contact_ms: None, behind_ms: None, ..member })
+                .collect()
+        },
+        leader_contact_ms: 40,
+        version: "0.1.0".into(),
+        now_ms: SAMPLE_TIME_MS,
+        certificate_not_after_ms: SAMPLE_TIME_MS + 61 * DAY_MS + 1,
+        ..GetStatusResponse::default()
+    }
+}
+
+/// A fault as a node reports it. `about` is the id of a member, or 0.
+fn fault(code: u32, scope: Scope, about: u64, [what, remedy]: [Text; 2]) -> Warning {
+    let subject = members().into_iter().find(|one| one.node_id == about).map(|one| one.name).unwrap_or_default();
+    Warning {
+        code,
+        id: format!("{code}-{about}"),
+        message: what.english(),
+        help: remedy.english(),
+        what: Some((&what).into()),
+        remedy: Some((&remedy).into()),
+        urgency: Urgency::Today.into(),
+        scope: scope.into(),
+        node_id: about,
+        subject,
+        ..Warning::default()
+    }
+}
+
+fn asked(answers: Vec<Result<GetStatusResponse, &str>>) -> Vec<StatusProbe> {
+    let asked = answers.into_iter().enumerate().map(|(position, answer)| StatusProbe {
+        address: format!("127.0.0.1:720{position}"),
+        answer: answer.map_err(str::to_owned),
+    });
+    asked.collect()
+}
+
+fn view(lang: Lang, asked: &[StatusProbe]) -> Report {
+    let zone = zone();
+    Status::merge(asked).unwrap().view(&StatusFormatter {
+        lang,
+        zone: &zone,
+        label: "PRODUÇÃO",
+        now_ms: SAMPLE_TIME_MS,
+    })
+}
+
+fn healthy() -> Vec<StatusProbe> {
+    asked(vec![
+        Ok(own(1, NodeRole::Leader, 918_204)),
+        Ok(own(2, NodeRole::Voter, 918_204)),
+        Ok(own(3, NodeRole::Voter, 918_201)),
+    ])
+}
+
+fn degraded() -> Vec<StatusProbe> {
+    let mut leader = own(1, NodeRole::Leader, 918_204);
+    leader.members[2].last_contact_ms = Some(41_000);
+    leader.members[2].matched_index = 917_392;
+    leader.members[2].behind_ms = Some(41_000);
+    leader.members[1].clock_offset_ms = Some(-3_600_000);
+    leader.images = Some(ImageCopies {
+        images: 12,
+        nodes: vec![
+            NodeCopies {
+                node_id: 1,
+                medium: "ssd".into(),
+                expected_chunks: 400,
+                received_chunks: 400,
+                ..NodeCopies::default()
+            },
+            NodeCopies {
+                node_id: 3,
+                medium: "hdd".into(),
+                expected_chunks: 400,
+                received_chunks: 389,
+                backlog_chunks: 11,
+                backlog_bytes: 11_000_000,
+                backlog_ms: Some(88_000),
+                ..NodeCopies::default()
+            },
+        ],
+        ..ImageCopies::default()
+    });
+    leader.warnings = vec![Warning {
+        code: 6001,
+        message: "the disk is nearly full".into(),
+        help: "free some space\u{1b}[2J".into(),
+        ..Default::default()
+    }];
+    let silent = [text!("finding-member-silent", name = "cofre"), text!("finding-member-silent.fix", name = "cofre")];
+    leader.warnings.push(fault(2303, Scope::Leader, 3, silent));
+    let mut sealed = own(2, NodeRole::Voter, 918_204);
+    sealed.unsealed = false;
+    sealed.certificate_not_after_ms = SAMPLE_TIME_MS + 9 * DAY_MS + 1;
+    sealed.warnings = vec![
+        fault(2001, Scope::Unspecified, 2, [text!("finding-sealed"), text!("finding-sealed.fix")]),
+        fault(
+            2301,
+            Scope::Unspecified,
+            2,
+            [text!("finding-certificate-ends", days = 9), text!("finding-certificate-ends.fix")],
+        ),
+    ];
+    asked(vec![Ok(leader), Ok(sealed), Err(&connection_refused())])
+}
+
+/// The units cannot reach each other, but the off-site node reaches both. Its report of the units' links is slightly older.
+fn cut() -> Vec<StatusProbe> {
+    let mut asked = healthy();
+    for one in &mut asked {
+        let own = one.answer.as_mut().unwrap();
+        let pairs = [(1, 2), (1, 3), (2, 1), (2, 3), (3, 1), (3, 2)];
+        let link = |(from, to): (u64, u64)| Link {
+            from_node_id: from,
+            to_node_id: to,
+            reachable: from + to != 3,
+            since_ms: SAMPLE_TIME_MS - if from + to == 3 { 42_000 } else { 3_600_000 } - i64::from(own.node_id != from),
+            cut: from + to == 3,
+            ..Link::default()
+        };
+        own.links = pairs.into_iter().map(link).collect();
+        let what = text!("finding-link-cut", from = "centro", to = "jardins", seconds = 42, hubs = "cofre");
+        let remedy = text!("finding-link-cut.fix", caller = "centro", command = "nc -vz 10.0.0.2 7001");
+        own.warnings = vec![fault(2305, Scope::Anyone, 0, [what, remedy])];
+    }
+    let leader = asked[0].answer.as_mut().unwrap();
+    leader.members[1].last_contact_ms = Some(42_000);
+    asked
+}
+
+fn lost() -> Vec<StatusProbe> {
+    let alone = GetStatusResponse { leader_contact_ms: 41_000, ..own(2, NodeRole::Candidate, 918_204) };
+    asked(vec![Err(&connection_refused()), Ok(alone), Err(&connection_refused())])
+}
+
+pub(crate) fn good(lang: Lang) -> Report {
+    view(lang, &healthy())
+}
+
+pub(crate) fn attention(lang: Lang) -> Report {
+    view(lang, &degraded())
+}
+
+pub(crate) fn link_cut(lang: Lang) -> Report {
+    view(lang, &cut())
+}
+
+pub(crate) fn no_quorum(lang: Lang) -> Report {
+    view(lang, &lost())
+}
+
+#[test]
+fn check_exit_code_distinguishes_healthy_degraded_and_no_quorum() {
+    let exit = |asked: &[StatusProbe]| Status::merge(asked).unwrap().exit_code();
+    assert_eq!(exit(&healthy()), Exit::Done);
+    assert_eq!(exit(&degraded()), Exit::Degraded);
+    assert_eq!(exit(&lost()), Exit::NoLeader);
+    assert_eq!(exit(&cut()), Exit::Degraded);
+    assert!(Status::merge(&asked(vec![Err("x")])).is_none());
+    assert_eq!(Status::merge(&healthy()).unwrap().failure_margin(), Some(1));
+    assert_eq!(Status::merge(&degraded()).unwrap().failure_margin(), Some(0));
+    assert_eq!(Status::merge(&lost()).unwrap().failure_margin(), None);
+}
+
+#[test]
+fn membership_plan_and_status_agree_on_failure_margin() {
+    let spare = |asked: &[StatusProbe], node_id, to: Standing| {
+        Status::merge(asked).unwrap().after_changes(&[MemberChange { node_id, to: to.into() }]).failure_margin()
+    };
+    let after = [Standing::Voter, Standing::Learner, Standing::Removed].map(|to| spare(&healthy(), 3, to));
+    assert_eq!(after, [Some(1), Some(0), Some(0)]);
+    assert_eq!(spare(&cut(), 3, Standing::Voter), Some(0), "all three answer, but two of them depend on the third");
+}
+
+#[test]
+fn node_that_the_leader_hears_is_not_reported_as_silent() {
+    let mut asked = healthy();
+    asked[2].answer = Err("timed out".into());
+    let told = Status::merge(&asked).unwrap().warnings();
+    assert!(matches!(&told[..], [only] if only.english().contains("does not answer this computer")), "{told:?}");
+}
+
+#[test]
+fn silent_nodes_are_not_listed_again_by_their_addresses() {
+    let asked =
+        asked(vec![Err(&connection_refused()), Ok(own(2, NodeRole::Candidate, 918_204)), Err(&connection_refused())]);
+    let told = Status::merge(&asked).unwrap().warnings();
+    let silent = Vec::from_iter(told.iter().map(|line| line.english()).filter(|line| line.contains("does not answer")));
+    assert!(matches!(&silent[..], [one, other] if one.contains("centro") && other.contains("cofre")), "{silent:?}");
+}
+
+// `resume` and `switchover` need a leader, and no node is down, so the usual remedies do not apply.
+#[test]
+fn in_a_pause_without_a_leader_the_node_that_can_be_elected_is_named() {
+    let told = |change: &dyn Fn(&mut [GetStatusResponse; 2])| {
+        let mut own = [own(2, NodeRole::Candidate, 918_204), own(3, NodeRole::Candidate, 918_204)];
+        for one in &mut own {
+            (one.leader_id, one.leader_contact_ms) = (0, 41_000);
+            let pause = LeadPause { until_ms: SAMPLE_TIME_MS + 3_600_000, ..LeadPause::default() };
+            one.lead = Some(LeadPolicy { pause: Some(pause), ..LeadPolicy::default() });
+        }
+        change(&mut own);
+        let [jardins, cofre] = own;
+        let status = Status::merge(&asked(vec![Err(&connection_refused()), Ok(jardins), Ok(cofre)])).unwrap();
+        Lang::En.say(&status.warnings()[0])
+    };
+    assert!(told(&|_| {}).contains("plantao failover --to jardins"), "{}", told(&|_| {}));
+    let longer = told(&|own| own[1].last_log_index += 1);
+    assert!(longer.contains("--to cofre"), "{longer}");
+    let stuck = told(&|own| own[0].members[2].matched_index = 918_204);
+    assert!(stuck.contains("--to cofre"), "{stuck}");
+    let drained = told(&|own| own.iter_mut().for_each(|one| one.lead.as_mut().unwrap().drained_node_ids = vec![2]));
+    assert!(drained.contains("--to cofre"), "{drained}");
+    let over = told(&|own| own.iter_mut().for_each(|one| one.lead = None));
+    assert!(!over.contains("failover"), "{over}");
+}
+
+#[test]
+fn deposed_leader_is_ignored() {
+    let mut asked = healthy();
+    let mut deposed = own(3, NodeRole::Leader, 918_000);
+    deposed.term = 17;
+    asked[2].answer = Ok(deposed);
+    let status = Status::merge(&asked).unwrap();
+    assert_eq!(status.leader, Some(Leader { id: 1, name: "centro".into(), term: 18 }));
+    assert_eq!(status.nodes[2].role(&status), NodeRole::Voter);
+    assert_eq!(status.find("jardins").unwrap().node_id, 2);
+    assert_eq!(status.find("3").unwrap().name, "cofre");
+    assert!(status.find("moema").is_none());
+}
+
+#[test]
+fn stale_status_names_its_source_node() {
+    let mut status = Status::merge(&healthy()).unwrap();
+    assert_eq!(status.describe_view_source(), None);
+    status.stale = true;
+    assert!(status.describe_view_source().is_some());
+}
+
+#[test]
+fn voter_without_evidence_of_storing_is_no_spare_even_without_a_warning() {
+    let mut asked = healthy();
+    let claim = |node_id, subject: &str| Claim {
+        kind: "saves".into(),
+        node_id,
+        subject: subject.into(),
+        state: 1,
+        age_ms: 900,
+        ..Default::default()
+    };
+    let stuck = Claim { state: 2, weight: 1, what: Some((&text!("finding-not-current")).into()), ..claim(3, "cofre") };
+    for own in asked.iter_mut().flat_map(|one| &mut one.answer) {
+        own.claims = vec![claim(1, "centro"), claim(2, "jardins"), stuck.clone()];
+        own.members[2].lacks_evidence = true;
+    }
+    let status = Status::merge(&asked).unwrap();
+    assert_eq!((status.failure_margin(), status.exit_code()), (Some(0), Exit::Degraded));
+    assert_eq!(
+        status.claims_table(Lang::En)[2..4],
+        [
+            "● It saves  centro, jardins  yes, checked 1 s ago",
+            "■ It saves  cofre            NO, for 1 s: answers, but is not storing current changes",
+        ]
+    );
+}
+
+#[test]
+fn without_a_leader_only_a_slow_disk_reduces_the_failure_margin() {
+    let spare = |cause: &str| {
+        let claim = Claim { kind: "saves".into(), node_id: 3, state: 2, cause: cause.into(), ..Default::default() };
+        let answer = |id| {
+            let mut own = GetStatusResponse { leader_id: 0, ..own(id, NodeRole::Candidate, 918_204) };
+            own.members.iter_mut().for_each(|member| member.lacks_evidence = true);
+            Ok(GetStatusResponse { claims: vec![claim.clone()], ..own })
+        };
+        Status::merge(&asked(Vec::from([1, 2, 3].map(answer)))).unwrap().failure_margin()
+    };
+    assert_eq!([spare("NO_MAJORITY"), spare("SLOW_DISK")], [Some(1), Some(0)]);
+}

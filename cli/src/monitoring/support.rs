@@ -1,0 +1,105 @@
+//! `plantao support`: one JSON file with the status, the to-do list, and each node's checks, events and logs.
+//! It uses only admin calls that decrypt no content, and leaves out the reasons that operators have typed.
+
+use super::servers::{Server, Servers};
+use super::status::StatusFormatter;
+use super::todo::{self, TodoClient};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::files::NewFile;
+use crate::output::{Items, Report, SCHEMA_VERSION, Table, json as documents};
+use crate::session::Session;
+use crate::time;
+use clap::Args;
+use futures_util::future::join_all;
+use plantao_client::AdminNode;
+use plantao_client::services::EventItem;
+use plantao_messages::{Lang, say};
+use plantao_proto::admin::v1::TodoItem;
+use plantao_text::Phrase;
+use serde_json::{Map, Value, json};
+use std::path::PathBuf;
+
+#[derive(Debug, Args)]
+pub(crate) struct SupportArgs {
+    #[arg(long, value_name = "FILE", help = "help-support-to")]
+    to: Option<PathBuf>,
+}
+
+pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Failure> {
+    let ((cluster, _), now_ms, lang) = (session.admin()?, time::now_ms(), session.out.lang);
+    let time = time::rfc3339(now_ms).unwrap_or_default();
+    let file = NewFile::create(
+        &args.to.unwrap_or_else(|| format!("plantao-support-{:.15}.json", time.replace(['-', ':'], "")).into()),
+    )?;
+    let servers = Servers::fetch(&cluster, session).await?;
+    let mut status = servers.status.view(&StatusFormatter { lang: Lang::En, zone: &session.zone, label: "", now_ms });
+    status.head.remove("lead");
+
+    let mut missing = Vec::new();
+    let mut part = |name: String, found: Result<Value, Failure>| {
+        missing.extend(found.is_err().then_some(name));
+        found.unwrap_or_else(|failure| parse_json(&documents::failure(&failure)))
+    };
+    let (list, answers) = tokio::join!(list(session), join_all(servers.all.iter().map(collect_server_parts)));
+    let nodes = servers.all.iter().zip(answers).map(|(server, parts)| {
+        let name = &server.member.name;
+        (name.clone(), Value::from_iter(parts.map(|(key, found)| (key, part(format!("{name}/{key}"), found)))))
+    });
+    let nodes = Value::from_iter(nodes);
+    let content = json!({
+        "schema_version": SCHEMA_VERSION, "collected_at": time, "tool_version": env!("CARGO_PKG_VERSION"),
+        "status": parse_json(&documents::document(&status)), "todo": part("todo".to_owned(), list), "nodes": nodes,
+    });
+    let path = file.write_and_persist(format!("{content:#}\n").as_bytes())?;
+
+    let mut footer = vec![say!(lang, "process-support-written")];
+    footer.extend((!missing.is_empty()).then(|| say!(lang, "process-support-lacks", parts = missing.join(", "))));
+    let items = Items::One("support", json!({"file": path, "missing": missing}));
+    let table = Table { footer, ..Table::pairs(lang, vec![(Phrase("file"), path.into())]) };
+    session.out.print_report(&Report { kind: "support", head: Map::new(), items, table })?;
+    Ok(if missing.is_empty() { Exit::Done } else { Exit::Partial })
+}
+
+fn parse_json(document: &str) -> Value {
+    serde_json::from_str(document).unwrap_or_default()
+}
+
+async fn list(session: &Session) -> Result<Value, Failure> {
+    let items = TodoClient::find(session).await?.items(Lang::En).await?.into_iter();
+    Ok(items.map(|item| todo::to_json(&TodoItem { accepted_because: String::new(), ..item })).collect())
+}
+
+async fn collect_server_parts(server: &Server) -> [(&'static str, Result<Value, Failure>); 3] {
+    let logs = server.processes(u32::MAX, Lang::En).await;
+    [
+        ("logs", logs.map(|all| all.iter().map(|process| server.to_json(process)).collect())),
+        ("checks", async { checks(server.node(Lang::En)?).await }.await),
+        ("events", async { events(server.node(Lang::En)?).await }.await),
+    ]
+}
+
+async fn checks(node: &AdminNode) -> Result<Value, Failure> {
+    Ok(node
+        .diagnose()
+        .await?
+        .checks
+        .iter()
+        .map(|check| json!({"id": check.id, "case": check.case, "seen": check.seen}))
+        .collect())
+}
+
+async fn events(node: &AdminNode) -> Result<Value, Failure> {
+    let (mut follower, mut events) = (node.events(false), Vec::new());
+    while let Some(told) = follower.next().await {
+        match told {
+            EventItem::Source(_) => {}
+            EventItem::Lost(error) => return Err(error.into()),
+            EventItem::Event(event) => events.push(json!({
+                "at": time::rfc3339(event.at_ms), "event": super::events::event_key(event.kind()), "node": event.node_name,
+                "other_node": event.other_node_name, "code": event.code, "message": event.message,
+            })),
+        }
+    }
+    Ok(events.into())
+}

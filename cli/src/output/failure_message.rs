@@ -1,0 +1,180 @@
+//! Builds a failure's message for people: what happened, why, and what to do. The failure's code selects the sentences, and this
+//! module fills in the details of the case.
+
+use crate::failure::Failure;
+use crate::session::names::RefusalSubject;
+use crate::time;
+use crate::time::FormattedSlot;
+use plantao_client::error::Refusal;
+use plantao_messages::{Lang, codes, say};
+use plantao_net::id::Id;
+use plantao_proto::public::v1::ResourceKind;
+use plantao_text::{Phrase, Text, text};
+
+/// The three parts of a failure's message.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct FailureMessage {
+    /// What happened.
+    pub(crate) what: String,
+    /// The cause, if it is known.
+    pub(crate) why: Option<String>,
+    /// What to do: a command or a setting.
+    pub(crate) now: String,
+}
+
+impl FailureMessage {
+    /// Builds the message from the failure's code and details.
+    pub(crate) fn new(failure: &Failure, lang: Lang, subject: &RefusalSubject) -> Self {
+        let (mut what, mut now) = match codes::find(failure.code()) {
+            Some(code) => (code.what(lang).to_owned(), code.fix(lang).to_owned()),
+            // A newer cluster's refusal has an unknown code, so its own text is used.
+            None => (failure.to_string(), say!(lang, "cli-see-status")),
+        };
+        let mut why = None;
+        match failure {
+            Failure::Rejected(refusal) => {
+                if codes::find(refusal.code).is_none() {
+                    (what, now) = (refusal.message.clone(), refusal.help.clone());
+                } else if lang == Lang::En || !matches!(refusal.text, Text::Literal(_)) {
+                    what = lang.say(&refusal.text);
+                }
+                why = refusal_details(refusal, lang, subject);
+            }
+            Failure::NoContext { missing } => why = Some(say!(lang, "cli-not-set", setting = missing)),
+            Failure::UnknownContext { name: text }
+            | Failure::UnknownAuthor { text }
+            | Failure::BadTime { text }
+            | Failure::BadZone { text }
+            | Failure::UnknownCode { text } => what = format!("{what}: “{text}”"),
+            Failure::BadId { what: kind, text } | Failure::NotFound { what: kind, text } => {
+                what = format!("{what}: {} “{text}”", lang.word(*kind));
+            }
+            Failure::AmbiguousId { what: kind, text, matches } => {
+                what = format!("{what}: {} “{text}”", lang.word(*kind));
+                why = Some(matches.join(", "));
+            }
+            Failure::Refused { why: clause, help, .. } => {
+                why = Some(clause.clone());
+                if let Some(help) = help.clone().filter(|_| lang == Lang::En) {
+                    now = help;
+                }
+            }
+            Failure::ExistsWithOtherValues { why: clause, remedy } => {
+                (why, now) = (Some(clause.clone()), remedy.clone())
+            }
+            Failure::LeaseNotActive { help } => now = lang.say(help),
+            Failure::WrongRecoveryKey => {
+                (why, now) = (Some(say!(lang, "cli-recovery-key-does-not-open-ca")), say!(lang, "install-wrong-paper"))
+            }
+            Failure::NoLegalBasis { country } => {
+                (what, now) = (format!("{what}: {country}"), say!(lang, "privacy-record-basis", country));
+            }
+            Failure::NoClinician { login } => why = Some(login.clone()),
+            Failure::NeedsConfirmation { flag } => now = say!(lang, "cli-add-flag", flag),
+            Failure::BadValue { field, why: clause } => {
+                what = format!("{what}: {field}");
+                why = Some(clause.clone());
+            }
+            Failure::ReadFile { path, source } | Failure::WriteFile { path, source } => {
+                what = format!("{what}: {}", path.display());
+                why = Some(lang.say(plantao_text::error_text(source)));
+            }
+            Failure::FileTruncated { path } | Failure::NotAnImage { path } | Failure::NoOutbox { path } => {
+                what = format!("{what}: {}", path.display())
+            }
+            Failure::OtherPatient { path } => why = Some(path.display().to_string()),
+            Failure::SeveralPatients { one, other } => why = Some(format!("{} ≠ {}", one.display(), other.display())),
+            Failure::ImportNotStarted { detail, .. } if detail.is_empty() => {}
+            Failure::ImportNotStarted { detail, .. } => what = format!("{what}: {detail}"),
+            Failure::UnitAbsent { names: text } | Failure::OtherRotation { id: text } => why = Some(text.clone()),
+            Failure::RequestExpired { request_id } => what = format!("{what}: {request_id}"),
+            Failure::UnknownOutcome { request_id, not_after_ms, why: clause } => {
+                why = Some(clause.clone());
+                let not_after = time::rfc3339(*not_after_ms).unwrap_or_default();
+                now = say!(lang, "cli-how-to-check", request_id, over = *not_after_ms <= time::now_ms(), not_after);
+            }
+            Failure::Conflict { holder } => why = Some(say!(lang, "cli-held-by", holder)),
+            Failure::UnexpectedLeader { expected, actual }
+            | Failure::WrongNodeName { expected, actual }
+            | Failure::WrongClusterName { expected, actual } => {
+                why = Some(format!("{expected} ≠ {actual}"));
+            }
+            Failure::DigestsDiffer { index } => what = format!("{what}: {index}"),
+            Failure::AuditTrailBroken { sequence } => what = format!("{what}: {sequence}"),
+            Failure::ReadBackDiffers { count } => what = format!("{what}: {count}"),
+            Failure::Compacted { list_from_index } => {
+                now = format!("{now}: plantao watch --from {list_from_index}");
+            }
+            Failure::ContextFile { why: clause }
+            | Failure::Distrusted { why: clause, .. }
+            | Failure::Credentials { why: clause }
+            | Failure::NotFoundOnNode { why: clause }
+            | Failure::Connect { why: clause }
+            | Failure::Denied { why: clause }
+            | Failure::Unavailable { why: clause }
+            | Failure::Invalid { why: clause }
+            | Failure::BadResponse { why: clause }
+            | Failure::CaError { why: clause }
+            | Failure::ClusterNotHealthy { why: clause }
+            | Failure::InstallIncomplete { why: clause }
+            | Failure::RotationStepOutOfOrder { why: clause }
+            | Failure::NotDurableYet { why: clause }
+            | Failure::ImageDamaged { why: clause }
+            | Failure::MembersUnderWay { why: clause }
+            | Failure::DiskNotMounted { why: clause }
+            | Failure::Other { why: clause } => why = Some(clause.clone()),
+            Failure::Output(source) | Failure::ReplayUnavailable(source) => {
+                why = Some(lang.say(plantao_text::error_text(source)))
+            }
+            Failure::Archive(error) => why = Some(lang.say(plantao_text::error_chain_text(error))),
+            Failure::NoWebApp { nodes } if nodes.is_empty() => {
+                why = Some(Phrase("cli-no-node-runs-web-app").to_string())
+            }
+            Failure::NoWebApp { nodes } => {
+                why = Some(text!("cli-these-nodes-run-web-app", nodes = nodes.join(", ")).to_string())
+            }
+            Failure::NoArchive
+            | Failure::HandoverPending
+            | Failure::HandoverEnded
+            | Failure::NoRepairNeeded
+            | Failure::NothingDeleted
+            | Failure::NoBackup
+            | Failure::InvitationExpired
+            | Failure::RotationCancelled
+            | Failure::NoRotation
+            | Failure::Declined
+            | Failure::NeedsReason
+            | Failure::RecoveryUnderWay
+            | Failure::NeedsTerminal
+            | Failure::NoLeader
+            | Failure::OutputClosed
+            | Failure::Interrupted => {}
+        }
+        Self { what, why, now }
+    }
+}
+
+/// Describes the details of a refusal, such as who holds the slot or which version is current.
+fn refusal_details(refusal: &Refusal, lang: Lang, subject: &RefusalSubject) -> Option<String> {
+    let named = |id: Id| subject.name.clone().unwrap_or_else(|| id.to_string());
+    if let Some(held) = refusal.held {
+        let kind = match held.kind {
+            ResourceKind::Practitioner => lang.word(Phrase("practitioner")),
+            ResourceKind::Room => lang.word(Phrase("room")),
+            ResourceKind::Patient => lang.word(Phrase("patient")),
+            ResourceKind::Unspecified => "?",
+        };
+        let holder = match &subject.slot {
+            Some(FormattedSlot { day, from, to }) => say!(lang, "cli-held-on", day, from, to, holder = held.holder),
+            None => say!(lang, "cli-held-by", holder = held.holder),
+        };
+        let name = named(held.id);
+        // A room's name usually begins with the word for room, which must not appear twice.
+        let kind = if name.to_lowercase().starts_with(kind) { String::new() } else { format!("{kind} ") };
+        return Some(format!("{kind}{name}: {holder}"));
+    }
+    if let Some(version) = refusal.current_version {
+        return Some(format!("{}: {version}", lang.word(Phrase("version"))));
+    }
+    refusal.existing_patient.map(|id| format!("{}: {}", lang.word(Phrase("patient")), named(id)))
+}

@@ -1,0 +1,118 @@
+//! Finds people and programs by name, and shows them in lists.
+
+use super::view::cell_with_tone;
+use crate::failure::Failure;
+use crate::output::{Cell, Column, Table, Tone};
+use crate::session::calls::ClusterCalls;
+use crate::session::ids;
+use plantao_messages::{Lang, say};
+use plantao_proto::public::v1::{KnownActor, ListActorsRequest};
+use plantao_text::Phrase;
+use serde_json::{Value, json};
+
+/// Lists all people and programs, including former ones.
+pub(super) async fn list_actors(cluster: &ClusterCalls) -> Result<Vec<KnownActor>, Failure> {
+    Ok(cluster.client().list_actors(ListActorsRequest { read: Some(cluster.read_options()) }).await?.actors)
+}
+
+/// Finds an actor by id, login or `UNIT/ROLE/NAME`, or else by the bare name of a certificate.
+pub(super) fn find<'a>(actors: &'a [KnownActor], text: &str) -> Result<&'a KnownActor, Failure> {
+    let mut found: Vec<_> = actors.iter().filter(|one| one.login == text || ids::format_id(&one.id) == text).collect();
+    if found.is_empty() {
+        found.extend(actors.iter().filter(|one| one.program && one.login.rsplit('/').next() == Some(text)));
+    }
+    match found[..] {
+        [] => Err(Failure::UnknownAuthor { text: text.to_owned() }),
+        [actor] => Ok(actor),
+        _ => {
+            let matches = found.iter().map(|one| format!("{} ({})", one.login, ids::format_id(&one.id))).collect();
+            Err(Failure::AmbiguousId { what: Phrase("identity"), text: text.to_owned(), matches })
+        }
+    }
+}
+
+pub(super) fn to_json(actor: &KnownActor) -> Value {
+    json!({
+        "id": ids::format_id(&actor.id), "program": actor.program, "login": actor.login, "name": actor.name,
+        "roles": actor.roles, "units": actor.units, "idle_days": actor.idle_days, "unreviewed": actor.unreviewed,
+        "invited": actor.invited,
+    })
+}
+
+pub(super) fn roles(lang: Lang, roles: &[String]) -> String {
+    roles.iter().map(|role| say!(lang, "audit-key", key = role)).collect::<Vec<_>>().join(", ")
+}
+
+/// Returns the footnotes that say which actors a list omits.
+pub(super) fn omission_footnotes(lang: Lang, is_partial: bool) -> impl Iterator<Item = String> {
+    is_partial
+        .then(|| say!(lang, "privacy-only-own-units"))
+        .into_iter()
+        .chain([say!(lang, "privacy-unused-certificates")])
+}
+
+pub(super) fn kind(actor: &KnownActor) -> Phrase {
+    if actor.program { Phrase("privacy-program") } else { Phrase("privacy-person") }
+}
+
+pub(super) fn table(lang: Lang, actors: &[KnownActor]) -> Table {
+    let row = |actor: &KnownActor| -> Vec<Cell> {
+        let units = if actor.units.is_empty() {
+            lang.word(Phrase("privacy-whole-network")).into()
+        } else {
+            actor.units.join(", ")
+        };
+        vec![
+            lang.word(kind(actor)).into(),
+            actor.login.as_str().into(),
+            if actor.program { "" } else { &actor.name }.into(),
+            roles(lang, &actor.roles).into(),
+            units.into(),
+            actor.idle_days.map(|days| days.to_string()).unwrap_or_default().into(),
+            if actor.invited {
+                lang.word(Phrase("privacy-invited")).into()
+            } else if actor.unreviewed {
+                cell_with_tone(lang.word(Phrase("privacy-unreviewed")), Tone::Warn)
+            } else {
+                "".into()
+            },
+            ids::format_id(&actor.id).into(),
+        ]
+    };
+    let columns = vec![
+        Column::left(Phrase("kind")),
+        Column::left(Phrase("privacy-login")),
+        Column::left(Phrase("name")),
+        Column::left(Phrase("privacy-roles")),
+        Column::left(Phrase("unit")),
+        Column::number(Phrase("privacy-idle-days")),
+        Column::left(Phrase("state")),
+        Column::left(Phrase("id")).wide(),
+    ];
+    Table::new(columns, actors.iter().map(row).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::golden::id;
+
+    #[test]
+    fn name_resolves_to_one_actor_or_is_refused() {
+        let actor = |byte, login: &str| KnownActor {
+            id: id(byte),
+            login: login.into(),
+            program: login.contains('/'),
+            ..KnownActor::default()
+        };
+        let logins =
+            ["ana", "centro/clinician/ana", "centro/reception/balcao", "lapa/reception/balcao", "rede/dpo/lgpd"];
+        let actors: Vec<KnownActor> = (1..).zip(logins).map(|(byte, login)| actor(byte, login)).collect();
+        let found = |text: &str| find(&actors, text).map(|actor| actor.id[0]);
+        for (text, byte) in [("ana", 1), (logins[1], 2), ("lgpd", 5), (&ids::format_id(&actors[3].id), 4)] {
+            assert_eq!(found(text).ok(), Some(byte), "{text}");
+        }
+        assert!(matches!(found("balcao"), Err(Failure::AmbiguousId { matches, .. }) if matches.len() == 2));
+        assert!(["an", ""].into_iter().all(|text| matches!(found(text), Err(Failure::UnknownAuthor { .. }))));
+    }
+}

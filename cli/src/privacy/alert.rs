@@ -1,0 +1,107 @@
+//! `plantao privacy alert`: alerts on unusual use, which block nobody and wait for a review.
+
+use super::view::{PrivacyChange, cell_with_tone, if_set};
+use crate::backup::view::Formatter;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::input;
+use crate::output::json::list_head;
+use crate::output::{Column, Items, Report, Table, Tone};
+use crate::session::options::WriteOptions;
+use crate::session::{Session, ids};
+use crate::time::rfc3339_if_set;
+use clap::Subcommand;
+use plantao_messages::{Lang, say};
+use plantao_proto::public::v1::{Alert, AlertKind, AsOf, ReviewAlertRequest};
+use plantao_text::Phrase;
+use serde_json::json;
+
+#[derive(Debug, Subcommand)]
+pub(super) enum AlertCommand {
+    #[command(about = "help-privacy-alert-list")]
+    List {
+        #[arg(long, help = "help-privacy-alert-list-all")]
+        all: bool,
+    },
+    #[command(about = "help-privacy-alert-review")]
+    Review {
+        #[arg(help = "help-privacy-alert-review-number")]
+        number: u32,
+        #[arg(long, value_name = "TEXT", help = "help-privacy-alert-review-explanation")]
+        explanation: String,
+    },
+}
+
+pub(super) async fn run(command: AlertCommand, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster_without_provisional()?;
+    match command {
+        AlertCommand::List { all } => {
+            let (at, alerts) = cluster.usage_alerts(!all).await?;
+            session.print_list(&list(&Formatter::new(session), at.as_ref(), &alerts))
+        }
+        AlertCommand::Review { number, explanation } => {
+            let request = ReviewAlertRequest { header: None, number, explanation: input::flag_or_stdin(explanation)? };
+            let changed =
+                cluster.review_alert(&session.write_header(&WriteOptions::default())?, request).await?.changed;
+            let change = PrivacyChange { action: "alert.review", number: Some(number), changed };
+            session.print_list(&change.report(session.out.lang, Vec::new()))
+        }
+    }
+}
+
+fn describe(lang: Lang, alert: &Alert) -> (&'static str, String) {
+    match alert.kind() {
+        AlertKind::ManyCharts => ("many_charts", say!(lang, "privacy-alert-charts", count = alert.count)),
+        AlertKind::Night => ("night", say!(lang, "privacy-alert-night")),
+        AlertKind::FailedSignIns => ("failed_sign_ins", say!(lang, "privacy-alert-sign-ins", count = alert.count)),
+        AlertKind::Lockout => ("lockout", say!(lang, "privacy-alert-lockout")),
+        AlertKind::RefusedReads => ("refused_reads", say!(lang, "privacy-alert-refused", count = alert.count)),
+        AlertKind::TwoPlaces => ("two_places", say!(lang, "privacy-alert-two-places")),
+        AlertKind::Unspecified => ("unknown", lang.word(Phrase("unknown")).into()),
+    }
+}
+
+pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, alerts: &[Alert]) -> Report {
+    let lang = reader.lang;
+    let row = |alert: &Alert| {
+        let state = match (alert.reviewed_ms, alert.incident) {
+            (0, 0) => cell_with_tone(lang.word(Phrase("privacy-awaits-review")), Tone::Warn),
+            (_, 0) => lang.word(Phrase("privacy-reviewed")).into(),
+            (_, incident) => format!("{} {incident}", lang.word(Phrase("privacy-incident"))).into(),
+        };
+        vec![
+            alert.number.to_string().into(),
+            reader.zone.format_minute_if_set(alert.at_ms, lang).into(),
+            if alert.actor.is_empty() { ids::format_id(&alert.actor_id) } else { alert.actor.clone() }.into(),
+            describe(lang, alert).1.into(),
+            state,
+            alert.reviewed_by.as_str().into(),
+            alert.explanation.as_str().into(),
+        ]
+    };
+    let value = |alert: &Alert| {
+        json!({
+            "number": alert.number, "kind": describe(lang, alert).0, "at": rfc3339_if_set(alert.at_ms),
+            "actor_id": ids::format_id(&alert.actor_id), "actor": alert.actor, "count": alert.count,
+            "reviewed_at": rfc3339_if_set(alert.reviewed_ms), "reviewed_by": alert.reviewed_by,
+            "explanation": alert.explanation, "incident": if_set(alert.incident),
+        })
+    };
+    let columns = vec![
+        Column::number(Phrase("privacy-number")),
+        Column::left(Phrase("at")),
+        Column::left(Phrase("actor")),
+        Column::left(Phrase("what")),
+        Column::left(Phrase("state")),
+        Column::left(Phrase("privacy-reviewed-by")).wide(),
+        Column::left(Phrase("privacy-explanation")).wide(),
+    ];
+    let oldest = alerts.iter().rfind(|alert| alert.reviewed_ms == 0);
+    let footer = Vec::from_iter(oldest.map(|alert| say!(lang, "privacy-alerts-wait", number = alert.number)));
+    Report {
+        kind: "usage_alerts",
+        head: list_head(at),
+        items: Items::Many("alerts", alerts.iter().map(value).collect()),
+        table: Table { footer, ..Table::new(columns, alerts.iter().map(row).collect()) },
+    }
+}

@@ -1,0 +1,204 @@
+//! `plantao privacy copy`: a patient's copy. The officer requests and delivers it, and the clinician of the request exports it.
+
+use super::actors;
+use super::view::{PrivacyChange, cell_with_tone, format_day};
+use crate::backup::view::Formatter;
+use crate::exit::Exit;
+use crate::failure::{Failure, error_chain};
+use crate::output::files::{NewFile, write_failure};
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::calls::ClusterCalls;
+use crate::session::options::WriteOptions;
+use crate::session::{Session, ids};
+use crate::time::rfc3339_if_set;
+use clap::{Args, Subcommand};
+use plantao_fhir::patient_copy;
+use plantao_fhir::patient_copy::{CopyProgress, CopySummary, ExportError};
+use plantao_messages::{Lang, say, size};
+use plantao_net::identity::Kind;
+use plantao_proto::public::v1::{AsOf, CopyRequest, CopyRequestStage, EndCopyRequestRequest, OpenCopyRequestRequest};
+use plantao_text::Phrase;
+use serde_json::{Map, json};
+use std::path::{Path, PathBuf};
+
+#[derive(Debug, Subcommand)]
+pub(super) enum CopyCommand {
+    #[command(about = "help-privacy-copy-list")]
+    List,
+    #[command(about = "help-privacy-copy-request")]
+    Request(RequestArgs),
+    #[command(about = "help-privacy-copy-export")]
+    Export {
+        #[arg(help = "help-privacy-copy-export-number")]
+        number: u32,
+        #[arg(long, value_name = "FILE", help = "help-privacy-copy-export-to")]
+        to: PathBuf,
+    },
+    #[command(about = "help-privacy-copy-deliver")]
+    Deliver {
+        #[arg(help = "help-privacy-copy-export-number")]
+        number: u32,
+    },
+    #[command(about = "help-privacy-copy-cancel")]
+    Cancel {
+        #[arg(help = "help-privacy-copy-export-number")]
+        number: u32,
+        #[arg(long, help = "help-door-close-yes")]
+        yes: bool,
+    },
+}
+
+/// Whose copy, and who exports it.
+#[derive(Debug, Args)]
+pub(super) struct RequestArgs {
+    #[arg(help = "help-of-patient")]
+    patient: String,
+    #[arg(long, value_name = "LOGIN", help = "help-privacy-copy-request-clinician")]
+    clinician: String,
+    #[arg(long, value_name = "TIME", help = "help-privacy-copy-request-received")]
+    received: Option<String>,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+pub(super) async fn run(command: CopyCommand, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, lang) = (session.cluster_without_provisional()?, session.out.lang);
+    let (action, request) = match command {
+        CopyCommand::List => {
+            let (at, requests) = cluster.copy_requests().await?;
+            return session.print_list(&list(&Formatter::new(session), at.as_ref(), &requests));
+        }
+        CopyCommand::Request(args) => return open(args, &cluster, session).await,
+        CopyCommand::Export { number, to } => return export(number, &to, &cluster, session).await,
+        CopyCommand::Deliver { number } => {
+            ("copy.deliver", EndCopyRequestRequest { header: None, number, delivered: true })
+        }
+        CopyCommand::Cancel { number, yes } => {
+            session.confirm_text(yes, &say!(lang, "privacy-ask-cancel-copy", number))?;
+            ("copy.cancel", EndCopyRequestRequest { header: None, number, delivered: false })
+        }
+    };
+    let number = Some(request.number);
+    let changed = cluster.end_copy_request(&session.write_header(&WriteOptions::default())?, request).await?.changed;
+    session.print_list(&PrivacyChange { action, number, changed }.report(lang, Vec::new()))
+}
+
+async fn open(args: RequestArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+    let (received_ms, lang) = (args.received.map_or(Ok(0), |text| session.zone.parse_past(&text))?, session.out.lang);
+    let patient_id = ids::resolve_patient_label(cluster, &args.patient).await?.to_wire();
+    let known = actors::list_actors(cluster).await?;
+    let (clinician, header) = (actors::find(&known, &args.clinician)?, session.write_header(&args.write)?);
+    if clinician.ended || !clinician.roles.iter().any(|role| role == Kind::Clinician.as_str()) {
+        return Err(Failure::NoClinician { login: clinician.login.clone() });
+    }
+    let (id, clinician_id) = (header.request_id.to_wire(), clinician.id.clone());
+    let request = OpenCopyRequestRequest { header: None, id, patient_id, clinician_id, received_ms };
+    let written = cluster.open_copy_request(&header, request).await?;
+    let change = PrivacyChange { action: "copy.request", number: Some(written.version), changed: written.changed };
+    session.print_list(
+        &change.report(
+            lang,
+            vec![say!(lang, "privacy-copy-requested", clinician = clinician.name, number = written.version)],
+        ),
+    )
+}
+
+async fn export(number: u32, to: &Path, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+    let (file, lang) = (NewFile::create(to)?, session.out.lang);
+    let bar = session.out.progress_bar(0, "{wide_bar} {pos}/{len} {msg}");
+    let shown = bar.clone();
+    let on_progress = move |progress: CopyProgress| {
+        shown.set_length(progress.files_total);
+        shown.set_position(progress.files);
+        shown.set_message(size(lang, progress.bytes));
+    };
+    let exported = patient_copy::export(cluster.client().clone(), number, file.writer()?, on_progress).await;
+    bar.finish_and_clear();
+    let summary = exported.map_err(|error| match error {
+        ExportError::Call(error) => error.into(),
+        ExportError::Write(source) => write_failure(to)(source),
+        error @ ExportError::File { .. } => Failure::Other { why: error_chain(&error) },
+    })?;
+    if summary.gaps > 0 {
+        session.advise(&say!(lang, "privacy-copy-has-warnings"));
+    }
+    session.print_list(&self::exported(lang, number, &file.persist()?, &summary))
+}
+
+fn stage(request: &CopyRequest) -> (&'static str, Phrase, Tone) {
+    match request.stage() {
+        CopyRequestStage::AwaitsExport => ("awaits_export", Phrase("privacy-awaits-export"), Tone::Warn),
+        CopyRequestStage::AwaitsDelivery => ("awaits_delivery", Phrase("privacy-awaits-delivery"), Tone::Warn),
+        CopyRequestStage::Delivered => ("delivered", Phrase("privacy-delivered"), Tone::Plain),
+        CopyRequestStage::Cancelled => ("cancelled", Phrase("cancelled"), Tone::Plain),
+        CopyRequestStage::Unspecified => ("unknown", Phrase("unknown"), Tone::Plain),
+    }
+}
+
+pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, requests: &[CopyRequest]) -> Report {
+    let lang = reader.lang;
+    let time = |ms| Cell::from(reader.zone.format_minute_if_set(ms, lang));
+    let row = |request: &CopyRequest| {
+        let (_, state, tone) = stage(request);
+        vec![
+            request.number.to_string().into(),
+            ids::format_id(&request.patient_id).into(),
+            time(request.received_ms),
+            format_day(lang, &request.due_day).into(),
+            request.clinician.as_str().into(),
+            cell_with_tone(lang.word(state), tone),
+            time(request.permitted_until_ms),
+            time(request.ended_ms),
+        ]
+    };
+    let value = |request: &CopyRequest| {
+        json!({
+            "number": request.number, "patient_id": ids::format_id(&request.patient_id), "stage": stage(request).0,
+            "received_at": rfc3339_if_set(request.received_ms), "due_day": request.due_day, "opened_by": request.opened_by,
+            "clinician_id": ids::format_id(&request.clinician_id), "clinician": request.clinician,
+            "permitted_until": rfc3339_if_set(request.permitted_until_ms),
+            "exported_at": rfc3339_if_set(request.exported_ms), "ended_at": rfc3339_if_set(request.ended_ms),
+        })
+    };
+    let columns = vec![
+        Column::number(Phrase("request")),
+        Column::left(Phrase("patient")),
+        Column::left(Phrase("privacy-received")),
+        Column::left(Phrase("privacy-deadline")),
+        Column::left(Phrase("privacy-clinician")),
+        Column::left(Phrase("state")),
+        Column::left(Phrase("privacy-permitted-until")).wide(),
+        Column::left(Phrase("end")).wide(),
+    ];
+    Report {
+        kind: "copy_requests",
+        head: list_head(at),
+        items: Items::Many("requests", requests.iter().map(value).collect()),
+        table: Table::new(columns, requests.iter().map(row).collect()),
+    }
+}
+
+pub(super) fn exported(lang: Lang, number: u32, file: &str, summary: &CopySummary) -> Report {
+    let counts = [
+        ("registrations", Phrase("registrations"), summary.registrations),
+        ("bookings", Phrase("privacy-bookings"), summary.bookings),
+        ("records", Phrase("privacy-records"), summary.records),
+        ("consents", Phrase("privacy-consents"), summary.consents),
+        ("images", Phrase("images"), summary.images),
+        ("documents", Phrase("privacy-documents"), summary.documents),
+        ("accesses", Phrase("privacy-accesses"), summary.accesses),
+    ];
+    let mut value = json!({ "number": number, "file": file, "bytes": summary.bytes });
+    let mut fields = vec![(Phrase("file"), file.into()), (Phrase("size"), size(lang, summary.bytes).into())];
+    for (key, word, count) in counts {
+        value[key] = count.into();
+        fields.push((word, count.to_string().into()));
+    }
+    Report {
+        kind: "patient_copy",
+        head: Map::new(),
+        items: Items::One("copy", value),
+        table: Table { footer: vec![say!(lang, "privacy-copy-exported", number)], ..Table::pairs(lang, fields) },
+    }
+}

@@ -1,0 +1,80 @@
+//! `plantao privacy due`: lists the data protection duties that are due.
+
+use super::view::{cell_with_tone, format_day, if_set};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::Session;
+use plantao_messages::{Lang, say};
+use plantao_proto::public::v1::{Duty, DutyKind, GetDeskResponse};
+use plantao_text::Phrase;
+use serde_json::json;
+
+pub(super) async fn run(session: &Session) -> Result<Exit, Failure> {
+    let duties = super::fetch_duties(&session.operator_cluster()?).await?;
+    session.out.print_report(&report(session.out.lang, &duties))?;
+    Ok(if duties.duties.iter().any(|duty| duty.due) { Exit::Degraded } else { Exit::Done })
+}
+
+/// Returns a duty's JSON key, its sentence, and the `plantao privacy` subcommand that deals with it.
+fn describe(lang: Lang, duty: &Duty) -> (&'static str, String, String) {
+    let Duty { number, count, .. } = *duty;
+    let show = format!("incident show {number}");
+    match duty.kind() {
+        DutyKind::IncidentNotices => ("incident_notices", say!(lang, "privacy-duty-notices", number), show),
+        DutyKind::IncidentSupplement => ("incident_supplement", say!(lang, "privacy-duty-supplement", number), show),
+        DutyKind::IncidentDeclaration => ("incident_declaration", say!(lang, "privacy-duty-declaration", number), show),
+        DutyKind::IncidentClosing => ("incident_closing", say!(lang, "privacy-duty-closing", number), show),
+        DutyKind::PatientCopy => ("patient_copy", say!(lang, "privacy-duty-copy", number), "copy list".into()),
+        DutyKind::Alerts => ("alerts", say!(lang, "privacy-duty-alerts", count), "alert list".into()),
+        DutyKind::AccessReview => ("access_review", say!(lang, "privacy-duty-review"), "review".into()),
+        DutyKind::Practice => {
+            ("practice", say!(lang, "privacy-duty-practice"), "incident open simulado --practice".into())
+        }
+        DutyKind::Residency => ("residency", say!(lang, "privacy-duty-residency", count), "residency".into()),
+        DutyKind::Statement => ("statement", say!(lang, "privacy-duty-statement"), "inventory".into()),
+        DutyKind::Unspecified => ("unknown", lang.word(Phrase("unknown")).into(), "--help".into()),
+    }
+}
+
+fn state(lang: Lang, duty: &Duty) -> Cell {
+    match duty.days_left {
+        _ if !duty.due => lang.word(Phrase("privacy-upcoming")).into(),
+        _ if duty.due_day.is_empty() => cell_with_tone(lang.word(Phrase("privacy-due")), Tone::Warn),
+        0 => cell_with_tone(say!(lang, "privacy-due-today"), Tone::Bad),
+        days @ 1.. => cell_with_tone(say!(lang, "privacy-days-left", days), Tone::Warn),
+        days => cell_with_tone(say!(lang, "privacy-days-late", days = days.unsigned_abs()), Tone::Bad),
+    }
+}
+
+pub(super) fn report(lang: Lang, duties: &GetDeskResponse) -> Report {
+    let row = |duty: &Duty| {
+        let (_, mut sentence, command) = describe(lang, duty);
+        if duty.practice && duty.kind() != DutyKind::Practice {
+            sentence = format!("{sentence} ({})", lang.word(Phrase("privacy-practice")));
+        }
+        let command = if duty.due { format!("plantao privacy {command}") } else { String::new() };
+        vec![sentence.into(), format_day(lang, &duty.due_day).into(), state(lang, duty), command.into()]
+    };
+    let value = |duty: &Duty| {
+        json!({
+            "kind": describe(lang, duty).0, "due": duty.due, "number": if_set(duty.number), "count": if_set(duty.count),
+            "due_day": if_set(duty.due_day.as_str()), "days_left": (!duty.due_day.is_empty()).then_some(duty.days_left),
+            "practice": duty.practice,
+        })
+    };
+    let mut footer =
+        Vec::from_iter(duties.duties.iter().all(|duty| !duty.due).then(|| say!(lang, "privacy-nothing-due")));
+    footer.extend((!duties.sends_mail).then(|| say!(lang, "privacy-no-mail")));
+    let columns =
+        [Phrase("privacy-duty"), Phrase("privacy-deadline"), Phrase("state"), Phrase("fix")].map(Column::left).into();
+    let mut head = list_head(duties.as_of.as_ref());
+    head.insert("sends_mail".to_owned(), duties.sends_mail.into());
+    Report {
+        kind: "desk_duties",
+        head,
+        items: Items::Many("duties", duties.duties.iter().map(value).collect()),
+        table: Table { footer, ..Table::new(columns, duties.duties.iter().map(row).collect()) },
+    }
+}

@@ -1,0 +1,346 @@
+//! Erasures, their reports and the erasure list as tables and as JSON.
+
+use crate::backup::drill::view::verify_command_hint;
+use crate::backup::view::Formatter;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::ids;
+use crate::time::rfc3339_if_set;
+use plantao_messages::{Lang, say, span};
+use plantao_proto::public::v1::{
+    AsOf, Erasure, ErasureBasis, ErasureInterruption, ErasurePlace, ErasureStage, GetErasureReportResponse,
+    GetPrivacyResponse, LoadErasureListResponse, PlaceKind, PlaceState,
+};
+use plantao_text::Phrase;
+use serde_json::{Map, Value, json};
+
+fn basis(erasure: &Erasure) -> (&'static str, Phrase) {
+    match erasure.basis() {
+        ErasureBasis::Expired => ("expired", Phrase("erasure-expired")),
+        ErasureBasis::Request => ("request", Phrase("erasure-requested")),
+        ErasureBasis::Listed => ("listed", Phrase("erasure-listed")),
+        ErasureBasis::Doubted => ("doubted", Phrase("erasure-doubted-word")),
+        ErasureBasis::Unspecified => ("unknown", Phrase("erasure-erasure")),
+    }
+}
+
+fn stage(erasure: &Erasure) -> (&'static str, Phrase) {
+    match erasure.stage() {
+        ErasureStage::AwaitsOfficer => ("awaits_officer", Phrase("erasure-awaits-officer")),
+        ErasureStage::AwaitsManager => ("awaits_manager", Phrase("erasure-awaits-manager")),
+        ErasureStage::Waiting => ("waiting", Phrase("erasure-waiting")),
+        ErasureStage::Erased => ("erased", Phrase("erasure-erased")),
+        ErasureStage::Cancelled => ("cancelled", Phrase("erasure-cancelled")),
+        ErasureStage::Unspecified => ("unknown", Phrase("erasure-waiting")),
+    }
+}
+
+fn interruption(erasure: &Erasure) -> Option<(&'static str, Phrase)> {
+    Some(match erasure.interruption() {
+        ErasureInterruption::Unspecified => return None,
+        ErasureInterruption::Person => ("person", Phrase("erasure-by-person")),
+        ErasureInterruption::Hold => ("hold", Phrase("erasure-by-hold")),
+        ErasureInterruption::PatientChanged => ("patient_changed", Phrase("erasure-patient-changed")),
+        ErasureInterruption::AccessChanged => ("access_changed", Phrase("erasure-access-changed")),
+        ErasureInterruption::Restore => ("restore", Phrase("erasure-by-restore")),
+    })
+}
+
+/// The JSON value and the word for a kind of place.
+pub(crate) fn place_kind(kind: PlaceKind) -> (&'static str, Phrase) {
+    match kind {
+        PlaceKind::Node => ("node", Phrase("node")),
+        PlaceKind::Bucket => ("bucket", Phrase("erasure-bucket")),
+        PlaceKind::Disk | PlaceKind::Unspecified => ("disk", Phrase("disk")),
+    }
+}
+
+fn place_state(place: &ErasurePlace) -> (&'static str, Phrase, Tone) {
+    match place.state() {
+        PlaceState::Clean => ("clean", Phrase("erasure-clean"), Tone::Good),
+        PlaceState::Destroyed => ("destroyed", Phrase("erasure-destroyed"), Tone::Plain),
+        PlaceState::Stolen => ("stolen", Phrase("erasure-stolen"), Tone::Bad),
+        PlaceState::Waiting | PlaceState::Unspecified => ("waiting", Phrase("erasure-waiting"), Tone::Warn),
+    }
+}
+
+/// Returns the id in the form that `erasure destroyed` accepts.
+pub(super) fn place_id(place: &ErasurePlace) -> String {
+    if place.kind() == PlaceKind::Node { place.node_id.to_string() } else { ids::format_id(&place.copy_id) }
+}
+
+pub(crate) fn yes_or_no(lang: Lang, yes: bool) -> Cell {
+    lang.word(if yes { Phrase("yes") } else { Phrase("no") }).into()
+}
+
+/// Days are rounded to the nearest, so that a wait of seven days does not show as six in its first minute.
+pub(crate) fn format_wait(minutes: u64) -> String {
+    let rounded = if minutes > 2 * 24 * 60 { minutes.saturating_add(12 * 60) } else { minutes };
+    span(rounded.saturating_mul(60_000))
+}
+
+fn to_json(erasure: &Erasure) -> Value {
+    json!({
+        "number": erasure.number,
+        "basis": basis(erasure).0,
+        "stage": stage(erasure).0,
+        "patient_ids": erasure.patients.iter().map(|one| ids::format_id(&one.patient_id)).collect::<Vec<_>>(),
+        "opened_at": rfc3339_if_set(erasure.opened_ms),
+        "confirmed_at": rfc3339_if_set(erasure.confirmed_ms),
+        "minutes_left": erasure.minutes_left,
+        "awaited_units": erasure.awaited_units,
+        "ended_at": rfc3339_if_set(erasure.ended_ms),
+        "interruption": interruption(erasure).map(|(key, _)| key),
+        "sources": erasure.sources,
+    })
+}
+
+pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, privacy: &GetPrivacyResponse, all: &[Erasure]) -> Report {
+    let lang = reader.lang;
+    let row = |erasure: &Erasure| {
+        let state = match (lang.word(stage(erasure).1), interruption(erasure)) {
+            (state, Some((_, why))) => format!("{state}: {}", lang.word(why)),
+            (state, None) if erasure.stage() == ErasureStage::Waiting && erasure.minutes_left > 0 => {
+                format!("{state}: {}", format_wait(erasure.minutes_left))
+            }
+            (state, None) => state.to_owned(),
+        };
+        let [opened, ended] =
+            [erasure.opened_ms, erasure.ended_ms].map(|ms| reader.zone.format_minute_if_set(ms, lang));
+        let (number, count) = (erasure.number.to_string(), erasure.patients.len().to_string());
+        [number, opened, lang.word(basis(erasure).1).to_owned(), count, state, ended].map(Cell::from).into()
+    };
+    let columns = vec![
+        Column::number(Phrase("erasure-erasure")),
+        Column::left(Phrase("start")),
+        Column::left(Phrase("erasure-basis")),
+        Column::number(Phrase("registrations")),
+        Column::left(Phrase("state")),
+        Column::left(Phrase("end")),
+    ];
+    let held_up = all.iter().filter(|one| !one.awaited_units.is_empty());
+    let held_up = held_up
+        .map(|one| say!(lang, "erasure-awaits-units", number = one.number, units = one.awaited_units.join(", ")));
+    let footer = held_up.chain(privacy.list_unchecked.then(|| say!(lang, "erasure-list-unchecked"))).collect();
+    let mut head = list_head(at);
+    head.insert("erased_keys".to_owned(), privacy.erased_keys.into());
+    head.insert("list_unchecked".to_owned(), privacy.list_unchecked.into());
+    Report {
+        kind: "erasures",
+        head,
+        items: Items::Many("erasures", all.iter().map(to_json).collect()),
+        table: Table { footer, ..Table::new(columns, all.iter().map(row).collect()) },
+    }
+}
+
+pub(super) fn report(reader: &Formatter<'_>, signed: &GetErasureReportResponse, files: Option<&[String; 3]>) -> Report {
+    let lang = reader.lang;
+    let row = |place: &ErasurePlace| {
+        let (_, state, tone) = place_state(place);
+        vec![
+            lang.word(place_kind(place.kind()).1).into(),
+            place.label.as_str().into(),
+            place_id(place).into(),
+            yes_or_no(lang, place.in_use),
+            Cell { text: lang.word(state).to_owned(), tone },
+            reader.zone.format_minute_if_set(place.since_ms, lang).into(),
+        ]
+    };
+    let columns = vec![
+        Column::left(Phrase("kind")),
+        Column::left(Phrase("name")),
+        Column::left(Phrase("id")).wide(),
+        Column::left(Phrase("erasure-in-use")),
+        Column::left(Phrase("state")),
+        Column::left(Phrase("valid-from")),
+    ];
+    let place = |place: &ErasurePlace| {
+        json!({
+            "kind": place_kind(place.kind()).0, "id": place_id(place), "name": place.name,
+            "state": place_state(place).0, "since": rfc3339_if_set(place.since_ms), "in_use": place.in_use,
+            "chunks_left": place.chunks_left, "label": place.label,
+        })
+    };
+    let written =
+        |[report, signature, key]: &[String; 3]| json!({ "report": report, "signature": signature, "public_key": key });
+    let document = json!({
+        "erasure": to_json(&signed.erasure.clone().unwrap_or_default()),
+        "complete": signed.complete,
+        "pending_items": signed.pending_items,
+        "places": signed.places.iter().map(place).collect::<Vec<_>>(),
+        "files": files.map(written),
+    });
+    let footer =
+        next_steps(reader, signed).into_iter().chain(files.map(|files| verify_command_hint(lang, files))).collect();
+    Report {
+        kind: "erasure_report",
+        head: list_head(signed.as_of.as_ref()),
+        items: Items::One("report", document),
+        table: Table { footer, ..Table::new(columns, signed.places.iter().map(row).collect()) },
+    }
+}
+
+fn next_steps(reader: &Formatter<'_>, signed: &GetErasureReportResponse) -> Vec<String> {
+    let lang = reader.lang;
+    let Erasure { number, sources, .. } = signed.erasure.clone().unwrap_or_default();
+    let stolen = Vec::from_iter(
+        signed.places.iter().filter(|place| place.state() == PlaceState::Stolen).map(|place| &*place.label),
+    );
+    let mut lines = vec![match signed.complete {
+        true if stolen.is_empty() => say!(lang, "erasure-complete", number),
+        true => say!(lang, "erasure-complete-but-stolen", number, names = stolen.join(", ")),
+        false => say!(lang, "erasure-incomplete", number),
+    }];
+    for place in signed.places.iter().filter(|place| place.state() == PlaceState::Waiting) {
+        let is_node = place.kind() == PlaceKind::Node;
+        lines.push(match (place.in_use, is_node) {
+            (true, true) => say!(lang, "erasure-node-waits", name = place.name),
+            (true, false) if place.updated_ms != 0 => {
+                say!(lang, "erasure-copy-updated", name = place.label, at = reader.time(place.updated_ms))
+            }
+            (true, false) => say!(lang, "erasure-copy-waits", name = place.label),
+            (false, _) => {
+                let flag = if is_node { "--node" } else { "--copy" };
+                say!(
+                    lang,
+                    "erasure-unused-waits",
+                    name = place.label,
+                    command = format!("plantao erasure destroyed {flag} {}", place_id(place))
+                )
+            }
+        });
+    }
+    lines.extend(
+        (signed.restored_ms != 0).then(|| say!(lang, "erasure-restored", at = reader.time(signed.restored_ms))),
+    );
+    lines.extend((signed.pending_items > 0).then(|| say!(lang, "erasure-pending-items", count = signed.pending_items)));
+    let name = |source: String| if source.is_empty() { say!(lang, "erasure-unnamed-source") } else { source };
+    let sources: Vec<String> = sources.into_iter().map(name).collect();
+    lines.extend((!sources.is_empty()).then(|| say!(lang, "erasure-clean-sources", sources = sources.join(", "))));
+    lines
+}
+
+pub(super) fn list_saved_report(lang: Lang, file: &str) -> Report {
+    Report {
+        kind: "erasure_list",
+        head: Map::new(),
+        items: Items::One("list", json!({ "file": file })),
+        table: Table {
+            footer: vec![say!(lang, "erasure-keep-list")],
+            ..Table::pairs(lang, vec![(Phrase("file"), file.into())])
+        },
+    }
+}
+
+pub(super) fn list_loaded_report(reader: &Formatter<'_>, loaded: &LoadErasureListResponse) -> Report {
+    let (lang, LoadErasureListResponse { verified, until_ms, erasures, patients, hidden }) = (reader.lang, loaded);
+    let mut fields = vec![(Phrase("outcome"), lang.word(Phrase("confirmed")).into())];
+    if *until_ms != 0 {
+        fields.push((Phrase("erasure-verified"), yes_or_no(lang, *verified)));
+        fields.push((Phrase("until"), reader.time(*until_ms).into()));
+    }
+    fields.push((Phrase("registrations"), patients.to_string().into()));
+    fields.extend(erasures.iter().map(|number| (Phrase("erasure-erasure"), number.to_string().into())));
+    let mut footer = Vec::from_iter((!verified && !erasures.is_empty()).then(|| say!(lang, "erasure-doubted")));
+    footer.extend((*hidden > 0).then(|| say!(lang, "erasure-changed-since-restore", count = *hidden)));
+    let until = rfc3339_if_set(*until_ms);
+    Report {
+        kind: "erasure_list_loaded",
+        head: Map::new(),
+        items: Items::One(
+            "list",
+            json!({ "verified": verified, "until": until, "erasures": erasures, "patients": patients, "hidden": hidden }),
+        ),
+        table: Table { footer, ..Table::pairs(lang, fields) },
+    }
+}
+
+/// Reports the result of a write about erasures or retention.
+pub(crate) fn change_report(lang: Lang, action: &str, changed: bool) -> Report {
+    let outcome = lang.word(if changed { Phrase("confirmed") } else { Phrase("already-so") });
+    Report {
+        kind: "privacy_change",
+        head: Map::new(),
+        items: Items::One("change", json!({ "action": action, "changed": changed })),
+        table: Table::pairs(lang, vec![(Phrase("outcome"), outcome.into())]),
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Three erasures, of which the oldest waits for a disk and a removed node.
+
+    use super::*;
+    use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
+    use plantao_proto::public::v1::ErasurePatient;
+
+    fn erasure(number: u32, stage: ErasureStage) -> Erasure {
+        Erasure {
+            number,
+            basis: ErasureBasis::Expired.into(),
+            stage: stage.into(),
+            patients: vec![ErasurePatient { patient_id: id(9), ..ErasurePatient::default() }],
+            opened_ms: SAMPLE_TIME_MS - 8 * 86_400_000,
+            ..Erasure::default()
+        }
+    }
+
+    fn erased() -> Erasure {
+        Erasure { ended_ms: SAMPLE_TIME_MS, sources: vec!["agenda-antiga".into()], ..erasure(1, ErasureStage::Erased) }
+    }
+
+    pub(crate) fn all(lang: Lang) -> Report {
+        let waiting =
+            Erasure { minutes_left: 5_760, confirmed_ms: SAMPLE_TIME_MS, ..erasure(3, ErasureStage::Waiting) };
+        let interruption = ErasureInterruption::Hold.into();
+        let cancelled = Erasure { interruption, ended_ms: SAMPLE_TIME_MS, ..erasure(2, ErasureStage::Cancelled) };
+        let privacy = GetPrivacyResponse { erased_keys: 1, list_unchecked: true, ..GetPrivacyResponse::default() };
+        list(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &privacy, &[waiting, cancelled, erased()])
+    }
+
+    pub(crate) fn waiting(lang: Lang) -> Report {
+        let place = |kind: PlaceKind, name: &str, in_use| ErasurePlace {
+            kind: kind.into(),
+            name: name.into(),
+            label: name.into(),
+            state: PlaceState::Waiting.into(),
+            in_use,
+            ..ErasurePlace::default()
+        };
+        let state = PlaceState::Clean.into();
+        let places = vec![
+            ErasurePlace { node_id: 1, state, since_ms: SAMPLE_TIME_MS, ..place(PlaceKind::Node, "centro", true) },
+            ErasurePlace { node_id: 2, ..place(PlaceKind::Node, "jardins", false) },
+            ErasurePlace { copy_id: id(5), ..place(PlaceKind::Disk, "/media/backup", true) },
+            ErasurePlace {
+                copy_id: id(6),
+                updated_ms: SAMPLE_TIME_MS,
+                ..place(PlaceKind::Disk, "/media/segundo", true)
+            },
+        ];
+        let (as_of, erasure) = (Some(sample_as_of()), Some(erased()));
+        let signed =
+            GetErasureReportResponse { as_of, erasure, places, restored_ms: SAMPLE_TIME_MS, ..Default::default() };
+        let files = ["", ".sig", ".pub"].map(|ending| format!("provas/erasure-1.json{ending}"));
+        report(&Formatter { lang, zone: &zone() }, &signed, Some(&files))
+    }
+
+    pub(crate) fn list_saved(lang: Lang) -> Report {
+        list_saved_report(lang, "eliminacoes.txt")
+    }
+
+    pub(crate) fn list_unverified(lang: Lang) -> Report {
+        let answer = LoadErasureListResponse {
+            verified: false,
+            until_ms: SAMPLE_TIME_MS,
+            erasures: vec![4],
+            patients: 2,
+            hidden: 0,
+        };
+        list_loaded_report(&Formatter { lang, zone: &zone() }, &answer)
+    }
+
+    pub(crate) fn cancelled(lang: Lang) -> Report {
+        change_report(lang, "erasure.cancel", true)
+    }
+}

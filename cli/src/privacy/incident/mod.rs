@@ -1,0 +1,364 @@
+//! `plantao privacy incident`: the file of an incident. The file is append-only, so each change is a new entry.
+
+mod theft_view;
+pub(super) mod view;
+
+use super::actors;
+use super::view::{PrivacyChange, SignedFiles, spreadsheet_report};
+use crate::backup::view::Formatter;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::files::{NewFile, write_failure};
+use crate::session::Session;
+use crate::session::calls::ClusterCalls;
+use crate::session::options::WriteOptions;
+use crate::{input, time};
+use clap::{Args, Subcommand, ValueEnum};
+use plantao_messages::say;
+use plantao_privacy::{list_affected_patients, spreadsheets, theft};
+use plantao_proto::public::v1::incident_entry::Step;
+use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase, IncidentScope};
+use plantao_text::Phrase;
+use std::path::{Path, PathBuf};
+
+/// The 4,000 characters of an entry, at four bytes each.
+const TEXT_BYTES_MAX: u64 = 16_000;
+/// A node counts the patients of a scope before it writes, which may take this long.
+const PATIENT_COUNT_MS_MAX: i64 = 120_000;
+
+#[derive(Debug, Subcommand)]
+pub(super) enum IncidentCommand {
+    #[command(about = "help-privacy-incident-list")]
+    List,
+    #[command(about = "help-privacy-incident-open")]
+    Open(OpenArgs),
+    #[command(about = "help-privacy-incident-show")]
+    Show {
+        #[arg(help = "help-privacy-incident-entry-number")]
+        number: u32,
+        #[arg(long, value_name = "DIR", help = "help-erasure-report-out")]
+        out: Option<PathBuf>,
+    },
+    #[command(mut_arg("text", |text| text.required(true)), about = "help-privacy-incident-note")]
+    Note {
+        #[command(flatten)]
+        entry: EntryArgs,
+        #[arg(long, value_name = "PHASE", help = "help-privacy-incident-note-phase")]
+        phase: Phase,
+    },
+    #[command(about = "help-privacy-incident-scope")]
+    Scope {
+        #[command(flatten)]
+        entry: EntryArgs,
+        #[command(flatten)]
+        scope: ScopeArgs,
+    },
+    #[command(mut_arg("text", |text| text.required(true)), about = "help-privacy-incident-known")]
+    Known {
+        #[command(flatten)]
+        entry: EntryArgs,
+        #[arg(help = "help-privacy-incident-open-known")]
+        time: String,
+    },
+    #[command(about = "help-privacy-incident-decide")]
+    Decide {
+        #[command(flatten)]
+        entry: EntryArgs,
+        #[arg(requires_if("no-notice", "text"), help = "help-privacy-incident-decide-decision")]
+        decision: Decision,
+        #[arg(long, value_name = "TIME", help = "help-privacy-incident-decide-at")]
+        at: Option<String>,
+    },
+    #[command(about = "help-privacy-incident-close")]
+    Close {
+        #[command(flatten)]
+        entry: EntryArgs,
+        #[arg(long, help = "help-door-close-yes")]
+        yes: bool,
+    },
+    #[command(about = "help-privacy-incident-affected")]
+    Affected {
+        #[arg(help = "help-privacy-incident-entry-number")]
+        number: u32,
+        #[arg(long, value_name = "FILE", help = "help-privacy-statistics-to")]
+        to: Option<PathBuf>,
+    },
+    #[command(about = "help-privacy-incident-draft")]
+    Draft {
+        #[arg(help = "help-privacy-incident-entry-number")]
+        number: u32,
+        #[arg(help = "help-privacy-incident-draft-recipient")]
+        recipient: Option<Recipient>,
+        #[arg(long, value_name = "DIR", help = "help-privacy-incident-draft-out")]
+        out: Option<PathBuf>,
+    },
+}
+
+/// What happened, and since when the clinic knows.
+#[derive(Debug, Args)]
+pub(super) struct OpenArgs {
+    #[arg(help = "help-privacy-incident-open-title")]
+    title: String,
+    #[arg(long, value_name = "TIME", help = "help-privacy-incident-open-known")]
+    known: Option<String>,
+    #[arg(long, help = "help-privacy-incident-open-practice")]
+    practice: bool,
+    #[arg(long, value_name = "NUMBER", help = "help-privacy-incident-open-alert")]
+    alert: Option<u32>,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+/// What every entry has.
+#[derive(Debug, Args)]
+pub(super) struct EntryArgs {
+    #[arg(help = "help-privacy-incident-entry-number")]
+    number: u32,
+    #[arg(long, value_name = "TEXT", help = "help-privacy-alert-review-explanation")]
+    text: Option<String>,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+/// Either actors in a period, or a lost place.
+#[derive(Debug, Args)]
+pub(super) struct ScopeArgs {
+    #[arg(
+        long,
+        value_name = "LOGIN",
+        required_unless_present = "lost",
+        requires = "from",
+        help = "help-privacy-incident-scope-actor"
+    )]
+    actor: Vec<String>,
+    #[arg(long, value_name = "TIME", help = "help-privacy-incident-scope-from")]
+    from: Option<String>,
+    #[arg(long, value_name = "TIME", help = "help-privacy-incident-scope-until")]
+    until: Option<String>,
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["actor", "from"], requires = "keys", help = "help-privacy-incident-scope-lost")]
+    lost: Option<String>,
+    #[arg(long, conflicts_with = "actor", group = "keys", help = "help-privacy-incident-scope-keys-lost")]
+    keys_lost: bool,
+    #[arg(long, conflicts_with = "actor", group = "keys", help = "help-privacy-incident-scope-keys-safe")]
+    keys_safe: bool,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub(super) enum Phase {
+    Identification,
+    Assessment,
+    Containment,
+    Eradication,
+    Recovery,
+    Communication,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub(super) enum Decision {
+    #[value(name = "authority-told")]
+    RegulatorNotified,
+    #[value(name = "authority-told-in-part")]
+    RegulatorPartlyNotified,
+    SupplementSent,
+    PatientsTold,
+    DeclarationSent,
+    NoNotice,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+pub(super) enum Recipient {
+    #[value(name = "authority")]
+    Regulator,
+    Patients,
+    Declaration,
+}
+
+impl Phase {
+    fn step(self) -> Step {
+        let phase = match self {
+            Self::Identification => IncidentPhase::Identification,
+            Self::Assessment => IncidentPhase::Assessment,
+            Self::Containment => IncidentPhase::Containment,
+            Self::Eradication => IncidentPhase::Eradication,
+            Self::Recovery => IncidentPhase::Recovery,
+            Self::Communication => IncidentPhase::Communication,
+        };
+        Step::Phase(phase.into())
+    }
+}
+
+impl Decision {
+    fn step(self) -> Step {
+        let decision = match self {
+            Self::RegulatorNotified => IncidentDecision::AuthorityTold,
+            Self::RegulatorPartlyNotified => IncidentDecision::AuthorityToldInPart,
+            Self::SupplementSent => IncidentDecision::SupplementSent,
+            Self::PatientsTold => IncidentDecision::PatientsTold,
+            Self::DeclarationSent => IncidentDecision::DeclarationSent,
+            Self::NoNotice => IncidentDecision::NoNotice,
+        };
+        Step::Decision(decision.into())
+    }
+}
+
+pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<Exit, Failure> {
+    let cluster = &session.cluster_without_provisional()?;
+    let done_ms =
+        if let IncidentCommand::Decide { at: Some(at), .. } = &command { session.zone.parse_past(at)? } else { 0 };
+    let (action, entry, step) = match command {
+        IncidentCommand::List => {
+            let (at, incidents) = cluster.incidents().await?;
+            return session.print_list(&view::list(&Formatter::new(session), at.as_ref(), &incidents));
+        }
+        IncidentCommand::Open(args) => return open(args, cluster, session).await,
+        IncidentCommand::Show { number, out } => {
+            let (file, known) = (read(number, cluster).await?, actors::list_actors(cluster).await?);
+            let files = SignedFiles::write(out.as_deref(), &format!("incident-{number}"), file.report.as_ref())?;
+            let lost = theft::lost_servers(cluster.client(), &file.theft.clone().unwrap_or_default()).await;
+            return session.print_list(&view::file(&Formatter::new(session), &file, lost.as_deref(), &known, &files));
+        }
+        IncidentCommand::Affected { number, to } => return affected(number, to.as_deref(), cluster, session).await,
+        IncidentCommand::Draft { number, recipient, out } => {
+            return draft(number, recipient, out.as_deref(), &read(number, cluster).await?, session);
+        }
+        IncidentCommand::Note { entry, phase } => ("incident.note", entry, phase.step()),
+        IncidentCommand::Scope { entry, scope } => ("incident.scope", entry, scope.step(cluster, session).await?),
+        IncidentCommand::Known { entry, time } => {
+            ("incident.known", entry, Step::KnownMs(session.zone.parse_past(&time)?))
+        }
+        IncidentCommand::Decide { entry, decision, .. } => ("incident.decide", entry, decision.step()),
+        IncidentCommand::Close { entry, yes } => {
+            if !yes && session.may_prompt() {
+                view::omissions(session.out.lang, &read(entry.number, cluster).await?)
+                    .iter()
+                    .for_each(|line| session.advise(line));
+            }
+            session.confirm_text(yes, &say!(session.out.lang, "privacy-ask-close", number = entry.number))?;
+            ("incident.close", entry, Step::Decision(IncidentDecision::Closed.into()))
+        }
+    };
+    let changed = append_entry(&entry, step, done_ms, cluster, session).await?;
+    show_change(action, entry.number, changed, cluster, session).await
+}
+
+async fn read(number: u32, cluster: &ClusterCalls) -> Result<v1::GetIncidentResponse, Failure> {
+    Ok(cluster.client().get_incident(v1::GetIncidentRequest { read: Some(cluster.read_options()), number }).await?)
+}
+
+async fn open(args: OpenArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+    let OpenArgs { title, known, practice, alert, write } = args;
+    let (known_ms, header) =
+        (known.map_or(Ok(0), |text| session.zone.parse_past(&text))?, session.write_header(&write)?);
+    let (id, alert) = (header.request_id.to_wire(), alert.unwrap_or_default());
+    let request = v1::OpenIncidentRequest { header: None, id, title, known_ms, practice, alert };
+    let written = cluster.open_incident(&header, request).await?;
+    show_change("incident.open", written.version, written.changed, cluster, session).await
+}
+
+/// Appends an entry, and returns whether the incident's file changed.
+async fn append_entry(
+    args: &EntryArgs,
+    step: Step,
+    done_ms: i64,
+    cluster: &ClusterCalls,
+    session: &Session,
+) -> Result<bool, Failure> {
+    let text = match args.text.as_deref() {
+        Some("-") => input::read_stdin(TEXT_BYTES_MAX)?,
+        text => text.unwrap_or_default().to_owned(),
+    };
+    let (mut header, mut cluster) = (session.write_header(&args.write)?, cluster.clone());
+    if matches!(step, Step::Scope(_)) {
+        cluster = cluster.with_timeout();
+        // A request that the caller may repeat keeps the deadline that follows from its flags.
+        if args.write.request_id.is_none() && args.write.not_after.is_none() {
+            header.not_after_ms = header.not_after_ms.max(time::now_ms() + PATIENT_COUNT_MS_MAX);
+        }
+    }
+    let entry = Some(v1::IncidentEntry { step: Some(step), text, done_ms, ..v1::IncidentEntry::default() });
+    let request =
+        v1::AddIncidentEntryRequest { header: None, id: header.request_id.to_wire(), number: args.number, entry };
+    Ok(cluster.add_incident_entry(&header, request).await?.changed)
+}
+
+/// Reports a change. If the file cannot be read after the write, the command still succeeds and only omits the advice.
+async fn show_change(
+    action: &'static str,
+    number: u32,
+    changed: bool,
+    cluster: &ClusterCalls,
+    session: &Session,
+) -> Result<Exit, Failure> {
+    let (lang, mut next) = (session.out.lang, Vec::new());
+    if !session.out.format.is_json()
+        && let Ok(file) = read(number, &cluster.with_fresh_reads()).await
+        && let Some(incident) = &file.incident
+    {
+        next.extend(view::count_line(lang, incident).into_iter().chain(view::next_steps(lang, &file)));
+    }
+    session.print_list(&PrivacyChange { action, number: Some(number), changed }.report(lang, next))
+}
+
+impl ScopeArgs {
+    async fn step(self, cluster: &ClusterCalls, session: &Session) -> Result<Step, Failure> {
+        let zone = &session.zone;
+        let end = |text: String| zone.day(&text).map(|(_, end_ms)| end_ms).or_else(|_| zone.parse_past(&text));
+        let to_ms = self.until.map_or(Ok(time::now_ms()), end)?;
+        let from_ms = self.from.map_or(Ok(0), |text| zone.parse_past(&text))?;
+        if to_ms <= from_ms {
+            return Err(Failure::BadValue {
+                field: "--until",
+                why: Phrase("server-period-ends-before-begins").to_string(),
+            });
+        }
+        let known = if self.actor.is_empty() { Vec::new() } else { actors::list_actors(cluster).await? };
+        let found = self.actor.iter().map(|name| actors::find(&known, name).map(|actor| actor.id.clone()));
+        let (actor_ids, lost_place) = (found.collect::<Result<_, _>>()?, self.lost.unwrap_or_default());
+        Ok(Step::Scope(IncidentScope { actor_ids, from_ms, to_ms, lost_place, keys_lost: self.keys_lost }))
+    }
+}
+
+async fn affected(number: u32, to: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+    let (file, lang) = (to.map(NewFile::create).transpose()?, session.out.lang);
+    let patients = list_affected_patients(cluster.with_timeout().client(), number).await?;
+    let Some(file) = file else { return session.print_list(&view::affected(lang, &patients)) };
+    let name = file.write_and_persist(spreadsheets::affected_patients_csv(&patients).as_bytes())?;
+    session.print_list(&spreadsheet_report(lang, &name, patients.len(), say!(lang, "privacy-sheet-has-contacts")))
+}
+
+fn draft(
+    number: u32,
+    only: Option<Recipient>,
+    out: Option<&Path>,
+    file: &v1::GetIncidentResponse,
+    session: &Session,
+) -> Result<Exit, Failure> {
+    let files = SignedFiles::write(out, &format!("incident-{number}"), file.report.as_ref())?;
+    let all = [
+        (Recipient::Regulator, "authority", &file.authority_draft),
+        (Recipient::Patients, "patients", &file.patients_draft),
+        (Recipient::Declaration, "declaration", &file.declaration_draft),
+    ];
+    let mut drafts = Vec::new();
+    for (_, recipient, text) in
+        all.into_iter().filter(|(recipient, _, text)| only.map_or(!text.is_empty(), |only| only == *recipient))
+    {
+        if text.is_empty() {
+            return Err(Failure::NotFoundOnNode { why: say!(session.out.lang, "privacy-next-decide", number) });
+        }
+        // The officer completes a draft by hand, so `.draft` keeps a second run away from the finished notice.
+        let path = out.map(|directory| directory.join(format!("incident-{number}-{recipient}.draft.txt")));
+        if let Some(path) = &path {
+            std::fs::write(path, text).map_err(write_failure(path))?;
+        }
+        drafts.push(view::Draft { recipient, text, file: path.map(|path| path.display().to_string()) });
+    }
+    let (lang, is_practice) = (session.out.lang, file.incident.as_ref().is_some_and(|incident| incident.practice));
+    session.out.print_report(&view::drafts(lang, &drafts, &files))?;
+    session.advise(&if is_practice {
+        say!(lang, "privacy-practice-sends-nothing")
+    } else {
+        say!(lang, "privacy-drafts-are-not-sent")
+    });
+    Ok(Exit::Done)
+}

@@ -1,0 +1,319 @@
+//! Incidents, their affected patients and their drafts as tables and as JSON.
+
+use super::theft_view;
+use crate::backup::view::Formatter;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::privacy::erasure::view::yes_or_no;
+use crate::privacy::view::{SignedFiles, cell_with_tone, format_day, if_set};
+use crate::session::ids;
+use crate::time::{format_birth_date, rfc3339_if_set};
+use plantao_messages::{Lang, say};
+use plantao_proto::public::v1::incident_entry::Step;
+use plantao_proto::public::v1::{
+    AffectedCount, AffectedPatient, AsOf, ComputerLock, GetIncidentResponse, Incident, IncidentDecision, IncidentEntry,
+    IncidentPhase, IncidentScope, KnownActor,
+};
+use plantao_text::Phrase;
+use serde_json::{Map, Value, json};
+
+fn phase(wire: i32) -> (&'static str, Phrase) {
+    match IncidentPhase::try_from(wire).unwrap_or_default() {
+        IncidentPhase::Identification => ("identification", Phrase("privacy-identification")),
+        IncidentPhase::Assessment => ("assessment", Phrase("privacy-assessment")),
+        IncidentPhase::Containment => ("containment", Phrase("privacy-containment")),
+        IncidentPhase::Eradication => ("eradication", Phrase("privacy-eradication")),
+        IncidentPhase::Recovery => ("recovery", Phrase("recovery")),
+        IncidentPhase::Communication => ("communication", Phrase("privacy-communication")),
+        IncidentPhase::Unspecified => ("unknown", Phrase("unknown")),
+    }
+}
+
+/// A file without a note is still in its first phase.
+fn current_phase(incident: &Incident) -> (&'static str, Phrase) {
+    phase(incident.phase.max(IncidentPhase::Identification.into()))
+}
+
+fn decision(wire: i32) -> (&'static str, Phrase) {
+    match IncidentDecision::try_from(wire).unwrap_or_default() {
+        IncidentDecision::AuthorityTold => ("authority_told", Phrase("privacy-authority-told")),
+        IncidentDecision::AuthorityToldInPart => ("authority_told_in_part", Phrase("privacy-authority-told-in-part")),
+        IncidentDecision::SupplementSent => ("supplement_sent", Phrase("privacy-supplement-sent")),
+        IncidentDecision::PatientsTold => ("patients_told", Phrase("privacy-patients-told")),
+        IncidentDecision::DeclarationSent => ("declaration_sent", Phrase("privacy-declaration-sent")),
+        IncidentDecision::NoNotice => ("no_notice", Phrase("privacy-no-notice")),
+        IncidentDecision::Closed => ("closed", Phrase("privacy-closed")),
+        IncidentDecision::Unspecified => ("unknown", Phrase("unknown")),
+    }
+}
+
+fn state(lang: Lang, incident: &Incident) -> Cell {
+    match incident.closed_ms {
+        0 => cell_with_tone(
+            format!("{}: {}", lang.word(Phrase("privacy-open")), lang.word(current_phase(incident).1)),
+            Tone::Warn,
+        ),
+        _ => lang.word(Phrase("privacy-closed")).into(),
+    }
+}
+
+fn scope_json(scope: &IncidentScope) -> Value {
+    json!({
+        "actor_ids": scope.actor_ids.iter().map(|id| ids::format_id(id)).collect::<Vec<_>>(),
+        "from": rfc3339_if_set(scope.from_ms), "to": rfc3339_if_set(scope.to_ms),
+        "lost_place": if_set(scope.lost_place.as_str()), "keys_lost": scope.keys_lost,
+    })
+}
+
+fn scope_text(reader: &Formatter<'_>, scope: &IncidentScope, known: &[KnownActor]) -> String {
+    let lang = reader.lang;
+    let [from, until] = [scope.from_ms, scope.to_ms].map(|ms| reader.zone.format_minute(ms, lang));
+    let name =
+        |id: &[u8]| known.iter().find(|one| one.id == id).map_or_else(|| ids::format_id(id), |one| one.login.clone());
+    match (scope.lost_place.as_str(), scope.keys_lost) {
+        ("", _) => {
+            let names: Vec<String> = scope.actor_ids.iter().map(|id| name(id)).collect();
+            say!(lang, "privacy-scope-actors", names = names.join(", "), from, until)
+        }
+        (place, true) => say!(lang, "privacy-scope-lost-with-keys", place, until),
+        (place, false) => say!(lang, "privacy-scope-lost", place, until),
+    }
+}
+
+fn count_json(count: AffectedCount) -> Value {
+    json!({ "patients": count.patients, "minors": count.minors, "elderly": count.elderly, "without_age": count.without_age })
+}
+
+fn count_text(lang: Lang, count: AffectedCount) -> String {
+    say!(
+        lang,
+        "privacy-affected",
+        patients = count.patients,
+        minors = count.minors,
+        elderly = count.elderly,
+        without_age = count.without_age
+    )
+}
+
+pub(super) fn count_line(lang: Lang, incident: &Incident) -> Option<String> {
+    incident.affected.map(|count| format!("{}: {}", lang.word(Phrase("privacy-patients")), count_text(lang, count)))
+}
+
+fn to_json(incident: &Incident) -> Value {
+    json!({
+        "number": incident.number, "title": incident.title, "practice": incident.practice,
+        "known_at": rfc3339_if_set(incident.known_ms), "due_day": incident.due_day, "phase": current_phase(incident).0,
+        "authority_told_at": rfc3339_if_set(incident.authority_told_ms),
+        "patients_told_at": rfc3339_if_set(incident.patients_told_ms), "closed_at": rfc3339_if_set(incident.closed_ms),
+        "supplement_due_day": if_set(incident.supplement_due_day.as_str()), "no_notice": incident.no_notice,
+        "scope": incident.scope.as_ref().map(scope_json), "affected": incident.affected.map(count_json),
+        "declaration_due_day": if_set(incident.declaration_due_day.as_str()), "declared_at": rfc3339_if_set(incident.declared_ms),
+        "can_close": incident.can_close, "alert": if_set(incident.alert),
+    })
+}
+
+/// Lists the legally required entries that are missing. They can still be added after the file is closed.
+pub(super) fn omissions(lang: Lang, file: &GetIncidentResponse) -> Vec<String> {
+    let Some(Incident { number, declaration_due_day, .. }) = &file.incident else { return Vec::new() };
+    let declaration = if_set(declaration_due_day.as_str())
+        .map(|due| say!(lang, "privacy-next-declaration", day = format_day(lang, due), number));
+    let notes = file
+        .missing
+        .iter()
+        .map(|wire| phase(*wire))
+        .map(|(key, word)| say!(lang, "privacy-record-lacks", what = lang.word(word), number, phase = key));
+    declaration.into_iter().chain(notes).collect()
+}
+
+pub(super) fn next_steps(lang: Lang, file: &GetIncidentResponse) -> Vec<String> {
+    let (incident, omissions) = (file.incident.clone().unwrap_or_default(), omissions(lang, file));
+    let (number, mut lines) = (incident.number, Vec::new());
+    if incident.closed_ms != 0 {
+        return omissions;
+    }
+    lines.extend(incident.scope.is_none().then(|| say!(lang, "privacy-next-scope", number)));
+    if !incident.no_notice && (incident.authority_told_ms == 0 || incident.patients_told_ms == 0) {
+        lines.extend([
+            say!(lang, "privacy-next-notices", day = format_day(lang, &incident.due_day), number),
+            say!(lang, "privacy-next-decide", number),
+        ]);
+    }
+    let supplement = if_set(incident.supplement_due_day.as_str());
+    lines.extend(supplement.map(|due| say!(lang, "privacy-next-supplement", day = format_day(lang, due), number)));
+    lines.extend((incident.can_close && omissions.is_empty()).then(|| say!(lang, "privacy-next-close", number)));
+    lines.extend(omissions);
+    lines.extend(incident.practice.then(|| say!(lang, "privacy-practice-sends-nothing")));
+    lines
+}
+
+pub(in crate::privacy) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, incidents: &[Incident]) -> Report {
+    let lang = reader.lang;
+    let row = |incident: &Incident| {
+        vec![
+            incident.number.to_string().into(),
+            incident.title.as_str().into(),
+            yes_or_no(lang, incident.practice),
+            reader.zone.format_minute_if_set(incident.known_ms, lang).into(),
+            format_day(lang, &incident.due_day).into(),
+            incident.affected.map(|count| count.patients.to_string()).unwrap_or_default().into(),
+            state(lang, incident),
+        ]
+    };
+    let columns = vec![
+        Column::number(Phrase("privacy-number")),
+        Column::left(Phrase("privacy-title")),
+        Column::left(Phrase("privacy-practice")),
+        Column::left(Phrase("privacy-known")),
+        Column::left(Phrase("privacy-deadline")),
+        Column::number(Phrase("privacy-patients")),
+        Column::left(Phrase("state")),
+    ];
+    Report {
+        kind: "incidents",
+        head: list_head(at),
+        items: Items::Many("incidents", incidents.iter().map(to_json).collect()),
+        table: Table::new(columns, incidents.iter().map(row).collect()),
+    }
+}
+
+fn entry_json(entry: &IncidentEntry) -> Value {
+    let mut value = json!({ "at": rfc3339_if_set(entry.at_ms), "by": entry.by, "text": entry.text });
+    match &entry.step {
+        Some(Step::Phase(wire)) => value["phase"] = phase(*wire).0.into(),
+        Some(Step::Decision(wire)) => {
+            value["decision"] = decision(*wire).0.into();
+            value["done_at"] = rfc3339_if_set(entry.done_ms).into();
+        }
+        Some(Step::KnownMs(ms)) => value["known_at"] = rfc3339_if_set(*ms).into(),
+        Some(Step::Scope(scope)) => {
+            value["scope"] = scope_json(scope);
+            value["affected"] = entry.affected.map(count_json).into();
+        }
+        None => {}
+    }
+    value
+}
+
+/// Returns an entry's heading, and the text below it.
+fn entry_lines(reader: &Formatter<'_>, entry: &IncidentEntry, known: &[KnownActor]) -> Vec<String> {
+    let lang = reader.lang;
+    let step = match &entry.step {
+        Some(Step::Phase(wire)) => lang.word(phase(*wire).1).to_owned(),
+        Some(Step::Decision(wire)) if entry.done_ms != 0 => {
+            format!("{}: {}", lang.word(decision(*wire).1), reader.zone.format_minute(entry.done_ms, lang))
+        }
+        Some(Step::Decision(wire)) => lang.word(decision(*wire).1).to_owned(),
+        Some(Step::KnownMs(ms)) => {
+            format!("{}: {}", lang.word(Phrase("privacy-known")), reader.zone.format_minute(*ms, lang))
+        }
+        Some(Step::Scope(scope)) => {
+            format!("{}: {}", lang.word(Phrase("privacy-scope")), scope_text(reader, scope, known))
+        }
+        None => lang.word(Phrase("unknown")).to_owned(),
+    };
+    let heading = format!("{} · {} · {step}", reader.zone.format_minute(entry.at_ms, lang), entry.by);
+    std::iter::once(heading).chain(entry.text.lines().map(|line| format!("    {line}"))).collect()
+}
+
+pub(in crate::privacy) fn file(
+    reader: &Formatter<'_>,
+    file: &GetIncidentResponse,
+    lost: Option<&[ComputerLock]>,
+    known: &[KnownActor],
+    files: &SignedFiles,
+) -> Report {
+    let (lang, incident) = (reader.lang, &file.incident.clone().unwrap_or_default());
+    let time = |ms| reader.zone.format_minute_if_set(ms, lang);
+    let texts = [
+        (Phrase("privacy-incident"), incident.number.to_string()),
+        (Phrase("privacy-title"), incident.title.clone()),
+        (Phrase("privacy-practice"), yes_or_no(lang, incident.practice).text),
+        (Phrase("privacy-known"), time(incident.known_ms)),
+        (Phrase("privacy-deadline"), format_day(lang, &incident.due_day)),
+        (
+            Phrase("privacy-scope"),
+            incident.scope.as_ref().map(|scope| scope_text(reader, scope, known)).unwrap_or_default(),
+        ),
+        (Phrase("privacy-patients"), incident.affected.map(|count| count_text(lang, count)).unwrap_or_default()),
+        (Phrase("privacy-authority-told"), time(incident.authority_told_ms)),
+        (Phrase("privacy-supplement-due"), format_day(lang, &incident.supplement_due_day)),
+        (Phrase("privacy-patients-told"), time(incident.patients_told_ms)),
+        (Phrase("privacy-declaration-due"), format_day(lang, &incident.declaration_due_day)),
+        (Phrase("privacy-declaration-sent"), time(incident.declared_ms)),
+    ];
+    let given = texts.into_iter().filter(|(_, text)| !text.is_empty());
+    let mut fields: Vec<(Phrase, Cell)> = given.map(|(word, text)| (word, text.into())).collect();
+    fields.push((Phrase("state"), state(lang, incident)));
+    let history: Vec<String> = file.entries.iter().flat_map(|entry| entry_lines(reader, entry, known)).collect();
+    let advice: Vec<String> = next_steps(lang, file).into_iter().chain(files.advice(lang)).collect();
+    let findings = file.theft.iter().flat_map(|theft| theft_view::lines(reader, theft, lost)).collect();
+    let theft = file.theft.as_ref().map(|theft| theft_view::to_json(theft, lost));
+    let parts = [findings, history, advice].into_iter().filter(|lines| !lines.is_empty());
+    let footer = parts.flat_map(|lines| std::iter::once(String::new()).chain(lines)).collect();
+    let missing = Vec::from_iter(file.missing.iter().map(|wire| phase(*wire).0));
+    let entries: Vec<Value> = file.entries.iter().map(entry_json).collect();
+    Report {
+        kind: "incident",
+        head: list_head(file.as_of.as_ref()),
+        items: Items::One(
+            "file",
+            json!({ "incident": to_json(incident), "entries": entries, "missing": missing, "theft": theft, "files": files.to_json() }),
+        ),
+        table: Table { footer, ..Table::pairs(lang, fields) },
+    }
+}
+
+pub(in crate::privacy) fn affected(lang: Lang, patients: &[AffectedPatient]) -> Report {
+    let row = |patient: &AffectedPatient| {
+        let (born, phones) = (format_birth_date(&patient.birth_date, lang), patient.phones.join(", "));
+        [
+            patient.name.clone(),
+            born,
+            phones,
+            patient.email.clone(),
+            ids::format_id(&patient.id),
+            patient.civil_name.clone(),
+        ]
+        .map(Cell::from)
+        .into()
+    };
+    let value = |patient: &AffectedPatient| {
+        json!({
+            "id": ids::format_id(&patient.id), "name": patient.name, "birth_date": patient.birth_date,
+            "phones": patient.phones, "email": patient.email, "civil_name": if_set(patient.civil_name.as_str()),
+        })
+    };
+    let mut columns =
+        Vec::from([Phrase("name"), Phrase("birth-date"), Phrase("phones"), Phrase("email")].map(Column::left));
+    // Scripts find the id in the fifth column.
+    columns.extend([Column::left(Phrase("id")).wide(), Column::left(Phrase("privacy-civil-name"))]);
+    Report {
+        kind: "affected_patients",
+        head: Map::new(),
+        items: Items::Many("patients", patients.iter().map(value).collect()),
+        table: Table::new(columns, patients.iter().map(row).collect()),
+    }
+}
+
+/// The draft of one notice.
+pub(in crate::privacy) struct Draft<'a> {
+    pub(in crate::privacy) recipient: &'static str,
+    pub(in crate::privacy) text: &'a str,
+    /// The path of the written draft, if `--out` was given.
+    pub(in crate::privacy) file: Option<String>,
+}
+
+/// Reports the drafts. People see the texts themselves, or the paths of the files that hold them.
+pub(in crate::privacy) fn drafts(lang: Lang, drafts: &[Draft<'_>], files: &SignedFiles) -> Report {
+    let written = drafts.iter().filter_map(|draft| Some((Phrase("file"), draft.file.clone()?.into())));
+    let shown: Vec<&str> =
+        drafts.iter().filter(|draft| draft.file.is_none()).map(|draft| draft.text.trim_end()).collect();
+    let footer = shown.join("\n\n-----\n\n").lines().map(str::to_owned).chain(files.advice(lang)).collect();
+    let value = |draft: &Draft<'_>| json!({ "recipient": draft.recipient, "text": draft.text, "file": draft.file });
+    Report {
+        kind: "incident_drafts",
+        head: Map::from_iter([("files".to_owned(), files.to_json())]),
+        items: Items::Many("drafts", drafts.iter().map(value).collect()),
+        table: Table { footer, ..Table::pairs(lang, written.collect()) },
+    }
+}

@@ -1,0 +1,223 @@
+//! `plantao privacy inventory`: the record of processing (LGPD art. 37). The cluster supplies the counts, and the officer the
+//! rest.
+
+use super::view::{PrivacyChange, SignedFiles, cell_with_tone};
+use super::{actors, residency};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::json::list_head;
+use crate::output::{Cell, Items, Report, Table, Tone};
+use crate::session::Session;
+use crate::session::calls::ClusterCalls;
+use crate::session::options::WriteOptions;
+use clap::{ArgGroup, Args, Subcommand, ValueEnum};
+use plantao_messages::{Lang, say};
+use plantao_privacy::theft::describe_state;
+use plantao_proto::public::v1::{
+    ClassFacts, ClassStatement, DataClass, GetInventoryRequest, GetInventoryResponse, LockState, SetStatementRequest,
+    Statement,
+};
+use plantao_text::Phrase;
+use serde_json::json;
+use std::path::PathBuf;
+
+/// Without a command, it shows the inventory.
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub(super) struct InventoryArgs {
+    #[command(subcommand)]
+    command: Option<InventoryCommand>,
+    #[arg(long, value_name = "DIR", help = "help-erasure-report-out")]
+    out: Option<PathBuf>,
+}
+
+#[derive(Debug, Subcommand)]
+enum InventoryCommand {
+    #[command(about = "help-privacy-inventory-set")]
+    Set(SetArgs),
+}
+
+/// The fields to change. An empty text clears one.
+#[derive(Debug, Args)]
+#[command(
+    group(ArgGroup::new("change").args(["controller", "officer", "processors", "class"]).multiple(true).required(true)),
+    group(ArgGroup::new("of_class").args(["purpose", "legal_basis", "owner"]).multiple(true).requires("class"))
+)]
+struct SetArgs {
+    #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-controller")]
+    controller: Option<String>,
+    #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-officer")]
+    officer: Option<String>,
+    #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-processors")]
+    processors: Option<String>,
+    #[arg(long, value_name = "CLASS", requires = "of_class", help = "help-privacy-inventory-set-class")]
+    class: Option<Class>,
+    #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-purpose")]
+    purpose: Option<String>,
+    #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-legal-basis")]
+    legal_basis: Option<String>,
+    #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-owner")]
+    owner: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Class {
+    Patients,
+    Bookings,
+    Records,
+    Files,
+    Consents,
+    Staff,
+    #[value(name = "trail")]
+    AuditTrail,
+    Backups,
+}
+
+impl Class {
+    const fn wire(self) -> DataClass {
+        match self {
+            Self::Patients => DataClass::Patients,
+            Self::Bookings => DataClass::Bookings,
+            Self::Records => DataClass::Records,
+            Self::Files => DataClass::Files,
+            Self::Consents => DataClass::Consents,
+            Self::Staff => DataClass::Staff,
+            Self::AuditTrail => DataClass::Trail,
+            Self::Backups => DataClass::Backups,
+        }
+    }
+}
+
+pub(super) async fn run(args: InventoryArgs, session: &Session) -> Result<Exit, Failure> {
+    let cluster = session.cluster_without_provisional()?;
+    if let Some(InventoryCommand::Set(args)) = args.command {
+        return set(args, &cluster.with_fresh_reads(), session).await;
+    }
+    let request = GetInventoryRequest { read: Some(cluster.read_options()), only_statement: false };
+    let inventory = cluster.with_timeout().client().get_inventory(request).await?;
+    let name = format!("inventory-{}", session.zone.day_of(inventory.as_of.as_ref().map_or(0, |at| at.time_ms)));
+    let files = SignedFiles::write(args.out.as_deref(), &name, inventory.report.as_ref())?;
+    session.print_list(&report(session.out.lang, &inventory, &files))
+}
+
+async fn set(args: SetArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+    let request = GetInventoryRequest { read: Some(cluster.read_options()), only_statement: true };
+    let statement = args.apply_to(cluster.client().get_inventory(request).await?.statement.unwrap_or_default());
+    let request = SetStatementRequest { header: None, statement: Some(statement) };
+    let changed = cluster.set_statement(&session.write_header(&WriteOptions::default())?, request).await?.changed;
+    session.print_list(
+        &PrivacyChange { action: "inventory.set", number: None, changed }.report(session.out.lang, Vec::new()),
+    )
+}
+
+impl SetArgs {
+    fn apply_to(self, mut statement: Statement) -> Statement {
+        let Statement { controller, officer, processors, classes } = &mut statement;
+        let mut fields = vec![(controller, self.controller), (officer, self.officer), (processors, self.processors)];
+        let wanted = self.class.map(Class::wire);
+        if let Some(ClassStatement { purpose, legal_basis, owner, .. }) =
+            classes.iter_mut().find(|one| Some(one.class()) == wanted)
+        {
+            fields.extend([(purpose, self.purpose), (legal_basis, self.legal_basis), (owner, self.owner)]);
+        }
+        for (field, given) in fields {
+            if let Some(given) = given {
+                *field = given;
+            }
+        }
+        statement
+    }
+}
+
+fn class(facts: &ClassFacts) -> (&'static str, Phrase) {
+    match facts.class() {
+        DataClass::Patients => ("patients", Phrase("privacy-patients")),
+        DataClass::Bookings => ("bookings", Phrase("privacy-bookings")),
+        DataClass::Records => ("records", Phrase("privacy-records")),
+        DataClass::Files => ("files", Phrase("privacy-files")),
+        DataClass::Consents => ("consents", Phrase("privacy-consents")),
+        DataClass::Staff => ("staff", Phrase("privacy-staff")),
+        DataClass::Trail => ("trail", Phrase("privacy-trail")),
+        DataClass::Backups => ("backups", Phrase("privacy-backups")),
+        DataClass::Unspecified => ("unknown", Phrase("unknown")),
+    }
+}
+
+pub(super) const fn lock_word(state: LockState) -> &'static str {
+    match state {
+        LockState::Locked => "locked",
+        LockState::OldKeysMayRemain => "old_keys_may_remain",
+        LockState::NotLocked => "not_locked",
+        LockState::Unspecified => "unknown",
+    }
+}
+
+/// The inventory's texts are sentences, so the table has one field on each line.
+pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &SignedFiles) -> Report {
+    let statement = inventory.statement.clone().unwrap_or_default();
+    let stated = |text: &str| {
+        if text.is_empty() { cell_with_tone(lang.word(Phrase("privacy-missing")), Tone::Warn) } else { text.into() }
+    };
+    let row = |indent: &str, word: Phrase, cell: Cell| vec![format!("{indent}{}", lang.word(word)).into(), cell];
+    let mut rows = vec![
+        row("", Phrase("privacy-controller"), stated(&statement.controller)),
+        row("", Phrase("privacy-officer"), stated(&statement.officer)),
+        row("", Phrase("privacy-processors"), stated(&statement.processors)),
+    ];
+    let mut classes = Vec::new();
+    for facts in &inventory.classes {
+        let said = statement.classes.iter().find(|one| one.class == facts.class).cloned().unwrap_or_default();
+        let is_english = lang == Lang::En && !facts.retention_english.is_empty();
+        let retention = if is_english { &facts.retention_english } else { &facts.retention };
+        rows.extend([
+            row("", class(facts).1, facts.count.to_string().into()),
+            row("  ", Phrase("privacy-purpose"), stated(&said.purpose)),
+            row("  ", Phrase("privacy-legal-basis"), stated(&said.legal_basis)),
+            row("  ", Phrase("privacy-owner"), stated(&said.owner)),
+            row("  ", Phrase("privacy-retention"), retention.as_str().into()),
+            row("  ", Phrase("privacy-roles"), actors::roles(lang, &facts.roles).into()),
+        ]);
+        rows.extend(
+            (!facts.term_roles.is_empty())
+                .then(|| row("  ", Phrase("privacy-term-roles"), actors::roles(lang, &facts.term_roles).into())),
+        );
+        rows.extend(
+            (!facts.programs.is_empty())
+                .then(|| row("  ", Phrase("privacy-programs"), facts.programs.join(", ").into())),
+        );
+        classes.push(json!({
+            "class": class(facts).0, "count": facts.count, "purpose": said.purpose, "legal_basis": said.legal_basis,
+            "owner": said.owner, "retention": facts.retention, "roles": facts.roles, "programs": facts.programs,
+            "term_roles": facts.term_roles,
+        }));
+    }
+    for actor in &inventory.actors {
+        rows.push(row(
+            "",
+            actors::kind(actor),
+            format!("{} ({})", actor.name, actors::roles(lang, &actor.roles)).into(),
+        ));
+    }
+    rows.extend(inventory.places.iter().map(|place| residency::summary(lang, place)));
+    let mut servers = Vec::new();
+    for server in &inventory.computers {
+        let tone = if server.state() == LockState::Locked { Tone::Good } else { Tone::Warn };
+        rows.push(vec![server.name.as_str().into(), cell_with_tone(describe_state(lang, server.state()).0, tone)]);
+        servers.push(json!({ "name": server.name, "lock": lock_word(server.state()) }));
+    }
+    let lacks = (inventory.missing > 0).then(|| say!(lang, "privacy-statement-lacks", count = inventory.missing));
+    let value = json!({
+        "controller": statement.controller, "officer": statement.officer, "processors": statement.processors,
+        "missing": inventory.missing, "classes": classes, "partial": inventory.partial,
+        "actors": inventory.actors.iter().map(actors::to_json).collect::<Vec<_>>(),
+        "places": inventory.places.iter().map(residency::to_json).collect::<Vec<_>>(),
+        "computers": servers, "files": files.to_json(),
+    });
+    let footer = actors::omission_footnotes(lang, inventory.partial).chain(lacks).chain(files.advice(lang)).collect();
+    Report {
+        kind: "inventory",
+        head: list_head(inventory.as_of.as_ref()),
+        items: Items::One("inventory", value),
+        table: Table { rows, footer, ..Table::pairs(lang, Vec::new()) },
+    }
+}

@@ -1,0 +1,171 @@
+//! `plantao privacy residency`: the declared country of each node and copy, and the legal bases of foreign countries.
+
+use super::view::{PrivacyChange, cell_with_tone, if_set};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::privacy::erasure::view::place_kind;
+use crate::session::{Session, country, ids};
+use crate::time::rfc3339_if_set;
+use clap::{Args, Subcommand};
+use plantao_client::country::{Basis, Country};
+use plantao_messages::{Lang, say};
+use plantao_proto::public::v1::declare_country_request::Place;
+use plantao_proto::public::v1::{GetResidencyResponse, PlaceKind, Residence};
+use plantao_text::Phrase;
+use serde_json::{Value, json};
+
+/// `backup status` shows this many digits of a copy's id.
+const ID_DIGITS_MIN: usize = 8;
+
+/// Without a command, it lists them.
+#[derive(Debug, Args)]
+pub(super) struct ResidencyArgs {
+    #[command(subcommand)]
+    command: Option<ResidencyCommand>,
+}
+
+#[derive(Debug, Subcommand)]
+enum ResidencyCommand {
+    #[command(about = "help-privacy-residency-list")]
+    List,
+    #[command(about = "help-privacy-residency-declare")]
+    Declare {
+        #[arg(help = "help-privacy-residency-declare-country")]
+        country: Country,
+        #[arg(
+            long,
+            value_name = "NODE",
+            required_unless_present = "copy",
+            conflicts_with = "copy",
+            help = "help-privacy-residency-declare-node"
+        )]
+        node: Option<String>,
+        #[arg(long, value_name = "NAME", help = "help-privacy-residency-declare-copy")]
+        copy: Option<String>,
+        #[arg(long, value_name = "TEXT", help = "help-residence-country-basis")]
+        basis: Option<Basis>,
+    },
+    #[command(about = "help-privacy-residency-basis")]
+    Basis {
+        #[arg(help = "help-privacy-residency-declare-country")]
+        country: Country,
+        #[arg(required_unless_present = "remove", help = "help-privacy-residency-basis-text")]
+        text: Option<Basis>,
+        #[arg(long, conflicts_with = "text", help = "help-privacy-residency-basis-remove")]
+        remove: bool,
+        #[arg(long, help = "help-door-close-yes")]
+        yes: bool,
+    },
+}
+
+pub(super) async fn run(args: ResidencyArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, lang) = (session.operator_cluster()?, session.out.lang);
+    let (action, written) = match args.command.unwrap_or(ResidencyCommand::List) {
+        ResidencyCommand::List => return session.print_list(&report(lang, &cluster.residency().await?)),
+        ResidencyCommand::Declare { country, node, copy, basis } => {
+            let (what, text) = node.map_or((Phrase("disk"), copy.unwrap_or_default()), |node| (Phrase("node"), node));
+            let place = find(what, &text, &cluster.with_fresh_reads().residency().await?.places)?;
+            country::ensure_basis(&country, basis.as_ref(), session).await?;
+            ("residency.declare", country::declare(place, &country, session).await?)
+        }
+        ResidencyCommand::Basis { country, text, remove, yes } => {
+            session.confirm_text(yes || !remove, &say!(lang, "privacy-ask-remove-basis", country))?;
+            ("residency.basis", country::set_basis(&country, text.as_ref(), &cluster, session).await?)
+        }
+    };
+    session.print_list(&PrivacyChange { action, number: None, changed: written.changed }.report(lang, Vec::new()))
+}
+
+fn is_node(place: &Residence) -> bool {
+    place.kind() == PlaceKind::Node
+}
+
+fn id(place: &Residence) -> String {
+    if is_node(place) { place.node_id.to_string() } else { ids::format_id(&place.copy_id) }
+}
+
+fn to_wire(place: &Residence) -> Place {
+    if is_node(place) { Place::NodeId(place.node_id) } else { Place::CopyId(place.copy_id.clone()) }
+}
+
+/// Finds a node or a copy. Disks that alternate at one mount point have the same name, so only their ids distinguish them.
+fn find(what: Phrase, text: &str, places: &[Residence]) -> Result<Place, Failure> {
+    let has_id = |place: &Residence| id(place) == text || text.len() >= ID_DIGITS_MIN && id(place).starts_with(text);
+    let has_name = |place: &Residence| place.name.trim_end_matches('/') == text.trim_end_matches('/');
+    let of_kind = places.iter().filter(|place| is_node(place) == (what == Phrase("node")));
+    let found: Vec<&Residence> = of_kind.filter(|place| has_id(place) || has_name(place)).collect();
+    match found[..] {
+        [] => Err(Failure::NotFound { what, text: text.to_owned() }),
+        [place] => Ok(to_wire(place)),
+        _ => Err(Failure::AmbiguousId { what, text: text.to_owned(), matches: found.into_iter().map(id).collect() }),
+    }
+}
+
+fn lacks_basis(place: &Residence) -> bool {
+    place.basis.is_empty() && place.country.parse().is_ok_and(|country: Country| country.is_abroad())
+}
+
+fn state(lang: Lang, place: &Residence) -> Cell {
+    match place.confirmed_ms {
+        _ if lacks_basis(place) => cell_with_tone(lang.word(Phrase("privacy-lacks-basis")), Tone::Bad),
+        0 => cell_with_tone(lang.word(Phrase("privacy-unconfirmed")), Tone::Warn),
+        _ => lang.word(Phrase("confirmed")).into(),
+    }
+}
+
+pub(super) fn to_json(place: &Residence) -> Value {
+    json!({
+        "kind": place_kind(place.kind()).0, "id": id(place), "name": place.name,
+        "country": if_set(place.country.as_str()), "confirmed_at": rfc3339_if_set(place.confirmed_ms),
+        "basis": if_set(place.basis.as_str()),
+    })
+}
+
+/// Returns the row of a node or a copy in the inventory.
+pub(super) fn summary(lang: Lang, place: &Residence) -> Vec<Cell> {
+    let state = state(lang, place);
+    let parts: Vec<&str> =
+        [&place.country, &state.text, &place.basis].into_iter().filter_map(|part| if_set(part.as_str())).collect();
+    vec![
+        lang.word(place_kind(place.kind()).1).into(),
+        cell_with_tone(format!("{}: {}", place.name, parts.join(", ")), state.tone),
+    ]
+}
+
+pub(super) fn report(lang: Lang, residency: &GetResidencyResponse) -> Report {
+    let GetResidencyResponse { as_of, places, bases } = residency;
+    let row = |place: &Residence| {
+        let [name, country] = [&place.name, &place.country].map(Cell::from);
+        vec![lang.word(place_kind(place.kind()).1).into(), name, country, state(lang, place), id(place).into()]
+    };
+    let advice = |place: &Residence| match place.confirmed_ms {
+        _ if lacks_basis(place) => {
+            Some(say!(lang, "privacy-place-lacks-basis", name = place.name, country = place.country))
+        }
+        0 => {
+            let country = place.country.parse::<Country>().unwrap_or_default();
+            Some(say!(
+                lang,
+                "privacy-confirm-place",
+                name = place.name,
+                command = country::declare_command(&to_wire(place), country.as_str())
+            ))
+        }
+        _ => None,
+    };
+    let footer = bases.iter().map(|one| say!(lang, "privacy-basis-of", country = one.country, basis = one.basis));
+    let footer = footer.chain(places.iter().filter_map(advice)).collect();
+    let mut columns = Vec::from([Phrase("kind"), Phrase("name"), Phrase("country"), Phrase("state")].map(Column::left));
+    columns.push(Column::left(Phrase("id")).wide());
+    let mut head = list_head(as_of.as_ref());
+    let bases = bases.iter().map(|one| json!({ "country": one.country, "basis": one.basis }));
+    head.insert("bases".to_owned(), bases.collect());
+    Report {
+        kind: "residency",
+        head,
+        items: Items::Many("places", places.iter().map(to_json).collect()),
+        table: Table { footer, ..Table::new(columns, places.iter().map(row).collect()) },
+    }
+}

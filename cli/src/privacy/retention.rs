@@ -1,0 +1,222 @@
+//! `plantao retention`: how long patients' data is kept, and the legal holds that keep it longer. Lifting a hold needs two
+//! people's sessions, so only the web app does that.
+
+use super::erasure::view::{change_report, yes_or_no};
+use crate::backup::view::Formatter;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::input;
+use crate::output::json::list_head;
+use crate::output::{Cell, Column, Items, Report, Table};
+use crate::session::options::WriteOptions;
+use crate::session::{Session, ids};
+use crate::time::rfc3339_if_set;
+use clap::Subcommand;
+use plantao_messages::say;
+use plantao_proto::public::v1::{AsOf, GetRetentionResponse, Hold, Retention, SetHoldRequest, SetRetentionRequest};
+use plantao_text::Phrase;
+use serde_json::{Value, json};
+
+/// The commands about terms and holds.
+#[derive(Debug, Subcommand)]
+pub(crate) enum RetentionCommand {
+    #[command(about = "help-retention-expired")]
+    Expired,
+    #[command(about = "help-retention-show")]
+    Show {
+        #[arg(help = "help-of-patient")]
+        patient: Option<String>,
+    },
+    #[command(about = "help-retention-holds")]
+    Holds,
+    #[command(about = "help-retention-hold")]
+    Hold {
+        #[arg(help = "help-of-patient")]
+        patient: String,
+        #[arg(long, value_name = "TEXT", help = "help-retention-hold-reason")]
+        reason: String,
+    },
+    #[command(about = "help-retention-set")]
+    Set {
+        #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(20..=100), help = "help-retention-set-years")]
+        years: u32,
+        #[arg(long, help = "help-door-close-yes")]
+        yes: bool,
+    },
+}
+
+pub(crate) async fn run(command: RetentionCommand, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, reader, lang) = (session.cluster_without_provisional()?, Formatter::new(session), session.out.lang);
+    let report = match command {
+        RetentionCommand::Expired => {
+            let (at, retentions) = cluster.expired().await?;
+            expired(&reader, at.as_ref(), &retentions)
+        }
+        RetentionCommand::Show { patient } => {
+            let privacy = cluster.privacy_state().await?;
+            let found = match patient {
+                Some(patient) => cluster.retention(ids::resolve_patient_label(&cluster, &patient).await?).await?,
+                None => GetRetentionResponse { as_of: privacy.as_of, ..GetRetentionResponse::default() },
+            };
+            show(&reader, privacy.chart_years, &found)
+        }
+        RetentionCommand::Holds => {
+            let (at, all) = cluster.holds().await?;
+            holds(&reader, at.as_ref(), &all)
+        }
+        RetentionCommand::Hold { patient, reason } => {
+            let patient_id = ids::resolve_patient_label(&cluster, &patient).await?.to_wire();
+            let request = SetHoldRequest { header: None, patient_id, reason: input::flag_or_stdin(reason)? };
+            let written = cluster.set_hold(&session.write_header(&WriteOptions::default())?, request).await?;
+            change_report(lang, "retention.hold", written.changed)
+        }
+        RetentionCommand::Set { years, yes } => {
+            session.confirm_text(yes, &say!(lang, "erasure-ask-years", years))?;
+            let request = SetRetentionRequest { header: None, chart_years: years };
+            let written = cluster.set_retention(&session.write_header(&WriteOptions::default())?, request).await?;
+            change_report(lang, "retention.set", written.changed)
+        }
+    };
+    session.print_list(&report)
+}
+
+fn retention_json(retention: &Retention) -> Value {
+    json!({
+        "patient_ids": retention.patient_ids.iter().map(|id| ids::format_id(id)).collect::<Vec<_>>(),
+        "has_chart": retention.has_chart,
+        "last_entry_at": rfc3339_if_set(retention.last_entry_ms),
+        "until": rfc3339_if_set(retention.until_ms),
+        "on_hold": retention.on_hold,
+        "erasure": (retention.erasure != 0).then_some(retention.erasure),
+    })
+}
+
+fn hold_json(hold: &Hold) -> Value {
+    json!({
+        "patient_id": ids::format_id(&hold.patient_id),
+        "set_at": rfc3339_if_set(hold.set_ms),
+        "set_by": ids::format_id(&hold.set_by),
+        "reason": hold.reason,
+        "lifted_by": (!hold.lifted_by.is_empty()).then(|| ids::format_id(&hold.lifted_by)),
+    })
+}
+
+const RETENTION_COLUMNS: [Phrase; 7] = [
+    Phrase("patient"),
+    Phrase("registrations"),
+    Phrase("erasure-chart"),
+    Phrase("erasure-last-entry"),
+    Phrase("erasure-kept-until"),
+    Phrase("erasure-hold"),
+    Phrase("erasure-erasure"),
+];
+
+fn retention_cells(reader: &Formatter<'_>, retention: &Retention) -> [Cell; 7] {
+    let lang = reader.lang;
+    [
+        retention.patient_ids.first().map(|id| ids::format_id(id)).unwrap_or_default().into(),
+        retention.patient_ids.len().to_string().into(),
+        yes_or_no(lang, retention.has_chart),
+        reader.zone.format_minute(retention.last_entry_ms, lang).into(),
+        reader.zone.format_minute(retention.until_ms, lang).into(),
+        yes_or_no(lang, retention.on_hold),
+        if retention.erasure == 0 { "–".into() } else { retention.erasure.to_string().into() },
+    ]
+}
+
+fn expired(reader: &Formatter<'_>, at: Option<&AsOf>, retentions: &[Retention]) -> Report {
+    let rows = retentions.iter().map(|retention| retention_cells(reader, retention).into()).collect();
+    let footer = Vec::from_iter((!retentions.is_empty()).then(|| say!(reader.lang, "erasure-request-on-page")));
+    Report {
+        kind: "retention_expired",
+        head: list_head(at),
+        items: Items::Many("terms", retentions.iter().map(retention_json).collect()),
+        table: Table { footer, ..Table::new(RETENTION_COLUMNS.map(Column::left).into(), rows) },
+    }
+}
+
+fn show(reader: &Formatter<'_>, chart_years: u32, found: &GetRetentionResponse) -> Report {
+    let mut fields = vec![(Phrase("erasure-chart-years"), chart_years.to_string().into())];
+    if let Some(retention) = &found.retention {
+        fields.extend(RETENTION_COLUMNS.into_iter().zip(retention_cells(reader, retention)));
+    }
+    fields.extend(found.holds.iter().map(|hold| (Phrase("reason"), hold.reason.as_str().into())));
+    fields.extend((found.erased_ms != 0).then(|| (Phrase("erasure-erased"), reader.time(found.erased_ms).into())));
+    let value = json!({
+        "chart_years": chart_years,
+        "term": found.retention.as_ref().map(retention_json),
+        "holds": found.holds.iter().map(hold_json).collect::<Vec<_>>(),
+        "erased_at": rfc3339_if_set(found.erased_ms),
+    });
+    Report {
+        kind: "retention",
+        head: list_head(found.as_of.as_ref()),
+        items: Items::One("retention", value),
+        table: Table::pairs(reader.lang, fields),
+    }
+}
+
+fn holds(reader: &Formatter<'_>, at: Option<&AsOf>, all: &[Hold]) -> Report {
+    let row = |hold: &Hold| {
+        let since = reader.zone.format_minute(hold.set_ms, reader.lang);
+        [ids::format_id(&hold.patient_id), since, ids::format_id(&hold.set_by), hold.reason.clone()]
+            .map(Cell::from)
+            .into()
+    };
+    let columns = vec![
+        Column::left(Phrase("patient")),
+        Column::left(Phrase("start")),
+        Column::left(Phrase("author")).wide(),
+        Column::left(Phrase("reason")),
+    ];
+    let footer = Vec::from_iter((!all.is_empty()).then(|| say!(reader.lang, "erasure-lift-on-page")));
+    Report {
+        kind: "holds",
+        head: list_head(at),
+        items: Items::Many("holds", all.iter().map(hold_json).collect()),
+        table: Table { footer, ..Table::new(columns, all.iter().map(row).collect()) },
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed responses: a patient with two registrations, whose retention period has ended, and who is on legal hold.
+
+    use super::*;
+    use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
+    use plantao_messages::Lang;
+
+    fn retention() -> Retention {
+        Retention {
+            patient_ids: vec![id(9), id(10)],
+            has_chart: true,
+            last_entry_ms: SAMPLE_TIME_MS - 7_335 * 86_400_000,
+            until_ms: SAMPLE_TIME_MS - 30 * 86_400_000,
+            on_hold: true,
+            erasure: 0,
+        }
+    }
+
+    fn hold() -> Hold {
+        let reason = "processo 0012345-67\u{1b}[2J".into();
+        Hold { patient_id: id(9), set_ms: SAMPLE_TIME_MS, set_by: id(77), reason, ..Hold::default() }
+    }
+
+    pub(crate) fn over(lang: Lang) -> Report {
+        expired(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &[retention()])
+    }
+
+    pub(crate) fn one(lang: Lang) -> Report {
+        let found = GetRetentionResponse {
+            as_of: Some(sample_as_of()),
+            retention: Some(retention()),
+            holds: vec![hold()],
+            erased_ms: 0,
+        };
+        show(&Formatter { lang, zone: &zone() }, 20, &found)
+    }
+
+    pub(crate) fn held(lang: Lang) -> Report {
+        holds(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &[hold()])
+    }
+}

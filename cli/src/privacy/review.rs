@@ -1,0 +1,132 @@
+//! `plantao privacy review`: the quarterly review of all people and programs that have access.
+
+use super::actors;
+use super::view::{PrivacyChange, SignedFiles};
+use crate::backup::view::Formatter;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::input;
+use crate::output::json::list_head;
+use crate::output::{Items, Report, Table};
+use crate::session::Session;
+use crate::session::calls::ClusterCalls;
+use crate::session::options::WriteOptions;
+use crate::time::rfc3339_if_set;
+use clap::{Args, Subcommand};
+use plantao_messages::say;
+use plantao_proto::public::v1::{
+    AccessReview, GetAccessReviewRequest, GetAccessReviewResponse, SignAccessReviewRequest,
+};
+use plantao_text::Phrase;
+use serde_json::{Value, json};
+use std::path::PathBuf;
+
+/// The table names the reviews of one year. JSON has all that the node sends.
+const REVIEWS_SHOWN: usize = 4;
+
+/// Without a command, it shows a review.
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub(super) struct ReviewArgs {
+    #[command(subcommand)]
+    command: Option<ReviewCommand>,
+    #[arg(value_parser = clap::value_parser!(u32).range(1..), help = "help-privacy-review-number")]
+    number: Option<u32>,
+    #[arg(long, value_name = "DIR", requires = "number", help = "help-erasure-report-out")]
+    out: Option<PathBuf>,
+}
+
+#[derive(Debug, Subcommand)]
+enum ReviewCommand {
+    #[command(about = "help-privacy-review-sign")]
+    Sign(SignArgs),
+}
+
+/// What the signer adds.
+#[derive(Debug, Args)]
+struct SignArgs {
+    #[arg(long, value_name = "TEXT", help = "help-privacy-review-sign-remarks")]
+    remarks: Option<String>,
+    #[arg(long, help = "help-door-close-yes")]
+    yes: bool,
+    #[command(flatten)]
+    write: WriteOptions,
+}
+
+pub(super) async fn run(args: ReviewArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, number) = (session.cluster_without_provisional()?, args.number.unwrap_or_default());
+    if let Some(ReviewCommand::Sign(args)) = args.command {
+        return sign(args, &cluster.with_fresh_reads(), session).await;
+    }
+    let review = read(number, &cluster).await?;
+    let files = SignedFiles::write(args.out.as_deref(), &format!("access-review-{number}"), review.report.as_ref())?;
+    session.print_list(&report(&Formatter::new(session), &review, &files))
+}
+
+async fn read(number: u32, cluster: &ClusterCalls) -> Result<GetAccessReviewResponse, Failure> {
+    Ok(cluster
+        .client()
+        .get_access_review(GetAccessReviewRequest { read: Some(cluster.read_options()), number })
+        .await?)
+}
+
+async fn sign(args: SignArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+    let (remarks, lang) = (input::flag_or_stdin(args.remarks.unwrap_or_default())?, session.out.lang);
+    if !args.yes {
+        // Shows the current list first, so that a person signs what they have just seen.
+        let today = read(0, cluster).await?.actors;
+        if session.may_prompt() {
+            session.out.print_stderr(actors::table(lang, &today).text(lang, session.out.style, false).trim_end());
+        }
+        let programs = today.iter().filter(|actor| actor.program).count();
+        session.confirm_text(args.yes, &say!(lang, "privacy-ask-sign", people = today.len() - programs, programs))?;
+    }
+    let header = session.write_header(&args.write)?;
+    let request = SignAccessReviewRequest { header: None, id: header.request_id.to_wire(), remarks };
+    let written = cluster.sign_access_review(&header, request).await?;
+    let change = PrivacyChange { action: "review.sign", number: Some(written.version), changed: written.changed };
+    session.print_list(&change.report(lang, vec![say!(lang, "privacy-review-kept", number = written.version)]))
+}
+
+fn to_json(review: &AccessReview) -> Value {
+    json!({
+        "number": review.number, "signed_at": rfc3339_if_set(review.signed_ms), "signed_by": review.signed_by,
+        "remarks": review.remarks,
+    })
+}
+
+pub(super) fn report(reader: &Formatter<'_>, answer: &GetAccessReviewResponse, files: &SignedFiles) -> Report {
+    let lang = reader.lang;
+    let signed = |review: &AccessReview| {
+        say!(
+            lang,
+            "privacy-review-signed",
+            number = review.number,
+            at = reader.zone.format_minute(review.signed_ms, lang),
+            by = review.signed_by
+        )
+    };
+    let (title, footer): (_, Vec<_>) = match &answer.review {
+        Some(review) => {
+            let remarks =
+                (!review.remarks.is_empty()).then(|| format!("{}: {}", lang.word(Phrase("remarks")), review.remarks));
+            (signed(review), remarks.into_iter().chain(files.advice(lang)).collect())
+        }
+        None => {
+            let earlier = answer.reviews.iter().take(REVIEWS_SHOWN).map(signed);
+            (say!(lang, "privacy-review-today"), earlier.chain([say!(lang, "privacy-review-next")]).collect())
+        }
+    };
+    let footer = actors::omission_footnotes(lang, answer.partial).chain(footer).collect();
+    let mut head = list_head(answer.as_of.as_ref());
+    head.insert("review".to_owned(), answer.review.as_ref().map(to_json).into());
+    head.insert("reviews".to_owned(), answer.reviews.iter().map(to_json).collect());
+    head.insert("partial".to_owned(), answer.partial.into());
+    head.insert("files".to_owned(), files.to_json());
+    Report {
+        kind: "access_review",
+        head,
+        items: Items::Many("actors", answer.actors.iter().map(actors::to_json).collect()),
+        table: Table { title: Some(title), footer, ..actors::table(lang, &answer.actors) },
+    }
+}

@@ -1,0 +1,84 @@
+//! Helpers that the privacy views share: dates, signed files, and the result of a write.
+
+use crate::backup::drill::view::verify_command_hint;
+use crate::failure::Failure;
+use crate::output::{Cell, Items, Report, Table, Tone, files};
+use crate::time;
+use plantao_messages::Lang;
+use plantao_proto::public::v1::SignedReport;
+use plantao_text::Phrase;
+use serde_json::{Map, Value, json};
+use std::path::Path;
+
+/// Formats a date from the wire in the user's language.
+pub(super) fn format_day(lang: Lang, day: &str) -> String {
+    time::format_birth_date(day, lang)
+}
+
+/// Returns `None` for a field's default value, such as 0 or the empty string.
+pub(super) fn if_set<T: Default + PartialEq>(value: T) -> Option<T> {
+    (value != T::default()).then_some(value)
+}
+
+pub(super) fn cell_with_tone(text: impl Into<String>, tone: Tone) -> Cell {
+    Cell { text: text.into(), tone }
+}
+
+/// The paths of a report, its signature and the cluster's key, if `--out` asked for them.
+pub(super) struct SignedFiles(pub(super) Option<[String; 3]>);
+
+impl SignedFiles {
+    pub(super) fn write(out: Option<&Path>, name: &str, report: Option<&SignedReport>) -> Result<Self, Failure> {
+        let Some(directory) = out else { return Ok(Self(None)) };
+        let report =
+            report.ok_or_else(|| Failure::BadResponse { why: Phrase("cli-object-missing-in-answer").to_string() })?;
+        let contents = [report.json.as_bytes(), &report.signature, report.public_key_pem.as_bytes()];
+        Ok(Self(Some(files::write_signed(directory, name, contents)?)))
+    }
+
+    pub(super) fn to_json(&self) -> Value {
+        let Some([report, signature, key]) = &self.0 else { return Value::Null };
+        json!({ "report": report, "signature": signature, "public_key": key })
+    }
+
+    /// Returns the command that verifies the signature.
+    pub(super) fn advice(&self, lang: Lang) -> Option<String> {
+        self.0.as_ref().map(|paths| verify_command_hint(lang, paths))
+    }
+}
+
+/// The result of a write.
+pub(super) struct PrivacyChange {
+    /// Noun and verb, as `incident.open`.
+    pub(super) action: &'static str,
+    /// The number of the request, alert, incident or review.
+    pub(super) number: Option<u32>,
+    pub(super) changed: bool,
+}
+
+impl PrivacyChange {
+    /// `next` says what to do afterwards.
+    pub(super) fn report(&self, lang: Lang, next: Vec<String>) -> Report {
+        let Self { action, number, changed } = *self;
+        let outcome = lang.word(if changed { Phrase("confirmed") } else { Phrase("already-so") });
+        let mut fields = vec![(Phrase("outcome"), outcome.into())];
+        fields.extend(number.map(|number| (Phrase("privacy-number"), number.to_string().into())));
+        Report {
+            kind: "desk_change",
+            head: Map::new(),
+            items: Items::One("change", json!({ "action": action, "number": number, "changed": changed })),
+            table: Table { footer: next, ..Table::pairs(lang, fields) },
+        }
+    }
+}
+
+/// Reports a spreadsheet that was written to `file`.
+pub(super) fn spreadsheet_report(lang: Lang, file: &str, rows: usize, advice: String) -> Report {
+    let fields = vec![(Phrase("file"), file.into()), (Phrase("rows"), rows.to_string().into())];
+    Report {
+        kind: "sheet",
+        head: Map::new(),
+        items: Items::One("sheet", json!({ "file": file, "rows": rows })),
+        table: Table { footer: vec![advice], ..Table::pairs(lang, fields) },
+    }
+}

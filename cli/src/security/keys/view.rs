@@ -1,0 +1,263 @@
+//! The state of the keys as a table and as JSON, with the remaining steps of a rotation.
+
+use super::ca_drive::CaDriveState;
+use crate::backup::view::Formatter;
+use crate::output::{Cell, Items, Report, Table};
+use crate::privacy::erasure::view::format_wait;
+use crate::session::ids;
+use crate::time::rfc3339_if_set;
+use plantao_messages::say;
+use plantao_proto::public::v1::{KeyHolder, Keys, OutdatedCopy, Rotation, RotationCause, RotationStage};
+use plantao_text::Phrase;
+use serde_json::{Map, Value, json};
+
+/// Returns the digits of a rotation's id that the operator and the manager compare.
+pub(super) fn short_id(rotation: &Rotation) -> String {
+    ids::hex(&rotation.id).chars().take(8).collect()
+}
+
+pub(super) fn stage(rotation: &Rotation) -> (&'static str, Phrase) {
+    match rotation.stage() {
+        RotationStage::AwaitsPaper => ("awaits_paper", Phrase("erasure-awaits-paper")),
+        RotationStage::AwaitsManager => ("awaits_manager", Phrase("erasure-awaits-manager")),
+        RotationStage::Waiting => ("waiting", Phrase("erasure-waiting")),
+        RotationStage::Rewrapping => ("rewrapping", Phrase("erasure-rewrapping")),
+        RotationStage::Done => ("done", Phrase("erasure-done")),
+        RotationStage::Cancelled => ("cancelled", Phrase("erasure-cancelled")),
+        RotationStage::Unspecified => ("unknown", Phrase("erasure-waiting")),
+    }
+}
+
+fn cause(rotation: &Rotation) -> (&'static str, Phrase) {
+    match rotation.cause() {
+        RotationCause::Exposed | RotationCause::Unspecified => ("exposed", Phrase("erasure-exposed")),
+        RotationCause::NotExposed => ("not_exposed", Phrase("erasure-not-exposed")),
+        RotationCause::PaperLost => ("paper_lost", Phrase("erasure-paper-lost")),
+        RotationCause::StickLost => ("stick_lost", Phrase("erasure-stick-lost")),
+    }
+}
+
+/// Whether a backup with the new keys has been restored, and nothing known still needs the former recovery key.
+fn may_destroy_old_recovery_key(rotation: &Rotation, ca_drive: Option<&CaDriveState>) -> bool {
+    rotation.stage() == RotationStage::Done
+        && rotation.has_new_copy
+        && rotation.has_passed_drill
+        && rotation.outdated_copies.is_empty()
+        && ca_drive != Some(&CaDriveState::NeedsFormerRecoveryKey)
+}
+
+/// Only `keys rotate` knows the state of the CA drive, and prints the whole checklist. `expired` names the computers whose
+/// accounts expired with a rotation.
+pub(super) fn status(
+    reader: &Formatter<'_>,
+    keys: &Keys,
+    ca_drive: Option<&CaDriveState>,
+    expired: &[String],
+) -> Report {
+    let lang = reader.lang;
+    let unit = |unit: &KeyHolder| match unit.answers {
+        true => unit.name.clone(),
+        false => format!("{} ({})", unit.name, lang.word(Phrase("state-silent"))),
+    };
+    let mut fields: Vec<(Phrase, Cell)> = vec![
+        (Phrase("erasure-epoch"), keys.epoch.to_string().into()),
+        (Phrase("erasure-paper"), reader.recovery_key_name(keys.epoch, keys.paper_made_ms).into()),
+        (Phrase("erasure-paper-checked"), reader.zone.format_minute_if_set(keys.paper_checked_ms, lang).into()),
+        (Phrase("nodes"), keys.units.iter().map(unit).collect::<Vec<_>>().join(", ").into()),
+    ];
+    let mut footer = Vec::from_iter(keys.paper_check_due.then(|| say!(lang, "keys-check-due")));
+    if let Some(rotation) = &keys.rotation {
+        fields.extend([
+            (Phrase("erasure-rotation"), short_id(rotation).into()),
+            (Phrase("reason"), lang.word(cause(rotation).1).into()),
+            (Phrase("state"), lang.word(stage(rotation).1).into()),
+            (Phrase("start"), reader.zone.format_minute(rotation.proposed_ms, lang).into()),
+        ]);
+        footer.extend(next_steps(reader, keys, rotation, ca_drive));
+    }
+    footer.extend(expired.iter().map(|name| say!(lang, "computer-renew-after-rotation", name)));
+    let ca = ca_drive.map(|ca_drive| match ca_drive {
+        CaDriveState::Unknown | CaDriveState::NeedsFormerRecoveryKey | CaDriveState::Missing => "pending",
+        CaDriveState::Unprotected(_) => "unprotected",
+        CaDriveState::Reencrypted(_) => "reencrypted",
+        CaDriveState::Created(_) => "created",
+    });
+    Report {
+        kind: "keys",
+        head: Map::from_iter([("authority".to_owned(), json!(ca)), ("computers_to_renew".to_owned(), json!(expired))]),
+        items: Items::One("keys", to_json(keys, ca_drive)),
+        table: Table { footer, ..Table::pairs(lang, fields) },
+    }
+}
+
+fn next_steps(
+    reader: &Formatter<'_>,
+    keys: &Keys,
+    rotation: &Rotation,
+    ca_drive: Option<&CaDriveState>,
+) -> Vec<String> {
+    let lang = reader.lang;
+    let step = match rotation.stage() {
+        RotationStage::Done => return checklist(reader, keys, rotation, ca_drive),
+        RotationStage::Cancelled | RotationStage::Unspecified => return Vec::new(),
+        RotationStage::AwaitsPaper => return vec![say!(lang, "keys-awaits-paper")],
+        RotationStage::AwaitsManager => {
+            return vec![say!(lang, "keys-awaits-manager", id = short_id(rotation)), say!(lang, "keys-then-repeat")];
+        }
+        RotationStage::Waiting if rotation.minutes_left > 0 => {
+            say!(lang, "keys-waits", span = format_wait(rotation.minutes_left))
+        }
+        RotationStage::Waiting | RotationStage::Rewrapping => say!(lang, "keys-rewraps"),
+    };
+    [step]
+        .into_iter()
+        .chain((rotation.cause() != RotationCause::PaperLost).then(|| say!(lang, "keys-keep-both")))
+        .collect()
+}
+
+/// Lists the outdated backup copies, each with the recovery key that it needs.
+fn describe_outdated_backups(reader: &Formatter<'_>, rotation: &Rotation) -> Vec<String> {
+    let with_recovery_key = |copy: &OutdatedCopy| match copy.paper {
+        0 => copy.label.clone(),
+        recovery_key => format!("{}: {}", copy.label, reader.recovery_key_name(recovery_key, copy.paper_made_ms)),
+    };
+    rotation.outdated.iter().map(with_recovery_key).collect()
+}
+
+fn checklist(reader: &Formatter<'_>, keys: &Keys, rotation: &Rotation, ca_drive: Option<&CaDriveState>) -> Vec<String> {
+    let lang = reader.lang;
+    let mut lines = Vec::from_iter(ca_drive.map(|ca_drive| match ca_drive {
+        CaDriveState::Unknown | CaDriveState::NeedsFormerRecoveryKey => say!(lang, "keys-stick-pending"),
+        CaDriveState::Missing => say!(lang, "keys-stick-missing"),
+        CaDriveState::Unprotected(directory) => say!(lang, "keys-stick-unprotected", directory = directory.display()),
+        CaDriveState::Reencrypted(directory) => say!(lang, "keys-stick-reencrypted", directory = directory.display()),
+        CaDriveState::Created(directory) => say!(lang, "keys-stick-created", directory = directory.display()),
+    }));
+    let mut left =
+        Vec::from_iter((ca_drive.is_none() && !rotation.stick_checked).then(|| say!(lang, "keys-check-stick")));
+    if rotation.cause() == RotationCause::NotExposed {
+        lines.push(say!(lang, "keys-assumed-no-exposure"));
+    } else if let Some(ca_drive) = ca_drive {
+        let is_new = matches!(ca_drive, CaDriveState::Created(_) | CaDriveState::Missing);
+        left.push(if is_new { say!(lang, "keys-carry-over") } else { say!(lang, "keys-change-root") });
+        left.extend([
+            say!(lang, "keys-change-mail"),
+            say!(lang, "keys-change-bucket"),
+            say!(lang, "keys-change-key-files"),
+        ]);
+    }
+    let (people, nodes, copies) =
+        (keys.exposed_person_ids.len(), &rotation.unpurged_nodes, describe_outdated_backups(reader, rotation));
+    left.extend((people > 0).then(|| say!(lang, "keys-reset-people", count = people)));
+    left.extend((!nodes.is_empty()).then(|| say!(lang, "keys-nodes-purge", nodes = nodes.join(", "))));
+    left.extend((!copies.is_empty()).then(|| say!(lang, "keys-attach-outdated", copies = copies.join("; "))));
+    left.extend((copies.is_empty() && !rotation.has_new_copy).then(|| say!(lang, "keys-attach-one")));
+    left.extend((!rotation.has_passed_drill).then(|| say!(lang, "keys-run-drill")));
+    lines.extend((!left.is_empty()).then(|| say!(lang, "keys-checklist")));
+    lines.extend(left);
+    if rotation.cause() != RotationCause::PaperLost {
+        let is_free = may_destroy_old_recovery_key(rotation, ca_drive);
+        lines.push(if is_free { say!(lang, "keys-destroy-former") } else { say!(lang, "keys-keep-former") });
+    }
+    lines
+}
+
+fn to_json(keys: &Keys, ca_drive: Option<&CaDriveState>) -> Value {
+    let unit = |unit: &KeyHolder| json!({ "node_id": unit.node_id, "name": unit.name, "answers": unit.answers, "has_new_root": unit.has_new_root });
+    let rotation = |rotation: &Rotation| {
+        json!({
+            "id": ids::hex(&rotation.id),
+            "epoch": rotation.epoch,
+            "cause": cause(rotation).0,
+            "stage": stage(rotation).0,
+            "proposed_at": rfc3339_if_set(rotation.proposed_ms),
+            "minutes_left": rotation.minutes_left,
+            "ended_at": rfc3339_if_set(rotation.ended_ms),
+            "unpurged_nodes": rotation.unpurged_nodes,
+            "outdated_copies": rotation.outdated_copies,
+            "has_new_copy": rotation.has_new_copy,
+            "has_passed_drill": rotation.has_passed_drill,
+            "may_destroy_old_paper": may_destroy_old_recovery_key(rotation, ca_drive),
+        })
+    };
+    json!({
+        "epoch": keys.epoch,
+        "paper_made_at": rfc3339_if_set(keys.paper_made_ms),
+        "paper_checked_at": rfc3339_if_set(keys.paper_checked_ms),
+        "paper_check_due": keys.paper_check_due,
+        "units": keys.units.iter().map(unit).collect::<Vec<_>>(),
+        "exposed_person_ids": keys.exposed_person_ids.iter().map(|id| ids::format_id(id)).collect::<Vec<_>>(),
+        "rotation": keys.rotation.as_ref().map(rotation),
+    })
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed rotations: one that waits for a manager, and one that is done while a backup disk is still outdated.
+
+    use super::*;
+    use crate::golden::{SAMPLE_TIME_MS, id, zone};
+    use plantao_messages::Lang;
+
+    fn keys(stage: RotationStage) -> Keys {
+        let unit = |(node_id, name): (u64, &str)| KeyHolder {
+            node_id,
+            name: name.into(),
+            answers: node_id == 1,
+            has_new_root: node_id == 1,
+        };
+        let rotation = Rotation {
+            id: id(0x3c),
+            epoch: 2,
+            cause: RotationCause::Exposed.into(),
+            stage: stage.into(),
+            proposed_ms: SAMPLE_TIME_MS,
+            ..Rotation::default()
+        };
+        let units = [(1, "centro"), (2, "jardins")].map(unit).into();
+        Keys { epoch: 1, paper_checked_ms: SAMPLE_TIME_MS, units, rotation: Some(rotation), ..Keys::default() }
+    }
+
+    pub(crate) fn awaits_manager(lang: Lang) -> Report {
+        status(&Formatter { lang, zone: &zone() }, &keys(RotationStage::AwaitsManager), None, &[])
+    }
+
+    pub(crate) fn done(lang: Lang) -> Report {
+        let mut keys = Keys { epoch: 2, exposed_person_ids: vec![id(7)], ..keys(RotationStage::Done) };
+        keys.rotation = keys.rotation.map(|rotation| Rotation {
+            ended_ms: SAMPLE_TIME_MS + 90_000,
+            unpurged_nodes: vec!["jardins".into()],
+            outdated_copies: vec!["/media/backup".into()],
+            outdated: vec![OutdatedCopy { label: "/media/backup".into(), ..OutdatedCopy::default() }],
+            ..rotation
+        });
+        status(
+            &Formatter { lang, zone: &zone() },
+            &keys,
+            Some(&CaDriveState::Reencrypted("/media/autoridade".into())),
+            &["servidor".into()],
+        )
+    }
+
+    #[test]
+    fn old_recovery_key_may_be_destroyed_only_when_nothing_needs_it() {
+        let says_destroy = |rotation: Rotation, ca_drive: Option<&CaDriveState>| {
+            next_steps(
+                &Formatter { lang: Lang::En, zone: &crate::golden::zone() },
+                &Keys::default(),
+                &rotation,
+                ca_drive,
+            )
+            .concat()
+            .contains("destroy")
+        };
+        let stage = RotationStage::Done.into();
+        let free = || Rotation { stage, has_new_copy: true, has_passed_drill: true, ..Rotation::default() };
+        assert!(says_destroy(free(), None));
+        assert!(!says_destroy(free(), Some(&CaDriveState::NeedsFormerRecoveryKey)));
+        assert!(!says_destroy(Rotation { has_new_copy: false, ..free() }, None));
+        assert!(!says_destroy(Rotation { has_passed_drill: false, ..free() }, None));
+        assert!(!says_destroy(Rotation { outdated_copies: vec!["disk".into()], ..free() }, None));
+        assert!(!says_destroy(Rotation { stage: RotationStage::Rewrapping.into(), ..free() }, None));
+    }
+}

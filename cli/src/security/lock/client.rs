@@ -1,0 +1,122 @@
+//! Reaches the unlock servers through the admin ports: through one node first, and through all others if an unlock server is
+//! silent.
+
+use crate::failure::Failure;
+use crate::monitoring::status;
+use crate::session::Session;
+use futures_util::future::{BoxFuture, join_all};
+use plantao_client::{AdminNode, Error};
+use plantao_proto::public::v1::{
+    ComputerLock, ListLocksRequest, ListLocksResponse, LockVerdict, OrderLockRequest, OrderLockResponse,
+};
+use plantao_text::Phrase;
+use std::cmp::Reverse;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum LockAction {
+    Block,
+    Allow,
+}
+
+/// The result of a block or an allowance.
+pub(super) struct LockActionResult {
+    pub(super) server: ComputerLock,
+    pub(super) is_logged: bool,
+}
+
+/// The nodes that answer the CLI, the most up-to-date first. There is at least one.
+pub(super) struct LockClient(Vec<AdminNode>);
+
+impl LockClient {
+    pub(super) async fn connect(session: &Session) -> Result<Self, Failure> {
+        let (cluster, _) = session.admin()?;
+        let asked = status::poll_status(&cluster).await;
+        let why = asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
+        let nodes = cluster.admin_nodes().iter().zip(asked);
+        let mut nodes: Vec<_> = nodes.filter_map(|(node, asked)| Some((node.clone(), asked.answer.ok()?))).collect();
+        if nodes.is_empty() {
+            return Err(Failure::Connect { why });
+        }
+        // On a tie the off-site node comes first: it is an unlock server itself, and it is not the stolen unit.
+        nodes.sort_by_key(|(_, own)| (Reverse(own.applied_index), own.unsealed));
+        Ok(Self(nodes.into_iter().map(|(node, _)| node).collect()))
+    }
+
+    /// Lists the servers as a single node knows them, which is enough to find a server by name.
+    pub(super) async fn list_servers(&self) -> Result<Vec<ComputerLock>, Failure> {
+        Ok(self.ask(|node| node.list_locks(ListLocksRequest::default()), |_| true).await?.0.computers)
+    }
+
+    pub(super) async fn list(&self, since_ms: Option<i64>) -> Result<Vec<ComputerLock>, Failure> {
+        let request = ListLocksRequest { since_ms: since_ms.unwrap_or(0) };
+        let suffices = |list: &ListLocksResponse| list.computers.iter().all(is_complete);
+        let (mut first, others) = self.ask(|node| node.list_locks(request), suffices).await?;
+        for other in others.into_iter().flat_map(|list| list.computers) {
+            if let Some(known) = first.computers.iter_mut().find(|known| known.node_id == other.node_id) {
+                merge(known, other);
+            }
+        }
+        Ok(first.computers)
+    }
+
+    pub(super) async fn send_action(&self, node_id: u64, order: LockAction) -> Result<LockActionResult, Failure> {
+        let request = OrderLockRequest { node_id, block: order == LockAction::Block };
+        let suffices = |answer: &OrderLockResponse| answer.computer.as_ref().is_some_and(is_complete);
+        let (first, others) = self.ask(|node| node.order_lock(request), suffices).await?;
+        let is_logged = first.is_logged || others.iter().any(|other| other.is_logged);
+        let missing = || Failure::BadResponse { why: Phrase("cli-object-missing-in-answer").to_string() };
+        let mut server = first.computer.ok_or_else(missing)?;
+        others.into_iter().filter_map(|other| other.computer).for_each(|other| merge(&mut server, other));
+        Ok(LockActionResult { server, is_logged })
+    }
+
+    /// Asks the first node and, unless its response suffices, all other nodes.
+    async fn ask<'a, T>(
+        &'a self,
+        call: impl Fn(&'a AdminNode) -> BoxFuture<'a, Result<T, Error>>,
+        suffices: impl Fn(&T) -> bool,
+    ) -> Result<(T, Vec<T>), Failure> {
+        let first = call(&self.0[0]).await;
+        let others = if first.as_ref().is_ok_and(suffices) { &[] } else { &self.0[1..] };
+        let mut others = join_all(others.iter().map(call)).await.into_iter().flatten();
+        let first = first.or_else(|error| others.next().ok_or(error)).map_err(Failure::from_admin_error)?;
+        Ok((first, others.collect()))
+    }
+}
+
+pub(super) fn silent_unlock_servers(server: &ComputerLock) -> Vec<&str> {
+    server
+        .keepers
+        .iter()
+        .filter(|unlock_server| !unlock_server.answers)
+        .map(|unlock_server| unlock_server.name.as_str())
+        .collect()
+}
+
+fn is_complete(server: &ComputerLock) -> bool {
+    silent_unlock_servers(server).is_empty()
+}
+
+/// Merges what another node has heard from the unlock servers. An unlock counts if any unlock server knows of it.
+pub(super) fn merge(known: &mut ComputerLock, other: ComputerLock) {
+    if is_complete(known) {
+        return;
+    }
+    let is_unlocked = [known.verdict(), other.verdict()].contains(&LockVerdict::Opened);
+    for unlock_server in &mut known.keepers {
+        unlock_server.answers |= other.keepers.iter().any(|same| same.node_id == unlock_server.node_id && same.answers);
+    }
+    known.is_running |= other.is_running;
+    known.is_blocked |= other.is_blocked;
+    known.has_moved |= other.has_moved;
+    known.has_router |= other.has_router;
+    known.last_open_ms = known.last_open_ms.max(other.last_open_ms);
+    known.events.extend(other.events);
+    known.events.sort_by_key(|event| Reverse((event.at_ms, event.kind)));
+    known.events.dedup();
+    if is_unlocked {
+        known.set_verdict(LockVerdict::Opened);
+    } else if is_complete(known) {
+        known.set_verdict(LockVerdict::NotOpened);
+    }
+}

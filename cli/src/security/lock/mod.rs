@@ -1,0 +1,90 @@
+//! `plantao lock status|block|allow`: the units that keep their keys in memory only. Nothing here needs a leader.
+
+mod client;
+pub(crate) mod departing_servers;
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+pub(crate) mod samples;
+pub(crate) mod view;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use clap::Subcommand;
+use client::{LockAction, LockClient, silent_unlock_servers};
+use plantao_proto::public::v1::{ComputerLock, LockState};
+use plantao_text::{Phrase, text};
+use view::LockView;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum LockCommand {
+    #[command(about = "help-lock-status")]
+    Status {
+        #[arg(long, value_name = "WHEN", help = "help-lock-status-since")]
+        since: Option<String>,
+    },
+    #[command(about = "help-lock-block")]
+    Block {
+        #[arg(value_name = "NODE", help = "help-lead-prefer-node")]
+        node: String,
+    },
+    #[command(about = "help-lock-allow")]
+    Allow {
+        #[arg(value_name = "NODE", help = "help-lead-prefer-node")]
+        node: String,
+    },
+}
+
+pub(crate) async fn run(command: LockCommand, session: &Session) -> Result<Exit, Failure> {
+    match command {
+        LockCommand::Status { since } => status(since.as_deref(), session).await,
+        LockCommand::Block { node } => run_action(&node, LockAction::Block, session).await,
+        LockCommand::Allow { node } => run_action(&node, LockAction::Allow, session).await,
+    }
+}
+
+async fn status(since: Option<&str>, session: &Session) -> Result<Exit, Failure> {
+    let since_ms = since.map(|text| session.zone.parse_past(text)).transpose()?;
+    let servers = LockClient::connect(session).await?.list(since_ms).await?;
+    session.out.print_report(&LockView::new(session).list(&servers, since_ms))?;
+    // Removed servers do not affect the exit code, because their unlock servers may be gone for good.
+    Ok(exit_code(servers.iter().filter(|server| !server.is_removed)))
+}
+
+async fn run_action(node: &str, order: LockAction, session: &Session) -> Result<Exit, Failure> {
+    let lock_client = LockClient::connect(session).await?;
+    let node_id = find_node_id(&lock_client.list_servers().await?, node, order)?;
+    let ordered = lock_client.send_action(node_id, order).await?;
+    session.out.print_report(&LockView::new(session).action_report(&ordered, order))?;
+    Ok(exit_code([&ordered.server]))
+}
+
+fn exit_code<'a>(servers: impl IntoIterator<Item = &'a ComputerLock>) -> Exit {
+    if servers.into_iter().all(|server| silent_unlock_servers(server).is_empty()) { Exit::Done } else { Exit::Partial }
+}
+
+/// Returns the id of the node that an order is for. A name means a removed node only if no current node has that name.
+fn find_node_id(servers: &[ComputerLock], text: &str, order: LockAction) -> Result<u64, Failure> {
+    let is_named = |server: &&ComputerLock| server.name == text || text.parse() == Ok(server.node_id);
+    let mut found: Vec<&ComputerLock> = servers.iter().filter(is_named).collect();
+    if found.iter().any(|server| !server.is_removed) {
+        found.retain(|server| !server.is_removed);
+    }
+    match found.as_slice() {
+        [] => Err(Failure::NotFound { what: Phrase("node"), text: text.to_owned() }),
+        [server] if server.state() == LockState::NotLocked => {
+            let why = text!("cli-server-not-locked", text).to_string();
+            Err(Failure::BadValue { field: "NODE", why })
+        }
+        [server] if server.is_removed && order == LockAction::Allow => {
+            let why = Phrase("cli-server-removed").to_string();
+            Err(Failure::BadValue { field: "NODE", why })
+        }
+        [server] => Ok(server.node_id),
+        many => Err(Failure::AmbiguousId {
+            what: Phrase("node"),
+            text: text.to_owned(),
+            matches: many.iter().map(|server| format!("{} ({})", server.name, server.node_id)).collect(),
+        }),
+    }
+}

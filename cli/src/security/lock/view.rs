@@ -1,0 +1,269 @@
+//! Locks and their verdicts as tables and as JSON. These are pure functions of the nodes' responses.
+
+use super::client::{LockAction, LockActionResult, silent_unlock_servers};
+use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::session::Session;
+use crate::time;
+use crate::time::Zone;
+use plantao_messages::{Lang, say};
+use plantao_privacy::theft::lock_status_sentence;
+use plantao_proto::admin::v1::Member;
+use plantao_proto::public::v1::{ComputerLock, LockEvent, LockEventKind, LockKeeper, LockState, LockVerdict};
+use plantao_text::Phrase;
+use serde_json::{Map, Value, json};
+
+pub(super) struct LockView<'a> {
+    pub(super) lang: Lang,
+    pub(super) zone: &'a Zone,
+}
+
+impl<'a> LockView<'a> {
+    pub(super) fn new(session: &'a Session) -> Self {
+        Self { lang: session.out.lang, zone: &session.zone }
+    }
+
+    /// A healthy server, or a stolen server whose keys were replaced, gets a verdict only if the user gave the time of a theft.
+    pub(super) fn list(&self, servers: &[ComputerLock], since_ms: Option<i64>) -> Report {
+        let (lang, mut footer) = (self.lang, Vec::new());
+        for server in servers.iter().filter(|server| is_locked(server)) {
+            if since_ms.is_some() {
+                footer.extend(self.verdict_since(server));
+            } else if condition(server).0 != Phrase("lock-running-word") && !server.keys_replaced {
+                footer.extend(self.verdict(server));
+            }
+            match server {
+                ComputerLock { is_removed: true, .. } => {}
+                _ if server.keepers.is_empty() => footer.push(say!(lang, "lock-tool-no-keeper", name = server.name)),
+                _ if server.has_portable_router && server.has_router => {
+                    footer.push(say!(lang, "change-portable-router", name = server.name))
+                }
+                _ if silent_unlock_servers(server).is_empty() && !server.has_router => {
+                    footer.push(say!(lang, "lock-no-router", name = server.name))
+                }
+                _ => {}
+            }
+        }
+        let unsettled = servers.iter().filter(|one| !(one.keys_replaced || (one.is_removed && one.is_destroyed)));
+        footer.extend(unsettled.filter_map(|one| lock_status_sentence(lang, one)));
+        if servers.iter().any(|server| !is_locked(server) && !server.is_removed) {
+            footer.push(say!(lang, "lock-how-to-lock"));
+        }
+        Report {
+            kind: "lock_status",
+            head: Map::from_iter([("since".to_owned(), since_ms.and_then(time::rfc3339).into())]),
+            items: Items::Many("locks", servers.iter().map(lock_json).collect()),
+            table: self.table(servers, footer),
+        }
+    }
+
+    pub(super) fn action_report(
+        &self,
+        LockActionResult { server, is_logged }: &LockActionResult,
+        order: LockAction,
+    ) -> Report {
+        let mut footer = vec![self.outcome(server, order)];
+        footer.extend((order == LockAction::Block).then(|| say!(self.lang, "lock-undo-block", name = server.name)));
+        footer.extend((!is_logged).then(|| say!(self.lang, "lock-not-logged")));
+        match order {
+            LockAction::Block if server.is_running => {
+                footer.push(say!(self.lang, "lock-still-open", name = server.name))
+            }
+            LockAction::Block => footer.extend(self.verdict(server)),
+            LockAction::Allow => {}
+        }
+        let order = if order == LockAction::Block { "block" } else { "allow" };
+        Report {
+            kind: "lock_order",
+            head: Map::from_iter([("order".to_owned(), order.into()), ("logged".to_owned(), (*is_logged).into())]),
+            items: Items::One("lock", lock_json(server)),
+            table: self.table(std::slice::from_ref(server), footer),
+        }
+    }
+
+    /// Says whether every unlock server has received the order.
+    pub(super) fn outcome(&self, server: &ComputerLock, order: LockAction) -> String {
+        let (lang, name, is_heard) = (self.lang, &server.name, silent_unlock_servers(server).is_empty());
+        match order {
+            LockAction::Block if is_heard && server.is_blocked => say!(lang, "lock-blocked", name),
+            LockAction::Block => {
+                say!(lang, "lock-block-missed", name, unlock_servers = self.silent_unlock_servers_text(server))
+            }
+            LockAction::Allow if server.keepers.is_empty() => say!(lang, "lock-tool-no-keeper", name),
+            LockAction::Allow if is_heard => say!(lang, "lock-allowed", name),
+            LockAction::Allow => {
+                say!(lang, "lock-allowance-missed", name, unlock_servers = self.silent_unlock_servers_text(server))
+            }
+        }
+    }
+
+    /// The verdict without a time of theft, in which the unlock after an earlier, ordinary power cut counts too.
+    pub(super) fn verdict(&self, server: &ComputerLock) -> Vec<String> {
+        let mut lines = self.verdict_since(server);
+        lines.extend((server.verdict() == LockVerdict::Opened).then(|| say!(self.lang, "lock-name-the-time")));
+        lines
+    }
+
+    /// Says whether the server was unlocked again, with a caveat if its disk can be unlocked without the cluster.
+    fn verdict_since(&self, server: &ComputerLock) -> Vec<String> {
+        let (lang, last_unlock_event) = (self.lang, self.zone.format_second(server.last_open_ms, self.lang));
+        // A removed server shows its node id, because its successor may have the same name.
+        let name = match server.is_removed {
+            true => format!("{} ({})", server.name, server.node_id),
+            false => server.name.clone(),
+        };
+        let unlock =
+            last_unlock(server).map(|event| match (event.kind(), self.zone.format_second(event.at_ms, lang)) {
+                (LockEventKind::OpenedByCard, at) => say!(lang, "lock-tool-by-card", at, address = event.address),
+                (_, at) => say!(lang, "lock-tool-by-keeper", at, address = event.address),
+            });
+        let verdict = match server.verdict() {
+            LockVerdict::Opened => say!(
+                lang,
+                "lock-tool-opened",
+                name,
+                opening = unlock.unwrap_or_else(|| say!(lang, "lock-open-at", at = last_unlock_event))
+            ),
+            LockVerdict::NotOpened if server.last_open_ms == 0 => say!(lang, "lock-never-opened", name),
+            LockVerdict::NotOpened => {
+                let last = unlock.map(|unlock| format!(" {}", say!(lang, "lock-last-opening", unlock)));
+                say!(lang, "lock-tool-not-opened", name, since = last_unlock_event) + &last.unwrap_or_default()
+            }
+            LockVerdict::Unknown | LockVerdict::Unspecified => {
+                say!(lang, "lock-tool-unknown", name, unlock_servers = self.silent_unlock_servers_text(server))
+            }
+        };
+        let caveat = (server.state() == LockState::OldKeysMayRemain).then(|| say!(lang, "lock-tool-old-keys", name));
+        std::iter::once(verdict).chain(caveat).collect()
+    }
+
+    fn silent_unlock_servers_text(&self, server: &ComputerLock) -> String {
+        let names = silent_unlock_servers(server);
+        if names.is_empty() { say!(self.lang, "lock-some-keeper") } else { names.join(", ") }
+    }
+
+    fn table(&self, servers: &[ComputerLock], footer: Vec<String>) -> Table {
+        let columns = vec![
+            Column::number(Phrase("id")),
+            Column::left(Phrase("node")),
+            Column::left(Phrase("lock-lock")),
+            Column::left(Phrase("state")),
+            Column::left(Phrase("lock-keepers")),
+            Column::left(Phrase("lock-last-open-word")),
+        ];
+        Table { footer, ..Table::new(columns, servers.iter().map(|server| self.row(server)).collect()) }
+    }
+
+    fn row(&self, server: &ComputerLock) -> Vec<Cell> {
+        let cell = |(word, tone): (Phrase, Tone)| Cell { text: self.lang.word(word).to_owned(), tone };
+        let unlock_server = |unlock_server: &LockKeeper| match unlock_server.answers {
+            true => unlock_server.name.clone(),
+            false => format!("{} ({})", unlock_server.name, self.lang.word(Phrase("state-silent"))),
+        };
+        let unlock_servers = Vec::from_iter(server.keepers.iter().map(unlock_server)).join(", ");
+        vec![
+            server.node_id.to_string().into(),
+            server.name.as_str().into(),
+            cell(state_word(server.state())),
+            if is_locked(server) || server.is_removed { cell(condition(server)) } else { "–".into() },
+            if unlock_servers.is_empty() { "–".into() } else { unlock_servers.into() },
+            self.zone.format_minute_if_set(server.last_open_ms, self.lang).into(),
+        ]
+    }
+}
+
+/// The line of `plantao status`: the units, grouped by the state of their locks.
+pub(crate) fn states_line<'a>(members: impl Iterator<Item = &'a Member>, lang: Lang) -> Option<String> {
+    let units: Vec<&Member> = members.filter(|member| member.keyed).collect();
+    let group = |state: LockState| {
+        let names: Vec<&str> = units.iter().filter(|unit| state_of(unit) == state).map(|unit| &*unit.name).collect();
+        (!names.is_empty()).then(|| format!("{} ({})", names.join(", "), lang.word(state_word(state).0)))
+    };
+    let states = [LockState::Locked, LockState::OldKeysMayRemain, LockState::NotLocked];
+    let groups: Vec<String> = states.into_iter().filter_map(group).collect();
+    (!groups.is_empty()).then(|| say!(lang, "lock-states", groups = groups.join("; ")))
+}
+
+/// Returns the lock's state for JSON. `None` for an off-site node, which is never locked.
+pub(crate) fn member_state(member: &Member) -> Option<&'static str> {
+    member.keyed.then(|| state_key(state_of(member)))
+}
+
+pub(super) fn state_of(member: &Member) -> LockState {
+    match (member.is_locked, member.may_hold_old_keys) {
+        (false, _) => LockState::NotLocked,
+        (true, false) => LockState::Locked,
+        (true, true) => LockState::OldKeysMayRemain,
+    }
+}
+
+pub(super) fn lock_json(server: &ComputerLock) -> Value {
+    let unlock_server = |unlock_server: &LockKeeper| json!({"node_id": unlock_server.node_id, "name": unlock_server.name, "answers": unlock_server.answers});
+    let event = |event: &LockEvent| {
+        let kind = match event.kind() {
+            LockEventKind::OpenedByKeeper => "opened_by_keeper",
+            LockEventKind::OpenedByCard => "opened_by_card",
+            LockEventKind::Refused => "refused",
+            LockEventKind::Unspecified => "unknown",
+        };
+        json!({"at": time::rfc3339(event.at_ms), "kind": kind, "address": event.address})
+    };
+    let verdict = match server.verdict() {
+        LockVerdict::NotOpened => "not_opened",
+        LockVerdict::Opened => "opened",
+        LockVerdict::Unknown | LockVerdict::Unspecified => "unknown",
+    };
+    json!({
+        "node_id": server.node_id,
+        "name": server.name,
+        "state": state_key(server.state()),
+        "removed": server.is_removed,
+        "closed_at": time::rfc3339_if_set(server.closed_ms),
+        "router_portable": server.has_portable_router,
+        "keys_replaced": server.keys_replaced,
+        "running": is_locked(server).then_some(server.is_running),
+        "blocked": server.is_blocked,
+        "moved": server.has_moved,
+        "router_known": server.has_router,
+        "keepers": Vec::from_iter(server.keepers.iter().map(unlock_server)),
+        "verdict": is_locked(server).then_some(verdict),
+        "last_open": time::rfc3339_if_set(server.last_open_ms),
+        "events": Vec::from_iter(server.events.iter().map(event)),
+    })
+}
+
+fn is_locked(server: &ComputerLock) -> bool {
+    matches!(server.state(), LockState::Locked | LockState::OldKeysMayRemain)
+}
+
+fn last_unlock(server: &ComputerLock) -> Option<&LockEvent> {
+    server
+        .events
+        .iter()
+        .find(|event| matches!(event.kind(), LockEventKind::OpenedByKeeper | LockEventKind::OpenedByCard))
+}
+
+fn condition(server: &ComputerLock) -> (Phrase, Tone) {
+    match server {
+        ComputerLock { is_removed: true, .. } => (Phrase("removed"), Tone::Plain),
+        ComputerLock { is_blocked: true, .. } => (Phrase("lock-blocked-word"), Tone::Bad),
+        ComputerLock { has_moved: true, .. } => (Phrase("lock-moved"), Tone::Bad),
+        ComputerLock { is_running: true, .. } => (Phrase("lock-running-word"), Tone::Good),
+        _ => (Phrase("state-silent"), Tone::Warn),
+    }
+}
+
+fn state_word(state: LockState) -> (Phrase, Tone) {
+    match state {
+        LockState::Locked => (Phrase("lock-locked-word"), Tone::Good),
+        LockState::OldKeysMayRemain => (Phrase("lock-old-keys-may-remain"), Tone::Warn),
+        LockState::NotLocked | LockState::Unspecified => (Phrase("lock-not-locked-word"), Tone::Warn),
+    }
+}
+
+fn state_key(state: LockState) -> &'static str {
+    match state {
+        LockState::Locked => "locked",
+        LockState::OldKeysMayRemain => "old_keys_may_remain",
+        LockState::NotLocked | LockState::Unspecified => "not_locked",
+    }
+}

@@ -1,0 +1,166 @@
+//! `plantao pki issue`: a certificate for a node, a person or a program.
+
+use super::{issued_view, parse};
+use crate::certificates::ca::{CaArgs, refuse_untrusted, start_lease};
+use crate::failure::Failure;
+use crate::input;
+use crate::session::Session;
+use crate::session::idempotence::Differences;
+use crate::session::options::role_parser;
+use clap::Args;
+use plantao_client::{AdminNode, Cluster};
+use plantao_messages::say;
+use plantao_net::identity::{Identity, Kind, Scope, Slug};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedRecord, Request};
+use plantao_net::transport::{CredentialsPaths, Marks};
+use plantao_text::text;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
+
+const DAY_SECONDS: u64 = 86_400;
+/// Outlasts an election, and still lets an operator issue certificates while the cluster is down.
+const RECORD_TIME_MAX: Duration = Duration::from_secs(10);
+const REQUEST_BYTES_MAX: u64 = 16 << 10;
+
+/// For whom.
+#[derive(Debug, Args)]
+pub(crate) struct IssueArgs {
+    #[command(flatten)]
+    ca: CaArgs,
+    #[arg(long, value_name = "DIR", help = "help-pki-issue-out")]
+    out: PathBuf,
+    #[command(flatten)]
+    whom: SubjectArguments,
+    #[arg(long, value_name = "ROLE", requires = "name", value_parser = role_parser(), help = "help-pki-issue-role")]
+    role: Option<Kind>,
+    #[arg(long, value_name = "UNIT", requires = "name", default_value = "rede", help = "help-pki-issue-unit")]
+    unit: String,
+    #[arg(long, value_name = "HOST", conflicts_with = "name", help = "help-pki-issue-host")]
+    host: Vec<String>,
+    #[arg(long, value_name = "DAYS", value_parser = clap::value_parser!(u64).range(1..=398), help = "help-pki-issue-days")]
+    days: Option<u64>,
+    #[arg(long, conflicts_with_all = ["days", "new_node"], help = "help-pki-issue-leased")]
+    leased: bool,
+    #[arg(long, value_name = "FILE", help = "help-pki-issue-request")]
+    request: Option<PathBuf>,
+    #[arg(long, value_name = "ROLE", requires = "name", value_delimiter = ',', value_parser = crate::session::options::person_role_parser(), help = "help-pki-issue-may-name")]
+    may_name: Vec<Kind>,
+}
+
+#[derive(Debug, Args)]
+#[group(required = true, multiple = false)]
+struct SubjectArguments {
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..), help = "help-pki-issue-whom-node")]
+    node: Option<u64>,
+    #[arg(long, value_name = "NAME", help = "help-pki-issue-whom-new-node")]
+    new_node: Option<String>,
+    #[arg(long, requires = "role", help = "help-pki-issue-whom-name")]
+    name: Option<String>,
+}
+
+pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failure> {
+    let (ca, lang, now) = (args.ca.open_for_signing(session)?, session.out.lang, SystemTime::now());
+    let (request, file) = request(args, &ca)?;
+    let is_managed = ca.is_protected() || request.terms.marks.leased;
+    let leader = if is_managed { find_leader(&ca, session).await } else { None };
+    if let Some(leader) = &leader {
+        refuse_untrusted(&ca, leader).await?;
+    }
+    let cluster = request.terms.marks.leased.then(|| session.admin()).transpose()?;
+    let pem = args.request.as_ref().map(|path| input::read_file(path, REQUEST_BYTES_MAX)).transpose()?;
+    let pem = pem.as_ref().map(|pem| String::from_utf8_lossy(pem));
+    if let Some(issued) = ca.find_equivalent(&request, pem.as_deref(), (&args.out, &file), now)?
+        && is_accepted(&issued.record, cluster.as_ref().map(|(cluster, _)| cluster)).await?
+    {
+        return session.report_change(issued_view(lang, &session.zone, &issued), false);
+    }
+    let leaf = match &pem {
+        Some(pem) => ca.prepare_for(pem, &request, &args.out, &file, now)?,
+        None => {
+            check_matches_existing_files(&request, &ca, &args.out, &file)?;
+            ca.prepare(&request, &args.out, &file, now)?
+        }
+    };
+    if let Some((cluster, _)) = cluster {
+        start_lease(&cluster, leaf.record()).await?;
+        session.out.print_remark(&say!(lang, "install-leased"));
+    } else if ca.is_protected() && args.whom.name.is_some() {
+        let is_recorded = leader.is_some() && record_in_cluster(leaf.record(), session).await;
+        if !is_recorded {
+            session.out.print_remark(&say!(lang, "install-not-recorded"));
+        }
+    }
+    if args.whom.node.is_some() && args.host.is_empty() {
+        session.out.print_remark(&say!(lang, "install-without-host"));
+    }
+    session.report_change(issued_view(lang, &session.zone, &leaf.write()?), true)?;
+    if args.whom.name.is_some() && args.request.is_none() {
+        session.advise(&say!(lang, "install-how-to-use", files = args.out.join(file.as_str()).display()));
+    }
+    Ok(())
+}
+
+/// Returns the leader of the CA's cluster, if the context leads to that cluster and it answers in time.
+async fn find_leader(ca: &CertificateAuthority, session: &Session) -> Option<AdminNode> {
+    let (cluster, _) = session.admin().ok()?;
+    let (leader, status) = tokio::time::timeout(RECORD_TIME_MAX, cluster.leader()).await.ok()??;
+    (status.cluster_name == ca.cluster().as_str()).then_some(leader)
+}
+
+/// `cluster` is given if the certificate needs a lease.
+async fn is_accepted(record: &IssuedRecord, cluster: Option<&Cluster>) -> Result<bool, Failure> {
+    let Some(cluster) = cluster else { return Ok(true) };
+    Ok(cluster.accepts(record).await?)
+}
+
+/// Fails if `directory` has a certificate and a key of this name with other content.
+fn check_matches_existing_files(
+    asked: &Request,
+    ca: &CertificateAuthority,
+    directory: &Path,
+    name: &Slug,
+) -> Result<(), Failure> {
+    let paths = CredentialsPaths::in_directory(directory, name.as_str());
+    let record = ca.record_of(&std::fs::read(paths.certificate).unwrap_or_default())?;
+    let Some(record) = record.filter(|_| paths.key.exists()) else { return Ok(()) };
+    let (found, mut differences) = (Request::from_record(&record)?, Differences::default());
+    let names = |request: &Request| Vec::from_iter(request.names.iter().map(ToString::to_string)).join(",");
+    differences.compare("--role, --unit", &found.identity, &asked.identity);
+    differences.compare("--host", names(&found), names(asked));
+    differences.compare("--leased, --may-name", &found.terms.marks, &asked.terms.marks);
+    if let Some((found, asked)) = found.terms.lifetime.zip(asked.terms.lifetime) {
+        differences.compare("--days", found.as_secs() / DAY_SECONDS, asked.as_secs() / DAY_SECONDS);
+    }
+    differences.ensure_none(text!("install-change-certificate"))
+}
+
+/// Records a certificate that needs no lease in the cluster, so that `pki list`, `pki revoke` and histories know its name. The
+/// certificate also works without this record.
+async fn record_in_cluster(issued: &IssuedRecord, session: &Session) -> bool {
+    let Ok((cluster, _)) = session.admin() else { return false };
+    matches!(tokio::time::timeout(RECORD_TIME_MAX, cluster.admit(issued.into())).await, Ok(Ok(())))
+}
+
+/// Returns the certificate request, and the name for its files.
+fn request(args: &IssueArgs, ca: &CertificateAuthority) -> Result<(Request, Slug), Failure> {
+    let cluster = ca.cluster().clone();
+    let (identity, file) = match (&args.whom.node, &args.whom.new_node, &args.whom.name) {
+        (Some(id), ..) => (Identity::Node { cluster, id: *id }, format!("node-{id}")),
+        (_, Some(name), _) => (Identity::NewNode { cluster, name: parse("--new-node", name)? }, name.clone()),
+        (.., name) => {
+            let name = name.clone().unwrap_or_default();
+            let identity = Identity::Unit {
+                cluster,
+                unit: parse::<Scope>("--unit", &args.unit)?,
+                kind: args.role.expect("--name requires --role"),
+                name: parse("--name", &name)?,
+            };
+            (identity, name)
+        }
+    };
+    let names = args.host.iter().map(|host| parse("--host", host)).collect::<Result<_, _>>()?;
+    let lifetime = args.days.map(|days| Duration::from_secs(days * DAY_SECONDS));
+    let leased = args.leased || (ca.is_protected() && lifetime.is_none() && args.whom.new_node.is_none());
+    let terms = CertificateTerms { lifetime, marks: Marks { leased, may_name: args.may_name.clone() } };
+    Ok((Request { identity, names, terms }, parse("--name", &file)?))
+}

@@ -1,0 +1,160 @@
+//! Lists, readmits and revokes certificates by the cluster's own records. None of this needs the CA.
+
+use crate::certificates::leaving_server::server_identities;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Column, Items, Report, Table};
+use crate::session::Session;
+use crate::time;
+use crate::time::Zone;
+use clap::Args;
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use plantao_client::{AdminNode, Cluster};
+use plantao_messages::{Lang, say};
+use plantao_proto::admin::v1::{Certificate, KnownCertificate, NodeStanding};
+use plantao_text::Phrase;
+use serde_json::{Map, json};
+use std::collections::BTreeMap;
+
+/// `--due` shows the certificates that expire within this many days.
+const DUE_DAYS: u32 = 10;
+const SERIAL_DIGITS_MIN: usize = 8;
+
+#[derive(Debug, Args)]
+pub(crate) struct AdmitArgs {
+    #[arg(help = "help-pki-leases-admit-whom")]
+    whom: String,
+}
+
+pub(super) async fn list(only_due: bool, session: &Session) -> Result<Exit, Failure> {
+    let mut all = session.admin()?.0.certificates().await?;
+    if only_due {
+        let soon_ms = time::now_ms() + i64::from(DUE_DAYS) * 86_400_000;
+        all.retain(|known| known.revoked_ms.is_none());
+        let lasts = |known: &&KnownCertificate| {
+            to_certificate(known).not_after_ms > soon_ms && known.lease_days_left.is_none_or(|days| days > DUE_DAYS)
+        };
+        let served: Vec<String> = all.iter().filter(lasts).map(|known| to_certificate(known).identity).collect();
+        all.retain(|known| !served.contains(&to_certificate(known).identity));
+    }
+    show(session, all).await
+}
+
+pub(super) async fn admit(args: &AdmitArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, _) = session.admin()?;
+    let mut found = find(&cluster, &args.whom).await?;
+    // Admits only the most recently used certificate, not every key that ever had this name.
+    found.sort_by_key(|known| (known.revoked_ms.is_none(), to_certificate(known).leased, known.lease_days_left));
+    let lapsed: Vec<_> =
+        found.iter().filter(|known| known.revoked_ms.is_none() && known.lease_days_left == Some(0)).collect();
+    if lapsed.len() > 1 {
+        let matches = lapsed.iter().map(|known| to_certificate(known).serial).collect();
+        return Err(Failure::AmbiguousId { what: Phrase("certificate"), text: args.whom.clone(), matches });
+    }
+    let certificate = found.last().map(to_certificate).unwrap_or_default();
+    cluster.admit(certificate.clone()).await.map_err(Failure::from_admin_error)?;
+    show(session, find(&cluster, &certificate.serial).await?).await
+}
+
+/// All certificates of one identity, or the one with this serial number.
+pub(super) async fn find(cluster: &Cluster, whom: &str) -> Result<Vec<KnownCertificate>, Failure> {
+    let mut found = cluster.certificates().await?;
+    found.retain(|known| {
+        let Certificate { identity, serial, .. } = to_certificate(known);
+        identity == whom
+            || identity.ends_with(&format!("/{whom}"))
+            || (whom.len() >= SERIAL_DIGITS_MIN && serial.starts_with(whom))
+    });
+    let mut matches: Vec<String> = found.iter().map(|known| to_certificate(known).identity).collect();
+    matches.sort();
+    matches.dedup();
+    match matches.len() {
+        0 => Err(Failure::NotFound { what: Phrase("certificate"), text: whom.to_owned() }),
+        1 => Ok(found),
+        _ => Err(Failure::AmbiguousId { what: Phrase("certificate"), text: whom.to_owned(), matches }),
+    }
+}
+
+pub(super) fn to_certificate(known: &KnownCertificate) -> Certificate {
+    known.certificate.clone().unwrap_or_default()
+}
+
+async fn show(session: &Session, all: Vec<KnownCertificate>) -> Result<Exit, Failure> {
+    session.print_list(&view(
+        session.out.lang,
+        &session.zone,
+        all,
+        &server_names_by_identity(&session.admin()?.0).await,
+    ))
+}
+
+/// Maps each identity to the name of the node on whose server it is. Empty if no node answers.
+pub(super) async fn server_names_by_identity(client: &Cluster) -> BTreeMap<String, String> {
+    let mut asked: FuturesUnordered<_> = client.admin_nodes().iter().map(AdminNode::get_members).collect();
+    while let Some(answer) = asked.next().await {
+        if let Ok(members) = answer
+            && let Ok(cluster) = members.cluster_name.parse()
+        {
+            let named = |node: &NodeStanding| {
+                server_identities(&cluster, node).into_iter().map(|one| (one, node.name.clone())).collect::<Vec<_>>()
+            };
+            return members.nodes.iter().flat_map(named).collect();
+        }
+    }
+    BTreeMap::new()
+}
+
+pub(super) fn view(
+    lang: Lang,
+    zone: &Zone,
+    mut all: Vec<KnownCertificate>,
+    servers: &BTreeMap<String, String>,
+) -> Report {
+    all.sort_by_cached_key(|known| to_certificate(known).identity);
+    let is_lasting = |known: &&KnownCertificate| {
+        to_certificate(known).leased && known.revoked_ms.is_none() && known.lease_days_left != Some(0)
+    };
+    let lasting: Vec<String> = all.iter().filter(is_lasting).map(|known| to_certificate(known).identity).collect();
+    let (items, rows) = all
+        .iter()
+        .map(|known| {
+            let Certificate { serial, identity, not_after_ms, leased } = to_certificate(known);
+            let (state, told) = match known.lease_days_left {
+                _ if known.revoked_ms.is_some() => ("revoked", say!(lang, "install-lease-revoked")),
+                _ if not_after_ms < time::now_ms() => ("expired", say!(lang, "install-lease-expired")),
+                Some(0) => ("lapsed", say!(lang, "install-lease-lapsed")),
+                Some(days) => ("valid", say!(lang, "install-lease-left", days)),
+                None => ("valid", say!(lang, "install-lease-valid")),
+            };
+            // `setup` leaves one unleased certificate behind, with which it admitted the operator's leased certificate.
+            let is_replaced = !leased && known.revoked_ms.is_none() && lasting.contains(&identity);
+            let told = if is_replaced { say!(lang, "install-lease-provisional", state = told) } else { told };
+            let server = servers.get(&identity);
+            let item = json!({
+                "serial": serial, "identity": identity, "state": state, "leased": leased,
+                "not_after": time::rfc3339(not_after_ms), "lease_days_left": known.lease_days_left, "node": server,
+            });
+            let server = server.map_or("–", String::as_str);
+            (
+                item,
+                vec![
+                    identity.into(),
+                    server.into(),
+                    told.into(),
+                    zone.format_minute(not_after_ms, lang).into(),
+                    serial.into(),
+                ],
+            )
+        })
+        .unzip();
+    let columns = [Phrase("identity"), Phrase("node"), Phrase("state"), Phrase("not-after"), Phrase("serial")]
+        .map(Column::left)
+        .into();
+    Report {
+        kind: "lease_list",
+        head: Map::new(),
+        items: Items::Many("certificates", items),
+        table: Table::new(columns, rows),
+    }
+}

@@ -1,0 +1,256 @@
+//! `plantao pki`: the built-in CA, for clusters without a CA of their own. The root's key stays in the CA's directory, which must
+//! not be on a node. The CLI contacts the nodes from the computer that has that directory.
+
+mod issue;
+mod leases;
+mod nodes;
+mod renew;
+mod revoke;
+mod revoked_operators;
+mod rotate;
+mod web_apps;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Column, Items, Report, Table};
+use crate::session::Session;
+use crate::time;
+use crate::time::Zone;
+use clap::Subcommand;
+use plantao_messages::{Lang, say};
+use plantao_net::pki::{CertificateAuthority, IssuedLeaf, IssuedRecord, ReportKey};
+use plantao_net::transport::unix_seconds;
+use plantao_text::{Phrase, text};
+use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::PathBuf;
+use std::str::FromStr;
+use std::time::SystemTime;
+
+/// Manage the certificates of the built-in certificate authority (CA).
+#[derive(Debug, Subcommand)]
+pub(crate) enum PkiCommand {
+    #[command(about = "help-pki-init")]
+    Init {
+        #[arg(long, value_name = "DIR", help = "help-pki-init-dir")]
+        dir: PathBuf,
+        #[arg(long = "network", value_name = "NAME", help = "help-pki-init-network", id = "network")]
+        cluster: String,
+    },
+    #[command(about = "help-pki-issue")]
+    Issue(issue::IssueArgs),
+    #[command(about = "help-pki-admit")]
+    Admit(leases::AdmitArgs),
+    #[command(about = "help-pki-renew")]
+    Renew(renew::RenewArgs),
+    #[command(about = "help-pki-revoke")]
+    Revoke(revoke::RevokeArgs),
+    #[command(about = "help-pki-crl")]
+    Crl(revoke::CrlArgs),
+    #[command(subcommand, about = "help-pki-rotate-ca")]
+    RotateCa(rotate::RotateCommand),
+    #[command(about = "help-pki-report-key")]
+    ReportKey {
+        #[arg(value_name = "FILE", help = "help-pki-report-key-file")]
+        file: PathBuf,
+    },
+    #[command(about = "help-pki-list")]
+    List {
+        #[arg(long, value_name = "DIR", help = "help-pki-list-dir")]
+        dir: Option<PathBuf>,
+        #[arg(long, help = "help-pki-list-due")]
+        due: bool,
+    },
+}
+
+pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, Failure> {
+    let now = SystemTime::now();
+    match command {
+        PkiCommand::Init { dir, cluster } => {
+            let ca = CertificateAuthority::create(&parse("--network", &cluster)?, &dir, now)?;
+            session.out.print_note(&text!("cli-root-made", directory = dir.display().to_string()));
+            session.out.print_report(&Report {
+                kind: "authority",
+                head: Map::new(),
+                items: Items::One(
+                    "authority",
+                    json!({"cluster": ca.cluster().as_str(), "directory": dir, "roots": dir.join("ca.crt")}),
+                ),
+                table: Table::pairs(
+                    session.out.lang,
+                    vec![
+                        (Phrase("cluster"), ca.cluster().as_str().into()),
+                        (Phrase("roots"), dir.join("ca.crt").display().to_string().into()),
+                    ],
+                ),
+            })?;
+        }
+        PkiCommand::Issue(args) => issue::run(&args, session).await?,
+        PkiCommand::Admit(args) => return leases::admit(&args, session).await,
+        PkiCommand::Renew(args) => return renew::run(args, session).await,
+        PkiCommand::Revoke(args) => return revoke::revoke(args, session).await,
+        PkiCommand::Crl(args) => return revoke::crl(args, session).await,
+        PkiCommand::RotateCa(command) => return rotate::run(command, session).await,
+        PkiCommand::ReportKey { file } => {
+            let public = file.with_added_extension("pub");
+            let is_there = |key: ReportKey| std::fs::read_to_string(&public).is_ok_and(|pem| pem == key.public_pem());
+            let changed = !ReportKey::read(&file).is_ok_and(is_there);
+            if changed {
+                ReportKey::create(&file)?;
+            }
+            let report = Report {
+                kind: "report_key",
+                head: Map::new(),
+                items: Items::One("report_key", json!({"key": file, "public": public})),
+                table: Table::pairs(
+                    session.out.lang,
+                    vec![
+                        (Phrase("key"), file.display().to_string().into()),
+                        (Phrase("public-key"), public.display().to_string().into()),
+                    ],
+                ),
+            };
+            session.report_change(report, changed)?;
+        }
+        PkiCommand::List { dir: None, due } => return leases::list(due, session).await,
+        PkiCommand::List { dir: Some(dir), due } => {
+            let ca = CertificateAuthority::open(&dir)?;
+            let mut issued = ca.list()?;
+            if due {
+                let now = unix_seconds(now);
+                let newest: BTreeMap<String, String> =
+                    issued.iter().map(|record| (record.identity.clone(), record.serial.clone())).collect();
+                // A certificate for joining is used only once, so it is never due for renewal.
+                issued.retain(|record| {
+                    newest.get(&record.identity) == Some(&record.serial) && !record.identity.contains("/node/new/")
+                });
+                issued.retain(|record| record.revoked.is_none() && record.renewal_due() <= now);
+            }
+            return session.print_list(&list_view(session.out.lang, &session.zone, &issued));
+        }
+    }
+    Ok(Exit::Done)
+}
+
+fn parse<T: FromStr<Err: fmt::Display>>(field: &'static str, text: &str) -> Result<T, Failure> {
+    text.parse().map_err(|error: T::Err| Failure::BadValue { field, why: error.to_string() })
+}
+
+fn to_json(record: &IssuedRecord) -> Value {
+    let seconds = |at: i64| time::rfc3339(at.saturating_mul(1_000));
+    json!({
+        "serial": record.serial,
+        "identity": record.identity,
+        "names": record.names,
+        "not_before": seconds(record.not_before),
+        "not_after": seconds(record.not_after),
+        "fingerprint": record.fingerprint,
+        "root": record.root,
+        "renewal_due": seconds(record.renewal_due()),
+        "revoked_at": record.revoked.and_then(|revoked| seconds(revoked.at)),
+        "revocation_reason": record.revoked.map(|revoked| revoked.reason.as_str()),
+    })
+}
+
+fn issued_view(lang: Lang, zone: &Zone, issued: &IssuedLeaf) -> Report {
+    let mut item = to_json(&issued.record);
+    item["certificate"] = json!(issued.certificate);
+    item["key"] = json!(issued.key);
+    item["roots"] = json!(issued.roots);
+    Report {
+        kind: "certificate",
+        head: Map::new(),
+        items: Items::One("certificate", item),
+        table: Table::pairs(
+            lang,
+            vec![
+                (Phrase("identity"), issued.record.identity.as_str().into()),
+                (Phrase("not-after"), zone.format_minute(issued.record.not_after.saturating_mul(1_000), lang).into()),
+                (Phrase("certificate"), issued.certificate.display().to_string().into()),
+                (Phrase("key"), issued.key.display().to_string().into()),
+                (Phrase("roots"), issued.roots.display().to_string().into()),
+                (Phrase("serial"), issued.record.serial.as_str().into()),
+            ],
+        ),
+    }
+}
+
+fn list_view(lang: Lang, zone: &Zone, issued: &[IssuedRecord]) -> Report {
+    let rows = issued.iter().map(|record| {
+        vec![
+            record.identity.as_str().into(),
+            zone.format_minute(record.not_after.saturating_mul(1_000), lang).into(),
+            record.names.join(", ").into(),
+            record.serial.as_str().into(),
+            record
+                .revoked
+                .map_or_else(String::new, |revoked| say!(lang, "audit-key", key = revoked.reason.as_str()))
+                .into(),
+            record.fingerprint.as_str().into(),
+        ]
+    });
+    Report {
+        kind: "certificate_list",
+        head: Map::new(),
+        items: Items::Many("certificates", issued.iter().map(to_json).collect()),
+        table: Table::new(
+            vec![
+                Column::left(Phrase("identity")),
+                Column::left(Phrase("not-after")),
+                Column::left(Phrase("name")).wide(),
+                Column::left(Phrase("serial")),
+                Column::left(Phrase("revoked")),
+                Column::left(Phrase("fingerprint")).wide(),
+            ],
+            rows.collect(),
+        ),
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod samples {
+    //! Fixed certificates for golden files.
+    use super::nodes::InstallResult;
+    use super::*;
+    use crate::golden::{SAMPLE_TIME_MS, zone};
+    use plantao_net::pki::{RevocationReason, RevokedRecord};
+
+    pub(crate) fn list(lang: Lang) -> Report {
+        let record = IssuedRecord {
+            marks: String::new(),
+            serial: "0f".repeat(16),
+            identity: "spiffe://estetica-sul/node/1".into(),
+            names: vec!["centro.example".into(), "10.0.0.1".into()],
+            not_before: SAMPLE_TIME_MS / 1_000,
+            not_after: SAMPLE_TIME_MS / 1_000 + 90 * 86_400,
+            fingerprint: "ab".repeat(32),
+            root: None,
+            revoked: None,
+        };
+        let taken = IssuedRecord {
+            serial: "1e".repeat(16),
+            identity: "spiffe://estetica-sul/unit/centro/reception/balcao-1".into(),
+            names: Vec::new(),
+            revoked: Some(RevokedRecord {
+                at: SAMPLE_TIME_MS / 1_000 + 3_600,
+                reason: RevocationReason::KeyCompromise,
+            }),
+            ..record.clone()
+        };
+        list_view(lang, &zone(), &[record, taken])
+    }
+
+    pub(crate) fn pushed(lang: Lang) -> Report {
+        let done = [
+            InstallResult { node: "centro".into(), outcome: Ok("7 / 2".into()) },
+            InstallResult {
+                node: "jardins".into(),
+                outcome: Err(format!("10.0.0.2:7401: {}", crate::golden::timed_out())),
+            },
+        ];
+        let mut head = Map::new();
+        head.insert("number".to_owned(), json!(7));
+        nodes::install_results_view("revocation_list", head, lang, &done)
+    }
+}

@@ -1,0 +1,229 @@
+//! `plantao pki renew`: renews certificates in files or, with `--nodes`, over the admin plane. There each node generates its own
+//! key, and the CLI signs on the computer that has the CA.
+//!
+//! ```text
+//! every member answers, a leader is known, the hour is right ─► for each node that is due:
+//!     look again ─► RequestCertificate ─► the CA signs ─► InstallCertificate ─► the node shows the new one
+//! ```
+//! Nodes are renewed one at a time, so that a fault affects one node and the rest keep their certificates.
+
+use super::nodes::{InstallResult, NodeCertificates, RespondingNode, failure_detail, report};
+use super::{issued_view, parse};
+use crate::certificates::ca::{CaArgs, start_lease};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::time;
+use clap::Args;
+use plantao_messages::Lang;
+use plantao_net::config::Ports;
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, LIST_LIFETIME, RenewWhen, Renewal, Request};
+use plantao_proto::admin::v1::{GetCertificateRequest, InstallCertificateRequest, RequestCertificateRequest};
+use plantao_text::{Phrase, text};
+use serde_json::Map;
+use std::path::PathBuf;
+use std::time::SystemTime;
+
+/// Whose certificates.
+#[derive(Debug, Args)]
+pub(crate) struct RenewArgs {
+    #[command(flatten)]
+    ca: CaArgs,
+    #[arg(long, value_name = "DIR", required_unless_present = "nodes", help = "help-pki-renew-out")]
+    out: Option<PathBuf>,
+    #[arg(required_unless_present = "nodes", help = "help-pki-renew-name")]
+    name: Option<String>,
+    #[arg(long, help = "help-pki-renew-now")]
+    now: bool,
+    #[arg(long, conflicts_with_all = ["out", "name"], help = "help-pki-renew-nodes")]
+    nodes: bool,
+    #[arg(long, value_name = "HOURS", requires = "nodes", help = "help-pki-renew-window")]
+    window: Option<HourWindow>,
+    #[arg(long, requires = "nodes", help = "help-pki-renew-yes")]
+    yes: bool,
+    #[arg(long, requires = "nodes", help = "help-pki-renew-leased")]
+    leased: bool,
+}
+
+/// A range of hours, `[from, to)`. It spans midnight if `from` is later than `to`.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct HourWindow {
+    from: String,
+    to: String,
+}
+
+impl std::str::FromStr for HourWindow {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let hour = |text: &str| {
+            let (hours, minutes) = text.split_once(':')?;
+            let number = |text: &str, below: u8| {
+                let digits = text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_digit());
+                digits.then(|| text.parse::<u8>().ok()).flatten().filter(|number| *number < below)
+            };
+            number(hours, 24).and(number(minutes, 60)).map(|_| text.to_owned())
+        };
+        let ends = text.split_once('-').and_then(|(from, to)| Some((hour(from)?, hour(to)?)));
+        let (from, to) = ends.filter(|(from, to)| from != to).ok_or(Phrase("cli-hours-such-as-02-00").local())?;
+        Ok(Self { from, to })
+    }
+}
+
+impl HourWindow {
+    /// Whether a time of day, such as `02:30`, is inside the window.
+    fn contains(&self, minute: &str) -> bool {
+        let (from, to) = (self.from.as_str(), self.to.as_str());
+        if from < to { (from..to).contains(&minute) } else { minute >= from || minute < to }
+    }
+}
+
+pub(crate) async fn run(args: RenewArgs, session: &Session) -> Result<Exit, Failure> {
+    let ca = args.ca.open_for_signing(session)?;
+    let (Some(out), Some(name)) = (&args.out, &args.name) else {
+        return nodes(&args, &ca, session).await;
+    };
+    let when = if args.now { RenewWhen::Now } else { RenewWhen::Due };
+    match ca.prepare_renewal(out, &parse("NAME", name)?, when, SystemTime::now())? {
+        Renewal::Renewed(leaf) => {
+            if leaf.record().marks().leased {
+                start_lease(&session.admin()?.0, leaf.record()).await?;
+            }
+            session.out.print_report(&issued_view(session.out.lang, &session.zone, &leaf.write()?))?;
+        }
+        Renewal::NotDue { due_at } => {
+            let due = session.zone.format_minute(due_at.saturating_mul(1_000), session.out.lang);
+            session.out.print_note(&text!("cli-not-due", due));
+        }
+    }
+    Ok(Exit::Done)
+}
+
+async fn nodes(args: &RenewArgs, ca: &CertificateAuthority, session: &Session) -> Result<Exit, Failure> {
+    if let Some(window) = &args.window {
+        let minute = session.zone.format_minute(time::now_ms(), Lang::En);
+        if !minute.get(11..).is_some_and(|minute| window.contains(minute)) {
+            let window = format!("{}-{}", window.from, window.to);
+            session.out.print_note(&text!("pki-outside-window", window));
+            return Ok(Exit::Done);
+        }
+    }
+    let nodes = NodeCertificates::fetch(session, ca).await?;
+    let now_ms = time::now_ms();
+    let due: Vec<&RespondingNode> = nodes
+        .responding
+        .iter()
+        .filter(|one| args.now || args.leased || one.certificate.renewal_due_ms <= now_ms)
+        .collect();
+    let mut done = Vec::new();
+    if due.is_empty() {
+        let next = nodes.responding.iter().map(|one| one.certificate.renewal_due_ms).min().unwrap_or(now_ms);
+        let next = session.zone.format_minute(next, session.out.lang);
+        session.out.print_note(&text!("pki-none-due", next));
+    } else {
+        nodes.ensure_all_nodes_healthy()?;
+        let names: Vec<_> = due.iter().map(|one| one.status.node_name.clone()).collect();
+        session.out.print_note(&text!("pki-renews", nodes = names));
+        session.confirm(args.yes, &text!("cli-ask", label = nodes.label))?;
+        done = renew(session, ca, &due, args.leased.then(CertificateTerms::leased)).await;
+    }
+    if done.iter().all(|one| one.outcome.is_ok()) {
+        refresh_revocation_lists(ca, &nodes, &mut done).await?;
+    }
+    report(session, "renewal", Map::new(), &done)
+}
+
+/// Renews these nodes' certificates one at a time, and stops at the first failure.
+pub(super) async fn renew(
+    session: &Session,
+    ca: &CertificateAuthority,
+    due: &[&RespondingNode],
+    terms: Option<CertificateTerms>,
+) -> Vec<InstallResult> {
+    let mut done: Vec<InstallResult> = Vec::new();
+    for one in due {
+        let outcome = renew_one(session, ca, one, terms.clone()).await.map_err(|failure| failure_detail(&failure));
+        let failed = outcome.is_err();
+        done.push(InstallResult { node: one.status.node_name.clone(), outcome });
+        if failed {
+            break;
+        }
+    }
+    done
+}
+
+async fn renew_one(
+    session: &Session,
+    ca: &CertificateAuthority,
+    one: &RespondingNode,
+    terms: Option<CertificateTerms>,
+) -> Result<String, Failure> {
+    // The previous node may have failed because of its new certificate.
+    NodeCertificates::fetch(session, ca).await?.ensure_all_nodes_healthy()?;
+    let shown = one.admin.get_certificate(GetCertificateRequest {}).await?;
+    let identity = parse("identity", &shown.identity)?;
+    let asked = one.admin.request_certificate(RequestCertificateRequest {}).await?;
+    let old = ca.list()?.into_iter().find(|record| record.serial == shown.serial);
+    let mut wanted = match old {
+        Some(record) => Request { identity, ..Request::from_record(&record)? },
+        None => Request { identity, names: Vec::new(), terms: CertificateTerms::default() },
+    };
+    wanted.terms = terms.unwrap_or(wanted.terms);
+    if wanted.names.is_empty() {
+        // Adds the node's host name, because other gRPC libraries verify it.
+        let own = one.status.members.iter().find(|member| member.node_id == one.status.node_id);
+        wanted.names.extend(own.and_then(|member| Ports::of_peer(&member.peer_address)?.host.parse().ok()));
+    }
+    let answered = ca.sign_request(&asked.request_pem, &wanted, SystemTime::now())?;
+    start_lease(&session.admin()?.0, &answered.record).await?;
+    let request = InstallCertificateRequest { certificate_pem: answered.certificate_pem };
+    let installed = one.admin.install_certificate(request).await?;
+    if installed.serial != answered.record.serial {
+        return Err(Failure::BadResponse {
+            why: text!("cli-node-shows-certificate", serial = installed.serial).to_string(),
+        });
+    }
+    Ok(session.zone.format_minute(installed.not_after_ms, session.out.lang))
+}
+
+/// If the CA uses revocation lists, sends new lists when any node's list is outdated or past half of its lifetime.
+async fn refresh_revocation_lists(
+    ca: &CertificateAuthority,
+    nodes: &NodeCertificates,
+    done: &mut Vec<InstallResult>,
+) -> Result<(), Failure> {
+    if !ca.has_lists()? {
+        return Ok(());
+    }
+    let newest = nodes.responding.iter().map(|one| one.certificate.revocation_number).max().unwrap_or(0);
+    let half_ms = i64::try_from(LIST_LIFETIME.as_millis() / 2).unwrap_or(i64::MAX);
+    let soon = time::now_ms().saturating_add(half_ms);
+    let wants = |one: &RespondingNode| {
+        one.certificate.revocation_number < newest.max(1) || one.certificate.revocation_next_update_ms < soon
+    };
+    if nodes.responding.iter().any(wants) {
+        let lists = ca.sign_lists(LIST_LIFETIME, SystemTime::now())?;
+        done.extend(nodes.push_revocation_lists(&lists.pem).await);
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn window_may_span_midnight() {
+        let window = |text: &str| text.parse::<HourWindow>();
+        let night = window("02:00-05:00").unwrap();
+        assert!(
+            night.contains("02:00") && night.contains("04:59") && !night.contains("05:00") && !night.contains("14:00")
+        );
+        let late = window("23:30-01:00").unwrap();
+        assert!(late.contains("23:30") && late.contains("00:59") && !late.contains("01:00") && !late.contains("12:00"));
+        for bad in ["", "2-5", "02:00", "02:00-24:00", "02:60-03:00", "02:00-02:00", "02:00-05:00-", "+2:00-05:00"] {
+            assert!(window(bad).is_err(), "{bad}");
+        }
+    }
+}

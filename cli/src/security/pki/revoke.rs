@@ -1,0 +1,215 @@
+//! `plantao pki revoke` and `plantao pki crl`: revokes certificates, and signs the revocation lists that nodes check.
+
+use super::leases;
+use super::nodes::{NodeCertificates, report};
+use super::parse;
+use crate::certificates::ca::CaArgs;
+use crate::certificates::leaving_server;
+use crate::certificates::leaving_server::ServerCertificates;
+use crate::cluster::member;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Items, Report, Table};
+use crate::session::Session;
+use crate::time;
+use clap::Args;
+use plantao_messages::say;
+use plantao_net::identity::Identity;
+use plantao_net::pki::{CertificateAuthority, IssuedRecord, RevocationReason, SignedLists};
+use plantao_proto::admin::v1::{Certificate, KnownCertificate};
+use plantao_text::{Phrase, text};
+use serde_json::{Map, json};
+use std::path::PathBuf;
+use std::time::{Duration, SystemTime};
+
+const DAY_SECONDS: u64 = 86_400;
+
+/// What is taken back.
+#[derive(Debug, Args)]
+pub(crate) struct RevokeArgs {
+    #[command(flatten)]
+    ca: CaArgs,
+    #[arg(help = "help-pki-revoke-whom")]
+    whom: String,
+    #[arg(long = "machine", conflicts_with_all = ["dir", "push"], help = "help-pki-revoke-machine", id = "machine")]
+    server: bool,
+    #[arg(long, conflicts_with = "dir", help = "help-pki-revoke-cascade")]
+    cascade: bool,
+    #[arg(long, value_name = "REASON", default_value = "key-compromise", value_parser = ["key-compromise", "superseded", "cessation-of-operation",
+        "affiliation-changed", "privilege-withdrawn"], help = "help-agenda-step-reason")]
+    reason: String,
+    #[arg(long, help = "help-pki-revoke-push")]
+    push: bool,
+    #[arg(long, value_name = "DAYS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=90), help = "help-pki-revoke-days")]
+    days: u64,
+    #[arg(long, help = "help-door-close-yes")]
+    yes: bool,
+}
+
+/// Where the lists go.
+#[derive(Debug, Args)]
+#[command(group = clap::ArgGroup::new("where").required(true).multiple(true).args(["out", "push"]))]
+pub(crate) struct CrlArgs {
+    #[command(flatten)]
+    ca: CaArgs,
+    #[arg(long, value_name = "FILE", help = "help-pki-revoke-crl-out")]
+    out: Option<PathBuf>,
+    #[arg(long, help = "help-pki-revoke-crl-push")]
+    push: bool,
+    #[arg(long, value_name = "DAYS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=90), help = "help-pki-revoke-crl-days")]
+    days: u64,
+}
+
+pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit, Failure> {
+    if args.server {
+        return revoke_server(&args, session).await;
+    }
+    if args.ca.dir.is_none() {
+        return revoke_in_cluster(&args, session).await;
+    }
+    let now = SystemTime::now();
+    let ca = args.ca.open_for_signing(session)?;
+    let reason: RevocationReason = parse("--reason", &args.reason)?;
+    let found = ca.find(&args.whom, now)?;
+    let certificates: Vec<Certificate> = found.iter().map(Into::into).collect();
+    confirm(&certificates, args.yes, ca.cluster().to_string(), session)?;
+    let revoked = ca.revoke(&args.whom, reason, now)?;
+    if args.push {
+        let lists = sign_revocation_lists(&ca, args.days, session)?;
+        let nodes = NodeCertificates::fetch(session, &ca).await?;
+        let mut head = json_head(&lists);
+        head.insert("revoked".to_owned(), revoked.iter().map(super::to_json).collect());
+        let done = nodes.push_revocation_lists(&lists.pem).await;
+        if nodes.responding.iter().any(|one| one.status.leader_id != 0) {
+            // Also records the revocation in the cluster, for nodes that are down or join later. Only the list, which needs no
+            // majority, must succeed.
+            let _ = session.admin()?.0.revoke(certificates.clone()).await;
+            cancel_revoked_operators_work(&args, &certificates, session).await?;
+        }
+        return report(session, "revocation", head, &done);
+    }
+    session.out.print_report(&view(session, &revoked))?;
+    session.out.print_note(&text!("pki-not-pushed"));
+    Ok(Exit::Done)
+}
+
+async fn revoke_in_cluster(args: &RevokeArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin()?;
+    let mut found = leases::find(&cluster, &args.whom).await?;
+    let (certificates, servers): (Vec<Certificate>, _) =
+        (found.iter().map(leases::to_certificate).collect(), leases::server_names_by_identity(&cluster).await);
+    confirm(&certificates, args.yes, label, session)?;
+    leaving_server::revoke(session, certificates.clone()).await?;
+    cancel_revoked_operators_work(args, &certificates, session).await?;
+    found.iter_mut().for_each(|known| known.revoked_ms = Some(time::now_ms()));
+    session.print_list(&leases::view(session.out.lang, &session.zone, found, &servers))
+}
+
+/// The revocation has succeeded, and may have ended this run's own access, so an error fails the command only with `--cascade`.
+async fn cancel_revoked_operators_work(
+    args: &RevokeArgs,
+    revoked: &[Certificate],
+    session: &Session,
+) -> Result<(), Failure> {
+    let settled = super::revoked_operators::cancel_work_of_revoked_operators(
+        revoked,
+        (args.cascade || args.yes).then_some(args.cascade),
+        session,
+    )
+    .await;
+    if settled.is_err() && !args.cascade {
+        session.out.print_stderr(&say!(session.out.lang, "change-legacy-unknown"));
+        return Ok(());
+    }
+    settled
+}
+
+async fn revoke_server(args: &RevokeArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin()?;
+    let keys = ServerCertificates::find(session, member::find_gone_nodes(session, &args.whom).await?, None).await?;
+    let servers = leases::server_names_by_identity(&cluster).await;
+    confirm(&keys.certificates, args.yes, label, session)?;
+    keys.revoke(session).await?;
+    cancel_revoked_operators_work(args, &keys.certificates, session).await?;
+    let revoked = |certificate| KnownCertificate {
+        certificate: Some(certificate),
+        revoked_ms: Some(time::now_ms()),
+        ..KnownCertificate::default()
+    };
+    let found = keys.certificates.into_iter().map(revoked).collect();
+    session.print_list(&leases::view(session.out.lang, &session.zone, found, &servers))
+}
+
+fn confirm(certificates: &[Certificate], yes: bool, label: String, session: &Session) -> Result<(), Failure> {
+    for Certificate { serial, identity, not_after_ms, .. } in certificates.iter().cloned() {
+        let until = session.zone.format_minute(not_after_ms, session.out.lang);
+        let node = identity.parse::<Identity>().is_ok_and(|identity| identity.is_node());
+        session.out.print_note(&text!("pki-revokes", identity, serial, until, node));
+    }
+    leaving_server::warn_of_own(session, certificates);
+    session.confirm(yes, &text!("cli-ask", label))
+}
+
+/// Signs new revocation lists.
+pub(crate) async fn crl(args: CrlArgs, session: &Session) -> Result<Exit, Failure> {
+    let ca = args.ca.open_for_signing(session)?;
+    let lists = sign_revocation_lists(&ca, args.days, session)?;
+    let mut head = json_head(&lists);
+    if let Some(file) = &args.out {
+        write_atomically(file, &lists.pem)?;
+        head.insert("file".to_owned(), json!(file));
+    }
+    if args.push {
+        let nodes = NodeCertificates::fetch(session, &ca).await?;
+        return report(session, "revocation_list", head, &nodes.push_revocation_lists(&lists.pem).await);
+    }
+    let number = lists.number.to_string();
+    let until = session.zone.format_minute(lists.next_update.saturating_mul(1_000), session.out.lang);
+    session.out.print_report(&Report {
+        kind: "revocation_list",
+        head: Map::new(),
+        items: Items::One("revocation_list", head.into()),
+        table: Table::pairs(
+            session.out.lang,
+            vec![
+                (Phrase("version"), number.into()),
+                (Phrase("until"), until.into()),
+                (Phrase("revoked"), lists.revoked.to_string().into()),
+            ],
+        ),
+    })?;
+    Ok(Exit::Done)
+}
+
+fn sign_revocation_lists(ca: &CertificateAuthority, days: u64, session: &Session) -> Result<SignedLists, Failure> {
+    let lifetime = Duration::from_secs(days.saturating_mul(DAY_SECONDS));
+    let lists = ca.sign_lists(lifetime, SystemTime::now())?;
+    if !lists.without_key.is_empty() {
+        let count = lists.without_key.len();
+        session.out.print_note(&text!("pki-roots-without-key", count));
+    }
+    Ok(lists)
+}
+
+fn json_head(lists: &SignedLists) -> Map<String, serde_json::Value> {
+    let mut head = Map::new();
+    head.insert("number".to_owned(), lists.number.into());
+    head.insert("next_update".to_owned(), time::rfc3339(lists.next_update.saturating_mul(1_000)).into());
+    head.insert("revoked_count".to_owned(), lists.revoked.into());
+    head
+}
+
+/// Replaces the file atomically, because a node may be reading it.
+pub(super) fn write_atomically(file: &std::path::Path, text: &str) -> Result<(), Failure> {
+    let mut temporary = file.as_os_str().to_owned();
+    temporary.push(".new");
+    let temporary = PathBuf::from(temporary);
+    std::fs::write(&temporary, text)
+        .and_then(|()| std::fs::File::open(&temporary)?.sync_all())
+        .and_then(|()| std::fs::rename(&temporary, file))
+        .map_err(|source| Failure::WriteFile { path: file.to_owned(), source })
+}
+
+fn view(session: &Session, revoked: &[IssuedRecord]) -> Report {
+    super::list_view(session.out.lang, &session.zone, revoked)
+}

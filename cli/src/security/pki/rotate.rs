@@ -1,0 +1,369 @@
+//! `plantao pki rotate-ca start|switch|finish`: replaces the cluster's root without ever refusing a valid caller. Each step
+//! checks that the previous step is complete everywhere, and is safe to repeat.
+//!
+//! ```text
+//! start   new root beside the old, the bundle of both on every node and web app (then: the bundle to people and programs)
+//! switch  the new root signs; nodes, web apps, the caller get a leaf under it   (then: people and programs renew)
+//! finish  no node shows a leaf under an old root: the bundle of the new one alone on every node
+//! ```
+
+use super::nodes::{InstallResult, NodeCertificates, RespondingNode, report};
+use super::renew::renew;
+use super::web_apps;
+use crate::certificates::ca::CaArgs;
+use crate::certificates::leaving_server::short_identity;
+use crate::certificates::operator_certificate;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::{Session, context};
+use clap::{Args, Subcommand};
+use plantao_messages::say;
+use plantao_net::identity::Identity;
+use plantao_net::pki::{CertificateAuthority, IssuedRecord, LIST_LIFETIME};
+use plantao_net::transport::{Fingerprint, unix_seconds};
+use plantao_proto::admin::v1::{Certificate, KnownCertificate};
+use plantao_text::{Phrase, text};
+use serde_json::{Map, json};
+use std::collections::BTreeSet;
+use std::time::SystemTime;
+
+const ROTATION_NOT_STARTED: Phrase = Phrase("cli-every-node-certificate-from-current");
+
+/// The steps.
+#[derive(Debug, Subcommand)]
+pub(crate) enum RotateCommand {
+    #[command(about = "help-pki-rotate-start")]
+    Start(StepArgs),
+    #[command(about = "help-pki-rotate-switch")]
+    Switch(StepArgs),
+    #[command(about = "help-pki-rotate-finish")]
+    Finish(FinishArgs),
+}
+
+/// Where the authority is.
+#[derive(Debug, Args)]
+pub(crate) struct StepArgs {
+    #[command(flatten)]
+    ca: CaArgs,
+    #[arg(long, help = "help-door-close-yes")]
+    yes: bool,
+}
+
+/// Where the authority is, and who may be left behind.
+#[derive(Debug, Args)]
+pub(crate) struct FinishArgs {
+    #[command(flatten)]
+    step: StepArgs,
+    #[arg(long, help = "help-pki-rotate-finish-leave-behind")]
+    leave_behind: bool,
+}
+
+pub(crate) async fn run(command: RotateCommand, session: &Session) -> Result<Exit, Failure> {
+    match command {
+        RotateCommand::Start(args) => start(&args, session).await,
+        RotateCommand::Switch(args) => switch(&args, session).await,
+        RotateCommand::Finish(args) => finish(&args, session).await,
+    }
+}
+
+async fn start(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
+    let (mut ca, nodes) = open_ca_and_nodes(args, session).await?;
+    session.confirm(args.yes, &text!("cli-ask", label = nodes.label))?;
+    let root = ca.add_root(SystemTime::now())?;
+    let done = nodes.push_roots(&ca).await;
+    let exit = report(session, "rotation", json_head("start", &root), &done)?;
+    warn_of_web_apps(session, &nodes, &ca, &root).await?;
+    copy_roots_to_context(session, &ca)?;
+    let bundle = ca.directory().join("ca.crt").display().to_string();
+    session.out.print_note(&text!("pki-root-added", bundle));
+    Ok(exit)
+}
+
+async fn switch(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
+    let (mut ca, nodes) = open_ca_and_nodes(args, session).await?;
+    // If an interrupted switch is repeated, the signing root is already the new root.
+    let root = ca.next_root().unwrap_or(ca.root());
+    if let Some(one) =
+        nodes.responding.iter().find(|one| !one.certificate.trusted_roots.iter().any(|known| is_root(known, &root)))
+    {
+        let why = text!("cli-not-trust-new-root", node_name = one.status.node_name).to_string();
+        return Err(Failure::RotationStepOutOfOrder { why });
+    }
+    check_root_is_trusted_locally(session, &root)?;
+    let old: Vec<&RespondingNode> =
+        nodes.responding.iter().filter(|one| !is_root(&one.certificate.root, &root)).collect();
+    let is_begun = plantao_net::pki::roots_in(ca.roots_pem().as_bytes())?.len() > 1;
+    if is_begun {
+        warn_of_web_apps(session, &nodes, &ca, &root).await?;
+    }
+    if old.is_empty() && ca.next_root().is_none() && !is_begun {
+        return Err(Failure::RotationStepOutOfOrder { why: ROTATION_NOT_STARTED.to_string() });
+    }
+    let others = identities_left_behind(session, &nodes, &ca, &root).await?.len();
+    let names: Vec<_> = old.iter().map(|one| one.status.node_name.clone()).collect();
+    if !old.is_empty() {
+        session.out.print_note(&text!("pki-switches", nodes = names, others));
+    }
+    session.confirm(args.yes, &text!("cli-ask", label = nodes.label))?;
+    ca.switch_root()?;
+    let mut done = renew(session, &ca, &old, None).await;
+    if done.iter().all(|one| one.outcome.is_ok()) {
+        done.extend(push_revocation_lists(&ca, &nodes).await?);
+        done.extend(web_apps::renew(session, &nodes, &ca).await?);
+    }
+    let exit = report(session, "rotation", json_head("switch", &root), &done)?;
+    renew_own_certificate(session, &ca).await?;
+    let left = identities_left_behind(session, &nodes, &ca, &root).await?;
+    print_left_behind(session, &left);
+    session.out.print_note(&text!("pki-switched", others = left.len()));
+    // Only a successor CA has records without a fingerprint, and `pki renew` needs the fingerprint to find a certificate.
+    let is_adopted = |record: &IssuedRecord| {
+        record.fingerprint.is_empty() && left.iter().any(|name| record.identity.ends_with(name))
+    };
+    if ca.list()?.iter().any(is_adopted) {
+        session.out.print_remark(&say!(session.out.lang, "keys-issue-anew"));
+    }
+    Ok(exit)
+}
+
+async fn finish(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
+    let (mut ca, nodes) = open_ca_and_nodes(&args.step, session).await?;
+    if ca.next_root().is_some() {
+        let why = Phrase("cli-new-root-not-sign").to_string();
+        return Err(Failure::RotationStepOutOfOrder { why });
+    }
+    let root = ca.root();
+    if let Some(one) = nodes.responding.iter().find(|one| !is_root(&one.certificate.root, &root)) {
+        let name = &one.status.node_name;
+        let why = text!("cli-shows-certificate-under-old-root", name).to_string();
+        return Err(Failure::RotationStepOutOfOrder { why });
+    }
+    let has_old_root = plantao_net::pki::roots_in(ca.roots_pem().as_bytes())?.len() > 1
+        || nodes.responding.iter().any(|one| one.certificate.trusted_roots.len() > 1);
+    if !has_old_root && ca.list()?.iter().all(|record| record.root == Some(root.to_string())) {
+        return Err(Failure::RotationStepOutOfOrder { why: ROTATION_NOT_STARTED.to_string() });
+    }
+    let left = identities_left_behind(session, &nodes, &ca, &root).await?;
+    let others = left.len();
+    if others > 0 && !args.leave_behind {
+        explain_operators(session, &left);
+        let names = left.join(", ");
+        let why = text!("cli-certificates-of-people-and-programs", others, names).to_string();
+        return Err(Failure::RotationStepOutOfOrder { why });
+    }
+    check_root_is_trusted_locally(session, &root)?;
+    print_left_behind(session, &left);
+    if has_old_root {
+        session.out.print_note(&text!("pki-finishes", others));
+    }
+    session.confirm(args.step.yes, &text!("cli-ask", label = nodes.label))?;
+    ca.retire_old_roots()?;
+    let mut done = nodes.push_roots(&ca).await;
+    if done.iter().all(|one| one.outcome.is_ok()) {
+        done.extend(push_revocation_lists(&ca, &nodes).await?);
+    }
+    let exit = report(session, "rotation", json_head("finish", &root), &done)?;
+    copy_roots_to_context(session, &ca)?;
+    revoke_old(session, &ca).await?;
+    if !has_old_root {
+        session.advise(&say!(session.out.lang, "pki-root-unchanged"));
+        return Ok(exit);
+    }
+    let bundle = ca.directory().join("ca.crt").display().to_string();
+    session.out.print_note(&text!("pki-finished", bundle));
+    session.out.print_remark(&say!(session.out.lang, "pki-copy-stick"));
+    Ok(exit)
+}
+
+/// Opens the CA, and returns it with the nodes if it is safe to change their certificates.
+async fn open_ca_and_nodes(
+    args: &StepArgs,
+    session: &Session,
+) -> Result<(CertificateAuthority, NodeCertificates), Failure> {
+    let ca = args.ca.open_for_signing(session)?;
+    let nodes = NodeCertificates::fetch(session, &ca).await?;
+    nodes.ensure_all_nodes_healthy()?;
+    Ok((ca, nodes))
+}
+
+/// Sends the nodes a revocation list for every trusted root, if the CA uses such lists.
+async fn push_revocation_lists(
+    ca: &CertificateAuthority,
+    nodes: &NodeCertificates,
+) -> Result<Vec<InstallResult>, Failure> {
+    if !ca.has_lists()? {
+        return Ok(Vec::new());
+    }
+    let lists = ca.sign_lists(LIST_LIFETIME, SystemTime::now())?;
+    // A successor CA cannot sign for the lost root, and nodes keep that root's list while they trust it.
+    Ok(if lists.without_key.is_empty() { nodes.push_revocation_lists(&lists.pem).await } else { Vec::new() })
+}
+
+/// Checks that the CLI trusts `root`, because it must reach the nodes under their new certificates.
+fn check_root_is_trusted_locally(session: &Session, root: &Fingerprint) -> Result<(), Failure> {
+    let ca = context::resolve(&session.global)?.context.ca;
+    let pem = std::fs::read(&ca).map_err(|source| Failure::ReadFile { path: ca.clone(), source })?;
+    if plantao_net::pki::roots_in(&pem)?.contains(root) {
+        return Ok(());
+    }
+    let why = text!("cli-lacks-new-root", ca).to_string();
+    Err(Failure::RotationStepOutOfOrder { why })
+}
+
+/// Copies the CA's roots into a context that `setup` created. The files of any other context are left to their owner.
+fn copy_roots_to_context(session: &Session, ca: &CertificateAuthority) -> Result<(), Failure> {
+    if let Some(context) = operator_certificate::managed_context(session) {
+        super::revoke::write_atomically(&context.ca, ca.roots_pem())?;
+        session.out.print_remark(&say!(session.out.lang, "pki-own-roots"));
+    }
+    Ok(())
+}
+
+async fn renew_own_certificate(session: &Session, ca: &CertificateAuthority) -> Result<(), Failure> {
+    let (Some(context), Some(own)) =
+        (operator_certificate::managed_context(session), operator_certificate::own_certificate(session))
+    else {
+        return Ok(());
+    };
+    let root = Some(ca.root().to_string());
+    let is_new = ca.list()?.iter().any(|record| record.serial == own.serial && record.root == root);
+    if let (Identity::Unit { name, .. }, false, true) = (&own.identity, is_new, own.marks.leased) {
+        operator_certificate::renew(session, ca, &context, name).await?;
+        session.out.print_remark(&say!(session.out.lang, "pki-own-renewed"));
+    }
+    Ok(())
+}
+
+async fn warn_of_web_apps(
+    session: &Session,
+    nodes: &NodeCertificates,
+    ca: &CertificateAuthority,
+    root: &Fingerprint,
+) -> Result<(), Failure> {
+    let behind = web_apps::await_trust(nodes, ca, &known_certificates(session).await?, root).await;
+    if !behind.is_empty() {
+        session.out.print_stderr(&say!(session.out.lang, "pki-pages-behind", nodes = behind.join(", ")));
+    }
+    Ok(())
+}
+
+async fn known_certificates(session: &Session) -> Result<Vec<KnownCertificate>, Failure> {
+    Ok(session.admin()?.0.certificates().await?)
+}
+
+/// Returns the identities that would lose access with the old root, in the form that `pki revoke` accepts.
+async fn identities_left_behind(
+    session: &Session,
+    nodes: &NodeCertificates,
+    ca: &CertificateAuthority,
+    root: &Fingerprint,
+) -> Result<Vec<String>, Failure> {
+    let (issued, known) = (ca.list()?, known_certificates(session).await?);
+    let mut left = not_renewed(&issued, &known, &root.to_string(), unix_seconds(SystemTime::now()));
+    // A certificate that was signed for a web app counts only once the web app uses it.
+    left.extend(
+        web_apps::web_apps_under_old_root(nodes, ca, root).await?.into_iter().map(|(.., record)| record.identity),
+    );
+    let is_unique = |name: &str| left.iter().filter(|other| short_identity(other) == name).count() == 1;
+    Ok(left
+        .iter()
+        .map(|one| if is_unique(short_identity(one)) { short_identity(one) } else { one.as_str() }.to_owned())
+        .collect())
+}
+
+/// The people and programs that have a working certificate, but none under `root`.
+///
+/// The CA or the cluster may have revoked a certificate. The cluster may also know certificates from another copy of the CA.
+fn not_renewed(issued: &[IssuedRecord], known: &[KnownCertificate], root: &str, now: i64) -> BTreeSet<String> {
+    let rows = || known.iter().filter_map(|known| Some((known, known.certificate.as_ref()?)));
+    let runs = |known: &KnownCertificate| known.revoked_ms.is_none() && known.lease_days_left != Some(0);
+    let works = |record: &&IssuedRecord| {
+        let row = rows().find(|(_, row)| row.serial == record.serial);
+        record.is_live(now) && row.map_or(!record.marks().leased, |(known, _)| runs(known))
+    };
+    let (new, old): (Vec<&IssuedRecord>, Vec<&IssuedRecord>) =
+        issued.iter().filter(works).partition(|record| record.root.as_deref() == Some(root));
+    let foreign = rows().filter(|(known, row)| {
+        runs(known) && row.not_after_ms / 1_000 >= now && issued.iter().all(|record| record.serial != row.serial)
+    });
+    let all = old.iter().map(|record| &record.identity).chain(foreign.map(|(_, row)| &row.identity));
+    all.filter(|identity| identity.parse::<Identity>().is_ok_and(|identity| !identity.is_node()))
+        .filter(|identity| new.iter().all(|record| record.identity != **identity))
+        .cloned()
+        .collect()
+}
+
+fn print_left_behind(session: &Session, left: &[String]) {
+    if !left.is_empty() {
+        session.out.print_remark(&say!(session.out.lang, "pki-left", names = left.join(", ")));
+    }
+    explain_operators(session, left);
+}
+
+fn explain_operators(session: &Session, left: &[String]) {
+    if left.iter().any(|name| short_identity(name).starts_with("operator/")) {
+        say!(session.out.lang, "pki-operators-left").lines().for_each(|line| session.out.print_remark(line));
+    }
+}
+
+/// Revokes the old root's certificates, so that `pki list` does not show them as valid. A caller under the old root cannot do
+/// this.
+async fn revoke_old(session: &Session, ca: &CertificateAuthority) -> Result<(), Failure> {
+    let (issued, root) = (ca.list()?, Some(ca.root().to_string()));
+    let is_old = |serial: &str| issued.iter().any(|record| record.serial == serial && record.root != root);
+    if operator_certificate::own_certificate(session).is_none_or(|own| is_old(&own.serial)) {
+        return Ok(());
+    }
+    let open = known_certificates(session).await?.into_iter().filter(|known| known.revoked_ms.is_none());
+    let old: Vec<Certificate> = open.filter_map(|known| known.certificate).filter(|one| is_old(&one.serial)).collect();
+    session.admin()?.0.revoke(old).await.map_err(Failure::from_admin_error)
+}
+
+fn is_root(bytes: &[u8], root: &Fingerprint) -> bool {
+    bytes == root.as_bytes()
+}
+
+fn json_head(step: &str, root: &Fingerprint) -> Map<String, serde_json::Value> {
+    let mut head = Map::new();
+    head.insert("step".to_owned(), json!(step));
+    head.insert("root".to_owned(), json!(root.to_string()));
+    head
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_identities_without_a_valid_certificate_under_the_new_root_are_left() {
+        let record = |serial: &str, name: &str, root: &str, marks: &str| IssuedRecord {
+            serial: serial.into(),
+            identity: format!("spiffe://clinica/unit/rede/integration/{name}"),
+            names: Vec::new(),
+            not_before: 0,
+            not_after: 100,
+            fingerprint: String::new(),
+            root: Some(root.into()),
+            revoked: None,
+            marks: marks.into(),
+        };
+        let leased = |serial, name, root| record(serial, name, root, "plantao leased");
+        let issued = [
+            leased("0", "renewed", "old"),
+            leased("1", "renewed", "new"),
+            leased("2", "twice", "old"),
+            leased("3", "twice", "old"),
+            leased("4", "revoked", "old"),
+            leased("5", "lapsed", "old"),
+            leased("6", "never-admitted", "old"),
+            record("7", "never-used", "old", ""),
+            IssuedRecord { not_after: 9, ..record("8", "expired", "old", "") },
+        ];
+        let row = |record: &IssuedRecord| KnownCertificate { certificate: Some(record.into()), ..Default::default() };
+        let mut known: Vec<_> = issued[..6].iter().chain([&leased("9", "spare-stick", "old")]).map(row).collect();
+        (known[4].revoked_ms, known[5].lease_days_left) = (Some(1), Some(0));
+        let left = not_renewed(&issued, &known, "new", 10);
+        let names: Vec<&str> = left.iter().map(|one| short_identity(one)).collect();
+        assert_eq!(names, ["integration/never-used", "integration/spare-stick", "integration/twice"]);
+    }
+}

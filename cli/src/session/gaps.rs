@@ -1,0 +1,26 @@
+//! Warns that a command's result may be incomplete, because an unreachable unit may hold work that would change it.
+
+use crate::session::Session;
+use plantao_fhir::readable::gap_sentences;
+use plantao_proto::public::v1::Gap;
+use plantao_text::Phrase;
+
+/// Warns that a count, a list or a report may be incomplete.
+pub(crate) fn warn_of_gaps(session: &Session, gaps: &[Gap]) {
+    warn_of_gaps_with(session, gaps, Phrase("cli-may-be-incomplete"));
+}
+
+/// `consequence` says what the gaps mean for this answer.
+pub(crate) fn warn_of_gaps_with(session: &Session, gaps: &[Gap], consequence: Phrase) {
+    let lang = session.out.lang;
+    let sentences = gap_sentences(lang, gaps, &|ms| session.zone.format_minute(ms, lang));
+    if !sentences.is_empty() {
+        session.advise(&format!("{} {}", lang.word(consequence), sentences.join(" ")));
+    }
+}
+
+/// Fetches the gaps for a response that does not include them. The command has already succeeded, so errors are ignored.
+pub(crate) async fn fetch_gaps(session: &Session) -> Vec<Gap> {
+    let Ok(calls) = session.cluster() else { return Vec::new() };
+    calls.client().get_condition(Default::default()).await.unwrap_or_default().gaps
+}

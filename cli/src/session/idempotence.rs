@@ -1,0 +1,50 @@
+//! Makes the installation's commands idempotent. If the object exists as requested, the command succeeds. Otherwise the command
+//! names the differences.
+
+use crate::failure::Failure;
+use crate::output::Report;
+use crate::session::Session;
+use plantao_text::{Phrase, text};
+use std::fmt::Display;
+
+/// The differences between an existing object and the command line.
+#[derive(Default)]
+pub(crate) struct Differences(Vec<String>);
+
+impl Differences {
+    pub(crate) fn compare(&mut self, flag: &str, found: impl Display, asked: impl Display) {
+        let (found, asked) = (found.to_string(), asked.to_string());
+        if found != asked {
+            self.add(text!("install-difference", flag, found, asked));
+        }
+    }
+
+    pub(crate) fn add(&mut self, difference: impl Display) {
+        self.0.push(difference.to_string());
+    }
+
+    /// Fails if there is a difference, and blames the value of the flag `field`.
+    pub(crate) fn ensure_none_for_flag(self, field: &'static str) -> Result<(), Failure> {
+        if self.0.is_empty() { Ok(()) } else { Err(Failure::BadValue { field, why: self.0.join("; ") }) }
+    }
+
+    /// Fails if there is a difference. `remedy` says how to change the object.
+    pub(crate) fn ensure_none(self, remedy: impl Display) -> Result<(), Failure> {
+        if self.0.is_empty() {
+            return Ok(());
+        }
+        Err(Failure::ExistsWithOtherValues { why: self.0.join("; "), remedy: remedy.to_string() })
+    }
+}
+
+impl Session {
+    /// Prints a result with the key `changed`, and tells a person if nothing has changed.
+    pub(crate) fn report_change(&self, mut report: Report, changed: bool) -> Result<(), Failure> {
+        report.head.insert("changed".to_owned(), changed.into());
+        self.out.print_report(&report)?;
+        if !changed {
+            self.advise(Phrase("install-unchanged").local());
+        }
+        Ok(())
+    }
+}

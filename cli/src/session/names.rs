@@ -1,0 +1,186 @@
+//! Shows names instead of ids to a person at a terminal: the names of units, professionals and rooms, and of patients if the
+//! caller may read them. Programs, files and pipes get ids.
+//!
+//! Showing a patient's name is a read of that patient, which the cluster records in the audit trail. A caller whose role may not
+//! read patients does not ask, or the audit trail would fill with refusals.
+
+use crate::failure::Failure;
+use crate::output::Format;
+use crate::session::calls::ClusterCalls;
+use crate::session::{Session, context, ids};
+use crate::time::FormattedSlot;
+use futures_util::StreamExt;
+use plantao_client::patients::{display_name, displayed_demographics};
+use plantao_net::id::Id;
+use plantao_net::identity::{Identity, Kind};
+use plantao_net::transport::{Credentials, CredentialsPaths};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, SystemTime};
+
+/// The most patient names that one command reads: a day of a large unit.
+const PATIENTS_MAX: usize = 200;
+/// The number of concurrent requests for names.
+const REQUESTS_AT_ONCE: usize = 8;
+/// An id without a name is shortened to this many characters, which are enough to find it again.
+const SHORT_CHARACTERS: usize = 8;
+/// The timeout for looking up a refusal's names. After it, the refusal is reported without them.
+const REFUSAL_TIME_MAX: Duration = Duration::from_secs(3);
+
+/// Names by id.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Names {
+    known: BTreeMap<Vec<u8>, String>,
+    /// A person reads the output, so an id without a name is shortened.
+    for_people: bool,
+}
+
+impl Names {
+    /// Fixed names, as on a terminal.
+    #[cfg(test)]
+    pub(crate) fn fixed<const N: usize>(names: [(u8, &str); N]) -> Self {
+        let known = names.into_iter().map(|(byte, name)| (vec![byte; 16], name.to_owned())).collect();
+        Self { known, for_people: true }
+    }
+
+    /// Uses labels instead of names, for output that a program reads.
+    pub(crate) fn labels(known: BTreeMap<Vec<u8>, String>) -> Self {
+        Self { known, for_people: false }
+    }
+
+    /// Loads the names of units, professionals and rooms, unless a program reads the output. Errors only leave names out.
+    pub(crate) async fn load_directory(session: &Session, calls: &ClusterCalls) -> Self {
+        if !shows_names(session) {
+            return Self::default();
+        }
+        let mut known = BTreeMap::new();
+        if let Ok((_, units)) = calls.units().await {
+            known.extend(units.into_iter().map(|one| (one.id.to_vec(), name_or_label(one.name, one.slug))));
+        }
+        if let Ok((_, all)) = calls.practitioners(None).await {
+            known.extend(all.into_iter().map(|one| (one.id.to_vec(), name_or_label(one.name, one.label))));
+        }
+        if let Ok((_, all)) = calls.rooms(None).await {
+            known.extend(all.into_iter().map(|one| (one.id.to_vec(), name_or_label(one.name, one.label))));
+        }
+        known.retain(|_, name| !name.is_empty());
+        Self { known, for_people: true }
+    }
+
+    /// Adds the names of patients, if the caller may read patients.
+    pub(crate) async fn with_patients<'a>(
+        mut self,
+        session: &Session,
+        calls: &ClusterCalls,
+        patients: impl Iterator<Item = &'a [u8]>,
+    ) -> Self {
+        if !self.for_people || !may_read_patients(session) {
+            return self;
+        }
+        let wanted: BTreeSet<Id> = patients.filter_map(|id| Id::from_wire(id).ok()).take(PATIENTS_MAX).collect();
+        let asked = wanted.into_iter().map(|id| async move { (id, calls.patient(id, 0).await) });
+        // Collected first: a stream over a closure that borrows would not be `Send`.
+        let asked: Vec<_> = asked.collect();
+        let mut answers = futures_util::stream::iter(asked).buffer_unordered(REQUESTS_AT_ONCE);
+        while let Some((id, answer)) = answers.next().await {
+            match answer {
+                Ok((_, patient)) => {
+                    let name = display_name(&displayed_demographics(&patient)).to_owned();
+                    if !name.is_empty() {
+                        self.known.insert(id.as_bytes().to_vec(), name);
+                    }
+                }
+                // The next request would fail in the same way.
+                Err(Failure::Denied { .. } | Failure::Connect { .. } | Failure::Unavailable { .. }) => break,
+                Err(_) => {}
+            }
+        }
+        self
+    }
+
+    /// Whether somebody reads this at a terminal.
+    pub(crate) const fn are_for_people(&self) -> bool {
+        self.for_people
+    }
+
+    /// The name, or the id.
+    pub(crate) fn of(&self, id: &[u8]) -> String {
+        match self.known.get(id) {
+            Some(name) => name.clone(),
+            None if self.for_people => ids::format_id(id).chars().take(SHORT_CHARACTERS).collect(),
+            None => ids::format_id(id),
+        }
+    }
+}
+
+fn name_or_label(name: String, label: String) -> String {
+    if name.is_empty() { label } else { name }
+}
+
+fn shows_names(session: &Session) -> bool {
+    session.out.style.framed && matches!(session.out.format, Format::Table | Format::Wide)
+}
+
+/// Whether the role in the caller's certificate may read patients. The cluster enforces this; the check here only keeps pointless
+/// requests out of the audit trail.
+fn may_read_patients(session: &Session) -> bool {
+    matches!(own_role(session), Some(Kind::Reception | Kind::Clinician | Kind::Manager | Kind::Dpo | Kind::Integration))
+}
+
+/// The role in the caller's certificate.
+pub(crate) fn own_role(session: &Session) -> Option<Kind> {
+    let context::ResolvedContext { context, .. } = context::resolve(&session.global).ok()?;
+    let paths = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
+    let credentials = Credentials::load(&paths, SystemTime::now()).ok()?;
+    match &credentials.leaf().identity {
+        Identity::Unit { kind, .. } => Some(*kind),
+        Identity::Node { .. } | Identity::NewNode { .. } => None,
+    }
+}
+
+/// The human-readable subject of a refusal.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RefusalSubject {
+    /// The name of the professional or room that is taken, or of the patient who is already registered.
+    pub(crate) name: Option<String>,
+    /// The time of the booking that holds the slot.
+    pub(crate) slot: Option<FormattedSlot>,
+}
+
+impl RefusalSubject {
+    /// Looks up the subject of a failure. Empty if a program reads the output, or if the cluster does not answer in time.
+    pub(crate) async fn of(session: &Session, failure: &Failure) -> Self {
+        let asking = async {
+            let Failure::Rejected(refusal) = failure else { return None };
+            let wanted = shows_names(session) && (refusal.held.is_some() || refusal.existing_patient.is_some());
+            let calls = wanted.then(|| session.cluster().ok()).flatten()?;
+            let (id, holder) = match (refusal.held, refusal.existing_patient) {
+                (Some(held), _) => (held.id, Some(held.holder)),
+                (None, patient) => (patient?, None),
+            };
+            let names = Names::load_directory(session, &calls).await;
+            let names = names.with_patients(session, &calls, std::iter::once(id.as_bytes().as_slice())).await;
+            let slot = match holder {
+                Some(holder) => calls.appointment(holder, false).await.ok().and_then(|(_, found)| found.slot),
+                None => None,
+            };
+            let zone = session.unit_zones(&calls).await.ok()?;
+            let slot =
+                slot.map(|slot| zone.of_unit(&slot.unit_id).format_slot(slot.start_ms, slot.end_ms, session.out.lang));
+            Some(Self { name: Some(names.of(id.as_bytes())), slot })
+        };
+        tokio::time::timeout(REFUSAL_TIME_MAX, asking).await.ok().flatten().unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_id_without_a_name_is_short_for_people_and_whole_for_programs() {
+        let names = Names::fixed([(5, "Dra. Ana")]);
+        assert_eq!((names.of(&[5; 16]).as_str(), names.of(&[6; 16]).as_str()), ("Dra. Ana", "06060606"));
+        assert_eq!(Names::default().of(&[6; 16]), "06060606-0606-0606-0606-060606060606");
+        assert_eq!(names.of(&[]), "");
+    }
+}

@@ -1,0 +1,216 @@
+//! Diagnoses why a command cannot reach the cluster, in one place for all commands. It probes every node once.
+//!
+//! ```text
+//! probe ─► every answer is a refusal that waiting cannot cure ─► that failure, before anything was sent
+//!       └► the command runs, and skips hung nodes ─► slow? probe, and say why ─► failed? probe, and name the cause
+//! ```
+
+use crate::exit::Exit;
+use crate::failure::{Failure, error_chain};
+use crate::output::failure_message::FailureMessage;
+use crate::session::Session;
+use crate::session::high_latency::high_latency_peers;
+use crate::session::names::RefusalSubject;
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use plantao_client::retry::RetryPolicy;
+use plantao_client::{Cluster, Error};
+use plantao_messages::say;
+use plantao_proto::admin::v1::NodeRole;
+use plantao_proto::public::v1::GetConditionRequest;
+use plantao_text::{Phrase, code, text};
+use std::time::Duration;
+use tokio::time::{Instant, sleep_until, timeout, timeout_at};
+
+/// A node counts as hung if it takes this long, and four times as long as the fastest node. A longer `--timeout` allows more.
+const HUNG_AFTER: Duration = Duration::from_millis(600);
+/// Minimum wait while only a minority has answered, so that a busy node does not look like a lost majority.
+pub(crate) const MAJORITY_WAIT: Duration = Duration::from_secs(2);
+const PROBE_TIME_MAX: Duration = Duration::from_millis(1_200);
+const DIAGNOSE_SLOW_COMMAND_AFTER: Duration = Duration::from_millis(1_300);
+const SKIP_HUNG_NODE_FOR: Duration = Duration::from_secs(5);
+
+/// The part of the cluster that a command must reach.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RequiredPorts {
+    /// The command needs no node, or its needs depend on its flags.
+    Unknown,
+    PublicPort,
+    AdminPorts,
+    /// The command needs the leader's admin port, and waits for a running election.
+    Leader,
+}
+
+/// How a command treats the nodes that missed the short timeout of its first probe.
+#[derive(Debug)]
+pub(crate) enum SlowNodes {
+    /// The command skips each of these addresses until the given instant.
+    Hung(Vec<(String, std::time::Instant)>),
+    /// The cluster has a high-latency link, so the command gives all nodes more time.
+    HighLatency,
+}
+
+enum NodeProbeResult {
+    IsLeader,
+    Healthy,
+    NoLeader,
+    Refused(Failure),
+    Down(String),
+    Hung,
+}
+
+pub(crate) async fn run_with_diagnosis(
+    needs: RequiredPorts,
+    session: &Session,
+    command: impl Future<Output = Result<Exit, Failure>>,
+) -> Result<Exit, Failure> {
+    let (began, mut command) = (Instant::now(), Box::pin(command));
+    let probes = if needs == RequiredPorts::Unknown { Vec::new() } else { probe_nodes(needs, session).await };
+    let has_leader = probes.iter().any(|(_, knock)| matches!(knock, NodeProbeResult::IsLeader));
+    let awaits_leader = needs == RequiredPorts::Leader && !has_leader && !session.global.stale;
+    if let Some((answered, _)) = probes.iter().find(|(_, knock)| {
+        matches!(knock, NodeProbeResult::IsLeader | NodeProbeResult::Healthy | NodeProbeResult::NoLeader)
+    }) {
+        let hung = probes.iter().filter(|(_, knock)| matches!(knock, NodeProbeResult::Hung));
+        let hung =
+            Vec::from_iter(hung.map(|(address, _)| (address.clone(), std::time::Instant::now() + SKIP_HUNG_NODE_FOR)));
+        let is_high_latency = !hung.is_empty()
+            && needs != RequiredPorts::PublicPort
+            && reports_high_latency_link(session, answered).await;
+        session.slow_nodes.get_or_init(|| if is_high_latency { SlowNodes::HighLatency } else { SlowNodes::Hung(hung) });
+    } else if let Some(refusal) = diagnose(probes).filter(|failure| !matches!(failure, Failure::Connect { .. })) {
+        return Err(refusal);
+    }
+    if awaits_leader && let Ok((cluster, _)) = session.admin() {
+        cluster.leader().await;
+    }
+    let explain = async {
+        sleep_until(began + DIAGNOSE_SLOW_COMMAND_AFTER).await;
+        let is_wanted = |failure: &Failure| {
+            matches!(failure, Failure::Connect { .. }) || (needs == RequiredPorts::PublicPort && !session.global.stale)
+        };
+        if let Some(failure) = diagnose(probe_nodes(needs, session).await).filter(is_wanted) {
+            let FailureMessage { what, now, .. } =
+                FailureMessage::new(&failure, session.out.lang, &RefusalSubject::default());
+            session.out.print_remark(&say!(
+                session.out.lang,
+                "cli-still-trying",
+                code = failure.code(),
+                what,
+                advice = now
+            ));
+        }
+    };
+    let ended = tokio::select! {
+        ended = &mut command => ended,
+        () = explain, if needs != RequiredPorts::Unknown && !session.out.format.is_json() => command.await,
+    };
+    let Err(failure @ (Failure::Connect { .. } | Failure::Unavailable { .. } | Failure::NoLeader)) = ended else {
+        return ended;
+    };
+    Err(match (diagnose(probe_nodes(needs, session).await), &failure) {
+        (Some(Failure::NoLeader), _) if needs != RequiredPorts::PublicPort || session.global.stale => failure,
+        (Some(found @ Failure::Connect { .. }), Failure::NoLeader) => found,
+        (Some(Failure::Connect { .. }) | None, _) => failure,
+        (Some(found), _) => found,
+    })
+}
+
+/// Whether the node at this admin address reports a high-latency link to another node.
+async fn reports_high_latency_link(session: &Session, address: &str) -> bool {
+    let Ok(cluster) = session.cluster_with(|_| 1) else { return false };
+    let Some(node) = cluster.admin_nodes().iter().find(|node| node.address() == address) else { return false };
+    matches!(timeout(PROBE_TIME_MAX, node.get_status()).await, Ok(Ok(status)) if high_latency_peers(&status).next().is_some())
+}
+
+/// Returns the failure that best explains the probe results, or `None` if some node works.
+fn diagnose(probes: Vec<(String, NodeProbeResult)>) -> Option<Failure> {
+    let rank = |(_, knock): &(String, NodeProbeResult)| match knock {
+        NodeProbeResult::IsLeader | NodeProbeResult::Healthy => 0,
+        NodeProbeResult::NoLeader => 1,
+        NodeProbeResult::Refused(_) => 2,
+        NodeProbeResult::Down(_) | NodeProbeResult::Hung => 3,
+    };
+    match probes.into_iter().min_by_key(rank)? {
+        (_, NodeProbeResult::IsLeader | NodeProbeResult::Healthy) => None,
+        (_, NodeProbeResult::NoLeader) => Some(Failure::NoLeader),
+        (_, NodeProbeResult::Refused(failure)) => Some(failure),
+        (address, NodeProbeResult::Down(why)) => Some(Failure::Connect { why: format!("{address}: {why}") }),
+        (address, NodeProbeResult::Hung) => {
+            Some(Failure::Connect { why: text!("cli-no-answer-in-time", address).to_string() })
+        }
+    }
+}
+
+/// Probes all nodes concurrently. Returns nothing if the context is unusable, which the command itself reports.
+async fn probe_nodes(needs: RequiredPorts, session: &Session) -> Vec<(String, NodeProbeResult)> {
+    let Ok(cluster) = session.cluster_with(|_| 1) else { return Vec::new() };
+    let cluster = if session.global.provisional { cluster.accepting_provisional() } else { cluster };
+    // One attempt for each address.
+    let cluster = &cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..cluster.policy().clone() });
+    let addresses = match needs {
+        RequiredPorts::PublicPort => cluster.addresses(),
+        _ => cluster.admin_nodes().iter().map(|node| node.address()).collect(),
+    };
+    let mut probes: Vec<_> = addresses.iter().map(|address| ((*address).to_owned(), NodeProbeResult::Hung)).collect();
+    let asking = addresses
+        .iter()
+        .enumerate()
+        .map(|(at, address)| async move { (at, probe_address(cluster, needs, at, address).await) });
+    let (mut asking, began) = (asking.collect::<FuturesUnordered<_>>(), Instant::now());
+    let (mut until, mut answers) = (None, 0);
+    while let Ok(Some((at, knock))) = timeout_at(until.unwrap_or(began + PROBE_TIME_MAX), asking.next()).await {
+        if !matches!(knock, NodeProbeResult::Down(_)) {
+            answers += 1;
+            let is_minority = needs == RequiredPorts::AdminPorts && 2 * answers <= addresses.len();
+            let timeout = hang_threshold(cluster, session.timeout(), began.elapsed());
+            let end = began + if is_minority { timeout.max(MAJORITY_WAIT) } else { timeout };
+            until = Some(end.min(until.unwrap_or(end)));
+        }
+        // Requests go to the first address until it fails, so the other addresses do not matter.
+        if (needs, at) == (RequiredPorts::PublicPort, 0) && matches!(knock, NodeProbeResult::Healthy) {
+            return vec![(String::new(), knock)];
+        }
+        probes[at].1 = knock;
+    }
+    probes
+}
+
+/// Tries a TCP connection to `address`, and returns the reason if it fails.
+pub(crate) async fn try_port(address: &str, time_max: Duration) -> Result<(), String> {
+    match timeout(time_max, tokio::net::TcpStream::connect(address)).await {
+        Ok(connected) => connected.map(drop).map_err(|error| error_chain(&error)),
+        Err(_) => Err(Phrase("service-no-answer-in-time").to_string()),
+    }
+}
+
+pub(crate) fn hang_threshold(cluster: &Cluster, timeout: Duration, quickest: Duration) -> Duration {
+    let direct = HUNG_AFTER.max(timeout / 50).max(quickest * 4);
+    if cluster.has_detours() { direct * 3 } else { direct }
+}
+
+async fn probe_address(cluster: &Cluster, needs: RequiredPorts, at: usize, address: &str) -> NodeProbeResult {
+    let led = |is_led| if is_led { NodeProbeResult::Healthy } else { NodeProbeResult::NoLeader };
+    let answer = match cluster.only(address).filter(|_| needs == RequiredPorts::PublicPort) {
+        Some(node) => node.get_condition(GetConditionRequest::default()).await.map(|condition| {
+            let has_forecast = condition.outbox.is_some_and(|outbox| outbox.signs_in);
+            led(condition.confirmed || (has_forecast && cluster.accepts_provisional()))
+        }),
+        None => cluster.admin_nodes()[at].get_health().await.map(|health| {
+            if health.role() == NodeRole::Leader { NodeProbeResult::IsLeader } else { led(health.leader_id != 0) }
+        }),
+    };
+    match answer {
+        Ok(knock) => knock,
+        Err(error @ Error::Denied(_)) => NodeProbeResult::Refused(error.into()),
+        Err(error) if error.code() == Some(code::NOT_ADMITTED) => {
+            NodeProbeResult::Refused(Failure::LeaseNotActive { help: error.advice() })
+        }
+        // The node is starting.
+        Err(error) if matches!(error, Error::Invalid(_)) || error.code().is_some() => NodeProbeResult::Healthy,
+        Err(error) => match cluster.distrust_at(address).await {
+            Some(distrust) => NodeProbeResult::Refused(Failure::Distrusted { distrust, why: address.to_owned() }),
+            None => NodeProbeResult::Down(error_chain(&error)),
+        },
+    }
+}

@@ -1,0 +1,309 @@
+//! `plantao context list|use|setup|add|rm|show`: the clusters that the CLI knows. The contexts file holds paths, never keys.
+
+use crate::certificates::ca::CaArgs;
+use crate::certificates::operator_certificate::{check_key_is_in_key_store, choose_certificate_name};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::failure::error_chain;
+use crate::output::{Cell, Column, Items, Report, Table};
+use crate::session::Session;
+use crate::session::context::{contexts_path, file_failure, follow_members, follow_moved_relay};
+use crate::session::options::GlobalOptions;
+use crate::session::reachability::try_port;
+use clap::{Args, Subcommand};
+use plantao_client::operator_access::AccessError;
+use plantao_client::operator_access::OperatorAccess;
+use plantao_messages::{Lang, say};
+use plantao_net::config::{Context, Contexts, Ports};
+use plantao_net::identity::Slug;
+use plantao_net::pki::{CertificateAuthority, SubjectName};
+use plantao_net::transport::CredentialsPaths;
+use plantao_text::{Phrase, text};
+use serde_json::{Map, Value, json};
+use std::path::Path;
+use std::path::PathBuf;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// An open port accepts a connection within this time, even if one packet is lost.
+const PORT_TIME_MAX: Duration = Duration::from_secs(3);
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
+
+/// Saved connections to clusters.
+#[derive(Debug, Subcommand)]
+pub(crate) enum ContextCommand {
+    #[command(about = "help-context-list")]
+    List,
+    #[command(about = "help-context-use")]
+    Use {
+        #[arg(help = "help-context-add-name")]
+        name: String,
+    },
+    #[command(about = "help-context-add")]
+    Add(AddArgs),
+    #[command(about = "help-context-setup")]
+    Setup(SetupArgs),
+    #[command(about = "help-context-rm")]
+    Rm {
+        #[arg(help = "help-context-add-name")]
+        name: String,
+    },
+    #[command(about = "help-context-show")]
+    Show {
+        #[arg(help = "help-context-add-name")]
+        name: Option<String>,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct SetupArgs {
+    #[arg(value_name = "HOST", help = "help-context-setup-host")]
+    host: SubjectName,
+    #[arg(long, value_name = "N", default_value_t = Ports::FIRST, help = "help-context-setup-port")]
+    port: u16,
+    #[arg(long, help = "help-context-setup-name")]
+    name: Option<Slug>,
+    #[command(flatten)]
+    ca: CaArgs,
+}
+
+/// What the global flags do not say.
+#[derive(Debug, Args)]
+pub(crate) struct AddArgs {
+    #[arg(help = "help-context-add-name")]
+    name: String,
+    #[arg(long, default_value = "", hide_default_value = true, help = "help-context-add-label")]
+    label: String,
+    #[arg(long, value_name = "FILE", requires = "admin_key", help = "help-context-add-admin-cert")]
+    admin_cert: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", requires = "admin_cert", help = "help-context-add-admin-key")]
+    admin_key: Option<PathBuf>,
+    #[arg(long, help = "help-context-add-replace")]
+    replace: bool,
+}
+
+pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Exit, Failure> {
+    let path = contexts_path(&session.global)?;
+    let mut contexts = Contexts::load_or_empty(&path).map_err(|error| file_failure(&error))?;
+    let unknown = |name: &str| Failure::UnknownContext { name: name.to_owned() };
+    let said = match command {
+        ContextCommand::Setup(args) => return setup(args, &path, session).await,
+        ContextCommand::List => return session.print_list(&list_view(&contexts)),
+        ContextCommand::Show { name } => {
+            let name = name.or_else(|| session.global.context.clone());
+            let (name, context) = contexts.get(name.as_deref(), &path).map_err(|error| file_failure(&error))?;
+            return session.print_list(&context_view(session.out.lang, &name, &context));
+        }
+        ContextCommand::Use { name } => {
+            if !contexts.contexts.contains_key(&name) {
+                return Err(unknown(&name));
+            }
+            contexts.current = Some(name.clone());
+            text!("cli-context-used", name)
+        }
+        ContextCommand::Add(args) => {
+            if contexts.contexts.contains_key(&args.name) && !args.replace {
+                let why = Phrase("cli-context-of-name-exists").to_string();
+                return Err(Failure::BadValue { field: "NAME", why });
+            }
+            let name = args.name.clone();
+            let context = context_from_flags(args, &session.global)?;
+            contexts.contexts.insert(name.clone(), context);
+            // The first context becomes the current one, or nothing would work without a second command.
+            contexts.current.get_or_insert_with(|| name.clone());
+            text!("cli-context-added", name)
+        }
+        ContextCommand::Rm { name } => {
+            contexts.contexts.remove(&name).ok_or_else(|| unknown(&name))?;
+            contexts.current = contexts.current.filter(|current| *current != name);
+            text!("cli-context-removed", name)
+        }
+    };
+    contexts.save(&path).map_err(|error| file_failure(&error))?;
+    session.out.print_note(&said);
+    // A program gets the resulting list. A person has already seen a message about the change.
+    if session.out.format.is_json() { session.print_list(&list_view(&contexts)) } else { Ok(Exit::Done) }
+}
+
+async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Exit, Failure> {
+    let (ca, lang) = (args.ca.open_for_signing(session)?, session.out.lang);
+    let node = Ports { host: args.host.to_string(), first: args.port };
+    let state = || {
+        let saved = Contexts::load(contexts).ok()?;
+        let (_, context) = saved.get(Some(ca.cluster().as_str()), contexts).ok()?;
+        Some((saved.current, std::fs::read(&context.cert).ok(), context.endpoints, context.ca_directory))
+    };
+    let earlier = state();
+    if wait_for_endpoint(&node, ca.cluster(), contexts, session).await? == EndpointKind::Node {
+        let directory = contexts.with_file_name(ca.cluster().as_str());
+        let name = args.name.map_or_else(|| choose_certificate_name(&ca, &directory), Ok)?;
+        check_key_is_in_key_store(&directory, &name)?;
+        // Keeps the old files, because another cluster's address must not destroy the access that this computer has.
+        let CredentialsPaths { certificate, key, roots } = CredentialsPaths::in_directory(&directory, name.as_str());
+        let before = [contexts.to_owned(), certificate, key, roots].map(|file| (std::fs::read(&file), file));
+        let access = OperatorAccess { name, node, contexts, options: session.connect_options() };
+        grant_access(&access, &ca, session).await.inspect_err(|_| {
+            for (bytes, file) in before {
+                let _ = bytes.and_then(|bytes| std::fs::write(file, bytes));
+            }
+        })?;
+    }
+    session.out.print_remark(&say!(lang, "install-access-ready", cluster = ca.cluster()));
+    let saved = Contexts::load(contexts).map_err(|error| file_failure(&error))?;
+    let changed = state() != earlier;
+    if session.out.format.is_json() {
+        session.report_change(list_view(&saved), changed)?;
+    } else if !changed {
+        session.advise(Phrase("install-unchanged").local());
+    }
+    Ok(Exit::Done)
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum EndpointKind {
+    Node,
+    /// The address is a temporary relay, and this computer's existing context was updated to use it.
+    TemporaryRelay,
+}
+
+/// Waits until the node answers. Nothing is written before that, so an operator who gives up keeps their access.
+async fn wait_for_endpoint(
+    node: &Ports,
+    cluster: &Slug,
+    contexts: &Path,
+    session: &Session,
+) -> Result<EndpointKind, Failure> {
+    let (lang, until, mut told) = (session.out.lang, Instant::now() + session.timeout(), String::new());
+    loop {
+        let Err(why) = try_port(&node.admin(), PORT_TIME_MAX).await else { return Ok(EndpointKind::Node) };
+        let only_relays = try_port(&node.peer(), PORT_TIME_MAX).await.is_ok();
+        if only_relays
+            && follow_moved_relay(node, cluster.as_str(), contexts, &session.connect_options()).await.is_some()
+        {
+            return Ok(EndpointKind::TemporaryRelay);
+        }
+        let obstacle = if only_relays {
+            say!(lang, "install-only-relay", host = node.host)
+        } else {
+            say!(lang, "install-port-silent", address = node.admin())
+        };
+        if obstacle != told {
+            session.out.print_remark(&obstacle);
+            told = obstacle;
+        }
+        if Instant::now() >= until {
+            return Err(Failure::Connect { why: format!("{}: {why}", node.admin()) });
+        }
+        sleep(RETRY_PAUSE).await;
+    }
+}
+
+async fn grant_access(
+    access: &OperatorAccess<'_>,
+    ca: &CertificateAuthority,
+    session: &Session,
+) -> Result<(), Failure> {
+    let lang = session.out.lang;
+    match access.grant(ca).await {
+        Ok(_) => {}
+        Err(AccessError::NotAdmitted(error)) => {
+            // Without a majority the node still answers, and the operator needs this access most.
+            session.admin()?.0.certificates().await.map_err(|_| error)?;
+            session.out.print_remark(&say!(lang, "install-access-for-a-month"));
+        }
+        Err(error) => return Err(Failure::CaError { why: error_chain(&error) }),
+    }
+    follow_members(&session.global).await;
+    session.out.print_remark(&say!(lang, "install-access-named", name = access.name));
+    Ok(())
+}
+
+fn context_from_flags(args: AddArgs, global: &GlobalOptions) -> Result<Context, Failure> {
+    let missing = |missing| Failure::NoContext { missing };
+    // Paths in the contexts file are relative to that file, but command-line paths are relative to the working directory.
+    let absolute = |path: PathBuf| std::path::absolute(&path).unwrap_or(path);
+    if global.endpoint.is_empty() {
+        return Err(missing("--endpoint"));
+    }
+    Ok(Context {
+        cluster: global.cluster.clone().ok_or(missing("--cluster"))?,
+        label: args.label,
+        endpoints: global.endpoint.clone(),
+        admin_endpoints: global.admin_endpoint.clone(),
+        ca: absolute(global.ca.clone().ok_or(missing("--ca"))?),
+        cert: absolute(global.cert.clone().ok_or(missing("--cert"))?),
+        key: absolute(global.key.clone().ok_or(missing("--key"))?),
+        admin_cert: args.admin_cert.map(absolute),
+        admin_key: args.admin_key.map(absolute),
+        ..Context::default()
+    })
+}
+
+fn to_json(name: &str, context: &Context) -> Value {
+    json!({
+        "name": name,
+        "cluster": context.cluster,
+        "label": context.label,
+        "endpoints": context.endpoints,
+        "admin_endpoints": context.admin_endpoints,
+        "ca": context.ca,
+        "cert": context.cert,
+        "key": context.key,
+        "admin_cert": context.admin_cert,
+        "admin_key": context.admin_key,
+    })
+}
+
+fn list_view(contexts: &Contexts) -> Report {
+    let current = |name: &String| contexts.current.as_ref() == Some(name);
+    let rows = contexts.contexts.iter().map(|(name, context)| {
+        vec![
+            if current(name) { format!("● {name}") } else { format!("  {name}") }.into(),
+            context.label.as_str().into(),
+            context.cluster.as_str().into(),
+            context.endpoints.join(", ").into(),
+            context.admin_endpoints.join(", ").into(),
+        ]
+    });
+    Report {
+        kind: "context_list",
+        head: Map::from_iter([("current".to_owned(), contexts.current.clone().into())]),
+        items: Items::Many(
+            "contexts",
+            contexts.contexts.iter().map(|(name, context)| to_json(name, context)).collect(),
+        ),
+        table: Table::new(
+            vec![
+                Column::left(Phrase("context")),
+                Column::left(Phrase("label")),
+                Column::left(Phrase("cluster")),
+                Column::left(Phrase("endpoints")),
+                Column::left(Phrase("admin-endpoints")).wide(),
+            ],
+            rows.collect(),
+        ),
+    }
+}
+
+fn context_view(lang: Lang, name: &str, context: &Context) -> Report {
+    let mut fields: Vec<(Phrase, Cell)> = vec![
+        (Phrase("context"), name.into()),
+        (Phrase("label"), context.label.as_str().into()),
+        (Phrase("cluster"), context.cluster.as_str().into()),
+        (Phrase("endpoints"), context.endpoints.join(", ").into()),
+        (Phrase("admin-endpoints"), context.admin_endpoints.join(", ").into()),
+        (Phrase("roots"), context.ca.display().to_string().into()),
+        (Phrase("certificate"), context.cert.display().to_string().into()),
+        (Phrase("key"), context.key.display().to_string().into()),
+    ];
+    if let (Some(cert), Some(key)) = (&context.admin_cert, &context.admin_key) {
+        fields.push((Phrase("admin-certificate"), cert.display().to_string().into()));
+        fields.push((Phrase("admin-key"), key.display().to_string().into()));
+    }
+    Report {
+        kind: "context",
+        head: Map::new(),
+        items: Items::One("context", to_json(name, context)),
+        table: Table::pairs(lang, fields),
+    }
+}

@@ -1,0 +1,126 @@
+//! `plantao explain PLT-1204`: what a code means, why it happens, and what to do. `plantao explain PlantaoNoLeader`: the
+//! page of an alert.
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::output::{Format, Items, Report, Table};
+use crate::session::Session;
+use clap::Args;
+use plantao_messages::alerts::AlertPage;
+use plantao_messages::codes::Code;
+use plantao_messages::{Lang, alerts, codes};
+use plantao_text::Phrase;
+use serde_json::{Map, json};
+
+/// Which.
+#[derive(Debug, Args)]
+pub(crate) struct ExplainArgs {
+    #[arg(help = "help-explain-code")]
+    code: String,
+}
+
+pub(crate) fn run(args: &ExplainArgs, session: &Session) -> Result<Exit, Failure> {
+    let lang = session.out.lang;
+    if let Some(code) = parse_code(&args.code) {
+        session.out.print_report(&view(lang, code))?;
+        return Ok(Exit::Done);
+    }
+    let alert = alerts::find(&args.code).ok_or_else(|| Failure::UnknownCode { text: args.code.clone() })?;
+    match session.out.format {
+        Format::Table | Format::Wide => session.out.write_raw(alert.page(lang).as_bytes())?,
+        _ => session.out.print_report(&alert_report(lang, alert))?,
+    }
+    Ok(Exit::Done)
+}
+
+fn parse_code(text: &str) -> Option<Code> {
+    let upper = text.to_ascii_uppercase();
+    let digits = upper.strip_prefix("PLT-").unwrap_or(&upper);
+    let number = (digits.len() == 4 && digits.bytes().all(|byte| byte.is_ascii_digit()))
+        .then(|| digits.parse().ok())
+        .flatten()?;
+    codes::find(number)
+}
+
+fn view(lang: Lang, code: Code) -> Report {
+    let name = format!("PLT-{:04}", code.number);
+    let exit = (!codes::EVENT_CODES.contains(&code.number)).then(|| Exit::from_error_code(code.number));
+    let why = code.why(lang).map(|why| (Phrase("reason"), why.into()));
+    let fields = [(Phrase("code"), name.as_str().into()), (Phrase("what"), code.what(lang).into())];
+    let exits = exit.map(|exit| (Phrase("exit"), format!("{} ({})", exit.code(), exit.meaning(lang)).into()));
+    // The Portuguese texts have no extended explanation.
+    let footer = code.details().filter(|_| lang == Lang::En).map(str::to_owned).into_iter().collect();
+    let rest = std::iter::once((Phrase("fix"), code.fix(lang).into())).chain(exits);
+    Report {
+        kind: "explanation",
+        head: Map::new(),
+        items: Items::One(
+            "explanation",
+            json!({
+                "code": name,
+                "what": code.what(Lang::En),
+                "cause": code.why(Lang::En),
+                "help": code.fix(Lang::En),
+                "exit_code": exit.map(Exit::code),
+            }),
+        ),
+        table: Table { footer, ..Table::pairs(lang, fields.into_iter().chain(why).chain(rest).collect()) },
+    }
+}
+
+fn alert_report(lang: Lang, alert: &AlertPage) -> Report {
+    Report {
+        kind: "alert",
+        head: Map::new(),
+        items: Items::One(
+            "alert",
+            json!({
+                "name": alert.name,
+                "severity": if alert.is_critical() { "critical" } else { "warning" },
+                "meaning": alert.meaning(Lang::En),
+                "first_look": alert.first_commands(),
+                "remedy": alert.remedy(Lang::En),
+                "when_to_call": alert.when_to_call(Lang::En),
+            }),
+        ),
+        table: Table::pairs(
+            lang,
+            vec![
+                (Phrase("code"), alert.name.into()),
+                (Phrase("what"), alert.meaning(lang).into()),
+                (Phrase("fix"), alert.remedy(lang).into()),
+                (Phrase("call"), alert.when_to_call(lang).into()),
+            ],
+        ),
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+pub(crate) mod samples {
+    //! Fixed codes for golden files.
+    use super::*;
+
+    pub(crate) fn slot_taken(lang: Lang) -> Report {
+        view(lang, parse_code("plt-1204").unwrap())
+    }
+
+    pub(crate) fn no_leader(lang: Lang) -> Report {
+        alert_report(lang, alerts::find("PlantaoNoLeader").unwrap())
+    }
+
+    #[test]
+    fn event_code_has_no_exit_code_and_warning_has_the_exit_code_of_status() {
+        let last_row = |code| view(Lang::En, parse_code(code).unwrap()).table.rows.pop().unwrap().pop().unwrap().text;
+        assert_eq!(last_row("2378"), parse_code("2378").unwrap().fix(Lang::En));
+        assert!(last_row("2377").starts_with("4 (") && last_row("2101").starts_with("5 ("));
+    }
+
+    #[test]
+    fn a_code_is_four_digits_with_or_without_its_prefix() {
+        assert_eq!(parse_code("1204").unwrap().number, 1204);
+        for text in ["", "PLT-", "12", "PLT-12040", "PLT-+204", "XYZ-1204", "PLT-0000"] {
+            assert!(parse_code(text).is_none(), "{text}");
+        }
+    }
+}

@@ -1,0 +1,134 @@
+//! A fixed cluster of two units and an off-site node, and variants with another leader or with no leader.
+
+use super::*;
+use crate::golden::{SAMPLE_TIME_MS, commands_in, shell_words, zone};
+use crate::help;
+
+fn member(node_id: u64, name: &str, role: NodeRole, keyed: bool) -> Member {
+    Member {
+        node_id,
+        name: name.into(),
+        site: format!("local-{name}"),
+        country: "BR".into(),
+        medium: if keyed { "ssd" } else { "hdd" }.into(),
+        peer_address: format!("10.0.0.{node_id}:7402"),
+        role: role.into(),
+        keyed,
+        ..Member::default()
+    }
+}
+
+fn answer(node_id: u64, role: NodeRole, members: Vec<Member>) -> GetStatusResponse {
+    GetStatusResponse {
+        cluster_id: vec![0x7f, 0x3a, 0x9c, 0x21, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16].into(),
+        cluster_name: "estetica-sul".into(),
+        node_id,
+        role: role.into(),
+        term: 18,
+        members,
+        ..GetStatusResponse::default()
+    }
+}
+
+fn three_members() -> Vec<Member> {
+    vec![
+        member(3, "cofre", NodeRole::Voter, false),
+        member(1, "centro", NodeRole::Leader, true),
+        member(2, "jardins", NodeRole::Voter, true),
+    ]
+}
+
+fn named(answers: &[GetStatusResponse], contacts: &[&str]) -> RunbookCluster {
+    RunbookCluster {
+        label: "PRODUÇÃO".into(),
+        printed_at: zone().format_second(SAMPLE_TIME_MS, Lang::PtBr),
+        contacts: contacts.iter().map(|text| contact(text).unwrap()).collect(),
+        ..describe_cluster(answers).unwrap()
+    }
+}
+
+/// The runbook of three healthy nodes, with contacts.
+pub(crate) fn clinic() -> String {
+    let answers = [answer(1, NodeRole::Leader, three_members()), answer(2, NodeRole::Voter, three_members())];
+    let pages = runbook::pages(&named(&answers, &["Operação: 11 5555-0100", "DPO: dpo@estetica-sul.example"]));
+    pages.iter().map(|page| format!("== {}\n{}", page.file, page.text)).collect()
+}
+
+#[test]
+fn every_runbook_command_parses() {
+    let single = vec![member(1, "centro", NodeRole::Leader, true)];
+    let mut learner = three_members();
+    learner.push(member(4, "moema", NodeRole::Learner, true));
+    for answers in [
+        [answer(1, NodeRole::Leader, three_members())],
+        [answer(2, NodeRole::Candidate, three_members())],
+        [answer(3, NodeRole::Leader, three_members())],
+        [answer(1, NodeRole::Leader, single)],
+        [answer(1, NodeRole::Leader, learner)],
+    ] {
+        let pages = runbook::pages(&named(&answers, &[]));
+        for page in &pages {
+            for command in commands_in(&page.text) {
+                let parsed = help::help_tree(Lang::En).try_get_matches_from(shell_words(&command));
+                assert!(parsed.is_ok(), "{}: {command}\n{}", page.file, parsed.unwrap_err());
+            }
+            assert!(page.text.starts_with(&format!("# {}\n", page.title)));
+        }
+        assert_eq!(pages.len(), answers[0].members.len() + 8);
+    }
+}
+
+// The person on duty relies on the runbook's line about which node takes over.
+#[test]
+fn units_take_over_before_the_off_site_node_and_never_a_learner() {
+    let mut members = three_members();
+    members.push(member(4, "moema", NodeRole::Learner, true));
+    let cluster = named(&[answer(1, NodeRole::Leader, members)], &[]);
+    let names: Vec<&str> = cluster.successors(1).iter().map(|place| place.name.as_str()).collect();
+    assert_eq!(names, ["jardins", "cofre"]);
+    assert_eq!((cluster.voters(), cluster.majority()), (3, 2));
+}
+
+#[test]
+fn deposed_leader_is_ignored_and_no_leader_is_invented() {
+    let mut deposed = answer(3, NodeRole::Leader, three_members());
+    deposed.term = 17;
+    assert_eq!(named(&[deposed, answer(1, NodeRole::Leader, three_members())], &[]).leader, Some(1));
+    assert_eq!(named(&[answer(2, NodeRole::Candidate, three_members())], &[]).leader, None);
+    assert!(describe_cluster(&[]).is_none());
+    assert!(describe_cluster(&[answer(1, NodeRole::Leader, Vec::new())]).is_none());
+}
+
+/// Names become parts of file names and of commands.
+#[test]
+fn node_name_cannot_inject_a_path_or_a_command() {
+    let evil = vec![member(9, "../../etc/passwd`rm -rf`$(x)\u{1b}[2J", NodeRole::Leader, true)];
+    let pages = runbook::pages(&named(&[answer(9, NodeRole::Leader, evil)], &[]));
+    for page in &pages {
+        assert!(page.file.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '.')), "{}", page.file);
+        assert!(!page.file.contains(".."), "{}", page.file);
+        assert!(
+            !page.text.contains('\u{1b}') && !page.text.contains("`rm") && !page.text.contains("$("),
+            "{}",
+            page.text
+        );
+    }
+    for bad in ["", "  ", "a\nb", &"x".repeat(121)] {
+        assert!(contact(bad).is_err(), "{bad:?}");
+    }
+}
+
+#[test]
+fn the_page_of_a_removed_node_is_deleted_and_other_files_stay() {
+    let directory = tempfile::tempdir().unwrap();
+    let out = directory.path();
+    let of = |members| runbook::pages(&named(&[answer(1, NodeRole::Leader, members)], &[]));
+    output::write("runbook", out, &of(three_members()), false).unwrap();
+    fs::write(out.join("queda-de-energia.md"), "# Falta de luz\n\nLigue o gerador.\n").unwrap();
+    let pages = of(three_members()[..2].to_vec());
+    delete_stale_pages(out, &pages, "outro").unwrap();
+    assert!(out.join("queda-jardins.md").exists());
+    delete_stale_pages(out, &pages, "estetica-sul").unwrap();
+    assert!(!out.join("queda-jardins.md").exists());
+    assert_eq!(fs::read_dir(out).unwrap().count(), pages.len() + 1);
+}

@@ -1,0 +1,66 @@
+//! Many writes in one call.
+
+use crate::connect::Cluster;
+use crate::error::Error;
+use crate::retry::{CallKind, RetriedResponse};
+use crate::services::{Written, into_write_result};
+use futures_util::future::BoxFuture;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::batch_write::Write;
+use plantao_proto::rpc::{Call, Decoded};
+
+impl Cluster {
+    /// Sends several writes in one call, and returns one result for each, in order. An outer error applies to all writes.
+    pub fn write_batch(
+        &self,
+        mut request: v1::WriteBatchRequest,
+    ) -> BoxFuture<'_, Result<Vec<Result<Written, Error>>, Error>> {
+        Box::pin(async move {
+            let is_new = request.header.is_none();
+            let header = self.header(request.header.take())?;
+            request.header = Some(header.clone());
+            let (request_id, until) = self.id_and_deadline(&header);
+            let answered = self.retry(CallKind::Write { request_id }, until, Call::new(request.clone())).await?;
+            let RetriedResponse { message, attempts, may_be_applied, may_be_in_outbox, endpoint } =
+                answered.map(Decoded::response_to::<v1::WriteBatchRequest>);
+            if message.outcomes.len() != request.writes.len() {
+                return Err(Error::Protocol("the number of outcomes differs from the number of writes"));
+            }
+            let answer = |outcome| {
+                self.note_outcome(Some(&outcome));
+                let answered = RetriedResponse {
+                    message: (Some(outcome), ()),
+                    attempts,
+                    may_be_applied,
+                    may_be_in_outbox,
+                    endpoint: endpoint.clone(),
+                };
+                into_write_result(request_id, answered).map(|(written, ())| written)
+            };
+            let answers = Vec::from_iter(message.outcomes.into_iter().map(answer));
+            let next = answers.first().filter(|_| is_new).and_then(|first| self.redated_if_refused(&header, first));
+            let Some(next) = next else { return Ok(answers) };
+            // The retry carries its own header, so it is not redated and sent a third time.
+            request.header = Some(next);
+            self.write_batch(request).await
+        })
+    }
+
+    /// Makes one write of a batch as a call of its own.
+    pub fn write_alone(&self, write: Write) -> BoxFuture<'_, Result<Written, Error>> {
+        match write {
+            Write::RegisterPatient(request) => self.register_patient(request),
+            Write::AmendPatient(request) => self.amend_patient(request),
+            Write::Book(request) => self.book(request),
+            Write::MoveAppointment(request) => self.move_appointment(request),
+            Write::ChangeAppointmentState(request) => self.change_appointment_state(request),
+            Write::AmendAppointment(request) => self.amend_appointment(request),
+            Write::AddRecord(request) => self.add_record(request),
+            Write::AmendRecord(request) => self.amend_record(request),
+            Write::WithdrawRecord(request) => self.withdraw_record(request),
+            Write::GrantConsent(request) => self.grant_consent(request),
+            Write::RevokeConsent(request) => self.revoke_consent(request),
+            Write::PutAppointment(request) => self.put_appointment(request),
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! Calls for the data protection officer's work: a method for each rpc of `OversightService`.
+
+use super::rpcs::{reads, writes};
+use crate::connect::Cluster;
+use crate::error::Error;
+use crate::retry::RetryPolicy;
+use crate::services::Written;
+use futures_util::future::BoxFuture;
+use plantao_proto::public::v1;
+use std::time::Duration;
+
+/// A node reads the rows of half a million patients within this time.
+const SCAN_TIME_MAX: Duration = Duration::from_secs(120);
+
+impl Cluster {
+    /// Returns a clone with longer timeouts, for calls that make a node scan all patients or much of the audit trail.
+    #[must_use]
+    pub fn patiently(&self) -> Self {
+        let (attempt_timeout, all) = (SCAN_TIME_MAX, SCAN_TIME_MAX + self.policy().read_deadline);
+        self.with_policy(RetryPolicy {
+            attempt_timeout,
+            read_deadline: all,
+            write_lifetime: all,
+            ..self.policy().clone()
+        })
+    }
+}
+
+writes! {
+    /// Sets the thresholds of alerts, and the calendar of deadlines.
+    set_desk_settings(SetDeskSettingsRequest);
+    /// Replaces the officer's statement in the data inventory.
+    set_statement(SetStatementRequest);
+    /// Lets one clinician export one patient's data. The outcome's `version` is the number of the copy request.
+    open_copy_request(OpenCopyRequestRequest);
+    /// Records that a copy of a patient's data was delivered, or cancels the copy request.
+    end_copy_request(EndCopyRequestRequest);
+    /// Records that the whole copy of a patient's data was exported.
+    note_copy_exported(NoteCopyExportedRequest);
+    /// Marks an alert as reviewed, with an explanation.
+    review_alert(ReviewAlertRequest);
+    /// Opens an incident. The outcome's `version` is the incident's number.
+    open_incident(OpenIncidentRequest);
+    /// Adds an entry to an incident. An entry that sets the scope needs [`Cluster::patiently`].
+    add_incident_entry(AddIncidentEntryRequest);
+    /// Signs a review of who currently has access. The outcome's `version` is the review's number.
+    sign_access_review(SignAccessReviewRequest);
+    /// Records the legal basis for transferring data to a country.
+    set_transfer_basis(SetTransferBasisRequest);
+    /// Declares the country of a node or a backup copy.
+    declare_country(DeclareCountryRequest);
+}
+
+reads! {
+    /// Returns the officer's due tasks and settings.
+    get_desk(GetDeskRequest) -> v1::GetDeskResponse;
+    /// The country of each node and copy.
+    get_residency(GetResidencyRequest) -> v1::GetResidencyResponse;
+    /// Lists all people and programs, including those who no longer have access.
+    list_actors(ListActorsRequest) -> v1::ListActorsResponse;
+    /// One page of alerts, the newest first.
+    list_alerts(ListAlertsRequest) -> v1::ListAlertsResponse;
+    /// One page of incidents, the newest first.
+    list_incidents(ListIncidentsRequest) -> v1::ListIncidentsResponse;
+    /// Returns an incident with all its entries and the drafts of its notices.
+    get_incident(GetIncidentRequest) -> v1::GetIncidentResponse;
+    /// One page of the patients of an incident; audited. It needs [`Cluster::patiently`].
+    list_affected(ListAffectedRequest) -> v1::ListAffectedResponse;
+    /// Returns the signed data inventory. The call needs [`Cluster::patiently`].
+    get_inventory(GetInventoryRequest) -> v1::GetInventoryResponse;
+    /// Returns one year's statistics, without identities. The call needs [`Cluster::patiently`].
+    get_statistics(GetStatisticsRequest) -> v1::GetStatisticsResponse;
+    /// Returns a signed access review, or the current access rights.
+    get_access_review(GetAccessReviewRequest) -> v1::GetAccessReviewResponse;
+    /// Lists one page of requests for a copy of a patient's data, the newest first.
+    list_copy_requests(ListCopyRequestsRequest) -> v1::ListCopyRequestsResponse;
+    /// Reads one page of the copy of a patient's data; audited.
+    read_copy(ReadCopyRequest) -> v1::ReadCopyResponse;
+}

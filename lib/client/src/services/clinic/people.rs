@@ -1,0 +1,153 @@
+//! Calls about people that need several requests, and the metadata that identifies the person behind a call.
+
+use crate::services::LINEARIZABLE;
+use crate::{Cluster, Error, Id};
+use futures_util::future::BoxFuture;
+use plantao_net::identity::Kind;
+use plantao_proto::person::{SESSION_KEY, UNIT_KEY, USER_ID_KEY, USER_NAME_KEY, USER_ROLE_KEY};
+use plantao_proto::public::v1;
+use plantao_proto::rpc::{Call, Decoded};
+use plantao_text::Phrase;
+use tonic::metadata::{MetadataMap, MetadataValue};
+
+/// This many pages hold 200,000 audit entries of one patient.
+const ACCESS_PAGES_MAX: usize = 100;
+
+/// The person on whose behalf a program calls. `unit` is a unit's short name, or empty.
+#[derive(Clone, Copy)]
+#[expect(missing_docs, reason = "the names say it")]
+pub enum Acting<'a> {
+    Session { token: &'a str, unit: &'a str },
+    Asserted { id: &'a str, role: Kind, name: &'a str, unit: &'a str },
+}
+
+impl Acting<'_> {
+    pub(crate) fn metadata(&self) -> Option<MetadataMap> {
+        let mut metadata = MetadataMap::new();
+        let texts = match *self {
+            Self::Session { token, unit } => vec![(SESSION_KEY, token), (UNIT_KEY, unit)],
+            Self::Asserted { id, role, name, unit } => {
+                metadata.insert_bin(USER_NAME_KEY, MetadataValue::from_bytes(name.as_bytes()));
+                vec![(USER_ID_KEY, id), (USER_ROLE_KEY, role.as_str()), (UNIT_KEY, unit)]
+            }
+        };
+        for (key, text) in texts {
+            metadata.insert(key, text.parse().ok()?);
+        }
+        Some(metadata)
+    }
+}
+
+/// A person with a fresh invitation.
+pub struct Invited {
+    /// The person as the cluster stores them after the call.
+    pub person: v1::Person,
+    /// The token at the end of the invitation link.
+    pub token: String,
+}
+
+/// A person after a change.
+pub struct Amended {
+    /// The person as the cluster stores them after the call.
+    pub person: v1::Person,
+    /// The token of a new invitation link. The person needs it to set up a second factor once the new duties take effect.
+    pub token: Option<String>,
+}
+
+/// Returns a person's roles, strictest first. Also handles responses from nodes that support only one role.
+#[must_use]
+pub fn roles_of(person: &v1::Person) -> &[String] {
+    if person.roles.is_empty() { std::slice::from_ref(&person.role) } else { &person.roles }
+}
+
+/// Whether these roles sign in inside the clinic with a password alone.
+#[must_use]
+pub fn are_staff(roles: &[String]) -> bool {
+    roles.iter().all(|role| matches!(role.parse(), Ok(Kind::Reception | Kind::Clinician | Kind::Finance)))
+}
+
+/// Returns a new secret: 160 random bits as 32 characters of base 32.
+pub fn secret() -> Result<String, Error> {
+    let mut bytes = [0; 20];
+    getrandom::fill(&mut bytes).map_err(Error::Randomness)?;
+    Ok(data_encoding::BASE32_NOPAD.encode(&bytes))
+}
+
+impl Cluster {
+    /// Invites a person with a new secret.
+    pub async fn invite(&self, request: v1::InvitePersonRequest) -> Result<Invited, Error> {
+        let (secret, login) = (secret()?, request.login.trim().to_lowercase());
+        self.invite_person(v1::InvitePersonRequest { secret: secret.clone(), ..request }).await?;
+        self.invited(&secret, |person| person.login == login).await
+    }
+
+    /// Resets a person's password and second factor, and invites the person again.
+    pub async fn reset(&self, id: Id) -> Result<Invited, Error> {
+        let (secret, change) = (secret()?, v1::PersonChange::Reset.into());
+        self.manage_person(v1::ManagePersonRequest {
+            header: None,
+            person_id: id.to_wire(),
+            change,
+            secret: secret.clone(),
+        })
+        .await?;
+        self.invited(&secret, |person| person.id == id.to_wire()).await
+    }
+
+    /// Changes a person. `before` is the person as the caller last read them.
+    pub async fn amend(&self, before: &v1::Person, request: v1::AmendPersonRequest) -> Result<Amended, Error> {
+        let is_promoted =
+            are_staff(roles_of(before)) && request.duties.as_ref().is_some_and(|new| !are_staff(&new.roles));
+        let secret = secret()?;
+        self.amend_person(v1::AmendPersonRequest { person_id: before.id.clone(), secret: secret.clone(), ..request })
+            .await?;
+        let Invited { person, token } = self.invited(&secret, |person| person.id == before.id).await?;
+        Ok(Amended { token: (is_promoted && !person.has_authenticator).then_some(token), person })
+    }
+
+    async fn invited(&self, secret: &str, is_meant: impl FnMut(&v1::Person) -> bool) -> Result<Invited, Error> {
+        let people = self.list_people(v1::ListPeopleRequest { read: Some(LINEARIZABLE) }).await?.people;
+        let person = people.into_iter().find(is_meant).unwrap_or_default();
+        let id = Id::from_wire(&person.id).map_err(|_| Error::Protocol(Phrase("cli-id-wrong-length").local()))?;
+        Ok(Invited { person, token: format!("{id}.{secret}") })
+    }
+
+    /// Signs a person in, and returns the session's token.
+    pub fn sign_in(&self, request: v1::SignInRequest) -> BoxFuture<'_, Result<String, Error>> {
+        Box::pin(async move {
+            let request = &v1::SignInRequest { secret: secret()?, ..request };
+            self.with_new_header(|header| self.sign_in_under(header, request)).await
+        })
+    }
+
+    async fn sign_in_under(&self, header: v1::RequestHeader, request: &v1::SignInRequest) -> Result<String, Error> {
+        let request = v1::SignInRequest { header: Some(header.clone()), ..request.clone() };
+        let split = |answer: Decoded| {
+            let answer = answer.response_to::<v1::SignInRequest>();
+            (answer.outcome, answer.token)
+        };
+        Ok(self.write_with_response(&header, Call::new(request), split).await?.1)
+    }
+
+    /// Fetches all pages of one patient's audit trail.
+    pub async fn accesses(&self, request: v1::ListAccessesRequest) -> Result<Vec<v1::Access>, Error> {
+        Ok(self.accesses_with_gaps(request).await?.0)
+    }
+
+    /// Like [`Self::accesses`], and also returns the reasons why entries may be missing.
+    pub async fn accesses_with_gaps(
+        &self,
+        mut request: v1::ListAccessesRequest,
+    ) -> Result<(Vec<v1::Access>, Vec<v1::Gap>), Error> {
+        let mut all = Vec::new();
+        for _ in 0..ACCESS_PAGES_MAX {
+            let page = self.list_accesses(request.clone()).await?;
+            all.extend(page.accesses);
+            if !page.more {
+                return Ok((all, page.gaps));
+            }
+            request.after_sequence = all.last().and_then(|last| last.entry.as_ref()).map_or(0, |entry| entry.sequence);
+        }
+        Err(Error::Protocol(Phrase("client-audit-trail-too-long").local()))
+    }
+}

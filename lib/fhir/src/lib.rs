@@ -1,0 +1,372 @@
+//! Writes items as FHIR R4 resources that `plantao import` reads, for `plantaod extract`, the patient's copy and `/fhir`. No I/O.
+//!
+//! A stored document is what its sender originally wrote. So if it is a resource, the database rows override its ids, names,
+//! times and states, and its other fields stay.
+
+mod booking;
+pub mod consent;
+pub mod patient_copy;
+pub mod readable;
+pub mod served;
+pub mod validation;
+pub mod zone;
+
+pub use booking::{Booking, appointment};
+pub use consent::{Consent, consent, objection, purpose_code};
+
+use data_encoding::BASE64;
+use plantao_client::Id;
+use plantao_import_read::is_cpf_system;
+use plantao_import_read::{CONFIRMED_URL, WRITTEN_URL};
+use plantao_net::time::{TIME_MS_MIN, format_rfc3339};
+use plantao_proto::public::v1::{Demographics, Image};
+use serde_json::value::{RawValue, to_raw_value};
+use serde_json::{Map, Value, json};
+use std::collections::BTreeMap;
+
+const CPF_SYSTEM: &str = "urn:oid:2.16.840.1.113883.13.237";
+/// The resources of R4 that name their patient in `patient` and have no `subject`.
+const WITH_PATIENT: [&str; 8] = [
+    "AllergyIntolerance",
+    "BodyStructure",
+    "EpisodeOfCare",
+    "FamilyMemberHistory",
+    "Immunization",
+    "NutritionOrder",
+    "RelatedPerson",
+    "VisionPrescription",
+];
+
+fn time(ms: i64) -> String {
+    format_rfc3339(ms).unwrap_or_default()
+}
+
+fn reference(kind: &str, id: impl std::fmt::Display) -> Value {
+    json!({ "reference": format!("{kind}/{id}") })
+}
+
+fn parse_stored(kind: &str, document: &[u8]) -> Option<Map<String, Value>> {
+    let found: Map<String, Value> = serde_json::from_slice(document).ok()?;
+    (found.get("resourceType")? == kind).then_some(found)
+}
+
+/// Points the sender's reference at the given target, and keeps its other members.
+fn redirect_reference(sent: &Value, kind: &str, id: impl std::fmt::Display) -> Value {
+    merge_objects(reference(kind, id), sent)
+}
+
+/// Merges two objects. The members of `upper` win.
+fn merge_objects(mut upper: Value, lower: &Value) -> Value {
+    if !upper.is_object() {
+        return lower.clone();
+    }
+    for (name, value) in lower.as_object().into_iter().flatten() {
+        if upper[name].is_null() {
+            upper[name] = value.clone();
+        }
+    }
+    upper
+}
+
+/// Overlays `fields` on the stored resource. FHIR has no empty values, so an empty value removes its field.
+fn resource(kind: &str, id: &str, document: &[u8], fields: Value) -> Value {
+    let mut resource = parse_stored(kind, document).unwrap_or_default();
+    resource.extend([("resourceType".to_owned(), kind.into()), ("id".to_owned(), id.into())]);
+    if let Value::Object(fields) = fields {
+        resource.extend(fields);
+    }
+    resource.retain(|_, value| !(value.is_null() || *value == "" || value.as_array().is_some_and(Vec::is_empty)));
+    resource.into()
+}
+
+/// Builds the `Organization` of a unit.
+pub fn organization(id: &str, name: &str, document: &[u8]) -> Value {
+    resource("Organization", id, document, json!({ "name": name }))
+}
+
+/// Builds the `Practitioner` of a professional.
+pub fn practitioner(id: &str, name: &str, document: &[u8]) -> Value {
+    resource("Practitioner", id, document, json!({ "name": [{ "text": name }] }))
+}
+
+/// Builds the `Location` of a room in the organization `unit`.
+pub fn location(id: &str, unit: &str, name: &str, document: &[u8]) -> Value {
+    let fields = json!({ "name": name, "managingOrganization": reference("Organization", unit) });
+    resource("Location", id, document, fields)
+}
+
+/// Makes an `Organization`, a `Practitioner` or a `Location` say whether it is retired, whatever its sender wrote.
+pub fn with_retirement(mut resource: Value, retired_ms: Option<i64>) -> Value {
+    let (field, in_use, out_of_use) = if resource["resourceType"] == "Location" {
+        ("status", json!("active"), json!("inactive"))
+    } else {
+        ("active", json!(true), json!(false))
+    };
+    if retired_ms.is_some() {
+        resource[field] = out_of_use;
+    } else if resource[field] == out_of_use {
+        resource[field] = in_use;
+    }
+    resource
+}
+
+/// The given names and the family name of a `HumanName`.
+pub fn name_parts(name: &Value) -> Vec<&str> {
+    name["given"].as_array().into_iter().flatten().chain([&name["family"]]).filter_map(Value::as_str).collect()
+}
+
+fn digits(text: &str) -> String {
+    text.chars().filter(char::is_ascii_digit).collect()
+}
+
+/// Builds a `Patient`. `group` has all registrations of this person, the main one first.
+pub fn patient(id: Id, unit: &str, person: &Demographics, group: &[Id]) -> Value {
+    let before = Value::from(parse_stored("Patient", &person.document).unwrap_or_default());
+    // The rows hold two names, the CPF, phones, one e-mail address and merges. The other entries of these lists are kept.
+    let kept = |list: &str, key: &str, stays: &dyn Fn(&str) -> bool| -> Vec<Value> {
+        let entries = before[list].as_array().into_iter().flatten();
+        entries.filter(|entry| entry.is_object() && stays(entry[key].as_str().unwrap_or_default())).cloned().collect()
+    };
+    let given = |system: &str, value: &str| (!value.is_empty()).then(|| json!({ "system": system, "value": value }));
+    let phone = |number: &String| {
+        let (mut phone, sent) =
+            (given("phone", number)?, kept("telecom", "value", &|sent| digits(sent) == digits(number)));
+        let mut uses = sent.iter().filter_map(|sent| sent["use"].as_str());
+        if let Some(usage) = uses.find(|usage| matches!(*usage, "home" | "work" | "mobile" | "temp")) {
+            phone["use"] = usage.into();
+        }
+        Some(phone)
+    };
+
+    let mut other_names = match &person.social_name {
+        Some(social) => vec![json!({ "use": "usual", "text": social })],
+        None => kept("name", "use", &|usage| usage == "usual"),
+    };
+    other_names.extend(kept("name", "use", &|usage| matches!(usage, "nickname" | "maiden" | "old")));
+    let mut name = json!({ "text": person.name });
+    if let Some(sent) =
+        before["name"].as_array().into_iter().flatten().find(|sent| name_parts(sent).join(" ") == person.name)
+        && sent["given"].is_array()
+        && sent["family"].is_string()
+    {
+        (name["given"], name["family"]) = (sent["given"].clone(), sent["family"].clone());
+    }
+    if !other_names.is_empty() {
+        name["use"] = "official".into();
+    }
+    let identifiers = given(CPF_SYSTEM, &person.cpf).into_iter();
+    let identifiers = identifiers.chain(kept("identifier", "system", &|system| !is_cpf_system(system)));
+    let telecom = person.phones.iter().filter_map(phone).chain(given("email", &person.email));
+    let telecom =
+        telecom.chain(kept("telecom", "system", &|system| matches!(system, "fax" | "pager" | "url" | "other")));
+
+    let link = |kind: &str, other: &Id| json!({ "other": reference("Patient", other), "type": kind });
+    let main = group.first().filter(|main| **main != id);
+    let mut links: Vec<Value> = match main {
+        Some(main) => vec![link("replaced-by", main)],
+        None => group.iter().skip(1).map(|duplicate| link("replaces", duplicate)).collect(),
+    };
+    links.extend(kept("link", "type", &|kind| matches!(kind, "seealso" | "refer")));
+
+    let mut fields = json!({
+        "name": ([vec![name], other_names].concat()),
+        "identifier": Vec::from_iter(identifiers),
+        "telecom": Vec::from_iter(telecom),
+        "birthDate": person.birth_date,
+        "managingOrganization": redirect_reference(&before["managingOrganization"], "Organization", unit),
+        "link": links,
+    });
+    match person.death() {
+        "" => {}
+        plantao_client::clinical::UNKNOWN_DAY => {
+            (fields["deceasedBoolean"], fields["deceasedDateTime"]) = (true.into(), Value::Null)
+        }
+        day => (fields["deceasedBoolean"], fields["deceasedDateTime"]) = (Value::Null, day.into()),
+    }
+    let was_duplicate = !kept("link", "type", &|kind| kind == "replaced-by").is_empty();
+    if main.is_some() || was_duplicate {
+        fields["active"] = main.is_none().into();
+    }
+    resource("Patient", &id.to_string(), &person.document, fields)
+}
+
+/// A record's metadata, as the database rows have it.
+pub struct Record<'a> {
+    /// The patient registration that owns the record.
+    pub patient: Id,
+    /// A FHIR resource type, or the sender's own word.
+    pub kind: &'a str,
+    /// [`TIME_MS_MIN`] if the record has no date.
+    pub authored_ms: i64,
+}
+
+/// Writes a record as one line. A resource's other fields keep their exact text: in FHIR, 1.50 is more precise than 1.5.
+pub fn record(id: &str, row: &Record<'_>, document: &[u8]) -> String {
+    let subject = reference("Patient", row.patient);
+    // A record must never be re-imported as a consent or as another patient.
+    let is_clinical = !matches!(row.kind, "Consent" | "Patient" | "Appointment" | "Bundle");
+    if let Some(found) = parse_stored(row.kind, document).filter(|_| is_clinical)
+        && let Ok(mut fields) = serde_json::from_slice::<BTreeMap<String, Box<RawValue>>>(document)
+    {
+        let has_patient = found.contains_key("patient") || WITH_PATIENT.contains(&row.kind);
+        let field = if has_patient && !found.contains_key("subject") { "patient" } else { "subject" };
+        let is_current = found.get("id").is_some_and(|found| found == id)
+            && found.get(field).is_some_and(|found| found["reference"] == subject["reference"]);
+        fields.extend(
+            [("id", json!(id)), (field, subject)]
+                .into_iter()
+                .filter_map(|(name, value)| Some((name.to_owned(), to_raw_value(&value).ok()?))),
+        );
+        let text = if is_current {
+            String::from_utf8_lossy(document).into_owned()
+        } else {
+            serde_json::to_string(&fields).unwrap_or_default()
+        };
+        // Valid JSON has line breaks only between its values, so replacing them is safe.
+        return text.replace(['\n', '\r'], " ");
+    }
+    record_as_attachment(id, row, document)
+}
+
+fn record_as_attachment(id: &str, row: &Record<'_>, document: &[u8]) -> String {
+    let mut attachment = json!({ "contentType": content_type(document) });
+    if !document.is_empty() {
+        attachment["data"] = BASE64.encode(document).into();
+    }
+    let fields = json!({
+        "status": "current",
+        "type": { "text": row.kind },
+        "subject": reference("Patient", row.patient),
+        "date": (row.authored_ms > TIME_MS_MIN).then(|| time(row.authored_ms)),
+        "content": [{ "attachment": attachment }],
+    });
+    resource("DocumentReference", id, &[], fields).to_string()
+}
+
+/// Adds the time, the unit and the author to a line from [`record`]. A line that has them keeps its original author.
+pub fn with_authorship(line: String, authored_ms: i64, unit: &str, author: Option<&str>) -> String {
+    let Ok(mut fields) = serde_json::from_str::<BTreeMap<String, Box<RawValue>>>(&line) else { return line };
+    let others = fields.get("extension").map(|list| serde_json::from_str::<Vec<Box<RawValue>>>(list.get()));
+    let Ok(mut extensions) = others.unwrap_or(Ok(Vec::new())) else { return line };
+    if extensions.iter().any(|extension| extension.get().contains(WRITTEN_URL)) {
+        return line;
+    }
+    let parts = [
+        (authored_ms > TIME_MS_MIN).then(|| json!({ "url": "at", "valueInstant": time(authored_ms) })),
+        Some(json!({ "url": "unit", "valueString": unit })),
+        author.map(|name| json!({ "url": "by", "valueString": name })),
+    ];
+    extensions
+        .extend(to_raw_value(&json!({ "url": WRITTEN_URL, "extension": Vec::from_iter(parts.into_iter().flatten()) })));
+    fields.extend(to_raw_value(&extensions).map(|list| ("extension".to_owned(), list)));
+    serde_json::to_string(&fields).unwrap_or(line)
+}
+
+/// Makes an `Appointment` say whether the patient has promised to come.
+pub fn with_confirmation(mut appointment: Value, is_confirmed: bool) -> Value {
+    let mut extensions = appointment["extension"].as_array().cloned().unwrap_or_default();
+    extensions.retain(|extension| extension["url"] != CONFIRMED_URL);
+    extensions.extend(is_confirmed.then(|| json!({ "url": CONFIRMED_URL, "valueBoolean": true })));
+    if let Some(fields) = appointment.as_object_mut() {
+        fields.remove("extension");
+        fields.extend((!extensions.is_empty()).then(|| ("extension".to_owned(), extensions.into())));
+    }
+    appointment
+}
+
+/// Builds the `PractitionerRole` that links a professional to a unit.
+pub fn practitioner_role(practitioner: &str, unit: &str) -> Value {
+    let fields = json!({ "practitioner": reference("Practitioner", practitioner), "organization": reference("Organization", unit) });
+    resource("PractitionerRole", practitioner, &[], fields)
+}
+
+/// Builds the `DocumentReference` of an image or a document whose bytes are at `url`.
+pub fn file(id: &str, patient: Id, file: &Image, url: &str) -> Value {
+    let sent = Value::from(parse_stored("DocumentReference", &file.document).unwrap_or_default());
+    let mut attachment = json!({ "contentType": served::content_type(file) });
+    if !file.name.is_empty() {
+        attachment["title"] = file.name.as_str().into();
+    }
+    let attachment =
+        merge_objects(json!({ "url": url }), &merge_objects(sent["content"][0]["attachment"].clone(), &attachment));
+    let defaults = json!({
+        "type": { "text": file.kind },
+        "date": (file.taken_ms > TIME_MS_MIN).then(|| time(file.taken_ms)),
+        "description": file.remarks,
+    });
+    let fields = json!({
+        "id": id,
+        "status": if file.replaced_by_id.is_empty() { "current" } else { "superseded" },
+        "subject": redirect_reference(&sent["subject"], "Patient", patient),
+        "content": [merge_objects(json!({ "attachment": attachment }), &sent["content"][0])],
+    });
+    resource("DocumentReference", id, &[], merge_objects(fields, &merge_objects(sent, &defaults)))
+}
+
+/// Guesses a media type. FHIR requires one for each attachment, and the rows have none.
+fn content_type(document: &[u8]) -> &'static str {
+    match std::str::from_utf8(document) {
+        _ if document.starts_with(b"%PDF-") => "application/pdf",
+        Ok(text) if serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok() => "application/json",
+        Ok(_) => "text/plain; charset=utf-8",
+        Err(_) => "application/octet-stream",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_record_keeps_its_numbers_and_never_becomes_a_consent() {
+        let patient = Id::from_bytes([1; 16]);
+        let row = |kind| Record { patient, kind, authored_ms: TIME_MS_MIN };
+        let line = record(
+            "r",
+            &row("Observation"),
+            b"{\"resourceType\":\"Observation\",\"value\":{\n\"mg\":1.50},\"subject\":7}",
+        );
+        assert!(
+            line.contains("1.50") && line.contains(&format!("Patient/{patient}")) && !line.contains('\n'),
+            "{line}"
+        );
+        let line = record("r", &row("Consent"), br#"{"resourceType":"Consent","status":"active"}"#);
+        assert!(line.contains(r#""resourceType":"DocumentReference""#), "{line}");
+        assert!(line.contains(r#""contentType":"application/json""#), "{line}");
+        let line = record("r", &row("AllergyIntolerance"), br#"{"resourceType":"AllergyIntolerance"}"#);
+        assert!(line.contains(r#""patient":"#) && !line.contains("subject"), "{line}");
+    }
+
+    #[test]
+    fn a_patient_keeps_other_identifiers_and_links_its_merged_registrations() {
+        let [main, duplicate] = [1, 2].map(|byte| Id::from_bytes([byte; 16]));
+        let document = json!({
+            "resourceType": "Patient",
+            "active": false,
+            "name": [{ "use": "official", "text": "Antigo" }, { "use": "usual", "text": "Lena" }],
+            "identifier": [{ "system": "cpf", "value": "1" }, { "system": "urn:cns", "value": "7" }, { "value": "PR-4" }],
+            "link": [{ "other": { "reference": "Patient/antigo" }, "type": "replaced-by" }],
+        });
+        let person = Demographics {
+            name: "Helena".into(),
+            cpf: "52998224725".into(),
+            phones: Vec::new(),
+            email: String::new(),
+            birth_date: String::new(),
+            social_name: None,
+            death: None,
+            document: document.to_string().into(),
+        };
+        let link = |kind: &str, other: Id| json!([{ "other": reference("Patient", other), "type": kind }]);
+        let first = patient(main, "centro", &person, &[main, duplicate]);
+        assert_eq!([0, 1, 2].map(|at| first["identifier"][at]["value"].clone()), ["52998224725", "7", "PR-4"]);
+        assert_eq!([0, 1].map(|at| first["name"][at]["text"].clone()), ["Helena", "Lena"]);
+        assert_eq!((&first["link"], &first["active"]), (&link("replaces", duplicate), &json!(true)));
+        let renamed = Demographics { social_name: Some("Leo".into()), ..person.clone() };
+        let names = json!([{ "use": "official", "text": "Helena" }, { "use": "usual", "text": "Leo" }]);
+        assert_eq!(patient(main, "centro", &renamed, &[])["name"], names);
+        let second = patient(duplicate, "centro", &person, &[main, duplicate]);
+        assert_eq!((&second["link"], &second["active"]), (&link("replaced-by", main), &json!(false)));
+        assert_eq!(patient(duplicate, "centro", &person, &[duplicate]).get("link"), None);
+    }
+}

@@ -1,0 +1,455 @@
+//! Turns the items of `ReadCopy` into the entries of the ZIP. No entry is named after a person or after a user's text.
+//!
+//! ```text
+//! index.html  cadastro.html  agendamentos.html  prontuario.html  consentimentos.html  arquivos.html  acessos.html
+//! fhir/*.ndjson          as `plantaod extract` names them, and files.ndjson
+//! anexos/ID-vN-N.pdf     what a record or a consent holds that is no text
+//! imagens/ID.jpg         documentos/ID.pdf
+//! ```
+
+use super::html::{Html, Section};
+use super::pages::{self, UnitContext, Version};
+use super::zip_writer::ZipStream;
+use super::{CopySummary, ExportError};
+use crate::readable::{self, AllergyAnswer, access};
+use bytes::Bytes;
+use jiff::tz::TimeZone;
+use plantao_client::clinical::Allergy;
+use plantao_client::images::{document_extension, extension};
+use plantao_client::{Error, Id, patients};
+use plantao_import_read::values::may_name_allergy;
+use plantao_net::time::{ZONE_DEFAULT, find_zone};
+use plantao_proto::public::v1::{self, copy_item::Item};
+use plantao_text::Phrase;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::io;
+
+/// A longer list of resources continues in another file.
+const LIST_BYTES_MAX: usize = 2 << 20;
+fn out_of_order() -> Error {
+    Error::Protocol(Phrase("client-items-of-copy-out").local())
+}
+
+/// An image or a document whose bytes are still to be copied.
+pub(super) struct PendingFile {
+    pub(super) id: Id,
+    pub(super) path: String,
+    pub(super) sha256: Vec<u8>,
+}
+
+pub(super) struct CopyContents {
+    number: u32,
+    made_ms: i64,
+    /// The line below the title of each page.
+    about: String,
+    /// All registrations, the main one first. An item of any other patient stops the export.
+    group: Vec<Id>,
+    directory: Directory,
+    lists: NdjsonFiles,
+    registrations: Section,
+    bookings: Section,
+    chart: Section,
+    consents: Section,
+    files: Section,
+    accesses: Section,
+    /// The versions of the record that is being read, and the last version's document.
+    versions: Vec<Version>,
+    document: Bytes,
+    originals: Vec<PendingFile>,
+    summary: CopySummary,
+    /// The gaps that the cluster reported for any page of the response.
+    gaps: Vec<v1::Gap>,
+    pub(super) denial: Option<v1::AllergyDenial>,
+    /// The titles of the allergies that apply, by record id.
+    allergies: BTreeMap<Bytes, String>,
+    /// The current version of each record that names a medicine.
+    medicines: BTreeMap<Bytes, (v1::RecordHead, readable::RecordSummary)>,
+    has_possible_allergy: bool,
+}
+
+impl CopyContents {
+    pub(super) fn note_gaps(&mut self, gaps: Vec<v1::Gap>) {
+        for gap in gaps {
+            if !self.gaps.iter().any(|known| (known.kind, &known.unit_id) == (gap.kind, &gap.unit_id)) {
+                self.gaps.push(gap);
+            }
+        }
+    }
+
+    pub(super) fn new(number: u32, made_ms: i64) -> Self {
+        Self {
+            number,
+            made_ms,
+            about: String::new(),
+            group: Vec::new(),
+            directory: Directory::new(),
+            lists: NdjsonFiles::default(),
+            registrations: Section::new(&pages::REGISTRATIONS),
+            bookings: Section::new(&pages::BOOKINGS),
+            chart: Section::new(&pages::CHART),
+            consents: Section::new(&pages::CONSENTS),
+            files: Section::new(&pages::FILES),
+            accesses: Section::new(&pages::ACCESSES),
+            versions: Vec::new(),
+            document: Bytes::new(),
+            originals: Vec::new(),
+            summary: CopySummary::default(),
+            gaps: Vec::new(),
+            denial: None,
+            allergies: BTreeMap::new(),
+            medicines: BTreeMap::new(),
+            has_possible_allergy: false,
+        }
+    }
+
+    /// Adds one page of the node's response.
+    pub(super) fn add(
+        &mut self,
+        names: Vec<v1::NamedEntry>,
+        items: Vec<v1::CopyItem>,
+        archive: &mut ZipStream,
+    ) -> Result<(), ExportError> {
+        names.into_iter().for_each(|entry| self.directory.add_entry(entry));
+        for item in items {
+            // A newer node may know a kind that this program would leave out of the copy.
+            match item.item.ok_or(Error::Protocol(Phrase("client-copy-item-needs-newer-program").local()))? {
+                Item::Patient(patient) => self.add_registration(&patient, &item.earlier, archive)?,
+                Item::Access(access) => self.add_access(&access, archive)?,
+                Item::Appointment(booking) => self.add_booking(&booking, &item.earlier, archive)?,
+                Item::Consent(consent) => self.add_consent(&consent, archive)?,
+                Item::Record(record) => self.add_version(record, archive)?,
+                Item::Image(file) | Item::Document(file) => self.add_file(&file, archive)?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes everything but the originals.
+    pub(super) fn finish(mut self, archive: &mut ZipStream) -> Result<(CopySummary, Vec<PendingFile>), ExportError> {
+        if self.group.is_empty() {
+            return Err(out_of_order().into());
+        }
+        self.end_record(archive)?;
+        let medicines = self.medicine_summary();
+        let allergies = self.allergy_summary();
+        let mut sections = [self.registrations, self.bookings, self.chart, self.consents, self.files, self.accesses];
+        sections.iter_mut().try_for_each(|section| section.write(&self.about, archive))?;
+        let gaps = readable::gap_sentences(plantao_messages::Lang::PtBr, &self.gaps, &|ms| {
+            readable::format_time(ms, &self.directory.home_zone)
+        });
+        self.summary.gaps = gaps.len() as u64;
+        let may_be_mixed = self.gaps.iter().any(|gap| gap.kind() == v1::GapKind::Separated);
+        archive.add(
+            "index.html",
+            [pages::index(
+                &self.about,
+                (&self.summary, &gaps),
+                (&[vec![allergies], medicines].concat(), may_be_mixed),
+                sections.each_ref(),
+            )
+            .as_bytes()],
+        )?;
+        for (list, resource) in self.directory.resources() {
+            self.lists.add(list, resource, archive)?;
+        }
+        self.lists.finish(archive)?;
+        Ok((self.summary, self.originals))
+    }
+
+    fn allergy_summary(&self) -> String {
+        let answer = match self.has_possible_allergy {
+            _ if !self.allergies.is_empty() => {
+                return format!("Alergias: {}", Vec::from_iter(self.allergies.values().cloned()).join("; "));
+            }
+            true => AllergyAnswer::in_doubt(),
+            false => AllergyAnswer::from_denial(self.denial.as_ref(), &self.directory.home_zone),
+        };
+        format!("{} · {}", answer.title, answer.detail)
+    }
+
+    fn medicine_summary(&self) -> Vec<String> {
+        let all =
+            readable::Medicine::group_records(self.medicines.values().collect(), |(head, summary)| (head, summary));
+        let line = |readable::Medicine { newest: (_, summary), state_label: word, remark, .. }: readable::Medicine<
+            &(_, readable::RecordSummary),
+        >| {
+            let facts = summary.facts.iter().map(|fact| fact.label_prefix() + &fact.value);
+            let parts = [format!("{word}: {}", summary.title)].into_iter().chain(facts).chain([remark]);
+            Vec::from_iter(parts.filter(|part| !part.is_empty())).join(" · ")
+        };
+        all.into_iter().map(line).collect()
+    }
+
+    fn own(&self, patient: &[u8]) -> Result<Id, Error> {
+        let patient = id(patient)?;
+        self.group
+            .contains(&patient)
+            .then_some(patient)
+            .ok_or(Error::Protocol(Phrase("client-copy-item-of-another-patient").local()))
+    }
+
+    fn add_registration(
+        &mut self,
+        patient: &v1::Patient,
+        earlier: &[v1::EarlierVersion],
+        archive: &mut ZipStream,
+    ) -> Result<(), ExportError> {
+        let (own, unit) = (id(&patient.id)?, self.directory.unit(&patient.unit_id)?);
+        if self.group.is_empty() {
+            self.group = std::iter::once(&patient.id)
+                .chain(&patient.duplicate_ids)
+                .map(|it| id(it))
+                .collect::<Result<_, _>>()?;
+            self.directory.home_zone = self.directory.place(unit).zone.clone();
+            let (who, made) = (
+                patients::displayed_demographics(patient),
+                readable::format_time(self.made_ms, &self.directory.home_zone),
+            );
+            self.about = format!("{} · cópia feita em {made} · pedido {}", patients::display_name(&who), self.number);
+        } else if !self.group.contains(&own) {
+            self.own(&patient.merged_into_id)?;
+            self.group.push(own);
+        }
+        let who = patient.demographics.clone().unwrap_or_default();
+        self.has_possible_allergy |=
+            readable::extra_facts(&who.document).iter().any(|it| may_name_allergy(&it.label, &it.value));
+        self.lists.add("patients", crate::patient(own, &unit.to_string(), &who, &self.group), archive)?;
+        self.summary.registrations += 1;
+        Ok(self.registrations.add(
+            0,
+            pages::registration(patient, earlier, &self.directory.place(unit)),
+            &self.about,
+            archive,
+        )?)
+    }
+
+    fn add_access(&mut self, access: &v1::Access, archive: &mut ZipStream) -> io::Result<()> {
+        let mut html = Html::default();
+        html.row("td", &access::row(access, &self.directory.home_zone));
+        self.summary.accesses += 1;
+        self.accesses.add(access.entry.as_ref().map_or(0, access::action_time_ms), html, &self.about, archive)
+    }
+
+    fn add_booking(
+        &mut self,
+        booking: &v1::Appointment,
+        earlier: &[v1::EarlierVersion],
+        archive: &mut ZipStream,
+    ) -> Result<(), ExportError> {
+        let slot = booking.slot.clone().unwrap_or_default();
+        let (unit, practitioner, room) =
+            (self.directory.unit(&slot.unit_id)?, id(&slot.practitioner_id)?, id(&slot.room_id)?);
+        self.directory.used.extend([(practitioner, EntryKind::Practitioner), (room, EntryKind::Room { unit })]);
+        let version = crate::Booking {
+            patient: self.own(&booking.patient_id)?,
+            practitioner: &practitioner.to_string(),
+            room: &room.to_string(),
+            start_ms: slot.start_ms,
+            end_ms: slot.end_ms,
+            state: booking.state(),
+            document: &booking.document,
+            service: corrected_service(booking),
+        };
+        self.lists.add("appointments", crate::appointment(&id(&booking.id)?.to_string(), &version), archive)?;
+        let names = &self.directory;
+        let mut html = pages::booking(booking, &names.place(unit), names.name(practitioner), names.name(room));
+        for version in earlier {
+            let then = version.slot.clone().unwrap_or_default();
+            let (practitioner, room) = (names.name(id(&then.practitioner_id)?), names.name(id(&then.room_id)?));
+            html.append(&pages::earlier_booking(version, &names.place(id(&then.unit_id)?), practitioner, room));
+        }
+        self.summary.bookings += 1;
+        Ok(self.bookings.add(slot.start_ms, html, &self.about, archive)?)
+    }
+
+    fn add_consent(&mut self, consent: &v1::Consent, archive: &mut ZipStream) -> Result<(), ExportError> {
+        let (own, unit) = (id(&consent.id)?, self.directory.unit(&consent.unit_id)?);
+        let row = crate::Consent {
+            patient: self.own(&consent.patient_id)?,
+            purposes: &Vec::from_iter(consent.purposes()),
+            from_ms: consent.valid_from_ms,
+            end_ms: Some(consent.valid_until_ms).filter(|ms| *ms != 0),
+            is_revoked: consent.revoked,
+            document: &consent.document,
+        };
+        self.lists.add("records", crate::consent(&own.to_string(), &row), archive)?;
+        let place = self.directory.place(unit);
+        let mut summary =
+            readable::RecordSummary::from_document("Consent", &consent.document, consent.valid_from_ms, place.zone);
+        // The document dates from the grant, so its state does not reflect a revocation.
+        summary.states.clear();
+        let html = pages::consent(consent, &place, &body(&summary, &format!("{own}-consentimento"), archive)?);
+        self.summary.consents += 1;
+        Ok(self.consents.add(consent.valid_from_ms, html, &self.about, archive)?)
+    }
+
+    fn add_version(&mut self, record: v1::ChartRecord, archive: &mut ZipStream) -> Result<(), ExportError> {
+        let v1::ChartRecord { head, document, reason, author_name, .. } = record;
+        let head = head.unwrap_or_default();
+        self.own(&head.patient_id)?;
+        if self.versions.last().is_some_and(|last| last.head.id != head.id) {
+            self.end_record(archive)?;
+        }
+        // A gap would drop a version, or show an old one as the current one.
+        if head.version as usize != self.versions.len() + 1 {
+            return Err(out_of_order().into());
+        }
+        let unit = self.directory.unit(&head.unit_id)?;
+        let summary = readable::RecordSummary::from_document(
+            &head.kind,
+            &document,
+            head.authored_ms,
+            self.directory.place(unit).zone,
+        );
+        let body = body(&summary, &format!("{}-v{}", id(&head.id)?, head.version), archive)?;
+        self.medicines.remove(&head.id);
+        if !head.withdrawn && readable::MEDICINE_KINDS.iter().any(|(kind, _)| *kind == head.kind) {
+            let (title, has_ended) = (summary.title.clone(), summary.has_ended);
+            let brief =
+                readable::RecordSummary { title, has_ended, facts: summary.facts.clone(), ..Default::default() };
+            self.medicines.insert(head.id.clone(), (head.clone(), brief));
+        }
+        self.allergies.remove(&head.id);
+        if summary.allergy == Some(Allergy::Present) && !head.withdrawn {
+            let title = Some(summary.title).filter(|title| !title.is_empty());
+            self.allergies.insert(head.id.clone(), title.unwrap_or_else(|| "veja o prontuário".to_owned()));
+        }
+        self.versions.push(Version { head, kind: summary.kind, author_name, reason, body });
+        self.document = document;
+        Ok(())
+    }
+
+    fn end_record(&mut self, archive: &mut ZipStream) -> Result<(), ExportError> {
+        let versions = std::mem::take(&mut self.versions);
+        let Some((current, earlier)) = versions.split_last() else { return Ok(()) };
+        let head = &current.head;
+        let row = crate::Record { patient: id(&head.patient_id)?, kind: &head.kind, authored_ms: head.authored_ms };
+        self.lists.add("records", crate::record(&id(&head.id)?.to_string(), &row, &self.document), archive)?;
+        let html = pages::record(current, earlier, &self.directory.place(id(&head.unit_id)?));
+        self.summary.records += 1;
+        Ok(self.chart.add(head.authored_ms, html, &self.about, archive)?)
+    }
+
+    fn add_file(&mut self, file: &v1::Image, archive: &mut ZipStream) -> Result<(), ExportError> {
+        let (own, patient, unit) = (id(&file.id)?, self.own(&file.patient_id)?, self.directory.unit(&file.unit_id)?);
+        let (path, count) = match file.media_type() {
+            v1::MediaType::Document => {
+                (format!("documentos/{own}.{}", document_extension(&file.name)), &mut self.summary.documents)
+            }
+            image => (format!("imagens/{own}.{}", extension(image)), &mut self.summary.images),
+        };
+        *count += 1;
+        self.lists.add("files", crate::file(&own.to_string(), patient, file, &format!("../{path}")), archive)?;
+        self.files.add(file.taken_ms, pages::file(file, &path, &self.directory.place(unit)), &self.about, archive)?;
+        self.originals.push(PendingFile { id: own, path, sha256: file.sha256.to_vec() });
+        Ok(())
+    }
+}
+
+fn id(wire: &[u8]) -> Result<Id, Error> {
+    Id::from_wire(wire).map_err(|_| Error::Protocol(Phrase("client-id-malformed").local()))
+}
+
+/// Writes a document's files under names that begin with `name`, and returns its text with links to them.
+fn body(summary: &readable::RecordSummary, name: &str, archive: &mut ZipStream) -> io::Result<Html> {
+    let mut paths = Vec::new();
+    for (file, number) in summary.files.iter().zip(1..) {
+        let path = format!("anexos/{name}-{number}.{}", file.format().1);
+        archive.add(&path, [&file.bytes[..]])?;
+        paths.push(path);
+    }
+    Ok(pages::body(summary, &paths))
+}
+
+/// Returns the service if it differs from the document's. A correction removes the document's codes for the service.
+fn corrected_service(booking: &v1::Appointment) -> Option<&[u8]> {
+    let document: Value = serde_json::from_slice(&booking.document).unwrap_or_default();
+    let service = &document["serviceType"][0];
+    let named = [&service["text"], &service["coding"][0]["display"], &document["description"]];
+    (named.into_iter().find_map(Value::as_str).unwrap_or_default() != booking.service)
+        .then_some(booking.service.as_bytes())
+}
+
+/// The units, professionals and rooms that the items name.
+struct Directory {
+    names: BTreeMap<Id, (String, TimeZone)>,
+    used: BTreeMap<Id, EntryKind>,
+    /// The time zone of the main registration's unit.
+    home_zone: TimeZone,
+}
+
+#[derive(Clone, Copy)]
+enum EntryKind {
+    Unit,
+    Practitioner,
+    Room { unit: Id },
+}
+
+impl Directory {
+    fn new() -> Self {
+        Self { names: BTreeMap::new(), used: BTreeMap::new(), home_zone: zone("") }
+    }
+
+    fn add_entry(&mut self, entry: v1::NamedEntry) {
+        if let Ok(id) = id(&entry.id) {
+            self.names.entry(id).or_insert_with(|| (entry.name, zone(&entry.time_zone)));
+        }
+    }
+
+    fn unit(&mut self, wire: &[u8]) -> Result<Id, Error> {
+        let unit = id(wire)?;
+        self.used.insert(unit, EntryKind::Unit);
+        Ok(unit)
+    }
+
+    fn name(&self, id: Id) -> &str {
+        self.names.get(&id).map_or("sem nome", |(name, _)| name)
+    }
+
+    fn place(&self, unit: Id) -> UnitContext<'_> {
+        UnitContext { name: self.name(unit), zone: self.names.get(&unit).map_or(&self.home_zone, |(_, zone)| zone) }
+    }
+
+    /// Returns the FHIR resources of the used entries, each with the name of its list.
+    fn resources(&self) -> impl Iterator<Item = (&'static str, Value)> {
+        self.used.iter().map(|(id, used)| {
+            let (name, id) = (self.name(*id), id.to_string());
+            match used {
+                EntryKind::Unit => ("organizations", crate::organization(&id, name, &[])),
+                EntryKind::Practitioner => ("practitioners", crate::practitioner(&id, name, &[])),
+                EntryKind::Room { unit } => ("locations", crate::location(&id, &unit.to_string(), name, &[])),
+            }
+        })
+    }
+}
+
+fn zone(name: &str) -> TimeZone {
+    find_zone(name).or_else(|_| find_zone(ZONE_DEFAULT)).unwrap_or(TimeZone::UTC)
+}
+
+/// The files of the folder `fhir`. Maps each name to its buffered lines and the number of parts written.
+#[derive(Default)]
+struct NdjsonFiles(BTreeMap<&'static str, (String, u32)>);
+
+impl NdjsonFiles {
+    fn add(&mut self, name: &'static str, resource: impl Display, archive: &mut ZipStream) -> io::Result<()> {
+        let (lines, parts) = self.0.entry(name).or_default();
+        if lines.len() >= LIST_BYTES_MAX {
+            *parts += 1;
+            Self::write(name, *parts, &std::mem::take(lines), archive)?;
+        }
+        *lines += &format!("{resource}\n");
+        Ok(())
+    }
+
+    fn finish(self, archive: &mut ZipStream) -> io::Result<()> {
+        self.0.into_iter().try_for_each(|(name, (lines, parts))| Self::write(name, parts + 1, &lines, archive))
+    }
+
+    fn write(name: &str, part: u32, lines: &str, archive: &mut ZipStream) -> io::Result<()> {
+        let path = if part == 1 { format!("fhir/{name}.ndjson") } else { format!("fhir/{name}-{part}.ndjson") };
+        archive.add(&path, [lines.as_bytes()])
+    }
+}

@@ -1,0 +1,286 @@
+//! Renders the pages that the patient reads: the subjects of the copy, and each item in Portuguese. The functions are pure.
+
+use super::CopySummary;
+use super::html::{Html, Section, Topic};
+use super::zip_writer::CHECKSUMS;
+use crate::readable::{self, access, author, civil, format_time};
+use jiff::civil::Time;
+use jiff::tz::TimeZone;
+use plantao_messages::{Lang, say};
+use plantao_net::time::TIME_MS_MIN;
+use plantao_proto::public::v1::{self, MediaType};
+
+/// The size limit of a page, enough for about 25,000 accesses.
+const PAGE_BYTES_MAX: usize = 4 << 20;
+/// Enough for 5,000 records of two printed pages each. With the other subjects, an export stays below 100 MiB.
+const CHART_BYTES_MAX: usize = 32 << 20;
+
+pub(super) const REGISTRATIONS: Topic = Topic {
+    name: "cadastro",
+    title: "Cadastro",
+    explanation: "Seus dados pessoais. Se a clínica cadastrou você mais de uma vez, todos os cadastros aparecem, \
+        cada um com até 100 versões anteriores.",
+    columns: &[],
+    bytes_max: PAGE_BYTES_MAX,
+};
+pub(super) const BOOKINGS: Topic = Topic {
+    name: "agendamentos",
+    title: "Agendamentos",
+    explanation: "Seus horários em todas as unidades, inclusive os cancelados, cada um com até 100 versões anteriores.",
+    columns: &["Quando", "Unidade", "Profissional", "Sala", "Serviço", "Situação"],
+    bytes_max: PAGE_BYTES_MAX,
+};
+pub(super) const CHART: Topic = Topic {
+    name: "prontuario",
+    title: "Prontuário",
+    explanation: "O que os profissionais registraram, do mais antigo ao mais recente. \
+        Um registro corrigido mostra também as versões anteriores e o motivo de cada correção.",
+    columns: &[],
+    bytes_max: CHART_BYTES_MAX,
+};
+pub(super) const CONSENTS: Topic = Topic {
+    name: "consentimentos",
+    title: "Consentimentos",
+    explanation: "O que você autorizou, inclusive as autorizações que revogou.",
+    columns: &[],
+    bytes_max: PAGE_BYTES_MAX,
+};
+pub(super) const FILES: Topic = Topic {
+    name: "arquivos",
+    title: "Fotos e documentos",
+    explanation: "Os arquivos originais, como a clínica os recebeu. \
+        Exames no formato DICOM (.dcm) só abrem em um programa próprio para eles.",
+    columns: &[],
+    bytes_max: PAGE_BYTES_MAX,
+};
+pub(super) const ACCESSES: Topic = Topic {
+    name: "acessos",
+    title: "Quem acessou seus dados",
+    explanation: "Cada vez que uma pessoa ou um programa consultou ou alterou seus dados, no horário da unidade do seu cadastro.",
+    columns: &access::COLUMNS,
+    bytes_max: PAGE_BYTES_MAX,
+};
+
+/// The unit of an item.
+pub(super) struct UnitContext<'a> {
+    pub(super) name: &'a str,
+    pub(super) zone: &'a TimeZone,
+}
+
+impl UnitContext<'_> {
+    /// Formats an item's time. An import gives undated items the earliest possible time, and items with only a day midnight.
+    fn when(&self, ms: i64) -> String {
+        match civil(ms, self.zone) {
+            _ if ms == TIME_MS_MIN => "sem data".to_owned(),
+            at if at.time() == Time::MIN => readable::format_date(&at.date().to_string()),
+            _ => format_time(ms, self.zone),
+        }
+    }
+}
+
+/// `sections` are in the order of the counts below.
+pub(super) fn index(
+    about: &str,
+    (summary, gaps): (&CopySummary, &[String]),
+    (allergies_and_medicines, may_be_mixed): (&[String], bool),
+    sections: [&Section; 6],
+) -> Html {
+    let CopySummary { registrations, bookings, records, consents, images, documents, accesses, .. } = *summary;
+    let counts = [registrations, bookings, records, consents, images + documents, accesses];
+    let mut html = Html::page("Cópia dos seus dados", about);
+    html.markup("<main>");
+    if may_be_mixed {
+        html.markup(
+            "<p><b>Atenção: esta cópia pode ter dados de outra pessoa, inclusive alergias. Antes da entrega, um profissional \
+             deve conferir o prontuário, e a clínica deve fazer uma nova cópia.</b></p>\n",
+        );
+    }
+    for line in allergies_and_medicines {
+        html.element("p", line);
+    }
+    if !gaps.is_empty() {
+        html.markup(
+            "<p><b>Esta cópia pode estar incompleta. Veja “O que não está aqui”, no fim desta página.</b></p>\n",
+        );
+    }
+    html.markup("<p>Esta é a cópia dos dados que a clínica guarda sobre você");
+    html.text(if gaps.is_empty() { " em todas as unidades" } else { "" }).markup(
+        ", como prevê a Lei Geral de \
+         Proteção de Dados (Lei 13.709/2018, artigos 18 e 19). As páginas abrem sem internet e podem ser impressas. \
+         Se os links não funcionarem, extraia primeiro todo o arquivo ZIP para uma pasta.</p>\n\
+         <p><b>Esta cópia não tem senha e contém dados de saúde. Guarde-a em lugar seguro.</b></p>\n<h2>O que há aqui</h2><ul>",
+    );
+    for (section, count) in sections.into_iter().zip(counts) {
+        let Section { topic: subject, paths, .. } = section;
+        let Some((first, others)) = paths.split_first() else { continue };
+        html.markup("<li>").link(first, subject.title).text(&format!(" ({count}). {}", subject.explanation));
+        if !others.is_empty() {
+            html.markup(
+                " Por ser longo, este assunto foi dividido em partes, e a ordem das datas vale dentro de cada uma.",
+            );
+        }
+        for (path, part) in others.iter().zip(2..) {
+            html.markup(" ").link(path, &format!("Parte {part}"));
+        }
+        html.markup("</li>\n");
+    }
+    html.markup(
+        "</ul><h2>Para outra clínica ou outro programa</h2>\n<p>A pasta <code>fhir</code> traz o cadastro, os agendamentos, \
+         os consentimentos, a versão atual de cada registro e a lista dos arquivos no padrão HL7 FHIR R4, um recurso por linha. \
+         As pastas <code>imagens</code>, <code>documentos</code> e <code>anexos</code> existem quando há arquivos desses tipos.</p>\n<p>",
+    );
+    html.link(CHECKSUMS, CHECKSUMS).markup(
+        " tem o SHA-256 de cada arquivo, para conferir se algum foi danificado.</p>\n<h2>O que não está aqui</h2>\n\
+         <p>Ficam de fora os registros e arquivos que foram retirados do prontuário, porque podem ser de outra pessoa, \
+         e o que a clínica guarda em papel ou em outros sistemas. \
+         Para corrigir um dado ou tirar dúvidas, procure o encarregado de dados da clínica.</p>",
+    );
+    for gap in gaps {
+        html.element("p", gap);
+    }
+    html.markup(if gaps.is_empty() {
+        "</main>\n"
+    } else {
+        "<p>Peça uma nova cópia depois que isso for resolvido.</p></main>\n"
+    });
+    html
+}
+
+pub(super) fn registration(patient: &v1::Patient, earlier: &[v1::EarlierVersion], place: &UnitContext<'_>) -> Html {
+    let (mut html, who) = (Html::default(), patient.demographics.clone().unwrap_or_default());
+    let title =
+        if patient.merged_into_id.is_empty() { "Cadastro principal" } else { "Cadastro unificado ao principal" };
+    add_person(html.markup("<article>").element("h2", title), &who).fact("Unidade: ", place.name);
+    for fact in readable::extra_facts(&who.document) {
+        html.fact(&fact.label_prefix(), &fact.value);
+    }
+    for version in earlier {
+        let title = format!("Versão de {}, que foi substituída", format_time(version.written_ms, place.zone));
+        let then = version.demographics.clone().unwrap_or_default();
+        add_person(html.markup("<section>").element("h3", &title), &then).markup("</section>");
+    }
+    html.markup("</article>\n");
+    html
+}
+
+fn add_person<'a>(html: &'a mut Html, who: &v1::Demographics) -> &'a mut Html {
+    let phones = who.phones.iter().map(|digits| readable::format_phone(digits)).collect::<Vec<_>>().join(", ");
+    html.fact("Nome: ", &who.name).fact("Nome social: ", who.social_name());
+    html.fact("CPF: ", &readable::format_cpf(&who.cpf)).fact("Nascimento: ", &readable::format_date(&who.birth_date));
+    html.fact("Telefones: ", &phones).fact("E-mail: ", &who.email).fact("", &readable::death(who).unwrap_or_default())
+}
+
+pub(super) fn earlier_booking(
+    version: &v1::EarlierVersion,
+    place: &UnitContext<'_>,
+    practitioner: &str,
+    room: &str,
+) -> Html {
+    let (mut html, start_ms) = (Html::default(), version.slot.as_ref().map_or(0, |slot| slot.start_ms));
+    let when = format!("↳ versão anterior: {}", format_time(start_ms, place.zone));
+    let state =
+        format!("{}, em {}", readable::booking_state(version.state()), format_time(version.written_ms, place.zone));
+    html.row("td", &[when.as_str(), place.name, practitioner, room, &version.service, &state]);
+    html
+}
+
+pub(super) fn booking(booking: &v1::Appointment, place: &UnitContext<'_>, practitioner: &str, room: &str) -> Html {
+    let (mut html, slot) = (Html::default(), booking.slot.clone().unwrap_or_default());
+    let when =
+        format!("{} às {}", format_time(slot.start_ms, place.zone), civil(slot.end_ms, place.zone).strftime("%H:%M"));
+    let state = readable::booking_state(booking.state()).to_owned() + if booking.encaixe { " (encaixe)" } else { "" };
+    html.row("td", &[when.as_str(), place.name, practitioner, room, &booking.service, &state]);
+    html
+}
+
+/// `paths` are the ZIP paths of the summary's files.
+pub(super) fn body(summary: &readable::RecordSummary, paths: &[String]) -> Html {
+    let mut html = Html::default();
+    if !summary.title.is_empty() {
+        html.markup("<p>").element("b", &summary.title).markup("</p>");
+    }
+    html.fact("Situação: ", &summary.states.join(", ")).fact("Profissional: ", &summary.author);
+    for fact in &summary.facts {
+        html.fact(&fact.label_prefix(), &fact.value);
+    }
+    for (file, path) in summary.files.iter().zip(paths) {
+        html.markup("<p>").link(path, &file.title).text(&format!(" · {}", file.describe())).markup("</p>");
+    }
+    html
+}
+
+/// One version of a record, ready to be shown.
+pub(super) struct Version {
+    pub(super) head: v1::RecordHead,
+    pub(super) kind: String,
+    pub(super) author_name: String,
+    pub(super) reason: String,
+    pub(super) body: Html,
+}
+
+impl Version {
+    fn add_to(&self, html: &mut Html, zone: &TimeZone) {
+        let v1::RecordHead { version, made_ms, written_ms, withdrawn, .. } = self.head;
+        // A version from a cut-off unit reached the cluster later than it was written.
+        let (at, by) = (format_time(if made_ms == 0 { written_ms } else { made_ms }, zone), author(&self.author_name));
+        let note = match (withdrawn, version) {
+            (true, _) => format!("Retirado do prontuário em {at} por {by}"),
+            (_, 1) => format!("Registrado em {at} por {by}"),
+            _ => format!("Versão {version}, de {at}, por {by}"),
+        };
+        let reason = if self.reason.is_empty() { String::new() } else { format!(". Motivo: {}", self.reason) };
+        html.append(&self.body).note(&(note + &reason));
+    }
+}
+
+/// `earlier` begins with the oldest version.
+pub(super) fn record(current: &Version, earlier: &[Version], place: &UnitContext<'_>) -> Html {
+    let mut html = Html::default();
+    let title = format!("{} · {} · {}", place.when(current.head.authored_ms), current.kind, place.name);
+    current.add_to(html.markup("<article>").element("h2", &title), place.zone);
+    for version in earlier.iter().rev() {
+        let title = format!("Versão {}, que foi substituída", version.head.version);
+        version.add_to(html.markup("<section>").element("h3", &title), place.zone);
+        html.markup("</section>");
+    }
+    html.markup("</article>\n");
+    html
+}
+
+pub(super) fn consent(consent: &v1::Consent, place: &UnitContext<'_>, body: &Html) -> Html {
+    let (mut html, purposes) = (Html::default(), consent.purposes().map(readable::purpose).collect::<Vec<_>>());
+    let title = format!("{} · {} · {}", place.when(consent.valid_from_ms), purposes.join(", "), place.name);
+    let until = if consent.valid_until_ms == 0 {
+        "sem prazo".to_owned()
+    } else {
+        format!("até {}", place.when(consent.valid_until_ms))
+    };
+    html.markup("<article>")
+        .element("h2", &title)
+        .fact("Validade: ", if consent.revoked { "revogado" } else { &until });
+    if consent.revoked_ms != 0 {
+        html.fact("Revogado em: ", &format_time(consent.revoked_ms, place.zone));
+    }
+    html.append(body).markup("</article>\n");
+    html
+}
+
+pub(super) fn file(file: &v1::Image, path: &str, place: &UnitContext<'_>) -> Html {
+    let (mut html, kind) = (Html::default(), say!(Lang::PtBr, "audit-key", key = file.kind));
+    let class = if file.media_type() == MediaType::Document { "Documento" } else { "Imagem" };
+    let title = format!("{} · {class}: {kind} · {}", place.when(file.taken_ms), place.name);
+    html.markup("<article>")
+        .element("h2", &title)
+        .fact("Nome original: ", &file.name)
+        .fact("Observações: ", &file.remarks);
+    html.markup("<p>")
+        .link(path, path)
+        .text(&format!(" · {}", plantao_messages::size(Lang::PtBr, file.bytes)))
+        .markup("</p>");
+    // Every browser can display these formats.
+    if matches!(file.media_type(), MediaType::Jpeg | MediaType::Png | MediaType::Webp | MediaType::Bmp) {
+        html.markup("<img loading=\"lazy\" src=\"").text(path).markup("\" alt=\"").text(&title).markup("\">");
+    }
+    html.markup("</article>\n");
+    html
+}

@@ -1,0 +1,51 @@
+//! The text that a chart, its printout and the patient's copy show when they list no allergy.
+
+use super::{author, civil};
+use jiff::tz::TimeZone;
+use plantao_proto::public::v1::AllergyDenial;
+
+/// Either the patient's denial of allergies, or an open question.
+pub struct AllergyAnswer {
+    /// The patient has denied allergies. Only a denial is reassuring.
+    pub is_denial: bool,
+    /// The headline, such as "Nega alergias".
+    pub title: &'static str,
+    /// Who recorded the denial and when, or why the question is open.
+    pub detail: String,
+}
+
+impl AllergyAnswer {
+    /// Returns the answer for a chart that has a possible allergy.
+    pub fn in_doubt() -> Self {
+        Self::question("uma importação ou um cadastro parecido pode ter uma alergia")
+    }
+
+    /// Returns the answer for a chart without a possible allergy.
+    pub fn from_denial(denial: Option<&AllergyDenial>, zone: &TimeZone) -> Self {
+        let Some(denial) = denial else {
+            return Self {
+                title: "Alergias: não perguntado",
+                ..Self::question("falta registrar a resposta do paciente")
+            };
+        };
+        let day = civil(denial.authored_ms, zone).strftime("%d/%m/%Y");
+        match denial {
+            AllergyDenial { doubted: true, .. } => Self::in_doubt(),
+            AllergyDenial { imported: true, .. } => {
+                Self::question("a última resposta veio de outro programa, e é preciso perguntar de novo")
+            }
+            AllergyDenial { over_a_year_old: true, .. } => {
+                Self::question(&format!("a última resposta é de {day}, e é preciso perguntar de novo"))
+            }
+            _ => Self {
+                is_denial: true,
+                title: "Nega alergias",
+                detail: format!("{} · {day}", author(&denial.author_name)),
+            },
+        }
+    }
+
+    fn question(why: &str) -> Self {
+        Self { is_denial: false, title: "Alergias: falta confirmar", detail: why.to_owned() }
+    }
+}

@@ -1,0 +1,23 @@
+//! Describes the gaps of a response: the reasons why it may be incomplete.
+
+use plantao_messages::{Lang, say};
+use plantao_proto::public::v1::{Gap, GapKind};
+
+/// Returns one sentence for each gap. `moment` formats a time in the reader's zone.
+pub fn gap_sentences(lang: Lang, all: &[Gap], moment: &dyn Fn(i64) -> String) -> Vec<String> {
+    let sentence = |gap: &Gap| match gap.kind() {
+        GapKind::SilentUnit => say!(lang, "gap-silent-unit", unit = gap.unit_name, since = moment(gap.since_ms)),
+        GapKind::Undelivered => say!(lang, "gap-undelivered", unit = gap.unit_name),
+        GapKind::CutOff => say!(lang, "gap-cut-off", since = moment(gap.since_ms)),
+        GapKind::HeldImport => say!(lang, "gap-held-import"),
+        GapKind::AwaitsClinician => say!(lang, "gap-awaits-clinician"),
+        GapKind::Pending => say!(lang, "gap-pending"),
+        GapKind::SameCpf => say!(lang, "gap-same-cpf"),
+        GapKind::Duplicate => say!(lang, "gap-duplicate"),
+        GapKind::Unindexed => say!(lang, "gap-unindexed"),
+        GapKind::OwnUnit => say!(lang, "gap-own-unit", unit = gap.unit_name),
+        GapKind::Separated => say!(lang, "gap-separated", since = moment(gap.since_ms)),
+        GapKind::Unspecified => say!(lang, "gap-unknown"),
+    };
+    all.iter().map(sentence).collect()
+}

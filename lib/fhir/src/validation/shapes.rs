@@ -1,0 +1,53 @@
+//! The members of FHIR's types, from `shapes.txt`.
+
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+static SHAPES: LazyLock<HashMap<&str, Vec<Member>>> = LazyLock::new(|| {
+    let (mut shapes, mut current) = (HashMap::<_, Vec<_>>::new(), "");
+    for word in include_str!("shapes.txt").lines().filter(|line| !line.starts_with('#')).flat_map(str::split_whitespace)
+    {
+        match word.split_once(':') {
+            Some((marked, types)) => shapes.entry(current).or_default().push(Member::new(marked, types)),
+            None => current = word,
+        }
+    }
+    let (element, resource) = (shapes["Element"].clone(), shapes["DomainResource"].clone());
+    for members in shapes.values_mut() {
+        if is_resource(members) {
+            members.extend(&resource);
+        }
+        members.extend(&element);
+    }
+    shapes
+});
+
+#[derive(Clone, Copy)]
+pub(super) struct Member {
+    pub(super) name: &'static str,
+    pub(super) is_required: bool,
+    pub(super) is_list: bool,
+    types: &'static str,
+}
+
+impl Member {
+    fn new(marked: &'static str, types: &'static str) -> Self {
+        let name = marked.trim_end_matches(['!', '*', '+']);
+        Self { name, is_required: marked.ends_with(['!', '+']), is_list: marked.ends_with(['*', '+']), types }
+    }
+
+    /// Returns this member's type for the JSON name `written`, such as `string` for `valueString`.
+    pub(super) fn type_for_name(&self, written: &str) -> Option<&'static str> {
+        let Some(stem) = self.name.strip_suffix("[x]") else { return (self.name == written).then_some(self.types) };
+        let chosen = written.strip_prefix(stem).filter(|rest| rest.starts_with(char::is_uppercase))?;
+        self.types.split('|').find(|name| name.eq_ignore_ascii_case(chosen) && name[1..] == chosen[1..])
+    }
+}
+
+pub(super) fn members(type_name: &str) -> Option<&'static [Member]> {
+    SHAPES.get(type_name).map(Vec::as_slice)
+}
+
+pub(super) fn is_resource(members: &[Member]) -> bool {
+    members.iter().any(|member| member.name == "resourceType")
+}

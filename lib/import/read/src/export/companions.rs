@@ -1,0 +1,76 @@
+//! Finds the files that only accompany an export: other views of the same data, and texts about the export itself.
+
+use crate::fault::Fault;
+use crate::inventory::source::ByteSource;
+use crate::inventory::{InventoryFile, ancestors, split_last};
+use crate::recognise::{FileType, layouts, names};
+use crate::table::Corrections;
+use crate::{encoding, recognise};
+use std::collections::{HashMap, HashSet};
+
+/// A larger file cannot be a list of counts or a corrections file.
+const SMALL_BYTES_MAX: u64 = 256 << 10;
+
+/// Gives each accompanying file the shape [`FileType::Ignored`].
+pub(super) fn mark_ignored(files: &mut [InventoryFile]) {
+    let layouts = Layouts::detect(files);
+    let reasons: Vec<Option<Fault>> =
+        files.iter().map(|file| layouts.ignore_reason(file).or_else(|| standalone_ignore_reason(file))).collect();
+    for (file, ignore_reason) in files.iter_mut().zip(reasons) {
+        file.shape = ignore_reason.map_or(file.shape, FileType::Ignored);
+    }
+}
+
+/// The folders that hold one of Plantão's own export layouts.
+struct Layouts<'a> {
+    standard: HashSet<&'a str>,
+    extracts: HashSet<&'a str>,
+}
+
+impl<'a> Layouts<'a> {
+    fn detect(files: &'a [InventoryFile]) -> Self {
+        let sources: HashMap<(&str, &str), &ByteSource> =
+            files.iter().filter_map(|file| Some((split_last(&file.address.path), file.source.as_ref()?))).collect();
+        let standard = sources.keys().filter(|(_, name)| layouts::standard_phase(name).is_some());
+        let is_extract = |folder: &&str| layouts::is_extract(&|name| sources.get(&(*folder, name)).copied().cloned());
+        let with_index = sources.keys().filter(|(_, name)| *name == "index.ndjson").map(|(folder, _)| *folder);
+        Self {
+            standard: standard.map(|(folder, _)| *folder).collect(),
+            extracts: with_index.filter(is_extract).collect(),
+        }
+    }
+
+    fn ignore_reason(&self, file: &InventoryFile) -> Option<Fault> {
+        let (folder, name) = split_last(&file.address.path);
+        let is_in_extract = self.extracts.contains(folder);
+        let holds_views = |(above, name)| self.extracts.contains(above) && layouts::is_folder_of_views(name);
+        let is_view = (is_in_extract && file.source.as_ref().is_some_and(|source| layouts::is_view(name, source)))
+            || ancestors(&file.address.path).map(split_last).any(holds_views)
+            || (layouts::is_conflicting(name) && self.standard.contains(folder));
+        if is_view {
+            return Some(Fault::SecondView);
+        }
+        (is_in_extract && file.shape == FileType::Refused(Fault::Empty)).then_some(Fault::NoClinicalData)
+    }
+}
+
+fn standalone_ignore_reason(file: &InventoryFile) -> Option<Fault> {
+    let name = file.address.file_name();
+    let small_text = || {
+        let source = file.source.as_ref().filter(|source| source.bytes() <= SMALL_BYTES_MAX)?;
+        Some(encoding::decode(&source.head(SMALL_BYTES_MAX).ok()?))
+    };
+    let is_companion = match file.shape {
+        FileType::Json => {
+            layouts::standard_phase(name).is_none() && small_text().is_some_and(|text| recognise::is_bookkeeping(&text))
+        }
+        FileType::Text if names::has_extension(name, "toml") => {
+            small_text().is_some_and(|text| Corrections::parse(&text).is_ok())
+        }
+        FileType::Text | FileType::Pdf | FileType::Document(_) | FileType::Refused(Fault::Empty) => {
+            names::is_readme(name) && !names::has_extension(name, "csv")
+        }
+        _ => false,
+    };
+    is_companion.then_some(Fault::NoClinicalData)
+}

@@ -1,0 +1,165 @@
+//! Finds the tables of an export, and the files that their rows name.
+
+use super::OpenError;
+use super::part::Opener;
+use super::paths::PathIndex;
+use super::survey::unread;
+use crate::fault::Fault;
+use crate::inventory::source::{ByteSource, fault_of};
+use crate::inventory::{Inventory, InventoryFile, ancestors};
+use crate::outline::{Column, ColumnMeaning, TableLayout};
+use crate::recognise::{FileType, names};
+use crate::table::{self, Corrections, FindFile, TableSurvey};
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::io;
+use std::ops::ControlFlow;
+
+/// A CSV file, or a sheet of a workbook.
+pub(super) struct Sheet {
+    pub(super) name: String,
+    pub(super) index: Option<usize>,
+    pub(super) survey: TableSurvey,
+}
+
+/// Returns the tables in a file. If the file cannot be read, this changes its shape to the fault.
+pub(super) fn survey(file: &mut InventoryFile, opener: Opener<'_>, corrections: &Corrections) -> Vec<Sheet> {
+    let Some(source) = &file.source else {
+        return Vec::new();
+    };
+    let sheets = match file.shape {
+        FileType::Text => survey_csv(&file.address.name, source, opener, corrections).map(|sheet| vec![sheet]),
+        FileType::Workbook => survey_workbook(&file.address.name, source, opener, corrections),
+        // A file that cannot be read as a workbook keeps its shape, because it may still go into a chart as a document.
+        FileType::Document(fault) if is_other_workbook(file, fault) => {
+            let sheets = survey_workbook(&file.address.name, source, opener, corrections).map_err(fault_of);
+            if let Err(fault @ (Fault::TooLarge | Fault::Encrypted)) = sheets {
+                file.shape = FileType::Document(fault);
+            }
+            return sheets.ok().filter(|all| all.iter().any(|it| it.survey.layout.is_some())).unwrap_or_default();
+        }
+        _ => return Vec::new(),
+    };
+    sheets.unwrap_or_else(|failure| {
+        file.shape = FileType::Refused(fault_of(failure));
+        Vec::new()
+    })
+}
+
+/// Whether the file is XLS, ODS, or HTML named like a workbook. Other HTML tables are mostly reports about one patient.
+fn is_other_workbook(file: &InventoryFile, fault: Fault) -> bool {
+    let is_binary = || {
+        file.source
+            .as_ref()
+            .and_then(|it| it.head(2).ok())
+            .is_some_and(|it| matches!(it[..], [b'P', b'K'] | [0xd0, 0xcf]))
+    };
+    let is_named_so = names::has_extension(names::without_gzip(file.address.file_name()), "xls");
+    (is_named_so && fault != Fault::Encrypted) || (fault == Fault::SpreadsheetFormat && is_binary())
+}
+
+fn survey_csv(name: &str, source: &ByteSource, opener: Opener<'_>, corrections: &Corrections) -> io::Result<Sheet> {
+    let survey = opener.with_rows(source, None, &mut |rows| table::survey(name, rows, corrections))?;
+    if names::has_extension(name, "txt") && survey.layout.as_ref().is_some_and(is_prose) {
+        let survey = TableSurvey::without_header(unread(Fault::UnknownFormat));
+        return Ok(Sheet { name: name.to_owned(), index: None, survey });
+    }
+    Ok(Sheet { name: name.to_owned(), index: None, survey })
+}
+
+/// Detects free text. A note that begins "Paciente, 40 anos" looks like a table of patients, with a name on each line.
+fn is_prose(layout: &TableLayout) -> bool {
+    layout.columns.len() <= 3 && layout.columns.iter().filter(|column| column.meaning.is_some()).count() < 2
+}
+
+fn survey_workbook(
+    name: &str,
+    source: &ByteSource,
+    opener: Opener<'_>,
+    corrections: &Corrections,
+) -> io::Result<Vec<Sheet>> {
+    let mut workbook = opener.workbook(source)?;
+    let mut sheets = Vec::new();
+    for (index, sheet) in workbook.sheets().into_iter().enumerate() {
+        let name = format!("{name}#{}", sheet.name);
+        let survey = table::survey(&name, &mut *workbook.rows(index), corrections);
+        let survey = survey.unwrap_or_else(|failure| TableSurvey::without_header(unread(fault_of(failure))));
+        sheets.push(Sheet { name, index: Some(index), survey });
+    }
+    Ok(sheets)
+}
+
+/// Returns the indices of the files that rows name. `sheets` has the tables of each file in the inventory.
+pub(super) fn find_listed_files(
+    inventory: &mut Inventory<'_>,
+    sheets: &[Vec<Sheet>],
+    opener: Opener<'_>,
+) -> Result<(PathIndex, BTreeSet<usize>), OpenError> {
+    let all = sheets.iter().enumerate().flat_map(|(index, sheets)| sheets.iter().map(move |sheet| (index, sheet)));
+    let mut lists: Vec<(usize, &Sheet)> = all.filter(|(_, sheet)| sheet.names_files()).collect();
+    if lists.is_empty() {
+        return Ok(Default::default());
+    }
+    for (index, sheet) in &lists {
+        add_files_beside(inventory, *index, sheet, opener)?;
+    }
+
+    let paths = PathIndex::build(&inventory.files, &|index| inventory.original_index(index));
+    let listed = RefCell::new(BTreeSet::new());
+    // A list of files that another list names is a document, and its rows are ignored. It lies deeper than that list.
+    lists.sort_by_key(|(index, _)| ancestors(&inventory.files[*index].address.path).count());
+    for (index, sheet) in lists {
+        if listed.borrow().contains(&index) {
+            continue;
+        }
+        let file = &inventory.files[index];
+        sheet.visit_paths(file, opener, &|written| {
+            let named = paths.find(&file.address, written)?;
+            if named != index {
+                listed.borrow_mut().insert(named);
+            }
+            Ok(0)
+        });
+    }
+    Ok((paths, listed.into_inner()))
+}
+
+/// If the user named a table without its folder, the files of its rows are not in the inventory yet.
+fn add_files_beside(
+    inventory: &mut Inventory<'_>,
+    index: usize,
+    sheet: &Sheet,
+    opener: Opener<'_>,
+) -> Result<(), OpenError> {
+    let Some(folder) = inventory.folder_of_named_file(index) else {
+        return Ok(());
+    };
+    let found = RefCell::new(BTreeSet::new());
+    sheet.visit_paths(&inventory.files[index], opener, &|written| {
+        let path = folder.join(written).canonicalize().ok().filter(|path| path.starts_with(&folder) && path.is_file());
+        found.borrow_mut().insert(path.ok_or(Fault::NoFile)?);
+        Ok(0)
+    });
+    found.into_inner().iter().try_for_each(|path| inventory.add_beside(index, &folder, path))
+}
+
+impl Sheet {
+    /// iClinic packs the paths of images into the text of a record, in the column `eventblock_pack`.
+    fn names_files(&self) -> bool {
+        let has_paths = |column: &Column| match column.meaning {
+            Some(ColumnMeaning::Text) => column.title.to_ascii_lowercase().contains("pack"),
+            meaning => meaning == Some(ColumnMeaning::File),
+        };
+        self.survey.layout.as_ref().is_some_and(|layout| layout.columns.iter().any(has_paths))
+    }
+
+    fn visit_paths(&self, file: &InventoryFile, opener: Opener<'_>, visit: FindFile) {
+        let (Some(source), Ok(table)) = (&file.source, &self.survey.table) else {
+            return;
+        };
+        // An error is ignored here, because it occurs again when the rows are counted.
+        let _ = opener.with_rows(source, self.index, &mut |rows| {
+            table.read(0, rows, visit, &mut |_, _| ControlFlow::Continue(()))
+        });
+    }
+}

@@ -1,0 +1,138 @@
+//! Converts an `Appointment` to a booking, or to a block if it has no patient.
+
+use super::index::ReferenceIndex;
+use super::json::{Json, Object};
+use super::reference::Reference;
+use super::resource::{Resource, concept_codes, has_time};
+use crate::fault::{Fault, Problem};
+use crate::item::{Booking, BookingStatus, DirectoryRef, Moment, PatientRef};
+use crate::values::{self, DateOrder, SERVICE_CHARS_MAX};
+use bytes::Bytes;
+use jiff::SignedDuration;
+
+/// The extension by which `plantaod extract` says that the patient has promised to come.
+pub const CONFIRMED_URL: &str = "urn:plantao:confirmed";
+/// Limit on the participants that are read from one booking.
+const PARTICIPANTS_MAX: usize = 64;
+
+pub(super) fn read_booking(
+    resource: &Resource<'_>,
+    index: &ReferenceIndex,
+    document: Bytes,
+    set_aside: &mut Vec<Problem>,
+) -> Result<Booking, Fault> {
+    let fields = &resource.fields;
+    let id = resource.id()?;
+    let status = match fields.text("status").as_ref() {
+        "booked" if resource.extension(CONFIRMED_URL).is_some() => BookingStatus::Confirmed,
+        "" | "waitlist" => BookingStatus::Booked,
+        word => values::status(word).ok_or(Fault::Status)?,
+    };
+    let start = moment(fields, "start")?.ok_or(Fault::Missing { field: "start" })?;
+    let end = match moment(fields, "end")?.filter(|end| *end != start) {
+        Some(end) => end,
+        None => {
+            let minutes = fields.text("minutesDuration").parse::<u32>().ok().filter(|minutes| *minutes > 0);
+            let length = minutes.map_or(values::BOOKING_LENGTH, |minutes| SignedDuration::from_mins(minutes.into()));
+            values::add_duration(start, length).ok_or(Fault::BadTime { field: "end" })?
+        }
+    };
+    let Participants { patient, has_more_patients, practitioner, room } = Participants::read(resource, index)?;
+    set_aside.extend(has_more_patients.then(|| Problem::from(Fault::SeveralPatients)));
+    Ok(Booking {
+        id,
+        patient,
+        practitioner,
+        room,
+        unit: None,
+        start,
+        end,
+        status,
+        lacks_status: false,
+        legacy_id: String::new(),
+        title: None,
+        service: service(fields),
+        document,
+    })
+}
+
+fn moment(fields: &Object<'_>, field: &'static str) -> Result<Option<Moment>, Fault> {
+    if !fields.get(field).is_present() {
+        return Ok(None);
+    }
+    let text = fields.text(field);
+    values::moment(&text, DateOrder::DayFirst).filter(|_| has_time(&text)).map(Some).ok_or(Fault::BadTime { field })
+}
+
+/// Derives the service the way a node derives it from a booking's document, so that the two compare equal.
+fn service(fields: &Object<'_>) -> String {
+    let service = fields.get("serviceType").first();
+    let named =
+        [service.get("text"), service.get("coding").first().get("display")].into_iter().find(|it| it.is_string());
+    let text = named.map_or_else(|| fields.text("description"), |it| it.text());
+    let shown: String = text.chars().take(SERVICE_CHARS_MAX).collect();
+    let line = values::single_line(&shown, SERVICE_CHARS_MAX);
+    if shown.trim_matches(' ') == line { shown } else { line }
+}
+
+/// The first participant of each kind. Further participants stay only in the document.
+#[derive(Default)]
+struct Participants {
+    patient: Option<PatientRef>,
+    has_more_patients: bool,
+    practitioner: Option<DirectoryRef>,
+    room: Option<DirectoryRef>,
+}
+
+impl Participants {
+    fn read(resource: &Resource<'_>, index: &ReferenceIndex) -> Result<Self, Fault> {
+        let listed = resource.fields.get("participant").items().into_iter().take(PARTICIPANTS_MAX).map(Json::object);
+        let actors = listed.filter_map(|it| Some((Reference::read(it.get("actor"))?, kind_of_role(it.get("type")))));
+        // FHIR R5 names the patient in `subject`.
+        let subject = Reference::read(resource.fields.get("subject")).map(|subject| (subject, Some("Patient")));
+        let (mut found, mut patients, mut unknown) = (Self::default(), Vec::new(), Vec::new());
+        for (actor, role) in subject.into_iter().chain(actors) {
+            let said = Some(actor.kind.as_str()).filter(|kind| !kind.is_empty());
+            match said.or_else(|| index.kind_of_actor(&actor, resource)).or(role).or_else(|| kind_of_name(&actor)) {
+                Some("Patient") => patients.push(actor),
+                Some("Practitioner") if found.practitioner.is_none() => {
+                    found.practitioner = index.mention(&actor, "Practitioner", resource);
+                }
+                Some("PractitionerRole") if found.practitioner.is_none() => {
+                    found.practitioner = index.practitioner_of_role(&actor, resource);
+                }
+                Some("Location") if found.room.is_none() => found.room = index.mention(&actor, "Location", resource),
+                Some(_) => {}
+                None => unknown.push(actor),
+            }
+        }
+        // The index knows every participant in these files except the patients, so a single unknown participant is the patient.
+        let unclear = Fault::UnknownReference { field: "participant" };
+        let patient = match (patients.first(), &unknown[..]) {
+            (Some(patient), _) | (None, [patient]) => Some(patient),
+            (None, []) => None,
+            (None, _) => return Err(unclear),
+        };
+        found.patient = patient.map(|patient| index.patient(patient, resource)).transpose().map_err(|_| unclear)?;
+        found.has_more_patients = patients.iter().any(|other| index.patient(other, resource).ok() != found.patient);
+        Ok(found)
+    }
+}
+
+/// Maps HL7's participation types to the participant's resource type.
+fn kind_of_role(types: Json<'_>) -> Option<&'static str> {
+    types.items().into_iter().flat_map(concept_codes).find_map(|code| match code.as_ref() {
+        "ATND" | "PPRF" | "SPRF" | "CON" | "ADM" => Some("Practitioner"),
+        "LOC" => Some("Location"),
+        "SBJ" | "PAT" => Some("Patient"),
+        _ => None,
+    })
+}
+
+fn kind_of_name(actor: &Reference) -> Option<&'static str> {
+    match &actor.display {
+        _ if !actor.id.is_empty() => None,
+        name if values::is_room_name(name) => Some("Location"),
+        name => values::has_doctor_title(name).then_some("Practitioner"),
+    }
+}

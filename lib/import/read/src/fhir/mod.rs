@@ -1,0 +1,240 @@
+//! FHIR R4 in any wrapping: NDJSON, single resources, arrays and Bundles. A resource's type decides what it becomes, whatever its
+//! file is called.
+//!
+//! | FHIR | becomes |
+//! |---|---|
+//! | `Organization`, `Practitioner`, `Location`, `Patient` | a unit, a professional, a room, a patient ([`people`]) |
+//! | `PractitionerRole` | the unit of its professional ([`index`]) |
+//! | `Appointment` | a booking or a block ([`booking`]) |
+//! | `Consent` | a consent, or the reason why it is none ([`consent`]) |
+//! | any other resource about a patient | a record ([`record`]) |
+//! | what is too large for a document | attachments ([`oversize`]) |
+//!
+//! The document of an NDJSON line is that line, byte for byte, without its line feed. Re-imports match on these bytes.
+
+mod booking;
+mod consent;
+mod consent_wording;
+mod index;
+pub mod json;
+mod oversize;
+mod people;
+mod record;
+mod reference;
+pub mod resource;
+pub mod split;
+#[cfg(test)]
+mod tests;
+
+pub use booking::CONFIRMED_URL;
+pub use consent::PURPOSE_SYSTEM;
+pub use record::WRITTEN_URL;
+pub use reference::{is_cpf_system, referenced_id};
+pub use resource::is_fhir_id;
+
+use crate::fault::{Fault, Problem};
+use crate::item::{ExportEntry, ExportPosition, Item, PatientRef, Phase};
+use crate::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX, Sink};
+use bytes::Bytes;
+use index::ReferenceIndex;
+use resource::Resource;
+use split::DamagedText;
+use std::collections::HashMap;
+use std::io::{self, BufRead};
+use std::ops::ControlFlow;
+
+/// Reads the FHIR files of one export. All of them are surveyed before one is read, because references cross files.
+#[derive(Default)]
+pub(crate) struct FhirReader {
+    index: ReferenceIndex,
+    /// Maps a part and the id in a patient's `fullUrl` to the patients' own differing ids. A damaged resource may use the URL.
+    full_url_ids: HashMap<(u32, String), Vec<String>>,
+}
+
+/// Limits on `full_url_ids`: keys in all files, and patients per key. Some programs use the same `fullUrl` in every Bundle.
+const FULL_URL_IDS_MAX: usize = 500_000;
+const NAMESAKES_MAX: usize = 32;
+
+/// The result of the first pass over a file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct FhirSurvey {
+    /// The number of resources, which is 0 if the file is not FHIR.
+    pub(crate) resources: u32,
+    /// The number of resources that are skipped because they concern no patient.
+    pub(crate) passed_over: u32,
+}
+
+impl FhirReader {
+    /// Reads a file for the first time. `standard` says which file of the standard layout it is. The entries are for counting:
+    /// references to what comes later are not followed yet.
+    pub(crate) fn survey(
+        &mut self,
+        part: u32,
+        standard: Option<Phase>,
+        text: &mut dyn BufRead,
+        sink: Sink<'_>,
+    ) -> io::Result<FhirSurvey> {
+        let mut surveyed = FhirSurvey::default();
+        for_each_resource(part, standard, text, sink, &mut |resource, place, sink| {
+            self.index.add_resource(resource);
+            self.remember_full_url_id(part, resource);
+            surveyed.resources = surveyed.resources.saturating_add(1);
+            if is_skipped(resource) {
+                surveyed.passed_over = surveyed.passed_over.saturating_add(1);
+                return ControlFlow::Continue(());
+            }
+            self.emit_entries(resource, place, sink)
+        })?;
+        Ok(surveyed)
+    }
+
+    pub(crate) fn read(
+        &self,
+        part: u32,
+        standard: Option<Phase>,
+        text: &mut dyn BufRead,
+        sink: Sink<'_>,
+    ) -> io::Result<()> {
+        let mut sink = |phase, mut entry: ExportEntry| {
+            let meant = entry
+                .affected_patients
+                .iter()
+                .filter_map(|who| self.full_url_ids.get(&(part, who.id.clone())))
+                .flatten();
+            let meant = Vec::from_iter(meant.map(|id| PatientRef { id: id.clone(), ..PatientRef::default() }));
+            entry.affected_patients.extend(meant);
+            sink(phase, entry)
+        };
+        for_each_resource(part, standard, text, &mut sink, &mut |resource, place, sink| {
+            if is_skipped(resource) { ControlFlow::Continue(()) } else { self.emit_entries(resource, place, sink) }
+        })
+    }
+
+    fn remember_full_url_id(&mut self, part: u32, resource: &Resource<'_>) {
+        if let ("Patient", Some(call)) = (resource.kind.as_ref(), referenced_id(resource.full_url, "Patient"))
+            && let Some(id) = resource.id().ok().filter(|id| id != call && is_fhir_id(call))
+            && self.full_url_ids.len() < FULL_URL_IDS_MAX
+        {
+            let ids = self.full_url_ids.entry((part, call.to_owned())).or_default();
+            ids.extend((ids.len() < NAMESAKES_MAX).then_some(id));
+        }
+    }
+
+    fn emit_entries(&self, resource: &Resource<'_>, place: ExportPosition, sink: Sink<'_>) -> ControlFlow<()> {
+        let phase = phase_of(&resource.kind);
+        let bytes_max = if phase == Phase::Appointments { APPOINTMENT_DOCUMENT_BYTES_MAX } else { DOCUMENT_BYTES_MAX };
+        let fitted = oversize::fit_to_limit(resource, bytes_max);
+        let mut set_aside = Vec::new();
+        let item = self.item(resource, fitted.document, &mut set_aside);
+        let attachments = match &item {
+            Ok(item) if !fitted.files.is_empty() => oversize::attachments(resource, item, fitted.files),
+            _ => Vec::new(),
+        };
+        if fitted.is_abridged && attachments.is_empty() && item.is_ok() {
+            set_aside.push(Fault::DocumentTooLarge { bytes: resource.document().len(), max: bytes_max }.into());
+        }
+        // An abridged record could mislead, so the attachment with the whole resource replaces it.
+        let is_replaced = fitted.is_abridged && !attachments.is_empty() && matches!(item, Ok(Item::Record(_)));
+        // A chart does not list an allergy that is only an attachment, so this is an error, which makes the chart warn.
+        let (item, is_replaced) = match is_replaced && resource.kind == "AllergyIntolerance" {
+            true => (Err(Fault::DocumentTooLarge { bytes: resource.document().len(), max: bytes_max }), false),
+            false => (item, is_replaced),
+        };
+        if !is_replaced {
+            let is_missed = item.is_err() && phase == Phase::Records && resource.kind != "Consent";
+            let unread_for = if is_missed { record::patients_named(resource, &self.index) } else { Vec::new() };
+            sink(
+                phase,
+                ExportEntry {
+                    set_aside,
+                    affected_patients: unread_for,
+                    ..ExportEntry::new(place, item.map_err(Problem::from))
+                },
+            )?;
+        }
+        for attachment in attachments {
+            sink(Phase::Images, ExportEntry::new(place, Ok(Item::Attachment(attachment))))?;
+        }
+        ControlFlow::Continue(())
+    }
+
+    fn item(&self, resource: &Resource<'_>, document: Bytes, set_aside: &mut Vec<Problem>) -> Result<Item, Fault> {
+        let index = &self.index;
+        match resource.kind.as_ref() {
+            "Organization" => people::unit(resource, document).map(Item::Unit),
+            "Practitioner" => people::practitioner(resource, index, document).map(Item::Practitioner),
+            "Location" => people::room(resource, index, document).map(Item::Room),
+            "Patient" => people::patient(resource, index, document, set_aside).map(Item::Patient),
+            "Appointment" => booking::read_booking(resource, index, document, set_aside).map(Item::Booking),
+            "Consent" => consent::read_consent(resource, index, document).map(Item::Consent),
+            // These resources may contain clinical data, so they are reported instead of skipped.
+            "Bundle" | "Parameters" => Err(Fault::NotARecord),
+            "Binary" if record::patient_of(resource, index).is_err() => Err(Fault::NoOwner),
+            _ => record::record(resource, index, document, set_aside).map(Item::Record),
+        }
+    }
+}
+
+type OnResource<'a> = &'a mut dyn FnMut(&Resource<'_>, ExportPosition, Sink<'_>) -> ControlFlow<()>;
+
+/// Parses each resource of a file. Other text goes to the sink as a fault, in the phase of the previous resource.
+fn for_each_resource(
+    part: u32,
+    standard: Option<Phase>,
+    text: &mut dyn BufRead,
+    sink: Sink<'_>,
+    on_resource: OnResource<'_>,
+) -> io::Result<()> {
+    let mut phase = Phase::Records;
+    split::split(text, &mut |line, piece| {
+        let place = ExportPosition { part, line };
+        let parsed = piece.and_then(|piece| {
+            Resource::parse(&piece, part, standard).map_err(|fault| DamagedText { fault, remains: piece.bytes })
+        });
+        match parsed {
+            Ok(resource) => {
+                phase = phase_of(&resource.kind);
+                on_resource(&resource, place, sink)
+            }
+            Err(DamagedText { fault, remains }) => {
+                let is_clinical = standard.is_none_or(|phase| phase == Phase::Records);
+                let unread_for = if is_clinical { reference::patients_in(remains) } else { Vec::new() };
+                sink(
+                    standard.unwrap_or(phase),
+                    ExportEntry { affected_patients: unread_for, ..ExportEntry::new(place, Err(fault.into())) },
+                )
+            }
+        }
+    })
+}
+
+fn phase_of(kind: &str) -> Phase {
+    match kind {
+        "Organization" => Phase::Organizations,
+        "Practitioner" => Phase::Practitioners,
+        "Location" => Phase::Locations,
+        "Patient" => Phase::Patients,
+        "Appointment" => Phase::Appointments,
+        _ => Phase::Records,
+    }
+}
+
+fn is_skipped(resource: &Resource<'_>) -> bool {
+    match resource.kind.as_ref() {
+        "Bundle" => !resource.fields.get("entry").is_present(),
+        // A resource without a name cannot be one of the clinic's units or rooms, and skipping it loses no patient data.
+        "Organization" | "Location" => resource.standard.is_none() && people::name(&resource.fields).is_none(),
+        _ => record::is_impersonal(resource),
+    }
+}
+
+/// Reads one resource without an index, and returns its item and the values that were set aside. The item has no document.
+///
+/// # Errors
+/// The fault that keeps the resource from becoming an item.
+pub fn read_resource(resource: &[u8]) -> Result<(Item, Vec<Problem>), Fault> {
+    let piece = split::RawResource { bytes: resource, full_url: "", bundle: 0, is_line: true };
+    let mut set_aside = Vec::new();
+    let item = FhirReader::default().item(&Resource::parse(&piece, 0, None)?, Bytes::new(), &mut set_aside)?;
+    Ok((item, set_aside))
+}

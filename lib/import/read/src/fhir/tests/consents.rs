@@ -1,0 +1,113 @@
+use super::*;
+use crate::item::Purpose::{ClinicalImages, Marketing, Research, Sharing, Treatment};
+use crate::item::{Consent, ConsentAnswer, Moment, Purpose};
+use jiff::civil::date;
+
+fn consent(members: &Value) -> Consent {
+    let plain = json!({"resourceType": "Consent", "id": "c", "status": "active", "dateTime": "2025-06-01",
+        "patient": {"reference": "Patient/1"}, "scope": {"coding": [{"code": "patient-privacy"}]}});
+    items!(Consent, read_all(&[with(plain, members.clone())])).remove(0)
+}
+
+fn called(text: &str) -> Value {
+    json!({"category": [{"text": text}]})
+}
+
+#[test]
+fn a_consent_with_any_limit_grants_nothing() {
+    let limits = ["actor", "data", "action", "class", "code", "securityLabel", "dataPeriod", "provision"];
+    let limited = limits.map(|limit| json!({"provision": {"type": "permit", limit: [{"id": "x"}]}}));
+    for members in limited.into_iter().chain([
+        json!({"provision": {"type": "deny"}}),
+        json!({"provision": [{"purpose": [{"code": "HMARKT"}]}]}),
+        json!({"policyRule": {"coding": [{"code": "OPTOUT"}]}}),
+        json!({"policy": [{"uri": "https://example.com/opt-out"}]}),
+        json!({"scope": {"coding": [{"code": "adr"}]}}),
+        json!({"category": [{"coding": [{"code": "42348-3"}]}]}),
+        json!({"category": [{"coding": [{"code": "clinical-images", "display": "Recusa de imagens"}]}]}),
+        json!({"status": "rejected"}),
+        json!({"decision": "deny"}),
+        json!({"modifierExtension": [{"url": "x", "valueBoolean": false}]}),
+        json!({"text": {"div": "<div><p>The patient <b>withholds</b> the data of January.</p></div>"}}),
+        json!({"text": {"div": "<div>N&atilde;o autorizo.</div>"}}),
+        called("Imagens para fins clínicos, exceto o rosto"),
+        called("Tratamento somente com a Dra. Ana"),
+    ]) {
+        assert_eq!(consent(&members).answer, ConsentAnswer::Doubtful(Fault::ConsentRefused), "{members}");
+    }
+}
+
+#[test]
+fn a_refusal_in_words_also_concerns_clinical_images() {
+    assert_eq!(consent(&called("Não autorizo fotos nem divulgação")).purposes, [ClinicalImages, Marketing]);
+}
+
+#[test]
+fn only_an_active_consent_with_valid_dates_is_granted() {
+    for (members, answer) in [
+        (json!({"status": "inactive"}), ConsentAnswer::Withdrawn),
+        (json!({"status": "draft"}), ConsentAnswer::Doubtful(Fault::Status)),
+        (json!({"dateTime": null}), ConsentAnswer::Doubtful(Fault::Missing { field: "dateTime" })),
+        (
+            json!({"provision": {"period": {"end": "logo"}}}),
+            ConsentAnswer::Doubtful(Fault::BadTime { field: "provision.period.end" }),
+        ),
+    ] {
+        assert_eq!(consent(&members).answer, answer);
+    }
+}
+
+#[test]
+fn an_inclusive_end_lasts_until_its_day_is_over() {
+    let until = |end| consent(&json!({"provision": {"period": {"end": end}}})).valid_until;
+    let midnights = [date(2026, 12, 24), date(2026, 3, 1), date(2027, 1, 1)].map(|day| Some(Moment::Local(day.into())));
+    assert_eq!(["2026-12-23", "2026-02", "2026"].map(until), midnights);
+    assert_eq!(until("9999-12-31"), Some(Moment::Instant(crate::values::INSTANT_MS_MAX)));
+}
+
+#[test]
+fn purposes_are_read_from_codes_and_from_words() {
+    let as_extracted = json!({"category": [{"coding": [{"code": "59284-0"}]}], "policyRule": {"coding": [{"code": "OPTIN"}]},
+        "provision": {"purpose": [{"system": PURPOSE_SYSTEM, "code": "sharing"}]}});
+    let cases: [(Value, &[Purpose]); 13] = [
+        (json!({}), &[Treatment]),
+        (called("care"), &[Treatment]),
+        (called("atendimento"), &[Treatment]),
+        (called("clinical-images"), &[Treatment, ClinicalImages]),
+        (called("marketing-images"), &[Treatment, Marketing]),
+        (as_extracted, &[Sharing]),
+        (called("Termo de Consentimento Livre e Esclarecido"), &[Treatment]),
+        (called("Autorização de uso de imagem para fins clínicos"), &[ClinicalImages]),
+        (called("Autorização de uso de imagem para divulgação"), &[Marketing]),
+        (called("Fotos para divulgação de casos clínicos e do tratamento"), &[Marketing]),
+        (called("Tratamento de dados para pesquisa"), &[Research]),
+        (json!({"scope": {"coding": [{"code": "patient-privacy"}], "text": "Fotos nas redes sociais"}}), &[Marketing]),
+        (json!({"text": {"div": "<div>Autorizo minhas fotos no Instagram.</div>"}}), &[Marketing]),
+    ];
+    for (members, purposes) in cases {
+        let consent = consent(&members);
+        assert_eq!((consent.answer, &consent.purposes[..]), (ConsentAnswer::Given, purposes), "{members}");
+    }
+}
+
+#[test]
+fn a_privacy_notice_grants_no_purpose_beyond_its_scope() {
+    for text in ["aviso de privacidade", "Política de Privacidade", "Privacy notice"] {
+        let consent = consent(&called(text));
+        assert_eq!((consent.answer, consent.is_treatment_assumed), (ConsentAnswer::Given, true), "{text}");
+    }
+}
+
+#[test]
+fn words_that_are_not_understood_grant_nothing() {
+    for members in [
+        called("Autorização de uso de imagem pela clínica"),
+        called("Autorização para débito em conta"),
+        called("Divulgação de dados ao convênio"),
+        json!({"text": {"div": "O procedimento tem riscos, descritos em pesquisas. ".repeat(5)}}),
+        json!({"category": [{"coding": [{"code": "59284-0"}], "text": "Débito em conta"}]}),
+        json!({"provision": {"purpose": [{"code": "ETREAT"}]}}),
+    ] {
+        assert_eq!(consent(&members).answer, ConsentAnswer::Doubtful(Fault::ConsentUnclear), "{members}");
+    }
+}

@@ -1,0 +1,236 @@
+//! Finds doubts about a row beyond what its known columns say. The reader never guesses: each doubt is a question about a column,
+//! and a correction of that column answers it.
+//!
+//! | the row has | until the answer |
+//! |---|---|
+//! | different values in two columns of one meaning | the row waits |
+//! | a value in an unknown column about cancellations | the booking waits |
+//! | a mark, a status or a date in a kept column of an agenda that has no known status | the booking waits |
+//! | a mark that the patient is deleted or dead | the patient waits |
+//! | struck-through text | the row waits |
+//! | a possible allergy, or a note on a cell | the row goes in, and the chart shows that text as a question |
+
+use super::header::Heading;
+use super::value_patterns::ValuePattern;
+use crate::fault::{Fault, Problem};
+use crate::item::{BookingStatus, Moment};
+use crate::outline::{ColumnMeaning, TableKind};
+use crate::table::Table;
+use crate::table::source::cells;
+use crate::table::source::rows::Row;
+use crate::values::{self, key};
+use plantao_import_words::titles::MeaningDetail;
+
+pub(super) const CANCELLATIONS: [&str; 4] = ["cancel", "desmarc", "exclu", "delet"];
+/// Words that mark a patient as deleted in the source.
+const DELETED: [&str; 3] = ["excluido", "excluida", "deleted"];
+pub(super) const DEAD: [&str; 4] = ["obito", "falecido", "falecida", "deceased"];
+/// Prefixes of titles that ask for details about the previous column.
+const FOLLOW_UPS: [&str; 9] = ["qual", "quais", "se sim", "a que", "especifi", "descrev", "detalh", "which", "if yes"];
+/// Limit on the candidate names in one cell. Each name costs the importer a search.
+const NAMES_IN_CELL_MAX: usize = 2;
+/// Beside an allergy column, columns with these titles describe the allergies.
+pub(crate) const REACTIONS: [&str; 3] = ["reacao", "reacoes", "tipo de reacao"];
+
+/// Why the values of an unmatched column may matter.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Suspicion {
+    Allergy,
+    /// The column follows an allergy column, which may hold only a yes.
+    AfterAllergy,
+    /// The table is named after allergies, and no title says which column has them.
+    InAllergyTable,
+    /// The column with this index was given the meaning that both columns could have.
+    Rival(usize),
+    Cancellation,
+}
+
+/// Marks the columns whose titles raise a doubt. Rivals are marked already.
+pub(super) fn mark_suspicious(kind: TableKind, headings: &mut [Heading]) {
+    let has_allergies =
+        headings.iter().any(|heading| heading.meaning_before_allergy_answer(kind) == Some(ColumnMeaning::Allergies));
+    let mut follows_allergy = false;
+    for heading in headings.iter_mut().filter(|heading| !heading.is_added_by_importer) {
+        let is_follow_up = follows_allergy && FOLLOW_UPS.iter().any(|start| heading.key.starts_with(start));
+        let is_reaction = has_allergies && REACTIONS.contains(&heading.key.as_str());
+        let is_allergy = (values::is_allergy_title(&heading.title) && !is_reaction) || is_follow_up;
+        let suspicion = match heading.meaning_before_allergy_answer(kind) {
+            _ if kind == TableKind::Practitioners => None,
+            None | Some(ColumnMeaning::Administrative | ColumnMeaning::Text) if is_allergy => Some(Suspicion::Allergy),
+            Some(_) => None,
+            None if kind == TableKind::Agenda && CANCELLATIONS.iter().any(|part| heading.key.contains(part)) => {
+                Some(Suspicion::Cancellation)
+            }
+            None => follows_allergy.then_some(Suspicion::AfterAllergy),
+        };
+        heading.suspicion = heading.suspicion.or(suspicion);
+        follows_allergy = is_allergy || heading.meaning() == Some(ColumnMeaning::Allergies);
+    }
+}
+
+/// Marks all free-text columns as possible allergies, if the table is named after allergies and has no allergy column.
+pub(crate) fn mark_suspicious_by_name(part_name: &str, kind: TableKind, headings: &mut [Heading]) {
+    use ColumnMeaning::{Allergies, Remarks, Service, Text, Title};
+    if values::is_allergy_title(part_name.rsplit(['/', '#']).next().unwrap_or_default())
+        && !headings.iter().any(|it| it.meaning_before_allergy_answer(kind) == Some(Allergies))
+    {
+        for heading in headings
+            .iter_mut()
+            .filter(|it| !matches!(it.suspicion, Some(Suspicion::Rival(_) | Suspicion::Cancellation)))
+        {
+            if matches!(heading.meaning_before_allergy_answer(kind), None | Some(Text | Title | Service | Remarks)) {
+                heading.suspicion = Some(Suspicion::InAllergyTable);
+            }
+        }
+    }
+}
+
+pub(crate) fn cell(row: &Row, column: usize) -> String {
+    row.cells.get(column).map(|cell| cells::clean(cell)).unwrap_or_default()
+}
+
+pub(crate) fn problem(fault: Fault, column: usize) -> Problem {
+    Problem { fault, column: u16::try_from(column).ok() }
+}
+
+impl Table {
+    /// Returns the problems that hold the whole row until the user answers.
+    pub(crate) fn doubts_about<'a>(&'a self, row: &'a Row) -> impl Iterator<Item = Problem> + 'a {
+        let is_struck = row.marks.is_struck && self.corrections.struck.is_none();
+        let of_columns = self.headings.iter().enumerate().filter(|(_, heading)| !heading.is_added_by_importer);
+        let of_columns = of_columns.filter_map(move |(at, heading)| {
+            let fault = match heading.suspicion {
+                _ if heading.has_sense(ColumnMeaning::Status, MeaningDetail::Deleted)
+                    && self.is_neither_yes_nor_no(&cell(row, at)) =>
+                {
+                    Fault::MayBeCancelled
+                }
+                _ if heading.is_corrected => return None,
+                Some(Suspicion::Rival(chosen)) if self.differ(row, at, chosen) => Fault::RivalColumns,
+                Some(Suspicion::Cancellation) if cells::is_affirmative(&cell(row, at)) => Fault::MayBeCancelled,
+                None if self.kind == TableKind::Patients
+                    && heading.sense.is_none()
+                    && marks_deleted_or_dead(heading, row, at) =>
+                {
+                    Fault::MarkedPatient
+                }
+                Some(Suspicion::AfterAllergy)
+                    if self.kind == TableKind::Patients
+                        && !self.defers_questions
+                        && marks_deleted_or_dead(heading, row, at) =>
+                {
+                    Fault::MarkedPatient
+                }
+                _ if heading.shape.is_some_and(|shape| self.may_cancel(shape, &cell(row, at))) => Fault::DoubtfulColumn,
+                _ if self.has_cancelling_word(heading, row, at) => Fault::MayBeCancelled,
+                _ => return None,
+            };
+            Some(problem(fault, at))
+        });
+        is_struck.then(|| Fault::StruckThrough.into()).into_iter().chain(of_columns)
+    }
+
+    /// Whether a free-text cell has a cancelling word. An agenda without a status column has its statuses in its remarks.
+    fn has_cancelling_word(&self, heading: &Heading, row: &Row, at: usize) -> bool {
+        let is_free = matches!(heading.meaning(), None | Some(ColumnMeaning::Remarks | ColumnMeaning::Service));
+        let is_cancellation = |word: &str| {
+            crate::calendar::CANCELLING_WORDS.contains(&word) && values::status(word) == Some(BookingStatus::Cancelled)
+        };
+        self.kind == TableKind::Agenda
+            && is_free
+            && !self.defers_questions
+            && ![ColumnMeaning::Status, ColumnMeaning::Title].into_iter().any(|it| self.has(it))
+            && row.cells.get(at).is_some_and(|cell| key(cell).split(' ').any(is_cancellation))
+    }
+
+    fn is_neither_yes_nor_no(&self, cell: &str) -> bool {
+        let is_day = || values::date(cell, self.corrections.date_order()).is_some();
+        self.kind == TableKind::Agenda && cells::is_affirmative(cell) && cells::parse_flag(cell).is_none() && !is_day()
+    }
+
+    /// Whether a value in a kept column may cancel its booking. Under "Ativo", a no cancels it.
+    fn may_cancel(&self, shape: ValuePattern, cell: &str) -> bool {
+        match (shape == ValuePattern::Statuses).then(|| values::status(cell)).flatten() {
+            _ if self.kind != TableKind::Agenda || shape == ValuePattern::Times => false,
+            Some(BookingStatus::Cancelled) => true,
+            Some(BookingStatus::Booked | BookingStatus::Confirmed) => false,
+            _ => {
+                !self.defers_questions
+                    && !self.has(ColumnMeaning::Status)
+                    && (cells::is_affirmative(cell) || cells::parse_flag(cell).is_some())
+            }
+        }
+    }
+
+    fn differ(&self, row: &Row, rival: usize, chosen: usize) -> bool {
+        let ([one, other], order) = ([rival, chosen].map(|at| cell(row, at)), self.corrections.date_order());
+        let (one_key, other_key) = (key(&one), key(&other));
+        if one_key.is_empty() || other_key.is_empty() || one_key == other_key {
+            return false;
+        }
+        let day = |text: &str| match values::moment(text, order)? {
+            Moment::Local(clock) => Some(clock.date()),
+            Moment::Instant(_) => values::date(text, order),
+        };
+        let has_all = |whole: &str, part: &str| part.split(' ').all(|word| whole.split(' ').any(|it| it == word));
+        match self.headings[chosen].meaning() {
+            Some(ColumnMeaning::Date | ColumnMeaning::BirthDate) => day(&one) != day(&other),
+            Some(ColumnMeaning::Start | ColumnMeaning::End) => {
+                values::time(&one).is_none_or(|it| Some(it) != values::time(&other))
+            }
+            Some(ColumnMeaning::Cpf) => values::cpf(&one) != values::cpf(&other),
+            // A number beside a word is the program's code for it.
+            Some(ColumnMeaning::Status) => {
+                !cells::is_digits(&one) && values::status(&one).is_none_or(|it| Some(it) != values::status(&other))
+            }
+            _ => !has_all(&one_key, &other_key) && !has_all(&other_key, &one_key),
+        }
+    }
+
+    /// Returns the texts in unmatched columns that may be the patient's name, each with its column. A name may be next to a
+    /// number or a remark: "2 - Bruno Dias (retorno)".
+    pub(crate) fn possible_names(&self, row: &Row) -> Vec<(usize, String)> {
+        let unknown = self
+            .headings
+            .iter()
+            .zip(&row.cells)
+            .enumerate()
+            .filter(|(_, (it, _))| it.sense.is_none() && !it.is_corrected);
+        let mut names = Vec::new();
+        for (at, (_, cell)) in unknown.filter(|(_, (_, cell))| cell.len() <= values::NAME_CHARS_MAX) {
+            let pieces =
+                cell.split(" - ").flat_map(|part| part.split(|c: char| !(c.is_alphabetic() || " .,'’-".contains(c))));
+            let pieces = pieces.map(|piece| piece.trim_matches(|c: char| !c.is_alphabetic()));
+            names.extend(
+                pieces
+                    .filter(|piece| piece.contains([' ', ',']))
+                    .take(NAMES_IN_CELL_MAX)
+                    .map(|name| (at, name.to_owned())),
+            );
+        }
+        names
+    }
+}
+
+fn marks_deleted_or_dead(heading: &Heading, row: &Row, at: usize) -> bool {
+    let is_word = |word: &str| DELETED.contains(&word) || DEAD.contains(&word);
+    let value = row.cells.get(at).map_or("", |cell| cell.trim());
+    let is_titled = heading.key.split(' ').count() <= 3 && heading.key.split(' ').any(is_word);
+    (is_titled && cells::is_affirmative(&cells::clean(value)))
+        || ((5..12).contains(&value.len()) && is_word(&key(value)))
+}
+
+/// Whether a cell states the patient's death. "Faleceu em março" does, but "Mãe faleceu" and "óbito do pai" do not.
+pub(super) fn states_death(cell: &str) -> bool {
+    let text = key(cell);
+    let mut words = text.split(' ').skip_while(|word| *word == "paciente");
+    words.next().is_some_and(|word| word == "faleceu" || DEAD.contains(&word))
+        && words.next().is_none_or(|word| matches!(word, "em" | "dia" | "no" | "ha") || cells::is_digits(word))
+}
+
+/// Whether a cell in a death column records a death: by a mark, a word, or part of a date.
+pub(crate) fn records_death(cell: &str) -> bool {
+    (cells::is_mark(cell) && !cell.contains('?'))
+        || states_death(cell)
+        || cell.matches(|c: char| c.is_ascii_digit()).count() >= 4
+}

@@ -1,0 +1,270 @@
+//! Detects the kind of a table from its columns. The name of the file or sheet decides only between kinds that fit the columns.
+
+use super::doubts::{CANCELLATIONS, DEAD};
+use super::header::{self, ColumnMatching, Heading};
+use crate::fault::Fault;
+use crate::item::Moment;
+use crate::outline::ColumnMeaning::*;
+use crate::outline::TableKind;
+use crate::table::corrections::TableCorrections;
+use crate::table::source::rows::Row;
+use crate::values::{self, key};
+use jiff::civil::Time;
+use plantao_import_words::titles;
+use plantao_import_words::titles::MeaningDetail;
+
+/// The kind of table that the name of a file or a sheet suggests.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum NameHint {
+    Kind(TableKind),
+    /// Finances or stock.
+    Business,
+    /// Another list of names.
+    Other,
+}
+
+/// Word prefixes in the names of tables. The first matching line wins.
+#[rustfmt::skip]
+const HINTS: [(NameHint, &str); 7] = [
+    (NameHint::Business, "financ caixa contas pagamento recebimento despesa fatur orcamento estoque produto fornecedor venda comiss bill \
+                   invoice payment stock inventory product supplier budget"),
+    (NameHint::Kind(TableKind::Agenda), "agend consultas horario marcac appointment schedul booking calendar"),
+    (NameHint::Kind(TableKind::Records), "prontuario evoluc anamnes historico alergia allerg record ehr notes"),
+    (NameHint::Kind(TableKind::Files), "anexo arquivos image foto document attachment photo files"),
+    (NameHint::Kind(TableKind::Patients), "paciente cliente patient client"),
+    (NameHint::Kind(TableKind::Practitioners), "profission medicos dentist practitioner physician doctors provider"),
+    (NameHint::Other, "convenio plano procedimentos servicos salas locais unidades usuario funcionario colaborador medicamento \
+                   categoria cidades status users employee staff rooms services insurance"),
+];
+/// Words in the titles of finances and stock. A list of visits may have a price too.
+const PRICE_WORDS: &str = "valor preco amount price";
+const FINANCE_WORDS: &str =
+    "custo saldo vencimento pagamento parcela pago desconto credito debito cost balance payment paid";
+const STOCK_WORDS: &str = "quantidade qtd qtde estoque produto fornecedor sku quantity stock product supplier";
+/// Words in the titles of a list of professionals.
+const COUNCIL_WORDS: &str = "crm cro crp crefito coren conselho especialidade specialty";
+/// Words in the titles of a list of employees.
+const EMPLOYEE_WORDS: &str = "salario cargo admissao salary";
+
+fn hint(part_name: &str) -> Option<NameHint> {
+    let file = part_name.rsplit('/').next().unwrap_or_default();
+    // The sheet's name takes precedence over the workbook's.
+    file.rsplit('#')
+        .map(key)
+        .find_map(|name| HINTS.iter().find(|(_, starts)| has_word(&name, starts)).map(|(hint, _)| *hint))
+}
+
+/// Whether the table's name suggests another kind, as which its rows would yield more data.
+pub(crate) fn name_suggests_other_kind(part_name: &str, kind: TableKind, matching: &ColumnMatching) -> bool {
+    let name = key(part_name.rsplit(['/', '#']).next().unwrap_or_default());
+    let is_named_so = HINTS.iter().any(|(hint, starts)| *hint == NameHint::Kind(kind) && has_word(&name, starts));
+    match (hint(part_name), kind) {
+        (_, TableKind::Agenda) if CANCELLATIONS.iter().any(|word| has_word(&name, word)) => {
+            matching.count(&[Status, Cancellation]) == 0
+        }
+        (_, TableKind::Patients) if DEAD.iter().any(|word| has_word(&name, word)) => !matching.has(Death),
+        _ if is_named_so || header::is_calendar(&matching.headings) || header::is_address_book(&matching.headings) => {
+            false
+        }
+        // A plain list of patients may be called "agenda" or "prontuários".
+        (_, TableKind::Patients)
+            if matching
+                .headings
+                .iter()
+                .all(|it| it.sense.is_some() || it.is_added_by_importer || titles::is_administrative(&it.title))
+                && !matching.has_visits() =>
+        {
+            false
+        }
+        (Some(NameHint::Kind(TableKind::Agenda)), TableKind::Patients) => true,
+        (Some(NameHint::Kind(TableKind::Agenda)), TableKind::Records) => !matching.has(Text),
+        (Some(NameHint::Kind(TableKind::Records)), TableKind::Patients) => {
+            matching.count(&[Text, Allergies]) == 0 && !values::is_allergy_title(&name)
+        }
+        (Some(NameHint::Kind(TableKind::Patients | TableKind::Records) | NameHint::Other), TableKind::Agenda) => true,
+        _ => false,
+    }
+}
+
+fn has_word(name: &str, starts: &str) -> bool {
+    starts.split(' ').any(|start| name.split(' ').any(|word| word.starts_with(start)))
+}
+
+/// The kind of a table, or why it has none: [`Fault::NoClinicalData`] or [`Fault::UnknownTable`].
+pub(crate) fn detect_kind(
+    part_name: &str,
+    headings: &[Heading],
+    samples: &[Row],
+    corrections: &TableCorrections,
+) -> Result<TableKind, Fault> {
+    let [patients, practitioners, agenda, records, files] =
+        TableKind::ALL.map(|kind| ColumnMatching::new(kind, headings, samples, corrections));
+    let evidence = KindEvidence { hint: hint(part_name), headings, samples, patients, agenda, records };
+    let is_named_so = evidence.is_named(TableKind::Records)
+        && values::is_allergy_title(part_name.rsplit(['/', '#']).next().unwrap_or_default());
+    let lists_allergies = is_named_so && evidence.records.has_patient();
+    if header::is_calendar(headings) {
+        Ok(TableKind::Agenda)
+    } else if header::is_address_book(headings) && evidence.patients.has(Name) {
+        Ok(TableKind::Patients)
+    } else if evidence.looks_like_files(&files) {
+        Ok(TableKind::Files)
+    } else if lists_allergies && !evidence.patients.has(Name) {
+        Ok(TableKind::Records)
+    } else if evidence.looks_like_agenda() {
+        Ok(TableKind::Agenda)
+    } else if evidence.looks_like_business() {
+        Err(if evidence.is_surely_not_clinical() { Fault::NoClinicalData } else { Fault::UnknownTable })
+    } else if practitioners.has(Name) && evidence.looks_like_practitioners() {
+        Ok(TableKind::Practitioners)
+    } else if evidence.looks_like_records() {
+        Ok(TableKind::Records)
+    } else if evidence.looks_like_patients() {
+        Ok(TableKind::Patients)
+    } else {
+        Err(Fault::UnknownTable)
+    }
+}
+
+/// The columns, read as each of the kinds.
+struct KindEvidence<'a> {
+    hint: Option<NameHint>,
+    headings: &'a [Heading],
+    samples: &'a [Row],
+    patients: ColumnMatching,
+    agenda: ColumnMatching,
+    records: ColumnMatching,
+}
+
+impl KindEvidence<'_> {
+    fn is_named(&self, kind: TableKind) -> bool {
+        self.hint == Some(NameHint::Kind(kind))
+    }
+
+    fn has_title_with(&self, words: &str) -> bool {
+        self.headings.iter().any(|it| it.key.split(' ').any(|word| words.split(' ').any(|known| known == word)))
+    }
+
+    fn names_patient(&self) -> bool {
+        self.headings.iter().any(|heading| titles::names_patient(&heading.title))
+    }
+
+    /// Counts the columns that only a patient registration needs.
+    fn contact_count(&self) -> usize {
+        self.patients.count(&[Phone, Email, Address, Sex, SocialName])
+            + usize::from(self.patients.has_exactly(ImageConsent, MeaningDetail::Plain))
+    }
+
+    fn has_clinical_text(&self) -> bool {
+        self.records.has_exactly(Text, MeaningDetail::Plain) || self.records.has_exactly(Text, MeaningDetail::Labelled)
+    }
+
+    fn looks_like_files(&self, files: &ColumnMatching) -> bool {
+        let paths = files.values(File, self.samples);
+        let has_paths = self.samples.is_empty() || paths.iter().any(|path| path.contains(['.', '/', '\\']));
+        let is_mainly_other = self.contact_count() > 0 || self.has_clinical_text() || self.agenda.has(Status);
+        let is_listed = files.has(Sha256) || self.is_named(TableKind::Files) || (has_paths && !is_mainly_other);
+        files.has(File) && files.has_patient() && is_listed && self.hint != Some(NameHint::Business)
+    }
+
+    fn looks_like_agenda(&self) -> bool {
+        let agenda = &self.agenda;
+        let has_clock = |meaning| {
+            agenda.values(meaning, self.samples).iter().any(|value| match values::moment(value, Default::default()) {
+                Some(Moment::Local(clock)) => clock.time() != Time::midnight(),
+                moment => moment.is_some() || value.contains(':') && !value.contains("00:00"),
+            })
+        };
+        let has_time = agenda.has(Start) || has_clock(Date);
+        let planning_count = agenda.count(&[Practitioner, PractitionerId, Room, End, Duration, Block]);
+        match self.hint {
+            _ if !agenda.has_patient() => false,
+            Some(NameHint::Kind(TableKind::Agenda)) => has_time || (agenda.has(Date) && !self.has_clinical_text()),
+            _ if !has_time || self.has_clinical_text() => false,
+            Some(NameHint::Business) => false,
+            Some(NameHint::Kind(TableKind::Records)) if self.records.has(Text) => false,
+            Some(NameHint::Kind(TableKind::Patients) | NameHint::Other) => {
+                planning_count > 0 || (agenda.has(Date) && agenda.has(Start) && self.contact_count() == 0)
+            }
+            _ if self.has_business_title() => planning_count > 0 || agenda.has(Service),
+            // A form's timestamp or a date of entry does not make a list of patients an agenda.
+            _ => planning_count > 0 || (agenda.has(Date) && agenda.has(Start)) || self.contact_count() < 2,
+        }
+    }
+
+    fn has_business_title(&self) -> bool {
+        [PRICE_WORDS, FINANCE_WORDS, STOCK_WORDS].iter().any(|words| self.has_title_with(words))
+    }
+
+    fn looks_like_business(&self) -> bool {
+        let is_clinical = self.has_clinical_text() || self.patients.count(&[BirthDate, Allergies]) > 0;
+        let lists_visits = self.records.count(&[Date, Service]) == 2 && !self.has_title_with(FINANCE_WORDS);
+        match self.hint {
+            _ if is_clinical || !self.has_business_title() => false,
+            Some(NameHint::Business) => true,
+            Some(NameHint::Kind(TableKind::Patients | TableKind::Records | TableKind::Practitioners)) => false,
+            _ => !lists_visits,
+        }
+    }
+
+    /// Whether a table of finances or stock can be skipped without a question. A table that may name patients cannot.
+    fn is_surely_not_clinical(&self) -> bool {
+        let is_person = |cell: &str| {
+            let has_name = || cell.trim().contains(' ') && cell.split(' ').take(4).any(crate::folders::is_common_name);
+            has_name() || (cell.contains('-') && values::cpf(cell).is_ok_and(|cpf| !cpf.is_empty()))
+        };
+        let has_people = self.samples.iter().any(|row| row.filled().any(is_person));
+        let may_name_patients = has_people || self.names_patient() || self.records.count(&[PatientId, Cpf]) > 0;
+        let is_named_so = self.hint == Some(NameHint::Business);
+        let has_no_events = self.contact_count() == 0 && !self.records.has(Date);
+        let is_stock = self.has_title_with(STOCK_WORDS) || !self.records.has_patient();
+        !may_name_patients && (is_named_so || (has_no_events && is_stock))
+    }
+
+    fn looks_like_practitioners(&self) -> bool {
+        let has_only_council = self.has_title_with(COUNCIL_WORDS) && !self.is_named(TableKind::Patients);
+        let is_about_others = self.names_patient()
+            || self.records.has(Date)
+            || (self.patients.has(Name) && self.agenda.has(Practitioner));
+        (self.is_named(TableKind::Practitioners) || has_only_council) && !is_about_others
+    }
+
+    fn looks_like_records(&self) -> bool {
+        let records = &self.records;
+        let is_chart = self.has_clinical_text() || self.is_named(TableKind::Records);
+        let is_registration =
+            self.contact_count() > 0 || self.is_named(TableKind::Patients) || (records.has(BirthDate) && !is_chart);
+        if !records.has_patient()
+            || (is_registration && self.patients.has(Name))
+            || self.hint == Some(NameHint::Business)
+        {
+            return false;
+        }
+        let has_content = records.count(&[Text, Service, Allergies]) > 0;
+        let is_dated_entry =
+            records.has(Date) && has_content && (self.names_patient() || records.has(Cpf) || self.hint.is_none());
+        let is_about_known = !self.patients.has(Name) || !records.has(BirthDate);
+        let is_undated_entry = is_about_known
+            && (self.has_clinical_text() || (records.has(Allergies) && !self.patients.has(Name) && !is_registration));
+        is_dated_entry || is_undated_entry || (has_content && self.is_named(TableKind::Records) && is_about_known)
+    }
+
+    fn looks_like_patients(&self) -> bool {
+        let patients = &self.patients;
+        if !patients.has(Name) {
+            return false;
+        }
+        if self.names_patient() || self.is_named(TableKind::Patients) {
+            return true;
+        }
+        if matches!(self.hint, Some(NameHint::Business | NameHint::Other)) || self.has_title_with(EMPLOYEE_WORDS) {
+            return false;
+        }
+        let names = patients.values(Name, self.samples);
+        let is_full_name = |name: &&String| name.contains(' ') && !name.contains(|c: char| c.is_ascii_digit());
+        self.contact_count() + patients.count(&[Cpf, BirthDate, Insurance, Allergies, PatientId, Remarks]) > 0
+            || patients.has_exactly(Name, MeaningDetail::LastName)
+            || self.headings.iter().filter(|heading| !heading.is_added_by_importer).count() == 1
+            || names.iter().filter(is_full_name).count() * 2 > names.len()
+    }
+}

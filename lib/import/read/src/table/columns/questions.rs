@@ -1,0 +1,145 @@
+//! Findings that need all rows of a table: the questions for the user, and the conventions of the exporting program.
+
+use super::doubts::{self, Suspicion};
+use super::value_patterns::{ColumnStats, ValuePattern};
+use crate::fault::Fault;
+use crate::item::Doubt;
+use crate::outline::{ColumnMeaning, STATUSES_MAX, StatusWord, TableKind, TableQuestions};
+use crate::table::Table;
+use crate::table::entries::agenda;
+use crate::table::source::cells;
+use crate::table::source::rows::Row;
+use crate::values::{self, key, key_or_symbol};
+use plantao_import_words::titles;
+use std::collections::HashMap;
+
+const WORD_CHARS_MAX: usize = 60;
+/// Limit on the ids that are compared. A patient recurs within far fewer rows.
+const IDS_MAX: usize = 10_000;
+
+pub(crate) fn add(questions: &mut TableQuestions, table: &Table, row: &Row) {
+    questions.has_notes |= !row.marks.notes.is_empty();
+    questions.has_struck_rows |= row.marks.is_struck;
+    let clues = table.clues(row);
+    for clue in &clues {
+        let Doubt::Possible { problem, is_answered: false } = clue.doubt else { continue };
+        questions.columns.insert(clue.column);
+        // Older stored answers may cover single cells, but lack the title of a mark, and never cover adverse reactions.
+        let (title, cell) = (&table.headings[clue.column].key, doubts::cell(row, clue.column));
+        let is_reaction = values::is_reaction_title(title) || values::mentions_reaction(&cell);
+        let is_new = || clues.len() > 1 || problem.column.is_none() || cells::is_mark(&cell) || is_reaction;
+        if table.defers_questions && !questions.table_problems.contains(&problem) && is_new() {
+            questions.table_problems.push(problem);
+        }
+    }
+    for column in table.doubts_about(row).filter_map(|problem| problem.column.map(usize::from)) {
+        questions.columns.insert(column);
+        if let Some(Suspicion::Rival(chosen)) = table.headings[column].suspicion {
+            questions.columns.insert(chosen);
+        }
+    }
+    if table.kind != TableKind::Practitioners && value(table, row, ColumnMeaning::Name).is_none() {
+        questions.possible_names.extend(table.possible_names(row).into_iter().map(|(column, _)| column));
+    }
+    let Some(written) = value(table, row, ColumnMeaning::Status).filter(|_| table.kind == TableKind::Agenda) else {
+        return;
+    };
+    let (word, statuses) = (values::single_line(&written, WORD_CHARS_MAX), &mut questions.statuses);
+    let same = statuses.iter().position(|known| known.word == word);
+    match same.or_else(|| statuses.iter().position(|known| key_or_symbol(&known.word) == key_or_symbol(&word))) {
+        Some(at) => statuses[at].rows += 1,
+        None if statuses.len() < STATUSES_MAX && agenda::is_status_word(&key_or_symbol(&word)) => {
+            statuses.push(StatusWord { status: agenda::status_of(table, &written), word, rows: 1 });
+        }
+        None => {}
+    }
+}
+
+/// Asks about each kept column whose values may change what a row means, unless a row has asked about it already.
+pub(crate) fn add_pattern_questions(questions: &mut TableQuestions, table: &mut Table, columns: &[ColumnStats]) {
+    let is_about_patients = matches!(table.kind, TableKind::Patients | TableKind::Agenda | TableKind::Records);
+    for (at, (heading, census)) in table.headings.iter_mut().zip(columns).enumerate() {
+        let is_open = heading.sense.is_none() && !heading.is_corrected && !heading.is_added_by_importer;
+        let is_unsuspected = matches!(heading.suspicion, None | Some(Suspicion::AfterAllergy));
+        // An agenda is asked anyway, because one row's question would leave the other statuses unseen.
+        let is_asked = questions.columns.contains(&at) && table.kind != TableKind::Agenda;
+        if is_about_patients && is_open && is_unsuspected && !is_asked {
+            // "Estado" is a part of an address, or a status.
+            heading.shape = census
+                .pattern(table.kind)
+                .filter(|shape| *shape == ValuePattern::Statuses || !titles::is_administrative(&heading.title));
+        }
+        if heading.shape.is_some() {
+            questions.columns.insert(at);
+            questions.table_problems.push(doubts::problem(Fault::DoubtfulColumn, at));
+        }
+    }
+    let has_shape = |shape| table.headings.iter().any(|heading| heading.shape == Some(shape));
+    questions.is_kind_in_doubt |= match table.kind {
+        _ if table.corrections.kind.is_some() => false,
+        TableKind::Patients => has_shape(ValuePattern::Times) && has_shape(ValuePattern::Statuses),
+        // A start column with only days does not prove an agenda: an illness has a start date too.
+        TableKind::Agenda => {
+            table
+                .headings
+                .iter()
+                .zip(columns)
+                .any(|(it, census)| it.meaning() == Some(ColumnMeaning::Start) && census.has_only_days())
+                && !table.has(ColumnMeaning::Date)
+        }
+        _ => false,
+    };
+}
+
+fn value(table: &Table, row: &Row, meaning: ColumnMeaning) -> Option<String> {
+    let column = table.headings.iter().position(|heading| heading.has_sense(meaning, titles::MeaningDetail::Plain))?;
+    Some(cells::clean(row.cells.get(column)?)).filter(|value| !value.is_empty())
+}
+
+/// Detects two conventions that titles do not show: whether ids number the patients, and which letters stand for the sexes.
+#[derive(Default)]
+pub(crate) struct ColumnConventions {
+    /// The patient and the time of the first row with each id, and the id of each patient's first row.
+    first_rows: HashMap<String, (String, String)>,
+    ids: HashMap<String, String>,
+    has_recurring_id: bool,
+    is_mixed: bool,
+    has_h: bool,
+    has_f: bool,
+}
+
+impl ColumnConventions {
+    pub(crate) fn add(&mut self, table: &Table, row: &Row) {
+        let sex = value(table, row, ColumnMeaning::Sex).unwrap_or_default();
+        self.has_h |= sex.eq_ignore_ascii_case("h");
+        self.has_f |= sex.eq_ignore_ascii_case("f");
+        if table.kind != TableKind::Agenda || self.is_mixed || self.first_rows.len() >= IDS_MAX {
+            return;
+        }
+        let [Some(id), Some(name)] =
+            [ColumnMeaning::Id, ColumnMeaning::Name].map(|it| value(table, row, it).map(|it| key(&it)))
+        else {
+            return;
+        };
+        let time: String =
+            [ColumnMeaning::Date, ColumnMeaning::Start].into_iter().filter_map(|it| value(table, row, it)).collect();
+        // Only a bare id title is ambiguous. "Código do agendamento", or a separate column of patient numbers, settles it.
+        let is_bare = table
+            .headings
+            .iter()
+            .any(|it| it.meaning() == Some(ColumnMeaning::Id) && !it.key.contains(' ') && !it.is_corrected);
+        let first = self.first_rows.entry(id.clone()).or_insert_with(|| (name.clone(), time.clone()));
+        self.has_recurring_id |= first.1 != time;
+        self.is_mixed |= first.0 != name || !is_bare || value(table, row, ColumnMeaning::PatientId).is_some();
+        self.is_mixed |= *self.ids.entry(name).or_insert_with(|| id.clone()) != id && !self.has_recurring_id;
+    }
+
+    /// Whether the ids number the patients: an id recurs at other times, and always with the same name.
+    pub(crate) const fn ids_number_patients(&self) -> bool {
+        self.has_recurring_id && !self.is_mixed
+    }
+
+    pub(crate) const fn has_h_for_men(&self) -> bool {
+        self.has_h && !self.has_f
+    }
+}

@@ -1,0 +1,226 @@
+//! Rows of an agenda: bookings and blocks.
+
+use super::fields::{RowFields, single_line};
+use super::records::ChartEntry;
+use super::{consent, document, times};
+use crate::APPOINTMENT_DOCUMENT_BYTES_MAX;
+use crate::calendar::{EventSubject, without_calendar_words};
+use crate::fault::{Fault, Problem};
+use crate::item::{Booking, BookingStatus, DirectoryRef, Item, Phase, VisitUnit};
+use crate::outline::ColumnMeaning;
+use crate::table::Table;
+use crate::table::rich_text::packed;
+use crate::table::source::cells;
+use crate::values::{self, SERVICE_CHARS_MAX, key};
+use plantao_import_words::titles::MeaningDetail;
+use serde_json::{Value, json};
+
+/// Words in the patient or status column that mark a free slot.
+const FREE: [&str; 7] = ["livre", "vago", "disponivel", "horario livre", "horario vago", "free", "available"];
+/// First words in the block column that mean "not blocked".
+const UNBLOCKED: [&str; 9] = ["nao", "n", "sem", "nenhum", "null", "normal", "aberto", "liberado", "desbloqueado"];
+/// Prefixes in the patient or status column that mark a block.
+const BLOCKS: &str =
+    "bloqueio bloqueado bloqueada almoco intervalo reuniao feriado ferias folga indisponivel blocked lunch";
+
+pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
+    let (mut id, mut legacy_id) = (fields.take_id(ColumnMeaning::Id)?, String::new());
+    if fields.table.ids_number_patients {
+        std::mem::swap(&mut id, &mut legacy_id);
+    }
+    let event = take_event(fields);
+    let mut who = fields.take_patient_ref()?.or_else(|| event.as_ref()?.patient.clone());
+    let status = fields.take(ColumnMeaning::Status);
+    let lacks_status = status.is_none();
+    let status_words = status.as_ref().map(|field| values::key_or_symbol(&field.text)).unwrap_or_default();
+    // A row with an id, a CPF or a birth date is about a person, whatever their name.
+    let bare_name = who.as_ref().filter(|who| who.id.is_empty() && who.cpf.is_empty() && who.birth_date.is_empty());
+    let name_words = bare_name.map(|who| key(&who.name)).unwrap_or_default();
+    if FREE.contains(&name_words.as_str()) || (who.is_none() && FREE.contains(&status_words.as_str())) {
+        return Ok(());
+    }
+    let (is_flagged, reason) = take_flag(fields, MeaningDetail::Plain);
+    let is_marked = is_flagged || names_block(&status_words) || names_block(&name_words);
+    let mut service = event.as_ref().map_or_else(|| take_service(fields), |event| event.service.clone());
+    if let Some(named) = who.take_if(|_| is_marked).filter(|_| service.is_empty() && names_block(&name_words)) {
+        service = single_line(&named.name, SERVICE_CHARS_MAX);
+    }
+    let status = match status.filter(|_| !names_block(&status_words)) {
+        _ if fields.take_is_deleted() => BookingStatus::Cancelled,
+        Some(field) => status_of(fields.table, &field.text).unwrap_or_else(|| {
+            fields.doubt = Some(field.problem(Fault::Status));
+            BookingStatus::Booked
+        }),
+        None => event.as_ref().and_then(|event| event.status).unwrap_or(BookingStatus::Booked),
+    };
+    if status == BookingStatus::Cancelled {
+        fields.doubt.take_if(|doubt| matches!(doubt.fault, Fault::MayBeCancelled | Fault::DoubtfulColumn));
+    }
+    let is_all_day = take_flag(fields, MeaningDetail::AllDay).0 && who.is_none();
+    let (start, end) = times::take_interval(fields, is_all_day)?;
+    match &mut who {
+        Some(who) if who.phone.is_empty() => who.phone = take_first_phone(fields),
+        None if service.is_empty() => service = fields.take_line(ColumnMeaning::Remarks, SERVICE_CHARS_MAX),
+        _ => {}
+    }
+    if who.is_none() && service.is_empty() {
+        service = reason;
+    }
+    // A sheet may list every hour, and leave the free ones empty.
+    if who.is_none() && service.is_empty() && !is_marked && !is_all_day {
+        return Ok(());
+    }
+    if who.is_some()
+        && fields.table.corrections.status(&status_words).is_none()
+        && values::is_outcome_in_future(status, start)
+    {
+        let column = fields.missing(&[ColumnMeaning::Status], "status").column;
+        fields.doubt.get_or_insert(Problem { fault: Fault::FutureStatus, column });
+    }
+    let mut booking = Booking {
+        id,
+        legacy_id,
+        title: event.as_ref().map(|event| Box::new(event.title.clone())),
+        practitioner: fields.take_practitioner()?.or_else(|| fields.table.default_practitioner.clone()),
+        room: fields.take_mention(ColumnMeaning::Room),
+        unit: fields.take_mention(ColumnMeaning::Unit),
+        patient: who.clone(),
+        start,
+        end,
+        status,
+        lacks_status,
+        service,
+        document: Default::default(),
+    };
+    (fields.who, fields.visit) =
+        (who.clone().filter(|_| event.is_none()), Some(VisitUnit { unit: booking.unit.clone() }));
+    // Reception reads bookings, so a clinical text goes into the chart instead.
+    let mut visit = if who.is_some() { ChartEntry::take_text(fields)? } else { ChartEntry::default() };
+    let has_text = visit.has_content();
+    (visit.authored, visit.author, visit.title) = (Some(start), booking.practitioner.clone(), booking.service.clone());
+    let objection = who.as_ref().and_then(|who| consent::take(fields, who));
+    let overflow = write_document(fields, &mut booking)?;
+    fields.emit(Phase::Appointments, Ok(Item::Booking(booking)));
+    objection.into_iter().for_each(|item| fields.emit(Phase::Records, Ok(item)));
+    if let Some((who, text)) = who.as_ref().zip(overflow) {
+        document::attach_text(fields, who, "Agendamento", Some(start), text);
+    }
+    if let Some(who) = who.filter(|_| has_text) {
+        visit.emit(fields, who, String::new());
+    }
+    Ok(())
+}
+
+/// Reads the subject from the title and description of a calendar that was exported as a table. Both cells stay for the document.
+fn take_event(fields: &mut RowFields) -> Option<EventSubject> {
+    let (title, description) = (fields.take(ColumnMeaning::Title)?, fields.take(ColumnMeaning::Remarks));
+    let subject = EventSubject::from_texts(&title.text, description.as_ref().map_or("", |field| &field.text), "", None);
+    description.into_iter().chain([title]).for_each(|field| fields.put_back(field));
+    Some(subject)
+}
+
+/// Returns the professional after whom a sheet or a file is named, for an agenda without a column for the professional.
+pub(crate) fn default_practitioner(part_name: &str, is_calendar: bool) -> Option<DirectoryRef> {
+    let own = part_name.rsplit(['/', '#']).next()?;
+    let is_sheet = part_name.contains('#');
+    let name = without_calendar_words(own.rsplit_once('.').filter(|_| !is_sheet).map_or(own, |(stem, _)| stem));
+    let is_person =
+        values::has_doctor_title(&name) || name.split(' ').next().is_some_and(crate::folders::is_common_name);
+    (is_person && (is_sheet || is_calendar)).then(|| DirectoryRef::Named { code: String::new(), name })
+}
+
+/// Whether a word in the status column is a status, and not the mark of a block or a free slot.
+pub(crate) fn is_status_word(words: &str) -> bool {
+    !words.is_empty() && !names_block(words) && !FREE.contains(&words)
+}
+
+fn names_block(words: &str) -> bool {
+    let words = words.strip_prefix("horario ").or_else(|| words.strip_prefix("agenda ")).unwrap_or(words);
+    let first = words.strip_prefix("de ").unwrap_or(words).split(' ').next();
+    BLOCKS.split(' ').any(|word| Some(word) == first)
+}
+
+/// Returns whether the cell marks a block, and the reason if the cell has one instead of a yes or a no.
+fn take_flag(fields: &mut RowFields, detail: MeaningDetail) -> (bool, String) {
+    let Some(field) = fields.take_exactly(ColumnMeaning::Block, detail) else { return (false, String::new()) };
+    if let Some(flag) = cells::parse_flag(&field.text) {
+        return (flag, String::new());
+    }
+    let words = key(&field.text);
+    let is_free = FREE.contains(&words.as_str()) || UNBLOCKED.contains(&words.split(' ').next().unwrap_or_default());
+    let is_reason = !is_free && words.contains(char::is_alphabetic);
+    let reason = if is_reason { single_line(&field.text, SERVICE_CHARS_MAX) } else { String::new() };
+    fields.put_back(field);
+    (names_block(&words), reason)
+}
+
+/// Returns the first telephone number. The cells stay in the document, with any further numbers.
+fn take_first_phone(fields: &mut RowFields) -> String {
+    let all = fields.take_all(ColumnMeaning::Phone);
+    let first = all.iter().find_map(|field| fields.phones_of(field).0.into_iter().next());
+    all.into_iter().for_each(|field| fields.put_back(field));
+    first.unwrap_or_default()
+}
+
+/// Returns the service as one line. A cell with more than that is also kept in the document.
+fn take_service(fields: &mut RowFields) -> String {
+    for detail in [MeaningDetail::Plain, MeaningDetail::Weak] {
+        let Some(field) = fields.take_exactly(ColumnMeaning::Service, detail) else { continue };
+        let service = single_line(&packed::names(&field.text), SERVICE_CHARS_MAX);
+        if service != field.text {
+            fields.put_back(field);
+        }
+        if !service.is_empty() {
+            return service;
+        }
+    }
+    String::new()
+}
+
+pub(crate) fn status_of(table: &Table, text: &str) -> Option<BookingStatus> {
+    let words = values::key_or_symbol(text);
+    // iClinic's two-letter codes could mean anything in another program.
+    let is_iclinic = || ["event blocked scheduling", "physician id"].iter().any(|title| table.has_titles(&[title]));
+    let of_program = || match words.replace(' ', "").as_str() {
+        "sc" if is_iclinic() => Some(BookingStatus::Booked),
+        "co" if is_iclinic() => Some(BookingStatus::Confirmed),
+        "wa" | "at" | "st" if is_iclinic() => Some(BookingStatus::Arrived),
+        "cp" | "pa" if is_iclinic() => Some(BookingStatus::Closed),
+        "ca" if is_iclinic() => Some(BookingStatus::Cancelled),
+        "na" if is_iclinic() => Some(BookingStatus::NoShow),
+        "" | "late" | "atrasado" | "waitingforconfirmation" => Some(BookingStatus::Booked),
+        "insession" => Some(BookingStatus::Arrived),
+        "checkout" => Some(BookingStatus::Closed),
+        _ => None,
+    };
+    table.corrections.status(&words).or_else(of_program).or_else(|| values::status(text))
+}
+
+/// Writes the booking's document, and returns the text that did not fit into it.
+fn write_document(fields: &mut RowFields, booking: &mut Booking) -> Result<Option<String>, Problem> {
+    let mut kept = fields.take_rest(|_| true);
+    let patient = booking.patient.as_ref();
+    // The times are kept as text, because FHIR's `start` and `end` need a UTC offset.
+    kept.add("Início", document::moment_text(booking.start));
+    kept.add("Fim", document::moment_text(booking.end));
+    let others = [&booking.practitioner, &booking.room, &booking.unit].map(|it| document::reference(it.as_ref()));
+    let actors = patient.map(document::subject).into_iter().chain(others);
+    let resource = json!({
+        "resourceType": "Appointment",
+        "status": match booking.status {
+            BookingStatus::Booked | BookingStatus::Confirmed => "booked",
+            BookingStatus::Arrived => "arrived",
+            BookingStatus::Closed => "fulfilled",
+            BookingStatus::Cancelled => "cancelled",
+            BookingStatus::NoShow => "noshow",
+        },
+        "description": booking.service,
+        "participant": actors.map(|actor| json!({ "actor": actor })).collect::<Value>(),
+    });
+    if booking.status == BookingStatus::Confirmed {
+        kept.add("Confirmado", "sim".to_owned());
+    }
+    let (document, overflow) = document::with_extra_columns(resource, &kept, APPOINTMENT_DOCUMENT_BYTES_MAX)?;
+    booking.document = document;
+    Ok(overflow)
+}

@@ -1,0 +1,145 @@
+//! Builds the FHIR documents of rows. Their keys are in a fixed order, and empty values are omitted.
+
+use super::fields::RowFields;
+use crate::fault::{Fault, Problem};
+use crate::item::{Attachment, AttachmentLocation, AttachmentOwner, DirectoryRef, Item, Moment, PatientRef, Phase};
+use crate::table::source::cells;
+use bytes::Bytes;
+use jiff::Timestamp;
+use plantao_import_words::columns::COLUMN_URL;
+use serde_json::{Value, json};
+
+pub(super) const CPF_SYSTEM: &str = "https://saude.gov.br/fhir/sid/cpf";
+
+/// Values with the titles of their columns, sorted by title.
+#[derive(Default)]
+pub(super) struct ExtraColumns(Vec<(String, String)>);
+
+impl ExtraColumns {
+    pub(crate) fn add(&mut self, label: &str, value: String) {
+        let pair = (label.to_owned(), value);
+        let at = self.0.partition_point(|other| *other < pair);
+        self.0.insert(at, pair);
+    }
+
+    pub(crate) fn lines(&self) -> impl Iterator<Item = String> {
+        self.0.iter().map(|(label, value)| format!("{label}: {value}"))
+    }
+
+    /// Adds the values to a document as its last field. Building them as JSON values would take most of a row's time.
+    pub(super) fn append_to(&self, document: &Bytes) -> Bytes {
+        let Some(open) = document.strip_suffix(b"}").filter(|_| !self.0.is_empty()) else { return document.clone() };
+        let extension = |(label, value): &(String, String)| {
+            let [label, value] = [label, value].map(|text| serde_json::to_string(text).unwrap_or_default());
+            let parts = format!(r#"{{"url":"title","valueString":{label}}},{{"url":"value","valueString":{value}}}"#);
+            format!(r#"{{"url":"{COLUMN_URL}","extension":[{parts}]}}"#)
+        };
+        let extensions = self.0.iter().map(extension).collect::<Vec<_>>().join(",");
+        [open, br#","extension":["#, extensions.as_bytes(), b"]}"].concat().into()
+    }
+
+    /// Formats the values as a record's notes, which the web app shows.
+    pub(crate) fn notes(&self) -> Value {
+        self.lines().map(|line| json!({ "text": line })).collect()
+    }
+}
+
+pub(crate) fn to_bytes(mut resource: Value) -> Bytes {
+    drop_empty(&mut resource);
+    resource.sort_all_objects();
+    serde_json::to_vec(&resource).unwrap_or_default().into()
+}
+
+/// Removes the empty parts of a value, and returns whether anything is left.
+fn drop_empty(value: &mut Value) -> bool {
+    match value {
+        Value::Null => false,
+        Value::String(text) => !text.is_empty(),
+        Value::Array(all) => {
+            all.retain_mut(drop_empty);
+            !all.is_empty()
+        }
+        Value::Object(fields) => {
+            fields.retain(|_, value| drop_empty(value));
+            !fields.is_empty()
+        }
+        Value::Bool(_) | Value::Number(_) => true,
+    }
+}
+
+/// Serialises a resource with the kept values. If they make it too large, they are returned as the text of an attachment instead.
+pub(super) fn with_extra_columns(
+    resource: Value,
+    kept: &ExtraColumns,
+    bytes_max: usize,
+) -> Result<(Bytes, Option<String>), Problem> {
+    let bare = to_bytes(resource);
+    let whole = kept.append_to(&bare);
+    if whole.len() <= bytes_max {
+        return Ok((whole, None));
+    }
+    if bare.len() > bytes_max {
+        return Err(Fault::DocumentTooLarge { bytes: bare.len(), max: bytes_max }.into());
+    }
+    Ok((bare, Some(kept.lines().collect::<Vec<_>>().join("\n"))))
+}
+
+/// Builds an attachment with only an owner and a location.
+pub(crate) fn attachment(owner: AttachmentOwner, location: AttachmentLocation) -> Attachment {
+    Attachment {
+        id: String::new(),
+        owner,
+        location,
+        kind: String::new(),
+        date: None,
+        bytes: None,
+        sha256: None,
+        is_document: false,
+        visit: String::new(),
+        consent: String::new(),
+        name: String::new(),
+        remarks: String::new(),
+    }
+}
+
+/// Emits a text that is too large for a document as an attachment of the patient.
+pub(super) fn attach_text(fields: &mut RowFields, who: &PatientRef, name: &str, date: Option<Moment>, text: String) {
+    let plain = attachment(AttachmentOwner::Patient(who.clone()), AttachmentLocation::Inline(text.into()));
+    let attachment = Attachment { date, is_document: true, name: format!("{name}.txt"), ..plain };
+    fields.emit(Phase::Images, Ok(Item::Attachment(attachment)));
+}
+
+/// Builds a reference to the patient from the best identifier only, so that a corrected name leaves a record unchanged.
+pub(super) fn subject(who: &PatientRef) -> Value {
+    if !who.id.is_empty() {
+        json!({ "identifier": { "value": who.id } })
+    } else if !who.cpf.is_empty() {
+        json!({ "identifier": { "system": CPF_SYSTEM, "value": who.cpf } })
+    } else {
+        json!({ "display": format!("{} {}", who.name, who.birth_date).trim_end() })
+    }
+}
+
+/// A reference to a professional, a room or a unit.
+pub(crate) fn reference(mention: Option<&DirectoryRef>) -> Value {
+    match mention {
+        Some(DirectoryRef::Named { code, name }) if name.is_empty() => json!({ "display": format!("código {code}") }),
+        Some(DirectoryRef::Named { code, name }) => json!({ "display": name, "identifier": { "value": code } }),
+        Some(DirectoryRef::Id(_)) | None => Value::Null,
+    }
+}
+
+/// Formats a FHIR `dateTime`. FHIR allows a time only with a UTC offset, which a table rarely gives.
+pub(super) fn date_time(moment: Moment) -> String {
+    match moment {
+        Moment::Local(clock) => clock.date().to_string(),
+        Moment::Instant(_) => moment_text(moment),
+    }
+}
+
+pub(crate) fn moment_text(moment: Moment) -> String {
+    match moment {
+        Moment::Local(clock) => cells::local_text(clock),
+        Moment::Instant(ms) => Timestamp::from_millisecond(ms).map(|instant| instant.to_string()).unwrap_or_default(),
+    }
+}

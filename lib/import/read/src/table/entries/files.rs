@@ -1,0 +1,128 @@
+//! Rows that attach files, such as those of `images.csv` and `documents.csv`. The id of an image derives from its patient, kind,
+//! instant and size, so what those two tables say must reach the item unchanged.
+
+use super::fields::{Field, RowFields};
+use super::{consent, times};
+use crate::fault::{Fault, Problem};
+use crate::item::{Attachment, AttachmentLocation, AttachmentOwner, DirectoryRef, Item, Phase};
+use crate::outline::ColumnMeaning;
+use crate::table::source::cells;
+use crate::table::source::rows::Row;
+use crate::table::{FindFile, Table};
+use crate::values::{self, NAME_CHARS_MAX, key};
+use data_encoding::HEXLOWER_PERMISSIVE;
+use std::collections::HashMap;
+
+const REMARKS_CHARS_MAX: usize = 2000;
+const KIND_BYTES_MAX: usize = 64;
+
+/// Reads a row that names a file. `attached` maps each part that an earlier row named to that row's line.
+pub(crate) fn read(fields: &mut RowFields, attached: &mut HashMap<u32, u32>) -> Result<(), Problem> {
+    let path = fields.take(ColumnMeaning::File).ok_or_else(|| fields.missing(&[ColumnMeaning::File], "file"))?;
+    let is_document = fields.table.has_titles(&["path", "patient id", "unit", "kind", "sha256", "date"]);
+    let owner = match (fields.take_patient_ref()?, fields.take(ColumnMeaning::Unit)) {
+        (Some(who), _) => AttachmentOwner::Patient(who),
+        (None, Some(unit)) if is_document => AttachmentOwner::Unit(DirectoryRef::Id(fields.id_of(&unit)?)),
+        (None, _) => return Err(fields.missing_patient()),
+    };
+    let objection = if let AttachmentOwner::Patient(who) = &owner { consent::take(fields, who) } else { None };
+    let sha256 = fields.take(ColumnMeaning::Sha256).map(|field| digest(&field)).transpose()?;
+    let date = times::take_optional_moment(fields);
+    // A row with a digest comes from a program. A bad date refuses it, because fixing the date would change the image's id.
+    if let Some(field) = fields.take(ColumnMeaning::Date).filter(|_| sha256.is_some()) {
+        return Err(field.problem(Fault::BadTime { field: "date" }));
+    }
+    // The media type is dropped, because the format is detected from the content.
+    fields.take(ColumnMeaning::MediaType);
+    let mut attachment = Attachment {
+        id: fields.take_id(ColumnMeaning::Id)?,
+        owner,
+        location: AttachmentLocation::Part(0),
+        kind: take_kind(fields),
+        date,
+        bytes: take_size(fields)?,
+        sha256,
+        is_document,
+        visit: fields.take_id(ColumnMeaning::VisitId)?,
+        consent: fields.take_id(ColumnMeaning::ConsentId)?,
+        name: values::single_line(&take_verbatim(fields, ColumnMeaning::FileName).join(" "), NAME_CHARS_MAX),
+        remarks: take_remarks(fields),
+    };
+    let part = find(fields.find_file, as_written(fields.row, path.column)).map_err(|fault| path.problem(fault))?;
+    if let Some(first) = attached.get(&part) {
+        return Err(path.problem(Fault::Duplicate { first: u64::from(*first) }));
+    }
+    attached.insert(part, fields.row.line);
+    attachment.location = AttachmentLocation::Part(part);
+    fields.emit(Phase::Images, Ok(Item::Attachment(attachment)));
+    objection.into_iter().for_each(|item| fields.emit(Phase::Records, Ok(item)));
+    Ok(())
+}
+
+/// Claims the row's file before the row is validated, so that the file of a refused row is not imported as an unlisted file.
+pub(crate) fn claim(table: &Table, row: &Row, find_file: FindFile) {
+    let column = table.headings.iter().position(|heading| heading.meaning() == Some(ColumnMeaning::File));
+    if let Some(path) = column.map(|at| as_written(row, at)).filter(|path| !path.is_empty()) {
+        let _ = find(find_file, path);
+    }
+}
+
+/// Resolves a path to a part. iClinic's paths omit the folder in which it keeps its files.
+pub(crate) fn find(find_file: FindFile, path: &str) -> Result<u32, Fault> {
+    let path = path.replace('\\', "/");
+    match find_file(&path) {
+        Err(Fault::NoFile) => find_file(&format!("attachment/{path}")).map_err(|_| Fault::NoFile),
+        found => found,
+    }
+}
+
+fn as_written(row: &Row, column: usize) -> &str {
+    row.cells.get(column).map_or("", |cell| cells::unescape_formula(cell.trim()))
+}
+
+/// Takes the cells with this meaning exactly as typed, even a "-".
+fn take_verbatim<'a>(fields: &mut RowFields<'a>, meaning: ColumnMeaning) -> Vec<&'a str> {
+    fields.take_all(meaning);
+    let columns = fields.table.ranked.iter().filter(|at| fields.table.headings[**at].meaning() == Some(meaning));
+    columns.map(|at| as_written(fields.row, *at)).filter(|cell| !cell.is_empty()).collect()
+}
+
+/// An attachment has no document, so its remarks keep the values of unknown columns.
+fn take_remarks(fields: &mut RowFields) -> String {
+    let own: Vec<String> = take_verbatim(fields, ColumnMeaning::Remarks).into_iter().map(str::to_owned).collect();
+    let all: Vec<String> = own.into_iter().chain(fields.take_rest(|_| true).lines()).collect();
+    values::single_line(&all.join("; "), REMARKS_CHARS_MAX)
+}
+
+fn digest(field: &Field) -> Result<[u8; 32], Problem> {
+    let bytes = HEXLOWER_PERMISSIVE.decode(field.text.as_bytes()).ok();
+    bytes.and_then(|bytes| bytes.try_into().ok()).ok_or(field.problem(Fault::OtherFile))
+}
+
+/// A size such as "1,2 MB" cannot be checked, and is only kept.
+fn take_size(fields: &mut RowFields) -> Result<Option<u64>, Problem> {
+    let Some(field) = fields.take(ColumnMeaning::Bytes) else { return Ok(None) };
+    if field.text.contains(char::is_alphabetic) {
+        fields.put_back(field);
+        return Ok(None);
+    }
+    let digits = cells::canonical(&field.text, fields.date_order()).replace(['.', ',', ' ', '\u{a0}'], "");
+    digits.parse().map(Some).map_err(|_| field.problem(Fault::OtherFile))
+}
+
+fn take_kind(fields: &mut RowFields) -> String {
+    let Some(field) = fields.take(ColumnMeaning::FileKind) else { return String::new() };
+    let is_plain = field.text.len() <= KIND_BYTES_MAX && field.text.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    if is_plain && fields.table.headings[field.column].key == "kind" {
+        return field.text;
+    }
+    let words = key(&field.text);
+    match words.as_str() {
+        "antes" | "pre" => "before".to_owned(),
+        "depois" | "pos" => "after".to_owned(),
+        "exame" => "exam".to_owned(),
+        "foto" => "photo".to_owned(),
+        "termo" => "term".to_owned(),
+        _ => words.chars().filter(char::is_ascii_alphanumeric).take(KIND_BYTES_MAX).collect(),
+    }
+}

@@ -1,0 +1,133 @@
+//! The texts of a row that only a person can confirm for the chart: a possible allergy, and notes on cells.
+
+use super::document::ExtraColumns;
+use super::records::ChartEntry;
+use crate::fault::{Fault, Problem};
+use crate::item::{Doubt, Item, PatientRef};
+use crate::outline::{ColumnMeaning, TableKind};
+use crate::table::Table;
+use crate::table::columns::doubts::{REACTIONS, Suspicion, cell, problem};
+use crate::table::columns::header;
+use crate::table::columns::header::Heading;
+use crate::table::corrections::{MarkAnswer, TableCorrections};
+use crate::table::source::cells;
+use crate::table::source::rows::Row;
+use crate::values::{self, key};
+
+/// The longest text that counts as a row's label, such as "Alergia medicamentosa".
+const LABEL_BYTES_MAX: usize = 24;
+/// The longest word with digits that may be a substance, such as "B12". A longer one is a code, a date or an id.
+const NAME_WITH_DIGITS_BYTES_MAX: usize = 4;
+
+/// A text for the chart that only a person can confirm.
+pub(super) struct PossibleFact {
+    text: String,
+    is_allergy: bool,
+    /// `None` if the text needs no confirmation.
+    pub(crate) doubt: Option<Doubt>,
+}
+
+impl PossibleFact {
+    pub(crate) fn item(&self, who: &PatientRef) -> Item {
+        match self.is_allergy {
+            true => ChartEntry::default().allergy(who, &self.text, &ExtraColumns::default()),
+            false => ChartEntry::remark(who, &self.text),
+        }
+    }
+}
+
+/// A cell that may name an allergy.
+pub(crate) struct AllergyClue {
+    pub(crate) column: usize,
+    text: String,
+    pub(crate) doubt: Doubt,
+}
+
+impl Table {
+    /// Returns the row's possible allergy and its notes. All doubtful cells of a row are combined into one possible allergy.
+    pub(super) fn possible_facts(&self, row: &Row) -> Vec<PossibleFact> {
+        let mut all = Vec::new();
+        // The readers of patients and of records handle allergy columns themselves.
+        if matches!(self.kind, TableKind::Agenda | TableKind::Files) {
+            let columns =
+                self.headings.iter().enumerate().filter(|(_, it)| it.meaning() == Some(ColumnMeaning::Allergies));
+            let values = columns.map(|(at, heading)| (heading, cell(row, at)));
+            let named = values.filter(|(_, text)| !values::denies_allergy(text) && !cells::is_unclear(text));
+            all.extend(named.map(|(heading, text)| PossibleFact {
+                text: heading.allergy_text(&text),
+                is_allergy: true,
+                doubt: None,
+            }));
+        }
+        let clues = self.clues(row);
+        let rank =
+            |doubt: &Doubt| if let Doubt::Possible { is_answered, .. } = doubt { u8::from(*is_answered) } else { 2 };
+        if let Some(doubt) = clues.iter().map(|clue| clue.doubt).min_by_key(rank) {
+            let text = Vec::from_iter(clues.iter().map(|clue| clue.text.as_str())).join(" · ");
+            all.push(PossibleFact { text, is_allergy: true, doubt: Some(doubt) });
+        }
+        all.extend(row.marks.notes.iter().map(|note| fact_from_note(note, &self.corrections)));
+        all
+    }
+
+    pub(crate) fn clues(&self, row: &Row) -> Vec<AllergyClue> {
+        let columns = self.headings.iter().enumerate().filter(|(_, heading)| !heading.is_added_by_importer);
+        let clues = columns.filter_map(|(column, heading)| {
+            let (doubt, text) = (self.doubt_of_cell(row, column, heading)?, cell(row, column));
+            (!values::denies_allergy(&text)).then(|| AllergyClue { column, text: heading.allergy_text(&text), doubt })
+        });
+        clues.collect()
+    }
+
+    fn doubt_of_cell(&self, row: &Row, at: usize, heading: &Heading) -> Option<Doubt> {
+        let (is_of_table, is_answered) = (heading.suspicion == Some(Suspicion::InAllergyTable), heading.is_corrected);
+        let problem = if is_of_table { Fault::PossibleAllergy.into() } else { problem(Fault::PossibleAllergy, at) };
+        let is_by_title = match heading.suspicion {
+            Some(Suspicion::Allergy) => true,
+            Some(Suspicion::InAllergyTable) => {
+                let text = cell(row, at);
+                text.len() <= NAME_WITH_DIGITS_BYTES_MAX || !header::is_code(&text)
+            }
+            Some(Suspicion::AfterAllergy) => {
+                let text = cell(row, at);
+                cells::parse_flag(&cell(row, at.saturating_sub(1))) == Some(true) && cells::parse_flag(&text).is_none()
+            }
+            _ => false,
+        };
+        let describes_named_one =
+            || (is_of_table || REACTIONS.contains(&heading.key.as_str())) && self.has(ColumnMeaning::Allergies);
+        let is_possible = match heading.meaning() {
+            Some(ColumnMeaning::Allergies) if cells::is_unclear(&cell(row, at)) => true,
+            _ if is_by_title && (is_answered || describes_named_one()) => return Some(Doubt::Dismissed),
+            _ if is_by_title => true,
+            Some(ColumnMeaning::Text) => {
+                row.cells.iter().enumerate().any(|(other, it)| other != at && self.labels_row(other, it))
+            }
+            // A chart already shows these columns, and every column of a record. The calendar reader checks titles itself.
+            Some(ColumnMeaning::Allergies | ColumnMeaning::Title | ColumnMeaning::File | ColumnMeaning::FileName) => {
+                false
+            }
+            _ => self.kind != TableKind::Records && values::may_name_allergy("", row.cells.get(at)?),
+        };
+        is_possible.then_some(Doubt::Possible { problem, is_answered })
+    }
+
+    /// Whether a cell says that its whole row is about an allergy, as "Alergia" does under "Tipo".
+    fn labels_row(&self, at: usize, cell: &str) -> bool {
+        let meaning = self.headings.get(at).and_then(Heading::meaning);
+        matches!(meaning, None | Some(ColumnMeaning::Title | ColumnMeaning::Service))
+            && cell.len() < LABEL_BYTES_MAX
+            && matches!(key(cell).split(' ').next(), Some("alergia" | "alergias" | "allergy"))
+    }
+}
+
+fn fact_from_note(note: &str, corrections: &TableCorrections) -> PossibleFact {
+    let is_allergy = values::mentions_allergy(note);
+    let problem = Problem::from(if is_allergy { Fault::PossibleAllergy } else { Fault::CellNote });
+    let doubt = match corrections.notes {
+        answer if is_allergy || answer.is_none() => Some(Doubt::Possible { problem, is_answered: answer.is_some() }),
+        Some(MarkAnswer::Import) => None,
+        _ => Some(Doubt::Dismissed),
+    };
+    PossibleFact { text: cells::clean(note), is_allergy, doubt }
+}

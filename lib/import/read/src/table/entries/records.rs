@@ -1,0 +1,274 @@
+//! Reads chart content from rows: the text of a visit, and allergies.
+
+use super::document::ExtraColumns;
+use super::fields::{RowFields, single_line};
+use super::{consent, document, files, times};
+use crate::DOCUMENT_BYTES_MAX;
+use crate::fault::{Fault, Problem};
+use crate::item::{
+    Attachment, AttachmentLocation, AttachmentOwner, DirectoryRef, Doubt, Item, Moment, PatientRef, Phase, Record,
+};
+use crate::outline::ColumnMeaning;
+use crate::table::columns::header::Heading;
+use crate::table::rich_text::{entities, packed};
+use crate::table::source::cells;
+use crate::values::{self, key};
+use jiff::civil::Time;
+use plantao_import_words::titles::MeaningDetail;
+use serde_json::json;
+
+const ALLERGY_STATES: &str = "http://terminology.hl7.org/CodeSystem/allergyintolerance-clinical";
+const TITLE_CHARS_MAX: usize = 300;
+
+/// Word prefixes for the kinds of record that programs keep in separate tables.
+const ID_PREFIXES: &str =
+    "anamnes prescri receita atestado exame laudo diagnos procedimento tratamento odontograma avaliac";
+
+/// Returns the id prefix that separates a table's records from the progress notes, since each table counts from 1. It is one word
+/// of the table's name, else of its text column's title, so a date in the name of a nightly export changes no id.
+pub(crate) fn id_prefix(part_name: &str, headings: &[Heading]) -> Option<&'static str> {
+    let sort_in = |words: &str| ID_PREFIXES.split(' ').find(|start| words.contains(start));
+    let name = key(part_name.rsplit(['/', '#']).next().unwrap_or_default());
+    let texts = headings.iter().filter(|heading| heading.meaning() == Some(ColumnMeaning::Text));
+    let by_title = || sort_in(&texts.min_by_key(|heading| heading.sense.map(|sense| sense.rank))?.key);
+    if name.contains("evoluc") { None } else { sort_in(&name).or_else(by_title) }
+}
+
+/// Reads a row of a table of records.
+pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
+    let id = match (fields.table.id_prefix, fields.take_id(ColumnMeaning::Id)?) {
+        (Some(series), id) if !id.is_empty() => values::short_id(&format!("{series}-{id}")),
+        (_, id) => id,
+    };
+    let who = fields.take_patient_ref()?.ok_or_else(|| fields.missing_patient())?;
+    // Until a correction names the allergy column, a row of an allergy table is only a question. A note would outlast the answer.
+    let is_open = |clue: &super::possible_facts::AllergyClue| {
+        matches!(clue.doubt, Doubt::Possible { problem: Problem { column: None, .. }, is_answered: false })
+    };
+    let is_of_allergies = fields
+        .table
+        .headings
+        .iter()
+        .any(|it| it.suspicion == Some(crate::table::columns::doubts::Suspicion::InAllergyTable));
+    if is_of_allergies && !fields.table.defers_questions && fields.table.clues(fields.row).iter().any(is_open) {
+        return Ok(());
+    }
+    // A list of visits and services has no clinical text. Like an agenda, it may be the clinic's only list of its patients.
+    let has = |meaning| fields.table.headings.iter().any(|heading| heading.meaning() == Some(meaning));
+    let lists_visits = has(ColumnMeaning::Date) && has(ColumnMeaning::Service) && !has(ColumnMeaning::Allergies);
+    fields.visit = (lists_visits && fields.table.is_without_patients).then(Default::default);
+    let mut visit = ChartEntry::take(fields)?;
+    visit.is_deleted = fields.take_is_deleted();
+    let allergies = if visit.is_deleted { Vec::new() } else { take_allergies(fields) };
+    let has_allergy_column =
+        fields.table.headings.iter().any(|heading| heading.meaning() == Some(ColumnMeaning::Allergies));
+    if !visit.has_content() && !has_allergy_column {
+        // A note may be only a picture.
+        return Err(if visit.text.is_empty() {
+            fields.missing(&[ColumnMeaning::Text], "text")
+        } else {
+            Fault::FormattedText.into()
+        });
+    }
+    let objection = consent::take(fields, &who);
+    // In a list of allergies, the other columns describe the reaction. Beside a text, they belong to the visit.
+    let (about, kept) = match visit.has_content() {
+        true => (&ChartEntry::default(), ExtraColumns::default()),
+        false => (&visit, fields.take_rest(|_| true)),
+    };
+    let allergies: Vec<Item> = allergies.iter().map(|text| about.allergy(&who, text, &kept)).collect();
+    if visit.has_content() {
+        visit.emit(fields, who, id);
+    }
+    allergies.into_iter().chain(objection).for_each(|item| fields.emit(Phase::Records, Ok(item)));
+    Ok(())
+}
+
+/// An entry of a chart, before its document is written.
+#[derive(Default)]
+pub(super) struct ChartEntry {
+    pub(crate) authored: Option<Moment>,
+    pub(super) author: Option<DirectoryRef>,
+    pub(crate) title: String,
+    pub(crate) remarks: String,
+    pub(super) is_deleted: bool,
+    text: String,
+    /// The text of the [legacy text](Record::first_reading).
+    legacy_text: String,
+    /// The image paths that a packed text names.
+    images: Vec<String>,
+}
+
+impl ChartEntry {
+    pub(crate) fn take(fields: &mut RowFields) -> Result<Self, Problem> {
+        let mut titles: Vec<String> =
+            fields.take_all(ColumnMeaning::Title).into_iter().map(|field| field.text).collect();
+        titles.extend(fields.take(ColumnMeaning::Service).map(|field| packed::names(&field.text)));
+        titles.retain(|title| !title.is_empty());
+        let mut visit = Self::take_text(fields)?;
+        visit.title = titles.join(" · ");
+        visit.author = fields.take_practitioner()?;
+        visit.authored = times::take_optional_moment(fields);
+        Ok(visit)
+    }
+
+    /// Takes only the text columns. In the joined text, each is prefixed with its title, except a leading general one.
+    pub(super) fn take_text(fields: &mut RowFields) -> Result<Self, Problem> {
+        let (mut readings, mut images) = ([Vec::new(), Vec::new()], Vec::new());
+        for field in fields.take_all(ColumnMeaning::Text) {
+            let heading = &fields.table.headings[field.column];
+            let mut plain = packed::text(&field.text, &mut images).map_err(|fault| field.problem(fault))?;
+            if plain.text == field.text {
+                plain.text.insert_str(0, cells::indent_of_columns(&fields.row.cells[field.column]));
+            }
+            for (paragraphs, text) in readings.iter_mut().zip([plain.text, plain.legacy_text]) {
+                let is_general =
+                    !heading.has_sense(ColumnMeaning::Text, MeaningDetail::Labelled) && paragraphs.is_empty();
+                let gap = if text.starts_with([' ', '\t']) { '\n' } else { ' ' };
+                if !text.is_empty() {
+                    paragraphs.push(if is_general { text } else { format!("{}:{gap}{text}", heading.label) });
+                }
+            }
+        }
+        let [text, legacy_text] = readings.map(|paragraphs| paragraphs.join("\n\n"));
+        Ok(Self { text, legacy_text, images, ..Self::default() })
+    }
+
+    /// The legacy text decides, because the answer shapes the row's other records too.
+    pub(super) fn has_content(&self) -> bool {
+        !self.legacy_text.is_empty() || !self.title.is_empty() || !self.images.is_empty()
+    }
+
+    /// Whether the visit has content or a date. A date alone shows that the patient was there.
+    pub(super) fn has_content_or_date(&self) -> bool {
+        self.has_content() || self.authored.is_some()
+    }
+
+    /// Emits the record with all remaining values of the row, and the images that it names.
+    pub(super) fn emit(self, fields: &mut RowFields, who: PatientRef, id: String) {
+        let mut kept = fields.take_rest(|_| true);
+        if let Some(Moment::Local(clock)) = self.authored
+            && clock.time() != Time::midnight()
+        {
+            kept.add("Hora", cells::time_text(clock.time()));
+        }
+        if !self.remarks.is_empty() {
+            kept.add("Cadastro nesta data", self.remarks.clone());
+        }
+        let document_of = |text: &str| {
+            document::to_bytes(json!({
+                "resourceType": "ClinicalImpression",
+                "status": if self.is_deleted { "entered-in-error" } else { "completed" },
+                "subject": document::subject(&who),
+                "date": self.authored.map(document::date_time),
+                "assessor": document::reference(self.author.as_ref()),
+                "code": { "text": self.title },
+                "summary": text,
+                "note": kept.notes(),
+            }))
+        };
+        let document = document_of(&self.text);
+        let legacy_text = (self.legacy_text != self.text).then(|| document_of(&self.legacy_text));
+        if legacy_text.iter().chain([&document]).all(|it| it.len() <= DOCUMENT_BYTES_MAX) || self.is_deleted {
+            let (kind, patient) = ("ClinicalImpression".to_owned(), who.clone());
+            let record = Record {
+                id,
+                patient,
+                kind,
+                authored: self.authored,
+                is_entered_in_error: self.is_deleted,
+                document,
+                legacy_document: legacy_text,
+                unit: None,
+                visit: None,
+            };
+            fields.emit(Phase::Records, Ok(Item::Record(record)));
+        } else if legacy_text.is_some() || entities::decode_document(&document).is_some() {
+            // A file is identified by its bytes, so the right text would enter the chart beside the legacy text.
+            fields.emit(Phase::Records, Err(Fault::FormattedText.into()));
+        } else {
+            document::attach_text(fields, &who, "Evolução", self.authored, self.plain_text(&kept));
+        }
+        for path in self.images.iter().filter(|_| !self.is_deleted) {
+            let image = files::find(fields.find_file, path).map(|part| {
+                let plain = document::attachment(AttachmentOwner::Patient(who.clone()), AttachmentLocation::Part(part));
+                Item::Attachment(Attachment { date: self.authored, ..plain })
+            });
+            fields.emit(Phase::Images, image.map_err(Problem::from));
+        }
+    }
+
+    /// Builds an allergy record. It has no id, so a changed cell adds a record and never replaces one.
+    pub(super) fn allergy(&self, who: &PatientRef, text: &str, kept: &ExtraColumns) -> Item {
+        let document = document::to_bytes(json!({
+            "resourceType": "AllergyIntolerance",
+            "clinicalStatus": { "coding": [{ "system": ALLERGY_STATES, "code": "active" }] },
+            "patient": document::subject(who),
+            "code": { "text": if cells::parse_flag(text) == Some(true) { "Alergia não especificada" } else { text } },
+            "recordedDate": self.authored.map(document::date_time),
+            "recorder": document::reference(self.author.as_ref()),
+            "note": kept.notes(),
+        }));
+        let (id, kind, patient) = (String::new(), "AllergyIntolerance".to_owned(), who.clone());
+        Item::Record(Record {
+            id,
+            patient,
+            kind,
+            authored: self.authored,
+            is_entered_in_error: false,
+            document,
+            legacy_document: None,
+            unit: None,
+            visit: None,
+        })
+    }
+
+    /// Converts a note on a cell to a record without a date.
+    pub(super) fn remark(who: &PatientRef, text: &str) -> Item {
+        let document = document::to_bytes(json!({
+            "resourceType": "ClinicalImpression",
+            "status": "completed",
+            "subject": document::subject(who),
+            "code": { "text": "Anotação na planilha" },
+            "summary": text,
+        }));
+        let (id, kind, patient) = (String::new(), "ClinicalImpression".to_owned(), who.clone());
+        Item::Record(Record {
+            id,
+            patient,
+            kind,
+            authored: None,
+            is_entered_in_error: false,
+            document,
+            legacy_document: None,
+            unit: None,
+            visit: None,
+        })
+    }
+
+    fn plain_text(&self, kept: &ExtraColumns) -> String {
+        let author =
+            document::reference(self.author.as_ref())["display"].as_str().map(|name| format!("Profissional: {name}"));
+        let head = [single_line(&self.title, TITLE_CHARS_MAX)].into_iter().chain(author).chain(kept.lines());
+        format!("{}\n\n{}", head.collect::<Vec<_>>().join("\n"), self.text).trim().to_owned()
+    }
+}
+
+/// Builds the document for an allergy that a calendar event mentions.
+pub(crate) fn allergy_document(text: &str) -> Option<bytes::Bytes> {
+    let Item::Record(record) = ChartEntry::default().allergy(&PatientRef::default(), text, &ExtraColumns::default())
+    else {
+        return None;
+    };
+    Some(record.document)
+}
+
+/// Takes the cells that name an allergy. Denials and unclear marks are only kept in the document.
+pub(super) fn take_allergies(fields: &mut RowFields) -> Vec<String> {
+    let (denials, allergies): (Vec<_>, Vec<_>) = fields
+        .take_all(ColumnMeaning::Allergies)
+        .into_iter()
+        .partition(|field| values::denies_allergy(&field.text) || cells::is_unclear(&field.text));
+    denials.into_iter().for_each(|field| fields.put_back(field));
+    allergies.iter().map(|field| fields.table.headings[field.column].allergy_text(&field.text)).collect()
+}

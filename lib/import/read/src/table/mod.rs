@@ -1,0 +1,257 @@
+//! Tables: CSV files and the sheets of workbooks.
+//!
+//! ```text
+//! delimited ─┐         ┌► survey: header, titles, kind, corrections ─► Table
+//!            ├► rows ──┤
+//! workbook ──┘         └► Table::read: fields ─► people, agenda, charts, files ─► entries
+//! ```
+//! A document has the same bytes whichever program saved the table, because the importer treats equal bytes as unchanged.
+
+mod columns;
+mod corrections;
+mod entries;
+mod refused;
+mod rich_text;
+mod source;
+pub(crate) mod survey;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use columns::numbering::share_numbering;
+pub use corrections::{Corrections, CorrectionsError, CorrectionsFault, MarkAnswer};
+pub use entries::fields::chart_alias;
+pub(crate) use entries::records::allergy_document;
+pub use plantao_import_words::titles::is_chart_number;
+pub use source::cells::escape_formula;
+pub(crate) use source::csv_file::csv;
+pub(crate) use source::rows::RowSource;
+pub(crate) use source::workbook::Workbook;
+pub(crate) use survey::{TableSurvey, survey};
+
+use crate::Sink;
+use crate::fault::Fault;
+use crate::item::{DirectoryRef, ExportEntry, ExportPosition, PatientRef, Phase};
+use crate::outline::{ColumnMeaning, TableKind};
+use columns::header::Heading;
+use columns::numbering::Numbering;
+use corrections::TableCorrections;
+use entries::fields::RowFields;
+use plantao_import_words::titles;
+use source::rows::{Continuation, Row, RowOrigin};
+use std::collections::HashMap;
+use std::io;
+use std::ops::ControlFlow;
+
+/// The number of days between the two epochs from which spreadsheets count dates.
+const DAYS_FROM_1900_TO_1904: f64 = 1462.0;
+
+/// Resolves a row's path, which has `/` separators, to the index of a part.
+pub(crate) type FindFile<'a> = &'a dyn Fn(&str) -> Result<u32, Fault>;
+
+/// A table whose rows can be read.
+#[derive(Clone, Debug)]
+pub(crate) struct Table {
+    kind: TableKind,
+    header_line: u32,
+    headings: Vec<Heading>,
+    /// The indices of the columns that have a meaning, in an order that does not depend on their positions.
+    ranked: Vec<usize>,
+    corrections: TableCorrections,
+    /// The table lists patients, with a row for each visit.
+    has_visits: bool,
+    /// The prefix of the ids of the table's records.
+    id_prefix: Option<&'static str>,
+    /// How patient numbers are written: in this table if it lists patients, otherwise in the export's tables of patients.
+    numbering: Numbering,
+    /// The same as `open_line` in the table's [`Layout`](crate::Layout).
+    open_line: Option<u32>,
+    /// The default professional for rows that name none.
+    default_practitioner: Option<DirectoryRef>,
+    /// The id column numbers the patients, not the bookings.
+    ids_number_patients: bool,
+    /// The sex column uses H and M, for *homem* and *mulher*.
+    has_h_for_men: bool,
+    /// The export has no table of patients.
+    is_without_patients: bool,
+    /// The same as `defers_questions` in the table's [`Corrections`].
+    defers_questions: bool,
+}
+
+impl Table {
+    fn new(
+        kind: TableKind,
+        header_line: u32,
+        headings: Vec<Heading>,
+        corrections: TableCorrections,
+        has_visits: bool,
+    ) -> Self {
+        let mut ranked: Vec<usize> = (0..headings.len()).filter(|at| headings[*at].sense.is_some()).collect();
+        ranked.sort_by_key(|at| (headings[*at].sense.map(|sense| sense.rank), &headings[*at].key));
+        Self {
+            kind,
+            header_line,
+            headings,
+            ranked,
+            corrections,
+            has_visits,
+            id_prefix: None,
+            open_line: None,
+            default_practitioner: None,
+            ids_number_patients: false,
+            has_h_for_men: false,
+            is_without_patients: false,
+            defers_questions: false,
+            numbering: Numbering::default(),
+        }
+    }
+
+    pub(crate) fn kind(&self) -> TableKind {
+        self.kind
+    }
+
+    fn has(&self, meaning: ColumnMeaning) -> bool {
+        self.headings.iter().any(|heading| heading.meaning() == Some(meaning))
+    }
+
+    fn has_titles(&self, keys: &[&str]) -> bool {
+        keys.iter().all(|key| self.headings.iter().any(|heading| heading.key == *key))
+    }
+
+    /// Passes the entries of all rows to the sink. One row may give several, such as a patient and an allergy.
+    pub(crate) fn read(&self, part: u32, rows: &mut dyn RowSource, files: FindFile, sink: Sink) -> io::Result<()> {
+        let phase = match self.kind {
+            TableKind::Patients => Phase::Patients,
+            TableKind::Practitioners => Phase::Practitioners,
+            TableKind::Agenda => Phase::Appointments,
+            TableKind::Records => Phase::Records,
+            TableKind::Files => Phase::Images,
+        };
+        let (mut visitors, mut attached) = (entries::people::SeenPatients::default(), HashMap::new());
+        self.for_each_row(rows, &mut |row| {
+            let place = ExportPosition { part, line: row.line };
+            entries::files::claim(self, &row, files);
+            if row.marks.is_struck && self.corrections.struck == Some(MarkAnswer::Ignore) {
+                return ControlFlow::Continue(());
+            }
+            let entries = RowFields::new(self, &row, place, files).and_then(|mut fields| {
+                match self.kind {
+                    TableKind::Patients => entries::people::read_patient(&mut fields, &mut visitors),
+                    TableKind::Practitioners => entries::people::read_practitioner(&mut fields),
+                    TableKind::Agenda => entries::agenda::read(&mut fields),
+                    TableKind::Records => entries::records::read(&mut fields),
+                    TableKind::Files => entries::files::read(&mut fields, &mut attached),
+                }?;
+                Ok(fields.into_entries())
+            });
+            match entries {
+                Ok(entries) => entries.into_iter().try_for_each(|(phase, entry)| sink(phase, entry)),
+                Err(problem) => sink(phase, ExportEntry::new(place, Err(problem))),
+            }
+        })
+    }
+
+    /// Whether the table is a file of refused rows, and so only part of an export.
+    pub(crate) fn is_refused_rows_file(&self) -> bool {
+        self.headings.iter().any(|heading| heading.is_added_by_importer)
+    }
+
+    /// Visits the patients that the wanted lines name, even if the rest of such a row cannot be read.
+    pub(crate) fn for_each_patient(
+        &self,
+        rows: &mut dyn RowSource,
+        is_wanted: &dyn Fn(u32) -> bool,
+        visit: &mut dyn FnMut(PatientRef) -> ControlFlow<()>,
+    ) -> io::Result<()> {
+        self.for_each_row(rows, &mut |row| {
+            let (place, row) = (ExportPosition { part: 0, line: row.line }, Row { fault: None, ..row });
+            let fields = is_wanted(row.line).then(|| RowFields::new(self, &row, place, &|_| Err(Fault::NoFile)).ok());
+            let who = fields.flatten().and_then(|mut fields| fields.take_patient_ref().ok()?);
+            who.map_or(ControlFlow::Continue(()), &mut *visit)
+        })
+    }
+
+    /// Visits the rows below the header that hold data.
+    fn for_each_row(&self, rows: &mut dyn RowSource, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
+        let origin = rows.origin();
+        let width = self.headings.iter().rposition(|heading| !heading.title.is_empty()).map_or(0, |last| last + 1);
+        // `None` before the first row.
+        let mut are_rows_full = None;
+        // A row waits for the next one, which may be the rest of its text.
+        let mut waiting = None::<Row>;
+        rows.visit_rows(&mut |mut row| {
+            let continues = self.may_continue(&row) && waiting.as_ref().is_some_and(|last| self.ends_in_text(last));
+            if row.line <= self.header_line
+                || row.is_empty()
+                || row.is_footer(continues)
+                || columns::header::is_repeated(&self.headings, &row)
+            {
+                return ControlFlow::Continue(());
+            }
+            let is_full = row.cells.len() >= width;
+            let has_extra =
+                row.cells.iter().skip(self.headings.len()).any(|cell| !cell.trim().is_empty()) || self.is_cut(&row);
+            match origin {
+                RowOrigin::Text if has_extra => row.fault = row.fault.or(Some(Fault::ExtraValues)),
+                // Some programs omit empty trailing values, but then in all rows. If only the last row is short, it is truncated.
+                RowOrigin::Text if row.is_unterminated && !is_full && are_rows_full == Some(true) => {
+                    row.fault = Some(Fault::Truncated);
+                }
+                RowOrigin::Text => {}
+                RowOrigin::Sheet { counts_from_1904, .. } => {
+                    if counts_from_1904 {
+                        self.count_days_from_1900(&mut row);
+                    }
+                    self.respell(&mut row);
+                }
+            }
+            are_rows_full = Some(is_full && are_rows_full != Some(false));
+            if let Some(last) = waiting.as_mut().filter(|_| continues) {
+                (last.fault, row.fault) = (last.fault.or(Some(Fault::UnquotedBreak)), Some(Fault::UnquotedBreak));
+            }
+            let flow = waiting.replace(row).map_or(ControlFlow::Continue(()), &mut *visit);
+            waiting.take_if(|_| flow.is_break());
+            flow
+        })?;
+        let _ = waiting.map(visit);
+        Ok(())
+    }
+
+    /// Some programs omit empty trailing values, so a short row is one of its own unless it lacks its date.
+    fn may_continue(&self, row: &Row) -> bool {
+        let date = self.headings.iter().position(|heading| heading.meaning() == Some(ColumnMeaning::Date));
+        match row.continuation {
+            Some(Continuation::LackingValues) => date.is_some_and(|column| {
+                row.cells.get(column).is_none_or(|cell| !cell.starts_with(|it: char| it.is_ascii_digit()))
+            }),
+            other => other.is_some(),
+        }
+    }
+
+    /// Whether a separator without quotes has cut a row's clinical text, and pushed an empty value beyond the titles.
+    fn is_cut(&self, row: &Row) -> bool {
+        row.cells.len() > self.headings.len() && row.cut_at.is_some_and(|column| self.is_clinical_text(column))
+    }
+
+    /// Whether a row of a table of records ends within its clinical text.
+    fn ends_in_text(&self, row: &Row) -> bool {
+        let last = row.cells.iter().rposition(|cell| !cell.is_empty()).unwrap_or(0);
+        self.is_clinical_text(last) || row.fault == Some(Fault::UnquotedBreak)
+    }
+
+    fn is_clinical_text(&self, column: usize) -> bool {
+        self.kind == TableKind::Records
+            && self.headings.get(column).and_then(Heading::meaning) == Some(ColumnMeaning::Text)
+    }
+
+    /// Converts dates from the 1904 epoch to the 1900 epoch. A date in a cell without a date format is a bare number of days.
+    fn count_days_from_1900(&self, row: &mut Row) {
+        for (heading, cell) in self.headings.iter().zip(&mut row.cells) {
+            let days = source::cells::number(cell).filter(|days| (2400.0..100_000.0).contains(days));
+            if let Some(days) =
+                days.filter(|_| heading.meaning().is_some_and(ColumnMeaning::is_dated) || heading.names_date())
+            {
+                *cell = source::workbook::number_text(days + DAYS_FROM_1900_TO_1904);
+            }
+        }
+    }
+}

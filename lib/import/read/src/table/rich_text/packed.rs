@@ -1,0 +1,126 @@
+//! Cells that hold JSON or HTML, as iClinic and other web programs export their lists and texts.
+
+use super::{entities, html, rtf};
+use crate::encoding::garbled;
+use crate::fault::Fault;
+use serde_json::{Map, Value};
+
+/// The keys of a packed block that hold only bookkeeping.
+const TECHNICAL: [&str; 6] = ["id", "pk", "kind", "ordering", "date_added", "tab"];
+/// The bullets of Word's lists, as the fonts of symbols have them.
+pub(super) const BULLETS: [char; 8] = ['·', '•', '§', 'Ø', 'ü', '\u{f0b7}', '\u{f0a7}', '\u{f0d8}'];
+/// Stands where a note had an embedded picture, so that its reader knows.
+pub(super) const PICTURE: &str = "[imagem não importada]";
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum TextVersion {
+    /// The [legacy text](crate::Record::first_reading), which must never change.
+    Legacy,
+    Full,
+}
+
+fn unpack(cell: &str) -> Option<Value> {
+    let json = cell
+        .strip_prefix("json::")
+        .or_else(|| (cell.starts_with("[{") || cell.starts_with("{\"") || cell == "[]").then_some(cell))?;
+    serde_json::from_str(json).ok()
+}
+
+/// The names in a packed list, or the cell itself.
+pub(crate) fn names(cell: &str) -> String {
+    let list = match unpack(cell) {
+        None => return cell.to_owned(),
+        Some(Value::Array(list)) => list,
+        Some(one) => vec![one],
+    };
+    list.iter().filter_map(|one| one["name"].as_str().or(one.as_str())).collect::<Vec<_>>().join(", ")
+}
+
+/// A cell as plain text.
+pub(crate) struct PlainText {
+    pub(crate) text: String,
+    /// The text of the [legacy text](crate::Record::first_reading).
+    pub(crate) legacy_text: String,
+}
+
+/// Returns the cell as plain text. The paths of the images that it names are added to `images`.
+pub(crate) fn text(cell: &str, images: &mut Vec<String>) -> Result<PlainText, Fault> {
+    if has_meaning_in_its_style(cell) {
+        return Err(Fault::FormattedText);
+    }
+    let plain = rtf::text(cell).unwrap_or_else(|| {
+        let packed = unpack(cell);
+        let read = |reading, images: &mut Vec<String>| {
+            packed.as_ref().map_or_else(|| html::text(cell, reading), |value| describe(value, reading, images))
+        };
+        Ok(PlainText { text: read(TextVersion::Full, images), legacy_text: read(TextVersion::Legacy, &mut Vec::new()) })
+    })?;
+    if garbled::has_garbled_escapes(cell, &entities::decode_all(&plain.text)) {
+        Err(Fault::FormattedText)
+    } else {
+        Ok(plain)
+    }
+}
+
+/// Whether an HTML tag strikes words out, hides them, raises a digit, counts backwards or chooses a font of symbols. Each would vanish with its tag.
+fn has_meaning_in_its_style(cell: &str) -> bool {
+    let shown = html::strip_hidden(cell);
+    let tags = Vec::from_iter(shown.split('<').skip(1).filter_map(|piece| piece.split_once('>')));
+    let is_bullet = |at: usize| {
+        let text = tags[at..].iter().take(3).map(|(_, content)| content.trim()).find(|text| !text.is_empty());
+        text.is_some_and(|text| entities::decode_all(text).trim().trim_start_matches(BULLETS).is_empty())
+    };
+    cell.contains("line-through")
+        || tags.iter().enumerate().any(|(at, (tag, content))| {
+            let tag = tag.to_ascii_lowercase().replace(' ', "");
+            let is_raised = tag.contains("vertical-align:super") && content.starts_with(|it: char| it.is_ascii_digit());
+            // CKEditor's page break hides one blank.
+            let is_blank = *content == "&nbsp;" && tags.get(at + 1).is_some_and(|(next, _)| next.starts_with('/'));
+            let is_hidden = (tag.contains("display:none") || tag.contains("visibility:hidden")) && !is_blank;
+            let is_reversed = tag.starts_with("ol") && tag.contains("reversed");
+            is_raised || is_hidden || is_reversed || (chooses_symbols(&tag) && !is_bullet(at))
+        })
+}
+
+/// Whether an HTML tag in lower case chooses a font of symbols.
+pub(crate) fn chooses_symbols(tag: &str) -> bool {
+    tag.contains("font") && (tag.contains("symbol") || tag.contains("wingdings"))
+}
+
+/// Whether `raised` text would join the number `before` it, as 10³ would become 103.
+pub(crate) fn is_exponent(before: &str, raised: &str) -> bool {
+    before.ends_with(|it: char| it.is_ascii_digit()) && raised.starts_with(|it: char| it.is_ascii_digit() || it == '-')
+}
+
+/// The recursion is bounded, because the JSON parser limits the depth.
+fn describe(value: &Value, reading: TextVersion, images: &mut Vec<String>) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::String(text) => html::text(text, reading),
+        Value::Array(all) => lines(all.iter().map(|one| describe(one, reading, images))),
+        Value::Object(block) => describe_block(block, reading, images),
+        other => other.to_string(),
+    }
+}
+
+fn describe_block(block: &Map<String, Value>, reading: TextVersion, images: &mut Vec<String>) -> String {
+    let name = block.get("name").and_then(Value::as_str).filter(|_| block.contains_key("value"));
+    let is_shown = |key: &str| !TECHNICAL.contains(&key) && (key != "name" || name.is_none());
+    let mut fields: Vec<_> = block.iter().filter(|(key, _)| is_shown(key)).collect();
+    fields.sort_by_key(|(key, _)| (*key != "value", *key));
+    lines(fields.into_iter().map(|(key, value)| {
+        images.extend(value.as_str().filter(|path| key == "image" && !path.is_empty()).map(str::to_owned));
+        let text = describe(value, reading, images);
+        match (key.as_str(), name) {
+            _ if text.is_empty() => text,
+            ("value", Some(name)) => format!("{}: {text}", name.trim_end_matches([':', ' '])),
+            ("value" | "block", _) => text,
+            ("image", _) if !value.is_string() => text,
+            _ => format!("{key}: {text}"),
+        }
+    }))
+}
+
+pub(crate) fn lines(parts: impl Iterator<Item = String>) -> String {
+    parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n")
+}

@@ -1,0 +1,258 @@
+//! The text of a cell that holds RTF, as desktop programs store their notes.
+
+use super::layout::Grid;
+use super::packed::{BULLETS, PICTURE, PlainText, TextVersion, is_exponent};
+use crate::fault::Fault;
+use encoding_rs::WINDOWS_1252;
+use std::collections::{BTreeSet, VecDeque};
+
+/// As many as Word allows.
+const COLUMNS_MAX: usize = 63;
+/// RTF groups that hold metadata and no document text.
+const TABLES: [&str; 6] = ["fonttbl", "colortbl", "stylesheet", "info", "pict", "*"];
+/// A text box, a formula, and the tick box or the choice of a form. Their content is within metadata.
+const UNREAD: [&str; 3] = ["shptxt", "mmath", "ffres"];
+/// The control words that the [legacy text](crate::Record::first_reading) leaves out.
+#[rustfmt::skip]
+const SIGNS: [(&str, char); 15] = [
+    ("lquote", '‘'), ("rquote", '’'), ("ldblquote", '“'), ("rdblquote", '”'), ("bullet", '•'), ("emspace", ' '), ("enspace", ' '),
+    ("qmspace", ' '), ("nestcell", '|'), ("nestrow", '\n'), ("page", '\n'), ("sect", '\n'), ("column", '\n'), ("softline", '\n'),
+    ("tab", '\t'),
+];
+
+/// Follows the font of the text. In a font of symbols, "m" is "µ" and "³" is "≥".
+#[derive(Default)]
+struct Fonts {
+    symbol_fonts: BTreeSet<i32>,
+    /// In these fonts an escaped byte belongs to another code page, such as the Greek one.
+    foreign: BTreeSet<i32>,
+    default: i32,
+    current: i32,
+    /// The font of each enclosing group.
+    outer: Vec<i32>,
+}
+
+impl Fonts {
+    fn handle_control_word(&mut self, word: &str, number: Option<i32>) {
+        match (word, number) {
+            ("deff", Some(font)) => (self.default, self.current) = (font, font),
+            ("f", Some(font)) => self.current = font,
+            ("plain", _) => self.current = self.default,
+            ("fcharset", Some(2)) | ("ftech", _) => _ = self.symbol_fonts.insert(self.current),
+            ("fcharset", Some(3..)) => _ = self.foreign.insert(self.current),
+            _ => {}
+        }
+    }
+
+    /// Spaces and the bullet of a list look the same in every font.
+    fn changes(&self, letter: char) -> bool {
+        self.symbol_fonts.contains(&self.current) && !letter.is_whitespace() && !BULLETS.contains(&letter)
+    }
+}
+
+/// Returns the plain text, or `None` if the cell is not RTF. Fails if the plain text would say something else.
+pub(crate) fn text(cell: &str) -> Option<Result<PlainText, Fault>> {
+    let body = cell.strip_prefix("{\\rtf")?.trim_start_matches(|c: char| c.is_ascii_digit());
+    Some(read(body, TextVersion::Full).and_then(|(text, differs)| {
+        let legacy_text = if differs { read(body, TextVersion::Legacy)?.0 } else { text.clone() };
+        Ok(PlainText { text, legacy_text })
+    }))
+}
+
+/// Returns the plain text, and whether it has something that the legacy text leaves out.
+fn read(mut rest: &str, reading: TextVersion) -> Result<(String, bool), Fault> {
+    let (mut plain, mut differs) = (String::new(), false);
+    // `hidden_from` is the depth of the group that is being skipped. After `\u`, one character for older readers follows.
+    let (mut depth, mut hidden_from, mut skips) = (1_usize, None, false);
+    let (mut has_other_code_page, mut has_other_skip) = (false, false);
+    let (mut fonts, mut table) = (Fonts::default(), RtfTable::default());
+    let has_typed_tabs = rest.contains('\t');
+    // A writer repeats each number of a list as text, for readers that do not count.
+    let has_list_texts = rest.contains("\\pntext") || rest.contains("\\listtext");
+    while let Some(next) = rest.chars().next() {
+        rest = &rest[next.len_utf8()..];
+        let mut is_unicode = false;
+        let letter = match next {
+            '{' => {
+                depth += 1;
+                fonts.outer.push(fonts.current);
+                None
+            }
+            '}' => {
+                hidden_from.take_if(|from| *from == depth);
+                depth = depth.saturating_sub(1);
+                fonts.current = fonts.outer.pop().unwrap_or(fonts.default);
+                None
+            }
+            '\r' | '\n' => None,
+            // Delphi ends a text with this character.
+            '\0' if reading == TextVersion::Full => {
+                differs = true;
+                None
+            }
+            '\\' => {
+                let (word, number) = control(&mut rest);
+                is_unicode = word == "u";
+                fonts.handle_control_word(word, number);
+                let is_shown = hidden_from.is_none_or(|from| word == "shppict" && from == depth);
+                hidden_from = hidden_from.or(TABLES.contains(&word).then_some(depth));
+                has_other_code_page |=
+                    matches!(word, "mac" | "pc" | "pca") || (word == "ansicpg" && !matches!(number, Some(0 | 1252)));
+                has_other_skip = if word == "uc" { number != Some(1) } else { has_other_skip };
+                let misleads = match word {
+                    "strike" | "striked" | "deleted" | "v" | "footnote" => number != Some(0),
+                    "super" | "up" => number != Some(0) && is_exponent(&plain, rest),
+                    "'" => {
+                        !skips
+                            && (has_other_code_page || (fonts.foreign.contains(&fonts.current) && number > Some(0x7f)))
+                    }
+                    // Half of an emoji is no character.
+                    _ => is_unicode && (has_other_skip || letter_of(word, number).is_none()),
+                };
+                // Word writes a sign such as "≥" as a field, whose instruction is metadata and whose result is empty.
+                let is_field = |name| word == "fldinst" && rest.trim_start_matches([' ', '{']).starts_with(name);
+                if ["SYMBOL", "FORMCHECKBOX", "FORMDROPDOWN"].into_iter().any(is_field)
+                    || UNREAD.contains(&word)
+                    || (!has_list_texts && (word == "pnlvlbody" || (word == "ls" && is_shown)))
+                    || (misleads && hidden_from.is_none())
+                {
+                    return Err(Fault::FormattedText);
+                }
+                if let Some(address) = link_address(word, rest).filter(|_| reading == TextVersion::Full) {
+                    plain.extend(["<", address, "> "]);
+                    differs = true;
+                }
+                if reading == TextVersion::Full
+                    && is_shown
+                    && (add_sign(&mut plain, word) || table.handle_control_word(&mut plain, word, number))
+                {
+                    (differs, skips) = (true, false);
+                    continue;
+                }
+                letter_of(word, number)
+            }
+            other => Some(other),
+        };
+        if let Some(letter) = letter.filter(|_| hidden_from.is_none())
+            && (!std::mem::replace(&mut skips, is_unicode) || is_unicode)
+        {
+            if fonts.changes(letter) {
+                return Err(Fault::FormattedText);
+            }
+            plain.push(letter);
+        }
+    }
+    // A tab skips a column if it follows another one or begins a line. Any other is only a gap.
+    let keeps_tabs = plain.starts_with('\t') || plain.contains("\t\t") || plain.contains("\n\t");
+    if !keeps_tabs && !has_typed_tabs {
+        plain = plain.replace('\t', " ");
+    }
+    let keeps_tabs = keeps_tabs && reading == TextVersion::Full;
+    let plain = plain.trim_end().trim_start_matches(|it: char| it.is_whitespace() && !(keeps_tabs && it == '\t'));
+    // An export may have cut a long note off.
+    if depth == 0 { Ok((plain.to_owned(), differs || keeps_tabs)) } else { Err(Fault::FormattedText) }
+}
+
+/// Adds what a control word shows beyond the legacy text, and returns whether it shows anything.
+fn add_sign(plain: &mut String, word: &str) -> bool {
+    match word {
+        // Word writes a picture twice, the second time for older readers.
+        "pict" | "shppict" | "object" => plain.extend((!plain.ends_with(PICTURE)).then_some(PICTURE)),
+        _ => match SIGNS.iter().find(|(known, _)| *known == word) {
+            Some((_, sign)) => plain.push(*sign),
+            None => return false,
+        },
+    }
+    true
+}
+
+/// Returns the address of a link whose instruction begins here, unless the link's text shows it.
+fn link_address<'a>(word: &str, rest: &'a str) -> Option<&'a str> {
+    const FIELD_BYTES_MAX: usize = 2_000;
+    let field = (word == "fldinst").then(|| &rest[..rest.floor_char_boundary(FIELD_BYTES_MAX)])?;
+    let (instruction, result) = field.split_once("\\fldrslt")?;
+    let address =
+        instruction.split_once("HYPERLINK")?.1.trim_start_matches([' ', '"']).split(['"', ' ', '}']).next()?;
+    let shown = address.trim_start_matches("mailto:").rsplit("://").next()?.trim_end_matches('/');
+    // This switch leads to a place within the note.
+    (address != r"\\l" && !result.contains(shown)).then_some(address)
+}
+
+/// The table that the reader is in. RTF merges cells by leaving out a border that other rows have.
+#[derive(Default)]
+struct RtfTable {
+    grid: Grid,
+    /// The right borders of the row's cells that have not begun, and of the row with the most cells so far.
+    borders: VecDeque<i32>,
+    columns: Vec<i32>,
+    /// The left border of the next cell.
+    left: Option<i32>,
+    /// The length of the text after the last row.
+    end: usize,
+}
+
+impl RtfTable {
+    /// Returns whether a control word belongs to the grid, and so gives no letter.
+    fn handle_control_word(&mut self, plain: &mut String, word: &str, number: Option<i32>) -> bool {
+        match word {
+            "trowd" if !self.grid.is_in_row() => {
+                (self.borders, self.left) = (VecDeque::new(), None);
+                if !plain[self.end..].trim().is_empty() {
+                    self.columns.clear();
+                }
+                self.grid.begin_cell(plain, 1, 1);
+            }
+            "cellx" => self.borders.extend(number),
+            "intbl" if !self.grid.is_in_row() => self.grid.begin_cell(plain, 1, 1),
+            "cell" if self.grid.is_in_row() => {
+                if self.left.is_none() && self.borders.len() >= self.columns.len() {
+                    self.columns = self.borders.iter().copied().take(COLUMNS_MAX).collect();
+                }
+                let (left, right) = (self.left.unwrap_or(i32::MIN), self.borders.pop_front().unwrap_or(i32::MIN));
+                self.grid.widen_cell(self.columns.iter().filter(|border| left < **border && **border < right).count());
+                self.left = Some(right);
+                self.grid.begin_cell(plain, 1, 1);
+            }
+            "row" => {
+                self.grid.drop_empty_cell(plain);
+                self.grid.end_row(plain);
+                self.grid.begin_row();
+                plain.push('\n');
+                (self.end, self.borders) = (plain.len(), VecDeque::new());
+            }
+            "par" | "line" => {
+                self.grid.end_line(plain);
+                return false;
+            }
+            _ => return false,
+        }
+        true
+    }
+}
+
+/// Takes a control word with its number, or a control symbol.
+fn control<'a>(rest: &mut &'a str) -> (&'a str, Option<i32>) {
+    let letters = rest.find(|c: char| !c.is_ascii_alphabetic()).unwrap_or(rest.len());
+    let (word, after) =
+        rest.split_at(if letters == 0 { rest.chars().next().map_or(0, char::len_utf8) } else { letters });
+    let (digits, radix) = match word {
+        "'" => (after.get(..2).map_or(0, str::len), 16),
+        _ if letters == 0 => (0, 10),
+        _ => (after.find(|c: char| !c.is_ascii_digit() && c != '-').unwrap_or(after.len()), 10),
+    };
+    let (number, after) = after.split_at(digits);
+    *rest = after.strip_prefix(' ').filter(|_| letters > 0).unwrap_or(after);
+    (word, i32::from_str_radix(number, radix).ok())
+}
+
+fn letter_of(word: &str, number: Option<i32>) -> Option<char> {
+    match word {
+        "par" | "line" | "row" | "\n" => Some('\n'),
+        "tab" | "cell" | "~" => Some(' '),
+        "\\" | "{" | "}" => word.chars().next(),
+        "emdash" | "endash" | "_" => Some('-'),
+        "'" => WINDOWS_1252.decode(&[u8::try_from(number?).ok()?]).0.chars().next(),
+        "u" => char::from_u32(number?.rem_euclid(1 << 16).unsigned_abs()),
+        _ => None,
+    }
+}

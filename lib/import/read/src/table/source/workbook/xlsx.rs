@@ -1,0 +1,87 @@
+//! The rows of an XLSX workbook. Sheets are streamed; only shared strings, styles and notes are held in memory.
+//!
+//! Merged cells are not filled, because a sheet lists them only at its end.
+
+use super::marks::{self, SheetMarks};
+use super::{RowBuilder, catch_damage, invalid, text_of};
+use crate::fault::Fault;
+use crate::table::source::cells;
+use crate::table::source::rows::{Row, RowOrigin, RowSource};
+use calamine::{DataRef, Reader, SheetType, SheetVisible};
+use std::collections::HashMap;
+use std::io::{self, Read, Seek};
+use std::ops::ControlFlow;
+use zip::ZipArchive;
+
+pub(crate) struct Xlsx<R> {
+    cells: calamine::Xlsx<R>,
+    /// The marks of each sheet, by sheet name.
+    marks: HashMap<String, SheetMarks>,
+}
+
+impl<R: Read + Seek> Xlsx<R> {
+    pub(super) fn open(mut archive: ZipArchive<R>) -> Result<Self, Fault> {
+        let marks = marks::read(&mut archive)?;
+        let mut file = archive.into_inner();
+        file.rewind().map_err(|_| Fault::Unreadable)?;
+        Ok(Self { cells: catch_damage(|| calamine::Xlsx::new(file))?, marks })
+    }
+
+    pub(super) fn names(&self) -> Vec<String> {
+        self.cells.sheet_names()
+    }
+
+    pub(super) fn rows(&mut self, sheet: usize) -> impl RowSource + '_ {
+        let sheet = self.cells.sheets_metadata().get(sheet).cloned();
+        let marks = sheet.as_ref().and_then(|sheet| self.marks.get(&sheet.name));
+        SheetRows { sheet, marks, xlsx: &mut self.cells }
+    }
+}
+
+struct SheetRows<'a, R> {
+    xlsx: &'a mut calamine::Xlsx<R>,
+    sheet: Option<calamine::Sheet>,
+    marks: Option<&'a SheetMarks>,
+}
+
+impl<R: Read + Seek> RowSource for SheetRows<'_, R> {
+    fn origin(&self) -> RowOrigin {
+        let is_hidden = self.sheet.as_ref().is_some_and(|sheet| sheet.visible != SheetVisible::Visible);
+        RowOrigin::Sheet { is_hidden, counts_from_1904: self.xlsx.has_1904_epoch() }
+    }
+
+    fn has_unread_marks(&self) -> bool {
+        self.marks.is_some_and(|marks| marks.are_too_many)
+    }
+
+    fn visit_rows(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
+        let sheet = self.sheet.as_ref().ok_or_else(|| invalid(Fault::Damaged))?;
+        if sheet.typ != SheetType::WorkSheet {
+            return Ok(());
+        }
+        let (xlsx, marks) = (&mut *self.xlsx, self.marks);
+        let mut reader =
+            catch_damage(move || calamine::Xlsx::worksheet_cells_reader(xlsx, &sheet.name)).map_err(invalid)?;
+        let mut finish = |filling: &mut RowBuilder, line: u32| {
+            let marks = marks.and_then(|marks| marks.rows.get(&line)).cloned().unwrap_or_default();
+            visit(Row { marks, ..filling.finish(line) })
+        };
+        let (mut filling, mut current) = (RowBuilder::default(), 0);
+        while let Some(cell) = catch_damage(|| reader.next_cell_with_formula_metadata()).map_err(invalid)? {
+            let (line, column) = (cell.pos.0.saturating_add(1), cell.pos.1 as usize);
+            if line < current {
+                return Err(invalid(Fault::Damaged));
+            }
+            if line > current && finish(&mut filling, std::mem::replace(&mut current, line)).is_break() {
+                return Ok(());
+            }
+            match cell.value {
+                DataRef::Empty if cell.formula.is_some() => filling.put(column, cells::ERROR.to_owned()),
+                DataRef::Empty => {}
+                value => filling.put(column, text_of(value)),
+            }
+        }
+        let _ = finish(&mut filling, current);
+        Ok(())
+    }
+}

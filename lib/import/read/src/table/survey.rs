@@ -1,0 +1,307 @@
+//! The first pass over a table: its header, its kind, and whether its dates can be read without a guess.
+
+use super::columns::header::{ColumnMatching, HeaderScore, Heading};
+use super::columns::numbering::Numbering;
+use super::columns::questions::ColumnConventions;
+use super::columns::value_patterns::ColumnStats;
+use super::columns::{doubts, header, kind, questions};
+use super::corrections::{Corrections, MarkAnswer, TableCorrections};
+use super::entries::{agenda, records};
+use super::source::rows::{Row, RowOrigin, RowSource};
+use super::{Table, titles};
+use crate::fault::{Fault, Problem};
+use crate::outline::{Column, ColumnMeaning, ReadStatus, TableKind, TableLayout, TableQuestions};
+use crate::values::{self, DateOrder};
+use std::io;
+use std::ops::ControlFlow;
+
+/// The header is searched for in this many non-empty rows. The rest of them are samples of the columns' values.
+const FIRST_ROWS: usize = 50;
+
+/// The result of the first pass over a table.
+pub(crate) struct TableSurvey {
+    /// `None` if no header was found, so that a text is probably no table at all.
+    pub(crate) layout: Option<TableLayout>,
+    pub(crate) table: Result<Table, ReadStatus>,
+    /// A table that needs attention, parsed as a table of records. Set only if it has a column for the patient.
+    pub(crate) unread: Option<Table>,
+}
+
+impl TableSurvey {
+    pub(crate) const fn without_header(verdict: ReadStatus) -> Self {
+        Self { layout: None, table: Err(verdict), unread: None }
+    }
+}
+
+/// Reads the first rows, and then all rows. `name` is the name in the part's outline.
+pub(crate) fn survey(name: &str, rows: &mut dyn RowSource, corrections: &Corrections) -> io::Result<TableSurvey> {
+    let (defers_questions, corrections, origin) =
+        (corrections.defers_questions, corrections.section_for(name), rows.origin());
+    let mut first = first_rows(rows)?;
+    let garbled = rows.garbled_line()?;
+    let is_hidden = matches!(origin, RowOrigin::Sheet { is_hidden: true, .. }) && corrections.kind.is_none();
+    let without_kind = |fault: Fault, line| match fault {
+        _ if corrections.is_ignored => ReadStatus::Ignored(Fault::NoClinicalData.into()),
+        Fault::NoClinicalData | Fault::SecondView => ReadStatus::Ignored(fault.into()),
+        Fault::Empty if origin != RowOrigin::Text => ReadStatus::Ignored(fault.into()),
+        _ if let Some(line) = garbled => ReadStatus::Unread(Fault::Garbled.into(), line),
+        _ => ReadStatus::Unread(fault.into(), line),
+    };
+    let Some(mut at) = header::find(&first, &corrections) else {
+        let fault = if first.is_empty() { Fault::Empty } else { Fault::UnknownTable };
+        return Ok(TableSurvey::without_header(without_kind(fault, 0)));
+    };
+    if let Some(data) = first.iter().position(header::is_data).filter(|_| header::is_data(&first[at])) {
+        let width = first.iter().map(|row| row.cells.len()).max().unwrap_or_default();
+        let cells = (1..=width).map(|nth| format!("Coluna {nth}")).collect();
+        first.insert(data, Row { line: first[data].line.saturating_sub(1), cells, ..Row::default() });
+        at = data;
+    }
+    let mut samples = first.split_off(at + 1);
+    let header = &first[at];
+    let mut headings: Vec<Heading> = header.cells.iter().map(|cell| Heading::new(cell)).collect();
+    samples.retain(|row| !row.is_footer(false) && !header::is_repeated(&headings, row));
+    let samples = &samples[..];
+    let kind = match header.fault {
+        Some(fault) => Err(fault),
+        _ if corrections.is_ignored => Err(Fault::NoClinicalData),
+        // `extract` lists the files that were withdrawn, and they must not be imported.
+        _ if headings.iter().any(|heading| heading.key == "withdrawn at") => Err(Fault::SecondView),
+        _ => corrections.kind.map_or_else(|| kind::detect_kind(name, &headings, samples, &corrections), Ok),
+    };
+    let as_records = ColumnMatching::new(TableKind::Records, &headings, samples, &corrections);
+    let as_records = as_records
+        .has_patient()
+        .then(|| Table::new(TableKind::Records, header.line, as_records.headings, corrections.clone(), false));
+    let kind = match kind {
+        Ok(kind) => kind,
+        Err(fault) => {
+            let layout = Some(layout(None, header.line, &headings, samples));
+            let verdict = without_kind(fault, header.line);
+            return Ok(TableSurvey {
+                layout,
+                unread: as_records.filter(|_| matches!(verdict, ReadStatus::Unread(..))),
+                table: Err(verdict),
+            });
+        }
+    };
+    let mut matching = ColumnMatching::new(kind, &headings, samples, &corrections);
+    doubts::mark_suspicious_by_name(name, kind, &mut matching.headings);
+    let missing = missing_column(kind, &matching);
+    let has_visits = kind == TableKind::Patients && matching.has_visits();
+    let is_named_otherwise =
+        garbled.is_none() && corrections.kind.is_none() && kind::name_suggests_other_kind(name, kind, &matching);
+    headings = matching.headings;
+    let mut layout = layout(Some(kind), header.line, &headings, samples);
+    (layout.questions.is_kind_in_doubt, layout.questions.are_deferred) = (is_named_otherwise, defers_questions);
+    let has_practitioner = headings
+        .iter()
+        .any(|it| matches!(it.meaning(), Some(ColumnMeaning::Practitioner | ColumnMeaning::PractitionerId)));
+    let owner = agenda::default_practitioner(name, header::is_calendar(&headings)).filter(|_| !has_practitioner);
+    let mut table = Table::new(kind, header.line, headings, corrections, has_visits);
+    (table.id_prefix, table.default_practitioner) = (records::id_prefix(name, &table.headings), owner);
+    table.defers_questions = defers_questions;
+    let TableCorrections { notes, struck, .. } = table.corrections;
+    let has_unread_marks =
+        rows.has_unread_marks() && (notes, struck) != (Some(MarkAnswer::Ignore), Some(MarkAnswer::Import));
+    (layout.questions.has_notes, layout.questions.has_struck_rows) = (rows.has_unread_marks(), rows.has_unread_marks());
+    let table = match missing {
+        _ if let Some(line) = garbled => Err(ReadStatus::Unread(Fault::Garbled.into(), line)),
+        _ if is_hidden => Err(ReadStatus::Unread(Fault::HiddenSheet.into(), 0)),
+        Some(field) => Err(ReadStatus::Unread(Fault::Missing { field }.into(), header.line)),
+        None if has_unread_marks => Err(ReadStatus::Unread(Fault::MarksUnread.into(), 0)),
+        None => match check_rows(&mut table, rows, &mut layout.questions)? {
+            Some((problem, line)) => Err(ReadStatus::Unread(problem, line)),
+            None if layout.questions.is_kind_in_doubt && !defers_questions => {
+                Err(ReadStatus::Unread(Fault::DoubtfulKind.into(), header.line))
+            }
+            None => Ok(table),
+        },
+    };
+    layout
+        .questions
+        .table_problems
+        .extend(layout.questions.is_kind_in_doubt.then(|| Problem::from(Fault::DoubtfulKind)));
+    let open_line = table.as_ref().ok().and_then(|table| table.open_line);
+    let unread = as_records.filter(|_| {
+        table.is_err()
+            && (layout.questions.is_kind_in_doubt
+                || matches!(kind, TableKind::Patients | TableKind::Records | TableKind::Files))
+    });
+    Ok(TableSurvey { layout: Some(TableLayout { open_line, ..layout }), table, unread })
+}
+
+fn first_rows(rows: &mut dyn RowSource) -> io::Result<Vec<Row>> {
+    let mut first = Vec::new();
+    rows.visit_rows(&mut |row| {
+        if !row.is_empty() {
+            first.push(row);
+        }
+        if first.len() < FIRST_ROWS { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    })?;
+    Ok(first)
+}
+
+fn layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading], first: &[Row]) -> TableLayout {
+    let mut columns = vec![ColumnStats::default(); headings.len()];
+    first.iter().for_each(|row| count(&mut columns, headings, row));
+    let is_shown =
+        |heading: &Heading| heading.sense.is_some() || !(heading.title.is_empty() || heading.is_added_by_importer);
+    let width = headings
+        .iter()
+        .zip(&columns)
+        .rposition(|(it, census)| is_shown(it) || !(it.is_added_by_importer || census.samples.is_empty()))
+        .map_or(0, |last| last + 1);
+    let column = |heading: &Heading| Column { title: heading.title.clone(), meaning: heading.meaning() };
+    TableLayout {
+        kind,
+        header_line,
+        open_line: None,
+        questions: TableQuestions {
+            samples: columns.into_iter().map(|it| it.samples).collect(),
+            ..TableQuestions::default()
+        },
+        columns: headings[..width].iter().map(column).collect(),
+    }
+}
+
+fn count(columns: &mut [ColumnStats], headings: &[Heading], row: &Row) {
+    for (at, (census, heading)) in columns.iter_mut().zip(headings).enumerate() {
+        census.add(row.cells.get(at).map_or("", |cell| cell), heading.sense.is_none() && !heading.is_corrected);
+    }
+}
+
+/// Returns the name of a column that this kind of table requires and that is missing.
+fn missing_column(kind: TableKind, matching: &ColumnMatching) -> Option<&'static str> {
+    match kind {
+        TableKind::Patients | TableKind::Practitioners => (!matching.has(ColumnMeaning::Name)).then_some("name"),
+        _ if !matching.has_patient()
+            && !matching.has(ColumnMeaning::Block)
+            && !header::is_calendar(&matching.headings) =>
+        {
+            Some("patient")
+        }
+        TableKind::Agenda => (matching.count(&[ColumnMeaning::Date, ColumnMeaning::Start]) == 0).then_some("date"),
+        TableKind::Records
+            if matching
+                .headings
+                .iter()
+                .any(|it| it.suspicion == Some(doubts::Suspicion::InAllergyTable) && !it.is_corrected) =>
+        {
+            None
+        }
+        TableKind::Records => {
+            (matching.count(&[ColumnMeaning::Text, ColumnMeaning::Service, ColumnMeaning::Allergies]) == 0)
+                .then_some("text")
+        }
+        TableKind::Files => (!matching.has(ColumnMeaning::File)).then_some("file"),
+    }
+}
+
+/// Checks all rows for a problem that makes the whole table unreadable. Also records the table's questions and conventions, and
+/// widens the table to include a sheet's untitled columns.
+fn check_rows(
+    table: &mut Table,
+    rows: &mut dyn RowSource,
+    questions: &mut TableQuestions,
+) -> io::Result<Option<(Problem, u32)>> {
+    let (mut conventions, mut columns) =
+        (ColumnConventions::default(), vec![ColumnStats::default(); table.headings.len()]);
+    let mut proofs = vec![DateOrderEvidence::default(); table.headings.len()];
+    let (mut width, mut second_header) = (table.headings.len(), None);
+    let (mut numbering, mut open_line) = (Numbering::default(), None);
+    table.for_each_row(rows, &mut |row| {
+        if table.kind == TableKind::Patients {
+            numbering.add(table, &row);
+        }
+        width = width.max(row.cells.len());
+        open_line = row.is_unterminated.then_some(row.line);
+        if is_header(&row, &table.corrections) {
+            second_header = Some(row.line);
+            return ControlFlow::Break(());
+        }
+        if row.fault.is_none() {
+            questions::add(questions, table, &row);
+            conventions.add(table, &row);
+            count(&mut columns, &table.headings, &row);
+            proofs.iter_mut().zip(&row.cells).for_each(|(proofs, cell)| proofs.add(cell, row.line));
+        }
+        ControlFlow::Continue(())
+    })?;
+    questions::add_pattern_questions(questions, table, &columns);
+    let ends_row = |it: &Heading| {
+        it.is_corrected && matches!(it.meaning(), Some(ColumnMeaning::Death | ColumnMeaning::Cancellation))
+    };
+    let reversed =
+        table.headings.iter().zip(&columns).position(|(it, census)| ends_row(it) && census.says_alive(&it.key));
+    let reversed = reversed.map(|at| (super::columns::doubts::problem(Fault::MostlyEnded, at), table.header_line));
+    questions.samples = columns.into_iter().map(|census| census.samples).collect();
+    (table.numbering, table.open_line) = (numbering, open_line);
+    (table.ids_number_patients, table.has_h_for_men) = (conventions.ids_number_patients(), conventions.has_h_for_men());
+    if rows.origin() != RowOrigin::Text {
+        table.headings.resize(width, Heading::new(""));
+    }
+    // The rows of a second table would be read under the titles of the first.
+    let second_table = second_header.map(|line| (Fault::SecondHeader.into(), line));
+    Ok(second_table.or(reversed).or_else(|| doubt_about_dates(table, &proofs)))
+}
+
+fn is_header(row: &Row, corrections: &TableCorrections) -> bool {
+    let has_digit = row.cells.iter().any(|cell| cell.contains(|c: char| c.is_ascii_digit()));
+    // A data row such as "Eva; Médico; Dentista" also has two known titles.
+    let begins_with_title = || row.filled().next().is_some_and(titles::is_known);
+    !has_digit
+        && row.filled().nth(1).is_some()
+        && begins_with_title()
+        && HeaderScore::rate(row, corrections).is_certain()
+}
+
+/// The first lines on which a column proves the order of day and month.
+#[derive(Clone, Copy, Default)]
+struct DateOrderEvidence {
+    day_first: Option<u32>,
+    month_first: Option<u32>,
+    /// One of the column's dates would be a different day in the other order.
+    is_ambiguous: bool,
+}
+
+impl DateOrderEvidence {
+    fn add(&mut self, cell: &str, line: u32) {
+        let cell = cell.trim().trim_start_matches("=\"").trim_end_matches('"');
+        // Checking the first two numbers avoids running the date parser on most cells.
+        let mut numbers = cell.split(['/', '-', '.']).map(|number| number.parse::<u8>().ok());
+        let (Some(Some(first)), Some(Some(second))) = (numbers.next(), numbers.next()) else { return };
+        let (proof, order) = match (first > 12, second > 12) {
+            (true, false) => (&mut self.day_first, DateOrder::DayFirst),
+            (false, true) => (&mut self.month_first, DateOrder::MonthFirst),
+            _ => {
+                self.is_ambiguous |= first != second;
+                return;
+            }
+        };
+        if proof.is_none() && values::date_order(cell) == Some(order) {
+            *proof = Some(line);
+        }
+    }
+}
+
+fn doubt_about_dates(table: &Table, proofs: &[DateOrderEvidence]) -> Option<(Problem, u32)> {
+    let problem = |fault, at: usize, line| Some((Problem { fault, column: u16::try_from(at).ok() }, line));
+    let is_dated = |at: &usize| table.headings[*at].meaning().is_some_and(ColumnMeaning::is_dated);
+    let (dated, others): (Vec<usize>, Vec<usize>) = (0..proofs.len()).partition(is_dated);
+    let order = table.corrections.date_order();
+    for &at in &dated {
+        match (proofs[at].day_first, proofs[at].month_first, order) {
+            (Some(_), Some(line), DateOrder::DayFirst) | (Some(line), _, DateOrder::MonthFirst) => {
+                return problem(Fault::MixedDates, at, line);
+            }
+            (None, Some(line), DateOrder::DayFirst) => return problem(Fault::MonthFirst, at, line),
+            _ => {}
+        }
+    }
+    // If the matched date columns prove no order, a column such as "Data de cadastro" shows how the program writes dates.
+    let is_open = dated.iter().any(|at| proofs[*at].is_ambiguous) && proofs.iter().all(|it| it.day_first.is_none());
+    let witness = others.into_iter().find_map(|at| Some((at, proofs[at].month_first?)));
+    let (at, line) = witness.filter(|_| is_open && order == DateOrder::DayFirst)?;
+    problem(Fault::MonthFirst, at, line)
+}

@@ -1,0 +1,62 @@
+//! Parses single values as people and programs write them, and repairs them so that a node accepts them. Every reader uses these
+//! functions, so a telephone number or a date means the same in a table, a calendar and a FHIR resource.
+
+mod contact;
+pub mod dates;
+mod statuses;
+#[cfg(test)]
+mod tests;
+
+pub use contact::{PHONES_MAX, cpf, email, phones};
+pub(crate) use contact::{add_area_code, area_code};
+pub use dates::{DateOrder, birth_date, date, date_order, moment, time};
+pub use plantao_import_words::allergies::{denies_allergy, may_name_allergy, may_name_medicine};
+pub(crate) use plantao_import_words::allergies::{
+    is_allergy_title, is_reaction_title, mentions_allergy, mentions_reaction,
+};
+pub(crate) use plantao_import_words::spelling::{is_symbol, key_or_symbol};
+pub use plantao_import_words::spelling::{key, single_line};
+pub use statuses::{is_outcome_in_future, status};
+
+pub(crate) use dates::{INSTANT_MS_MAX, add_duration, today};
+
+use jiff::SignedDuration;
+use sha2::{Digest, Sha256};
+
+/// The longest name that a node accepts.
+pub const NAME_CHARS_MAX: usize = 300;
+/// The longest service text of a booking that a node shows.
+pub const SERVICE_CHARS_MAX: usize = 80;
+/// The longest id that a source may give an item.
+pub(crate) const ID_BYTES_MAX: usize = 64;
+/// How long a booking lasts if its source does not say.
+pub const BOOKING_LENGTH: SignedDuration = SignedDuration::from_mins(30);
+
+/// Returns the text itself if it is a valid id, else its hash.
+pub(crate) fn short_id(text: &str) -> String {
+    if text.len() <= ID_BYTES_MAX && single_line(text, ID_BYTES_MAX) == text {
+        return text.to_owned();
+    }
+    // The hash has 40 digits, so that it is not mistaken for a UUID.
+    data_encoding::HEXLOWER.encode(&Sha256::digest(text)[..20])
+}
+
+/// Whether the text names a room, as "Sala 2" and "Consultório 1" do. An address that includes a room does not.
+pub(crate) fn is_room_name(text: &str) -> bool {
+    const ROOMS: [&str; 7] = ["sala", "consultorio", "box", "cabine", "cadeira", "gabinete", "room"];
+    let key = key(text);
+    let first = key.split(' ').next().unwrap_or_default().trim_end_matches(|c: char| c.is_ascii_digit());
+    ROOMS.contains(&first) && (first.len() < key.len()) && key.split(' ').count() <= 4 && !text.contains(',')
+}
+
+pub(crate) fn has_doctor_title(name: &str) -> bool {
+    matches!(key(name).split(' ').next(), Some("dr" | "dra" | "doutor" | "doutora"))
+}
+
+/// Replaces each number in a file's or a sheet's name with `*`, so that the name is the same in each nightly export.
+pub fn name_pattern(name: &str) -> String {
+    let pieces: Vec<&str> = name.split(|c: char| c.is_ascii_digit() || c == '*').collect();
+    let last = pieces.len() - 1;
+    let kept = pieces.iter().enumerate().filter(|(at, piece)| !piece.is_empty() || *at == 0 || *at == last);
+    kept.map(|(_, piece)| *piece).collect::<Vec<_>>().join("*").to_lowercase()
+}

@@ -1,0 +1,361 @@
+//! An import's access to the cluster. Every write passes [`ImportClient::write`], which announces the import before the first write,
+//! and skips all writes in a dry run.
+
+mod batch_size;
+mod batcher;
+
+use super::client::batcher::WriteBatcher;
+use super::ledger::{ItemChange, ItemError, ItemOutcome};
+use super::{CONCURRENCY, ImportOptions};
+use futures_util::future::BoxFuture;
+use futures_util::stream::{FuturesUnordered, StreamExt};
+use plantao_client::connect::Cluster;
+use plantao_client::error::Error;
+use plantao_client::services::Written;
+use plantao_import_read::Fault;
+use plantao_net::id::Id;
+use plantao_proto::imports::COMPARED_MAX;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::batch_write::Write;
+use plantao_text::{Phrase, code, text};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::SystemTime;
+use tokio::sync::{OnceCell, Semaphore};
+
+/// This many consecutive unanswered calls end the import: the cluster is gone, and each further line would wait a minute.
+const UNANSWERED_MAX: usize = CONCURRENCY;
+
+/// The rights of the caller's role.
+pub(super) struct CallerRights {
+    pub(super) may_encaixe: bool,
+    pub(super) may_register_places: bool,
+    pub(super) own_unit: Option<Id>,
+}
+
+/// Why the cluster was given up: the message in English, and its error code.
+pub(super) type Unreachable = (String, Option<u32>);
+
+pub(super) struct ImportClient {
+    pub(super) options: ImportOptions,
+    pub(super) caller: CallerRights,
+    /// The export is a `plantaod extract` of this cluster, possibly from another of its timelines.
+    pub(super) is_own_extract: bool,
+    /// The export is the output of `extract`, of any cluster.
+    pub(super) is_extract: bool,
+    /// The handle for reads.
+    pub(super) cluster: Cluster,
+    pub(super) read: v1::ReadOptions,
+    /// The handle for writes, which tags them with the id of this import.
+    writer: Cluster,
+    batcher: WriteBatcher,
+    /// Bounds the concurrent calls that are not batched.
+    calls: Semaphore,
+    id: Id,
+    exported_ms: i64,
+    announced: OnceCell<()>,
+    unanswered: AtomicUsize,
+    /// Once this is set, no further call is made.
+    unreachable: OnceLock<Unreachable>,
+}
+
+impl ImportClient {
+    pub(super) async fn connect(
+        cluster: &Cluster,
+        options: ImportOptions,
+        read: v1::ReadOptions,
+        exported_ms: i64,
+    ) -> Result<Self, Error> {
+        let request = v1::CompareItemsRequest { read: Some(read), ..Default::default() };
+        let answer = cluster.compare_items(request).await?;
+        let caller = CallerRights {
+            may_encaixe: answer.may_encaixe,
+            may_register_places: answer.may_register_places,
+            own_unit: Id::from_wire(&answer.own_unit_id).ok(),
+        };
+        let id = Id::in_order(SystemTime::now()).map_err(Error::Randomness)?;
+        let writer = cluster.importing(id);
+        Ok(Self {
+            options,
+            batcher: WriteBatcher::start(writer.clone()),
+            calls: Semaphore::new(CONCURRENCY),
+            caller,
+            is_own_extract: false,
+            is_extract: false,
+            cluster: cluster.clone(),
+            read,
+            writer,
+            id,
+            exported_ms,
+            announced: OnceCell::new(),
+            unanswered: AtomicUsize::new(0),
+            unreachable: OnceLock::new(),
+        })
+    }
+
+    /// Returns why the import has to end, if the cluster has stopped responding.
+    pub(super) fn unreachable(&self) -> Option<&Unreachable> {
+        self.unreachable.get()
+    }
+
+    /// Makes a call, unless the cluster has been given up as unreachable.
+    pub(super) async fn call_cluster<T>(&self, call: BoxFuture<'_, Result<T, Error>>) -> Result<T, ItemError> {
+        let _turn = self.calls.acquire().await;
+        if self.unreachable().is_some() {
+            return Err(ItemError::NotTried);
+        }
+        let answer = call.await;
+        self.note_response(answer.as_ref().err());
+        Ok(answer?)
+    }
+
+    /// Counts consecutive unanswered calls, and gives up on the cluster at the limit or when the session has ended.
+    pub(super) fn note_response(&self, error: Option<&Error>) {
+        if let Some(error) = error.filter(|error| error.code() == Some(code::NO_SESSION)) {
+            self.unreachable.get_or_init(|| (error.to_string(), error.code()));
+        }
+        let Some(error @ (Error::Unavailable(_) | Error::Unknown { .. })) = error else {
+            return self.unanswered.store(0, Ordering::Relaxed);
+        };
+        if self.unanswered.fetch_add(1, Ordering::Relaxed) + 1 >= UNANSWERED_MAX {
+            self.unreachable.get_or_init(|| {
+                (text!("client-requests-in-row-had", unanswered_max = UNANSWERED_MAX, error).to_string(), error.code())
+            });
+        }
+    }
+
+    /// Returns the handle for writes, or `None` in a dry run. The first call announces the import.
+    pub(super) async fn writer(&self) -> Result<Option<&Cluster>, ItemError> {
+        if self.options.is_dry_run {
+            return Ok(None);
+        }
+        if self.unreachable().is_some() {
+            return Err(ItemError::NotTried);
+        }
+        let announce = || async { self.call_cluster(self.note(self.import_record())).await.map(drop) };
+        self.announced.get_or_try_init(announce).await?;
+        Ok(Some(&self.writer))
+    }
+
+    /// Makes a write. Returns `None` in a dry run.
+    pub(super) async fn write<'a>(
+        &'a self,
+        call: impl FnOnce(&'a Cluster) -> BoxFuture<'a, Result<Written, Error>> + Send,
+    ) -> Result<Option<Written>, ItemError> {
+        match self.writer().await? {
+            Some(writer) => self.call_cluster(call(writer)).await.map(Some),
+            None => Ok(None),
+        }
+    }
+
+    /// Creates an item that the last comparison found absent.
+    pub(super) async fn create<'a>(
+        &'a self,
+        call: impl FnOnce(&'a Cluster) -> BoxFuture<'a, Result<Written, Error>> + Send,
+    ) -> ItemOutcome {
+        created(self.write(call).await?)
+    }
+
+    /// As [`Self::write`], in one batch with the writes of other items.
+    pub(super) async fn write_batched(&self, write: Write) -> Result<Option<Written>, ItemError> {
+        let Some(writer) = self.writer().await? else { return Ok(None) };
+        if let Some(answer) = self.batcher.write(write.clone()).await {
+            self.note_response(answer.as_ref().err());
+            return Ok(Some(answer?));
+        }
+        self.call_cluster(writer.write_alone(write)).await.map(Some)
+    }
+
+    /// As [`Self::create`], in one batch with the writes of other items.
+    pub(super) async fn create_batched(&self, write: Write) -> ItemOutcome {
+        created(self.write_batched(write).await?)
+    }
+
+    /// Turns a refusal into "unchanged" if a concurrent import has made the same write.
+    pub(super) async fn ignore_concurrent_duplicate(&self, outcome: ItemOutcome, query: &v1::ItemQuery) -> ItemOutcome {
+        if matches!(outcome, Err(ItemError::Call(Error::Refused(_)))) {
+            let finding = self.compare_one(query.clone()).await?;
+            if finding.exists && finding.is_same {
+                return Ok(ItemChange::Unchanged);
+            }
+        }
+        outcome
+    }
+
+    /// Compares items with the cluster, and returns one finding per query, in the same order.
+    pub(super) async fn compare(&self, queries: Vec<v1::ItemQuery>) -> Result<Vec<v1::ItemFinding>, Error> {
+        let mut findings = Vec::with_capacity(queries.len());
+        for items in queries.chunks(COMPARED_MAX) {
+            let source = self.options.source.clone().unwrap_or_default();
+            let request = v1::CompareItemsRequest { read: Some(self.read), source, items: items.to_vec() };
+            findings.extend(self.cluster.compare_items(request).await?.findings);
+        }
+        if findings.len() != queries.len() {
+            return Err(Error::Protocol(Phrase("client-answer-not-one-result").local()));
+        }
+        // Nothing says which of two timelines has the newer version, so the cluster's version stays.
+        findings.iter_mut().for_each(|finding| finding.is_changed_by_staff |= self.is_own_extract && finding.exists);
+        Ok(findings)
+    }
+
+    pub(super) async fn compare_one(&self, query: v1::ItemQuery) -> Result<v1::ItemFinding, ItemError> {
+        Ok(self.call_cluster(Box::pin(self.compare(vec![query]))).await?.swap_remove(0))
+    }
+
+    /// Returns the ids that the cluster derives from labels with its secret key. They reveal nothing about the labels.
+    pub(super) async fn secret_ids(&self, labels: &[String]) -> Result<Vec<Id>, Error> {
+        self.cluster.patient_ids(labels, self.read).await
+    }
+
+    pub(super) async fn secret_id(&self, label: String) -> Result<Id, ItemError> {
+        Ok(self.call_cluster(Box::pin(self.secret_ids(&[label]))).await?.swap_remove(0))
+    }
+
+    /// Reads a version of a patient, where 0 is the current version. The read is audited.
+    pub(super) async fn patient(&self, id: Id, version: u32) -> Result<v1::Patient, ItemError> {
+        let request = v1::GetPatientRequest { read: Some(self.read), patient_id: id.to_wire(), version };
+        let patient = self.call_cluster(self.cluster.get_patient(request)).await?.patient;
+        Ok(patient.ok_or(Error::Protocol(Phrase("client-patient-missing-in-answer").local()))?)
+    }
+
+    pub(super) async fn main_registration(&self, id: Id) -> Result<Id, ItemError> {
+        Ok(Id::from_wire(&self.patient(id, 0).await?.merged_into_id).unwrap_or(id))
+    }
+
+    /// Whether an item that differs from the source's may be replaced.
+    pub(super) fn check_update(&self, finding: &v1::ItemFinding, fields: Vec<&'static str>) -> Result<(), ItemError> {
+        if !self.options.is_update && !self.is_own_extract {
+            Err(ItemError::Different(fields))
+        } else if finding.is_changed_by_staff {
+            Err(ItemError::ConflictsWith(Fault::ChangedByStaff, format_id(&finding.id)))
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Whether the source has a name, and an import under that name wrote the item. Unnamed sources do not count as one source.
+    pub(super) fn is_named_source(&self, is_of_source: bool) -> bool {
+        is_of_source && self.options.source.is_some()
+    }
+
+    /// Retracts an item, and returns the id of its successor.
+    pub(super) async fn retract(
+        &self,
+        query: &v1::ItemQuery,
+        finding: &v1::ItemFinding,
+    ) -> Result<bytes::Bytes, ItemError> {
+        let request = v1::RetractItemRequest {
+            header: None,
+            kind: query.kind,
+            id: finding.id.clone(),
+            seen_version: finding.version,
+            reason: REASON_CORRECTED.to_owned(),
+        };
+        self.write(|cluster| cluster.retract_item(request)).await?;
+        Ok(self.compare_one(query.clone()).await?.id)
+    }
+
+    /// Notes that the label of `finding` leads to `patient`, unless the cluster already knows that.
+    pub(super) async fn note_label(&self, finding: &v1::ItemFinding, patient: Id) -> Result<(), ItemError> {
+        let (import_id, label_id, patient_id) = (self.id.to_wire(), finding.id.clone(), patient.to_wire());
+        if label_id != patient_id && !finding.noted_patient_ids.contains(&patient_id) {
+            let request = v1::NoteLabelRequest { header: None, import_id, label_id, patient_id };
+            self.write(|cluster| cluster.note_label(request)).await?;
+        }
+        Ok(())
+    }
+
+    /// Records in this cluster the sources from which the extracted cluster had got the imported items.
+    pub(super) async fn note_origins(&self, request: v1::NoteOriginsRequest) -> Result<(), ItemError> {
+        if self.writer().await?.is_some() {
+            self.call_cluster(
+                self.cluster.note_origins(v1::NoteOriginsRequest { import_id: self.id.to_wire(), ..request }),
+            )
+            .await?;
+        }
+        Ok(())
+    }
+
+    /// Stores held items in the cluster, for a person to decide.
+    pub(super) async fn hold(&self, items: Vec<v1::HeldItem>) -> Result<(), Error> {
+        match self.writer().await {
+            Ok(Some(_)) => {
+                self.cluster.hold_items(v1::HoldItemsRequest { import_id: self.id.to_wire(), items }).await.map(drop)
+            }
+            Err(ItemError::Call(error)) => Err(error),
+            // If the cluster is unreachable, the import ends anyway.
+            Ok(None) | Err(_) => Ok(()),
+        }
+    }
+
+    /// Records the import's end, if it wrote something or a regular source needs a sign of life. Returns the id for an undo.
+    pub(super) async fn finish(&self, is_finished: bool, problems: u64) -> Result<Option<Id>, Error> {
+        let ImportOptions { source, is_update, is_dry_run, every, .. } = &self.options;
+        let has_written = self.announced.initialized();
+        let is_watched = source.is_some() && (*is_update || every.is_some());
+        if !is_dry_run && self.unreachable().is_none() && (has_written || is_watched) {
+            self.note(v1::Import { is_finished, problems, ..self.import_record() }).await?;
+        }
+        Ok(has_written.then_some(self.id))
+    }
+
+    fn import_record(&self) -> v1::Import {
+        v1::Import {
+            id: self.id.to_wire(),
+            source: self.options.source.clone().unwrap_or_default(),
+            is_update: self.options.is_update,
+            exported_ms: self.exported_ms,
+            every_ms: self.options.every.map(|every| i64::try_from(every.as_millis()).unwrap_or(i64::MAX)),
+            ..Default::default()
+        }
+    }
+
+    fn note(&self, import: v1::Import) -> BoxFuture<'_, Result<Written, Error>> {
+        self.cluster.note_import(v1::NoteImportRequest { header: None, import: Some(import) })
+    }
+}
+
+fn created(written: Option<Written>) -> ItemOutcome {
+    match written {
+        Some(written) if written.changed => Ok(ItemChange::New),
+        Some(written) if written.kept_content == v1::KeptContent::Different => Err(ItemError::Different(Vec::new())),
+        Some(_) => Ok(ItemChange::Unchanged),
+        None => Ok(ItemChange::New),
+    }
+}
+
+/// The reason that staff read in the history of an item.
+pub(super) const REASON_CORRECTED: &str = "Corrigido no programa de origem (importação)";
+
+/// Refuses a document that is the stored one with a piece missing. Used for the last row of a file without a line end: a
+/// truncated export must not turn "100 mg. Não usar AAS." into "100".
+pub(super) fn check_not_truncated(ours: &[u8], stored: &[u8]) -> Result<(), Fault> {
+    let front = ours.iter().zip(stored).take_while(|(ours, stored)| ours == stored).count();
+    let is_cut = ours.len() < stored.len() && stored.ends_with(&ours[front..]);
+    if is_cut { Err(Fault::Truncated) } else { Ok(()) }
+}
+
+pub(super) fn format_id(id: &[u8]) -> String {
+    Id::from_wire(id).map(|id| id.to_string()).unwrap_or_default()
+}
+
+pub(super) fn id_from(wire: &[u8]) -> Result<Id, Error> {
+    Id::from_wire(wire).map_err(|_| Error::Protocol(Phrase("cli-id-wrong-length").local()))
+}
+
+/// Runs `width` of the jobs at a time. The results keep the order of the jobs.
+pub(super) async fn concurrently<T>(jobs: Vec<BoxFuture<'_, T>>, width: usize) -> Vec<T> {
+    let mut results = Vec::with_capacity(jobs.len());
+    let mut running = FuturesUnordered::new();
+    for (place, job) in jobs.into_iter().enumerate() {
+        if running.len() >= width {
+            results.extend(running.next().await);
+        }
+        running.push(async move { (place, job.await) });
+    }
+    while let Some(result) = running.next().await {
+        results.push(result);
+    }
+    results.sort_by_key(|(place, _)| *place);
+    results.into_iter().map(|(_, result)| result).collect()
+}

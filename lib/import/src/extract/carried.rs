@@ -1,0 +1,343 @@
+//! The state that a clinic carries from one cluster to the next besides its items (docs/decisions/application.md).
+//! `plantaod extract` writes these lines, and an import of its output reads them in stages.
+//!
+//! ```text
+//! the first line:        which cluster it is from
+//! before the patients:   zones, erased labels and tokens, what is remembered of each source
+//! after all items:       origins, what is withdrawn or undone, notes of labels, blocks, held items
+//! ```
+
+use super::removed::RemovedItems;
+use crate::SourceZone;
+use crate::client::ImportClient;
+use crate::labels::{content_label, digest, digest_label};
+use crate::ledger::ItemError;
+use crate::matching::unlisted::patient_query;
+use crate::phases::bookings::blocks::PendingBlock;
+use crate::run::{HaltReason, ImportRun};
+use bytes::Bytes;
+use data_encoding::{BASE64, HEXLOWER};
+use plantao_import_read::values::key;
+use plantao_import_read::{Export, ExportPosition, Fault, PartInterrupted};
+use plantao_net::id::{Id, LabelKind, id_of};
+use plantao_proto::imports::COMPARED_MAX;
+use plantao_proto::public::v1;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use tokio::sync::mpsc;
+
+/// The label whose secret id identifies a cluster, and is the same in all its timelines.
+pub const CLUSTER_LABEL: &str = "network#";
+
+/// One line of the carried file. An id is a UUID, and a unit is named as in `organizations.ndjson`.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(tag = "line", rename_all = "snake_case")]
+#[expect(missing_docs, reason = "docs/formats.md explains the fields")]
+pub enum CarriedLine {
+    /// The id of [`CLUSTER_LABEL`] in the cluster that was extracted.
+    #[serde(rename = "network")]
+    Cluster { id: String },
+    /// The time zone of a unit.
+    Zone { unit: String, zone: String },
+    /// No import may register the patient with this label.
+    Erased { label: String },
+    /// A key for the erasure tokens, in hexadecimal digits.
+    ErasureKey { key: String },
+    /// No import or program may register the person with this token.
+    ErasureToken { token: String },
+    /// The answers that users gave about a source.
+    Source { name: String, notes: String, open_titles: Vec<String> },
+    /// A file that an import identifies by its bytes, from which each cluster derives a different id.
+    FileByContent { id: String },
+    /// The FHIR resource with which a program has sent this file.
+    FileResource { id: String, document: String },
+    /// An item's source, and the digests of the content that this source last imported.
+    Origin {
+        kind: String,
+        id: String,
+        source: String,
+        label: Option<String>,
+        brought: Vec<String>,
+        changed_by_staff: bool,
+    },
+    /// An item that staff withdrew, or that an import retracted. With `by_content`, its id derives from the last digest.
+    Gone { kind: String, id: String, source: String, brought: Vec<String>, by_content: bool, is_superseded: bool },
+    /// A record or a file that has been withdrawn from its chart, whoever wrote it.
+    Withdrawn { kind: String, id: String },
+    /// An import that was undone.
+    Undone { id: String },
+    /// The data of a label goes to this registration.
+    Noted { label: String, patient: String },
+    /// A block: time without a patient.
+    Block { id: String, unit: String, resource: String, is_room: bool, start_ms: i64, end_ms: i64, reason: String },
+    /// A held item, which waits in a chart for a decision.
+    Held { id: String, patient: String, unit: String, reason: String, record: Option<CarriedRecord> },
+}
+
+/// The record that a held item becomes.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "as in HeldRecord of imports.proto")]
+pub struct CarriedRecord {
+    pub kind: String,
+    pub authored_ms: i64,
+    pub base64: String,
+}
+
+/// Returns the labels that a source may have used for this patient. A cluster keeps only keyed digests, so `extract` tries each.
+pub fn possible_labels(who: &v1::Demographics, unit: Id) -> Vec<String> {
+    let document: Value = serde_json::from_slice(&who.document).unwrap_or_default();
+    let numbers = document["identifier"].as_array().into_iter().flatten().map(|identifier| &identifier["value"]);
+    let mut labels = Vec::from_iter(numbers.chain([&document["id"]]).filter_map(Value::as_str).map(str::to_owned));
+    let (name, phone) =
+        (key(&who.name), String::from_iter(who.phones.iter().take(1).flat_map(|it| it.matches(char::is_numeric))));
+    for other in [&who.birth_date, &who.cpf, &phone, ""] {
+        let label = content_label("patient", &[name.as_bytes(), other.as_bytes()]);
+        labels.extend([&who.cpf, &phone].map(|more| content_label("patient", &[label.as_bytes(), more.as_bytes()])));
+        labels.push(label);
+    }
+    labels.push(content_label(
+        "agenda",
+        &[unit.as_bytes(), name.as_bytes(), who.birth_date.as_bytes(), who.cpf.as_bytes()],
+    ));
+    labels
+}
+
+/// Returns the digest that identifies a file which has no id in its source.
+pub fn content_digest(owner: Id, sha256: &[u8]) -> [u8; 32] {
+    digest(&[owner.as_bytes(), sha256])
+}
+
+/// Returns the label of a file that is identified by its content digest.
+pub fn label_by_content(content_digest: &[u8]) -> String {
+    digest_label("file", content_digest)
+}
+
+/// The point in the import at which a line is read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Stage {
+    BeforePatients,
+    AfterItems,
+}
+
+impl CarriedLine {
+    const fn stage(&self) -> Stage {
+        match self {
+            Self::Cluster { .. }
+            | Self::Zone { .. }
+            | Self::Erased { .. }
+            | Self::ErasureKey { .. }
+            | Self::ErasureToken { .. }
+            | Self::Source { .. }
+            | Self::FileResource { .. }
+            | Self::FileByContent { .. } => Stage::BeforePatients,
+            Self::Origin { .. }
+            | Self::Gone { .. }
+            | Self::Withdrawn { .. }
+            | Self::Undone { .. }
+            | Self::Noted { .. }
+            | Self::Block { .. }
+            | Self::Held { .. } => Stage::AfterItems,
+        }
+    }
+}
+
+/// Lines that are sent to the cluster together.
+#[derive(Default)]
+struct LineBatch {
+    origins: v1::NoteOriginsRequest,
+    blocks: Vec<PendingBlock>,
+}
+
+fn id(text: &str) -> Result<Id, Fault> {
+    text.parse().map_err(|_| Fault::Damaged)
+}
+
+fn origin(kind: &str, item: &str, source: String, brought: &[String]) -> Result<v1::ItemOrigin, Fault> {
+    let kind = v1::ItemKind::from_str_name(&format!("ITEM_KIND_{}", kind.to_uppercase())).ok_or(Fault::Damaged)?;
+    let brought = brought.iter().map(|digest| HEXLOWER.decode(digest.as_bytes()).map(Bytes::from));
+    let brought = brought.collect::<Result<_, _>>().map_err(|_| Fault::Damaged)?;
+    Ok(v1::ItemOrigin { kind: kind.into(), id: id(item)?.to_wire(), source, brought, ..Default::default() })
+}
+
+/// Returns the id if the line is a superseded consent. Both stages need such a line.
+fn superseded_consent(line: Option<&CarriedLine>) -> Option<&str> {
+    match line? {
+        CarriedLine::Gone { kind, id, is_superseded: true, .. } if kind == "consent" => Some(id),
+        _ => None,
+    }
+}
+
+/// Whether the export is an extract of this cluster. If the cluster does not respond, the answer is yes, which replaces nothing.
+pub(crate) async fn is_extract_of_cluster(client: &ImportClient, export: &Arc<Export>) -> bool {
+    let export = Arc::clone(export);
+    let first_line = tokio::task::spawn_blocking(move || {
+        let mut first = None;
+        let mut read = |_, line: &[u8]| {
+            first = serde_json::from_slice(line).ok();
+            ControlFlow::Break(())
+        };
+        export.visit_lines(export.carried_part()?, &mut read).ok().and(first)
+    });
+    let Ok(Some(CarriedLine::Cluster { id })) = first_line.await else { return false };
+    client.secret_id(CLUSTER_LABEL.to_owned()).await.ok().is_none_or(|own| own.to_string() == id)
+}
+
+fn from_hex(text: &str) -> Result<Bytes, Fault> {
+    HEXLOWER.decode(text.as_bytes()).map(Bytes::from).map_err(|_| Fault::Damaged)
+}
+
+impl ImportRun<'_> {
+    /// Applies the carried lines of one stage. Does nothing unless the export is the output of `extract`.
+    pub(crate) async fn apply_carried(&mut self, stage: Stage) -> Result<(), HaltReason> {
+        let Some(part) = self.export.carried_part() else { return Ok(()) };
+        let ((sender, mut lines), export) = (mpsc::channel(COMPARED_MAX), Arc::clone(&self.export));
+        let reader = tokio::task::spawn_blocking(move || {
+            export.visit_lines(part, &mut |number, line| {
+                let line = serde_json::from_slice::<CarriedLine>(line).ok();
+                let is_wanted = line.as_ref().map_or(Stage::AfterItems, CarriedLine::stage) == stage
+                    || superseded_consent(line.as_ref()).is_some();
+                if is_wanted && sender.blocking_send((number, line)).is_err() {
+                    ControlFlow::Break(())
+                } else {
+                    ControlFlow::Continue(())
+                }
+            })
+        });
+        let (mut batch, mut place) = (LineBatch::default(), ExportPosition { part, line: 0 });
+        let mut removed = RemovedItems::default();
+        while let Some((line, carried)) = lines.recv().await {
+            place.line = line;
+            if let Some(consent) = superseded_consent(carried.as_ref()).filter(|_| stage == Stage::BeforePatients) {
+                self.objections.superseded.insert(consent.to_owned());
+                continue;
+            }
+            if let Some(carried) = carried.as_ref().filter(|_| self.client.is_own_extract) {
+                removed.add(place, carried);
+            }
+            let outcome = match carried {
+                Some(carried) => Box::pin(self.apply_line(place, carried, &mut batch)).await,
+                None => Err(Fault::Damaged.into()),
+            };
+            outcome.unwrap_or_else(|error| self.ledger.add_issue(place, error));
+            let v1::NoteOriginsRequest { origins, erased_labels, erasure_tokens, .. } = &batch.origins;
+            if origins.len() + erased_labels.len() + erasure_tokens.len() >= COMPARED_MAX {
+                self.send_origins(place, &mut batch).await;
+            }
+        }
+        reader
+            .await
+            .unwrap_or(Err(PartInterrupted { part, fault: Fault::Damaged }))
+            .map_err(HaltReason::Interrupted)?;
+        Box::pin(self.report_removed(removed)).await?;
+        self.send_origins(place, &mut batch).await;
+        Box::pin(self.blocks(batch.blocks)).await
+    }
+
+    async fn send_origins(&mut self, place: ExportPosition, batch: &mut LineBatch) {
+        let request = std::mem::take(&mut batch.origins);
+        if request != v1::NoteOriginsRequest::default() {
+            self.client.note_origins(request).await.unwrap_or_else(|error| self.ledger.add_issue(place, error));
+        }
+    }
+
+    fn resolve_carried_unit(&self, name: &str) -> Result<Id, Fault> {
+        let unit = self.directory.unit_labels.get(name).copied().unwrap_or_else(|| id_of(LabelKind::Unit, name));
+        Some(unit)
+            .filter(|unit| self.directory.units.contains_key(unit))
+            .ok_or(Fault::UnknownReference { field: "unit" })
+    }
+
+    async fn apply_line(
+        &mut self,
+        place: ExportPosition,
+        carried: CarriedLine,
+        batch: &mut LineBatch,
+    ) -> Result<(), ItemError> {
+        let client = self.client;
+        match carried {
+            CarriedLine::Cluster { .. } | CarriedLine::Withdrawn { .. } | CarriedLine::Undone { .. } => {}
+            CarriedLine::Zone { unit, zone: name } => {
+                let (unit, zone) = (self.resolve_carried_unit(&unit)?, SourceZone::named(&name).ok_or(Fault::Damaged)?);
+                if self.directory.zones.insert(unit, zone).is_none() {
+                    let zone = Some(v1::UnitZone { unit_id: unit.to_wire(), name });
+                    client
+                        .write(|cluster| cluster.set_unit_zone(v1::SetUnitZoneRequest { header: None, zone }))
+                        .await?;
+                }
+            }
+            CarriedLine::FileByContent { id: file } => drop(self.known_by_content.insert(id(&file)?)),
+            CarriedLine::FileResource { id: file, document } => {
+                drop(self.file_resources.insert(id(&file)?, document.into()))
+            }
+            CarriedLine::Block { id: block, unit, resource, is_room, start_ms, end_ms, reason } => {
+                let (kind, resource) =
+                    (if is_room { v1::ResourceKind::Room } else { v1::ResourceKind::Practitioner }, id(&resource)?);
+                let of = Some(v1::Resource { kind: kind.into(), id: resource.to_wire() });
+                let block = v1::Block { id: id(&block)?.to_wire(), resource: of, start_ms, end_ms, reason };
+                batch.blocks.push(PendingBlock::new(
+                    place,
+                    (self.resolve_carried_unit(&unit)?, resource),
+                    block,
+                    false,
+                ));
+            }
+            CarriedLine::Erased { label } => batch.origins.erased_labels.push(label),
+            // The cluster has its own keys, and must not hide the patients whom only the other timeline has erased.
+            CarriedLine::ErasureKey { .. } | CarriedLine::ErasureToken { .. } if client.is_own_extract => {}
+            CarriedLine::ErasureKey { key } => batch.origins.erasure_keys.push(from_hex(&key)?),
+            CarriedLine::ErasureToken { token } => batch.origins.erasure_tokens.push(from_hex(&token)?),
+            CarriedLine::Source { name, notes, open_titles } => {
+                let request =
+                    v1::GetSourceRequest { read: Some(client.read), name: name.clone(), ..Default::default() };
+                let here = client.call_cluster(client.cluster.get_source(request)).await?;
+                if here.notes.is_empty() && here.open_titles.is_empty() {
+                    let request =
+                        v1::NoteSourceRequest { name, notes: notes.into(), open_titles, ..Default::default() };
+                    client.write(|cluster| cluster.note_source(request)).await?;
+                }
+            }
+            CarriedLine::Origin { kind, id: item, source, label, brought, changed_by_staff: is_changed_by_staff } => {
+                let (label, origin) = (label.unwrap_or_default(), origin(&kind, &item, source, &brought)?);
+                batch.origins.origins.push(v1::ItemOrigin { label, is_changed_by_staff, ..origin });
+            }
+            CarriedLine::Gone { kind, id: item, source, brought, by_content, is_superseded } => {
+                let mut origin = origin(&kind, &item, source, &brought)?;
+                if let Some(digest) = origin.brought.last().filter(|_| by_content) {
+                    match origin.kind() {
+                        v1::ItemKind::Record => origin.label = HEXLOWER.encode(digest),
+                        _ => origin.id = client.secret_id(label_by_content(digest)).await?.to_wire(),
+                    }
+                }
+                batch.origins.origins.push(v1::ItemOrigin { is_withdrawn: !is_superseded, is_superseded, ..origin });
+            }
+            CarriedLine::Noted { label, patient } => {
+                // The label may lead to a patient only through an origin that has not been sent yet.
+                self.send_origins(place, batch).await;
+                let finding = client.compare_one(patient_query(client.secret_id(label).await?)).await?;
+                client.note_label(&finding, id(&patient)?).await?;
+            }
+            CarriedLine::Held { id: item, patient, unit, reason, record } => {
+                let reason = v1::HeldReason::from_str_name(&format!("HELD_REASON_{}", reason.to_uppercase()))
+                    .ok_or(Fault::Damaged)?;
+                let record = record.map(|CarriedRecord { kind, authored_ms, base64 }| {
+                    let document = BASE64.decode(base64.as_bytes()).map_err(|_| Fault::Damaged)?.into();
+                    Ok::<_, Fault>(v1::HeldRecord { kind, authored_ms, document })
+                });
+                let (id, patient_id, unit_id) =
+                    (id(&item)?.to_wire(), id(&patient)?.to_wire(), self.resolve_carried_unit(&unit)?.to_wire());
+                let item = v1::HeldItem {
+                    id,
+                    patient_id,
+                    unit_id,
+                    reason: reason.into(),
+                    record: record.transpose()?,
+                    ..Default::default()
+                };
+                client.hold(vec![item]).await?;
+            }
+        }
+        Ok(())
+    }
+}

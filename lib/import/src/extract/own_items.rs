@@ -1,0 +1,118 @@
+//! Recognises the cluster's own items in FHIR that it has exported, such as the extract of another of its timelines.
+//!
+//! [`crate::fhir`] rewrites each document on export, so the line's digest differs from the stored digest. Such a line has the
+//! item's own id, and it equals that item if exporting the stored item gives the same line.
+
+use crate::client::{ImportClient, id_from};
+use crate::ledger::ItemError;
+use crate::phases::directory::DirectoryEntry;
+use bytes::Bytes;
+use data_encoding::BASE64;
+use plantao_import_read::WRITTEN_URL;
+use plantao_import_read::fhir::referenced_id;
+use plantao_net::id::Id;
+use plantao_proto::public::v1::{self, EntryKind};
+use serde_json::Value;
+
+/// Limit on the versions of a record that are tried, newest first.
+const VERSIONS_MAX: usize = 16;
+
+/// Whether `ours` is a unit, a professional or a room with this stored document.
+pub(crate) fn matches_entry(kind: EntryKind, ours: &DirectoryEntry, stored: &[u8]) -> bool {
+    let Ok(line) = serde_json::from_slice::<Value>(&ours.document) else { return false };
+    let id = line["id"].as_str().unwrap_or_default();
+    let unit = line["managingOrganization"]["reference"].as_str().and_then(|it| referenced_id(it, "Organization"));
+    let resource = match kind {
+        EntryKind::Practitioner => plantao_fhir::practitioner(id, &ours.name, stored),
+        EntryKind::Room => plantao_fhir::location(id, unit.unwrap_or_default(), &ours.name, stored),
+        EntryKind::Unit | EntryKind::Unspecified => plantao_fhir::organization(id, &ours.name, stored),
+    };
+    [None, Some(0)].into_iter().any(|retired_ms| plantao_fhir::with_retirement(resource.clone(), retired_ms) == line)
+}
+
+/// A resource whose id is the UUID of a stored item.
+pub(crate) struct ExportedResource {
+    id: String,
+    text: Bytes,
+    resource: Value,
+}
+
+impl ExportedResource {
+    pub(crate) fn parse(document: &Bytes, stored_id: &[u8]) -> Option<Self> {
+        let resource: Value = serde_json::from_slice(document).ok()?;
+        let id = Id::from_wire(stored_id).ok()?.to_string();
+        (resource["id"] == id).then(|| Self { id, text: document.clone(), resource })
+    }
+
+    /// Returns the original bytes of a record of this kind that is not a resource, and was therefore exported as an attachment.
+    pub(crate) fn unwrapped(&self, kind: &str) -> Option<Bytes> {
+        let is_wrapper = self.resource["resourceType"] == "DocumentReference" && self.resource["type"]["text"] == kind;
+        let data = self.resource["content"][0]["attachment"]["data"].as_str().filter(|_| is_wrapper)?;
+        BASE64.decode(data.as_bytes()).ok().map(Bytes::from)
+    }
+
+    /// Whether the line is the export of `stored`. The unit and the merges are ignored, because the stored document lacks them.
+    pub(crate) fn matches_patient(self, stored: &v1::Patient) -> bool {
+        let (Ok(id), Some(who)) = (Id::from_wire(&stored.id), &stored.demographics) else { return false };
+        let is_linked = self.resource.get("link").is_some();
+        let [ours, theirs] = [self.resource, plantao_fhir::patient(id, "", who, &[])].map(|mut resource| {
+            if let Some(fields) = resource.as_object_mut() {
+                fields.retain(|name, _| {
+                    !matches!((name.as_str(), is_linked), ("managingOrganization" | "link", _) | ("active", true))
+                });
+            }
+            resource
+        });
+        ours == theirs
+    }
+
+    /// Returns the stored document of the record version that this line shows. Staff may have amended it since.
+    pub(crate) async fn matching_record(
+        &self,
+        client: &ImportClient,
+        finding: &v1::ItemFinding,
+    ) -> Result<Option<Bytes>, ItemError> {
+        let (patient, authored_ms) = (id_from(&finding.patient_id)?, finding.authored_ms);
+        let row = plantao_fhir::Record { patient, kind: &finding.record_kind, authored_ms };
+        let versions = if finding.is_changed_by_staff { VERSIONS_MAX } else { 1 };
+        for version in (1..=finding.version).rev().take(versions) {
+            let request = v1::GetRecordRequest { read: Some(client.read), record_id: finding.id.clone(), version };
+            let document = client.call_cluster(client.cluster.get_record(request)).await?.document;
+            let mut line = plantao_fhir::record(&self.id, &row, &document);
+            if let Some(unit) = self.authorship_part("unit") {
+                line = plantao_fhir::with_authorship(line, authored_ms, unit, self.authorship_part("by"));
+            }
+            if line.as_bytes().trim_ascii() == self.text.trim_ascii() {
+                return Ok(Some(document));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Returns the stored document of the consent that this line shows. A revocation is ignored: nothing grants it again.
+    pub(crate) async fn matching_consent(
+        &self,
+        client: &ImportClient,
+        finding: &v1::ItemFinding,
+    ) -> Result<Option<Bytes>, ItemError> {
+        let request = v1::GetConsentRequest { read: Some(client.read), consent_id: finding.id.clone() };
+        let stored = client.call_cluster(client.cluster.get_consent(request)).await?.consent.unwrap_or_default();
+        let row = plantao_fhir::Consent {
+            patient: id_from(&finding.patient_id)?,
+            purposes: &Vec::from_iter(stored.purposes()),
+            from_ms: stored.valid_from_ms,
+            end_ms: Some(stored.valid_until_ms).filter(|until| *until != 0),
+            is_revoked: false,
+            document: &[],
+        };
+        // An extract written by version 0.3.0 builds the consent from the rows alone, without the document.
+        let lines = [&stored.document[..], &[]]
+            .map(|document| plantao_fhir::consent(&self.id, &plantao_fhir::Consent { document, ..row }));
+        Ok(lines.contains(&self.resource).then_some(stored.document))
+    }
+
+    fn authorship_part(&self, part: &str) -> Option<&str> {
+        let authorship_part = self.resource["extension"].as_array()?.iter().find(|one| one["url"] == WRITTEN_URL)?;
+        authorship_part["extension"].as_array()?.iter().find(|one| one["url"] == part)?["valueString"].as_str()
+    }
+}

@@ -1,0 +1,85 @@
+//! Finds items that only one of the cluster's two timelines has withdrawn, erased or undone. The import lists them and changes
+//! nothing, because a person may have decided otherwise since.
+
+use super::carried::CarriedLine;
+use crate::client::{ImportClient, format_id, id_from};
+use crate::ledger::ItemError;
+use crate::report::RefusedRow;
+use crate::run::ImportRun;
+use plantao_client::error::Error;
+use plantao_import_read::{ExportPosition, Fault};
+use plantao_net::id::Id;
+use plantao_proto::public::v1::{self, ItemKind};
+use std::collections::HashMap;
+
+/// The items that the other timeline has withdrawn, erased or undone.
+#[derive(Default)]
+pub(super) struct RemovedItems {
+    items: Vec<(ExportPosition, v1::ItemQuery)>,
+    imports: HashMap<Id, ExportPosition>,
+}
+
+impl RemovedItems {
+    pub(crate) fn add(&mut self, place: ExportPosition, line: &CarriedLine) {
+        let (kind, id) = match line {
+            CarriedLine::Undone { id } => return self.imports.extend(id.parse().ok().map(|id| (id, place))),
+            CarriedLine::Erased { label } => (ItemKind::Patient, label),
+            CarriedLine::Withdrawn { kind, id } if kind == "record" => (ItemKind::Record, id),
+            CarriedLine::Withdrawn { id, .. } => (ItemKind::Document, id),
+            _ => return,
+        };
+        if let Ok(id) = id.parse::<Id>() {
+            self.items.push((place, v1::ItemQuery { kind: kind.into(), id: id.to_wire(), ..Default::default() }));
+        }
+    }
+}
+
+impl ImportClient {
+    /// Reports an exported record or file that is withdrawn here. It may have been withdrawn here later, or restored there.
+    pub(crate) fn check_not_withdrawn_here(&self, finding: &v1::ItemFinding) -> Result<(), ItemError> {
+        if self.is_own_extract && finding.is_withdrawn && finding.version != 0 {
+            return Err(ItemError::ConflictsWith(Fault::WithdrawnHere, format_id(&finding.id)));
+        }
+        Ok(())
+    }
+}
+
+impl ImportRun<'_> {
+    pub(super) async fn report_removed(
+        &mut self,
+        RemovedItems { items, mut imports }: RemovedItems,
+    ) -> Result<(), Error> {
+        let (client, mut page) = (self.client, v1::Page::default());
+        while !imports.is_empty() {
+            let request = v1::ListImportsRequest { read: Some(client.read), page: Some(page.clone()) };
+            let here = client.cluster.list_imports(request).await?;
+            for import in here.imports {
+                if let Some(place) = imports.remove(&id_from(&import.id)?).filter(|_| import.undone_ms == 0) {
+                    self.report_item(place, Fault::UndoneElsewhere, &import.id);
+                }
+            }
+            if here.next_page_token.is_empty() {
+                break;
+            }
+            page.token = here.next_page_token;
+        }
+        let findings = client.compare(items.iter().map(|(_, query)| query.clone()).collect()).await?;
+        for ((place, query), here) in items.into_iter().zip(findings) {
+            // A different id means the successor of an item that an import has retracted here too.
+            let is_shown = here.exists && here.id == query.id && !here.is_withdrawn && !here.is_erased;
+            let fault = match query.kind() {
+                _ if here.is_denied => Fault::Denied,
+                _ if !is_shown => continue,
+                ItemKind::Patient => Fault::ErasedElsewhere,
+                _ => Fault::WithdrawnElsewhere,
+            };
+            self.report_item(place, fault, &query.id);
+        }
+        Ok(())
+    }
+
+    fn report_item(&mut self, place: ExportPosition, fault: Fault, id: &[u8]) {
+        self.ledger.report.refused_rows.push(RefusedRow { place, column: None, code: Some(fault.number()) });
+        self.ledger.add_issue(place, ItemError::ConflictsWith(fault, format_id(id)));
+    }
+}

@@ -1,0 +1,283 @@
+//! Reports held items to the cluster, so that each chart to which they may belong shows a warning
+//! (docs/decisions/application.md).
+//!
+//! | what stays out | the cluster gets | until |
+//! |---|---|---|
+//! | an item whose patient is in doubt | a marker in each such chart | the item goes in |
+//! | rows or resources that were not read | a marker for their file, in the charts that they name | a later file of that name has read them |
+//! | a record that only a clinician can decide | the record | a clinician decides |
+//!
+//! A marker's id is derived from a label with the cluster's secret key, so the id cannot confirm a guess at the content.
+
+use super::client::id_from;
+use super::labels::{SourceLabels, content_label};
+use super::ledger::{ItemError, TallyKind};
+use super::matching::roster::ChartRef;
+use super::run::{HaltReason, ImportRun};
+use plantao_client::error::Error;
+use plantao_import_read::values::name_pattern;
+use plantao_import_read::{ColumnMeaning, ExportPosition, Format, PartOutline, PatientRef, Phase, ReadStatus};
+use plantao_net::id::Id;
+use plantao_proto::imports::COMPARED_MAX;
+use plantao_proto::public::v1::{self, HeldReason};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+/// Limit on the tracked markers of one source, and on the patients of one table that are looked up.
+const MARKERS_MAX: usize = 500_000;
+/// The size limit of one call. A node must encrypt and apply the items within the timeout of one attempt.
+const CALL_BYTES_MAX: usize = 256 << 10;
+
+#[derive(Default)]
+pub(super) struct HeldItems {
+    /// The cluster's markers for this source, each with its patients.
+    stored: HashMap<Id, Vec<Id>>,
+    /// An earlier import of this source has held a patient, so the cluster lacks somebody whom a name may mean.
+    pub(super) lacks_patients: bool,
+    /// The markers, with their patients, that this import has set or found again.
+    confirmed: HashSet<(Id, Id)>,
+    /// Markers whose reason has ended. They are cleared unless they are also in `confirmed`.
+    obsolete: HashSet<Id>,
+    /// Markers whose labels have not been turned into ids yet.
+    unresolved_markers: Vec<(String, ChartRef, HeldReason)>,
+    obsolete_labels: Vec<String>,
+    /// Items that are ready to be sent.
+    ready: Vec<v1::HeldItem>,
+    cleared: Vec<v1::HeldItem>,
+    /// For each table, the refused lines that may have had content for a chart.
+    missing: BTreeMap<u32, BTreeSet<u32>>,
+    /// For each FHIR file, the patients of the resources that could not be read.
+    named: BTreeMap<u32, HashSet<PatientRef>>,
+    /// For each patient with a marker, the parts that have a readable record of theirs.
+    parts_read: HashMap<Id, Vec<u32>>,
+}
+
+impl SourceLabels {
+    /// Builds a marker's label. `what` must stay the same when the source is corrected.
+    pub(super) fn marker(&self, kind: &str, what: &[&[u8]]) -> String {
+        self.qualify(&content_label(kind, what))
+    }
+
+    /// Builds the marker's label for a patient's consents or files that only a clinician can import.
+    pub(super) fn clinician_marker(&self, kind: TallyKind, patient: Id) -> String {
+        self.marker("clinician", &[&[kind as u8], patient.as_bytes()])
+    }
+}
+
+impl HeldItems {
+    pub(super) fn mark(&mut self, label: &str, charts: &[ChartRef], reason: HeldReason) {
+        self.unresolved_markers.extend(charts.iter().map(|chart| (label.to_owned(), *chart, reason)));
+    }
+
+    /// Marks the charts that an item may belong to, if the item is held because its patient is in doubt.
+    pub(super) fn mark_suspects(&mut self, label: impl FnOnce() -> String, error: &ItemError) {
+        if let ItemError::UncertainPatient(unsure) = error {
+            self.mark(&label(), &unsure.suspects, HeldReason::Identity);
+        }
+    }
+
+    /// Notes that the reason for the marker with this label has ended, if there is such a marker.
+    pub(super) fn mark_obsolete(&mut self, label: impl FnOnce() -> String) {
+        if !self.stored.is_empty() {
+            self.obsolete_labels.push(label());
+        }
+    }
+
+    /// Notes that a record of this patient was read from `part`.
+    pub(super) fn note_record_read(&mut self, part: u32, patient: Id) {
+        if let Some(parts) = self.parts_read.get_mut(&patient).filter(|parts| parts.last() != Some(&part)) {
+            parts.push(part);
+        }
+    }
+
+    pub(super) fn hold(&mut self, item: v1::HeldItem) {
+        self.ready.push(item);
+    }
+
+    pub(super) fn clear(&mut self, patient: Id, item: Id) {
+        self.cleared.push(v1::HeldItem { id: item.to_wire(), patient_id: patient.to_wire(), ..Default::default() });
+    }
+
+    /// Notes a refused row that may have had content for a chart.
+    pub(super) fn note_refused_row(&mut self, place: ExportPosition) {
+        let lines = self.missing.entry(place.part).or_default();
+        if lines.len() < MARKERS_MAX {
+            lines.insert(place.line);
+        }
+    }
+
+    /// Notes a refused resource of this file that names these patients.
+    pub(super) fn note_refused_resource(&mut self, part: u32, patients: Vec<PatientRef>) {
+        let named = self.named.entry(part).or_default();
+        named.extend(patients.into_iter().take(MARKERS_MAX.saturating_sub(named.len())));
+    }
+}
+
+pub(super) fn item(id: Id, chart: ChartRef, reason: HeldReason) -> v1::HeldItem {
+    let (patient_id, unit_id) = (chart.patient.to_wire(), chart.unit.to_wire());
+    v1::HeldItem { id: id.to_wire(), patient_id, unit_id, reason: reason.into(), ..Default::default() }
+}
+
+impl ImportRun<'_> {
+    fn keeps_holds(&self) -> bool {
+        !self.client.options.is_dry_run
+    }
+
+    pub(super) async fn load_markers(&mut self) -> Result<(), HaltReason> {
+        let (client, mut page) = (self.client, v1::Page { size: COMPARED_MAX as u32, ..Default::default() });
+        while self.holds.stored.len() < MARKERS_MAX {
+            let source = Some(client.options.source.clone().unwrap_or_default());
+            let request =
+                v1::ListHeldRequest { read: Some(client.read), source, with_record: false, page: Some(page.clone()) };
+            let answer = match client.cluster.list_held(request).await {
+                // An operator imports only units, professionals and rooms.
+                Err(Error::Denied(_)) => break,
+                answer => answer?,
+            };
+            for item in answer.items {
+                self.holds.lacks_patients |= item.reason() == HeldReason::Number;
+                self.holds.parts_read.entry(id_from(&item.patient_id)?).or_default();
+                self.holds.stored.entry(id_from(&item.id)?).or_default().push(id_from(&item.patient_id)?);
+            }
+            page.token = answer.next_page_token;
+            if page.token.is_empty() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Sends the markers and held items that have accumulated since the last call.
+    pub(super) async fn send_holds(&mut self) -> Result<(), HaltReason> {
+        let holds = &mut self.holds;
+        let (unresolved_markers, obsolete_labels) =
+            (std::mem::take(&mut holds.unresolved_markers), std::mem::take(&mut holds.obsolete_labels));
+        let (mut ready, cleared) = (std::mem::take(&mut holds.ready), std::mem::take(&mut holds.cleared));
+        if !self.keeps_holds() {
+            return Ok(());
+        }
+        let (client, holds) = (self.client, &mut self.holds);
+        let labels: Vec<String> =
+            unresolved_markers.iter().map(|(label, ..)| label.clone()).chain(obsolete_labels).collect();
+        let mut ids = client.secret_ids(&labels).await?.into_iter();
+        for ((_, chart, reason), id) in unresolved_markers.into_iter().zip(ids.by_ref()) {
+            let is_stored = holds.stored.get(&id).is_some_and(|patients| patients.contains(&chart.patient));
+            if holds.confirmed.insert((id, chart.patient)) && !is_stored {
+                ready.push(item(id, chart, reason));
+            }
+        }
+        holds.obsolete.extend(ids.filter(|id| holds.stored.contains_key(id)));
+        while !ready.is_empty() {
+            let sizes =
+                ready.iter().take(COMPARED_MAX).map(|it| it.record.as_ref().map_or(0, |record| record.document.len()));
+            let sums = sizes.scan(0, |sum, bytes| Some(std::mem::replace(sum, *sum + bytes)));
+            let count = sums.take_while(|before| *before < CALL_BYTES_MAX).count();
+            client.hold(ready.drain(..count).collect()).await?;
+        }
+        self.clear(cleared).await
+    }
+
+    async fn clear(&self, items: Vec<v1::HeldItem>) -> Result<(), HaltReason> {
+        for items in items.chunks(COMPARED_MAX) {
+            let request = v1::SettleHeldRequest { verdict: v1::HeldVerdict::Cleared.into(), items: items.to_vec() };
+            self.client.cluster.settle_held(request).await?;
+        }
+        Ok(())
+    }
+
+    /// Whether an unreadable row of this phase may have had content for a chart.
+    pub(super) fn may_be_clinical(&self, phase: Phase, place: ExportPosition) -> bool {
+        let columns = self.export.outlines().get(place.part as usize).and_then(|outline| outline.table.as_ref());
+        let is_clinical = |meaning| matches!(meaning, Some(ColumnMeaning::Text | ColumnMeaning::Allergies));
+        columns.is_some_and(|layout| {
+            matches!(phase, Phase::Records | Phase::Images)
+                || layout.columns.iter().any(|column| is_clinical(column.meaning))
+        })
+    }
+
+    /// Runs after all phases. Marks the charts that unread rows name, and clears the markers whose reason has ended.
+    pub(super) async fn finish_holds(&mut self) -> Result<(), HaltReason> {
+        let export = Arc::clone(&self.export);
+        let mut whole: BTreeMap<String, Vec<u32>> = BTreeMap::new();
+        let has_rows = |outline: &PartOutline| outline.table.is_some() || outline.format == Format::Fhir;
+        for (part, outline) in (0..).zip(export.outlines()).filter(|(_, outline)| has_rows(outline)) {
+            if self.keeps_holds() {
+                let named = self.patients_in_unread_lines(part, outline).await;
+                self.mark_named(part, &named).await?;
+            }
+            if matches!(outline.verdict, ReadStatus::Ignored(_)) {
+                let label = self.unread_label(part);
+                self.holds.mark_obsolete(|| label);
+            }
+            // The file of refused rows is only a part of its table.
+            if !export.has_refused_rows() && !self.holds.stored.is_empty() && !self.is_incremental_file(part) {
+                whole.entry(self.unread_label(part)).or_default().push(part);
+            }
+        }
+        self.send_holds().await?;
+        let labels = Vec::from_iter(whole.keys().filter(|_| self.keeps_holds()).cloned());
+        let files: HashMap<Id, Vec<u32>> =
+            self.client.secret_ids(&labels).await?.into_iter().zip(whole.into_values()).collect();
+        let HeldItems { stored, confirmed, obsolete, parts_read, .. } = std::mem::take(&mut self.holds);
+        // A table of patients or an agenda may yield no record for a patient once that patient's row is fixed.
+        let has_more_than_records = |part: &u32| {
+            let counts = export.outlines().get(*part as usize).filter(|it| it.table.is_some()).map(|it| it.entries);
+            counts.is_some_and(|counts| counts.iter().sum::<u32>() > counts[Phase::Records as usize])
+        };
+        for (id, patients) in stored {
+            let is_read = |patient| {
+                let has_patient = |part: &u32| parts_read.get(patient).is_some_and(|parts| parts.contains(part));
+                files
+                    .get(&id)
+                    .is_some_and(|parts| parts.iter().any(|part| has_more_than_records(part) || has_patient(part)))
+            };
+            for patient in patients.iter().filter(|patient| !confirmed.contains(&(id, **patient))) {
+                if obsolete.contains(&id) || is_read(patient) {
+                    self.holds.clear(*patient, id);
+                }
+            }
+        }
+        self.send_holds().await
+    }
+
+    /// Marks charts that lack content from this file.
+    pub(super) fn mark_unread(&mut self, part: u32, charts: &[ChartRef]) {
+        self.holds.mark(&self.unread_label(part), charts, HeldReason::Unread);
+    }
+
+    fn unread_label(&self, part: u32) -> String {
+        let name = self.export.outlines().get(part as usize).and_then(|outline| outline.name.rsplit('/').next());
+        self.labels.marker("table", &[name_pattern(name.unwrap_or_default()).as_bytes()])
+    }
+
+    /// Returns the patients that the unread lines of a file name.
+    async fn patients_in_unread_lines(&mut self, part: u32, outline: &PartOutline) -> Vec<PatientRef> {
+        let (lines, is_unread) = (self.holds.missing.remove(&part), matches!(outline.verdict, ReadStatus::Unread(..)));
+        let (export, mut named) = (Arc::clone(&self.export), self.holds.named.remove(&part).unwrap_or_default());
+        if !is_unread && lines.is_none() {
+            return Vec::from_iter(named);
+        }
+        let reading = tokio::task::spawn_blocking(move || {
+            let is_wanted = |line| is_unread || lines.as_ref().is_some_and(|lines| lines.contains(&line));
+            export.visit_named_patients(part, &is_wanted, &mut |who| {
+                named.insert(who);
+                if named.len() < MARKERS_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            });
+            Vec::from_iter(named)
+        });
+        reading.await.unwrap_or_default()
+    }
+
+    async fn mark_named(&mut self, part: u32, named: &[PatientRef]) -> Result<(), HaltReason> {
+        for some in named.chunks(COMPARED_MAX) {
+            self.resolve_labels(some.iter().collect()).await?;
+            for who in some {
+                let suspects = self.candidate_charts(ExportPosition { part, line: 0 }, who).await;
+                self.mark_unread(part, &suspects);
+            }
+            self.send_holds().await?;
+        }
+        Ok(())
+    }
+}

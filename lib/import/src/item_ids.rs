@@ -1,0 +1,292 @@
+//! Assigns an id to each record, consent and booking of a batch, and asks what the cluster has under that id.
+//!
+//! FHIR ids are unique only within a type, and two programs or tables may both have a record 1. An item whose id is taken gets a
+//! second id that also derives from its kind and patient, so both are imported. Units may each count their bookings from 1, so a
+//! booking of the same patient in another unit may get an id that derives from its unit.
+
+use super::client::{format_id, id_from};
+use super::labels::short_digest;
+use super::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind};
+use super::matching::roster::ChartRef;
+use super::run::{HaltReason, ImportRun};
+use plantao_import_read::{ExportPosition, Fault, Phase};
+use plantao_net::id::{Id, LabelKind, id_for_label};
+use plantao_proto::public::v1;
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+
+/// An item, with the values that its id depends on.
+pub(super) struct Candidate<T> {
+    pub(super) place: ExportPosition,
+    pub(super) kind: TallyKind,
+    /// The id from the item's source, or an id derived from the item.
+    pub(super) id: Id,
+    pub(super) has_own_id: bool,
+    /// For a booking: its id is short enough to be a counter that another unit also reaches.
+    pub(super) has_number: bool,
+    pub(super) chart: ChartRef,
+    /// The record's kind. Empty for other items.
+    pub(super) record_kind: String,
+    /// A content hash, which distinguishes a copy of a line from another line with the same id.
+    pub(super) content: [u8; 4],
+    /// The query for `CompareItems`. This module fills in its `id`.
+    pub(super) query: v1::ItemQuery,
+    pub(super) item: T,
+}
+
+/// An item, and what the cluster has under its id.
+pub(super) struct IdentifiedItem<T> {
+    pub(super) place: ExportPosition,
+    pub(super) query: v1::ItemQuery,
+    pub(super) finding: v1::ItemFinding,
+    pub(super) has_own_id: bool,
+    /// The booking of another patient that this source had under the same id, in the same slot. An update cancels it.
+    pub(super) displaced: Option<v1::ItemFinding>,
+    pub(super) item: T,
+}
+
+#[derive(Clone, Copy)]
+struct IdClaim {
+    place: ExportPosition,
+    /// Hashes of kind and patient, and of the content.
+    owner: [u8; 4],
+    content: [u8; 4],
+}
+
+/// The ids that this import has assigned.
+#[derive(Default)]
+pub(super) struct IdClaims {
+    /// The ids that were claimed in the current phase.
+    claimed: HashMap<Id, IdClaim>,
+    /// Maps a source's id and a patient to the item's actual id, where the two ids differ.
+    moved: HashMap<(Id, Id), Id>,
+    /// The source has used the id of one of these bookings for another patient in another unit.
+    counts_by_unit: bool,
+}
+
+impl IdClaims {
+    pub(super) fn begin_phase(&mut self) {
+        self.claimed = HashMap::new();
+    }
+
+    pub(super) fn has(&self, id: Id) -> bool {
+        self.claimed.contains_key(&id)
+    }
+
+    /// Claims a stored record's id for a line without an id. Returns `false` if another line has claimed it.
+    pub(super) fn claim_alike(&mut self, id: Id, place: ExportPosition) -> bool {
+        self.claim(id, IdClaim { place, owner: [0; 4], content: [0; 4] }).is_none()
+    }
+
+    /// Returns the cluster's id for the item that the source calls `id`.
+    pub(super) fn cluster_id(&self, id: Id, patient: Id) -> Id {
+        self.moved.get(&(id, patient)).copied().unwrap_or(id)
+    }
+
+    pub(super) fn note_move(&mut self, from: Id, patient: Id, to: Id) {
+        if from != to {
+            self.moved.insert((from, patient), to);
+        }
+    }
+
+    /// Claims the id of a unit, a professional or a room. Each file of an export may list the entry again, but only once.
+    pub(super) fn claim_entry(&mut self, id: Id, place: ExportPosition) -> Option<ItemOutcome> {
+        let first = self.claim(id, IdClaim { place, owner: [0; 4], content: [0; 4] })?.place;
+        Some(if first.part == place.part {
+            Err(Fault::Duplicate { first: first.line.into() }.into())
+        } else {
+            Ok(ItemChange::Unchanged)
+        })
+    }
+
+    /// Claims an id, and returns the earlier claim if there is one.
+    fn claim(&mut self, id: Id, claim: IdClaim) -> Option<IdClaim> {
+        match self.claimed.entry(id) {
+            Entry::Occupied(first) => Some(*first.get()),
+            Entry::Vacant(free) => {
+                free.insert(claim);
+                None
+            }
+        }
+    }
+}
+
+impl<T> Candidate<T> {
+    /// Whether this source imported the stored booking for another unit.
+    fn is_stored_for_other_unit(&self, stored: &v1::ItemFinding) -> bool {
+        let is_away = stored.slot.as_ref().is_some_and(|slot| slot.unit_id != self.query.unit_id);
+        self.has_number && is_away && stored.is_of_source && !stored.is_same
+    }
+
+    fn claim(&self) -> IdClaim {
+        let owner = short_digest(&[&[self.kind as u8], self.record_kind.as_bytes(), self.chart.patient.as_bytes()]);
+        IdClaim { place: self.place, owner, content: self.content }
+    }
+
+    pub(super) fn second_query(&self) -> v1::ItemQuery {
+        let label = format!("{} {} {} {}", self.id, self.query.kind, self.record_kind, self.chart.patient);
+        v1::ItemQuery { id: id_for_label(LabelKind::Record, &label).to_wire(), ..self.query.clone() }
+    }
+
+    /// Whether the earlier claim is from a different item. A second table of records may count from 1 again. But a patient's
+    /// booking or consent in two files more likely means an old export beside a new one, and must not be imported twice.
+    fn differs_from(&self, earlier: &IdClaim) -> bool {
+        let is_of_other_table = earlier.place.part != self.place.part && earlier.content != self.content;
+        earlier.owner != self.claim().owner || (self.kind == TallyKind::Record && is_of_other_table)
+    }
+}
+
+impl ImportRun<'_> {
+    /// Asks what the cluster has under the source's ids.
+    pub(super) async fn compare_candidates<T>(
+        &self,
+        candidates: &mut [Candidate<T>],
+    ) -> Result<Vec<v1::ItemFinding>, HaltReason> {
+        candidates.iter_mut().for_each(|one| one.query.id = one.id.to_wire());
+        Ok(self.client.compare(candidates.iter().map(|one| one.query.clone()).collect()).await?)
+    }
+
+    /// Assigns the final ids. Candidates that need no further work, such as repetitions, are counted and dropped.
+    pub(super) async fn assign_ids<T>(
+        &mut self,
+        candidates: Vec<Candidate<T>>,
+        compare_candidates: Vec<v1::ItemFinding>,
+    ) -> Result<Vec<IdentifiedItem<T>>, HaltReason> {
+        let client = self.client;
+        let mut seconds = Vec::new();
+        for (one, first) in candidates.iter().zip(&compare_candidates) {
+            seconds.push((first.exists && !first.is_same).then(|| one.second_query()));
+            let charts = [one.chart.patient, self.decisions.first_registration(one.chart.patient)];
+            self.claims.counts_by_unit |=
+                one.is_stored_for_other_unit(first) && !charts.map(Id::to_wire).contains(&first.patient_id);
+        }
+        let mut of_seconds = client.compare(seconds.iter().flatten().cloned().collect()).await?.into_iter();
+        let mut identified = Vec::new();
+        for ((mut one, first), asked) in candidates.into_iter().zip(compare_candidates).zip(seconds) {
+            let second = asked.and_then(|_| of_seconds.next());
+            // An item that another cluster has withdrawn has no version, no kind and no patient.
+            let is_other_kind = first.version != 0 && first.record_kind != one.record_kind;
+            let is_in_first_chart = first.patient_id == self.decisions.first_registration(one.chart.patient).to_wire()
+                && !second.as_ref().is_some_and(|second| second.exists);
+            let is_other_patient =
+                first.version != 0 && first.patient_id != one.chart.patient.to_wire() && !is_in_first_chart;
+            let is_claimed = self.claims.claimed.get(&one.id).is_some_and(|earlier| one.differs_from(earlier));
+            // The table that owns the first id may be missing from this export.
+            let has_second = second.as_ref().is_some_and(|second| second.exists && second.is_same);
+            if !(is_other_kind || is_other_patient || has_second || (is_claimed && !first.is_same)) {
+                if let Some(booking) = one.query.booking.as_mut().filter(|_| is_in_first_chart) {
+                    booking.patient_id = first.patient_id.clone();
+                }
+                let first = self.assign_unit_id(&mut one, first).await?;
+                identified.extend(self.claim_final_id(one, first, None)?);
+                continue;
+            }
+            one.query = one.second_query();
+            let second = match second {
+                Some(second) => second,
+                None => client.compare(vec![one.query.clone()]).await?.swap_remove(0),
+            };
+            // Only the very same slot shows that the source gave a booking to another patient. A record never leaves a chart
+            // for its id alone: two tables of one source may both count from 1.
+            let is_displaced = is_other_patient
+                && first.slot.is_some()
+                && first.slot == one.query.booking.as_ref().and_then(|booking| booking.slot.clone())
+                && client.options.is_update
+                && first.is_of_source
+                && !(is_claimed || first.is_changed_by_staff);
+            if is_other_patient && !(is_other_kind || is_claimed || is_displaced || second.exists) {
+                self.ledger.set_aside(one.place, Fault::IdTaken);
+                let is_of_unit = first.slot.is_some() && !one.is_stored_for_other_unit(&first);
+                if client.options.is_dry_run && is_of_unit && client.is_named_source(first.is_of_source) {
+                    let ids = [id_from(&first.id)?, id_from(&first.patient_id)?];
+                    self.list_stored(one.place, Phase::Appointments, ids, Fault::OtherPatient.number());
+                }
+            }
+            let second = self.assign_unit_id(&mut one, second).await?;
+            identified.extend(self.claim_final_id(one, second, is_displaced.then_some(first))?);
+        }
+        Ok(identified)
+    }
+
+    /// Gives a booking its own id if the patient has a booking with that id in another unit, unless the export shows a transfer.
+    /// If it was a transfer after all, the old booking will be missing from the other unit's export.
+    async fn assign_unit_id<T>(
+        &mut self,
+        one: &mut Candidate<T>,
+        stored: v1::ItemFinding,
+    ) -> Result<v1::ItemFinding, HaltReason> {
+        if !one.is_stored_for_other_unit(&stored) {
+            return Ok(stored);
+        }
+        let label = format!("{} in {}", one.id, id_from(&one.query.unit_id)?);
+        let query = v1::ItemQuery { id: id_for_label(LabelKind::Appointment, &label).to_wire(), ..one.query.clone() };
+        let own = self.client.compare(vec![query.clone()]).await?.swap_remove(0);
+        if !own.exists && !self.is_transfer(one, &stored)? {
+            self.ledger.add_issue(one.place, ItemError::ConflictsWith(Fault::InOtherUnit, format_id(&stored.id)));
+        } else if !own.exists || own.patient_id != stored.patient_id {
+            return Ok(stored);
+        }
+        one.query = query;
+        Ok(own)
+    }
+
+    fn is_transfer<T>(&self, one: &Candidate<T>, stored: &v1::ItemFinding) -> Result<bool, HaltReason> {
+        let (ours, was) = (one.query.booking.clone().unwrap_or_default(), stored.slot.clone().unwrap_or_default());
+        // A patient cannot be in two units at once, so the same start means the same visit.
+        let is_same_visit = ours.state() != v1::AppointmentState::Cancelled
+            && ours.slot.is_some_and(|slot| slot.start_ms == was.start_ms);
+        let speaks_for_both = self.coverage.units.contains(&id_from(&was.unit_id)?)
+            || self.command_trait(one.place, &was.unit_id).is_some_and(|it| self.history.had_trait(it));
+        // Staff may have moved the stored booking away from this unit.
+        Ok(!self.claims.counts_by_unit && (is_same_visit || speaks_for_both || stored.is_changed_by_staff))
+    }
+
+    fn claim_final_id<T>(
+        &mut self,
+        one: Candidate<T>,
+        mut finding: v1::ItemFinding,
+        displaced: Option<v1::ItemFinding>,
+    ) -> Result<Option<IdentifiedItem<T>>, HaltReason> {
+        if finding.is_denied {
+            // A denied booking is refused. A denied record or consent waits for a clinician.
+            if one.kind == TallyKind::Booking {
+                self.ledger.count(one.kind, one.place, Err(Fault::Denied.into()));
+                return Ok(None);
+            }
+            finding.id = one.query.id.clone();
+        }
+        if self.history.may_be_cut(one.place) && !(finding.exists && finding.is_same) {
+            self.claims.claim(id_from(&finding.id)?, one.claim());
+            self.refuse(&one, Fault::OpenLine.into());
+            return Ok(None);
+        }
+        let (asked, id) = (id_from(&one.query.id)?, id_from(&finding.id)?);
+        if let Some(first) = self.claims.claim(asked, one.claim()) {
+            let is_copy = first.content == one.content && (first.place.part != one.place.part || !one.has_own_id);
+            let duplicate = ItemError::ConflictsWith(
+                Fault::Duplicate { first: first.place.line.into() },
+                self.ledger.name(first.place),
+            );
+            if is_copy {
+                self.ledger.count_change(one.kind, ItemChange::Unchanged);
+            } else {
+                self.refuse(&one, duplicate);
+            }
+            return Ok(None);
+        }
+        // The cluster's id is claimed too, because the holder of a slot is reported under that id.
+        self.claims.claim(id, one.claim());
+        if one.has_own_id && one.kind != TallyKind::Record {
+            self.claims.note_move(one.id, one.chart.patient, id);
+        }
+        let Candidate { place, query, has_own_id, item, .. } = one;
+        Ok(Some(IdentifiedItem { place, query, finding, has_own_id, displaced, item }))
+    }
+
+    fn refuse<T>(&mut self, one: &Candidate<T>, error: ItemError) {
+        if one.kind == TallyKind::Record {
+            self.mark_unread(one.place.part, &[one.chart]);
+        }
+        self.ledger.count(one.kind, one.place, Err(error));
+    }
+}

@@ -1,0 +1,443 @@
+//! Counts the outcome of each entry, turns its error into an issue, and reports progress.
+
+use super::matching::roster::ChartRef;
+use super::report::*;
+use super::{ImportProgress, OnProgress};
+use plantao_client::error::Error;
+use plantao_client::images::PutError;
+use plantao_import_read::{Export, ExportPosition, Fault, PartOutline, Phase, Problem, ReadStatus};
+use plantao_text::code;
+use std::sync::Arc;
+use std::time::Instant;
+
+/// Limit on the charts that warn of one item. It equals the number of results of a search.
+const SUSPECTS_MAX: usize = 50;
+
+/// The change that an entry made in the cluster, or would make.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum ItemChange {
+    New,
+    Updated,
+    Unchanged,
+}
+
+/// Why an entry was not imported as the source has it.
+#[derive(Debug)]
+pub(super) enum ItemError {
+    Problem(Problem),
+    UncertainPatient(UncertainPatient),
+    /// A fault, with the other line or object that it concerns.
+    ConflictsWith(Fault, String),
+    /// The cluster has different content in these fields, and keeps it.
+    Different(Vec<&'static str>),
+    /// An update would remove the values of the columns with these titles.
+    LostColumns(String),
+    /// The cluster has a patient who may or may not be this one. `agrees` is set if some evidence supports the match.
+    PossibleMatch {
+        agrees: bool,
+        fields: Vec<&'static str>,
+        patient: Box<HeldPatient>,
+    },
+    Call(Error),
+    Put(PutError),
+    /// The entry belongs to an erased patient.
+    Erased,
+    /// The entry was not sent, because the cluster had already become unreachable.
+    NotTried,
+}
+
+/// An item whose patient is uncertain.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct UncertainPatient {
+    pub(super) fault: Fault,
+    /// The charts that the item may belong to.
+    pub(super) suspects: Vec<ChartRef>,
+    /// The chart about which the user can decide "same person" or "another person".
+    pub(super) likeliest: Option<ChartRef>,
+    /// Only a part of a name supports the suspects.
+    pub(super) is_partial_match: bool,
+}
+
+impl UncertainPatient {
+    pub(super) fn new(fault: Fault, suspects: impl IntoIterator<Item = ChartRef>) -> Self {
+        let mut unsure = Self { fault, suspects: Vec::new(), likeliest: None, is_partial_match: false };
+        unsure.suspect(suspects);
+        unsure
+    }
+
+    pub(super) fn suspect(&mut self, charts: impl IntoIterator<Item = ChartRef>) {
+        for chart in charts {
+            if self.suspects.len() < SUSPECTS_MAX && !self.suspects.contains(&chart) {
+                self.suspects.push(chart);
+            }
+        }
+    }
+}
+
+impl From<UncertainPatient> for ItemError {
+    fn from(unsure: UncertainPatient) -> Self {
+        Self::UncertainPatient(unsure)
+    }
+}
+
+pub(super) type ItemOutcome = Result<ItemChange, ItemError>;
+
+impl ItemError {
+    /// Returns the error code of the cluster's refusal.
+    pub(super) fn refusal(&self) -> Option<u32> {
+        match self {
+            Self::Call(error) => error.code(),
+            _ => None,
+        }
+    }
+
+    /// Also checks the refusal's code, because an erasure may happen between the comparison and the write.
+    fn is_erased(&self) -> bool {
+        matches!(self, Self::Erased) || self.refusal() == Some(code::PATIENT_ERASED)
+    }
+}
+
+impl From<Fault> for ItemError {
+    fn from(fault: Fault) -> Self {
+        Self::Problem(fault.into())
+    }
+}
+
+impl From<Error> for ItemError {
+    fn from(error: Error) -> Self {
+        Self::Call(error)
+    }
+}
+
+impl From<PutError> for ItemError {
+    fn from(error: PutError) -> Self {
+        match error {
+            PutError::Call(error) => Self::Call(error),
+            error => Self::Put(error),
+        }
+    }
+}
+
+/// The tally that an entry counts in.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum TallyKind {
+    Unit,
+    Practitioner,
+    Room,
+    Patient,
+    Record,
+    Consent,
+    Booking,
+    Block,
+    Image,
+    Document,
+}
+
+impl TallyKind {
+    /// Returns the tally for an entry of this phase that could not be read.
+    pub(super) const fn for_phase(phase: Phase) -> Self {
+        match phase {
+            Phase::Organizations => Self::Unit,
+            Phase::Practitioners => Self::Practitioner,
+            Phase::Locations => Self::Room,
+            Phase::Patients => Self::Patient,
+            Phase::Records => Self::Record,
+            Phase::Appointments => Self::Booking,
+            Phase::Images => Self::Image,
+        }
+    }
+}
+
+pub(super) struct Ledger<'a> {
+    pub(super) report: ImportReport,
+    /// The parts with at least one accepted item, each with whether the cluster already had one of its items.
+    pub(super) accepted_parts: std::collections::BTreeMap<u32, bool>,
+    /// The part, the column and the number of each question that is in the report.
+    reported_questions: std::collections::BTreeSet<(u32, Option<u16>, u32)>,
+    export: Arc<Export>,
+    on_progress: OnProgress<'a>,
+    progress: ImportProgress,
+    phase_began: Instant,
+    began: Instant,
+}
+
+impl<'a> Ledger<'a> {
+    /// Starts the report with the list of files, and an issue for each unread file.
+    pub(super) fn new(export: Arc<Export>, on_progress: OnProgress<'a>) -> Self {
+        let outlines = export.outlines();
+        let is_absent = |name: &&str| !outlines.iter().any(|outline| outline.name.to_lowercase().ends_with(*name));
+        let report = ImportReport {
+            files: outlines.iter().map(file_report).collect(),
+            absent: Phase::ALL.map(Phase::file).into_iter().filter(is_absent).map(str::to_owned).collect(),
+            ..ImportReport::default()
+        };
+        let progress = ImportProgress { phase: Phase::Organizations, done: 0, total: 0, rate: 0.0 };
+        let (began, phase_began) = (Instant::now(), Instant::now());
+        let (accepted_parts, reported_questions) = Default::default();
+        let mut ledger = Self {
+            report,
+            accepted_parts,
+            reported_questions,
+            export: Arc::clone(&export),
+            on_progress,
+            progress,
+            phase_began,
+            began,
+        };
+        for (part, outline) in (0..).zip(outlines) {
+            if let ReadStatus::Unread(problem, line) = outline.verdict {
+                let issue = ledger.issue_of(ExportPosition { part, line }, problem);
+                ledger.report.issue(Issue { what: IssueKind::Unread, ..issue });
+            } else if let (ReadStatus::Read, Some(layout)) = (&outline.verdict, &outline.table) {
+                for problem in &layout.questions.table_problems {
+                    let place = ExportPosition { part, line: layout.header_line };
+                    if layout.questions.are_deferred {
+                        ledger.reported_questions.insert((part, problem.column, problem.fault.number()));
+                        ledger.set_aside(place, *problem);
+                    } else {
+                        ledger.add_issue(place, ItemError::Problem(*problem));
+                    }
+                }
+            }
+        }
+        ledger
+    }
+
+    /// Whether the table has raised this question already. One answer settles all rows, but a wrong day needs a fix per row.
+    fn repeats_question(&mut self, place: ExportPosition, error: &ItemError) -> bool {
+        let ItemError::Problem(Problem { fault, column }) = error else { return false };
+        let is_of_table = fault.is_question() && *fault != Fault::FutureStatus && self.is_row(place);
+        is_of_table && !self.reported_questions.insert((place.part, *column, fault.number()))
+    }
+
+    pub(super) fn begin(&mut self, phase: Phase) {
+        self.progress = ImportProgress { phase, done: 0, total: self.export.count(phase), rate: 0.0 };
+        self.phase_began = Instant::now();
+        (self.on_progress)(self.progress);
+    }
+
+    /// Reports that `entries` more entries are done.
+    pub(super) fn advance(&mut self, entries: usize) {
+        self.progress.done = self.progress.total.min(self.progress.done + entries as u64);
+        self.progress.rate = self.progress.done as f64 / self.phase_began.elapsed().as_secs_f64().max(1e-3);
+        (self.on_progress)(self.progress);
+    }
+
+    /// Counts an entry.
+    pub(super) fn count(&mut self, kind: TallyKind, place: ExportPosition, outcome: ItemOutcome) {
+        let error = match outcome {
+            Ok(change) => {
+                *self.accepted_parts.entry(place.part).or_default() |= change != ItemChange::New;
+                return self.count_change(kind, change);
+            }
+            Err(error) if error.is_erased() => return self.count_erased(place),
+            Err(error) => error,
+        };
+        let agrees = matches!(error, ItemError::PossibleMatch { agrees: true, .. });
+        let column = if let ItemError::Problem(problem) = &error { problem.column } else { None };
+        let is_repeated = self.repeats_question(place, &error);
+        let Some(issue) = self.to_issue(place, error) else { return };
+        self.tally(kind, |tally| {
+            tally.held_back += u64::from(issue.what == IssueKind::HeldBack);
+            *match issue.what {
+                IssueKind::Different => &mut tally.different,
+                IssueKind::HeldBack if agrees => &mut tally.different,
+                IssueKind::HeldBack | IssueKind::Refused => &mut tally.refused,
+                _ => &mut tally.failed,
+            } += 1;
+        });
+        self.report.refused_rows.push(RefusedRow { place, column, code: issue.code });
+        if !is_repeated {
+            self.report.issue(issue);
+        }
+    }
+
+    fn count_erased(&mut self, place: ExportPosition) {
+        self.report.of_erased_patients += 1;
+        if self.report.erased_places.len() < ISSUES_MAX {
+            let file = self.file(place);
+            let named = if place.line == 0 { file.to_owned() } else { format!("{file}:{}", place.line) };
+            self.report.erased_places.push(named);
+        }
+    }
+
+    /// Counts an accepted item, even a room or a patient that has no entry of its own.
+    pub(super) fn count_change(&mut self, kind: TallyKind, change: ItemChange) {
+        self.tally(kind, |tally| {
+            *match change {
+                ItemChange::New => &mut tally.new,
+                ItemChange::Updated => &mut tally.updated,
+                ItemChange::Unchanged => &mut tally.unchanged,
+            } += 1;
+        });
+    }
+
+    /// Reports an additional error of an entry that is already counted.
+    pub(super) fn add_issue(&mut self, place: ExportPosition, error: ItemError) {
+        if !self.repeats_question(place, &error)
+            && let Some(issue) = self.to_issue(place, error)
+        {
+            self.report.issue(issue);
+        }
+    }
+
+    pub(super) fn set_aside(&mut self, place: ExportPosition, problem: impl Into<Problem>) {
+        let issue = self.issue_of(place, problem.into());
+        self.report.issue(Issue { what: IssueKind::SetAside, ..issue });
+    }
+
+    /// Counts a resource as skipped, because it turned out not to belong to the clinic.
+    pub(super) fn count_skipped(&mut self, place: ExportPosition) {
+        if let Some(file) = self.report.files.get_mut(place.part as usize) {
+            file.entries = file.entries.saturating_sub(1);
+            file.passed_over += 1;
+        }
+    }
+
+    pub(super) fn duplicate(&mut self, place: ExportPosition, other: String) {
+        if self
+            .report
+            .duplicates
+            .iter()
+            .any(|known| (known.file.as_str(), known.line) == (self.file(place), place.line.into()))
+        {
+            return;
+        }
+        self.report.duplicate_count += 1;
+        if self.report.duplicates.len() < ISSUES_MAX {
+            let (file, line) = (self.file(place).to_owned(), place.line.into());
+            self.report.duplicates.push(ProbableDuplicate { file, line, other });
+        }
+    }
+
+    /// Ends the import early. Only the first reason is kept.
+    pub(super) fn stop(&mut self, why: String, code: Option<u32>) {
+        if self.report.stopped.is_none() {
+            (self.report.stopped, self.report.stopped_code) = (Some(why), code);
+        }
+    }
+
+    pub(super) fn into_report(mut self) -> ImportReport {
+        // Without new patients, the duplicates were already reported by the import that registered them.
+        if self.report.patients.new == 0 {
+            (self.report.duplicates, self.report.duplicate_count) = (Vec::new(), 0);
+        }
+        self.report.causes.sort_by_key(|cause| (std::cmp::Reverse(cause.count), cause.what, cause.code));
+        self.report.elapsed_ms = u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX);
+        self.report
+    }
+
+    pub(super) fn file(&self, place: ExportPosition) -> &str {
+        self.outline(place).map_or("", |outline| &outline.name)
+    }
+
+    /// Formats a place as `FILE:LINE`.
+    pub(super) fn name(&self, place: ExportPosition) -> String {
+        format!("{}:{}", self.file(place), place.line)
+    }
+
+    /// Whether the file may have been cut short in this row.
+    pub(super) fn is_open_line(&self, place: ExportPosition) -> bool {
+        self.outline(place).and_then(|outline| outline.table.as_ref()?.open_line) == Some(place.line)
+    }
+
+    pub(super) fn is_row(&self, place: ExportPosition) -> bool {
+        self.outline(place).is_some_and(|outline| outline.table.is_some())
+    }
+
+    fn outline(&self, place: ExportPosition) -> Option<&PartOutline> {
+        self.export.outlines().get(place.part as usize)
+    }
+
+    fn to_issue(&mut self, place: ExportPosition, item_error: ItemError) -> Option<Issue> {
+        let (file, line) = (self.file(place), place.line.into());
+        Some(match item_error {
+            ItemError::NotTried | ItemError::Erased => return None,
+            ItemError::Problem(problem) => self.issue_of(place, problem),
+            ItemError::UncertainPatient(unsure) => self.issue_of(place, unsure.fault.into()),
+            ItemError::ConflictsWith(fault, other) => {
+                Issue { other: Some(other), ..Issue::from_fault(file, line, fault) }
+            }
+            ItemError::LostColumns(titles) => {
+                Issue { column: Some(titles), ..Issue::from_fault(file, line, Fault::LostColumn) }
+            }
+            ItemError::Call(error) => Issue::from_call_error(file, line, &error),
+            ItemError::Put(error) => {
+                let issue = Issue::new(file, line, IssueKind::Failed, error.to_string(), error.help());
+                Issue { code: error.code(), ..issue }
+            }
+            ItemError::Different(fields) => {
+                let why = "the cluster has other content under this id; nothing was replaced";
+                let help = "compare the two; if the source is right, import with --update";
+                Issue {
+                    code: Some(code::CONTENT_DIFFERS),
+                    fields,
+                    ..Issue::new(file, line, IssueKind::Different, why, help)
+                }
+            }
+            ItemError::PossibleMatch { fields, patient, .. } => {
+                let why = "the patient and all their data were held back: an existing patient has this id or CPF, but may \
+                           be another person";
+                let help = "decide with --same-person or --other-person; give another program a name with --source";
+                let issue = Issue::new(file, line, IssueKind::HeldBack, why, help);
+                let other = Some(patient.patient_id.to_string());
+                if self.report.held.len() < ISSUES_MAX {
+                    self.report.held.push(*patient);
+                }
+                Issue { code: Some(code::PATIENT_HELD), fields, other, ..issue }
+            }
+        })
+    }
+
+    fn issue_of(&self, place: ExportPosition, problem: Problem) -> Issue {
+        let columns = self.outline(place).and_then(|outline| outline.table.as_ref()).map(|table| &table.columns);
+        let column = columns.zip(problem.column).and_then(|(columns, at)| columns.get(usize::from(at)));
+        let other = match problem.fault {
+            Fault::Duplicate { first } => Some(format!("{}:{first}", self.file(place))),
+            _ => None,
+        };
+        let issue = Issue::from_fault(self.file(place), place.line.into(), problem.fault);
+        Issue { column: column.map(|column| column.title.clone()), other, ..issue }
+    }
+
+    fn tally(&mut self, kind: TallyKind, add: impl Fn(&mut ItemCounts)) {
+        let report = &mut self.report;
+        let tally = match kind {
+            TallyKind::Unit => &mut report.organizations,
+            TallyKind::Practitioner => &mut report.practitioners,
+            TallyKind::Room => &mut report.locations,
+            TallyKind::Patient => &mut report.patients,
+            TallyKind::Record | TallyKind::Consent => &mut report.records,
+            TallyKind::Booking | TallyKind::Block => &mut report.appointments,
+            TallyKind::Image => &mut report.images,
+            TallyKind::Document => &mut report.documents,
+        };
+        tally.read += 1;
+        add(tally);
+        let part = match kind {
+            TallyKind::Consent => &mut report.consents,
+            TallyKind::Block => &mut report.blocks,
+            _ => return,
+        };
+        part.read += 1;
+        add(part);
+    }
+}
+
+fn file_report(outline: &PartOutline) -> FileReport {
+    let fault = match outline.verdict {
+        ReadStatus::Read => None,
+        ReadStatus::Ignored(problem) | ReadStatus::Unread(problem, _) => Some(problem.fault),
+    };
+    FileReport {
+        file: outline.name.clone(),
+        format: outline.format,
+        is_read: fault.is_none(),
+        needs_attention: matches!(outline.verdict, ReadStatus::Unread(..)),
+        code: fault.map(|fault| fault.number()),
+        why: fault.map(|fault| fault.to_string()),
+        entries: outline.entries.iter().copied().map(u64::from).sum(),
+        passed_over: outline.passed_over.into(),
+        table: outline.table.as_deref().cloned(),
+    }
+}

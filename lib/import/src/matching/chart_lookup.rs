@@ -1,0 +1,176 @@
+//! Finds a line's chart among the patients of the files first, then in the cluster. [`super::identity`] has the rules.
+//!
+//! | the line has | it means |
+//! |---|---|
+//! | an id or a CPF | its holder, unless anything else in the line says otherwise |
+//! | a name and a birth date | the only patient with both |
+//! | only a name | the only patient with it, unless a telephone differs. For the chart, one of the files or of this source |
+//!
+//! A doubtful line is looked up in [`super::decisions`] before it is held.
+//!
+//! While a patient of the source awaits a decision, an abbreviated name matches no chart in the cluster, because it may mean that
+//! patient.
+
+use super::identity::{PersonIdentity, Phones};
+use super::names;
+use super::roster::ChartRef;
+use crate::labels::short_digest;
+use crate::ledger::{ItemError, UncertainPatient};
+use crate::run::{BatchReader, HaltReason, ImportRun};
+use plantao_import_read::{ColumnMeaning, ExportPosition, Fault, Format, Item, PartOutline, PatientRef, Phase};
+use plantao_net::id::Id;
+use std::collections::HashMap;
+
+pub(crate) const UNKNOWN: Fault = Fault::UnknownReference { field: "patient" };
+
+/// Limit on the names whose telephones are remembered. It exceeds the agenda of any clinic without a table of patients.
+const NAMES_MAX: usize = 200_000;
+
+/// The purpose for which a patient is looked up.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) enum LookupPurpose {
+    /// A record, a consent or a file.
+    Chart,
+    /// A file whose path is all that names its patient.
+    Folder,
+    /// The record of a visit in this unit. An unknown patient is registered there by name.
+    Visit(Id),
+    /// A booking, in this unit if that is known. An unknown patient is registered.
+    Booking(Option<Id>),
+}
+
+/// The telephone numbers that agendas give with a bare name. Two numbers may mean two namesakes.
+#[derive(Default)]
+pub(crate) struct SeenPhones(HashMap<[u8; 8], Phones>);
+
+impl SeenPhones {
+    fn key(who: &PatientRef) -> Option<[u8; 8]> {
+        let is_bare = who.id.is_empty() && who.cpf.is_empty() && who.birth_date.is_empty() && !who.name.is_empty();
+        is_bare.then(|| short_digest(&[names::normalize(&who.name).as_bytes()]))
+    }
+
+    pub(crate) fn of(&self, who: &PatientRef) -> Phones {
+        let key = if self.0.is_empty() { None } else { Self::key(who) };
+        key.and_then(|key| self.0.get(&key).copied()).unwrap_or_default()
+    }
+}
+
+impl ImportRun<'_> {
+    /// Reads the agendas ahead of the import, if they may identify a patient only by name and telephone.
+    pub(crate) async fn survey_phones(&mut self) -> Result<(), HaltReason> {
+        let has = |outline: &PartOutline, meaning| {
+            outline.table.iter().flat_map(|it| &it.columns).any(|it| it.meaning == Some(meaning))
+        };
+        let may_have_bare_names = |outline: &PartOutline| {
+            let is_by_phone = has(outline, ColumnMeaning::Phone) && !has(outline, ColumnMeaning::PatientId);
+            outline.entries[Phase::Appointments as usize] > 0 && (outline.format == Format::Calendar || is_by_phone)
+        };
+        if !self.export.outlines().iter().any(may_have_bare_names) {
+            return Ok(());
+        }
+        let mut batches = BatchReader::read(&self.export, Phase::Appointments);
+        while let Some(entries) = batches.next().await? {
+            for entry in entries {
+                if let Ok(Item::Booking(booking)) = entry.item
+                    && let Some(who) = booking.patient.filter(|who| !who.phone.is_empty())
+                    && let Some(key) = SeenPhones::key(&who).filter(|_| self.seen_phones.0.len() < NAMES_MAX)
+                {
+                    self.seen_phones.0.entry(key).or_default().add(&who.phone);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Finds the chart that `who` refers to. Its label must have been passed to [`Self::resolve_labels`].
+    pub(crate) async fn resolve_chart(
+        &mut self,
+        place: ExportPosition,
+        who: &PatientRef,
+        purpose: LookupPurpose,
+    ) -> Result<ChartRef, ItemError> {
+        if let Some(own) = self.patient_index.chart_of_row(place).filter(|_| self.ledger.is_row(place)) {
+            return own;
+        }
+        let found = match self.look_up(place, who, purpose).await {
+            Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN && purpose == LookupPurpose::Chart => {
+                Box::pin(self.resolve_unknown_number(place, who)).await
+            }
+            found => found,
+        };
+        match found {
+            // The name of a folder need not mean a patient at all.
+            Err(ItemError::UncertainPatient(unsure)) if unsure.is_partial_match && purpose == LookupPurpose::Folder => {
+                Err(unsure.into())
+            }
+            Err(ItemError::UncertainPatient(unsure)) if !who.name.is_empty() => {
+                Box::pin(self.apply_decision(place, who, purpose, unsure)).await
+            }
+            found => found,
+        }
+    }
+
+    /// Handles an unknown patient number, which may be mistyped if the rest of the reference fits somebody.
+    async fn resolve_unknown_number(&mut self, place: ExportPosition, who: &PatientRef) -> Result<ChartRef, ItemError> {
+        let rest = PatientRef { id: String::new(), alias: String::new(), ..who.clone() };
+        let candidate_charts = if who.id.is_empty() || who.name.is_empty() {
+            Vec::new()
+        } else {
+            self.candidate_charts(place, &rest).await
+        };
+        Err(match candidate_charts[..] {
+            [] => UNKNOWN.into(),
+            [one] => UncertainPatient {
+                likeliest: Some(one),
+                ..UncertainPatient::new(Fault::OtherPatient, candidate_charts)
+            }
+            .into(),
+            _ => UncertainPatient::new(Fault::AmbiguousPatient, candidate_charts).into(),
+        })
+    }
+
+    /// Like [`Self::resolve_chart`], but ignores the user's decisions.
+    pub(super) async fn look_up(
+        &mut self,
+        place: ExportPosition,
+        who: &PatientRef,
+        purpose: LookupPurpose,
+    ) -> Result<ChartRef, ItemError> {
+        let listed = match purpose {
+            LookupPurpose::Folder if !who.id.is_empty() => self.patient_index.find_by_any_number(who),
+            _ => self.patient_index.find(who, self.seen_phones.of(who)),
+        };
+        let chart = match listed? {
+            Some(member) => member.chart()?,
+            None => self.find_unlisted(place, who, purpose).await?,
+        };
+        if !who.possible_names.is_empty() {
+            Box::pin(self.check_possible_names(place, &who.possible_names, chart)).await?;
+        }
+        Ok(chart)
+    }
+
+    /// Returns the charts that a reference may mean. Registers no patient, and raises no question.
+    pub(crate) async fn candidate_charts(&mut self, place: ExportPosition, who: &PatientRef) -> Vec<ChartRef> {
+        match self.look_up(place, who, LookupPurpose::Chart).await {
+            Ok(chart) => vec![chart],
+            Err(ItemError::UncertainPatient(unsure)) => unsure.suspects,
+            Err(_) => Vec::new(),
+        }
+    }
+
+    /// Whether the header of a file may be about the patient of `chart`, which `reference` led to.
+    pub(crate) async fn fits_header(
+        &self,
+        reference: &PatientRef,
+        chart: ChartRef,
+        header: &PatientRef,
+    ) -> Result<bool, ItemError> {
+        let listed = self.patient_index.find_by_any_number(reference).ok().flatten();
+        let persona = match listed.filter(|member| member.chart().is_ok_and(|own| own == chart)) {
+            Some(member) => self.patient_index.persona(member),
+            None => PersonIdentity::from_stored(&self.client.patient(chart.patient, 0).await?),
+        };
+        Ok(persona.fits_header(&PersonIdentity::from_reference(header)))
+    }
+}

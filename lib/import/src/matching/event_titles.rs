@@ -1,0 +1,87 @@
+//! Finds the patient in the title of a calendar event. The name of a known patient overrides the reader's guess.
+
+use super::chart_lookup::{LookupPurpose, UNKNOWN};
+use super::names;
+use super::unlisted::REMEMBERED_MAX;
+use crate::ledger::ItemError;
+use crate::run::ImportRun;
+use plantao_import_read::{
+    Booking, BookingStatus, ExportPosition, Fault, PatientRef, TitleMatch, find_patient_in_title, is_common_name,
+    values,
+};
+use std::collections::HashSet;
+
+/// The word pairs that have already been searched for in the cluster.
+#[derive(Default)]
+pub(crate) struct SearchedWordPairs(HashSet<String>);
+
+impl ImportRun<'_> {
+    /// Corrects the patient, service and status of an event. An event that names no patient becomes a block.
+    pub(crate) async fn read_title(
+        &mut self,
+        searched: &mut SearchedWordPairs,
+        place: ExportPosition,
+        booking: &mut Booking,
+    ) -> Result<(), ItemError> {
+        let Some(title) = booking.title.clone().filter(|title| !title.text.is_empty()) else { return Ok(()) };
+        let mut named = find_patient_in_title(&title.text, &|name| {
+            !names::has_dangling_particle(name) && !self.patient_index.with_name(name).is_empty()
+        });
+        if named.is_none() {
+            self.search_pairs(searched, &title.text, booking.patient.as_ref()).await?;
+            let is_known = |name: &str| {
+                !names::has_dangling_particle(name) && self.unlisted.names.contains(&names::normalize(name))
+            };
+            named = find_patient_in_title(&title.text, &is_known);
+        }
+        let Some(TitleMatch { name, service, status, doubt }) = named else {
+            if let Some(guess) = booking.patient.as_ref().filter(|_| !title.names_a_person)
+                && matches!(self.look_up(place, guess, LookupPurpose::Booking(None)).await, Err(ItemError::Problem(it)) if it.fault == UNKNOWN)
+            {
+                (booking.patient, booking.service) =
+                    (None, values::single_line(&title.text, values::SERVICE_CHARS_MAX));
+            }
+            return Ok(());
+        };
+        match doubt {
+            Some(Fault::MayBeCancelled) if booking.status == BookingStatus::Cancelled => {}
+            Some(fault) => return Err(fault.into()),
+            None => {}
+        }
+        if booking.patient.as_ref().is_none_or(|guess| names::normalize(&guess.name) != names::normalize(&name)) {
+            let phone = booking.patient.take().map(|guess| guess.phone).unwrap_or_default();
+            (booking.patient, booking.service) = (Some(PatientRef { name, phone, ..PatientRef::default() }), service);
+        }
+        if let Some(status) = status.filter(|_| booking.status == BookingStatus::Booked) {
+            booking.status = status;
+        }
+        if values::is_outcome_in_future(booking.status, booking.start) {
+            Err(Fault::FutureStatus.into())
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Searches the cluster for each word pair in the title that may begin a name, and remembers the names that it finds.
+    async fn search_pairs(
+        &mut self,
+        searched: &mut SearchedWordPairs,
+        title: &str,
+        guess: Option<&PatientRef>,
+    ) -> Result<(), ItemError> {
+        let (title, guess) = (values::key(title), guess.map(|who| values::key(&who.name)).unwrap_or_default());
+        let words: Vec<&str> = title.split(' ').filter(|word| !names::has_dangling_particle(word)).collect();
+        let may_begin_name = |word: &str| is_common_name(word) || guess.split(' ').next() == Some(word);
+        for pair in words.windows(2).filter(|pair| may_begin_name(pair[0])).map(|pair| pair.join(" ")) {
+            if searched.0.len() < REMEMBERED_MAX && searched.0.insert(pair.clone()) {
+                let found = self.search_name(&pair).await?.patients;
+                self.unlisted.names.extend(
+                    found.iter().map(|patient| {
+                        names::normalize(&plantao_client::patients::displayed_demographics(patient).name)
+                    }),
+                );
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,50 @@
+//! Handles patients without a number whom an update finds under no known label. A corrected name or birth date makes a new label,
+//! so such a row may be a patient who has vanished from the export. The search for a match waits until all other rows are known.
+
+use super::identity::PersonIdentity;
+use super::incoming_patient::IncomingPatient;
+use crate::ledger::ItemError;
+use crate::run::ImportRun;
+use plantao_net::id::Id;
+use plantao_proto::public::v1::{self, find_patients_request::By};
+use std::collections::HashSet;
+
+/// With more unmatched patients than this, the export is a first import rather than a set of corrections.
+pub(crate) const UNMATCHED_MAX: usize = 5_000;
+
+impl ImportRun<'_> {
+    pub(crate) fn is_unmatched(&self, arrival: &IncomingPatient, finding: &v1::ItemFinding) -> bool {
+        let is_unknown = !finding.exists && finding.cpf_holder_id.is_empty() && finding.noted_patient_ids.is_empty();
+        self.client.options.is_update && !arrival.has_id && is_unknown && !finding.is_denied
+    }
+
+    /// Finds for each unmatched patient a similar patient of this source whom no other row of the export matches.
+    pub(crate) async fn find_lookalikes(
+        &self,
+        newcomers: &mut [(IncomingPatient, v1::ItemFinding)],
+    ) -> Result<(), ItemError> {
+        let present = if newcomers.is_empty() { HashSet::new() } else { self.patient_index.registrations() };
+        for (arrival, _) in newcomers {
+            let persona = PersonIdentity::from_values(&arrival.who);
+            let like = v1::Demographics { document: bytes::Bytes::new(), ..arrival.who.clone() };
+            let mut found = self.search(By::Like(like)).await?.patients;
+            let namesakes = self.search_name(&arrival.who.name).await?.patients.into_iter();
+            found.extend(
+                namesakes.filter(|other| persona.compare(&PersonIdentity::from_stored(other)).has_whole_name()),
+            );
+            for other in found {
+                let is_present = |id| Id::from_wire(id).is_ok_and(|id| present.contains(&id));
+                let has_vanished = !is_present(&other.id) && !other.duplicate_ids.iter().any(|id| is_present(id));
+                let may_be = persona.compare(&PersonIdentity::from_stored(&other)).cpf != Some(false);
+                if has_vanished
+                    && may_be
+                    && (self.client.options.source.is_none() || self.is_from_this_source(&other).await?)
+                {
+                    arrival.lookalike = Some(Box::new(other));
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+}

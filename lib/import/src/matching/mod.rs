@@ -1,0 +1,13 @@
+//! Decides which patient a row, a folder, a calendar event or a DICOM header means. A doubtful item is held, never guessed.
+
+pub(crate) mod chart_lookup;
+pub(crate) mod decisions;
+pub mod dicom_header;
+pub(crate) mod event_titles;
+pub(crate) mod identity;
+pub(crate) mod incoming_patient;
+pub(crate) mod lookalikes;
+pub(crate) mod names;
+pub(crate) mod possible_names;
+pub(crate) mod roster;
+pub(crate) mod unlisted;

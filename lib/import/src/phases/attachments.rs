@@ -1,0 +1,466 @@
+//! The last phase: images and documents. Patients and consents must already be imported.
+//!
+//! ```text
+//! whose? ─► open: size, SHA-256, camera's date ─► a DICOM header must name the same patient ─► there already?
+//!        ─► an image: under a consent; or without one, if the patient never objected ─► put, a few at a time
+//! ```
+
+use super::consents::{has_objection, list_consents};
+use crate::client::{ImportClient, concurrently, id_from};
+use crate::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind, UncertainPatient};
+use crate::matching::chart_lookup::{LookupPurpose, UNKNOWN};
+use crate::matching::roster::ChartRef;
+use crate::read_back::ExpectedItem;
+use crate::run::{HaltReason, ImportRun};
+use bytes::Bytes;
+use futures_util::{FutureExt, TryStreamExt};
+use plantao_client::error::Error;
+use plantao_client::images;
+use plantao_client::images::{FileSource, ImageSource, NO_CONSENT, NewDocument, NewImage, PutError, PutOptions};
+use plantao_import_read::{
+    Attachment, AttachmentContent, AttachmentLocation, AttachmentOwner, Body, ExportPosition, Fault, Item, PatientRef,
+    Phase,
+};
+use plantao_net::id::{Id, LabelKind};
+use plantao_net::time::{TIME_MS_MAX, TIME_MS_MIN, unix_ms};
+use plantao_proto::public::v1;
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::SystemTime;
+
+/// The number of concurrent uploads. A few keep links and disks busy, and each holds a few MiB.
+const CONCURRENCY: usize = 4;
+/// Limit on the patients whose consents and images are cached. One patient's files are usually adjacent.
+const PATIENTS_MAX: usize = 1_000;
+
+/// The state that the phase keeps between its batches.
+#[derive(Default)]
+struct AttachmentPhase {
+    patients: HashMap<Id, Arc<PatientFiles>>,
+    /// Counts the rows that agree in every value from which an image id is derived.
+    id_collisions: HashMap<Id, u32>,
+    /// The line that first listed a file for a patient.
+    listed: HashMap<(u32, Option<Id>), ExportPosition>,
+}
+
+/// One patient's consents and images in the cluster.
+struct PatientFiles {
+    /// The consents to clinical images.
+    consents: Vec<v1::Consent>,
+    has_objection: bool,
+    images: Vec<v1::Image>,
+}
+
+/// A file that is ready to be sent.
+struct Upload {
+    id: Id,
+    patient: Option<Id>,
+    unit: Id,
+    kind: String,
+    taken_ms: i64,
+    visit: Option<Id>,
+    consent: Option<Id>,
+    /// The upload id of an image that a node without `CompareItems` already has. That node does the comparison.
+    earlier_upload: Option<Id>,
+    /// The file's FHIR resource from an extract. It may be empty.
+    resource: bytes::Bytes,
+    file: Attachment,
+    content: AttachmentContent,
+}
+
+impl ImportRun<'_> {
+    pub(crate) async fn import_attachments(&mut self) -> Result<(), HaltReason> {
+        let (client, mut state) = (self.client, AttachmentPhase::default());
+        let mut batches = self.begin_phase(Phase::Images);
+        while let Some(items) = self.next(&mut batches).await? {
+            let files = items
+                .into_iter()
+                .filter_map(|(place, item)| if let Item::Attachment(file) = item { Some((place, file)) } else { None });
+            let files: Vec<(ExportPosition, Attachment)> = files.collect();
+            self.resolve_labels(files.iter().flat_map(|(_, file)| references(&file.owner)).collect()).await?;
+            let (mut jobs, mut sent) = (Vec::new(), Vec::new());
+            for (place, file) in files {
+                let mut kind = if file.is_document { TallyKind::Document } else { TallyKind::Image };
+                match Box::pin(self.prepare(&mut state, place, file, &mut kind)).await {
+                    Ok(Some(upload)) => {
+                        // Such a file stands for a resource that was too large for a record.
+                        let is_record = matches!(upload.file.location, AttachmentLocation::Inline(_));
+                        let chart =
+                            upload.patient.filter(|_| is_record).map(|patient| ChartRef { patient, unit: upload.unit });
+                        let marker = chart.map(|chart| (self.labels.marker("file", &[&upload.content.sha256]), chart));
+                        sent.push((kind, place, upload.consent == Some(NO_CONSENT), marker));
+                        jobs.push(upload.put(client, kind).boxed());
+                    }
+                    Ok(None) => self.ledger.count_change(kind, ItemChange::Unchanged),
+                    Err(error) => self.ledger.count(kind, place, Err(error)),
+                }
+            }
+            for ((kind, place, lacks_consent, marker), outcome) in
+                sent.into_iter().zip(concurrently(jobs, CONCURRENCY).await)
+            {
+                if let Some((label, chart)) = marker.filter(|_| outcome.is_err()) {
+                    self.holds.mark(&label, &[chart], v1::HeldReason::Unread);
+                }
+                self.ledger.report.images_without_consent +=
+                    u64::from(lacks_consent && matches!(outcome, Ok(ItemChange::New)));
+                self.ledger.count(kind, place, outcome);
+            }
+        }
+        Ok(())
+    }
+
+    /// Prepares an upload, or returns `None` if the cluster has the file. Sets `kind` from the file's content.
+    async fn prepare(
+        &mut self,
+        state: &mut AttachmentPhase,
+        place: ExportPosition,
+        file: Attachment,
+        kind: &mut TallyKind,
+    ) -> Result<Option<Upload>, ItemError> {
+        let content = self.open(&file).await?;
+        *kind = if content.is_image && !file.is_document { TallyKind::Image } else { TallyKind::Document };
+        let (patient, unit) = match &file.owner {
+            AttachmentOwner::Unit(mention) => (None, self.unit_of(place, Some(mention))?),
+            owner => {
+                let header = content.patient.as_ref().filter(|_| file.sha256.is_none());
+                let found = self.owner(place, owner, header).await;
+                let marker = || self.labels.marker("file", &[&content.sha256]);
+                let chart = match found {
+                    Ok(chart) => chart,
+                    Err(error) => {
+                        self.holds.mark_suspects(marker, &error);
+                        Box::pin(self.report_if_stored(place, &Item::Attachment(file), &error)).await;
+                        return Err(error);
+                    }
+                };
+                self.holds.mark_obsolete(marker);
+                (Some(chart.patient), chart.unit)
+            }
+        };
+        if let AttachmentLocation::Part(part) = file.location
+            && let Some(first) = state.listed.insert((part, patient), place)
+        {
+            state.listed.insert((part, patient), first);
+            return Err(ItemError::ConflictsWith(
+                Fault::Duplicate { first: first.line.into() },
+                self.ledger.name(first),
+            ));
+        }
+        let moment = file.date.or(content.taken).or(content.modified);
+        let own = |kind, label: &str| {
+            let id = (!label.is_empty()).then(|| self.labels.item_id(kind, label));
+            id.map(|id| patient.map_or(id, |patient| self.claims.cluster_id(id, patient)))
+        };
+        let (visit, consent) = (own(LabelKind::Appointment, &file.visit), own(LabelKind::Consent, &file.consent));
+        let mut upload = Upload {
+            id: self.labels.item_id(LabelKind::Image, &file.id),
+            patient,
+            unit,
+            kind: match (file.kind.as_str(), *kind) {
+                ("", TallyKind::Image) => "photo",
+                ("", _) => "other",
+                (given, _) => given,
+            }
+            .to_owned(),
+            taken_ms: moment.map_or(TIME_MS_MIN, |moment| self.instant(unit, moment)),
+            visit,
+            consent,
+            earlier_upload: None,
+            resource: self.file_resources.remove(&self.labels.item_id(LabelKind::Image, &file.id)).unwrap_or_default(),
+            file,
+            content,
+        };
+        let patient_files = match patient.filter(|_| *kind == TallyKind::Image && self.expected.is_none()) {
+            Some(patient) => Some(self.patient_files(state, ChartRef { patient, unit }).await),
+            None => None,
+        };
+        let finding =
+            self.assign_id(state, &mut upload, *kind, patient_files.as_ref().and_then(|of| of.as_deref().ok())).await?;
+        if self.expected.is_some() {
+            let stays_out = !finding.exists && *kind == TallyKind::Image && self.is_refused(state, &mut upload).await;
+            let expected =
+                ExpectedItem::from_finding(*kind, place, &finding, &upload.content.sha256, upload.content.bytes);
+            self.expected.get_or_insert_default().extend(expected.filter(|_| !stays_out));
+            return Ok(None);
+        }
+        if let Some(patient) = patient {
+            let marker = || self.labels.clinician_marker(*kind, patient);
+            match finding.is_denied {
+                true => self.holds.mark(&marker(), &[ChartRef { patient, unit }], v1::HeldReason::Clinician),
+                false => self.holds.mark_obsolete(marker),
+            }
+        }
+        self.client.check_not_withdrawn_here(&finding)?;
+        match finding {
+            _ if finding.is_denied => return Err(Fault::Denied.into()),
+            _ if finding.exists && finding.is_same => return Ok(None),
+            _ if finding.exists => return Err(ItemError::ConflictsWith(Fault::FileDiffers, upload.id.to_string())),
+            _ => {}
+        }
+        if let Some((patient_files, patient)) = patient_files.transpose()?.zip(patient) {
+            self.assign_consent(&mut upload, patient, &patient_files)?;
+            if upload.file.date.is_none() && upload.content.taken.is_none() {
+                self.ledger.set_aside(place, Fault::NoCameraDate);
+            }
+        } else if upload
+            .consent
+            .is_some_and(|id| self.objections.consents.contains(&id) && !self.objections.revoked.contains(&id))
+        {
+            // The signed form of a refusal is stored without a link to a consent.
+            upload.consent = None;
+        }
+        // The same bytes may lie in a second folder.
+        Ok(self.claims.claim_entry(upload.id, place).is_none().then_some(upload))
+    }
+
+    pub(crate) async fn open(&self, file: &Attachment) -> Result<AttachmentContent, Fault> {
+        let (export, file) = (Arc::clone(&self.export), file.clone());
+        tokio::task::spawn_blocking(move || export.content(&file)).await.unwrap_or(Err(Fault::Damaged))
+    }
+
+    /// Finds the chart of a file. `header` is the patient that the file itself names.
+    async fn owner(
+        &mut self,
+        place: ExportPosition,
+        owner: &AttachmentOwner,
+        header: Option<&PatientRef>,
+    ) -> Result<ChartRef, ItemError> {
+        let need =
+            if matches!(owner, AttachmentOwner::OneOf(_)) { LookupPurpose::Folder } else { LookupPurpose::Chart };
+        let (mut found, mut doubt, mut faint): (Vec<(&PatientRef, ChartRef)>, _, _) = (Vec::new(), None, None);
+        for who in references(owner) {
+            match self.resolve_chart(place, who, need).await {
+                Ok(chart) => found.push((who, chart)),
+                // A folder's name need not mean a patient.
+                Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN => {}
+                Err(ItemError::UncertainPatient(unsure)) if unsure.is_partial_match => faint = Some(unsure),
+                Err(error) => doubt = Some(error),
+            }
+        }
+        let charts = || found.iter().map(|(_, chart)| *chart);
+        match doubt {
+            // A folder such as 2024 may also be the number of an erased patient. That must not drop another patient's file.
+            Some(ItemError::Erased) if !found.is_empty() => {
+                return Err(UncertainPatient::new(Fault::AmbiguousPatient, charts()).into());
+            }
+            Some(ItemError::UncertainPatient(mut unsure)) => {
+                unsure.suspect(charts());
+                return Err(unsure.into());
+            }
+            Some(error) => return Err(error),
+            None => {}
+        }
+        let Some((reference, chart)) = found.first().copied() else {
+            return Err(faint.map_or(UNKNOWN.into(), ItemError::UncertainPatient));
+        };
+        if charts().any(|other| other.patient != chart.patient) {
+            return Err(UncertainPatient::new(Fault::AmbiguousPatient, charts()).into());
+        }
+        // The file name may mean another patient: `Lara Helena Zago/Lara Aparecida.jpg`, if Lara Aparecida Zago exists too.
+        for who in references(owner).iter().filter(|who| *who != reference && who.name.contains(' ')) {
+            let others = self.patient_index.beginning_with(&who.name);
+            if !others.is_empty() && !others.contains(&chart) {
+                return Err(UncertainPatient::new(Fault::AmbiguousPatient, others.into_iter().chain([chart])).into());
+            }
+        }
+        match header {
+            Some(header) if !self.fits_header(reference, chart, header).await? => {
+                Err(UncertainPatient::new(Fault::OtherPatient, Some(chart)).into())
+            }
+            _ => Ok(chart),
+        }
+    }
+
+    /// Assigns the upload's id, and asks what the cluster has under that id.
+    async fn assign_id(
+        &self,
+        state: &mut AttachmentPhase,
+        upload: &mut Upload,
+        kind: TallyKind,
+        of: Option<&PatientFiles>,
+    ) -> Result<v1::ItemFinding, ItemError> {
+        let (file, content) = (&upload.file, &upload.content);
+        let owner = upload.patient.unwrap_or(upload.unit);
+        let first_owner = self.decisions.first_registration(owner);
+        let label = |owner| crate::label_by_content(&crate::content_digest(owner, &content.sha256));
+        let by_content = label(owner);
+        // A row of the standard layout states every value from which an image id is derived.
+        let is_described =
+            file.date.is_some() && file.bytes.is_some() && file.sha256.is_some() && kind == TallyKind::Image;
+        let first = match (file.id.is_empty(), is_described) {
+            _ if self.known_by_content.contains(&upload.id) => self.client.secret_id(label(first_owner)).await?,
+            (false, _) => upload.id,
+            (true, false) => self.client.secret_id(by_content.clone()).await?,
+            (true, true) => {
+                let id = |nth| images::image_id(owner, &upload.kind, upload.taken_ms, content.bytes, nth);
+                id(*state.id_collisions.entry(id(0)).and_modify(|count| *count += 1).or_default())
+            }
+        };
+        let query = |id: Bytes| v1::ItemQuery {
+            kind: if kind == TallyKind::Image { v1::ItemKind::Image } else { v1::ItemKind::Document }.into(),
+            id,
+            unit_id: upload.unit.to_wire(),
+            sha256: Bytes::copy_from_slice(&content.sha256),
+            ..Default::default()
+        };
+        let mut finding = self.client.compare_one(query(first.to_wire())).await?;
+        // A file that another cluster has withdrawn has neither a version nor a patient.
+        let is_owners = finding.patient_id == upload.patient.map(Id::to_wire).unwrap_or_default()
+            || (finding.is_same && finding.patient_id == first_owner.to_wire());
+        if finding.version != 0 && !is_owners {
+            finding = self.client.compare_one(query(self.client.secret_id(by_content).await?.to_wire())).await?;
+        }
+        // The chart may already have the file from the web app, from `image put`, or from a table.
+        if let Some(of) = of.filter(|_| !finding.exists && file.id.is_empty() && !is_described) {
+            let alike =
+                of.images.iter().filter(|image| image.bytes == content.bytes).map(|image| query(image.id.clone()));
+            let findings = self.client.call_cluster(Box::pin(self.client.compare(alike.collect()))).await?;
+            finding = findings.into_iter().find(|other| other.exists && other.is_same).unwrap_or(finding);
+        }
+        if !finding.is_denied {
+            upload.id = id_from(&finding.id)?;
+        }
+        Ok(finding)
+    }
+
+    async fn patient_files(
+        &self,
+        state: &mut AttachmentPhase,
+        chart: ChartRef,
+    ) -> Result<Arc<PatientFiles>, ItemError> {
+        if let Some(known) = state.patients.get(&chart.patient) {
+            return Ok(Arc::clone(known));
+        }
+        let (client, patient_id) = (self.client, chart.patient.to_wire());
+        let request =
+            v1::ListImagesRequest { read: Some(client.read), patient_id: patient_id.clone(), ..Default::default() };
+        let images =
+            empty_if_not_found(client.call_cluster(Box::pin(client.cluster.images(request).try_collect())).await)?;
+        let mut consents = empty_if_not_found(list_consents(client, &patient_id).await)?;
+        let foreseen = self.objections.dry_run_consents.get(&chart.patient).into_iter().flatten().cloned();
+        for foreseen in foreseen {
+            let id = self.claims.cluster_id(id_from(&foreseen.id)?, chart.patient).to_wire();
+            if consents.iter().all(|stored| stored.id != id) {
+                consents.push(v1::Consent { id, ..foreseen });
+            }
+        }
+        consents.retain(|consent| consent.purposes().any(|purpose| purpose == v1::Purpose::ClinicalImages));
+        let has_objection = self.objections.by_patient.contains_key(&chart.patient)
+            || has_objection(client, &patient_id, &chart.unit.to_wire()).await?;
+        if state.patients.len() >= PATIENTS_MAX {
+            state.patients.clear();
+        }
+        let patient_files = Arc::new(PatientFiles { consents, has_objection, images });
+        state.patients.insert(chart.patient, Arc::clone(&patient_files));
+        Ok(patient_files)
+    }
+
+    /// Whether an import skips this image because its patient has objected.
+    async fn is_refused(&mut self, state: &mut AttachmentPhase, upload: &mut Upload) -> bool {
+        let Some(patient) = upload.patient else { return false };
+        let Ok(of) = self.patient_files(state, ChartRef { patient, unit: upload.unit }).await else { return false };
+        matches!(self.assign_consent(upload, patient, &of), Err(ItemError::Problem(it)) if it.fault == Fault::ImagesRefused)
+    }
+
+    /// Gives an image the consent that covers it, or [`NO_CONSENT`].
+    fn assign_consent(&self, upload: &mut Upload, patient: Id, of: &PatientFiles) -> Result<(), ItemError> {
+        if let Some(there) = of.images.iter().find(|image| image.id == upload.id.to_wire()) {
+            (upload.earlier_upload, upload.consent) =
+                (Some(id_from(&there.upload_id)?), Some(id_from(&there.consent_id)?));
+            return Ok(());
+        }
+        let now_ms = unix_ms(SystemTime::now());
+        let refused_ms = self.objections.by_patient.get(&patient).copied().flatten();
+        // A later refusal ends an earlier consent. An undated refusal does not affect a consent that the row names.
+        let refused_ms = refused_ms.filter(|refused_ms| *refused_ms < TIME_MS_MAX || upload.consent.is_none());
+        let is_objected =
+            |id: Id| self.objections.consents.iter().any(|objected| self.claims.cluster_id(*objected, patient) == id);
+        let covers = |consent: &&v1::Consent| {
+            !consent.revoked
+                && consent.valid_from_ms <= now_ms
+                && (consent.valid_until_ms == 0 || now_ms < consent.valid_until_ms)
+                && refused_ms.is_none_or(|refused_ms| consent.valid_from_ms > refused_ms)
+                && upload.consent.is_none_or(|named| named.to_wire() == consent.id)
+                && !Id::from_wire(&consent.id).is_ok_and(|id| of.has_objection && is_objected(id))
+        };
+        let covering =
+            of.consents.iter().filter(covers).min_by_key(|consent| (consent.valid_from_ms, consent.id.clone()));
+        // A consent that has expired or has not yet begun is also a limit.
+        let is_limited = of.has_objection || of.consents.iter().any(|consent| !consent.revoked);
+        upload.consent = Some(match covering {
+            Some(consent) => id_from(&consent.id)?,
+            None if is_limited => return Err(Fault::ImagesRefused.into()),
+            None if upload.consent.is_some() => return Err(Fault::UnknownReference { field: "consent" }.into()),
+            None => NO_CONSENT,
+        });
+        Ok(())
+    }
+}
+
+impl Upload {
+    async fn put(self, client: &ImportClient, kind: TallyKind) -> ItemOutcome {
+        let source: Arc<dyn ImageSource> = match self.content.body {
+            Body::Memory(bytes) => Arc::new(bytes),
+            Body::File(file) => Arc::new(FileSource::new(file).map_err(|_| Fault::NoFile)?),
+        };
+        let Some(writer) = client.writer().await? else { return Ok(ItemChange::New) };
+        let options = PutOptions {
+            sha256: Some(self.content.sha256),
+            is_there: self.earlier_upload.is_some(),
+            document: self.resource,
+            ..Default::default()
+        };
+        let Attachment { name, remarks, .. } = self.file;
+        let put = match self.patient.filter(|_| kind == TallyKind::Image) {
+            Some(patient_id) => {
+                let image = NewImage {
+                    upload_id: self.earlier_upload.unwrap_or_else(|| images::upload_id(self.id)),
+                    image_id: self.id,
+                    patient_id,
+                    unit_id: self.unit,
+                    visit_id: self.visit,
+                    consent_id: self.consent.unwrap_or(NO_CONSENT),
+                    kind: self.kind,
+                    media_type: v1::MediaType::Unspecified,
+                    taken_ms: self.taken_ms,
+                    name,
+                    remarks,
+                };
+                Box::pin(writer.put_image_with(&image, source, &options, |_| {})).await
+            }
+            None => {
+                let consent_id = self.consent.filter(|_| self.kind == images::KIND_CONSENT_FORM);
+                let (id, patient_id, unit_id) = (self.id, self.patient, self.unit);
+                let document = NewDocument {
+                    id,
+                    patient_id,
+                    unit_id,
+                    consent_id,
+                    kind: self.kind,
+                    date_ms: self.taken_ms,
+                    name,
+                    remarks,
+                };
+                Box::pin(writer.put_document(&document, source, &options, |_| {})).await
+            }
+        };
+        client.note_response(if let Err(PutError::Call(error)) = &put { Some(error) } else { None });
+        Ok(if images::is_new(&put?) { ItemChange::New } else { ItemChange::Unchanged })
+    }
+}
+
+pub(crate) fn references(owner: &AttachmentOwner) -> &[PatientRef] {
+    match owner {
+        AttachmentOwner::Patient(who) => std::slice::from_ref(who),
+        AttachmentOwner::OneOf(all) => all,
+        AttachmentOwner::Unit(_) => &[],
+    }
+}
+
+/// Turns "not found" into an empty list, because a dry run has not registered its patients.
+fn empty_if_not_found<T>(listed: Result<Vec<T>, ItemError>) -> Result<Vec<T>, ItemError> {
+    match listed {
+        Err(ItemError::Call(Error::NotFound(_))) => Ok(Vec::new()),
+        listed => listed,
+    }
+}

@@ -1,0 +1,110 @@
+//! Finds future bookings that the source imported earlier, and that its current export lacks. Most programs delete a booking
+//! instead of cancelling it, but an export may also be partial. So they are listed, and cancelled only if the caller says so.
+
+use super::BookingPhase;
+use crate::MissingBookings;
+use crate::client::{format_id, id_from};
+use crate::ledger::{ItemError, TallyKind};
+use crate::phases::bookings;
+use crate::run::{HaltReason, ImportRun};
+use bytes::Bytes;
+use futures_util::TryStreamExt;
+use plantao_client::error::Error;
+use plantao_import_read::{ExportPosition, Fault, Phase, ReadStatus, TableKind};
+use plantao_net::id::Id;
+use plantao_net::time::{TIME_MS_MAX, unix_ms};
+use plantao_proto::public::v1::{self, list_appointments_request::Of};
+use std::collections::{BTreeSet, HashSet};
+use std::time::SystemTime;
+
+/// The part of the agenda that an export covers.
+#[derive(Default)]
+pub(crate) struct AgendaCoverage {
+    pub(crate) units: BTreeSet<Id>,
+    /// The professionals in the export. A source may export each professional's calendar separately.
+    practitioners: HashSet<Bytes>,
+    /// The ids and the starts of rows that are in the export, but were not imported.
+    held_ids: HashSet<Id>,
+    held_starts: HashSet<i64>,
+    /// A row could not be read, so any missing booking may be that row, or come after the point where the export was truncated.
+    pub(crate) has_unread_rows: bool,
+}
+
+impl AgendaCoverage {
+    pub(crate) fn add(&mut self, unit: Id, practitioner: Id) {
+        self.units.insert(unit);
+        self.practitioners.insert(practitioner.to_wire());
+    }
+
+    /// Notes a held row. Its start counts even if it has an id, because its booking gets another id if that id was taken.
+    pub(crate) fn add_held(&mut self, id: Option<Id>, start_ms: i64) {
+        self.held_ids.extend(id);
+        self.held_starts.insert(start_ms);
+    }
+}
+
+impl ImportRun<'_> {
+    pub(super) async fn handle_missing_bookings(&mut self, agenda: &mut BookingPhase) -> Result<(), HaltReason> {
+        let Some(place) = self.place_of_whole_agenda() else { return Ok(()) };
+        let (client, coverage) = (self.client, &self.coverage);
+        let has_unread_rows = coverage.has_unread_rows || self.history.has_cut_rows();
+        for unit in &coverage.units {
+            let (of, from_ms) = (Some(Of::UnitId(unit.to_wire())), unix_ms(SystemTime::now()));
+            let request =
+                v1::ListAppointmentsRequest { read: Some(client.read), of, from_ms, to_ms: TIME_MS_MAX, page: None };
+            let is_absent = |booking: &v1::Appointment| {
+                let (Ok(id), Some(slot)) = (Id::from_wire(&booking.id), &booking.slot) else { return false };
+                booking.state() == v1::AppointmentState::Booked
+                    && slot.start_ms > from_ms
+                    // A dry run still finds the bookings that it would have cancelled.
+                    && !agenda.occupancy.has_vacated(&booking.id)
+                    && coverage.practitioners.contains(&slot.practitioner_id)
+                    && !(self.claims.has(id)
+                        || coverage.held_ids.contains(&id)
+                        || coverage.held_starts.contains(&slot.start_ms))
+            };
+            let absent =
+                client.cluster.appointments(request).try_filter(|booking| std::future::ready(is_absent(booking)));
+            let absent: Vec<v1::Appointment> = match Box::pin(absent).try_collect().await {
+                // The unit's rows were already refused individually.
+                Err(Error::Denied(_)) => continue,
+                absent => absent?,
+            };
+            let cancelling = |booking: v1::Appointment| {
+                let state = v1::AppointmentState::Cancelled.into();
+                let cancelled =
+                    v1::Booking { patient_id: booking.patient_id, slot: booking.slot, state, ..Default::default() };
+                v1::ItemQuery { id: booking.id, ..bookings::query(*unit, cancelled) }
+            };
+            let queries: Vec<v1::ItemQuery> = absent.into_iter().map(cancelling).collect();
+            for finding in client.compare(queries).await? {
+                if !finding.is_of_source || finding.is_changed_by_staff || self.claims.has(id_from(&finding.id)?) {
+                    continue;
+                }
+                if client.options.missing == MissingBookings::Cancel && !has_unread_rows {
+                    agenda.occupancy.vacate(&finding.id);
+                    match bookings::cancel(client, &finding).await {
+                        Ok(change) => self.ledger.count_change(TallyKind::Booking, change),
+                        Err(error) => self.ledger.add_issue(place, error),
+                    }
+                } else {
+                    self.ledger.add_issue(place, ItemError::ConflictsWith(Fault::Vanished, format_id(&finding.id)));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the first file of the agenda, if this import can tell which bookings have vanished.
+    fn place_of_whole_agenda(&self) -> Option<ExportPosition> {
+        let (options, outlines) = (&self.client.options, self.export.outlines());
+        let may_be_agenda = |kind: Option<TableKind>| kind == Some(TableKind::Agenda);
+        let is_partial = self.export.has_refused_rows()
+            || outlines.iter().any(|it| {
+                matches!(it.verdict, ReadStatus::Unread(..)) && may_be_agenda(it.table.as_ref().and_then(|it| it.kind))
+            });
+        let is_asked = options.is_update && options.source.is_some() && options.missing != MissingBookings::Keep;
+        let part = (0..).zip(outlines).find(|(_, outline)| outline.entries[Phase::Appointments as usize] > 0)?.0;
+        (is_asked && !is_partial).then_some(ExportPosition { part, line: 0 })
+    }
+}

@@ -1,0 +1,419 @@
+//! The agenda phase. A booking whose slot is free is written at once. A booking that overlaps another waits for the end of the
+//! phase, because a later line may move or cancel the other. [`super::overlaps`] then decides.
+
+pub(crate) mod blocks;
+pub(crate) mod missing;
+mod overlaps;
+mod swap;
+
+use crate::ITEMS_AT_ONCE;
+use crate::client::{ImportClient, concurrently, id_from};
+use crate::item_ids::{Candidate, IdentifiedItem};
+use crate::labels::{sha256, short_digest};
+use crate::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind};
+use crate::matching::chart_lookup::LookupPurpose;
+use crate::matching::event_titles::SearchedWordPairs;
+use crate::run::{HaltReason, ImportRun, ItemWithDoubt};
+use blocks::PendingBlock;
+use bytes::Bytes;
+use futures_util::FutureExt;
+use overlaps::Occupancy;
+use plantao_import_read::{BookingStatus, Doubt, ExportPosition, Fault, Item, Phase};
+use plantao_import_words::columns::booking_details;
+use plantao_net::id::{Id, LabelKind, id_for_label};
+use plantao_proto::imports::ENCAIXE_REASON;
+use plantao_proto::public::v1::batch_write::Write;
+use plantao_proto::public::v1::{self, AppointmentState};
+use std::collections::{HashMap, HashSet};
+
+/// Limit on the bookings that wait for the end of the phase. Above it, they are decided earlier.
+const WAITING_MAX: usize = 20_000;
+/// A longer id, such as a UUID or a calendar event's id, is not a counter that two units could both reach.
+const NUMBER_BYTES_MAX: usize = 16;
+/// The longest booking that a node accepts.
+pub(super) const LENGTH_MS_MAX: i64 = 24 * 60 * 60 * 1000;
+
+/// A booking with its document.
+pub(crate) type BookingItem = IdentifiedItem<Bytes>;
+
+/// The state that the phase keeps between its batches.
+#[derive(Default)]
+pub(crate) struct BookingPhase {
+    /// Slots that this import has assigned, and that the cluster's last responses do not show.
+    pub(super) occupancy: Occupancy,
+    pub(crate) waiting: Vec<BookingItem>,
+    pub(crate) blocks: Vec<PendingBlock>,
+    /// The parts whose table has lost its ids.
+    pub(super) without_ids: HashSet<u32>,
+    /// The missing values of each row in the current batch.
+    pub(super) blanks: HashMap<ExportPosition, MissingValues>,
+    /// For the source's history: whether every accepted row had each trait.
+    pub(super) traits: HashMap<u32, bool>,
+    /// The allergies that events mention, and their digests.
+    possible_allergies: Vec<ItemWithDoubt>,
+    mentioned: HashSet<[u8; 12]>,
+    searched: SearchedWordPairs,
+    /// Counts the rows without an id that share patient, professional and start. One may be cancelled, and the next booked.
+    alike: HashMap<[u8; 12], u16>,
+}
+
+/// The values that a row lacks.
+#[derive(Clone, Copy)]
+pub(super) struct MissingValues {
+    pub(crate) status: bool,
+    pub(crate) unit: bool,
+}
+
+impl BookingPhase {
+    /// Notes an event's possible allergy once, because a series mentions the same allergy on each of its days.
+    fn note_possible_allergy(&mut self, place: ExportPosition, booking: &plantao_import_read::Booking) {
+        let document = booking.title.as_ref().and_then(|title| title.possible_allergy.clone());
+        let (Some(document), Some(patient)) = (document, booking.patient.clone()) else { return };
+        if self.mentioned.insert(short_digest(&[patient.name.as_bytes(), patient.phone.as_bytes(), &document])) {
+            let (id, kind) = (String::new(), "AllergyIntolerance".to_owned());
+            let record = plantao_import_read::Record {
+                id,
+                patient,
+                kind,
+                authored: None,
+                is_entered_in_error: false,
+                document,
+                legacy_document: None,
+                unit: None,
+                visit: Some(plantao_import_read::VisitUnit { unit: booking.unit.clone() }),
+            };
+            let doubt = Doubt::Possible { problem: Fault::PossibleAllergy.into(), is_answered: false };
+            self.possible_allergies.push((place, Item::Record(record), Some(doubt)));
+        }
+    }
+}
+
+impl BookingItem {
+    pub(crate) fn booking(&self) -> v1::Booking {
+        self.query.booking.clone().unwrap_or_default()
+    }
+
+    pub(crate) fn slot(&self) -> v1::Slot {
+        self.booking().slot.unwrap_or_default()
+    }
+
+    pub(super) fn holds_slot(&self) -> bool {
+        !matches!(self.booking().state(), AppointmentState::Cancelled | AppointmentState::NoShow)
+    }
+
+    /// Whether the booking needs a slot that it does not hold yet.
+    pub(super) fn needs_slot(&self) -> bool {
+        self.holds_slot() && (self.finding.slot != Some(self.slot()) || !self.finding.holders.is_empty())
+    }
+}
+
+impl ImportRun<'_> {
+    pub(crate) async fn bookings(&mut self) -> Result<(), HaltReason> {
+        let mut agenda = BookingPhase::default();
+        let mut batches = self.begin_phase(Phase::Appointments);
+        while let Some(items) = self.next(&mut batches).await? {
+            let mut candidates = self.booking_candidates(&mut agenda, items).await?;
+            let findings = self.compare_candidates(&mut candidates).await?;
+            let wanted = self.assign_ids(candidates, findings).await?;
+            let mut wanted = Box::pin(self.without_lost_columns(&mut agenda, wanted)).await;
+            for one in &mut wanted {
+                agenda.traits.extend(self.command_trait(one.place, &one.query.unit_id).map(|it| (it, true)));
+                if let Err(error) = self.cancel_displaced(&mut agenda, one).await {
+                    self.ledger.add_issue(one.place, error);
+                }
+            }
+            self.write_unblocked(&mut agenda, wanted).await?;
+            Box::pin(self.import_late_records(std::mem::take(&mut agenda.possible_allergies))).await?;
+            if agenda.waiting.len() >= WAITING_MAX {
+                Box::pin(self.resolve_overlaps(&mut agenda)).await?;
+            }
+        }
+        self.history.note_traits(std::mem::take(&mut agenda.traits));
+        Box::pin(self.handle_missing_bookings(&mut agenda)).await?;
+        Box::pin(self.resolve_overlaps(&mut agenda)).await?;
+        Box::pin(self.blocks(agenda.blocks)).await
+    }
+
+    /// Returns the bookings of a batch, and adds its blocks to `agenda`.
+    pub(crate) async fn booking_candidates(
+        &mut self,
+        agenda: &mut BookingPhase,
+        items: Vec<(ExportPosition, Item)>,
+    ) -> Result<Vec<Candidate<Bytes>>, HaltReason> {
+        let bookings = items
+            .into_iter()
+            .filter_map(|(place, item)| if let Item::Booking(booking) = item { Some((place, booking)) } else { None });
+        let bookings: Vec<(ExportPosition, plantao_import_read::Booking)> = bookings.collect();
+        self.resolve_labels(bookings.iter().filter_map(|(_, booking)| booking.patient.as_ref()).collect()).await?;
+        let (mut candidates, mut released) = (Vec::new(), Vec::new());
+        let blanks =
+            |it: &plantao_import_read::Booking| MissingValues { status: it.lacks_status, unit: it.unit.is_none() };
+        agenda.blanks = bookings.iter().map(|(place, booking)| (*place, blanks(booking))).collect();
+        for (place, mut booking) in bookings {
+            let drafted = match Box::pin(self.read_title(&mut agenda.searched, place, &mut booking)).await {
+                Err(error) => Err(error),
+                Ok(()) => match &booking.patient {
+                    Some(who) if self.is_placeholder_patient(who) && booking.service.is_empty() => Ok(()),
+                    Some(who) if !self.is_placeholder_patient(who) => {
+                        self.booking_candidate(agenda, place, &booking).await.map(|candidate| {
+                            released.extend(
+                                (!booking.legacy_id.is_empty()).then(|| (candidates.len(), booking.legacy_id.clone())),
+                            );
+                            agenda.note_possible_allergy(place, &booking);
+                            candidates.push(candidate);
+                        })
+                    }
+                    _ => self.collect_block(&mut agenda.blocks, place, &booking).await,
+                },
+            };
+            if let Err(error) = drafted {
+                self.note_held_booking(&booking);
+                Box::pin(self.report_if_stored(place, &Item::Booking(booking), &error)).await;
+                self.ledger.count(TallyKind::Booking, place, Err(error));
+            }
+        }
+        self.keep_legacy_ids(&mut candidates, released).await?;
+        Ok(candidates)
+    }
+
+    /// Early imports stored a patient's first booking under the patient's number. That booking keeps its id.
+    async fn keep_legacy_ids(
+        &self,
+        candidates: &mut [Candidate<Bytes>],
+        labels: Vec<(usize, String)>,
+    ) -> Result<(), HaltReason> {
+        let ids: Vec<(usize, Id)> =
+            labels.into_iter().map(|(at, label)| (at, self.labels.item_id(LabelKind::Appointment, &label))).collect();
+        let queries = ids.iter().map(|(at, id)| v1::ItemQuery { id: id.to_wire(), ..candidates[*at].query.clone() });
+        for ((at, id), finding) in ids.iter().zip(self.client.compare(queries.collect()).await?) {
+            let (one, start_ms) = (&mut candidates[*at], finding.slot.map(|slot| slot.start_ms));
+            let wanted = one.query.booking.as_ref().and_then(|booking| booking.slot.as_ref());
+            if finding.patient_id == one.chart.patient.to_wire() && start_ms == wanted.map(|slot| slot.start_ms) {
+                one.id = *id;
+            }
+        }
+        Ok(())
+    }
+
+    /// Notes a row that is not imported, so that its booking does not count as vanished.
+    pub(crate) fn note_held_booking(&mut self, booking: &plantao_import_read::Booking) {
+        let id = (!booking.id.is_empty()).then(|| self.labels.item_id(LabelKind::Appointment, &booking.id));
+        let unit =
+            booking.unit.as_ref().and_then(|unit| self.directory.find_mentioned_unit(unit)).or(self.directory.default);
+        let start_ms = self.instant(unit.unwrap_or(Id::from_bytes([0; 16])), booking.start);
+        self.coverage.add_held(id, start_ms);
+    }
+
+    /// Databases write 0 for "no patient", but a list may also count its patients from 0.
+    fn is_placeholder_patient(&self, who: &plantao_import_read::PatientRef) -> bool {
+        who.id == "0" && who.name.is_empty() && who.cpf.is_empty() && self.patient_index.by_label("0").is_none()
+    }
+
+    async fn booking_candidate(
+        &mut self,
+        agenda: &mut BookingPhase,
+        place: ExportPosition,
+        booking: &plantao_import_read::Booking,
+    ) -> Result<Candidate<Bytes>, ItemError> {
+        let state = state(booking.status);
+        let unit = self.unit_of_booking(place, booking)?;
+        // A refused row must not leave a patient behind, so the row is validated before its patient is registered.
+        let clock = unit.unwrap_or(Id::from_bytes([0; 16]));
+        if !(1..=LENGTH_MS_MAX).contains(&(self.instant(clock, booking.end) - self.instant(clock, booking.start))) {
+            return Err(Fault::BadLength.into());
+        }
+        if let Some(unit) = unit.filter(|_| booking.practitioner.is_none()) {
+            self.practitioner_of(unit, None).await?;
+        }
+        let chart = self
+            .resolve_chart(
+                place,
+                booking.patient.as_ref().unwrap_or(&plantao_import_read::PatientRef::default()),
+                LookupPurpose::Booking(unit),
+            )
+            .await;
+        let chart = match chart {
+            Err(ItemError::Problem(problem))
+                if unit.is_none() && problem.fault == crate::matching::chart_lookup::UNKNOWN =>
+            {
+                Err(Fault::NoUnit)?
+            }
+            chart => chart?,
+        };
+        let unit = unit.unwrap_or(chart.unit);
+        let practitioner = self.practitioner_of(unit, booking.practitioner.as_ref()).await?;
+        let room = self.room_of(unit, practitioner, booking.room.as_ref()).await?;
+        let (start_ms, end_ms) = (self.instant(unit, booking.start), self.instant(unit, booking.end));
+        let id = match booking.id.as_str() {
+            "" => {
+                let label = format!("{} {practitioner} {start_ms}", chart.patient);
+                let alike = agenda
+                    .alike
+                    .entry(short_digest(&[label.as_bytes()]))
+                    .and_modify(|count| *count = count.saturating_add(1));
+                id_for_label(LabelKind::Appointment, &format!("{label} {}", alike.or_default()))
+            }
+            label => self.labels.item_id(LabelKind::Appointment, label),
+        };
+        let slot = v1::Slot {
+            unit_id: unit.to_wire(),
+            practitioner_id: practitioner.to_wire(),
+            room_id: room.to_wire(),
+            start_ms,
+            end_ms,
+        };
+        let wanted = v1::Booking {
+            patient_id: chart.patient.to_wire(),
+            slot: Some(slot),
+            state: state.into(),
+            confirmed: booking.status == BookingStatus::Confirmed,
+            service: booking.service.clone(),
+        };
+        self.coverage.add(unit, practitioner);
+        let details = sha256(booking_details(&booking.document).as_bytes());
+        Ok(Candidate {
+            place,
+            kind: TallyKind::Booking,
+            id,
+            has_own_id: !booking.id.is_empty(),
+            has_number: (1..=NUMBER_BYTES_MAX).contains(&booking.id.len()),
+            chart,
+            record_kind: String::new(),
+            content: short_digest(&[&booking.document]),
+            query: v1::ItemQuery { details_sha256: details, ..query(unit, wanted) },
+            item: booking.document.clone(),
+        })
+    }
+
+    /// Cancels the old booking if the source gave its id to another patient, because a booking's patient cannot change.
+    async fn cancel_displaced(&self, agenda: &mut BookingPhase, one: &mut BookingItem) -> Result<(), ItemError> {
+        let Some(old) = one.displaced.take() else { return Ok(()) };
+        let booking = cancellation(self.client, &old).await?;
+        let cancelled = v1::ItemQuery { id: old.id.clone(), ..query(id_from(&old.unit_id)?, booking) };
+        let finding = self.client.compare_one(cancelled.clone()).await?;
+        if !finding.is_same {
+            agenda.occupancy.vacate(&finding.id);
+            put(self.client, &finding, cancelled.booking, Bytes::new(), OverlapPolicy::Refuse).await?;
+        }
+        Ok(())
+    }
+
+    /// Writes the bookings whose slots are free, and queues the others.
+    pub(super) async fn write_unblocked(
+        &mut self,
+        agenda: &mut BookingPhase,
+        wanted: Vec<BookingItem>,
+    ) -> Result<(), HaltReason> {
+        agenda.occupancy.refresh(self.client);
+        let mut free = Vec::new();
+        for one in wanted {
+            if one.finding.exists {
+                let is_moved = one.finding.slot != Some(one.slot());
+                let fields = vec![if is_moved { "start" } else { "status" }];
+                let settled = match one.finding.is_same {
+                    true => Some(Ok(ItemChange::Unchanged)),
+                    false => self.client.check_update(&one.finding, fields).err().map(Err),
+                };
+                if let Some(outcome) = settled {
+                    self.ledger.count(TallyKind::Booking, one.place, outcome);
+                    continue;
+                }
+            }
+            if agenda.occupancy.is_free(&one) {
+                agenda.occupancy.occupy(&one);
+                free.push(one);
+            } else {
+                agenda.waiting.push(one);
+            }
+        }
+        self.write_bookings(free, OverlapPolicy::Refuse).await;
+        Ok(())
+    }
+
+    pub(super) async fn write_bookings(&mut self, wanted: Vec<BookingItem>, overlap: OverlapPolicy) {
+        let client = self.client;
+        let write = |one: BookingItem| {
+            async move {
+                let outcome = put(client, &one.finding, one.query.booking.clone(), one.item, overlap).await;
+                (one.place, client.ignore_concurrent_duplicate(outcome, &one.query).await)
+            }
+            .boxed()
+        };
+        for (place, outcome) in concurrently(wanted.into_iter().map(write).collect(), ITEMS_AT_ONCE).await {
+            let is_written = matches!(outcome, Ok(ItemChange::New | ItemChange::Updated));
+            self.ledger.report.encaixes += u64::from(is_written && overlap == OverlapPolicy::Encaixe);
+            self.ledger.count(TallyKind::Booking, place, outcome);
+        }
+    }
+}
+
+/// Whether a booking may share its time.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum OverlapPolicy {
+    Refuse,
+    Encaixe,
+}
+
+pub(super) async fn put(
+    client: &ImportClient,
+    finding: &v1::ItemFinding,
+    booking: Option<v1::Booking>,
+    document: Bytes,
+    overlap: OverlapPolicy,
+) -> ItemOutcome {
+    let appointment_id = finding.id.clone();
+    let encaixe_reason = if overlap == OverlapPolicy::Encaixe { ENCAIXE_REASON } else { "" }.to_owned();
+    let request = v1::PutAppointmentRequest {
+        header: None,
+        appointment_id,
+        seen_version: finding.version,
+        booking,
+        encaixe_reason,
+        document,
+        replaces_document: finding.exists,
+    };
+    let change = client.create_batched(Write::PutAppointment(request)).await?;
+    Ok(if finding.exists && change == ItemChange::New { ItemChange::Updated } else { change })
+}
+
+/// Reads a booking from the cluster, with its service and its document.
+pub(crate) async fn stored(client: &ImportClient, id: &Bytes) -> Result<v1::Appointment, ItemError> {
+    let request = v1::GetAppointmentRequest { read: Some(client.read), appointment_id: id.clone(), content: true };
+    Ok(client.call_cluster(client.cluster.get_appointment(request)).await?.appointment.unwrap_or_default())
+}
+
+/// Builds the cancellation of a stored booking, which keeps its service.
+async fn cancellation(client: &ImportClient, finding: &v1::ItemFinding) -> Result<v1::Booking, ItemError> {
+    Ok(cancelled(finding, stored(client, &finding.id).await?.service))
+}
+
+/// Cancels a booking, which keeps its document.
+pub(super) async fn cancel(client: &ImportClient, finding: &v1::ItemFinding) -> ItemOutcome {
+    put(client, finding, Some(cancellation(client, finding).await?), Bytes::new(), OverlapPolicy::Refuse).await
+}
+
+/// Builds a cancelled booking with the stored patient and slot.
+pub(super) fn cancelled(finding: &v1::ItemFinding, service: String) -> v1::Booking {
+    let (patient_id, slot) = (finding.patient_id.clone(), finding.slot.clone());
+    v1::Booking { patient_id, slot, state: AppointmentState::Cancelled.into(), confirmed: false, service }
+}
+
+pub(crate) fn query(unit: Id, booking: v1::Booking) -> v1::ItemQuery {
+    v1::ItemQuery {
+        kind: v1::ItemKind::Appointment.into(),
+        unit_id: unit.to_wire(),
+        booking: Some(booking),
+        ..Default::default()
+    }
+}
+
+/// The state of a booking with this status.
+pub const fn state(status: BookingStatus) -> AppointmentState {
+    match status {
+        BookingStatus::Booked | BookingStatus::Confirmed => AppointmentState::Booked,
+        BookingStatus::Arrived => AppointmentState::Arrived,
+        BookingStatus::Closed => AppointmentState::Closed,
+        BookingStatus::Cancelled => AppointmentState::Cancelled,
+        BookingStatus::NoShow => AppointmentState::NoShow,
+    }
+}

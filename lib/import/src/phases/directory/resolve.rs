@@ -1,0 +1,267 @@
+//! Resolves an item's unit, professional and room. Tables and calendars have only names and numbers, so a professional or a room
+//! that the cluster lacks is registered when the first booking needs it.
+
+use super::{Directory, DirectoryEntry, REMEMBERED_MAX, label, only};
+use crate::labels::content_label;
+use crate::ledger::{ItemChange, ItemError, TallyKind};
+use crate::run::ImportRun;
+use bytes::Bytes;
+use plantao_client::error::Error;
+use plantao_import_read::values::{key, single_line};
+use plantao_import_read::{Booking, DirectoryRef, ExportPosition, Fault, Moment};
+use plantao_net::id::{Id, LabelKind, id_for_label, id_of};
+use plantao_proto::public::v1::EntryKind;
+
+/// The longest name that a node accepts.
+const NAME_CHARS_MAX: usize = 300;
+/// Words before a name that one program writes and another does not.
+const TITLES: [&str; 8] = ["dr", "dra", "doutor", "doutora", "prof", "profa", "unidade", "clinica"];
+
+/// A name without case, accents and titles.
+pub(super) fn bare_name(name: &str) -> String {
+    let name = key(name);
+    let rest: Vec<&str> = name.split(' ').skip_while(|word| TITLES.contains(word)).collect();
+    if rest.is_empty() { name } else { rest.join(" ") }
+}
+
+impl Directory {
+    /// Finds a unit by its short name, its id or its name.
+    pub(super) fn find_unit(&self, text: &str) -> Option<Id> {
+        let by_id = Some(id_of(LabelKind::Unit, text)).filter(|id| self.units.contains_key(id));
+        self.unit_labels.get(text).copied().or(by_id).or_else(|| {
+            let name = bare_name(text);
+            let fits = |unit: &&DirectoryEntry| {
+                unit.names().chain([unit.label.as_str()]).any(|known| bare_name(known) == name)
+            };
+            only(self.units.values().filter(fits)).map(|unit| unit.unit)
+        })
+    }
+
+    pub(crate) fn find_mentioned_unit(&self, mention: &DirectoryRef) -> Option<Id> {
+        match mention {
+            DirectoryRef::Id(text) => self.find_unit(text),
+            DirectoryRef::Named { code, name } => self.find_unit(name).or_else(|| self.find_unit(code)),
+        }
+    }
+
+    /// The professional or room with this number in the source, else with this name. A professional may work in any unit.
+    fn find(&self, kind: EntryKind, unit: Id, label: &str, name: &str) -> Result<Option<Id>, Fault> {
+        let (name, is_person) = (bare_name(name), kind == EntryKind::Practitioner);
+        let all = if is_person { &self.practitioners } else { &self.rooms };
+        let has_name =
+            |listed: &DirectoryEntry| !name.is_empty() && listed.names().any(|known| bare_name(known) == name);
+        let here = || all.iter().filter(|(_, listed)| listed.unit == unit);
+        // Another source may use the same number for somebody else.
+        let is_numbered = |listed: &DirectoryEntry| {
+            !label.is_empty() && listed.label == label && (name.is_empty() || has_name(listed))
+        };
+        if let Some((id, _)) = here().find(|(_, listed)| is_numbered(listed)) {
+            return Ok(Some(*id));
+        }
+        let may_be = |(id, listed): &(&Id, &DirectoryEntry)| {
+            let known = self.codes.get(*id).unwrap_or(&listed.label);
+            has_name(listed) && !(is_person && listed.unit == unit && are_two_codes(label, known))
+        };
+        let in_use: Vec<&DirectoryEntry> =
+            here().filter(may_be).map(|(_, listed)| listed).filter(|it| !it.is_retired).collect();
+        if is_person && in_use.iter().any(|other| are_two_codes(&in_use[0].label, &other.label)) {
+            return Err(Fault::Missing { field: "practitioner_id" });
+        }
+        let named = here().filter(may_be).min_by_key(|(_, listed)| listed.is_retired);
+        Ok(named.or_else(|| only(all.iter().filter(may_be)).filter(|_| is_person)).map(|(id, _)| *id))
+    }
+}
+
+/// Whether these are two different codes of the same source, which means two people.
+fn are_two_codes(one: &str, other: &str) -> bool {
+    let source = |label: &str| label.split_once(':').map(|(source, _)| source.to_owned());
+    !one.is_empty() && !other.is_empty() && one != other && source(one) == source(other)
+}
+
+impl ImportRun<'_> {
+    /// Resolves the unit that an item names. The caller's chosen unit replaces any unit that the cluster does not know.
+    pub(crate) fn unit_of(&mut self, place: ExportPosition, mention: Option<&DirectoryRef>) -> Result<Id, Fault> {
+        let Some(mention) = mention else { return self.directory.default.ok_or(Fault::NoUnit) };
+        if let Some(unit) = self.directory.find_mentioned_unit(mention) {
+            return Ok(unit);
+        }
+        let chosen = self.directory.chosen_unit.ok_or(Fault::UnknownUnit)?;
+        if matches!(mention, DirectoryRef::Named { .. }) {
+            self.ledger.set_aside(place, Fault::OtherUnit);
+        }
+        Ok(chosen)
+    }
+
+    /// Converts a moment in a unit's time zone to UTC milliseconds.
+    pub(crate) fn instant(&mut self, unit: Id, moment: Moment) -> i64 {
+        if let Some(zone) = self.client.options.zone.as_ref().or_else(|| self.directory.zones.get(&unit)) {
+            return zone.to_utc_ms(moment);
+        }
+        let assumed = &mut self.ledger.report.units_without_zone;
+        if let (Moment::Local(_), Some(listed)) = (moment, self.directory.units.get(&unit))
+            && !assumed.contains(&listed.label)
+        {
+            assumed.insert(listed.label.clone());
+        }
+        self.directory.default_zone.to_utc_ms(moment)
+    }
+
+    /// Returns a booking's unit: its room's, its own, the chosen one, or its professional's. `None` defers to its patient.
+    pub(crate) fn unit_of_booking(&mut self, place: ExportPosition, booking: &Booking) -> Result<Option<Id>, Fault> {
+        let directory = &self.directory;
+        if let Some(DirectoryRef::Id(text)) = &booking.room
+            && let Some(room) = directory.rooms.get(&id_of(LabelKind::Room, text))
+        {
+            if directory.foreign_rooms.contains(text) {
+                return Err(Fault::UnknownReference { field: "room" });
+            }
+            return Ok(Some(room.unit));
+        }
+        if booking.unit.is_some() {
+            return self.unit_of(place, booking.unit.as_ref()).map(Some);
+        }
+        let of_practitioner = match &booking.practitioner {
+            Some(DirectoryRef::Id(text)) => directory.practitioners.get(&self.practitioner_id(text)).map(|it| it.unit),
+            _ => None,
+        };
+        Ok(directory.chosen_unit.or(of_practitioner).or(directory.default))
+    }
+
+    /// Resolves a professional's FHIR id in this source. The label finds a displaced professional whom this export does not list.
+    pub(crate) fn practitioner_id(&self, text: &str) -> Id {
+        let label = self.labels.qualify(text);
+        let labelled = || {
+            let all = self.directory.practitioners.iter();
+            only(all.filter(|(_, listed)| label != text && listed.label == label)).map(|(id, _)| *id)
+        };
+        let displaced = self.directory.displaced.get(text).copied().or_else(labelled);
+        displaced.unwrap_or_else(|| id_of(LabelKind::Practitioner, text))
+    }
+
+    pub(crate) async fn practitioner_of(&mut self, unit: Id, mention: Option<&DirectoryRef>) -> Result<Id, ItemError> {
+        let field = "practitioner";
+        match mention {
+            Some(DirectoryRef::Id(text)) => {
+                let id = Some(self.practitioner_id(text));
+                Ok(id
+                    .filter(|id| self.directory.practitioners.contains_key(id))
+                    .ok_or(Fault::UnknownReference { field })?)
+            }
+            Some(DirectoryRef::Named { code, name }) => {
+                self.ensure_entry(EntryKind::Practitioner, unit, code, name).await
+            }
+            None => {
+                let all = self.directory.practitioners.iter();
+                let here = all.filter(|(_, listed)| listed.unit == unit && !listed.is_retired);
+                Ok(*only(here).ok_or(Fault::Missing { field })?.0)
+            }
+        }
+    }
+
+    /// Resolves a booking's room. Without one in the source, each professional gets their own, so that rooms never overlap.
+    pub(crate) async fn room_of(
+        &mut self,
+        unit: Id,
+        practitioner: Id,
+        mention: Option<&DirectoryRef>,
+    ) -> Result<Id, ItemError> {
+        let (id, listed) = match mention {
+            Some(DirectoryRef::Named { code, name }) => {
+                return self.ensure_entry(EntryKind::Room, unit, code, name).await;
+            }
+            Some(DirectoryRef::Id(text)) => {
+                let id = id_of(LabelKind::Room, text);
+                if self.directory.rooms.contains_key(&id) {
+                    return Ok(id);
+                }
+                let room = self.directory.spare_rooms.get(text).ok_or(Fault::UnknownReference { field: "room" })?;
+                (id, DirectoryEntry::new(unit, label(text.clone()), room.name.clone(), room.document.clone()))
+            }
+            None => {
+                let id = id_for_label(LabelKind::Room, &format!("{unit} {practitioner}"));
+                if self.directory.rooms.contains_key(&id) {
+                    return Ok(id);
+                }
+                let owner = self.directory.practitioners.get(&practitioner).map_or("", |listed| &listed.name);
+                (
+                    id,
+                    DirectoryEntry::new(
+                        unit,
+                        String::new(),
+                        single_line(&format!("Sala de {owner}"), NAME_CHARS_MAX),
+                        Bytes::new(),
+                    ),
+                )
+            }
+        };
+        let change = self.register(EntryKind::Room, id, listed).await?;
+        self.ledger.count_change(TallyKind::Room, change);
+        Ok(id)
+    }
+
+    /// Finds or registers the professional or room that a booking names.
+    async fn ensure_entry(&mut self, kind: EntryKind, unit: Id, code: &str, name: &str) -> Result<Id, ItemError> {
+        let (id, change) = self.find_or_register_entry(kind, unit, code, name, Bytes::new()).await?;
+        if change == ItemChange::New {
+            self.ledger
+                .count_change(if kind == EntryKind::Room { TallyKind::Room } else { TallyKind::Practitioner }, change);
+        }
+        Ok(id)
+    }
+
+    /// Finds or registers a professional or a room by a number of the source, a name, or both.
+    pub(super) async fn find_or_register_entry(
+        &mut self,
+        kind: EntryKind,
+        unit: Id,
+        code: &str,
+        name: &str,
+        document: Bytes,
+    ) -> Result<(Id, ItemChange), ItemError> {
+        let meaning = |name: &str| (kind, unit, DirectoryRef::Named { code: code.to_owned(), name: name.to_owned() });
+        if let Some(id) = self.directory.resolved.get(&meaning(name)) {
+            return Ok((*id, ItemChange::Unchanged));
+        }
+        let label = if code.is_empty() { String::new() } else { self.labels.qualify(code) };
+        let (id, change) = match self.directory.find(kind, unit, &label, name)? {
+            Some(id) => {
+                if !label.is_empty() && self.directory.codes.len() < REMEMBERED_MAX {
+                    self.directory.codes.entry(id).or_insert(label);
+                }
+                (id, ItemChange::Unchanged)
+            }
+            None => {
+                let id = self
+                    .id_of_entry(&[
+                        kind.as_str_name().as_bytes(),
+                        unit.as_bytes(),
+                        label.as_bytes(),
+                        bare_name(name).as_bytes(),
+                    ])
+                    .await?;
+                let name = match (name, kind) {
+                    ("", EntryKind::Room) => format!("Sala {code}"),
+                    ("", _) => format!("Profissional {code}"),
+                    _ => name.to_owned(),
+                };
+                (id, self.register(kind, id, DirectoryEntry::new(unit, label, name, document)).await?)
+            }
+        };
+        if self.directory.resolved.len() < REMEMBERED_MAX {
+            self.directory.resolved.insert(meaning(name), id);
+            // A table of professionals gives the name for a number, and the agenda often only the number.
+            if !code.is_empty() {
+                self.directory.resolved.entry(meaning("")).or_insert(id);
+            }
+        }
+        Ok((id, change))
+    }
+
+    /// Derives an entry's id, so that two concurrent imports agree. An operator may not ask for secret ids, and gets a random id.
+    async fn id_of_entry(&self, parts: &[&[u8]]) -> Result<Id, ItemError> {
+        match self.client.secret_id(content_label("entry", parts)).await {
+            Err(ItemError::Call(Error::Denied(_))) => Ok(Id::random().map_err(Error::Randomness)?),
+            id => id,
+        }
+    }
+}

@@ -1,0 +1,178 @@
+//! An update replaces an item's slot, status, service and further columns. So it holds a row whose table lacks a column for which
+//! the stored item has a value: the export probably has another layout. An agenda without its ids, status or unit would also get
+//! its new rows wrong, which no stored item shows. So the source's history records which of these columns the agenda had.
+
+use super::bookings::{self, BookingItem, BookingPhase};
+use crate::ITEMS_AT_ONCE;
+use crate::client::{ImportClient, concurrently};
+use crate::ledger::{ItemError, TallyKind};
+use crate::run::ImportRun;
+use futures_util::FutureExt;
+use plantao_fhir::readable::column_key;
+use plantao_import_read::values::BOOKING_LENGTH;
+use plantao_import_read::{Column, ColumnMeaning, Export, ExportPosition};
+use plantao_import_words::columns::extra_columns;
+use plantao_import_words::titles::label;
+use plantao_net::id::Id;
+use plantao_proto::public::v1::{self, AppointmentState};
+use serde_json::Value;
+
+const ID: &str = "Código";
+
+/// Returns the columns of a row's table, if this import must check for lost columns.
+fn columns_to_check<'a>(client: &ImportClient, export: &'a Export, place: ExportPosition) -> Option<&'a [Column]> {
+    let table = export.outlines().get(place.part as usize)?.table.as_ref()?;
+    (client.options.is_update && !client.options.trusts_export).then_some(&table.columns)
+}
+
+/// Returns the titles that the stored document has, and that both the table and the new document lack.
+fn lost_titles(columns: &[Column], documents: [&[u8]; 2]) -> Vec<String> {
+    let [ours, stored] = documents.map(parsed);
+    let present = columns.iter().map(|it| label(&it.title)).chain(extra_columns(&ours).map(|it| it.0.to_owned()));
+    let present = Vec::from_iter(present.map(|title| column_key(&title)));
+    extra_columns(&stored).map(|it| it.0.to_owned()).filter(|title| !present.contains(&column_key(title))).collect()
+}
+
+fn parsed(document: &[u8]) -> Value {
+    serde_json::from_slice(document).unwrap_or_default()
+}
+
+fn refuse(titles: &[String]) -> Result<(), ItemError> {
+    if titles.is_empty() { Ok(()) } else { Err(ItemError::LostColumns(titles.join(", "))) }
+}
+
+pub(crate) fn check_patient(
+    client: &ImportClient,
+    export: &Export,
+    place: ExportPosition,
+    ours: &[u8],
+    stored: &[u8],
+) -> Result<(), ItemError> {
+    columns_to_check(client, export, place).map_or(Ok(()), |columns| refuse(&lost_titles(columns, [ours, stored])))
+}
+
+async fn check_booking(client: &ImportClient, columns: &[Column], one: &BookingItem) -> Result<(), ItemError> {
+    let stored = bookings::stored(client, &one.finding.id).await?;
+    let lacks = |meaning| !columns.iter().any(|it| [Some(meaning), Some(ColumnMeaning::Title)].contains(&it.meaning));
+    let ours = one.booking();
+    let has_status = match stored.state() {
+        AppointmentState::Booked => stored.confirmed,
+        // The import itself cancels a booking that has vanished, and then leaves its document as it is.
+        AppointmentState::Cancelled => {
+            lacks(ColumnMeaning::Cancellation) && parsed(&stored.document)["status"] == "cancelled"
+        }
+        _ => true,
+    };
+    let (was, slot) = (stored.slot.clone().unwrap_or_default(), one.slot());
+    // The document lists the professional, the room and the unit only if the row names them.
+    let participants = |document: &[u8]| parsed(document)["participant"].as_array().map_or(0, Vec::len);
+    let names_fewer = participants(&one.item) < participants(&stored.document);
+    let length = |slot: &v1::Slot| i128::from(slot.end_ms - slot.start_ms);
+    let is_reset = length(&slot) != length(&was) && length(&slot) == BOOKING_LENGTH.as_millis();
+    let changes = [
+        (ColumnMeaning::Status, "Situação", has_status && ours.state() == AppointmentState::Booked),
+        (ColumnMeaning::Service, "Serviço", !stored.service.is_empty() && ours.service.is_empty()),
+        (ColumnMeaning::Unit, "Unidade", names_fewer && slot.unit_id != was.unit_id),
+        (ColumnMeaning::Room, "Sala", names_fewer && slot.unit_id == was.unit_id && slot.room_id != was.room_id),
+        (ColumnMeaning::Duration, "Duração", is_reset && lacks(ColumnMeaning::End)),
+    ];
+    let lost = changes.into_iter().filter(|(meaning, _, is_changed)| *is_changed && lacks(*meaning));
+    let mut titles = Vec::from_iter(lost.map(|(_, title, _)| title.to_owned()));
+    titles.extend(lost_titles(columns, [&one.item, &stored.document]));
+    refuse(&titles)
+}
+
+/// Whether the row has no id and matches no stored booking. The id column may be missing, or merely empty.
+fn looks_new(one: &BookingItem) -> bool {
+    !one.has_own_id && !one.finding.exists
+}
+
+impl ImportRun<'_> {
+    /// Returns the columns that the source's history tracks: each title, its trait, and whether this row has a value.
+    fn tracked_columns(&self, agenda: &BookingPhase, one: &BookingItem) -> Option<[(&'static str, u32, bool); 3]> {
+        let table = self.export.outlines().get(one.place.part as usize)?.table.as_ref()?;
+        let blanks = agenda.blanks.get(&one.place)?;
+        let has_status =
+            !blanks.status || table.columns.iter().any(|it| it.meaning == Some(ColumnMeaning::Cancellation));
+        let watch = |title, is_there| Some((title, self.agenda_trait(one.place, &one.query.unit_id, title)?, is_there));
+        Some([watch(ID, one.has_own_id)?, watch("Situação", has_status)?, watch("Unidade", !blanks.unit)?])
+    }
+
+    /// Returns the titles of the tracked columns in which this row lacks a value, although all earlier rows of its unit had one.
+    fn lost_column_titles(&self, agenda: &BookingPhase, one: &BookingItem) -> Vec<String> {
+        let tracked_columns =
+            columns_to_check(self.client, &self.export, one.place).and_then(|_| self.tracked_columns(agenda, one));
+        let lost =
+            tracked_columns.into_iter().flatten().filter(|(_, it, is_there)| !is_there && self.history.had_trait(*it));
+        lost.map(|(title, ..)| title.to_owned()).collect()
+    }
+
+    /// Whether a row without an id repeats a booking that the source has imported under an id.
+    async fn has_lost_id(&self, one: &BookingItem) -> bool {
+        if !looks_new(one) || columns_to_check(self.client, &self.export, one.place).is_none() {
+            return false;
+        }
+        let visit = |slot: v1::Slot| (slot.practitioner_id, slot.start_ms);
+        for holder in &one.finding.holders {
+            if holder.is_of_source
+                && holder.resource() == v1::ResourceKind::Patient
+                && Id::from_wire(&holder.id).is_ok_and(|id| !self.claims.has(id))
+                && let Ok(stored) = bookings::stored(self.client, &holder.id).await
+                && stored.slot.map(visit) == Some(visit(one.slot()))
+            {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Counts the bookings that would lose a value as refused, and returns the others.
+    pub(super) async fn without_lost_columns(
+        &mut self,
+        agenda: &mut BookingPhase,
+        wanted: Vec<BookingItem>,
+    ) -> Vec<BookingItem> {
+        for one in &wanted {
+            if !agenda.without_ids.contains(&one.place.part) && self.has_lost_id(one).await {
+                agenda.without_ids.insert(one.place.part);
+                self.coverage.has_unread_rows = true;
+            }
+        }
+        // Any other new row of such a table may be a moved or a cancelled booking.
+        let (copies, wanted): (Vec<_>, Vec<_>) =
+            wanted.into_iter().partition(|one| looks_new(one) && agenda.without_ids.contains(&one.place.part));
+        for one in copies {
+            self.coverage.add_held(None, one.slot().start_ms);
+            self.ledger.count(TallyKind::Booking, one.place, Err(ItemError::LostColumns(ID.to_owned())));
+        }
+        let (client, export) = (self.client, &*self.export);
+        let check = |one: BookingItem| {
+            async move {
+                let is_updated = one.finding.version != 0 && !one.finding.is_same && !one.finding.is_changed_by_staff;
+                let checked = match columns_to_check(client, export, one.place).filter(|_| is_updated) {
+                    Some(columns) => check_booking(client, columns, &one).await,
+                    None => Ok(()),
+                };
+                (one, checked)
+            }
+            .boxed()
+        };
+        let mut whole = Vec::new();
+        for (one, checked) in concurrently(wanted.into_iter().map(check).collect(), ITEMS_AT_ONCE).await {
+            let lost_column_titles = self.lost_column_titles(agenda, &one);
+            // Such a row cannot be matched to its booking with certainty.
+            self.coverage.has_unread_rows |= !lost_column_titles.is_empty();
+            if let Err(error) = checked.and_then(|()| refuse(&lost_column_titles)) {
+                self.ledger.count(TallyKind::Booking, one.place, Err(error));
+                continue;
+            }
+            let tracked_columns =
+                self.tracked_columns(agenda, &one).filter(|_| !agenda.without_ids.contains(&one.place.part));
+            for (_, it, is_there) in tracked_columns.into_iter().flatten() {
+                *agenda.traits.entry(it).or_insert(true) &= is_there;
+            }
+            whole.push(one);
+        }
+        whole
+    }
+}

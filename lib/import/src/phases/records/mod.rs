@@ -1,0 +1,465 @@
+//! The chart phase, which imports records, and consents through [`super::consents`].
+//!
+//! ```text
+//! whose? ─► its id ─┬► certain, and the caller's to write ───────────────────────────► write
+//!                   ├► only possible, or the caller may not write charts ─────────────► hold for a clinician
+//!                   └► no id, and the chart has others of that time ─► after all rows ─┬► the same text: that record
+//!                                                                                      └► another text: hold, in an update
+//! ```
+
+mod write;
+
+use super::consents;
+use crate::client::{ImportClient, concurrently, format_id, id_from};
+use crate::extract::own_items::ExportedResource;
+use crate::item_ids::{Candidate, IdentifiedItem};
+use crate::labels::{content_label, sha256, short_digest};
+use crate::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind};
+use crate::matching::chart_lookup::LookupPurpose;
+use crate::matching::names;
+use crate::matching::roster::ChartRef;
+use crate::read_back::ExpectedItem;
+use crate::run::{HaltReason, ImportRun, ItemWithDoubt};
+use crate::{ITEMS_AT_ONCE, holds};
+use bytes::Bytes;
+use futures_util::FutureExt;
+use plantao_client::record_fingerprint::fingerprint;
+use plantao_import_read::{Doubt, ExportPosition, Fault, Item, PatientRef, Phase};
+use plantao_net::id::{Id, LabelKind};
+use plantao_net::time::TIME_MS_MIN;
+use plantao_proto::public::v1::{self, HeldReason};
+use write::RecordWrite;
+
+/// Limit on the records that wait for the end of the phase. Above it, they are decided earlier.
+const WAITING_MAX: usize = 20_000;
+/// The resource type of the notes that table rows become.
+const NOTE: &str = "ClinicalImpression";
+
+struct ChartItem {
+    chart: ChartRef,
+    doubt: Option<Doubt>,
+    content: ChartContent,
+    /// See [`intake::RecordWrite::legacy_document`].
+    legacy_document: Option<Bytes>,
+}
+
+enum ChartContent {
+    Record { request: v1::AddRecordRequest, is_entered_in_error: bool, may_be_cut: bool, is_row: bool },
+    Consent(consents::SourceConsent),
+}
+
+/// Returns an item's id in the source, its patient, and the document that identifies it.
+fn parts(item: &Item) -> Option<(&String, &PatientRef, &Bytes)> {
+    match item {
+        Item::Record(record) => Some((&record.id, &record.patient, record.identity())),
+        Item::Consent(consent) => Some((&consent.id, &consent.patient, &consent.document)),
+        _ => None,
+    }
+}
+
+impl ImportRun<'_> {
+    pub(crate) async fn import_records(&mut self) -> Result<(), HaltReason> {
+        let (mut batches, mut waiting) = (self.begin_phase(Phase::Records), Vec::new());
+        while let Some(items) = self.next_with_doubts(&mut batches).await? {
+            waiting.extend(self.write_entry_batch(items).await?);
+            if waiting.len() >= WAITING_MAX {
+                Box::pin(self.match_records_without_id(std::mem::take(&mut waiting))).await?;
+            }
+        }
+        Box::pin(self.match_records_without_id(waiting)).await
+    }
+
+    /// Imports records that a later phase has found, in the same way as this phase does.
+    pub(super) async fn import_late_records(&mut self, items: Vec<ItemWithDoubt>) -> Result<(), HaltReason> {
+        let waiting = self.write_entry_batch(items).await?;
+        self.match_records_without_id(waiting).await
+    }
+
+    /// Writes a batch. Returns the records without an id that must wait, because their chart has other records of the same time.
+    async fn write_entry_batch(
+        &mut self,
+        items: Vec<ItemWithDoubt>,
+    ) -> Result<Vec<IdentifiedItem<ChartItem>>, HaltReason> {
+        let mut candidates = self.chart_candidates(items).await?;
+        Box::pin(self.keep_legacy_documents(&mut candidates)).await?;
+        let mut findings = self.compare_candidates(&mut candidates).await?;
+        let differing = candidates.iter_mut().zip(&mut findings).filter(|(_, it)| it.version != 0 && !it.is_same);
+        let jobs = differing.map(|(one, finding)| recognise_own_export(self.client, one, finding).boxed()).collect();
+        concurrently(jobs, ITEMS_AT_ONCE).await;
+        let (waiting, ready) =
+            self.assign_ids(candidates, findings).await?.into_iter().partition(|one| !one.finding.alike.is_empty());
+        self.write_entries(ready).await?;
+        Ok(waiting)
+    }
+
+    /// Gives a record its legacy document if the cluster stores that form, so that a repeated import changes nothing.
+    /// A dry run lists those records, so that a clinician can compare them with the source.
+    async fn keep_legacy_documents(&mut self, candidates: &mut [Candidate<ChartItem>]) -> Result<(), HaltReason> {
+        let (mut asked, mut queries) = (Vec::new(), Vec::new());
+        for one in candidates {
+            let (Some(document), ChartContent::Record { request, .. }) =
+                (one.item.legacy_document.take(), &one.item.content)
+            else {
+                continue;
+            };
+            let request = v1::AddRecordRequest { document, ..request.clone() };
+            let (sha256, nameless) =
+                (sha256(&request.document), one.query.nameless.as_ref().map(|_| nameless(&request)));
+            let query = v1::ItemQuery { id: one.id.to_wire(), sha256, nameless, ..one.query.clone() };
+            queries.extend([query.clone(), v1::ItemQuery { id: one.second_query().id, ..query.clone() }]);
+            asked.push((one, query, request.document));
+        }
+        let findings = self.client.compare(queries).await?;
+        for ((one, query, document), findings) in asked.into_iter().zip(findings.chunks(2)) {
+            let stored = findings.iter().find(|it| it.exists && it.is_same);
+            let is_known = |it: &v1::ItemFinding| it.is_dismissed || it.alike.iter().any(|other| other.has_essence);
+            if let ChartContent::Record { request, .. } = &mut one.item.content
+                && (stored.is_some() || findings.iter().any(is_known))
+            {
+                (request.document, one.content, one.query) = (document, short_digest(&[&query.sha256]), query);
+            }
+            let is_listed = |it: &&v1::ItemFinding| !it.is_withdrawn && !it.is_changed_by_staff;
+            if let Some(stored) = stored.filter(is_listed).filter(|_| self.client.options.is_dry_run) {
+                let ids = [id_from(&stored.id)?, one.chart.patient];
+                self.list_stored(one.place, Phase::Records, ids, Fault::FormattedText.number());
+            }
+        }
+        Ok(())
+    }
+
+    /// Matches the waiting records to stored ones. Only after all rows is it known which stored records no row claims.
+    async fn match_records_without_id(
+        &mut self,
+        mut waiting: Vec<IdentifiedItem<ChartItem>>,
+    ) -> Result<(), HaltReason> {
+        let mut found = Vec::new();
+        for (at, one) in waiting.iter_mut().enumerate() {
+            let same =
+                one.finding.alike.iter().filter(|other| other.has_essence).filter_map(|it| Id::from_wire(&it.id).ok());
+            if let Some(id) = same.into_iter().find(|id| self.claims.claim_alike(*id, one.place)) {
+                one.query.id = id.to_wire();
+                found.push(at);
+            }
+        }
+        let findings = self.client.compare(found.iter().map(|at| waiting[*at].query.clone()).collect()).await?;
+        for (at, finding) in found.into_iter().zip(findings) {
+            // The text is the same, so a difference in a kept cell is no reason to touch staff's work, or to ask for an update.
+            let is_same = finding.is_same || finding.is_changed_by_staff || !self.client.options.is_update;
+            waiting[at].finding = v1::ItemFinding { is_same, ..finding };
+        }
+        let mut ready = Vec::new();
+        for one in waiting {
+            let other =
+                one.finding.alike.iter().find(|other| Id::from_wire(&other.id).is_ok_and(|id| !self.claims.has(id)));
+            let is_dated_note =
+                one.query.nameless.as_ref().is_some_and(|it| it.kind == NOTE && it.authored_ms != TIME_MS_MIN);
+            match other.filter(|_| is_dated_note && self.client.options.is_update && one.item.doubt.is_none()) {
+                Some(_) if one.finding.is_dismissed => {
+                    self.ledger.count_change(TallyKind::Record, ItemChange::Unchanged)
+                }
+                Some(other) => {
+                    self.ledger.count(
+                        TallyKind::Record,
+                        one.place,
+                        Err(ItemError::ConflictsWith(Fault::SecondNote, format_id(&other.id))),
+                    );
+                    self.hold_record(&one, HeldReason::OtherVersion)?;
+                }
+                None => ready.push(one),
+            }
+        }
+        self.write_entries(ready).await?;
+        self.send_holds().await
+    }
+
+    async fn write_entries(&mut self, identified: Vec<IdentifiedItem<ChartItem>>) -> Result<(), HaltReason> {
+        let (client, mut certain) = (self.client, Vec::new());
+        for one in identified {
+            if !self.hold_if_needed(&one)? {
+                certain.push(one);
+            }
+        }
+        if let Some(expected) = &mut self.expected {
+            expected.extend(certain.iter().filter_map(expectation));
+            return Ok(());
+        }
+        let jobs = certain.into_iter().map(|one| write(client, one).boxed()).collect();
+        for WriteResult { kind, place, chart, outcome, moved, is_rewritten } in concurrently(jobs, ITEMS_AT_ONCE).await
+        {
+            if let Some([from, patient, to]) = moved {
+                self.claims.note_move(from, patient, to);
+            }
+            if is_rewritten && outcome.is_ok() {
+                self.ledger.set_aside(place, Fault::Rewritten);
+            }
+            if kind == TallyKind::Record
+                && matches!(
+                    outcome,
+                    Err(ItemError::Call(_) | ItemError::Different(_) | ItemError::ConflictsWith(Fault::OtherRecord, _))
+                )
+            {
+                self.mark_unread(place.part, &[chart]);
+            }
+            self.ledger.count(kind, place, outcome);
+        }
+        Ok(())
+    }
+
+    /// Handles an entry that must not be written, and returns whether this entry is one.
+    fn hold_if_needed(&mut self, one: &IdentifiedItem<ChartItem>) -> Result<bool, HaltReason> {
+        let (ChartItem { chart, doubt, content, .. }, finding) = (&one.item, &one.finding);
+        let kind = if matches!(content, ChartContent::Consent(_)) { TallyKind::Consent } else { TallyKind::Record };
+        match doubt {
+            // A clinician has decided, and the row itself is already counted.
+            Some(_) if finding.exists || finding.is_dismissed => {}
+            Some(Doubt::Possible { problem, is_answered }) => {
+                self.hold_record(one, HeldReason::Meaning)?;
+                match is_answered {
+                    true => self.ledger.set_aside(one.place, *problem),
+                    false => self.ledger.add_issue(one.place, ItemError::Problem(*problem)),
+                }
+            }
+            Some(_) => self.holds.clear(chart.patient, id_from(&finding.id)?),
+            None if finding.is_dismissed => self.ledger.count_change(kind, ItemChange::Unchanged),
+            None if finding.is_denied => {
+                if self.hold_record(one, HeldReason::Clinician)? {
+                    self.ledger.report.awaiting_clinician += 1;
+                } else {
+                    self.holds.mark(
+                        &self.labels.clinician_marker(kind, chart.patient),
+                        &[*chart],
+                        HeldReason::Clinician,
+                    );
+                }
+                self.ledger.count(kind, one.place, Err(Fault::Denied.into()));
+            }
+            None => {
+                if !matches!(content, ChartContent::Record { is_entered_in_error: false, .. }) {
+                    self.holds.mark_obsolete(|| self.labels.clinician_marker(kind, chart.patient));
+                }
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Holds a record for a clinician's approval. Returns `false` if the entry is not a record that can be approved.
+    fn hold_record(&mut self, one: &IdentifiedItem<ChartItem>, reason: HeldReason) -> Result<bool, HaltReason> {
+        let ChartContent::Record { request, is_entered_in_error: false, .. } = &one.item.content else {
+            return Ok(false);
+        };
+        let (kind, document) = (request.kind.clone(), request.document.clone());
+        let record = Some(v1::HeldRecord { kind, authored_ms: request.authored_ms, document });
+        let marker = holds::item(id_from(&one.finding.id)?, one.item.chart, reason);
+        self.holds.hold(v1::HeldItem { record, is_nameless: one.query.nameless.is_some(), ..marker });
+        Ok(true)
+    }
+
+    async fn chart_candidates(&mut self, items: Vec<ItemWithDoubt>) -> Result<Vec<Candidate<ChartItem>>, HaltReason> {
+        self.resolve_labels(items.iter().filter_map(|(_, item, _)| Some(parts(item)?.1)).collect()).await?;
+        let (mut candidates, mut nameless) = (Vec::new(), Vec::new());
+        for (place, item, doubt) in items {
+            let Some((label, who, document)) = parts(&item) else { continue };
+            let kind = if matches!(item, Item::Consent(_)) { TallyKind::Consent } else { TallyKind::Record };
+            let found = self.resolve_chart(place, who, self.lookup_purpose(&item)).await;
+            // The marker must survive a correction, which usually changes the patient's number or adds a birth date.
+            let marker = || match label.as_str() {
+                "" => self.labels.marker(
+                    "nameless",
+                    &[&fingerprint(document), names::first_and_last(&names::normalize(&who.name)).0.as_bytes()],
+                ),
+                label => self.labels.marker("entry", &[&[kind as u8], label.as_bytes()]),
+            };
+            match found {
+                Ok(chart) => {
+                    self.holds.mark_obsolete(marker);
+                    self.holds.note_record_read(place.part, chart.patient);
+                    // An entry without an id is identified by its content.
+                    nameless.extend(
+                        label.is_empty().then(|| content_label("entry", &[chart.patient.as_bytes(), document])),
+                    );
+                    candidates.extend(self.chart_candidate(place, (chart, doubt), item));
+                }
+                Err(_) if doubt == Some(Doubt::Dismissed) => {}
+                Err(error) => {
+                    self.holds.mark_suspects(marker, &error);
+                    Box::pin(self.report_if_stored(place, &item, &error)).await;
+                    self.ledger.count(kind, place, Err(error));
+                }
+            }
+        }
+        let ids = self.client.secret_ids(&nameless).await?;
+        for (candidate, id) in candidates.iter_mut().filter(|one| !one.has_own_id).zip(ids) {
+            candidate.id = id;
+        }
+        Ok(candidates)
+    }
+
+    /// The record of a visit registers its patient, as the booking in the same row would.
+    fn lookup_purpose(&self, item: &Item) -> LookupPurpose {
+        let Item::Record(plantao_import_read::Record { visit: Some(visit), .. }) = item else {
+            return LookupPurpose::Chart;
+        };
+        let directory = &self.directory;
+        let unit = visit
+            .unit
+            .as_ref()
+            .map_or(directory.default, |unit| directory.find_mentioned_unit(unit).or(directory.chosen_unit));
+        unit.map_or(LookupPurpose::Chart, LookupPurpose::Visit)
+    }
+
+    fn chart_candidate(
+        &mut self,
+        place: ExportPosition,
+        (chart, doubt): (ChartRef, Option<Doubt>),
+        item: Item,
+    ) -> Option<Candidate<ChartItem>> {
+        let (label, _, document) = parts(&item)?;
+        let has_own_id = !label.is_empty();
+        let (document, legacy_document) = match &item {
+            Item::Record(record) => (&record.document, record.legacy_document.clone()),
+            _ => (document, None),
+        };
+        let mut query = v1::ItemQuery { unit_id: chart.unit.to_wire(), sha256: sha256(document), ..Default::default() };
+        let (kind, id, record_kind, content) = match item {
+            Item::Record(record) => {
+                let id = self.labels.item_id(LabelKind::Record, &record.id);
+                let unit = record
+                    .unit
+                    .as_ref()
+                    .and_then(|unit| self.directory.find_mentioned_unit(unit))
+                    .unwrap_or(chart.unit);
+                query.unit_id = unit.to_wire();
+                let request = v1::AddRecordRequest {
+                    patient_id: chart.patient.to_wire(),
+                    unit_id: unit.to_wire(),
+                    kind: record.kind.clone(),
+                    // An undated record does not get the epoch, because a record may really have that date.
+                    authored_ms: record.authored.map_or(TIME_MS_MIN, |moment| self.instant(chart.unit, moment)),
+                    document: record.document,
+                    ..Default::default()
+                };
+                query.set_kind(v1::ItemKind::Record);
+                query.patient_id = request.patient_id.clone();
+                let is_row = self.ledger.is_row(place);
+                if !has_own_id && (is_row || doubt.is_some()) {
+                    query.nameless = Some(nameless(&request));
+                }
+                let (is_entered_in_error, may_be_cut) = (record.is_entered_in_error, self.ledger.is_open_line(place));
+                (
+                    TallyKind::Record,
+                    id,
+                    record.kind,
+                    ChartContent::Record { request, is_entered_in_error, may_be_cut, is_row },
+                )
+            }
+            Item::Consent(consent) => {
+                let id = self.labels.item_id(LabelKind::Consent, &consent.id);
+                query.set_kind(v1::ItemKind::Consent);
+                (
+                    TallyKind::Consent,
+                    id,
+                    String::new(),
+                    ChartContent::Consent(self.to_source_consent(id, chart, consent)),
+                )
+            }
+            _ => return None,
+        };
+        let (digest, item) = (short_digest(&[&query.sha256]), ChartItem { chart, doubt, content, legacy_document });
+        Some(Candidate {
+            place,
+            kind,
+            id,
+            has_own_id,
+            has_number: false,
+            chart,
+            record_kind,
+            content: digest,
+            query,
+            item,
+        })
+    }
+}
+
+/// Treats an entry that this cluster itself exported as the stored item. If the stored item cannot be read, the entry differs.
+async fn recognise_own_export(client: &ImportClient, one: &mut Candidate<ChartItem>, finding: &mut v1::ItemFinding) {
+    let document = match &mut one.item.content {
+        ChartContent::Record { request, .. } => &mut request.document,
+        ChartContent::Consent(stated) => &mut stated.request.document,
+    };
+    let Some(line) = ExportedResource::parse(document, &finding.id) else { return };
+    let stored = match one.kind {
+        TallyKind::Consent => line.matching_consent(client, finding).await,
+        _ => line.matching_record(client, finding).await,
+    };
+    let stored = stored.ok().flatten();
+    finding.is_same = stored.is_some();
+    if let Some(own) = stored.or_else(|| line.unwrapped(&finding.record_kind)) {
+        one.record_kind.clone_from(&finding.record_kind);
+        one.query.sha256 = sha256(&own);
+        *document = own;
+    }
+}
+
+fn nameless(request: &v1::AddRecordRequest) -> v1::NamelessRecord {
+    v1::NamelessRecord {
+        patient_id: request.patient_id.clone(),
+        kind: request.kind.clone(),
+        authored_ms: request.authored_ms,
+        essence_sha256: Bytes::copy_from_slice(&fingerprint(&request.document)),
+    }
+}
+
+fn expectation(one: &IdentifiedItem<ChartItem>) -> Option<ExpectedItem> {
+    let (kind, document) = match &one.item.content {
+        ChartContent::Record { request, is_entered_in_error: false, .. } => (TallyKind::Record, &request.document),
+        ChartContent::Consent(stated) if stated.is_stored() => (TallyKind::Consent, &stated.request.document),
+        _ => return None,
+    };
+    ExpectedItem::from_finding(kind, one.place, &one.finding, &one.query.sha256, document.len() as u64)
+}
+
+struct WriteResult {
+    kind: TallyKind,
+    place: ExportPosition,
+    chart: ChartRef,
+    outcome: ItemOutcome,
+    /// For a replaced consent: its id in the source, its patient, and its id in the cluster.
+    moved: Option<[Id; 3]>,
+    /// The correction of a record kept none of its words, so it may be another record with the same number.
+    is_rewritten: bool,
+}
+
+async fn write(client: &ImportClient, one: IdentifiedItem<ChartItem>) -> WriteResult {
+    let IdentifiedItem { place, query, finding, item, .. } = one;
+    let ChartItem { chart, content, .. } = item;
+    match content {
+        ChartContent::Record { request, is_entered_in_error, may_be_cut, is_row } => {
+            let mut record = RecordWrite {
+                client,
+                query: &query,
+                finding: &finding,
+                request,
+                may_be_cut,
+                is_row,
+                is_rewritten: false,
+            };
+            let outcome = if is_entered_in_error { record.withdraw().await } else { record.store().await };
+            let outcome = client.ignore_concurrent_duplicate(outcome, &query).await;
+            WriteResult {
+                kind: TallyKind::Record,
+                place,
+                chart,
+                outcome,
+                moved: None,
+                is_rewritten: record.is_rewritten,
+            }
+        }
+        ChartContent::Consent(mut stated) => {
+            let outcome = Box::pin(stated.write(client, &query, &finding)).await;
+            let ids = [&query.id, &stated.request.patient_id, &stated.request.consent_id].map(|id| id_from(id).ok());
+            let moved = if let [Some(from), Some(patient), Some(to)] = ids { Some([from, patient, to]) } else { None };
+            WriteResult { kind: TallyKind::Consent, place, chart, outcome, moved, is_rewritten: false }
+        }
+    }
+}

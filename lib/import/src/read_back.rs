@@ -1,0 +1,295 @@
+//! Reads imported records, consents and files back, and compares them with the source by SHA-256. A dry run finds their ids.
+
+use super::client::{ImportClient, concurrently};
+use super::ledger::{Ledger, TallyKind};
+use super::run::{HaltReason, ImportRun};
+use super::{CONCURRENCY, ISSUES_MAX, ImportError, ImportOptions, Importer, Issue, IssueKind, OnProgress};
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
+use plantao_client::connect::Cluster;
+use plantao_client::error::Error;
+use plantao_client::images::ReadError;
+use plantao_import_read::{Export, ExportPosition, Phase};
+use plantao_net::id::Id;
+use plantao_proto::public::v1;
+use plantao_text::{Phrase, code};
+use serde::Serialize;
+use sha2::{Digest, Sha256};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Instant;
+
+/// The number of files that are read concurrently.
+const FILES_AT_ONCE: usize = 4;
+/// Limit on the versions of a record that are tried: the newest ones, then the first. Staff may have amended it since the import.
+const VERSIONS_MAX: usize = 16;
+
+/// The result of a read-back.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
+pub struct ReadBackReport {
+    /// The number of documents in the files, including consents. Lines that an import skips are not counted.
+    pub expected: u64,
+    /// Documents that were read and are bit-identical.
+    pub identical: u64,
+    /// The identical documents that are consents.
+    pub consents: u64,
+    /// Documents that were read and differ.
+    pub different: u64,
+    /// Documents that the node does not have.
+    pub missing: u64,
+    /// Reads that got no response.
+    pub failed: u64,
+    /// Lines that an import skips.
+    pub skipped: u64,
+    /// Bytes of the identical documents.
+    pub bytes: u64,
+    /// The first [`ISSUES_MAX`] issues.
+    pub issues: Vec<Issue>,
+    /// The duration of the read-back.
+    pub elapsed_ms: u64,
+}
+
+impl ReadBackReport {
+    /// Whether there was at least one document, and all were bit-identical.
+    pub fn all_identical(&self) -> bool {
+        self.expected > 0 && self.identical == self.expected
+    }
+
+    fn issue(&mut self, issue: Issue) {
+        if self.issues.len() < ISSUES_MAX {
+            self.issues.push(issue);
+        }
+    }
+
+    fn count(&mut self, file: &str, item: &ExpectedItem, is_identical: Result<bool, Error>) {
+        let line = item.place.line.into();
+        match is_identical {
+            Ok(true) => {
+                self.identical += 1;
+                self.consents += u64::from(item.kind == TallyKind::Consent);
+                self.bytes += item.bytes;
+            }
+            Ok(false) => {
+                self.different += 1;
+                let why = "the node has other content than the file";
+                let issue = Issue::new(file, line, IssueKind::Failed, why, "compare the two");
+                self.issue(Issue { code: Some(code::CONTENT_DIFFERS), other: Some(item.id.to_string()), ..issue });
+            }
+            Err(error) => {
+                *if matches!(error, Error::NotFound(_)) { &mut self.missing } else { &mut self.failed } += 1;
+                self.issue(Issue::from_call_error(file, line, &error));
+            }
+        }
+    }
+}
+
+/// An object that the cluster should have.
+pub(super) struct ExpectedItem {
+    kind: TallyKind,
+    place: ExportPosition,
+    id: Id,
+    /// The current version, or 0 if the node does not say.
+    version: u32,
+    sha256: [u8; 32],
+    bytes: u64,
+}
+
+impl ExpectedItem {
+    pub(super) fn from_finding(
+        kind: TallyKind,
+        place: ExportPosition,
+        finding: &v1::ItemFinding,
+        sha256: &[u8],
+        bytes: u64,
+    ) -> Option<Self> {
+        let (id, sha256) = (Id::from_wire(&finding.id).ok()?, sha256.try_into().ok()?);
+        Some(Self { kind, place, id, version: finding.version, sha256, bytes })
+    }
+
+    async fn is_identical(&self, client: &ImportClient) -> Result<bool, Error> {
+        let (cluster, read, id) = (&client.cluster, Some(client.read), self.id.to_wire());
+        let fits = |document: &[u8]| Sha256::digest(document)[..] == self.sha256;
+        match self.kind {
+            TallyKind::Record => {
+                for version in (2..=self.version).rev().take(VERSIONS_MAX).chain([1]) {
+                    let request = v1::GetRecordRequest { read, record_id: id.clone(), version };
+                    if fits(&cluster.get_record(request).await?.document) {
+                        return Ok(true);
+                    }
+                }
+                Ok(false)
+            }
+            TallyKind::Consent => {
+                let consent = cluster.get_consent(v1::GetConsentRequest { read, consent_id: id }).await?.consent;
+                Ok(consent.is_some_and(|consent| fits(&consent.document)))
+            }
+            _ => {
+                let mut hasher = Sha256::new();
+                let hash = |piece: bytes::Bytes| {
+                    hasher.update(&piece);
+                    Ok(())
+                };
+                let request = v1::ReadImageRequest {
+                    read,
+                    image_id: id,
+                    variant: v1::ImageVariant::Original.into(),
+                    ..Default::default()
+                };
+                match cluster.read_image(request, hash).await {
+                    Ok(_) => Ok(hasher.finalize()[..] == self.sha256),
+                    Err(ReadError::OtherDigest | ReadError::Sink(_)) => Ok(false),
+                    Err(ReadError::Call(error)) => Err(error),
+                }
+            }
+        }
+    }
+}
+
+impl Importer {
+    /// Reads back every record and consent of an export, and then every file. Create the importer with [`Cluster::only`] for the
+    /// node to verify, and with the options of the import. Each read is audited like any other.
+    ///
+    /// # Errors
+    /// Only if the read-back cannot begin. Missing and different items are in the reports.
+    pub fn read_back<'a>(
+        &'a self,
+        export: Arc<Export>,
+        read: v1::ReadOptions,
+        on_progress: OnProgress<'a>,
+    ) -> BoxFuture<'a, Result<[ReadBackReport; 2], ImportError>> {
+        Box::pin(async move {
+            let records = self.read_phase(Arc::clone(&export), Phase::Records, read, on_progress).await?;
+            Ok([records, self.read_phase(export, Phase::Images, read, on_progress).await?])
+        })
+    }
+
+    async fn read_phase(
+        &self,
+        export: Arc<Export>,
+        phase: Phase,
+        read: v1::ReadOptions,
+        on_progress: OnProgress<'_>,
+    ) -> Result<ReadBackReport, ImportError> {
+        let (started, mut report) = (Instant::now(), ReadBackReport::default());
+        if export.count(phase) == 0 {
+            return Ok(report);
+        }
+        let options = ImportOptions { is_dry_run: true, ..self.options.clone() };
+        let client = match ImportClient::connect(&self.cluster, options, read, 0).await {
+            Ok(client) => client,
+            Err(error) => {
+                return Ok(ReadBackReport {
+                    failed: 1,
+                    issues: vec![Issue::from_call_error(phase.file(), 0, &error)],
+                    ..report
+                });
+            }
+        };
+        let mut run = ImportRun::new(&client, Arc::clone(&export), Ledger::new(Arc::clone(&export), &|_| {}));
+        if let Err(halt) = Box::pin(run.list_expected(phase)).await {
+            run.halt(halt)?;
+        }
+        if let Some(why) = run.ledger.report.stopped.take() {
+            report.failed += 1;
+            let issue = Issue::new(phase.file(), 0, IssueKind::Failed, why, Phrase("store-try-again").local());
+            report.issue(Issue { code: run.ledger.report.stopped_code, ..issue });
+        }
+        let expected = run.expected.take().unwrap_or_default();
+        report.expected = expected.len() as u64 + report.failed;
+        report.skipped = export.count(phase).saturating_sub(report.expected);
+        let mut ledger = Ledger::new(export, on_progress);
+        ledger.begin(phase);
+        let width = if phase == Phase::Images { FILES_AT_ONCE } else { CONCURRENCY };
+        for batch in expected.chunks(width * 8) {
+            let jobs =
+                batch.iter().map(|item| client.call_cluster(item.is_identical(&client).boxed()).boxed()).collect();
+            for (item, answer) in batch.iter().zip(concurrently(jobs, width).await) {
+                match answer {
+                    Ok(is_identical) => report.count(ledger.file(item.place), item, Ok(is_identical)),
+                    Err(super::ledger::ItemError::Call(error)) => {
+                        report.count(ledger.file(item.place), item, Err(error))
+                    }
+                    Err(_) => report.failed += 1,
+                }
+            }
+            ledger.advance(batch.len());
+        }
+        ledger.advance(usize::try_from(report.skipped).unwrap_or(0));
+        report.elapsed_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
+        Ok(report)
+    }
+}
+
+impl ImportRun<'_> {
+    async fn list_expected(&mut self, phase: Phase) -> Result<(), HaltReason> {
+        self.expected = Some(Vec::new());
+        self.import_directory_and_patients().await?;
+        if phase == Phase::Images { self.import_attachments().await } else { self.import_records().await }
+    }
+}
+
+/// Reads every record and consent of `directory` back: see [`Importer::read_back`].
+///
+/// # Errors
+/// Only if the read-back cannot begin.
+pub async fn read_back(
+    cluster: &Cluster,
+    directory: &Path,
+    read: v1::ReadOptions,
+    on_progress: OnProgress<'_>,
+) -> Result<ReadBackReport, ImportError> {
+    read_back_for_source(cluster, directory, None, read, on_progress).await
+}
+
+/// Like [`read_back`], for data that was imported as the source `name`.
+///
+/// # Errors
+/// Only if the read-back cannot begin.
+pub fn read_back_for_source<'a>(
+    cluster: &'a Cluster,
+    directory: &'a Path,
+    name: Option<&'a str>,
+    read: v1::ReadOptions,
+    on_progress: OnProgress<'a>,
+) -> BoxFuture<'a, Result<ReadBackReport, ImportError>> {
+    Box::pin(async move {
+        importer_for_source(cluster, name)
+            .read_phase(super::open(directory).await?, Phase::Records, read, on_progress)
+            .await
+    })
+}
+
+/// Like [`read_back`], for images and documents.
+///
+/// # Errors
+/// Only if the read-back cannot begin.
+pub async fn read_back_images(
+    cluster: &Cluster,
+    directory: &Path,
+    read: v1::ReadOptions,
+    on_progress: OnProgress<'_>,
+) -> Result<ReadBackReport, ImportError> {
+    read_back_images_for_source(cluster, directory, None, read, on_progress).await
+}
+
+/// Like [`read_back_images`], for data that was imported as the source `name`.
+///
+/// # Errors
+/// Only if the read-back cannot begin.
+pub fn read_back_images_for_source<'a>(
+    cluster: &'a Cluster,
+    directory: &'a Path,
+    name: Option<&'a str>,
+    read: v1::ReadOptions,
+    on_progress: OnProgress<'a>,
+) -> BoxFuture<'a, Result<ReadBackReport, ImportError>> {
+    Box::pin(async move {
+        importer_for_source(cluster, name)
+            .read_phase(super::open(directory).await?, Phase::Images, read, on_progress)
+            .await
+    })
+}
+
+fn importer_for_source(cluster: &Cluster, name: Option<&str>) -> Importer {
+    Importer::new(cluster).with_source(name.map(str::to_owned))
+}

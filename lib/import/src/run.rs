@@ -1,0 +1,328 @@
+//! One import from its first call to its report: the order of the phases, and the batches in which files are read.
+
+use super::client::{ImportClient, Unreachable};
+use super::extract::carried;
+use super::extract::carried::Stage;
+use super::holds::HeldItems;
+use super::item_ids::IdClaims;
+use super::labels::SourceLabels;
+use super::ledger::{ItemError, Ledger, TallyKind};
+use super::matching::chart_lookup::SeenPhones;
+use super::matching::decisions::Decisions;
+use super::matching::possible_names::PossibleNames;
+use super::matching::roster::PatientIndex;
+use super::matching::unlisted::UnlistedPatients;
+use super::phases::bookings::missing::AgendaCoverage;
+use super::phases::consents::Objections;
+use super::phases::directory::Directory;
+use super::phases::directory::inactive::InactiveEntry;
+use super::phases::merges::Merges;
+use super::read_back::ExpectedItem;
+use super::source::history::SourceHistory;
+use super::{ImportError, ImportOptions, ImportReport, Issue, OnProgress};
+use plantao_client::connect::Cluster;
+use plantao_client::error::Error;
+use plantao_client::services::LINEARIZABLE;
+use plantao_import_read::{
+    AttachmentLocation, Doubt, Export, ExportEntry, ExportPosition, Fault, Item, PartInterrupted, Phase, ReadStatus,
+};
+use plantao_net::id::Id;
+use plantao_proto::imports::COMPARED_MAX;
+use std::collections::HashSet;
+use std::ops::ControlFlow;
+use std::path::PathBuf;
+use std::sync::Arc;
+use tokio::sync::mpsc;
+
+/// The number of files in a batch. A batch is awaited as a whole, and its progress is reported at its end.
+const FILES_IN_BATCH: usize = 16;
+/// The source name for the cluster's own extract. Under a nightly source's name, the extract's origins would be recorded for that
+/// source's items. This source is never expected again.
+const OWN_SOURCE: &str = "outro-historico";
+
+/// Why the remaining phases do not run.
+#[derive(Debug)]
+pub(super) enum HaltReason {
+    /// An option is invalid. Nothing was written.
+    Refused(ImportError),
+    /// A call that a whole batch needs has failed.
+    Call(Error),
+    /// Too many calls had no answer.
+    Lost(Unreachable),
+    /// A file has changed or become unreadable since the import began.
+    Interrupted(PartInterrupted),
+    /// This part is older than the source's last export. Nothing was written.
+    Older(u32),
+}
+
+impl From<Error> for HaltReason {
+    fn from(error: Error) -> Self {
+        Self::Call(error)
+    }
+}
+
+/// An item with its place, and with the reader's doubt whether the source means it.
+pub(super) type ItemWithDoubt = (ExportPosition, Item, Option<Doubt>);
+
+pub(super) struct ImportRun<'a> {
+    pub(super) client: &'a ImportClient,
+    pub(super) export: Arc<Export>,
+    pub(super) ledger: Ledger<'a>,
+    pub(super) labels: SourceLabels,
+    pub(super) directory: Directory,
+    pub(super) patient_index: PatientIndex,
+    pub(super) unlisted: UnlistedPatients,
+    pub(super) possible_names: PossibleNames,
+    pub(super) seen_phones: SeenPhones,
+    pub(super) decisions: Decisions,
+    pub(super) holds: HeldItems,
+    pub(super) history: SourceHistory,
+    pub(super) coverage: AgendaCoverage,
+    pub(super) claims: IdClaims,
+    pub(super) objections: Objections,
+    pub(super) merges: Merges,
+    pub(super) inactive: Vec<(ExportPosition, InactiveEntry)>,
+    /// The extract's ids of files that must get the ids which an import of their source would give them in this cluster.
+    pub(super) known_by_content: HashSet<Id>,
+    pub(super) file_resources: std::collections::HashMap<Id, bytes::Bytes>,
+    /// Set for a read-back, in which records, consents and files are only collected here and not written.
+    pub(super) expected: Option<Vec<ExpectedItem>>,
+}
+
+pub(super) async fn import(
+    cluster: &Cluster,
+    options: &ImportOptions,
+    export: Arc<Export>,
+    on_progress: OnProgress<'_>,
+) -> Result<ImportReport, ImportError> {
+    if export.outlines().iter().all(|outline| matches!(outline.verdict, ReadStatus::Ignored(_))) {
+        return Err(ImportError::NothingThere { path: PathBuf::new() });
+    }
+    let mut ledger = Ledger::new(Arc::clone(&export), on_progress);
+    ledger.report.is_dry_run = options.is_dry_run;
+    let mut client = match ImportClient::connect(cluster, options.clone(), LINEARIZABLE, export.exported_ms()).await {
+        Ok(client) => client,
+        Err(error) => {
+            ledger.stop(error.to_string(), error.code());
+            return Ok(ledger.into_report());
+        }
+    };
+    check_options(&client)?;
+    client.is_extract = export.carried_part().is_some();
+    client.is_own_extract = Box::pin(carried::is_extract_of_cluster(&client, &export)).await;
+    if client.is_own_extract {
+        (client.options.source, client.options.every) = (Some(OWN_SOURCE.to_owned()), None);
+    }
+    // Overlapping bookings in an extract were permitted by the cluster that it came from.
+    client.options.allows_encaixes |= client.is_extract && client.caller.may_encaixe;
+    let mut run = ImportRun::new(&client, export, ledger);
+    if let Err(halt) = Box::pin(run.run_phases()).await {
+        run.halt(halt)?;
+    }
+    if run.ledger.report.is_clean() && Phase::ALL.iter().all(|phase| run.export.count(*phase) == 0) {
+        // A failed export may leave tables that have only their headers.
+        for table in run.export.outlines().iter().filter(|outline| outline.table.is_some()) {
+            run.ledger.report.issue(Issue::from_fault(&table.name, 0, Fault::Empty));
+        }
+    }
+    run.check_lasting_columns();
+    let is_finished = run.ledger.report.stopped.is_none() && looks_complete(&run.export);
+    match client.finish(is_finished, run.ledger.report.issue_count).await {
+        Ok(id) => run.ledger.report.id = id,
+        Err(error) => run.ledger.stop(error.to_string(), error.code()),
+    }
+    if let Err(error) = Box::pin(run.save_history()).await {
+        run.ledger.stop(error.to_string(), error.code());
+    }
+    Ok(run.ledger.into_report())
+}
+
+fn check_options(client: &ImportClient) -> Result<(), ImportError> {
+    if client.options.allows_encaixes && !client.caller.may_encaixe {
+        return Err(ImportError::NoRightToEncaixe);
+    }
+    Ok(())
+}
+
+/// Whether the export looks complete. A failed export leaves fresh files too, and must not count as a source's sign of life.
+fn looks_complete(export: &Export) -> bool {
+    let is_broken = |verdict: &ReadStatus| matches!(verdict, ReadStatus::Unread(problem, _) if matches!(problem.fault, Fault::Empty | Fault::Damaged | Fault::Garbled));
+    Phase::ALL.iter().any(|phase| export.count(*phase) > 0)
+        && !export.outlines().iter().any(|outline| is_broken(&outline.verdict))
+}
+
+impl<'a> ImportRun<'a> {
+    pub(super) fn new(client: &'a ImportClient, export: Arc<Export>, ledger: Ledger<'a>) -> Self {
+        Self {
+            client,
+            export,
+            ledger,
+            labels: SourceLabels::for_source(client.options.source.clone()),
+            directory: Directory::default(),
+            patient_index: PatientIndex::default(),
+            unlisted: UnlistedPatients::default(),
+            possible_names: PossibleNames::default(),
+            seen_phones: SeenPhones::default(),
+            decisions: Decisions::from_options(&client.options),
+            holds: HeldItems::default(),
+            history: SourceHistory::default(),
+            coverage: AgendaCoverage::default(),
+            claims: IdClaims::default(),
+            objections: Objections::default(),
+            merges: Merges::default(),
+            inactive: Vec::new(),
+            known_by_content: HashSet::new(),
+            file_resources: Default::default(),
+            expected: None,
+        }
+    }
+
+    async fn run_phases(&mut self) -> Result<(), HaltReason> {
+        Box::pin(self.check_against_history()).await?;
+        Box::pin(self.load_markers()).await?;
+        self.import_directory_and_patients().await?;
+        Box::pin(self.import_records()).await?;
+        Box::pin(self.bookings()).await?;
+        Box::pin(self.merge_linked()).await;
+        Box::pin(self.retire_inactive()).await;
+        Box::pin(self.import_attachments()).await?;
+        Box::pin(self.apply_carried(Stage::AfterItems)).await?;
+        self.check_reachable()?;
+        self.report_unused_decisions();
+        Box::pin(self.finish_holds()).await
+    }
+
+    /// Runs the phases for the directory and the patients, which all later phases refer to.
+    pub(super) async fn import_directory_and_patients(&mut self) -> Result<(), HaltReason> {
+        Box::pin(self.load_directory()).await?;
+        Box::pin(self.survey_patients()).await?;
+        Box::pin(self.survey_phones()).await?;
+        Box::pin(self.units()).await?;
+        Box::pin(self.practitioners()).await?;
+        Box::pin(self.rooms()).await?;
+        Box::pin(self.apply_carried(Stage::BeforePatients)).await?;
+        Box::pin(self.import_patients()).await?;
+        Box::pin(self.survey_possible_names()).await
+    }
+
+    /// Puts the reason of a halt into the report.
+    pub(super) fn halt(&mut self, halt: HaltReason) -> Result<(), ImportError> {
+        match halt {
+            HaltReason::Refused(error) => return Err(error),
+            HaltReason::Call(error) => self.ledger.stop(error.to_string(), error.code()),
+            HaltReason::Lost((why, code)) => self.ledger.stop(why, code),
+            HaltReason::Interrupted(PartInterrupted { part, fault }) => self.stop_at(part, fault),
+            HaltReason::Older(part) => self.stop_at(part, Fault::OlderExport),
+        }
+        Ok(())
+    }
+
+    fn stop_at(&mut self, part: u32, fault: Fault) {
+        self.ledger.add_issue(ExportPosition { part, line: 0 }, fault.into());
+        self.ledger.stop(fault.to_string(), Some(fault.number()));
+    }
+
+    /// Begins a phase.
+    pub(super) fn begin_phase(&mut self, phase: Phase) -> BatchReader {
+        self.ledger.begin(phase);
+        self.claims.begin_phase();
+        BatchReader::read(&self.export, phase)
+    }
+
+    /// Returns the items of the next batch. Counts the entries that are unreadable or held, and lists set-aside values.
+    pub(super) async fn next(
+        &mut self,
+        batches: &mut BatchReader,
+    ) -> Result<Option<Vec<(ExportPosition, Item)>>, HaltReason> {
+        let items = self.next_with_doubts(batches).await?;
+        Ok(items.map(|items| items.into_iter().map(|(place, item, _)| (place, item)).collect()))
+    }
+
+    /// Like [`Self::next`], but keeps each item's doubt, for the phase whose items may need confirmation.
+    pub(super) async fn next_with_doubts(
+        &mut self,
+        batches: &mut BatchReader,
+    ) -> Result<Option<Vec<ItemWithDoubt>>, HaltReason> {
+        if batches.in_progress > 0 {
+            self.ledger.advance(std::mem::take(&mut batches.in_progress));
+        }
+        self.check_reachable()?;
+        Box::pin(self.send_holds()).await?;
+        let Some(entries) = batches.next().await? else { return Ok(None) };
+        batches.in_progress = entries.len();
+        let mut items = Vec::with_capacity(entries.len());
+        for ExportEntry { place, item, set_aside, doubt, affected_patients } in entries {
+            let problem = match (item, doubt) {
+                (Err(problem), _) => {
+                    self.coverage.has_unread_rows |= batches.phase == Phase::Appointments;
+                    problem
+                }
+                (Ok(item), Some(Doubt::Meaning(problem))) => {
+                    Box::pin(self.report_if_stored(place, &item, &ItemError::Problem(problem))).await;
+                    if let Item::Booking(booking) = &item {
+                        self.note_held_booking(booking);
+                    }
+                    problem
+                }
+                (Ok(item), doubt) => {
+                    set_aside.into_iter().for_each(|problem| self.ledger.set_aside(place, problem));
+                    items.push((place, item, doubt));
+                    continue;
+                }
+            };
+            if self.may_be_clinical(batches.phase, place) {
+                self.holds.note_refused_row(place);
+            }
+            self.holds.note_refused_resource(place.part, affected_patients);
+            self.ledger.count(TallyKind::for_phase(batches.phase), place, Err(ItemError::Problem(problem)));
+        }
+        Ok(Some(items))
+    }
+
+    fn check_reachable(&self) -> Result<(), HaltReason> {
+        self.client.unreachable().map_or(Ok(()), |why| Err(HaltReason::Lost(why.clone())))
+    }
+}
+
+/// The entries of one phase. A thread reads one batch ahead, and ends when this is dropped.
+pub(super) struct BatchReader {
+    phase: Phase,
+    receiver: mpsc::Receiver<Vec<ExportEntry>>,
+    reader: Option<tokio::task::JoinHandle<Result<(), PartInterrupted>>>,
+    /// The number of entries in the batch that is being processed.
+    in_progress: usize,
+}
+
+impl BatchReader {
+    pub(super) fn read(export: &Arc<Export>, phase: Phase) -> Self {
+        let (sender, receiver) = mpsc::channel(1);
+        let export = Arc::clone(export);
+        let size = if phase == Phase::Images { FILES_IN_BATCH } else { COMPARED_MAX };
+        let reader = tokio::task::spawn_blocking(move || {
+            let mut batch = Vec::new();
+            export.read(phase, &mut |entry| {
+                let is_large = matches!(&entry.item, Ok(Item::Attachment(file))
+                    if matches!(&file.location, AttachmentLocation::Inline(bytes) if bytes.len() > super::LINE_BYTES_MAX));
+                batch.push(entry);
+                if (is_large || batch.len() >= size) && sender.blocking_send(std::mem::take(&mut batch)).is_err() {
+                    return ControlFlow::Break(());
+                }
+                ControlFlow::Continue(())
+            })?;
+            // The send fails only if the import has ended.
+            let _ = sender.blocking_send(batch);
+            Ok(())
+        });
+        Self { phase, receiver, reader: Some(reader), in_progress: 0 }
+    }
+
+    pub(super) async fn next(&mut self) -> Result<Option<Vec<ExportEntry>>, HaltReason> {
+        if let Some(batch) = self.receiver.recv().await {
+            return Ok(Some(batch));
+        }
+        let Some(reader) = self.reader.take() else { return Ok(None) };
+        // A reader that panicked has not reached the end of its files.
+        let ended = reader.await.unwrap_or(Err(PartInterrupted { part: u32::MAX, fault: Fault::Damaged }));
+        ended.map(|()| None).map_err(HaltReason::Interrupted)
+    }
+}

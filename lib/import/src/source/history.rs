@@ -1,0 +1,447 @@
+//! Remembers a named source's earlier exports, so that an import can detect a faulty one. The notes are stored encrypted.
+//!
+//! | in this export, a table | the import |
+//! |---|---|
+//! | is older than it was | with an update, does not begin |
+//! | has lost the line end of its last row | holds that row, unless the cluster has it |
+//! | is much older than the rest, or missing | for a regular source, reports that it has stopped |
+//! | is an agenda, and has lost all its rows | with an update, reports that too |
+//!
+//! A table is identified by its name without numbers. The history also has the user's answers about the tables.
+
+use super::shortfalls::{Shortfall, Shortfalls, UpdateScope};
+use crate::client::ImportClient;
+use crate::labels::{content_label, short_digest};
+use crate::run::{HaltReason, ImportRun};
+use crate::{ImportOptions, Issue, MissingBookings};
+use plantao_client::connect::Cluster;
+use plantao_client::error::Error;
+use plantao_client::services::LINEARIZABLE;
+use plantao_fhir::readable::column_key;
+use plantao_import_read::values::name_pattern;
+use plantao_import_read::{
+    ColumnMeaning, Corrections, Export, ExportPosition, Fault, Format, PartOutline, Phase, ReadStatus, TableKind,
+};
+use plantao_net::time::unix_ms;
+use plantao_proto::imports::OPEN_QUESTIONS;
+use plantao_proto::limits::DOCUMENT_BYTES_MAX;
+use plantao_proto::public::v1;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::time::SystemTime;
+
+/// Limit on the remembered tables. An export with a file per resource has more, but the first ones are enough to tell its age.
+const TABLES_MAX: usize = 100;
+/// Tolerance for a table's age. Clocks differ, and an archive does not say in which zone it was made.
+const OLDER_BY_MS_MIN: i64 = 60 * 60 * 1_000;
+/// The most column titles that the cluster accepts.
+const TITLES_MAX: usize = 200;
+/// Four traits of two tables, for each unit of the largest cluster.
+const AGENDA_TRAITS_MAX: usize = 400;
+/// The default interval for a source that states none.
+const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
+
+/// The notes that the cluster stores for a source.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+struct SourceNotes {
+    corrections: Corrections,
+    /// The source's tables, keyed by [`name_pattern`].
+    tables: BTreeMap<String, TableHistory>,
+    /// The questions about column values have been asked for every table. Notes stored by version 0.3.0 lack this field.
+    has_asked_by_values: bool,
+    /// A digest of table and title for each column that was imported as allergies or deaths. No update removes those.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    lasting_columns: BTreeSet<String>,
+    /// Per agenda and unit: each optional column that all rows had, and the `--unit` of the command that imported them.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    agenda_traits: BTreeSet<u32>,
+    #[serde(skip_serializing_if = "Shortfalls::is_empty")]
+    shortfalls: Shortfalls,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+struct TableHistory {
+    modified_ms: i64,
+    has_line_end: bool,
+    /// The table has arrived in a newer version or unattended at least once, so its absence is reported.
+    is_renewed: bool,
+    /// The user has accepted that the table no longer changes.
+    has_ended: bool,
+    /// Some of the table's rows have been imported.
+    #[serde(rename = "is_taken")]
+    was_imported: bool,
+    /// Whether a question about the table waits in `todo`. `None` in notes stored by version 0.3.0.
+    has_deferred: Option<bool>,
+}
+
+#[derive(Default)]
+pub(crate) struct SourceHistory {
+    stored: v1::GetSourceResponse,
+    notes: SourceNotes,
+    /// Last rows that have lost their line end.
+    cut: HashSet<ExportPosition>,
+    stopped_tables: u32,
+    every_ms: Option<i64>,
+}
+
+impl SourceHistory {
+    /// Whether the export is probably truncated in this row.
+    pub(crate) fn may_be_cut(&self, place: ExportPosition) -> bool {
+        self.cut.contains(&place)
+    }
+
+    pub(crate) fn has_cut_rows(&self) -> bool {
+        !self.cut.is_empty()
+    }
+
+    pub(crate) fn had_trait(&self, digest: u32) -> bool {
+        self.notes.agenda_traits.contains(&digest)
+    }
+
+    pub(crate) fn note_traits(&mut self, current: HashMap<u32, bool>) {
+        let known = &mut self.notes.agenda_traits;
+        known.retain(|digest| current.get(digest) != Some(&false));
+        let present = current.into_iter().filter_map(|(digest, is_there)| is_there.then_some(digest));
+        known.extend(BTreeSet::from_iter(present).into_iter().take(AGENDA_TRAITS_MAX.saturating_sub(known.len())));
+    }
+}
+
+/// Reads a source's notes. They are empty if the source has no name, or the caller may not import patients.
+async fn fetch_notes(
+    cluster: &Cluster,
+    source: Option<&String>,
+) -> Result<(v1::GetSourceResponse, SourceNotes), Error> {
+    let Some(name) = source.cloned() else { return Ok(Default::default()) };
+    let stored =
+        match cluster.get_source(v1::GetSourceRequest { read: Some(LINEARIZABLE), name, ..Default::default() }).await {
+            Err(Error::Denied(_)) => Default::default(),
+            stored => stored?,
+        };
+    // The notes may not parse, because another importer may store its own format.
+    let notes = serde_json::from_slice(&stored.notes).unwrap_or_default();
+    Ok((stored, notes))
+}
+
+pub(crate) async fn corrections(cluster: &Cluster, options: &ImportOptions) -> Result<Corrections, Error> {
+    let (stored, mut notes) = fetch_notes(cluster, options.source.as_ref()).await?;
+    notes.corrections.defers_questions = !stored.notes.is_empty() && !notes.has_asked_by_values;
+    Ok(notes.corrections)
+}
+
+/// Returns the parts with patient data, keyed by name pattern. The newest part represents each pattern.
+fn tables_of(export: &Export) -> BTreeMap<String, (u32, &PartOutline)> {
+    let mut tables: BTreeMap<String, (u32, &PartOutline)> = BTreeMap::new();
+    for (part, outline) in (0..).zip(export.outlines()).filter(|(_, outline)| outline.verdict == ReadStatus::Read) {
+        let phases = [Phase::Patients, Phase::Records, Phase::Appointments];
+        if tables.len() < TABLES_MAX && phases.into_iter().any(|phase| outline.entries[phase as usize] > 0) {
+            let newest = tables.entry(pattern(outline)).or_insert((part, outline));
+            if export.modified_ms(part) > export.modified_ms(newest.0) {
+                *newest = (part, outline);
+            }
+        }
+    }
+    tables
+}
+
+fn file_name(outline: &PartOutline) -> &str {
+    outline.name.rsplit('/').next().unwrap_or_default()
+}
+
+fn pattern(outline: &PartOutline) -> String {
+    name_pattern(file_name(outline))
+}
+
+/// Returns a table's name without the export's date. Unlike the pattern, it distinguishes `agenda1.csv` from `agenda2.csv`.
+fn undated_name(outline: &PartOutline) -> String {
+    pattern(outline) + &own_numbers(file_name(outline)).join(" ")
+}
+
+/// The numbers in a name, such as those of a unit or a year, without the date and the time of the export.
+fn own_numbers(name: &str) -> Vec<&str> {
+    let numbers = Vec::from_iter(name.split(|c: char| !c.is_ascii_digit()).filter(|number| !number.is_empty()));
+    let digits = Vec::from_iter(numbers.iter().map(|number| number.len()));
+    let (mut own, mut at, mut has_date) = (Vec::new(), 0, false);
+    while at < numbers.len() {
+        let of_stamp = match digits[at..] {
+            // A unit's number before a date.
+            [2, 2, 2, 4, ..] => 0,
+            [6 | 8.., ..] => 1,
+            [4, 2, 2, ..] | [2, 2, 2 | 4, ..] => 3,
+            [4, ..] if has_date => 1,
+            [2, 2, ..] if has_date => 2,
+            _ => 0,
+        };
+        own.extend((of_stamp == 0).then_some(numbers[at]));
+        has_date |= of_stamp > 0;
+        at += of_stamp.max(1);
+    }
+    own
+}
+
+fn open_line(outline: &PartOutline) -> Option<u32> {
+    outline.table.as_ref()?.open_line
+}
+
+impl ImportRun<'_> {
+    /// Compares the export with the source's earlier exports, before anything is written.
+    pub(crate) async fn check_against_history(&mut self) -> Result<(), HaltReason> {
+        let (client, options) = (self.client, &self.client.options);
+        let name = options.source.clone().unwrap_or_default();
+        (self.history.stored, self.history.notes) = fetch_notes(&client.cluster, Some(&name)).await?;
+        if name.is_empty() || self.export.has_refused_rows() {
+            return Ok(());
+        }
+        self.history.every_ms = interval_ms(client).await?;
+        let (export, known) = (&*self.export, &mut self.history.notes.tables);
+        let (current, now_ms) = (tables_of(export), unix_ms(SystemTime::now()));
+        for (part, outline) in (0..).zip(export.outlines()).filter(|_| !options.trusts_export) {
+            let line =
+                open_line(outline).filter(|_| known.get(&pattern(outline)).is_some_and(|table| table.has_line_end));
+            self.history.cut.extend(line.map(|line| ExportPosition { part, line }));
+        }
+        let is_older = |(name, (part, _)): &(&String, &(u32, &PartOutline))| {
+            known.get(*name).is_some_and(|table| export.modified_ms(*part) + OLDER_BY_MS_MIN < table.modified_ms)
+        };
+        if let Some((_, (part, _))) =
+            current.iter().find(is_older).filter(|_| options.is_update && !options.trusts_export)
+        {
+            return Err(HaltReason::Older(*part));
+        }
+        for (name, (part, outline)) in &current {
+            let modified_ms = export.modified_ms(*part).min(now_ms);
+            let table = known.entry(name.clone()).or_insert(TableHistory { modified_ms, ..TableHistory::default() });
+            if modified_ms > table.modified_ms + OLDER_BY_MS_MIN {
+                (table.is_renewed, table.has_ended) = (true, false);
+            }
+            table.is_renewed |= options.is_update && options.every.is_some();
+            table.modified_ms = if options.trusts_export { modified_ms } else { modified_ms.max(table.modified_ms) };
+            let has_line_end = outline.format == Format::Csv && open_line(outline).is_none();
+            table.has_line_end = has_line_end || (table.has_line_end && !options.trusts_export);
+        }
+        for (part, outline) in (0..).zip(export.outlines()).filter(|(_, it)| it.verdict == ReadStatus::Read) {
+            let name = pattern(outline);
+            let Some(table) = known.get_mut(&name).filter(|_| !current.contains_key(&name)) else { continue };
+            // A table without rows is normal on a day without notes, but an agenda is never empty.
+            table.modified_ms = table.modified_ms.max(export.modified_ms(part).min(now_ms));
+            table.has_ended |= options.trusts_export;
+            let is_agenda = outline.table.as_ref().is_some_and(|it| it.kind == Some(TableKind::Agenda));
+            if is_agenda && options.is_update && options.missing != MissingBookings::Keep && !table.has_ended {
+                self.history.stopped_tables += 1;
+                self.ledger.report.issue(Issue::from_fault(&outline.name, 0, Fault::TableStopped));
+            }
+        }
+        let Some(every_ms) = self.history.every_ms else { return Ok(()) };
+        let stale_before_ms = export.exported_ms().min(now_ms) - every_ms - every_ms / 2;
+        for (name, table) in
+            known.iter_mut().filter(|(_, table)| table.modified_ms < stale_before_ms && !table.has_ended)
+        {
+            let file = current.get(name).map(|(_, outline)| &outline.name).or(table.is_renewed.then_some(name));
+            table.has_ended = options.trusts_export;
+            if let Some(file) = file.filter(|_| !table.has_ended) {
+                self.history.stopped_tables += 1;
+                self.ledger.report.issue(Issue::from_fault(file, 0, Fault::TableStopped));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a file repeats no item of the earlier files with its name. Such a file is an increment, not a corrected export.
+    pub(crate) fn is_incremental_file(&self, part: u32) -> bool {
+        let table = self
+            .export
+            .outlines()
+            .get(part as usize)
+            .and_then(|outline| self.history.notes.tables.get(&pattern(outline)));
+        table.is_some_and(|table| table.was_imported) && self.ledger.accepted_parts.get(&part) != Some(&true)
+    }
+
+    /// Reports a column whose allergies or deaths are still in the charts, although it has another meaning in this export. After
+    /// an undo, its table repeats no stored item, so nothing is reported.
+    pub(crate) fn check_lasting_columns(&mut self) {
+        let (options, lasting) = (&self.client.options, &mut self.history.notes.lasting_columns);
+        for (part, outline) in (0..).zip(self.export.outlines()) {
+            let (Some(table), Some(repeats)) = (&outline.table, self.ledger.accepted_parts.get(&part)) else {
+                continue;
+            };
+            let digest =
+                |title: &str| content_label("column", &[pattern(outline).as_bytes(), column_key(title).as_bytes()]);
+            let lasts = |meaning| matches!(meaning, Some(ColumnMeaning::Allergies | ColumnMeaning::Death));
+            let current =
+                Vec::from_iter(table.columns.iter().filter(|it| lasts(it.meaning)).map(|it| digest(&it.title)));
+            for column in table.columns.iter().map(|it| digest(&it.title)).filter(|it| !current.contains(it)) {
+                if lasting.remove(&column) && *repeats && !options.trusts_export {
+                    self.ledger.report.issue(Issue::from_fault(&outline.name, 0, Fault::FormerMeaning));
+                    // Unnamed sources share one history, so they get this report only once.
+                    lasting.extend(options.source.is_some().then_some(column));
+                }
+            }
+            lasting.extend(current.into_iter().take(TITLES_MAX.saturating_sub(lasting.len())));
+        }
+    }
+
+    /// Hashes a row's table, a unit, and a trait's name. Unnamed sources get `None`, because they are not one source.
+    pub(crate) fn agenda_trait(&self, place: ExportPosition, unit: &[u8], name: &str) -> Option<u32> {
+        let outline = self.client.options.source.as_ref().and(self.export.outlines().get(place.part as usize))?;
+        Some(u32::from_le_bytes(short_digest(&[undated_name(outline).as_bytes(), unit, name.as_bytes()])))
+    }
+
+    /// Returns the trait which says that this command imports bookings of the unit.
+    pub(crate) fn command_trait(&self, place: ExportPosition, unit: &[u8]) -> Option<u32> {
+        self.agenda_trait(place, unit, &format!("--unit {}", self.client.options.unit.as_deref().unwrap_or_default()))
+    }
+
+    /// Returns this import's scope: the source's tables that it has read, its default unit, and the units of its agenda.
+    fn scope(&self) -> UpdateScope {
+        let known = self.export.outlines().iter().filter(|it| self.history.notes.tables.contains_key(&pattern(it)));
+        let mut tables = Vec::from_iter(known.map(undated_name));
+        // A command without tables, such as one for photographs, has a scope of its own.
+        tables.resize(tables.len().max(1), String::new());
+        let units = self.coverage.units.iter().map(|unit| &unit.as_bytes()[..]);
+        let names = tables.iter().chain(&self.client.options.unit).map(String::as_bytes);
+        units.chain(names).map(|name| u32::from_le_bytes(short_digest(&[name]))).collect()
+    }
+
+    /// Records what this import has left out. Returns the shortfall of the whole source, unless this import does not affect it.
+    fn note_shortfall(&mut self) -> Option<v1::Shortfall> {
+        let (options, report) = (&self.client.options, &self.ledger.report);
+        let is_update = options.is_update && !self.client.is_own_extract;
+        if options.source.is_none() || !(is_update || options.every.is_some()) {
+            return None;
+        }
+        let scope = self.scope();
+        let (memory, now_ms) = (&mut self.history, unix_ms(SystemTime::now()));
+        let is_retired = options.every.is_some_and(|every| every.is_zero());
+        // `import --every 0` without files ends the warning, and leaves the notes as they are.
+        let was_ended = memory.stored.shortfall.unwrap_or_default() == v1::Shortfall::default();
+        if is_retired || was_ended {
+            memory.notes.shortfalls = Shortfalls::default();
+        }
+        let stopped_tables = memory.stopped_tables;
+        let problems = report.issue_count.saturating_sub(report.awaiting_clinician + u64::from(stopped_tables));
+        let expires_ms = now_ms.saturating_add(memory.every_ms.unwrap_or(DAY_MS).saturating_mul(3) / 2);
+        if !is_retired {
+            // An import that stopped early counts as a problem, because it left the rest out.
+            let problems = problems.max(report.stopped.is_some().into());
+            memory.notes.shortfalls.insert(Shortfall { scope, problems, stopped_tables, expires_ms }, now_ms);
+        }
+        Some(memory.notes.shortfalls.total())
+    }
+
+    /// Stores the notes for the next import, and this import's result for `status` and e-mail.
+    pub(crate) async fn save_history(&mut self) -> Result<(), Error> {
+        let shortfall = self.note_shortfall();
+        let (client, options, memory) = (self.client, &self.client.options, &mut self.history);
+        if options.is_dry_run || client.unreachable().is_some() {
+            return Ok(());
+        }
+        let columns =
+            self.export.outlines().iter().filter_map(|outline| outline.table.as_ref()).flat_map(|it| &it.columns);
+        let titles: BTreeSet<String> = columns
+            .filter(|it| it.meaning == Some(ColumnMeaning::Administrative))
+            .map(|it| column_key(&it.title))
+            .collect();
+        let is_new = |title: &String| !title.is_empty() && !memory.stored.open_titles.contains(title);
+        let open_titles = titles.into_iter().filter(is_new).take(TITLES_MAX).collect();
+        let mut request = v1::NoteSourceRequest {
+            name: options.source.clone().unwrap_or_default(),
+            open_titles,
+            ..Default::default()
+        };
+        if options.source.is_some() {
+            request.shortfall = shortfall.filter(|it| *it != memory.stored.shortfall.unwrap_or_default());
+            let notes = &mut memory.notes;
+            // A source may be imported by several commands, so each table keeps its own state.
+            for outline in self.export.outlines().iter().filter(|it| !matches!(it.verdict, ReadStatus::Unread(..))) {
+                let is_open = outline
+                    .table
+                    .as_ref()
+                    .is_some_and(|it| it.questions.are_deferred && !it.questions.table_problems.is_empty());
+                notes.tables.entry(pattern(outline)).and_modify(|table| table.has_deferred = Some(is_open));
+            }
+            let has_deferred = notes.tables.values().any(|table| table.has_deferred == Some(true) && !table.has_ended);
+            notes.has_asked_by_values |=
+                memory.stored.notes.is_empty() || notes.tables.values().all(|table| table.has_deferred == Some(false));
+            match (has_deferred, memory.stored.open_titles.iter().any(|title| title == OPEN_QUESTIONS)) {
+                (true, false) => request.open_titles.push(OPEN_QUESTIONS.to_owned()),
+                (false, true) => request.close_titles.push(OPEN_QUESTIONS.to_owned()),
+                _ => {}
+            }
+            notes.corrections = self.export.corrections_for_next_export().merge_missing(&notes.corrections);
+            for outline in
+                self.ledger.accepted_parts.keys().filter_map(|part| self.export.outlines().get(*part as usize))
+            {
+                notes.tables.entry(pattern(outline)).and_modify(|table| table.was_imported = true);
+            }
+            while notes.tables.len() > TABLES_MAX {
+                let oldest =
+                    notes.tables.iter().min_by_key(|(_, table)| table.modified_ms).map(|(name, _)| name.clone());
+                notes.tables.remove(&oldest.unwrap_or_default());
+            }
+        }
+        if self.ledger.report.stopped.is_some() {
+            // The next import must not compare its export with an export that was not imported.
+            let first = SourceNotes { has_asked_by_values: memory.notes.has_asked_by_values, ..SourceNotes::default() };
+            let before = serde_json::from_slice(&memory.stored.notes).unwrap_or(first);
+            memory.notes = SourceNotes { shortfalls: std::mem::take(&mut memory.notes.shortfalls), ..before };
+        }
+        let bytes = serde_json::to_vec(&memory.notes).unwrap_or_default();
+        let is_news =
+            bytes != memory.stored.notes && !(memory.stored.notes.is_empty() && memory.notes == SourceNotes::default());
+        if is_news && bytes.len() <= DOCUMENT_BYTES_MAX {
+            request.notes = bytes.into();
+        }
+        if request.notes.is_empty()
+            && request.shortfall.is_none()
+            && request.open_titles.is_empty()
+            && request.close_titles.is_empty()
+        {
+            return Ok(());
+        }
+        match client.cluster.note_source(request).await {
+            // These are harmless: an operator's import has no patients, and an import is valid without room for its notes.
+            Ok(_) | Err(Error::Denied(_) | Error::Refused(_) | Error::NotFound(_)) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+/// Returns the interval within which the source is expected again, if there is one.
+async fn interval_ms(client: &ImportClient) -> Result<Option<i64>, Error> {
+    let every_ms = match client.options.every {
+        Some(every) => i64::try_from(every.as_millis()).ok(),
+        None if !client.options.is_update => None,
+        None => {
+            let page = Some(v1::Page { size: 1, ..Default::default() });
+            let sources =
+                client.cluster.list_imports(v1::ListImportsRequest { read: Some(client.read), page }).await?.sources;
+            sources
+                .into_iter()
+                .find(|source| Some(&source.name) == client.options.source.as_ref())
+                .map(|it| it.every_ms)
+        }
+    };
+    Ok(every_ms.filter(|every_ms| *every_ms > 0))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::own_numbers;
+
+    #[test]
+    fn a_name_keeps_its_numbers_without_the_time_of_the_export() {
+        for (name, own) in [
+            ("agenda2.csv", "2"),
+            ("evolucoes_2025.csv", "2025"),
+            ("agenda_2077485.csv", "2077485"),
+            ("agenda_20270104_0330.csv", ""),
+            ("agenda 04-01-27 03h30.csv", ""),
+            ("unidade01_2027-01-04T03.30.59.csv", "01"),
+            ("unidade02_04-01-2027.csv", "02"),
+            ("1799031600_agenda_03.csv", "03"),
+        ] {
+            assert_eq!(own_numbers(name).concat(), own, "{name}");
+        }
+    }
+}

@@ -1,0 +1,132 @@
+//! In a dry run, finds held items that an earlier import has stored anyway. Earlier versions guessed where this version asks, so
+//! a clinic repeats its old exports as dry runs, and checks these items.
+
+use super::labels::content_label;
+use super::ledger::ItemError;
+use super::matching::roster::ChartRef;
+use super::phases::attachments;
+use super::run::ImportRun;
+use super::{ISSUES_MAX, StoredInDoubt};
+use futures_util::TryStreamExt;
+use plantao_client::error::Error;
+use plantao_import_read::{Attachment, ExportPosition, Item, PatientRef, Phase};
+use plantao_net::id::{Id, LabelKind};
+use plantao_proto::public::v1::{self, ItemKind, list_appointments_request::Of};
+
+/// The patients that an item of a chart or an agenda names.
+pub(super) fn references(item: &Item) -> &[PatientRef] {
+    match item {
+        Item::Record(record) => std::slice::from_ref(&record.patient),
+        Item::Consent(consent) => std::slice::from_ref(&consent.patient),
+        Item::Booking(booking) => booking.patient.as_slice(),
+        Item::Attachment(file) => attachments::references(&file.owner),
+        _ => &[],
+    }
+}
+
+impl ImportRun<'_> {
+    /// Lists the cluster's objects for an item that is held with this error. A failed query only shortens the list.
+    pub(super) async fn report_if_stored(&mut self, place: ExportPosition, item: &Item, error: &ItemError) {
+        let (fault, mut suspects) = match error {
+            _ if !self.client.options.is_dry_run || self.expected.is_some() || self.client.is_own_extract => return,
+            _ if self.ledger.report.stored_in_doubt.len() >= ISSUES_MAX => return,
+            ItemError::UncertainPatient(unsure) => (unsure.fault, unsure.suspects.clone()),
+            ItemError::Problem(problem) if problem.fault.is_held_back() || problem.fault.is_question() => {
+                (problem.fault, Vec::new())
+            }
+            _ => return,
+        };
+        let references = references(item);
+        if references.is_empty() && !matches!(item, Item::Booking(_) | Item::Attachment(_)) {
+            return;
+        }
+        for who in references {
+            if self.resolve_labels(vec![who]).await.is_ok() {
+                suspects.extend(self.candidate_charts(place, who).await);
+            }
+        }
+        suspects.sort_by_key(|chart| chart.patient);
+        suspects.dedup();
+        let Ok((phase, stored)) = Box::pin(self.find_stored(item, &suspects)).await else { return };
+        for (id, patient_id) in stored {
+            self.list_stored(place, phase, [id, patient_id], fault.number());
+        }
+    }
+
+    pub(super) fn list_stored(&mut self, place: ExportPosition, phase: Phase, [id, patient_id]: [Id; 2], code: u32) {
+        let stored = StoredInDoubt {
+            file: self.ledger.file(place).to_owned(),
+            line: place.line.into(),
+            phase,
+            id,
+            patient_id,
+            code,
+        };
+        let list = &mut self.ledger.report.stored_in_doubt;
+        if list.len() < ISSUES_MAX && list.iter().all(|known| known.id != id) {
+            list.push(stored);
+        }
+    }
+
+    /// Returns the stored objects that correspond to an item, each with its patient.
+    async fn find_stored(&mut self, item: &Item, suspects: &[ChartRef]) -> Result<(Phase, Vec<(Id, Id)>), ItemError> {
+        let by_content = |kind, content: &[u8]| {
+            suspects.iter().map(|chart| content_label(kind, &[chart.patient.as_bytes(), content])).collect()
+        };
+        let (phase, kinds, own, labels): (_, &[ItemKind], _, Vec<String>) = match item {
+            Item::Record(it) => {
+                (Phase::Records, &[ItemKind::Record], (LabelKind::Record, &it.id), by_content("entry", it.identity()))
+            }
+            Item::Consent(it) => {
+                (Phase::Records, &[ItemKind::Consent], (LabelKind::Consent, &it.id), by_content("entry", &it.document))
+            }
+            Item::Attachment(file @ Attachment { id, .. }) => {
+                let labels = by_content("file", &self.open(file).await?.sha256);
+                (Phase::Images, &[ItemKind::Image, ItemKind::Document], (LabelKind::Image, id), labels)
+            }
+            Item::Booking(booking) => return Ok((Phase::Appointments, self.stored_bookings(booking, suspects).await?)),
+            _ => return Ok((Phase::Patients, Vec::new())),
+        };
+        let ids = if own.1.is_empty() {
+            self.client.secret_ids(&labels).await?
+        } else {
+            vec![self.labels.item_id(own.0, own.1)]
+        };
+        let query =
+            |id: Id, kind: ItemKind| v1::ItemQuery { kind: kind.into(), id: id.to_wire(), ..Default::default() };
+        let queries = ids.iter().flat_map(|id| kinds.iter().map(|kind| query(*id, *kind))).collect();
+        let findings = self.client.compare(queries).await?.into_iter().filter(|it| it.exists && !it.is_withdrawn);
+        let stored = findings.filter_map(|it| Id::from_wire(&it.id).ok().zip(Id::from_wire(&it.patient_id).ok()));
+        Ok((phase, stored.filter(|(_, patient)| suspects.iter().any(|chart| chart.patient == *patient)).collect()))
+    }
+
+    async fn stored_bookings(
+        &mut self,
+        booking: &plantao_import_read::Booking,
+        suspects: &[ChartRef],
+    ) -> Result<Vec<(Id, Id)>, Error> {
+        let (client, mut stored) = (self.client, Vec::new());
+        if booking.id.is_empty() {
+            for chart in suspects {
+                let (of, from_ms) =
+                    (Some(Of::PatientId(chart.patient.to_wire())), self.instant(chart.unit, booking.start));
+                let request = v1::ListAppointmentsRequest {
+                    read: Some(client.read),
+                    of,
+                    from_ms,
+                    to_ms: from_ms + 1,
+                    page: None,
+                };
+                stored.extend(client.cluster.appointments(request).try_collect::<Vec<_>>().await.unwrap_or_default());
+            }
+        } else {
+            let appointment_id = self.labels.item_id(LabelKind::Appointment, &booking.id).to_wire();
+            let request = v1::GetAppointmentRequest { read: Some(client.read), appointment_id, content: false };
+            stored.extend(client.cluster.get_appointment(request).await?.appointment);
+        }
+        Ok(stored
+            .into_iter()
+            .filter_map(|it| Id::from_wire(&it.id).ok().zip(Id::from_wire(&it.patient_id).ok()))
+            .collect())
+    }
+}

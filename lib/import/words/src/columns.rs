@@ -1,0 +1,105 @@
+//! The columns that an import keeps in a FHIR document, as extensions. Nobody knows what an unknown one holds, so reception neither
+//! reads nor deletes it.
+
+use crate::allergies::may_name_allergy;
+use crate::spelling::key;
+use crate::titles::is_administrative;
+use serde_json::value::{RawValue, to_raw_value};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// The extension that holds a column which FHIR has no field for, with the parts `title` and `value`.
+pub const COLUMN_URL: &str = "urn:plantao:column";
+
+/// The columns in which the importer repeats the time and the confirmation of a booking.
+const REPEATED: [&str; 3] = ["Início", "Fim", "Confirmado"];
+/// The members in which a source says more about a booking than its slot, its state and its service.
+const DETAILS: [&str; 7] =
+    ["basedOn", "comment", "contained", "patientInstruction", "reasonCode", "reasonReference", "supportingInformation"];
+
+/// The members of a resource, each in its own text.
+pub type Members = BTreeMap<String, Box<RawValue>>;
+
+/// The title and the value, if the extension is a column.
+pub fn column(extension: &Value) -> Option<(&str, &str)> {
+    let part = |name| {
+        let found = extension["extension"].as_array().into_iter().flatten().find(|part| part["url"] == name);
+        found.and_then(|part| part["valueString"].as_str()).unwrap_or_default()
+    };
+    (extension["url"] == COLUMN_URL).then(|| (part("title"), part("value")))
+}
+
+/// Whether reception may read a column that nobody has judged. Reception never sees an allergy, in any column.
+pub fn is_plain_column(title: &str, value: &str) -> bool {
+    is_administrative(title) && !may_name_allergy(title, value)
+}
+
+/// Removes the columns that reception may not read, and says whether there was one.
+pub fn hide(resource: &mut Members) -> bool {
+    let (hidden, shown): (Vec<_>, _) = extensions(resource).into_iter().partition(|one| may_be_clinical(one));
+    if !hidden.is_empty() {
+        set_extensions(resource, &shown);
+    }
+    !hidden.is_empty()
+}
+
+/// Puts back what [`hide`] removes from `stored`, and says whether `resource` lacked any of it.
+pub fn restore_hidden(resource: &mut Members, stored: &Members) -> bool {
+    restore_unless(resource, stored, |sent, stored| sent == stored)
+}
+
+/// As [`restore_hidden`], for the row of an import, which may correct the value of a hidden column.
+pub fn restore_hidden_titles(resource: &mut Members, stored: &Members) -> bool {
+    let title = |extension: &Value| column(extension).map(|(title, _)| key(title));
+    restore_unless(resource, stored, |sent, stored| title(sent) == title(stored))
+}
+
+fn restore_unless(resource: &mut Members, stored: &Members, replaces: impl Fn(&Value, &Value) -> bool) -> bool {
+    let mut own = extensions(resource);
+    let sent: Vec<Value> = own.iter().map(|one| parsed(one)).collect();
+    for (place, column) in extensions(stored).into_iter().enumerate() {
+        let kept = parsed(&column);
+        if may_be_clinical(&column) && !sent.iter().any(|sent| replaces(sent, &kept)) {
+            own.insert(place.min(own.len()), column);
+        }
+    }
+    if own.len() > sent.len() {
+        set_extensions(resource, &own);
+    }
+    own.len() > sent.len()
+}
+
+/// The titles and values that only this resource holds.
+pub fn extra_columns(resource: &Value) -> impl Iterator<Item = (&str, &str)> {
+    let all = resource["extension"].as_array().into_iter().flatten().filter_map(column);
+    all.filter(|(title, _)| !REPEATED.contains(title))
+}
+
+/// Returns a booking's details beyond its slot, state and service, as a text that is equal for equal details. The order of
+/// the columns does not count.
+pub fn booking_details(document: &[u8]) -> String {
+    let resource: Value = serde_json::from_slice(document).unwrap_or_default();
+    let mut columns = Vec::from_iter(extra_columns(&resource));
+    columns.sort_unstable();
+    let mut details = json!([columns, DETAILS.map(|name| &resource[name])]);
+    details.sort_all_objects();
+    details.to_string()
+}
+
+fn parsed(extension: &RawValue) -> Value {
+    serde_json::from_str(extension.get()).unwrap_or_default()
+}
+
+fn may_be_clinical(extension: &RawValue) -> bool {
+    column(&parsed(extension)).is_some_and(|(title, value)| !is_plain_column(title, value))
+}
+
+fn extensions(resource: &Members) -> Vec<Box<RawValue>> {
+    resource.get("extension").and_then(|raw| serde_json::from_str(raw.get()).ok()).unwrap_or_default()
+}
+
+fn set_extensions(resource: &mut Members, extensions: &[Box<RawValue>]) {
+    resource.remove("extension");
+    let raw = to_raw_value(extensions).ok().filter(|_| !extensions.is_empty());
+    resource.extend(raw.map(|raw| ("extension".to_owned(), raw)));
+}

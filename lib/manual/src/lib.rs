@@ -1,0 +1,161 @@
+//! The manual as HTML, which needs no node or internet (`docs/contributing.md`).
+//! [`export`] makes static files for the packages. [`Manual`] renders and searches the same pages for a server.
+
+mod render;
+mod search;
+mod served;
+mod terms;
+
+pub use search::{QUERY_CHARS_MAX, SearchHit};
+pub use served::{CODES_PAGE, CodeExplanation, Manual, Page};
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::{fs, io};
+
+/// The content of files, by their path below the manual's folder.
+pub type Files = BTreeMap<String, Cow<'static, [u8]>>;
+/// The manual's files as `embed!` compiles them into a program.
+pub type Embedded = &'static [(&'static str, &'static [u8])];
+
+include!(concat!(env!("OUT_DIR"), "/embed.rs"));
+
+struct Language {
+    tag: &'static str,
+    contents: &'static str,
+    /// The heading in the contents under which the pages to print are listed.
+    emergency: &'static str,
+    printable: &'static str,
+}
+
+const PORTUGUESE: Language =
+    Language { tag: "pt-BR", contents: "SUMARIO.md", emergency: "Emergência", printable: "emergencia.html" };
+const ENGLISH: Language =
+    Language { tag: "en", contents: "SUMMARY.md", emergency: "Emergency", printable: "emergency.html" };
+/// The developers' table of contents. The search skips its pages.
+const INTERNALS: &str = "internals.md";
+/// Only a [`Manual`] has this page.
+const CODES_SOURCE: &str = "codigos.md";
+const PORTUGUESE_PATHS: [&str; 6] =
+    [PORTUGUESE.contents, CODES_SOURCE, "garantias.md", "equipe/", "operacao/", "operations/alertas/"];
+
+/// Reads every file below `folder`.
+pub fn read(folder: &Path) -> io::Result<Files> {
+    let mut files = Files::new();
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if entry.file_type()?.is_dir() {
+            files.extend(read(&entry.path())?.into_iter().map(|(path, bytes)| (format!("{name}/{path}"), bytes)));
+        } else {
+            files.insert(name, fs::read(entry.path())?.into());
+        }
+    }
+    Ok(files)
+}
+
+/// Turns each page into HTML, keeps pictures and examples, and adds one printable file for each language.
+pub fn export(sources: &Files) -> io::Result<Files> {
+    let mut site = Files::new();
+    for (path, bytes) in sources {
+        match path.strip_suffix(".md") {
+            Some(stem) => site.insert(format!("{stem}.html"), page(sources, path)?.into()),
+            None => site.insert(path.clone(), bytes.clone()),
+        };
+    }
+    // The renderer escapes the other characters.
+    let embed = |path: &str| {
+        Some(format!("data:image/svg+xml,{}", text(sources, path).ok()?.replace('%', "%25").replace('#', "%23")))
+    };
+    site.insert("index.html".into(), page(sources, PORTUGUESE.contents)?.into());
+    for language in [PORTUGUESE, ENGLISH] {
+        site.insert(
+            language.printable.into(),
+            document(&language, language.emergency, &printable(sources, &language, &embed)?).into(),
+        );
+    }
+    Ok(site)
+}
+
+fn page(sources: &Files, path: &str) -> io::Result<Vec<u8>> {
+    let language = language_of(path);
+    let (markdown, up) = (text(sources, path)?, "../".repeat(path.matches('/').count()));
+    let body = linked_body(sources, path, markdown, &up);
+    let menu = [("SUMARIO.html", "Sumário"), ("SUMMARY.html", "Contents"), (language.printable, language.emergency)];
+    let menu = menu.map(|(file, label)| format!("<a href=\"{up}{file}\">{label}</a>")).concat();
+    Ok(document(&language, &render::title(markdown), &format!("<nav>{menu}</nav><main>{body}</main>")))
+}
+
+fn language_of(path: &str) -> Language {
+    if PORTUGUESE_PATHS.iter().any(|start| path.starts_with(start)) { PORTUGUESE } else { ENGLISH }
+}
+
+/// Each link inside the manual starts with `root`.
+fn linked_body(sources: &Files, path: &str, markdown: &str, root: &str) -> String {
+    render::body(markdown, "", &|link| {
+        if link.contains("://") {
+            return Some(link.to_owned());
+        }
+        let (mut target, anchor) = resolve(path, link)?;
+        if sources.keys().any(|file| file.starts_with(&format!("{target}/"))) {
+            target = Some(format!("{target}/README.md")).filter(|index| sources.contains_key(index))?;
+        }
+        let separator = if anchor.is_empty() { "" } else { "#" };
+        Some(format!("{root}{}{separator}{anchor}", target.replace(".md", ".html")))
+    })
+}
+
+/// The file links only to itself, so that it works alone on a USB drive. `diagram` gives the address of an SVG file.
+fn printable(sources: &Files, language: &Language, diagram: &dyn Fn(&str) -> Option<String>) -> io::Result<String> {
+    let Language { contents, emergency, .. } = language;
+    let part = text(sources, contents)?.split("\n## ").find(|part| part.lines().next() == Some(emergency));
+    let part = part.ok_or_else(|| io::Error::other(format!("{contents} has no part \"{emergency}\"")))?;
+    let pages = render::links(part);
+    let address = |from: &str, link: &str| {
+        let (target, anchor) = resolve(from, link)?;
+        if target.ends_with(".svg") {
+            return diagram(&target);
+        }
+        Some(format!("#p{}-{anchor}", pages.iter().position(|page| *page == target)?))
+    };
+    let mut body = render::body(&format!("# {part}"), "", &|link| address(contents, link));
+    for (at, path) in pages.iter().enumerate() {
+        let id = format!("p{at}-");
+        let article = render::body(text(sources, path)?, &id, &|link| address(path, link));
+        body += &format!("<article id=\"{id}\">{article}</article>");
+    }
+    Ok(body)
+}
+
+fn document(language: &Language, title: &str, body: &str) -> Vec<u8> {
+    let (tag, style) = (language.tag, include_str!("style.css"));
+    format!(
+        "<!doctype html><html lang=\"{tag}\"><meta charset=\"utf-8\">\
+         <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\
+         <title>{title} · Plantão</title><style>{style}</style>{body}</html>\n"
+    )
+    .into_bytes()
+}
+
+fn text<'a>(sources: &'a Files, path: &str) -> io::Result<&'a str> {
+    let text = sources.get(path).and_then(|bytes| str::from_utf8(bytes).ok());
+    text.ok_or_else(|| io::Error::other(format!("{path} is missing, or is not UTF-8")))
+}
+
+/// The path and anchor of a relative `link` on the page `from`, or `None` if the link leaves the manual.
+pub fn resolve<'a>(from: &str, link: &'a str) -> Option<(String, &'a str)> {
+    let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
+    let mut path = Vec::from_iter(from.split('/'));
+    if !file.is_empty() {
+        path.pop();
+    }
+    for step in file.split('/') {
+        match step {
+            "" | "." => {}
+            ".." => _ = path.pop()?,
+            name => path.push(name),
+        }
+    }
+    Some((path.join("/"), anchor))
+}

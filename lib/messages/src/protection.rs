@@ -1,0 +1,462 @@
+//! How well the clinic's data is protected, for its owner: the lines of the monthly report and of the page *Proteção*.
+
+use crate::functions::count;
+
+const DAY_MS: i64 = 86_400_000;
+/// A drill is overdue at this age, because drills are due monthly.
+const OVERDUE_MS: i64 = 35 * DAY_MS;
+/// The acceptable downtime in a month, which equals the goal for one whole restore.
+const STOPPED_MS_MAX: i64 = 15 * 60_000;
+/// More names would not fit on a card of the page.
+const COMPUTERS_NAMED_MAX: usize = 5;
+/// The answer of a line that is neither in order nor at fault, unless it has advice.
+pub const UNKNOWN: &str = "Sem informação";
+const RESTORED: &str = "A rede foi restaurada, e não conhece as paradas entre o backup e a restauração.";
+
+#[derive(Clone, Debug, Default)]
+pub struct ProtectionFacts {
+    /// `None`: the proof did not finish.
+    pub copies: Option<CopyFacts>,
+    /// How far back the archive reaches without a gap; `None` if it does not run.
+    pub archived_ms: Option<i64>,
+    /// The age of the youngest offline copy. One that can be restored comes before one that may not.
+    pub backed_up_ms_ago: Option<i64>,
+    /// The age of that copy's trial restore, unless it is too old to count.
+    pub trial_restore_ms_ago: Option<i64>,
+    pub has_plugged_disk: bool,
+    /// A copy lies on a computer's own disk or on a file server.
+    pub has_folder: bool,
+    /// The youngest offline copy should have been updated.
+    pub is_offline_overdue: bool,
+    pub drill: Option<DrillFacts>,
+    pub stoppages_ms: Vec<i64>,
+    /// A restore during or after the period has forgotten the stoppages since its backup.
+    pub is_restored: bool,
+    pub certificates: CertificateFacts,
+    /// `None` in a cluster without people.
+    pub people: Option<PeopleFacts>,
+    /// The other programs whose exports are imported regularly.
+    pub sources: Vec<SourceFacts>,
+    pub left_out: Vec<IncompleteImport>,
+    /// The other computers that restic backs up, without the removed ones.
+    pub computers: Vec<ComputerFacts>,
+}
+
+#[derive(Clone, Debug)]
+pub struct ComputerFacts {
+    pub name: String,
+    /// The age of its newest protected backup.
+    pub protected_ms_ago: Option<i64>,
+    /// The sentence of the finding that speaks against its backups.
+    pub fault: Option<String>,
+}
+
+impl ComputerFacts {
+    /// A computer that was never protected is not in order, even before its first backup is due.
+    fn is_in_order(&self) -> bool {
+        self.fault.is_none() && self.protected_ms_ago.is_some()
+    }
+
+    fn sentence(&self) -> String {
+        let fault = self.fault.as_ref().map(|fault| format!(" ({fault})")).unwrap_or_default();
+        match self.protected_ms_ago {
+            Some(ago) => format!("{}{fault}: último backup protegido há {}.", self.name, duration(ago)),
+            None => format!("{}{fault}: nenhum backup protegido.", self.name),
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct SourceFacts {
+    pub name: String,
+    /// The age of its newest export.
+    pub ms_ago: i64,
+    pub is_late: bool,
+}
+
+/// What the newest unattended import of a source left out.
+#[derive(Clone, Debug)]
+pub struct IncompleteImport {
+    pub source: String,
+    /// The number of rows and files that need attention.
+    pub problems: u64,
+    pub stopped_tables: u32,
+}
+
+impl IncompleteImport {
+    pub(crate) fn sentence(&self) -> String {
+        let counts =
+            [("linhas ou arquivos de fora", self.problems), ("tabelas que pararam", self.stopped_tables.into())];
+        let parts = counts.into_iter().filter(|(_, count)| *count > 0).map(|(what, count)| format!("{what}: {count}"));
+        format!("Na última importação de {}, {}.", self.source, Vec::from_iter(parts).join("; "))
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct CopyFacts {
+    pub holds: bool,
+    pub is_simulated: bool,
+    /// Each node's name, and whether the node answered.
+    pub nodes: Vec<(String, bool)>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct DrillFacts {
+    pub ms_ago: i64,
+    /// The drill restored from a disk or a bucket, and not from a node's own archive.
+    pub is_of_backup: bool,
+    pub has_restored: bool,
+    /// The measured value, and the goal.
+    pub rpo_ms: (i64, i64),
+    pub rto_ms: (i64, i64),
+}
+
+impl DrillFacts {
+    /// Whether the drill restored the data, and is not overdue.
+    #[must_use]
+    pub const fn is_recent_proof(&self) -> bool {
+        self.has_restored && self.ms_ago <= OVERDUE_MS
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub struct CertificateFacts {
+    pub in_use: usize,
+    pub leased: usize,
+    pub ending: usize,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct PeopleFacts {
+    pub failed_sign_ins: u64,
+    pub locked: usize,
+    pub reviews_due: usize,
+    pub emergencies: usize,
+}
+
+impl PeopleFacts {
+    fn lines(self) -> [ReportLine; 3] {
+        let waiting = |topic, count, advice| {
+            line(
+                topic,
+                if count == 0 { "Em dia".into() } else { format!("{count} a revisar") },
+                "",
+                (count > 0).then_some(advice),
+            )
+        };
+        [
+            line(
+                "Entradas recusadas",
+                self.failed_sign_ins.to_string(),
+                format!("Pessoas bloqueadas agora: {}.", self.locked),
+                (self.locked > 0).then_some("Veja em Pessoas quem está bloqueado e pergunte se foi a própria pessoa."),
+            ),
+            waiting("Acessos de emergência", self.emergencies, "Leia os motivos na página Pessoas."),
+            waiting(
+                "Acessos a manter ou encerrar",
+                self.reviews_due,
+                "Mantenha ou encerre cada acesso na página Pessoas.",
+            ),
+        ]
+    }
+}
+
+/// One topic of the report. The topic is in order if it has no advice.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ReportLine {
+    pub topic: &'static str,
+    pub answer: String,
+    pub detail: String,
+    pub advice: Option<&'static str>,
+    /// A list that only the report prints.
+    pub items: Vec<String>,
+}
+
+fn line(
+    topic: &'static str,
+    answer: impl Into<String>,
+    detail: impl Into<String>,
+    advice: Option<&'static str>,
+) -> ReportLine {
+    ReportLine { topic, answer: answer.into(), detail: detail.into(), advice, items: Vec::new() }
+}
+
+/// The list of `plantao todo` in the monthly report. `open` counts the items that are not accepted.
+#[must_use]
+pub fn todo_line(open: usize, items: Vec<String>) -> ReportLine {
+    let answer = if open == 0 { "Nada".to_owned() } else { count(open as u64, "item", "itens") };
+    ReportLine {
+        items,
+        ..line("O que falta fazer", answer, "", (open > 0).then_some("A TI vê como resolver em: plantao todo"))
+    }
+}
+
+impl ProtectionFacts {
+    #[must_use]
+    pub fn lines(&self) -> Vec<ReportLine> {
+        let CertificateFacts { in_use, leased, ending } = self.certificates;
+        let goal = |topic, measured: Option<(i64, i64)>, advice| match measured {
+            Some((took, goal)) => {
+                line(topic, duration(took), format!("Meta: {}.", duration(goal)), (took > goal).then_some(advice))
+            }
+            None => line(topic, "Ainda sem medida", "", Some("O próximo simulado bem-sucedido mede isto.")),
+        };
+        let restored = self.drill.filter(|drill| drill.has_restored);
+        let lines = [
+            self.copies(),
+            match self.archived_ms {
+                Some(reach) => line(
+                    "Voltar no tempo",
+                    format!("Até {} atrás", duration(reach)),
+                    "Qualquer segundo pode ser restaurado.",
+                    None,
+                ),
+                None => line(
+                    "Voltar no tempo",
+                    "Backup parado",
+                    "",
+                    Some("Peça à TI para ver a causa: plantao backup status"),
+                ),
+            },
+            self.offline_backup(),
+            line(
+                "Último simulado",
+                self.drill.map_or("Nenhum", |drill| if drill.has_restored { "Os dados voltaram" } else { "Falhou" }),
+                self.drill
+                    .map(|drill| format!("Há {}. {}", duration(drill.ms_ago), source_of_drill(drill.is_of_backup)))
+                    .unwrap_or_default(),
+                restored
+                    .is_none_or(|drill| !drill.is_recent_proof())
+                    .then_some("Peça à TI um simulado: plantao drill run deletion"),
+            ),
+            goal(
+                "Perda no simulado (RPO)",
+                restored.map(|drill| drill.rpo_ms),
+                "Atualize o backup com mais frequência.",
+            ),
+            goal(
+                "Tempo para restaurar (RTO)",
+                restored.map(|drill| drill.rto_ms),
+                "Use um disco ou computador mais rápido.",
+            ),
+            self.stoppages(),
+            line(
+                "Certificados",
+                if ending == 0 { "Em dia".into() } else { format!("{ending} no fim da validade") },
+                format!("Em uso: {in_use}; sem necessidade de renovação: {}.", leased.min(in_use)),
+                (ending > 0).then_some("Peça à TI para renová-los: plantao pki list --due"),
+            ),
+        ];
+        let lines = lines.into_iter().chain(self.other_computers()).chain(self.regular_imports());
+        lines.chain(self.people.into_iter().flat_map(PeopleFacts::lines)).collect()
+    }
+
+    fn stoppages(&self) -> ReportLine {
+        let total_ms: i64 = self.stoppages_ms.iter().sum();
+        let known = count(self.stoppages_ms.len() as u64, "parada", "paradas");
+        let (answer, detail) = match (self.is_restored, total_ms) {
+            (true, 0) => (UNKNOWN.into(), RESTORED.into()),
+            (true, _) => (format!("Pelo menos {}", duration(total_ms)), RESTORED.into()),
+            (false, 0) => ("Nenhum".into(), format!("{known} de toda a rede no período.")),
+            (false, _) => (duration(total_ms), format!("{known} de toda a rede no período.")),
+        };
+        let advice = "Passou de 15 minutos. Pergunte à TI qual foi a causa, e como evitá-la.";
+        line("Minutos sem gravar", answer, detail, (total_ms > STOPPED_MS_MAX).then_some(advice))
+    }
+
+    fn other_computers(&self) -> Option<ReportLine> {
+        if self.computers.is_empty() {
+            return None;
+        }
+        let (topic, all) =
+            ("Backup dos computadores", count(self.computers.len() as u64, "computador", "computadores"));
+        let faulty: Vec<&str> =
+            self.computers.iter().filter(|one| !one.is_in_order()).map(|one| one.name.as_str()).collect();
+        let summary = if faulty.is_empty() {
+            line(topic, "Em dia", format!("{all} com backup em dois locais."), None)
+        } else {
+            let (named, others) = faulty.split_at(faulty.len().min(COMPUTERS_NAMED_MAX));
+            let more = if others.is_empty() { String::new() } else { format!(" e mais {}", others.len()) };
+            line(
+                topic,
+                count(faulty.len() as u64, "pede atenção", "pedem atenção"),
+                format!("De {all}: {}{more}.", named.join(", ")),
+                Some("Peça à TI para ver a causa: plantao computer list"),
+            )
+        };
+        Some(ReportLine { items: self.computers.iter().map(ComputerFacts::sentence).collect(), ..summary })
+    }
+
+    fn regular_imports(&self) -> Option<ReportLine> {
+        let ages = self.sources.iter().map(|SourceFacts { name, ms_ago, is_late }| {
+            format!("{name}{}: dados de {} atrás.", if *is_late { " (atrasada)" } else { "" }, duration(*ms_ago))
+        });
+        let is_late = self.sources.iter().any(|source| source.is_late);
+        let advice = "Os dados já guardados não são afetados; falta só o que mudou no outro sistema. Peça à TI para ver a \
+                      causa: plantao import list";
+        let (answer, advice) = match self.left_out.is_empty() {
+            _ if is_late => ("Atrasada", Some(advice)),
+            false => (
+                "Incompleta",
+                Some("Peça à TI para repetir a importação com --dry-run, que mostra o que ficou de fora."),
+            ),
+            true => ("Em dia", None),
+        };
+        let sentences = Vec::from_iter(ages.chain(self.left_out.iter().map(IncompleteImport::sentence)));
+        (!sentences.is_empty()).then(|| line("Importação periódica", answer, sentences.join(" "), advice))
+    }
+
+    fn offline_backup(&self) -> ReportLine {
+        let plugged = if self.has_plugged_disk {
+            " Um disco que continua conectado não protege contra \
+         ransomware."
+        } else {
+            ""
+        };
+        let folder = if self.has_folder { " Uma pasta em um computador não protege contra ransomware." } else { "" };
+        let advice = match self.backed_up_ms_ago {
+            Some(_) if !self.is_offline_overdue && self.trial_restore_ms_ago.is_some() => None,
+            Some(_) if !self.is_offline_overdue => {
+                Some("Falta restaurar esse backup em teste. A TI vê como em: plantao todo")
+            }
+            _ if self.has_plugged_disk => Some("Quando o backup terminar, desconecte o disco e guarde-o."),
+            Some(_) => Some("Conecte o disco de backup ao computador da unidade, ou peça à TI: plantao backup status"),
+            None => Some("Peça à TI para fazer um backup: plantao backup attach /media/backup"),
+        };
+        let tried = self.backed_up_ms_ago.zip(self.trial_restore_ms_ago).map(|(attached, tried)| {
+            let (loss, tried) = (duration(attached), duration(tried));
+            format!(" Restaurado em teste há {tried}. Perder todos os computadores hoje custaria {loss} de trabalho.")
+        });
+        line(
+            "Backup fora da rede",
+            self.backed_up_ms_ago.map_or("Nenhum".into(), |ago| format!("Atualizado há {}", duration(ago))),
+            format!("Disco ou bucket, contra ransomware.{}{plugged}{folder}", tried.unwrap_or_default()),
+            advice,
+        )
+    }
+
+    fn copies(&self) -> ReportLine {
+        let (topic, advice) = ("Cópias (regra 3-2-1)", "Peça à TI para ver o que falta: plantao compliance 321");
+        let Some(CopyFacts { holds, is_simulated, nodes }) = &self.copies else {
+            return line(topic, UNKNOWN, "", Some(advice));
+        };
+        let names: Vec<String> = nodes
+            .iter()
+            .map(|(name, answers)| if *answers { name.clone() } else { format!("{name} (não responde)") })
+            .collect();
+        let answer = match (holds, is_simulated) {
+            (false, _) => "Não cumprida",
+            (true, true) => "Cumprida, em teste",
+            (true, false) => "Cumprida",
+        };
+        line(topic, answer, format!("Em {}.", names.join(", ")), (!holds).then_some(advice))
+    }
+}
+
+/// Names the source from which a drill restored.
+#[must_use]
+pub const fn source_of_drill(is_of_backup: bool) -> &'static str {
+    if is_of_backup {
+        "Leu um backup."
+    } else {
+        "Leu o histórico dos próprios computadores, e não prova nenhum backup."
+    }
+}
+
+/// Formats a duration for people: "6 min 42 s", "2 dias".
+#[must_use]
+pub fn duration(milliseconds: i64) -> String {
+    let pair = |large, unit, small, small_unit| {
+        if small == 0 { format!("{large} {unit}") } else { format!("{large} {unit} {small} {small_unit}") }
+    };
+    match milliseconds.max(0) / 1_000 {
+        0 => "menos de 1 s".to_owned(),
+        seconds @ ..60 => format!("{seconds} s"),
+        seconds @ ..3_600 => pair(seconds / 60, "min", seconds % 60, "s"),
+        seconds @ ..172_800 => pair(seconds / 3_600, "h", seconds / 60 % 60, "min"),
+        seconds => format!("{} dias", seconds / 86_400),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_punctual_source_does_not_hide_a_late_one() {
+        let source = |name: &str, days, is_late| SourceFacts { name: name.to_owned(), ms_ago: days * DAY_MS, is_late };
+        let line = |sources| ProtectionFacts { sources, ..ProtectionFacts::default() }.regular_imports();
+        assert_eq!(line(Vec::new()), None);
+        assert!(line(vec![source("norte", 1, false)]).is_some_and(|line| line.advice.is_none()));
+        let both = line(vec![source("norte", 1, false), source("sul", 3, true)]).filter(|line| line.advice.is_some());
+        let detail = "norte: dados de 24 h atrás. sul (atrasada): dados de 3 dias atrás.";
+        assert_eq!(both.map(|line| line.detail).as_deref(), Some(detail));
+    }
+
+    fn report_of(computers: Vec<ComputerFacts>) -> (String, String) {
+        let lines = Vec::from_iter(ProtectionFacts { computers, ..ProtectionFacts::default() }.other_computers());
+        crate::notices::report("maio", &lines)
+    }
+
+    fn computer(name: &str, protected_ms_ago: Option<i64>, fault: Option<&str>) -> ComputerFacts {
+        ComputerFacts { name: name.to_owned(), protected_ms_ago, fault: fault.map(str::to_owned) }
+    }
+
+    #[test]
+    fn the_report_names_the_last_protected_backup_of_each_computer() {
+        assert_eq!(report_of(Vec::new()).1, "");
+        let (subject, body) = report_of(vec![computer("caixa", Some(DAY_MS), None)]);
+        assert_eq!(subject, "Relatório de maio: tudo em ordem");
+        assert_eq!(
+            body,
+            "✓ Backup dos computadores: Em dia. 1 computador com backup em dois locais.\n  \
+             - caixa: último backup protegido há 24 h.\n"
+        );
+    }
+
+    #[test]
+    fn a_protected_computer_does_not_hide_one_that_needs_attention() {
+        for (protected_ms_ago, fault, sentence) in [
+            (Some(3 * DAY_MS), Some("atrasado"), "raio-x (atrasado): último backup protegido há 3 dias."),
+            (None, None, "raio-x: nenhum backup protegido."),
+        ] {
+            let computers = vec![computer("caixa", Some(DAY_MS), None), computer("raio-x", protected_ms_ago, fault)];
+            let (subject, body) = report_of(computers);
+            assert_eq!(subject, "Relatório de maio: há pendências");
+            assert!(body.contains("1 pede atenção. De 2 computadores: raio-x.") && body.contains(sentence), "{body}");
+        }
+        let (_, body) = report_of((1..=7).map(|at| computer(&format!("pc{at}"), None, None)).collect());
+        assert!(body.contains("pc4, pc5 e mais 2.") && body.contains("- pc7: nenhum"), "{body}");
+    }
+
+    #[test]
+    fn unknown_or_late_facts_are_never_reported_as_ok() {
+        let in_order = |facts: &ProtectionFacts| {
+            facts
+                .lines()
+                .iter()
+                .filter(|line| line.advice.is_none())
+                .map(|line| line.answer.clone())
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(in_order(&ProtectionFacts::default()), ["Nenhum", "Em dia"]);
+        let restored = ProtectionFacts { is_restored: true, ..ProtectionFacts::default() };
+        assert_eq!(in_order(&restored), [UNKNOWN, "Em dia"]);
+        assert!(crate::notices::report("maio", &restored.lines()).1.contains("– Minutos sem gravar: Sem informação"));
+        assert_eq!(
+            in_order(&ProtectionFacts { stoppages_ms: vec![600_000; 2], ..ProtectionFacts::default() }),
+            ["Em dia"]
+        );
+        let drill = Some(DrillFacts {
+            is_of_backup: false,
+            ms_ago: 40 * DAY_MS,
+            has_restored: true,
+            rpo_ms: (901_000, 900_000),
+            rto_ms: (402_000, 900_000),
+        });
+        assert_eq!(
+            in_order(&ProtectionFacts { drill, ..ProtectionFacts::default() }),
+            ["6 min 42 s", "Nenhum", "Em dia"]
+        );
+    }
+}

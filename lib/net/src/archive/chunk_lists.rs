@@ -1,0 +1,104 @@
+//! A backup copy's lists and counts of its chunks. Only the encrypted rows say which chunks a restore needs, so these records let
+//! a check detect a truncated or missing chunk without a key.
+//!
+//! ```text
+//! chunks/lists/DIGEST.sha256     "# bytes N" and a line of sha256sum, for each chunk
+//! SERIES/heads/N-TIME.images     how many chunks the copy listed with this head, and how many no node could give
+//! ```
+
+use super::Error;
+use super::format::name::{chunk_path, parse_chunk_path};
+use super::format::sums;
+use super::format::sums::sha256;
+use super::location::{ArchiveLocation, ArchiveSource as _};
+use bytes::Bytes;
+use data_encoding::HEXLOWER;
+use std::collections::BTreeMap;
+
+/// The folder of the lists.
+pub(super) const FOLDER: &str = "chunks/lists";
+
+/// The expected and the actual length of a listed chunk.
+#[derive(Clone, Copy, Default, Debug)]
+pub(super) struct Lengths {
+    /// The length in the chunk list. Lists written by early releases have no lengths.
+    pub(super) listed: Option<u64>,
+    /// The length of the chunk's file, or `None` if the file is missing.
+    pub(super) found: Option<u64>,
+}
+
+/// The chunks that a copy should have.
+#[derive(Default)]
+pub(super) struct ChunkListing {
+    pub(super) chunks: BTreeMap<[u8; 32], Lengths>,
+    pub(super) damaged_lists: Vec<String>,
+}
+
+impl ChunkListing {
+    pub(super) async fn of(location: &ArchiveLocation) -> Result<Self, Error> {
+        let (entries, mut listing) = (location.list("chunks").await?, Self::default());
+        for path in entries.keys().filter(|path| path.strip_prefix("chunks/").is_some_and(sums::is_list_path)) {
+            let list = location.read(path).await?.filter(|list| list_path(list) == *path);
+            let Some(lines) = list.as_deref().and_then(sums::parse) else {
+                listing.damaged_lists.push(path.clone());
+                continue;
+            };
+            for line in lines {
+                let Some(id) = parse_chunk_path(line.path) else { continue };
+                let lengths = listing.chunks.entry(id).or_default();
+                lengths.listed = lengths.listed.or(line.bytes);
+                lengths.found = entries.get(line.path).map(|entry| entry.bytes);
+            }
+        }
+        Ok(listing)
+    }
+}
+
+impl ArchiveLocation {
+    /// Returns the paths of this copy's chunk lists.
+    ///
+    /// # Errors
+    /// The disk or bucket fails.
+    pub async fn chunk_lists(&self) -> Result<Vec<String>, Error> {
+        Ok(self.list(FOLDER).await?.into_keys().filter(|path| super::is_read_by_a_restore(path)).collect())
+    }
+
+    /// Returns the ids of all chunks in this copy's chunk lists.
+    ///
+    /// # Errors
+    /// The disk or bucket fails.
+    pub async fn chunks_in_lists(&self) -> Result<Vec<[u8; 32]>, Error> {
+        Ok(ChunkListing::of(self).await?.chunks.into_keys().collect())
+    }
+}
+
+/// Formats a chunk's entry for a chunk list.
+pub(super) fn lines(id: &[u8; 32], chunk: &[u8]) -> String {
+    sums::lines(&sha256(chunk), &chunk_path(id), Some(chunk.len() as u64))
+}
+
+/// The path of a list with this content.
+pub(super) fn list_path(list: &[u8]) -> String {
+    format!("chunks/{}", sums::list_path(&sha256(list)))
+}
+
+/// The numbers of listed and missing chunks at the time when a head was written to a copy.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub(super) struct ChunkCount {
+    /// A lower bound for the listed chunks. Deleting chunks lowers this count first, so a shortfall means a lost list.
+    pub(super) listed: u64,
+    pub(super) missing: u64,
+}
+
+impl ChunkCount {
+    pub(super) fn encode(self) -> Bytes {
+        let counts = format!("listed {}\nmissing {}\n", self.listed, self.missing);
+        format!("{counts}sha256 {}\n", HEXLOWER.encode(&sha256(counts.as_bytes()))).into()
+    }
+
+    pub(super) fn decode(file: &[u8]) -> Option<Self> {
+        let mut lines = std::str::from_utf8(file).ok()?.lines();
+        let mut number = |name: &str| lines.next()?.strip_prefix(name)?.parse().ok();
+        Some(Self { listed: number("listed ")?, missing: number("missing ")? }).filter(|count| count.encode() == file)
+    }
+}

@@ -1,0 +1,28 @@
+//! The file `copy.id`, by which the cluster recognises a backup copy at any mount point.
+
+use super::Error;
+use super::location::{ArchiveLocation, ArchiveSource as _};
+use crate::id::Id;
+
+/// The name of the id file, at the top of a copy.
+pub const COPY_ID_FILE: &str = "copy.id";
+
+impl ArchiveLocation {
+    /// Returns the id of the backup copy in this location, if there is a copy.
+    ///
+    /// # Errors
+    /// The disk or bucket fails.
+    pub async fn copy_id(&self) -> Result<Option<Id>, Error> {
+        Ok(self.read(COPY_ID_FILE).await?.and_then(|bytes| std::str::from_utf8(&bytes).ok()?.trim().parse().ok()))
+    }
+
+    /// Writes `id`, or a new id if `id` is `None`, and returns the written id.
+    ///
+    /// # Errors
+    /// The disk or bucket fails.
+    pub async fn put_copy_id(&self, id: Option<Id>) -> Result<Id, Error> {
+        let id = id.map_or_else(Id::random, Ok).map_err(Error::Randomness)?;
+        self.write_with_sum(COPY_ID_FILE, format!("{id}\n").into()).await?;
+        Ok(id)
+    }
+}

@@ -1,0 +1,247 @@
+//! A catalog is a signed head with all files that the head lists. This module also computes the restorable periods.
+
+use super::erasures::ErasedKey;
+use super::head::Head;
+use super::name::{FileKind, FileName};
+use super::signature::Signer;
+use super::sums::{self, Digest, sha256};
+use crate::archive::location::ArchiveSource;
+use crate::archive::{DAY_MS, Error};
+use crate::time::format_rfc3339;
+use bytes::Bytes;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Files of one kind within this time span share a list, so a run writes one short list and a head of some 200 lines.
+const LIST_SPAN_MS: i64 = DAY_MS / 4;
+/// Keeps a list far below the size limit of a file.
+const LIST_FILES_MAX: usize = 10_000;
+/// The folder with a second copy of each head and each list of a series.
+pub(crate) const SPARE: &str = "spare/";
+const FOLDERS: [&str; 2] = ["", SPARE];
+
+/// A time range without gaps: a restore can go to any millisecond in it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct RestorablePeriod {
+    /// The time of the snapshot that begins the period.
+    pub from_ms: i64,
+    /// The latest restorable time.
+    pub to_ms: i64,
+    /// The log index of the snapshot that begins the period.
+    pub first: u64,
+    /// The last restorable log index.
+    pub last: u64,
+}
+
+/// Returns the restorable periods of one timeline's files, oldest first. The last period lasts at least until `until_ms`.
+pub fn periods<'a>(files: impl IntoIterator<Item = &'a FileName>, until_ms: i64) -> Vec<RestorablePeriod> {
+    // Each file continues the state from one log index. Only a snapshot can begin a period.
+    let mut steps: Vec<(u64, &FileName)> = Vec::new();
+    for file in files {
+        match file.kind {
+            FileKind::Snapshot => steps.push((file.last, file)),
+            FileKind::Log => steps.push((file.first.saturating_sub(1), file)),
+            FileKind::Keys | FileKind::Revoked => {}
+        }
+    }
+    steps.sort_unstable();
+    let mut periods: Vec<RestorablePeriod> = Vec::new();
+    // The highest log index, with its time, that the files so far cover.
+    let mut reach = (0, i64::MIN);
+    for (begins_at, file) in steps {
+        reach = reach.max((file.last, file.time_ms));
+        match periods.last_mut() {
+            Some(period) if begins_at <= period.last => (period.last, period.to_ms) = reach,
+            _ if file.kind == FileKind::Snapshot => {
+                periods.push(RestorablePeriod {
+                    from_ms: file.time_ms,
+                    to_ms: reach.1,
+                    first: file.last,
+                    last: reach.0,
+                });
+            }
+            _ => {}
+        }
+    }
+    if let Some(period) = periods.last_mut().filter(|period| period.last == reach.0) {
+        period.to_ms = period.to_ms.max(until_ms);
+    }
+    periods
+}
+
+/// One version of a series: a head and its files, verified up to the cluster key that the head names.
+#[derive(Clone, Debug)]
+pub struct Catalog {
+    /// The signed head.
+    pub head: Head,
+    /// Every file, with its SHA-256.
+    pub files: BTreeMap<FileName, Digest>,
+    /// The paths of unreadable lists. Their files are missing from `files`.
+    pub lost_lists: Vec<String>,
+    /// The length of each file. Lists written by early releases have no lengths.
+    lengths: BTreeMap<FileName, u64>,
+    /// Whether the disk or bucket has the marker file at [`Head::aside_path`].
+    pub(crate) is_set_aside: bool,
+    /// The lists, the signature and the head, with their paths in the series, in write order.
+    index: Vec<(String, Bytes)>,
+}
+
+impl Catalog {
+    /// Makes the lists of `files` and signs their head.
+    pub fn sign(head: Head, files: BTreeMap<FileName, Digest>, signer: &Signer) -> Self {
+        Self::sign_with_lengths(head, files, BTreeMap::new(), signer)
+    }
+
+    /// Like [`Self::sign`], and also lists file lengths, so that a check detects a truncated file without reading it.
+    pub fn sign_with_lengths(
+        head: Head,
+        files: BTreeMap<FileName, Digest>,
+        lengths: BTreeMap<FileName, u64>,
+        signer: &Signer,
+    ) -> Self {
+        let mut text = head.text();
+        for pair in periods(files.keys(), head.until_ms).windows(2) {
+            let [from, to] = [pair[0].to_ms, pair[1].from_ms].map(|ms| format_rfc3339(ms).unwrap_or_default());
+            text.push_str(&format!("# gap {from} {to}\n"));
+        }
+        text.extend(head.grant.files().map(|(path, bytes)| sums::line(&sha256(&bytes), path)));
+        let mut index = Vec::new();
+        let sorted: Vec<_> = files.iter().collect();
+        let span = |name: &FileName| (name.kind, name.time_ms / LIST_SPAN_MS);
+        let groups = sorted.chunk_by(|a, b| span(a.0) == span(b.0)).flat_map(|group| group.chunks(LIST_FILES_MAX));
+        let of_files = groups.map(|group| {
+            let lines =
+                group.iter().map(|(name, digest)| sums::lines(digest, &name.path(digest), lengths.get(*name).copied()));
+            lines.collect::<String>()
+        });
+        // `sha256sum` refuses a list that has only comments, so each erasure list also has a line for the grant file.
+        let [(grant_path, grant), ..] = head.grant.files();
+        let of_erasures = head.erased.chunks(LIST_FILES_MAX).map(|keys| {
+            keys.iter().map(ErasedKey::line).chain([sums::line(&sha256(&grant), grant_path)]).collect::<String>()
+        });
+        for list in of_files.chain(of_erasures) {
+            let digest = sha256(list.as_bytes());
+            text.push_str(&sums::line(&digest, &sums::list_path(&digest)));
+            index.push((sums::list_path(&digest), list.into()));
+        }
+        index.push((signature_path(&head.path()), signer.sign(text.as_bytes()).into()));
+        index.push((head.path(), text.into()));
+        Self { head, files, lost_lists: Vec::new(), lengths, is_set_aside: false, index }
+    }
+
+    /// Reads the head at `path` of a series, and its lists.
+    ///
+    /// # Errors
+    /// [`Error::Damaged`] if neither the head nor its spare verifies.
+    pub async fn load(from: &dyn ArchiveSource, series: &str, path: &str) -> Result<Self, Error> {
+        let mut found = None;
+        for folder in FOLDERS {
+            let at = format!("{series}/{folder}{path}");
+            if let (Some(text), Some(signature)) = (from.read(&at).await?, from.read(&signature_path(&at)).await?)
+                && let Some(head) = Head::parse(&text, &signature)
+                && (head.series() == series && head.path() == path)
+            {
+                found = Some((head, text, signature));
+                break;
+            }
+        }
+        let damaged = || Error::Damaged { path: format!("{series}/{path}") };
+        let (head, text, signature) = found.ok_or_else(damaged)?;
+        let mut catalog = Self {
+            head,
+            files: BTreeMap::new(),
+            lost_lists: Vec::new(),
+            lengths: BTreeMap::new(),
+            is_set_aside: false,
+            index: Vec::new(),
+        };
+        for sums::ChecksumEntry { digest, path, .. } in sums::parse(&text).ok_or_else(damaged)? {
+            if path == sums::list_path(&digest) {
+                catalog.load_list(from, series, &digest).await?;
+            }
+        }
+        catalog.index.extend([(signature_path(path), signature), (path.to_owned(), text)]);
+        Ok(catalog)
+    }
+
+    async fn load_list(&mut self, from: &dyn ArchiveSource, series: &str, digest: &Digest) -> Result<(), Error> {
+        let path = sums::list_path(digest);
+        for folder in FOLDERS {
+            let Some(list) = from.read_verified(&format!("{series}/{folder}{path}"), digest).await? else { continue };
+            let Some(lines) = sums::parse(&list) else { break };
+            for line in lines {
+                let Some(name) = FileName::parse(line.path) else { continue };
+                self.files.insert(name, line.digest);
+                self.lengths.extend(line.bytes.map(|bytes| (name, bytes)));
+            }
+            self.head.erased.extend(String::from_utf8_lossy(&list).lines().filter_map(ErasedKey::parse));
+            self.index.push((path, list));
+            return Ok(());
+        }
+        self.lost_lists.push(format!("{series}/{path}"));
+        Ok(())
+    }
+
+    pub(crate) fn has_same_head(&self, other: &Self) -> bool {
+        self.index.last() == other.index.last()
+    }
+
+    /// Returns the periods that this catalog can restore.
+    pub fn periods(&self) -> Vec<RestorablePeriod> {
+        periods(self.files.keys(), self.head.until_ms)
+    }
+
+    /// Yields the path in the location and the digest of each encrypted file.
+    pub fn content_files(&self) -> impl Iterator<Item = (String, Digest)> {
+        self.content_lengths().map(|(path, digest, _)| (path, digest))
+    }
+
+    /// Like `content_files`, and also yields each file's length if its list has one.
+    pub(crate) fn content_lengths(&self) -> impl Iterator<Item = (String, Digest, Option<u64>)> {
+        let series = self.head.series();
+        self.files.iter().map(move |(name, digest)| {
+            (format!("{series}/{}", name.path(digest)), *digest, self.lengths.get(name).copied())
+        })
+    }
+
+    /// Yields the snapshot files and log files.
+    pub(super) fn timeline_files(&self) -> impl Iterator<Item = &FileName> {
+        self.files.keys().filter(|name| matches!(name.kind, FileKind::Snapshot | FileKind::Log))
+    }
+
+    /// Removes these files from the catalog, and with them the other parts of their snapshots.
+    pub(crate) fn forget_files(&mut self, paths: &[String]) {
+        let series = format!("{}/", self.head.series());
+        let names = paths.iter().filter_map(|path| FileName::parse(path.strip_prefix(&series)?));
+        let forgotten: BTreeSet<_> = names.map(|name| (name.kind, name.first, name.last)).collect();
+        self.files.retain(|name, _| !forgotten.contains(&(name.kind, name.first, name.last)));
+    }
+
+    /// Returns the path in the location and the bytes of each unencrypted file, in write order. The head comes last.
+    pub fn index_files(&self) -> Vec<(String, Bytes)> {
+        let series = self.head.series();
+        let mut files =
+            self.head.grant.files().map(|(path, bytes)| (format!("{series}/{path}"), bytes.into())).to_vec();
+        for (path, bytes) in &self.index {
+            files.extend(FOLDERS.map(|folder| (format!("{series}/{folder}{path}"), bytes.clone())));
+        }
+        files
+    }
+
+    /// Returns the paths that a restore of the newest state needs, without the history before the last snapshot.
+    pub fn newest_paths(&self) -> Vec<String> {
+        let snapshot = self.files.keys().rfind(|name| name.kind == FileKind::Snapshot).map_or(0, |name| name.last);
+        let named = self.files.keys().zip(self.content_files());
+        let needed = named.filter(|(name, _)| name.last >= snapshot || name.kind == FileKind::Keys);
+        needed.map(|(_, (path, _))| path).chain(self.index_files().into_iter().map(|(path, _)| path)).collect()
+    }
+
+    /// Yields the path of every file of this catalog.
+    pub fn paths(&self) -> impl Iterator<Item = String> {
+        let index = self.index_files().into_iter().map(|(path, _)| path);
+        self.content_files().map(|(path, _)| path).chain(index).chain([self.head.chunk_count_path()])
+    }
+}
+
+fn signature_path(head: &str) -> String {
+    format!("{}.sig", head.trim_end_matches(".sha256"))
+}

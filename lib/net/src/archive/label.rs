@@ -1,0 +1,49 @@
+//! The file `label.json`, which gives a copy's name and the dates of its recovery keys, even after the cluster is lost. The file
+//! is not signed, so its content is used only in messages.
+
+use super::Error;
+use super::location::{ArchiveLocation, ArchiveSource as _};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+pub(super) const FILE: &str = "label.json";
+const FILE_BYTES_MAX: usize = 16 << 10;
+/// The cluster has the same limit for the name of a copy.
+const NAME_BYTES_MAX: usize = 64;
+
+/// The human-readable label of a backup copy.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct CopyLabel {
+    /// The name that is written on the disk.
+    pub name: Option<String>,
+    /// The creation time of each recovery key, by the key's number.
+    #[serde(rename = "papers")]
+    pub recovery_keys: BTreeMap<u32, i64>,
+}
+
+impl CopyLabel {
+    /// Whether a copy can have this name.
+    pub fn is_name(text: &str) -> bool {
+        (1..=NAME_BYTES_MAX).contains(&text.len()) && text.trim() == text && !text.contains(char::is_control)
+    }
+}
+
+impl ArchiveLocation {
+    /// Reads the copy's label. Returns an empty label if the file is missing or damaged.
+    ///
+    /// # Errors
+    /// The disk or bucket fails.
+    pub async fn label(&self) -> Result<CopyLabel, Error> {
+        let file = self.read(FILE).await?.filter(|bytes| bytes.len() <= FILE_BYTES_MAX);
+        let label: CopyLabel = file.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
+        Ok(CopyLabel { name: label.name.filter(|name| CopyLabel::is_name(name)), ..label })
+    }
+
+    /// Writes the label, unless the copy has it already.
+    ///
+    /// # Errors
+    /// The disk or bucket fails.
+    pub async fn put_label(&self, label: &CopyLabel) -> Result<(), Error> {
+        self.write_with_sum(FILE, format!("{:#}\n", serde_json::json!(label)).into()).await.map(drop)
+    }
+}

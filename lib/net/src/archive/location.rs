@@ -1,0 +1,191 @@
+//! A *location* is a directory or a bucket that stores archive files. Paths are relative, with `/` between their parts.
+
+use super::bucket::Bucket;
+use super::disk::Disk;
+use super::format::sums::{Digest, sha256};
+use super::{BucketWarning, Error};
+use crate::system::files::Readers;
+use bytes::Bytes;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// The search for a copy in a subfolder looks at no more than this many directory entries.
+const FOLDERS_MAX: usize = 1_000;
+const BUCKET_SCHEME: &str = "s3://";
+
+/// A progress callback, which receives the bytes done and the total bytes.
+pub type OnBytes<'a> = &'a (dyn Fn(u64, u64) + Sync);
+
+/// Whether `name` is that of a bucket and not of a directory.
+pub fn is_bucket_url(name: &str) -> bool {
+    name.starts_with(BUCKET_SCHEME)
+}
+
+/// Returns the copy's folder if `path` is inside a copy, as `DISK/archive` is. `path` must be absolute and without symlinks.
+pub fn enclosing_copy(path: &Path) -> Option<PathBuf> {
+    let parts = path.ancestors().filter(|part| part.ends_with("archive") || part.ends_with("chunks"));
+    parts.filter_map(Path::parent).find(|folder| folder.join(super::COPY_ID_FILE).is_file()).map(Path::to_owned)
+}
+
+/// A source of archive files: a directory, a bucket or a remote node.
+#[tonic::async_trait]
+pub trait ArchiveSource: Send + Sync {
+    /// Reads a whole file. Returns `None` if the file is missing, unreadable or above the size limit of archive files.
+    async fn read(&self, path: &str) -> Result<Option<Bytes>, Error>;
+
+    /// Like [`Self::read`], and also returns `None` if the file does not match `digest`.
+    async fn read_verified(&self, path: &str, digest: &Digest) -> Result<Option<Bytes>, Error> {
+        Ok(self.read(path).await?.filter(|bytes| sha256(bytes) == *digest))
+    }
+}
+
+/// A file's metadata in a listing.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct FileMetadata {
+    /// The file's length.
+    pub bytes: u64,
+    /// When the file was written, by the clock of the file system or the bucket. A node cannot influence this time.
+    pub written_ms: i64,
+}
+
+/// The operations that disks and buckets share. [`ArchiveLocation`] documents them.
+#[tonic::async_trait]
+pub(super) trait Backend: ArchiveSource {
+    async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error>;
+    async fn remove(&self, path: &str) -> Result<(), Error>;
+    async fn list(&self, folder: &str) -> Result<BTreeMap<String, FileMetadata>, Error>;
+    /// Checks that the location is suitable for a copy, and locks out other writers until the result is dropped.
+    async fn claim(&self) -> Result<Option<std::fs::File>, Error>;
+    async fn read_back(&self, _: OnBytes<'_>) -> Result<(), Error> {
+        Ok(())
+    }
+    async fn renew_object_locks(&self, _now_ms: i64) -> Result<Vec<BucketWarning>, Error> {
+        Ok(Vec::new())
+    }
+    fn read_warnings(&self) -> Vec<BucketWarning> {
+        Vec::new()
+    }
+}
+
+/// A directory or a bucket. Cheap to clone.
+#[derive(Clone)]
+pub struct ArchiveLocation {
+    name: String,
+    pub(super) backend: Arc<dyn Backend>,
+}
+
+impl ArchiveLocation {
+    /// Opens an existing directory, or `s3://BUCKET/PREFIX` with the server and keys from the `AWS_*` variables. Written files
+    /// are readable by other users, because a drill runs as the node's user and the files are encrypted.
+    ///
+    /// # Errors
+    /// The directory is not there, or a setting of the bucket is missing.
+    pub fn open(name: &str) -> Result<Self, Error> {
+        match name.strip_prefix(BUCKET_SCHEME) {
+            None => Self::directory(Path::new(name), Readers::Everybody),
+            Some(location) => Ok(Self { name: name.to_owned(), backend: Arc::new(Bucket::open(location)?) }),
+        }
+    }
+
+    /// Opens a directory, in which written files are readable only by their owner.
+    ///
+    /// # Errors
+    /// The directory does not exist.
+    pub fn private(directory: &Path) -> Result<Self, Error> {
+        Self::directory(directory, Readers::Owner)
+    }
+
+    fn directory(path: &Path, readers: Readers) -> Result<Self, Error> {
+        let disk = Disk::open(path, readers)?;
+        Ok(Self { name: disk.name(), backend: Arc::new(disk) })
+    }
+
+    /// Returns the error for a location without an archive. It points to a copy in a nearby folder, because people forget the
+    /// path.
+    pub fn no_archive_error(&self) -> Error {
+        let folders = std::fs::read_dir(&self.name).into_iter().flatten().flatten().take(FOLDERS_MAX);
+        let below = folders.map(|entry| entry.path()).find(|folder| folder.join(super::COPY_ID_FILE).is_file());
+        match below.or_else(|| enclosing_copy(Path::new(&self.name))).filter(|_| !self.is_bucket()) {
+            Some(folder) => Error::WrongFolder { location: self.to_string(), folder: folder.display().to_string() },
+            None => Error::Empty { location: self.to_string() },
+        }
+    }
+
+    /// Whether the location is a node's data directory, which has no chunk lists.
+    pub(super) async fn is_data_directory(&self) -> Result<bool, Error> {
+        Ok(!self.is_bucket() && self.read("identity").await?.is_some())
+    }
+
+    /// Counts the provisional requests in the outbox beside the archive, in a node's directory or on a backup disk.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub async fn waiting_requests(&self) -> Result<usize, Error> {
+        if self.is_bucket() {
+            return Ok(0);
+        }
+        Ok(self.list("outbox").await?.keys().filter(|path| path.ends_with(".request")).count())
+    }
+
+    /// Whether the location is a bucket.
+    pub fn is_bucket(&self) -> bool {
+        is_bucket_url(&self.name)
+    }
+
+    /// Writes a file durably. After a crash it is whole or absent.
+    ///
+    /// # Errors
+    /// The disk or bucket is full or unreachable, or refuses the write.
+    pub async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error> {
+        self.backend.write(path, bytes).await
+    }
+
+    /// Removes a file if it is there.
+    ///
+    /// # Errors
+    /// The disk or bucket is unreachable, or refuses the deletion.
+    pub async fn remove(&self, path: &str) -> Result<(), Error> {
+        self.backend.remove(path).await
+    }
+
+    /// All files below a folder, by their paths in the location.
+    ///
+    /// # Errors
+    /// The disk or bucket is unreachable, or refuses the listing.
+    pub async fn list(&self, folder: &str) -> Result<BTreeMap<String, FileMetadata>, Error> {
+        self.backend.list(folder).await
+    }
+
+    /// Extends the object locks of a bucket's images, and returns warnings about how a stolen access key or the provider could
+    /// still destroy the copy. Does nothing on a disk.
+    ///
+    /// # Errors
+    /// The provider has moved files of the copy to cold storage.
+    pub async fn renew_object_locks(&self, now_ms: i64) -> Result<Vec<BucketWarning>, Error> {
+        self.backend.renew_object_locks(now_ms).await
+    }
+
+    /// Returns the warnings that reads of a bucket have raised so far.
+    pub fn read_warnings(&self) -> Vec<BucketWarning> {
+        self.backend.read_warnings()
+    }
+}
+
+#[tonic::async_trait]
+impl ArchiveSource for ArchiveLocation {
+    async fn read(&self, path: &str) -> Result<Option<Bytes>, Error> {
+        self.backend.read(path).await
+    }
+
+    async fn read_verified(&self, path: &str, digest: &Digest) -> Result<Option<Bytes>, Error> {
+        self.backend.read_verified(path, digest).await
+    }
+}
+
+impl fmt::Display for ArchiveLocation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name)
+    }
+}

@@ -1,0 +1,82 @@
+//! Finds the series on a disk or in a bucket. Only names that match the archive's patterns count, because operating systems leave
+//! their own files in every folder that they display.
+
+use super::Error;
+use super::format::catalog::{Catalog, SPARE};
+use super::format::head::Head;
+use super::format::name::{FileName, parse_chunk_path};
+use super::format::sums;
+use super::format::sums::from_hex;
+use super::location::{ArchiveLocation, FileMetadata};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The series that were found in a location.
+#[derive(Debug, Default)]
+pub struct Survey {
+    /// The newest readable catalog of each series; the most recent one is the last.
+    pub catalogs: Vec<Catalog>,
+    /// Heads that are newer than the catalog of their series and do not verify.
+    pub damaged_heads: Vec<String>,
+    /// Every file of a series, by its path in the location.
+    pub entries: BTreeMap<String, FileMetadata>,
+}
+
+impl Survey {
+    /// Lists a location and reads its heads.
+    ///
+    /// # Errors
+    /// The location cannot be read.
+    pub async fn of(location: &ArchiveLocation) -> Result<Self, Error> {
+        let mut entries = location.list("archive").await?;
+        entries.retain(|path, _| split_series(path).is_some_and(|(_, path)| belongs_to_series(path)));
+        let mut survey = Self::default();
+        let heads: BTreeSet<(&str, &str)> = entries.keys().filter_map(|path| split_head(path)).collect();
+        for (series, path) in heads.into_iter().rev() {
+            if survey.catalogs.last().is_some_and(|catalog| catalog.head.series() == series) {
+                continue;
+            }
+            match Catalog::load(location, series, path).await {
+                Ok(mut catalog) => {
+                    catalog.is_set_aside = entries.contains_key(&catalog.head.aside_path());
+                    survey.catalogs.push(catalog);
+                }
+                Err(Error::Damaged { path }) => survey.damaged_heads.push(path),
+                Err(error) => return Err(error),
+            }
+        }
+        survey.catalogs.sort_by_key(|catalog| (catalog.head.incarnation, catalog.head.until_ms));
+        Ok(Self { entries, ..survey })
+    }
+}
+
+/// Whether a restore may read this path of a copy. No accepted path leads outside the copy.
+pub fn is_read_by_a_restore(path: &str) -> bool {
+    parse_chunk_path(path).is_some()
+        || path.strip_prefix("chunks/").is_some_and(sums::is_list_path)
+        || split_series(path).is_some_and(|(_, within)| belongs_to_series(within))
+}
+
+/// Splits a path into the folder of its series and the path within the series.
+pub(super) fn split_series(path: &str) -> Option<(&str, &str)> {
+    let (name, within) = path.strip_prefix("archive/node-")?.split_once('/')?;
+    let (node, key) = name.split_once('-')?;
+    (node.parse::<u64>().is_ok() && from_hex::<4>(key).is_some())
+        .then(|| (&path[..path.len() - within.len() - 1], within))
+}
+
+/// Splits the path of a head or of its spare into the series and the head's path.
+pub(super) fn split_head(path: &str) -> Option<(&str, &str)> {
+    let (series, path) = split_series(path)?;
+    let path = path.strip_prefix(SPARE).unwrap_or(path);
+    (Head::extension_of(path) == Some("sha256")).then_some((series, path))
+}
+
+/// Temporary files of interrupted writes count too, so that pruning deletes them.
+fn belongs_to_series(path: &str) -> bool {
+    let path = path.strip_suffix(".new").unwrap_or(path);
+    let index = path.strip_prefix(SPARE).unwrap_or(path);
+    FileName::parse(path).is_some()
+        || sums::is_list_path(index)
+        || matches!(Head::extension_of(index), Some("sha256" | "sig" | "images" | "aside"))
+        || matches!(path, "grant.txt" | "grant.sig" | "network.pub" | "node.pub")
+}

@@ -1,0 +1,99 @@
+//! Maps between media types, leading bytes, names and file extensions, to fill in what a caller left out. The node
+//! makes the final decision about an image's type.
+
+use plantao_formats::signatures::image_type;
+use plantao_proto::public::v1::MediaType;
+
+pub use plantao_formats::signatures::HEAD_BYTES;
+
+/// The image types that a cluster accepts.
+const MEDIA_TYPES: [MediaType; 7] = [
+    MediaType::Jpeg,
+    MediaType::Png,
+    MediaType::Dicom,
+    MediaType::Webp,
+    MediaType::Heic,
+    MediaType::Tiff,
+    MediaType::Bmp,
+];
+
+/// Detects the type from the first [`HEAD_BYTES`] of a file. Returns `None` if the file is not a supported image.
+pub fn detect(head: &[u8]) -> Option<MediaType> {
+    named(image_type(head)?)
+}
+
+/// Returns the MIME type, such as `image/jpeg`, or an empty string if the type is unspecified.
+pub const fn name(media_type: MediaType) -> &'static str {
+    match media_type {
+        MediaType::Jpeg => "image/jpeg",
+        MediaType::Png => "image/png",
+        MediaType::Dicom => "application/dicom",
+        MediaType::Webp => "image/webp",
+        MediaType::Heic => "image/heic",
+        MediaType::Tiff => "image/tiff",
+        MediaType::Bmp => "image/bmp",
+        MediaType::Document => "application/octet-stream",
+        MediaType::Unspecified => "",
+    }
+}
+
+/// Returns the type with this [`name`], ignoring case.
+pub fn named(text: &str) -> Option<MediaType> {
+    MEDIA_TYPES.into_iter().find(|media_type| name(*media_type).eq_ignore_ascii_case(text.trim()))
+}
+
+/// Returns the type's file extension, without the dot.
+pub const fn extension(media_type: MediaType) -> &'static str {
+    match media_type {
+        MediaType::Jpeg => "jpg",
+        MediaType::Png => "png",
+        MediaType::Dicom => "dcm",
+        MediaType::Webp => "webp",
+        MediaType::Heic => "heic",
+        MediaType::Tiff => "tif",
+        MediaType::Bmp => "bmp",
+        MediaType::Document | MediaType::Unspecified => "bin",
+    }
+}
+
+/// Returns a safe file extension for saving a document of this name. An unknown extension becomes `bin`, because it could contain
+/// a person's name, or make a click run a script.
+pub fn document_extension(name: &str) -> &'static str {
+    const HARMLESS: [&str; 31] = [
+        "pdf", "jpg", "jpeg", "png", "heic", "tif", "tiff", "dcm", "stl", "mp3", "mp4", "mov", "txt", "csv", "rtf",
+        "doc", "docx", "odt", "xls", "xlsx", "ods", "ppt", "pptx", "odp", "zip", "webp", "ply", "p7s", "ofx", "eml",
+        "bmp",
+    ];
+    let extension = name.rsplit_once('.').map_or("", |(_, extension)| extension);
+    HARMLESS.into_iter().find(|known| known.eq_ignore_ascii_case(extension)).unwrap_or("bin")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn media_type_is_detected_from_leading_bytes_only_for_supported_formats() {
+        let dicom = [b"\xff\xd8\xff".as_slice(), &[0; 125], b"DICM"].concat();
+        for (head, wanted) in [
+            (b"\xff\xd8\xff\xe0..JFIF".as_slice(), Some(MediaType::Jpeg)),
+            (b"\x89PNG\r\n\x1a\n", Some(MediaType::Png)),
+            (b"RIFF\0\0\0\0WEBPVP8 ", Some(MediaType::Webp)),
+            (b"\0\0\0\x18ftypheic", Some(MediaType::Heic)),
+            (b"II*\0\x08\0\0\0", Some(MediaType::Tiff)),
+            (b"\0\0\0\x1cftypavif", None),
+            (&dicom, Some(MediaType::Dicom)),
+            (&dicom[..131], Some(MediaType::Jpeg)),
+            (b"RIFF\0\0\0\0WAVE", None),
+            (b"\0\0\0\x18ftypmp42", None),
+            (b"%PDF-1.7", None),
+            (b"", None),
+        ] {
+            assert_eq!(detect(head), wanted, "{head:?}");
+        }
+        for media_type in MEDIA_TYPES {
+            assert_eq!(named(&name(media_type).to_uppercase()), Some(media_type));
+        }
+        assert_eq!(named("text/plain"), None);
+    }
+}

@@ -1,0 +1,695 @@
+//! The built-in certificate authority (CA), for a cluster without its own: an offline root that signs leaf certificates.
+//!
+//! ```text
+//! <CA directory>                   0700, on a computer that runs no node
+//!   authority.json                 cluster, current root, every certificate issued       0600
+//!   ca.crt                         roots to trust: the current one first, then old ones
+//!   root-<fingerprint>.key         one per root; encrypted if the CA is protected        0600
+//! <directory of a node or person>
+//!   <name>.crt  <name>.key  ca.crt                                                       key 0600
+//! ```
+//! Root and leaves are ECDSA P-256. The issuer chooses slugs as file names, and never personal data. The CA creates the keys of
+//! leaves and hands them over without keeping a copy. No node ever opens a CA directory, and nothing here opens a socket. In this
+//! crate only this folder uses rcgen.
+//!
+//! To rotate the root, call [`CertificateAuthority::add_root`], which puts the old and the new root into `ca.crt`, and distribute that
+//! bundle. Then call [`CertificateAuthority::switch_root`] and renew every leaf. Finally call [`CertificateAuthority::retire_old_roots`] and distribute
+//! the shorter bundle.
+
+mod browser;
+mod error;
+mod index;
+mod invitation;
+mod join_file;
+mod passphrase;
+mod prepared_leaf;
+mod report_key;
+mod request;
+mod revocation;
+mod root;
+mod root_follower;
+mod succession;
+
+pub use browser::BrowserCertificates;
+pub use error::Error;
+pub use index::IssuedRecord;
+pub use invitation::{Invitation, confirmation_code, locked_tls};
+pub use join_file::{JoinFile, applicant_of};
+pub use passphrase::Passphrase;
+pub use prepared_leaf::PreparedLeaf;
+pub use report_key::ReportKey;
+pub use request::{KeyRequest, SignedCertificate, matches_request, names_in, serial_ending};
+pub use revocation::{
+    LIST_LIFETIME, LIST_LIFETIME_MAX, ParseReasonError, RevocationReason, RevokedRecord, SignedLists,
+};
+pub use root::roots_in;
+pub use root_follower::{FollowError, RootFollower};
+pub use succession::Predecessor;
+
+use crate::identity::{Identity, Kind, Scope, Slug};
+use crate::system::files;
+use crate::system::files::Readers;
+use crate::transport::marks::{DESCRIPTION, Marks};
+use crate::transport::{Fingerprint, Leaf, unix_seconds};
+use data_encoding::HEXLOWER;
+use index::Index;
+use rcgen::string::Ia5String;
+use rcgen::{
+    CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
+    SanType, SerialNumber,
+};
+use root::{make_root, pem_blocks, root_key, roots_of, signing_root};
+use rustls_pki_types::CertificateDer;
+use rustls_pki_types::pem::PemObject;
+use std::fmt;
+use std::fs::File;
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
+use std::time::{Duration, SystemTime};
+use time::OffsetDateTime;
+use zeroize::Zeroizing;
+
+const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// The default lifetime of a node's certificate.
+pub const NODE_LIFETIME: Duration = Duration::from_secs(90 * DAY.as_secs());
+
+/// The default lifetime of a person's or a program's certificate.
+pub const PROGRAM_LIFETIME: Duration = Duration::from_secs(30 * DAY.as_secs());
+
+/// The maximum lifetime of a leaf certificate, which limits how long a lost key is useful.
+pub const LIFETIME_MAX: Duration = Duration::from_secs(398 * DAY.as_secs());
+
+/// Certificates are backdated by this much, for computers whose clock is behind.
+const BACKDATED: Duration = Duration::from_secs(60 * 60);
+
+/// The maximum number of DNS names and IP addresses in one certificate.
+pub const NAMES_MAX: usize = 32;
+
+const BUNDLE: &str = "ca.crt";
+const LOCK: &str = "authority.lock";
+const BUNDLE_BYTES_MAX: u64 = 64 << 10;
+
+/// A subject alternative name of a server, besides its identity. Plantão ignores these names; other gRPC tools check them.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum SubjectName {
+    /// A host name: labels of `[a-z0-9-]`, 1 to 63 characters each, 253 in all.
+    Dns(String),
+    /// An IP address.
+    Ip(IpAddr),
+}
+
+impl FromStr for SubjectName {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self, Error> {
+        if let Ok(address) = text.parse() {
+            return Ok(Self::Ip(address));
+        }
+        let label = |label: &str| {
+            (1..=63).contains(&label.len())
+                && !label.starts_with('-')
+                && !label.ends_with('-')
+                && label.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'))
+        };
+        if text.len() <= 253 && text.split('.').all(label) { Ok(Self::Dns(text.to_owned())) } else { Err(Error::Name) }
+    }
+}
+
+impl fmt::Display for SubjectName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Dns(name) => f.write_str(name),
+            Self::Ip(address) => write!(f, "{address}"),
+        }
+    }
+}
+
+/// Describes a certificate to issue. The identity decides its role: a node is server and client, all others are only clients.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Request {
+    /// The certificate's identity, which must belong to this CA's cluster.
+    pub identity: Identity,
+    /// The host names and addresses of a node's server. `localhost`, `127.0.0.1` and `::1` are included only on request.
+    pub names: Vec<SubjectName>,
+    /// The certificate's lifetime and marks.
+    pub terms: CertificateTerms,
+}
+
+/// The lifetime and the marks that the issuer gives a certificate.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct CertificateTerms {
+    /// The lifetime; `None` means [`NODE_LIFETIME`] or [`PROGRAM_LIFETIME`]. A leased certificate expires with its root instead.
+    pub lifetime: Option<Duration>,
+    /// The certificate's properties beyond its identity.
+    pub marks: Marks,
+}
+
+impl CertificateTerms {
+    /// Returns the terms of a leased certificate, which needs no renewal.
+    #[must_use]
+    pub fn leased() -> Self {
+        Self { lifetime: None, marks: Marks { leased: true, may_name: Vec::new() } }
+    }
+}
+
+impl Request {
+    /// Describes the certificate with which the web app beside this node calls the cluster.
+    #[must_use]
+    pub fn for_web_app(cluster: &Slug, node: u64) -> Self {
+        let name = format!("node-{node}").parse().expect("letters, a hyphen and digits are a slug");
+        let identity = Identity::Unit { cluster: cluster.clone(), unit: Scope::Cluster, kind: Kind::Web, name };
+        Self { identity, names: Vec::new(), terms: CertificateTerms::leased() }
+    }
+
+    /// Describes the certificate of an operator's computer. `plantaod setup` names it after the first node.
+    #[must_use]
+    pub fn for_operator(cluster: &Slug, name: &Slug) -> Self {
+        let identity =
+            Identity::Unit { cluster: cluster.clone(), unit: Scope::Cluster, kind: Kind::Operator, name: name.clone() };
+        Self { identity, names: Vec::new(), terms: CertificateTerms::leased() }
+    }
+
+    /// Describes a certificate with the same identity, names, lifetime and marks as `record`.
+    pub fn from_record(record: &IssuedRecord) -> Result<Self, Error> {
+        let life = u64::try_from(record.not_after.saturating_sub(record.not_before)).unwrap_or(0);
+        let life = Duration::from_secs(life).saturating_sub(BACKDATED).clamp(Duration::from_secs(1), LIFETIME_MAX);
+        Ok(Self {
+            identity: record.identity.parse().map_err(|_| Error::Index)?,
+            names: record.names.iter().map(|name| name.parse()).collect::<Result<_, _>>()?,
+            terms: CertificateTerms { lifetime: Some(life), marks: record.marks() },
+        })
+    }
+}
+
+/// An issued certificate and the paths of its files.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct IssuedLeaf {
+    /// The certificate's entry in the index.
+    pub record: IssuedRecord,
+    /// The path of the leaf certificate.
+    pub certificate: PathBuf,
+    /// The path of the private key, which has mode 0600.
+    pub key: PathBuf,
+    /// The path of the bundle of trusted roots.
+    pub roots: PathBuf,
+}
+
+/// The outcome of a renewal.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Renewal<T = IssuedLeaf> {
+    /// A new leaf with a new key.
+    Renewed(T),
+    /// Nothing was renewed, because the certificate is not due yet.
+    NotDue {
+        /// When renewal is due, in Unix seconds.
+        due_at: i64,
+    },
+}
+
+/// When to renew.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum RenewWhen {
+    /// Renew only if the certificate is due, normally after two thirds of its lifetime.
+    Due,
+    /// Renew unconditionally, for example after a root rotation or the loss of a key.
+    Now,
+}
+
+/// What a leaf may be used for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Usage {
+    /// TLS server authentication.
+    Server,
+    /// TLS client authentication.
+    Client,
+}
+
+/// The key that signs a leaf certificate.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Signer {
+    /// The current root.
+    Root,
+    /// The leaf's own key, which makes the certificate self-signed.
+    Itself,
+}
+
+/// The description of a leaf to sign without the checks of [`CertificateAuthority::issue`].
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct UncheckedLeaf {
+    /// The URIs among the subject alternative names.
+    pub uris: Vec<String>,
+    /// The DNS names and IP addresses.
+    pub names: Vec<SubjectName>,
+    /// The start of the validity period, in Unix seconds.
+    pub not_before: i64,
+    /// The end of the validity period, in Unix seconds.
+    pub not_after: i64,
+    /// The extended key usages.
+    pub usages: Vec<Usage>,
+    /// The key that signs the certificate.
+    pub signer: Signer,
+}
+
+/// A signed leaf with its key, in memory. `Debug` shows the certificate's digest only.
+pub struct SignedLeaf {
+    /// The leaf, PEM.
+    pub certificate_pem: String,
+    /// The private key, PKCS #8 in PEM.
+    pub key_pem: Zeroizing<String>,
+    /// The serial number, in lowercase hexadecimal.
+    pub serial: String,
+    /// SHA-256 of the certificate.
+    pub fingerprint: Fingerprint,
+}
+
+impl fmt::Debug for SignedLeaf {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("SignedLeaf").field("fingerprint", &self.fingerprint).finish_non_exhaustive()
+    }
+}
+
+/// The CA of one cluster, opened on its directory.
+pub struct CertificateAuthority {
+    pub directory: PathBuf,
+    pub cluster: Slug,
+    roots_pem: String,
+    /// `None` while a protected CA is locked.
+    issuer: Option<Issuer<'static, KeyPair>>,
+    root: Fingerprint,
+    next_root: Option<Fingerprint>,
+    root_not_after: i64,
+    passphrase: Option<Passphrase>,
+}
+
+impl fmt::Debug for CertificateAuthority {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Authority").field("cluster", &self.cluster).finish_non_exhaustive()
+    }
+}
+
+impl CertificateAuthority {
+    /// Creates a new CA for `cluster` in `directory`, and creates the directory if it is missing.
+    ///
+    /// # Errors
+    /// [`Error::AlreadyExists`] if the directory already holds a CA. A root is never overwritten.
+    pub fn create(cluster: &Slug, directory: &Path, now: SystemTime) -> Result<Self, Error> {
+        Self::create_with(cluster, directory, None, now)
+    }
+
+    /// As [`Self::create`]. With a passphrase the CA is *protected*: no root key is ever written in clear.
+    pub fn create_with(
+        cluster: &Slug,
+        directory: &Path,
+        passphrase: Option<Passphrase>,
+        now: SystemTime,
+    ) -> Result<Self, Error> {
+        files::create_directory(directory).map_err(Error::write(directory))?;
+        let _lock = lock(directory)?;
+        let index = directory.join(index::FILE);
+        if index.try_exists().map_err(Error::read(&index))? {
+            return Err(Error::AlreadyExists { path: index });
+        }
+        let root = make_root(cluster, directory, passphrase.as_ref(), now)?;
+        let bundle = directory.join(BUNDLE);
+        files::write(&bundle, root.pem.as_bytes(), Readers::Everybody).map_err(Error::write(&bundle))?;
+        Index::new(cluster, root.fingerprint).write(directory)?;
+        Self::open_with(directory, passphrase)
+    }
+
+    /// Opens the CA in `directory`.
+    pub fn open(directory: &Path) -> Result<Self, Error> {
+        Self::open_with(directory, None)
+    }
+
+    /// Like [`Self::open`]. A protected CA can list certificates without its passphrase, but needs the passphrase to sign.
+    pub fn open_with(directory: &Path, passphrase: Option<Passphrase>) -> Result<Self, Error> {
+        let index = Index::read(directory)?;
+        let bundle_path = directory.join(BUNDLE);
+        let bundle = files::read(&bundle_path, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle_path))?;
+        let current = roots_of(&bundle)?
+            .into_iter()
+            .find(|root| Fingerprint::of(root) == index.root)
+            .ok_or(Error::RootMissing)?;
+        let (_, parsed) = x509_parser::parse_x509_certificate(&current).map_err(|_| Error::RootMissing)?;
+        let root_not_after = parsed.validity().not_after.timestamp();
+        let issuer = match signing_root(directory, &current, passphrase.as_ref()) {
+            Err(Error::Locked) => None,
+            Ok(None) => {
+                return Err(Error::read(&root_key(directory, &index.root))(std::io::ErrorKind::NotFound.into()));
+            }
+            found => found?,
+        };
+        let roots_pem = String::from_utf8(bundle).map_err(|_| Error::Bundle)?;
+        Ok(Self {
+            directory: directory.to_owned(),
+            cluster: index.cluster,
+            roots_pem,
+            issuer,
+            root: index.root,
+            next_root: index.next_root,
+            root_not_after,
+            passphrase,
+        })
+    }
+
+    /// Whether the CA's root keys are encrypted.
+    #[must_use]
+    pub fn is_protected(&self) -> bool {
+        self.issuer.is_none() || self.passphrase.is_some()
+    }
+
+    fn issuer(&self) -> Result<&Issuer<'static, KeyPair>, Error> {
+        self.issuer.as_ref().ok_or(Error::Locked)
+    }
+
+    /// Returns the CA's directory.
+    #[must_use]
+    pub fn directory(&self) -> &Path {
+        &self.directory
+    }
+
+    /// Returns the short name of the CA's cluster.
+    pub fn cluster(&self) -> &Slug {
+        &self.cluster
+    }
+
+    /// Returns the fingerprint of the root that currently signs.
+    pub fn root(&self) -> Fingerprint {
+        self.root
+    }
+
+    /// The root that a rotation has made and that does not sign yet.
+    pub fn next_root(&self) -> Option<Fingerprint> {
+        self.next_root
+    }
+
+    /// Returns the trusted roots, as `ca.crt` holds them.
+    pub fn roots_pem(&self) -> &str {
+        &self.roots_pem
+    }
+
+    /// Issues a leaf and writes `<name>.crt`, `<name>.key` and `ca.crt` into `into`, synced. The index is written before the key,
+    /// so that no certificate exists that the index does not list.
+    pub fn issue(&self, request: &Request, into: &Path, name: &Slug, now: SystemTime) -> Result<IssuedLeaf, Error> {
+        self.prepare(request, into, name, now)?.write()
+    }
+
+    /// As [`Self::issue`], but the caller writes the files.
+    pub fn prepare(&self, request: &Request, into: &Path, name: &Slug, now: SystemTime) -> Result<PreparedLeaf, Error> {
+        check_file_name(name)?;
+        let key = into.join(format!("{name}.key"));
+        if key.try_exists().map_err(Error::read(&key))? {
+            return Err(Error::AlreadyExists { path: key });
+        }
+        self.prepare_overwriting(request, into, name, now)
+    }
+
+    /// Returns every issued certificate, oldest first, except those that expired long ago.
+    pub fn list(&self) -> Result<Vec<IssuedRecord>, Error> {
+        Ok(Index::read(&self.directory)?.issued)
+    }
+
+    /// Replaces `<name>.crt` and `<name>.key` in `directory` with a leaf of the same identity, names and lifetime, and a new key.
+    /// The key is replaced first. A reader that finds the new key beside the old certificate detects the mismatch, keeps its
+    /// credentials and retries. After a crash between the two files, renew again with [`RenewWhen::Now`].
+    pub fn renew(&self, directory: &Path, name: &Slug, when: RenewWhen, now: SystemTime) -> Result<Renewal, Error> {
+        Ok(match self.prepare_renewal(directory, name, when, now)? {
+            Renewal::Renewed(leaf) => Renewal::Renewed(leaf.write()?),
+            Renewal::NotDue { due_at } => Renewal::NotDue { due_at },
+        })
+    }
+
+    /// As [`Self::renew`], but the caller writes the files.
+    pub fn prepare_renewal(
+        &self,
+        directory: &Path,
+        name: &Slug,
+        when: RenewWhen,
+        now: SystemTime,
+    ) -> Result<Renewal<PreparedLeaf>, Error> {
+        check_file_name(name)?;
+        let path = directory.join(format!("{name}.crt"));
+        let pem = files::read(&path, BUNDLE_BYTES_MAX).map_err(Error::read(&path))?;
+        let der = CertificateDer::from_pem_slice(&pem).map_err(|_| Error::NotACertificate { path: path.clone() })?;
+        let leaf = Leaf::from_der(&der).map_err(|_| Error::NotACertificate { path })?;
+        let record = self
+            .list()?
+            .into_iter()
+            .find(|record| record.fingerprint == leaf.fingerprint.to_string())
+            .ok_or(Error::NotIssuedHere)?;
+        let due_at = leaf.renewal_due();
+        if when == RenewWhen::Due && unix_seconds(now) < due_at {
+            return Ok(Renewal::NotDue { due_at });
+        }
+        self.prepare_overwriting(&Request::from_record(&record)?, directory, name, now).map(Renewal::Renewed)
+    }
+
+    /// Creates a new root and adds it to the bundle. The old root keeps signing until [`Self::switch_root`], because peers
+    /// without the new bundle would refuse the new root's certificates. Does nothing if a new root is already pending.
+    pub fn add_root(&mut self, now: SystemTime) -> Result<Fingerprint, Error> {
+        self.issuer()?;
+        let _lock = lock(&self.directory)?;
+        let mut index = Index::read(&self.directory)?;
+        if let Some(waiting) = index.next_root {
+            return Ok(waiting);
+        }
+        let root = make_root(&self.cluster, &self.directory, self.passphrase.as_ref(), now)?;
+        let bundle = self.directory.join(BUNDLE);
+        let old = files::read(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
+        let pem = [old.as_slice(), root.pem.as_bytes()].concat();
+        files::write(&bundle, &pem, Readers::Everybody).map_err(Error::write(&bundle))?;
+        index.next_root = Some(root.fingerprint);
+        index.write(&self.directory)?;
+        *self = Self::open_with(&self.directory, self.passphrase.clone())?;
+        Ok(root.fingerprint)
+    }
+
+    /// Makes the pending root the signing root, and puts it first in the bundle. Old roots stay trusted until they are retired.
+    /// Returns whether a root was pending.
+    pub fn switch_root(&mut self) -> Result<bool, Error> {
+        let _lock = lock(&self.directory)?;
+        let mut index = Index::read(&self.directory)?;
+        let Some(root) = index.next_root.take() else {
+            return Ok(false);
+        };
+        let bundle = self.directory.join(BUNDLE);
+        let old = files::read(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
+        let is_new =
+            |block: &Vec<u8>| CertificateDer::from_pem_slice(block).is_ok_and(|der| Fingerprint::of(&der) == root);
+        let (first, rest): (Vec<_>, Vec<_>) = pem_blocks(&old).partition(is_new);
+        if first.is_empty() {
+            return Err(Error::RootMissing);
+        }
+        let pem = first.into_iter().chain(rest).collect::<Vec<_>>().concat();
+        files::write(&bundle, &pem, Readers::Everybody).map_err(Error::write(&bundle))?;
+        index.root = root;
+        index.write(&self.directory)?;
+        *self = Self::open_with(&self.directory, self.passphrase.clone())?;
+        Ok(true)
+    }
+
+    /// Adds a root and switches to it at once. The cluster must load the new bundle before it sees the new root's certificates.
+    pub fn rotate_root(&mut self, now: SystemTime) -> Result<(), Error> {
+        self.add_root(now)?;
+        self.switch_root()?;
+        Ok(())
+    }
+
+    /// Removes all but the current root from the bundle, so that readers of the new bundle refuse leaves under older roots. The
+    /// old keys stay in the directory until an operator destroys them.
+    pub fn retire_old_roots(&mut self) -> Result<(), Error> {
+        let _lock = lock(&self.directory)?;
+        let index = Index::read(&self.directory)?;
+        let bundle = self.directory.join(BUNDLE);
+        let old = files::read(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
+        let current = pem_blocks(&old)
+            .find(|block| CertificateDer::from_pem_slice(block).is_ok_and(|der| Fingerprint::of(&der) == index.root))
+            .ok_or(Error::RootMissing)?;
+        files::write(&bundle, &current, Readers::Everybody).map_err(Error::write(&bundle))?;
+        *self = Self::open_with(&self.directory, self.passphrase.clone())?;
+        Ok(())
+    }
+
+    /// Signs a leaf exactly as described, without checks, index entry or files. Tests of refusals use this for certificates that
+    /// [`CertificateAuthority::issue`] would never make.
+    #[doc(hidden)]
+    pub fn sign_unchecked(&self, leaf: &UncheckedLeaf) -> Result<SignedLeaf, Error> {
+        self.sign(leaf, &Marks::default())
+    }
+
+    fn sign(&self, leaf: &UncheckedLeaf, marks: &Marks) -> Result<SignedLeaf, Error> {
+        let serial = serial()?;
+        let params = params_of(leaf, marks, &serial)?;
+        let key = KeyPair::generate().map_err(Error::Sign)?;
+        let certificate = match leaf.signer {
+            Signer::Root => params.signed_by(&key, self.issuer()?),
+            Signer::Itself => params.self_signed(&key),
+        }
+        .map_err(Error::Sign)?;
+        Ok(SignedLeaf {
+            certificate_pem: certificate.pem(),
+            key_pem: Zeroizing::new(key.serialize_pem()),
+            serial: HEXLOWER.encode(&serial),
+            fingerprint: Fingerprint::of(certificate.der()),
+        })
+    }
+
+    pub fn prepare_overwriting(
+        &self,
+        request: &Request,
+        into: &Path,
+        name: &Slug,
+        now: SystemTime,
+    ) -> Result<PreparedLeaf, Error> {
+        let leaf = self.plan(request, now)?;
+        let signed = self.sign(&leaf, &request.terms.marks)?;
+        let record = self.record(request, &leaf, signed.serial.clone(), signed.fingerprint);
+        files::create_directory(into).map_err(Error::write(into))?;
+        self.add_to_index(&record, now)?;
+        let issued = IssuedLeaf {
+            record,
+            certificate: into.join(format!("{name}.crt")),
+            key: into.join(format!("{name}.key")),
+            roots: into.join(BUNDLE),
+        };
+        let SignedLeaf { key_pem, certificate_pem, .. } = signed;
+        Ok(PreparedLeaf { issued, roots_pem: self.roots_pem.clone(), key_pem: Some(key_pem), certificate_pem })
+    }
+
+    pub fn record(
+        &self,
+        request: &Request,
+        leaf: &UncheckedLeaf,
+        serial: String,
+        fingerprint: Fingerprint,
+    ) -> IssuedRecord {
+        IssuedRecord {
+            serial,
+            identity: request.identity.to_string(),
+            names: request.names.iter().map(SubjectName::to_string).collect(),
+            not_before: leaf.not_before,
+            not_after: leaf.not_after,
+            fingerprint: fingerprint.to_string(),
+            root: Some(self.root.to_string()),
+            revoked: None,
+            marks: request.terms.marks.to_string(),
+        }
+    }
+
+    /// Adds the certificate to the index. This must happen before the certificate is handed out.
+    fn add_to_index(&self, record: &IssuedRecord, now: SystemTime) -> Result<(), Error> {
+        let _lock = lock(&self.directory)?;
+        let mut index = Index::read(&self.directory)?;
+        index.add(record.clone(), unix_seconds(now))?;
+        index.write(&self.directory)
+    }
+
+    fn plan(&self, request: &Request, now: SystemTime) -> Result<UncheckedLeaf, Error> {
+        let node = request.identity.is_node();
+        if *request.identity.cluster() != self.cluster {
+            return Err(Error::OtherCluster);
+        }
+        if !node && !request.names.is_empty() {
+            return Err(Error::NamesOfAProgram);
+        }
+        if request.names.len() > NAMES_MAX {
+            return Err(Error::TooManyNames);
+        }
+        let default = if node { NODE_LIFETIME } else { PROGRAM_LIFETIME };
+        let lifetime = request.terms.lifetime.unwrap_or(default);
+        if lifetime < Duration::from_secs(1) || lifetime > LIFETIME_MAX {
+            return Err(Error::Lifetime);
+        }
+        let now = unix_seconds(now);
+        let not_after =
+            if request.terms.marks.leased { self.root_not_after } else { now.saturating_add(seconds(lifetime)) };
+        if not_after > self.root_not_after {
+            return Err(Error::OutlivesRoot { root_not_after: self.root_not_after });
+        }
+        Ok(UncheckedLeaf {
+            uris: vec![request.identity.to_string()],
+            names: request.names.clone(),
+            not_before: now.saturating_sub(seconds(BACKDATED)),
+            not_after,
+            // Programs get both usages too, as SPIFFE requires (X509-SVID, 4.4). The identity decides who may act as a server.
+            usages: vec![Usage::Server, Usage::Client],
+            signer: Signer::Root,
+        })
+    }
+}
+
+/// Converts a leaf's description to rcgen's parameters.
+fn params_of(leaf: &UncheckedLeaf, marks: &Marks, serial: &[u8]) -> Result<CertificateParams, Error> {
+    let mut params = CertificateParams::default();
+    params.serial_number = Some(SerialNumber::from_slice(serial));
+    params.not_before = date(leaf.not_before)?;
+    params.not_after = date(leaf.not_after)?;
+    params.is_ca = IsCa::ExplicitNoCa;
+    params.use_authority_key_identifier_extension = true;
+    params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
+    params.distinguished_name = DistinguishedName::new();
+    if let Some(last) = leaf.uris.first().and_then(|uri| uri.rsplit('/').next()) {
+        params.distinguished_name.push(DnType::CommonName, last);
+    }
+    if *marks != Marks::default() {
+        params.distinguished_name.push(DnType::CustomDnType(DESCRIPTION.to_vec()), marks.to_string());
+    }
+    for usage in &leaf.usages {
+        params.extended_key_usages.push(match usage {
+            Usage::Server => ExtendedKeyUsagePurpose::ServerAuth,
+            Usage::Client => ExtendedKeyUsagePurpose::ClientAuth,
+        });
+    }
+    for uri in &leaf.uris {
+        params.subject_alt_names.push(SanType::URI(Ia5String::try_from(uri.as_str()).map_err(Error::Sign)?));
+    }
+    for name in &leaf.names {
+        params.subject_alt_names.push(match name {
+            SubjectName::Dns(name) => SanType::DnsName(Ia5String::try_from(name.as_str()).map_err(Error::Sign)?),
+            SubjectName::Ip(address) => SanType::IpAddress(*address),
+        });
+    }
+    Ok(params)
+}
+
+/// Refuses file names that would overwrite the bundle `ca.crt` or a root key `root-….key`.
+pub fn check_file_name(name: &Slug) -> Result<(), Error> {
+    if name.as_str() == "ca" || name.as_str().starts_with("root-") { Err(Error::ReservedName) } else { Ok(()) }
+}
+
+fn lock(directory: &Path) -> Result<File, Error> {
+    let path = directory.join(LOCK);
+    let file = File::options().create(true).truncate(false).write(true).open(&path).map_err(Error::write(&path))?;
+    file.lock().map_err(Error::write(&path))?;
+    Ok(file)
+}
+
+/// Returns a serial number with 126 random bits. The two fixed bits keep it positive and its first byte nonzero.
+fn serial() -> Result<[u8; 16], Error> {
+    let mut bytes = [0; 16];
+    getrandom::fill(&mut bytes).map_err(|_| Error::Entropy)?;
+    bytes[0] = (bytes[0] & 0x7f) | 0x40;
+    Ok(bytes)
+}
+
+fn seconds(duration: Duration) -> i64 {
+    i64::try_from(duration.as_secs()).unwrap_or(i64::MAX)
+}
+
+fn date(unix_seconds: i64) -> Result<OffsetDateTime, Error> {
+    OffsetDateTime::from_unix_timestamp(unix_seconds).map_err(|_| Error::Date)
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests;
+
+impl CertificateAuthority {
+    /// Prepares a new key and a leased certificate for an operator, to replace the files of that name in `directory`.
+    pub fn prepare_operator(&self, name: &Slug, directory: &Path, now: SystemTime) -> Result<PreparedLeaf, Error> {
+        check_file_name(name)?;
+        self.prepare_overwriting(&Request::for_operator(self.cluster(), name), directory, name, now)
+    }
+}

@@ -1,0 +1,228 @@
+//! Revokes certificates in the CA's ledger, and signs the revocation lists that nodes read. One file holds a
+//! list for each root whose key is present, and all of them have the same number. An entry leaves the list when its
+//! certificate expires.
+
+use super::index::{Index, IssuedRecord};
+use super::{
+    BACKDATED, BUNDLE, BUNDLE_BYTES_MAX, CertificateAuthority, Error, date, files, lock, roots_of, seconds,
+    signing_root,
+};
+use crate::transport::{Fingerprint, unix_seconds};
+use data_encoding::HEXLOWER_PERMISSIVE;
+use plantao_text::Phrase;
+use rcgen::{CertificateRevocationListParams, KeyIdMethod, RevokedCertParams, SerialNumber};
+use serde::{Deserialize, Serialize};
+use std::str::FromStr;
+use std::time::{Duration, SystemTime};
+
+/// The default lifetime of a revocation list. Renewal is due at half of it, which leaves an absent operator two weeks.
+pub const LIST_LIFETIME: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+
+/// The longest lifetime of a list. An attacker who hides newer lists from a node gains no more time than this.
+pub const LIST_LIFETIME_MAX: Duration = Duration::from_secs(90 * 24 * 60 * 60);
+
+/// A prefix of a serial number needs at least this many digits to select a certificate.
+const SERIAL_DIGITS_MIN: usize = 8;
+
+/// Why a certificate is revoked, as RFC 5280 section 5.3.1 names it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RevocationReason {
+    /// Somebody else has, or may have, the key.
+    KeyCompromise,
+    /// Another certificate has replaced this certificate.
+    Superseded,
+    /// The server or program is not used any more.
+    CessationOfOperation,
+    /// The certificate's holder has left or changed places.
+    AffiliationChanged,
+    /// The holder has lost a privilege.
+    PrivilegeWithdrawn,
+}
+
+impl RevocationReason {
+    /// Every reason.
+    pub const ALL: [Self; 5] = [
+        Self::KeyCompromise,
+        Self::Superseded,
+        Self::CessationOfOperation,
+        Self::AffiliationChanged,
+        Self::PrivilegeWithdrawn,
+    ];
+
+    /// Returns the reason as the index and the command line spell it.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::KeyCompromise => "key-compromise",
+            Self::Superseded => "superseded",
+            Self::CessationOfOperation => "cessation-of-operation",
+            Self::AffiliationChanged => "affiliation-changed",
+            Self::PrivilegeWithdrawn => "privilege-withdrawn",
+        }
+    }
+
+    const fn code(self) -> rcgen::RevocationReason {
+        match self {
+            Self::KeyCompromise => rcgen::RevocationReason::KeyCompromise,
+            Self::Superseded => rcgen::RevocationReason::Superseded,
+            Self::CessationOfOperation => rcgen::RevocationReason::CessationOfOperation,
+            Self::AffiliationChanged => rcgen::RevocationReason::AffiliationChanged,
+            Self::PrivilegeWithdrawn => rcgen::RevocationReason::PrivilegeWithdrawn,
+        }
+    }
+}
+
+/// The text was none of [`RevocationReason::ALL`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Phrase("client-parse-reason"))]
+pub struct ParseReasonError;
+
+impl FromStr for RevocationReason {
+    type Err = ParseReasonError;
+
+    fn from_str(text: &str) -> Result<Self, ParseReasonError> {
+        Self::ALL.into_iter().find(|reason| reason.as_str() == text).ok_or(ParseReasonError)
+    }
+}
+
+/// When and why a certificate was revoked.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RevokedRecord {
+    /// The time of the revocation, in Unix seconds.
+    pub at: i64,
+    /// The reason that was given for the revocation.
+    pub reason: RevocationReason,
+}
+
+/// Signed revocation lists, in the form that nodes read.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct SignedLists {
+    /// PEM, one block for each root.
+    pub pem: String,
+    /// The CRL number, which all these lists share.
+    pub number: u64,
+    /// The time by which the next lists are due, in Unix seconds.
+    pub next_update: i64,
+    /// The number of revoked certificates in the lists.
+    pub revoked: usize,
+    /// The roots that got no list, because the CA no longer has their keys.
+    pub without_key: Vec<Fingerprint>,
+}
+
+impl CertificateAuthority {
+    /// Finds the unexpired certificates that match `whom`, including revoked certificates. `whom` is a prefix of one serial
+    /// number (at least eight digits), or an identity's URI with or without `spiffe://CLUSTER/`.
+    ///
+    /// # Errors
+    /// [`Error::UnknownCertificate`] if nothing matches, [`Error::AmbiguousSerial`] if the prefix matches several serial numbers.
+    pub fn find(&self, selector: &str, now: SystemTime) -> Result<Vec<IssuedRecord>, Error> {
+        let now = unix_seconds(now);
+        let issued = Index::read(&self.directory)?.issued;
+        let positions = find(&issued, self.cluster.as_str(), selector, now)?;
+        Ok(positions.into_iter().filter_map(|at| issued.get(at).cloned()).collect())
+    }
+
+    /// Revokes the certificates that [`Self::find`] finds, and returns their updated entries. An earlier revocation keeps its
+    /// time and reason, so the call is idempotent. Nodes learn of the revocation from the next list.
+    ///
+    /// # Errors
+    /// As [`Self::find`], or the ledger cannot be written.
+    pub fn revoke(
+        &self,
+        selector: &str,
+        reason: RevocationReason,
+        now: SystemTime,
+    ) -> Result<Vec<IssuedRecord>, Error> {
+        let _lock = lock(&self.directory)?;
+        let mut index = Index::read(&self.directory)?;
+        let at = unix_seconds(now);
+        let positions = find(&index.issued, self.cluster.as_str(), selector, at)?;
+        let mut revoked = Vec::new();
+        for position in positions {
+            if let Some(record) = index.issued.get_mut(position) {
+                record.revoked.get_or_insert(RevokedRecord { at, reason });
+                revoked.push(record.clone());
+            }
+        }
+        index.write(&self.directory)?;
+        Ok(revoked)
+    }
+
+    /// Whether the CA has ever signed a revocation list. From then on, nodes expect a new list before the last one expires.
+    pub fn has_lists(&self) -> Result<bool, Error> {
+        Ok(Index::read(&self.directory)?.list_number > 0)
+    }
+
+    /// Signs new revocation lists with the next CRL number, valid for `lifetime`.
+    ///
+    /// # Errors
+    /// [`Error::ListLifetime`] below an hour or above [`LIST_LIFETIME_MAX`]; the ledger or a root's key cannot be read.
+    pub fn sign_lists(&self, lifetime: Duration, now: SystemTime) -> Result<SignedLists, Error> {
+        if lifetime < Duration::from_secs(3600) || lifetime > LIST_LIFETIME_MAX {
+            return Err(Error::ListLifetime);
+        }
+        let _lock = lock(&self.directory)?;
+        let mut index = Index::read(&self.directory)?;
+        let now = unix_seconds(now);
+        let bundle = self.directory.join(BUNDLE);
+        let bundle = files::read(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
+        let number = index.list_number.saturating_add(1);
+        let next_update = now.saturating_add(seconds(lifetime));
+        let mut revoked = Vec::new();
+        for record in &index.issued {
+            if let (Some(taken), true) = (record.revoked, record.not_after >= now) {
+                revoked.push((bytes_of(&record.serial).ok_or(Error::Index)?, taken));
+            }
+        }
+        let (mut pem, mut without_key) = (String::new(), Vec::new());
+        for root in roots_of(&bundle)? {
+            let Some(issuer) = signing_root(&self.directory, &root, self.passphrase.as_ref())? else {
+                without_key.push(Fingerprint::of(&root));
+                continue;
+            };
+            // Serial numbers are random, so every root's list can include all of them, whichever root signed each certificate.
+            let entries = revoked.iter().map(|(serial, taken)| {
+                Ok(RevokedCertParams {
+                    serial_number: SerialNumber::from_slice(serial),
+                    revocation_time: date(taken.at)?,
+                    reason_code: Some(taken.reason.code()),
+                    invalidity_date: None,
+                })
+            });
+            let list = CertificateRevocationListParams {
+                this_update: date(now.saturating_sub(seconds(BACKDATED)))?,
+                next_update: date(next_update)?,
+                crl_number: SerialNumber::from(number),
+                issuing_distribution_point: None,
+                revoked_certs: entries.collect::<Result<_, Error>>()?,
+                key_identifier_method: KeyIdMethod::Sha256,
+            };
+            let signed = list.signed_by(&issuer).map_err(Error::Sign)?;
+            pem.push_str(&signed.pem().map_err(Error::Sign)?);
+        }
+        // The number is saved before the list is handed out, so that no CRL number is used twice.
+        index.list_number = number;
+        index.write(&self.directory)?;
+        Ok(SignedLists { pem, number, next_update, revoked: revoked.len(), without_key })
+    }
+}
+
+fn find(issued: &[IssuedRecord], cluster: &str, selector: &str, now: i64) -> Result<Vec<usize>, Error> {
+    let digits = selector.to_ascii_lowercase();
+    let is_serial = digits.len() >= SERIAL_DIGITS_MIN && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let uri = if selector.contains("://") { selector.to_owned() } else { format!("spiffe://{cluster}/{selector}") };
+    let fits = |record: &IssuedRecord| {
+        record.not_after >= now && if is_serial { record.serial.starts_with(&digits) } else { record.identity == uri }
+    };
+    let found: Vec<usize> = (0..issued.len()).filter(|at| issued.get(*at).is_some_and(fits)).collect();
+    match found.len() {
+        0 => Err(Error::UnknownCertificate),
+        count if is_serial && count > 1 => Err(Error::AmbiguousSerial { count }),
+        _ => Ok(found),
+    }
+}
+
+fn bytes_of(hexadecimal: &str) -> Option<Vec<u8>> {
+    HEXLOWER_PERMISSIVE.decode(hexadecimal.as_bytes()).ok()
+}

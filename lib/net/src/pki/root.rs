@@ -1,0 +1,107 @@
+//! Roots: their certificates in a bundle, and their keys in the CA's directory.
+
+use super::passphrase::Passphrase;
+use super::{BACKDATED, BUNDLE_BYTES_MAX, DAY, Error, date, passphrase, seconds, serial};
+use crate::identity::Slug;
+use crate::system::files;
+use crate::system::files::Readers;
+use crate::transport::{Fingerprint, unix_seconds};
+use data_encoding::HEXLOWER;
+use rcgen::{
+    BasicConstraints, CertificateParams, DistinguishedName, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose,
+    SerialNumber,
+};
+use rustls_pki_types::CertificateDer;
+use rustls_pki_types::pem::PemObject;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
+use zeroize::Zeroizing;
+
+/// Thirty years: leased certificates end with their root, and records are kept for twenty.
+pub(super) const ROOT_LIFETIME: Duration = Duration::from_secs(10_958 * DAY.as_secs());
+
+/// Loads a root with its key, ready to sign. Returns `None` if the key is not in the directory.
+pub(super) fn signing_root(
+    directory: &Path,
+    root: &CertificateDer<'_>,
+    passphrase: Option<&Passphrase>,
+) -> Result<Option<Issuer<'static, KeyPair>>, Error> {
+    let key_path = root_key(directory, &Fingerprint::of(root));
+    if !key_path.try_exists().map_err(Error::read(&key_path))? {
+        return Ok(None);
+    }
+    let (_, parsed) = x509_parser::parse_x509_certificate(root).map_err(|_| Error::RootMissing)?;
+    let key = Zeroizing::new(files::read(&key_path, BUNDLE_BYTES_MAX).map_err(Error::read(&key_path))?);
+    let key = if passphrase::is_encrypted(&key) { passphrase.ok_or(Error::Locked)?.decrypt(&key)? } else { key };
+    let key = std::str::from_utf8(&key).map_err(|_| Error::RootKey)?;
+    let key = KeyPair::from_pem(key).map_err(|_| Error::RootKey)?;
+    if key.public_key_raw() != parsed.public_key().subject_public_key.data.as_ref() {
+        return Err(Error::RootKey);
+    }
+    Issuer::from_ca_cert_der(root, key).map(Some).map_err(Error::Sign)
+}
+
+pub(super) struct Root {
+    pub(super) pem: String,
+    pub(super) fingerprint: Fingerprint,
+}
+
+/// Creates a root and writes its key. The key file is unused until the bundle and the index refer to the root.
+pub(super) fn make_root(
+    cluster: &Slug,
+    directory: &Path,
+    passphrase: Option<&Passphrase>,
+    now: SystemTime,
+) -> Result<Root, Error> {
+    let now = unix_seconds(now);
+    let mut params = CertificateParams::default();
+    let serial = serial()?;
+    params.serial_number = Some(SerialNumber::from_slice(&serial));
+    params.not_before = date(now.saturating_sub(seconds(BACKDATED)))?;
+    params.not_after = date(now.saturating_add(seconds(ROOT_LIFETIME)))?;
+    // A path length of 0 forbids intermediate CAs.
+    params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+    params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+    params.distinguished_name = DistinguishedName::new();
+    params.distinguished_name.push(DnType::OrganizationName, "Plantao");
+    // The name includes a part of the serial number, so that two roots of one cluster have different names.
+    let tag: String = HEXLOWER.encode(&serial).chars().take(8).collect();
+    params.distinguished_name.push(DnType::CommonName, format!("{cluster} root {tag}"));
+    let key = KeyPair::generate().map_err(Error::Sign)?;
+    let certificate = params.self_signed(&key).map_err(Error::Sign)?;
+    let fingerprint = Fingerprint::of(certificate.der());
+    let path = root_key(directory, &fingerprint);
+    let pem = Zeroizing::new(key.serialize_pem());
+    let sealed = passphrase.map(|passphrase| passphrase.encrypt(pem.as_bytes())).transpose()?;
+    files::write(&path, sealed.as_deref().unwrap_or(pem.as_bytes()), Readers::Owner).map_err(Error::write(&path))?;
+    Ok(Root { pem: certificate.pem(), fingerprint })
+}
+
+pub(super) fn root_key(directory: &Path, root: &Fingerprint) -> PathBuf {
+    let text: String = root.to_string().chars().take(16).collect();
+    directory.join(format!("root-{text}.key"))
+}
+
+/// The fingerprints of a bundle's roots, in its order.
+///
+/// # Errors
+/// [`Error::Bundle`] if the bundle is not valid PEM.
+pub fn roots_in(bundle: &[u8]) -> Result<Vec<Fingerprint>, Error> {
+    Ok(roots_of(bundle)?.iter().map(|root| Fingerprint::of(root)).collect())
+}
+
+pub(super) fn roots_of(bundle: &[u8]) -> Result<Vec<CertificateDer<'static>>, Error> {
+    CertificateDer::pem_slice_iter(bundle).collect::<Result<_, _>>().map_err(|_| Error::Bundle)
+}
+
+/// Yields each PEM block of a bundle as text, including its BEGIN and END lines.
+pub(super) fn pem_blocks(bundle: &[u8]) -> impl Iterator<Item = Vec<u8>> {
+    let mut block = Vec::new();
+    bundle.split_inclusive(|byte| *byte == b'\n').filter_map(move |line| {
+        if line.starts_with(b"-----BEGIN ") {
+            block.clear();
+        }
+        block.extend_from_slice(line);
+        line.starts_with(b"-----END ").then(|| std::mem::take(&mut block))
+    })
+}

@@ -1,0 +1,80 @@
+//! Writes the files of the CA and of archives atomically, and syncs them before the call returns.
+
+use crate::system::key_store;
+use std::fs::{self, DirBuilder, File, OpenOptions};
+use std::io::{self, Read, Write};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+
+/// Who may read a file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Readers {
+    /// Mode 0600.
+    Owner,
+    /// Mode 0644.
+    Everybody,
+}
+
+impl Readers {
+    pub(crate) const fn mode(self) -> u32 {
+        match self {
+            Self::Owner => 0o600,
+            Self::Everybody => 0o644,
+        }
+    }
+}
+
+/// Creates the directory and its parents with mode 0700. An existing directory keeps its mode.
+pub(crate) fn create_directory(path: &Path) -> io::Result<()> {
+    DirBuilder::new().recursive(true).mode(0o700).create(path)
+}
+
+/// Writes and syncs a temporary file, renames it to `path`, and syncs the directory. A crash leaves the old file or the new file,
+/// and perhaps a temporary file that the next write removes.
+pub(crate) fn write(path: &Path, bytes: &[u8], readers: Readers) -> io::Result<()> {
+    let path = &key_store::write_path(path);
+    // Fail before changing a key in the key store if the key store cannot be saved.
+    key_store::save(path)?;
+    let temporary = temporary(path);
+    match fs::remove_file(&temporary) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+        Ok(()) | Err(_) => {}
+    }
+    let mut file = OpenOptions::new().write(true).create_new(true).mode(readers.mode()).open(&temporary)?;
+    if let Err(error) = file.write_all(bytes).and_then(|()| file.sync_all()) {
+        // The disk may be full, and the partial file is useless.
+        let _ = fs::remove_file(&temporary);
+        return Err(error);
+    }
+    drop(file);
+    fs::rename(&temporary, path)?;
+    let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    File::open(directory)?.sync_all()?;
+    key_store::save(path)
+}
+
+/// Reads a file of at most `bytes_max` bytes. A longer file is an error, and is not truncated.
+pub(crate) fn read(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
+    read_open(&File::open(path)?, bytes_max)
+}
+
+/// As [`read`], for a file that is open.
+pub(crate) fn read_open(file: &File, bytes_max: u64) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::with_capacity(usize::try_from(file.metadata()?.len().min(bytes_max)).unwrap_or(0));
+    file.take(bytes_max.saturating_add(1)).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > bytes_max {
+        return Err(io::Error::new(io::ErrorKind::InvalidData, "the file is too large"));
+    }
+    Ok(bytes)
+}
+
+fn temporary(path: &Path) -> PathBuf {
+    let mut name = path.as_os_str().to_owned();
+    name.push(".new");
+    PathBuf::from(name)
+}
+
+/// Returns the content of a PEM file with one block.
+pub(crate) fn pem(label: &str, der: &[u8]) -> String {
+    pem::encode_config(&pem::Pem::new(label, der), pem::EncodeConfig::new().set_line_ending(pem::LineEnding::LF))
+}

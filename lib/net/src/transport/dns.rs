@@ -1,0 +1,180 @@
+//! Resolves host names separately from connection attempts, and remembers the last working address of each name.
+//!
+//! ```text
+//! addresses(name) ─► a lookup on a thread of its own ─► in time: its answer, then the last good address
+//!                                                      late:    what is known; the answer serves the next attempt
+//! ```
+//! A dead first name server makes every lookup take five seconds, which is longer than any attempt to connect may take.
+//! The table belongs to the process, as the resolver's settings do.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::net::{SocketAddr, ToSocketAddrs as _};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+use tokio::sync::watch;
+use tokio::time::timeout;
+
+/// How long an attempt waits for a lookup if it has an address to try already.
+const KNOWN_WAIT: Duration = Duration::from_millis(200);
+/// The C library gives up on three name servers after this time.
+const LOOKUP_TIME_MAX: Duration = Duration::from_secs(30);
+/// The cache size, far above the number of members of any cluster. Further names evict other entries.
+const NAMES_MAX: usize = 256;
+const ADDRESSES_MAX: usize = 16;
+
+static NAMES: Mutex<BTreeMap<String, DnsEntry>> = Mutex::new(BTreeMap::new());
+
+/// The result of the last DNS lookup of a name.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Lookup {
+    /// The lookup returned an address after this time.
+    Answered(Duration),
+    /// The lookup returned no address.
+    Failed,
+    /// The lookup has been waiting for this long.
+    Waiting(Duration),
+}
+
+#[derive(Default)]
+struct DnsEntry {
+    /// The addresses from the last successful lookup.
+    found: Vec<SocketAddr>,
+    /// The last address that accepted a connection.
+    last_working: Option<SocketAddr>,
+    last: Option<Lookup>,
+    /// The start time of the running lookup, and a channel that closes when the lookup ends.
+    running_lookup: Option<(Instant, watch::Receiver<()>)>,
+}
+
+type Resolve = fn(&str) -> io::Result<Vec<SocketAddr>>;
+
+/// The addresses to try for `host:port`, the best first. Empty if none is known and the lookup fails.
+pub(super) async fn addresses(address: &str) -> Vec<SocketAddr> {
+    match address.parse() {
+        Ok(literal) => vec![literal],
+        Err(_) => addresses_by(address, system).await,
+    }
+}
+
+/// Waits until `host:port` has an address to try, so that this time does not count against the time to connect.
+pub(super) async fn wait_until_known(address: &str) {
+    if address.parse::<SocketAddr>().is_err() && known(address).is_empty() {
+        addresses_by(address, system).await;
+    }
+}
+
+/// Looks `host:port` up anew, for a diagnosis. `None` for an IP address.
+pub async fn time_lookup(address: &str, time_max: Duration) -> Option<Lookup> {
+    address.parse::<SocketAddr>().err()?;
+    let _ = timeout(time_max, look_up(address, system).changed()).await;
+    let names = names();
+    let name = names.get(address)?;
+    name.running_lookup.as_ref().map(|(began, _)| Lookup::Waiting(began.elapsed())).or(name.last)
+}
+
+/// Whether the last lookup of `host:port` gave no address.
+pub fn has_failed(address: &str) -> bool {
+    names().get(address).is_some_and(|name| name.last == Some(Lookup::Failed))
+}
+
+/// Returns the last working address of each name, so that a program can save them across a restart.
+pub fn working_addresses() -> BTreeMap<String, SocketAddr> {
+    names().iter().filter_map(|(address, name)| Some((address.clone(), name.last_working?))).collect()
+}
+
+/// Records that `last_working` has accepted a connection for `host:port`, now or before a restart.
+pub fn note_working_address(address: &str, last_working: SocketAddr) {
+    if address.parse::<SocketAddr>().is_err() {
+        entry(&mut names(), address).last_working = Some(last_working);
+    }
+}
+
+async fn addresses_by(address: &str, resolve: Resolve) -> Vec<SocketAddr> {
+    let wait = if known(address).is_empty() { LOOKUP_TIME_MAX } else { KNOWN_WAIT };
+    let _ = timeout(wait, look_up(address, resolve).changed()).await;
+    known(address)
+}
+
+fn known(address: &str) -> Vec<SocketAddr> {
+    let names = names();
+    let Some(DnsEntry { found, last_working, .. }) = names.get(address) else { return Vec::new() };
+    found.iter().copied().chain(last_working.filter(|last_working| !found.contains(last_working))).collect()
+}
+
+/// Starts a lookup unless one is running. It uses a plain thread, because a Tokio runtime would wait for it at shutdown.
+fn look_up(address: &str, resolve: Resolve) -> watch::Receiver<()> {
+    let mut table = names();
+    let name = entry(&mut table, address);
+    if let Some((_, ended)) = &name.running_lookup {
+        return ended.clone();
+    }
+    let ((running, ended), began, asked) = (watch::channel(()), Instant::now(), address.to_owned());
+    let lookup = move || {
+        let mut found = resolve(&asked).unwrap_or_default();
+        found.truncate(ADDRESSES_MAX);
+        if let Some(name) = names().get_mut(&asked) {
+            name.running_lookup = None;
+            name.last = Some(if found.is_empty() { Lookup::Failed } else { Lookup::Answered(began.elapsed()) });
+            if !found.is_empty() {
+                name.found = found;
+            }
+        }
+        drop(running);
+    };
+    if std::thread::Builder::new().name("lookup".to_owned()).spawn(lookup).is_ok() {
+        name.running_lookup = Some((began, ended.clone()));
+    }
+    ended
+}
+
+fn system(address: &str) -> io::Result<Vec<SocketAddr>> {
+    address.to_socket_addrs().map(Iterator::collect)
+}
+
+fn entry<'a>(names: &'a mut BTreeMap<String, DnsEntry>, address: &str) -> &'a mut DnsEntry {
+    if names.len() >= NAMES_MAX && !names.contains_key(address) {
+        names.pop_first();
+    }
+    names.entry(address.to_owned()).or_default()
+}
+
+fn names() -> MutexGuard<'static, BTreeMap<String, DnsEntry>> {
+    NAMES.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::sync::Barrier;
+
+    fn at(last: u8) -> SocketAddr {
+        SocketAddr::from(([127, 0, 0, last], 7402))
+    }
+
+    #[tokio::test]
+    async fn slow_lookup_serves_the_next_attempt_and_last_good_address_is_used_meanwhile() {
+        static ANSWER: Barrier = Barrier::new(2);
+        let slow: Resolve = |_| {
+            ANSWER.wait();
+            Ok(vec![at(2)])
+        };
+        let name = "late.example:7402";
+        note_working_address(name, at(1));
+        assert_eq!(addresses_by(name, slow).await, [at(1)]);
+        let mut ended = look_up(name, slow);
+        ANSWER.wait();
+        let _ = ended.changed().await;
+        assert_eq!(known(name), [at(2), at(1)]);
+    }
+
+    #[tokio::test]
+    async fn a_failed_lookup_forgets_no_address() {
+        let (name, failing): (_, Resolve) = ("failing.example:7402", |_| Err(io::ErrorKind::NotFound.into()));
+        assert_eq!(addresses_by(name, failing).await, []);
+        assert!(has_failed(name));
+        assert_eq!(addresses_by(name, |_| Ok(vec![at(3)])).await, [at(3)]);
+        let _ = look_up(name, failing).changed().await;
+        assert_eq!((known(name), has_failed(name)), (vec![at(3)], true));
+    }
+}

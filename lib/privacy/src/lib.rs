@@ -1,0 +1,31 @@
+//! The files that the data protection officer hands out: a patient's copy, and tables for spreadsheets. The web app and the CLIs
+//! share this code. The node decides who may read the data that goes into the files.
+
+pub mod spreadsheets;
+pub mod theft;
+
+use bytes::Bytes;
+use plantao_client::services::LINEARIZABLE;
+use plantao_client::services::PAGES_MAX;
+use plantao_client::{Cluster, Error};
+use plantao_proto::public::v1;
+use plantao_text::Phrase;
+
+/// Returns all patients that an incident affects, sorted by name. Each patient counts as an audited read.
+///
+/// # Errors
+/// The errors of any read.
+pub async fn list_affected_patients(cluster: &Cluster, number: u32) -> Result<Vec<v1::AffectedPatient>, Error> {
+    let (cluster, mut patients, mut page_token) = (cluster.patiently(), Vec::new(), Bytes::new());
+    for _ in 0..PAGES_MAX {
+        let page =
+            cluster.list_affected(v1::ListAffectedRequest { read: Some(LINEARIZABLE), number, page_token }).await?;
+        patients.extend(page.patients);
+        page_token = page.next_page_token;
+        if page_token.is_empty() {
+            spreadsheets::sort_by_name(&mut patients);
+            return Ok(patients);
+        }
+    }
+    Err(Error::Protocol(Phrase("client-list-no-end").local()))
+}

@@ -1,0 +1,36 @@
+//! Tells the other nodes why this one cannot run, so that `status` and the e-mail name the cause and not the link.
+
+use super::node_core::certificates;
+use super::platform::Platform;
+use crate::config::Config;
+use futures_util::future::join_all;
+use plantao_node_ops::members::join::seeds;
+use plantao_node_raft::consensus::LocalIdentity;
+use plantao_node_raft::transport::{Lane, PeerChannels};
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
+use plantao_proto::peer::v1::ReportFailureRequest;
+use plantao_proto::rpc;
+use plantao_text::Text;
+use std::time::Duration;
+use tonic::Request;
+
+/// The process exits after this time, and reports again when its next start fails.
+const TIME_MAX: Duration = Duration::from_secs(3);
+
+/// Does nothing if the node lacks its identity, its certificate or a link. Its own log has the cause in any case.
+pub async fn report_failure(config: &Config, why: &Text) {
+    let (data, platform) = (DataDir::new(&config.node.data_dir), Platform::default());
+    let (Ok(identity), Ok(tls)) = (NodeIdentity::load(&data.identity()), certificates(config, &platform.clock)) else {
+        return;
+    };
+    let local_identity =
+        LocalIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
+    let channels = PeerChannels::new(tls.client());
+    let tell = async |(node, address): (u64, String)| {
+        let (header, text) = (Some(local_identity.header(node)), Some(why.into()));
+        let request = ReportFailureRequest { header, node_id: 0, message: why.english(), text };
+        rpc::call(channels.channel(node, &address, Lane::Forward).ok()?, Request::new(request)).await.ok()
+    };
+    let _ = tokio::time::timeout(TIME_MAX, join_all(seeds::read(&data).into_iter().map(tell))).await;
+}

@@ -1,0 +1,68 @@
+//! The public port of a node whose disk is full, hangs or refuses writes. Such a node can neither store a write nor audit a read,
+//! so it forwards requests to another node, as a starting node does.
+
+use super::super::listeners::Handler;
+use super::SERVICES;
+use super::outbound::{ForwardTarget, RequestForwarder, find_target};
+use plantao_node_raft::consensus::{Consensus, DiskFault, LocalIdentity};
+use plantao_node_raft::transport::PeerChannels;
+use plantao_proto::refusal::coded_status;
+use plantao_text::code;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::sleep;
+use tonic::Code;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// The web app calls this method to learn why it cannot work, so a node with a bad disk still serves it.
+const CONDITION: &str = "/plantao.public.v1.ConditionService/GetCondition";
+
+/// While this node's disk is faulty, publishes in `found` another node that can serve requests.
+pub(in crate::app) async fn find_forward_target(
+    consensus: Consensus,
+    local_identity: LocalIdentity,
+    channels: PeerChannels,
+    found: watch::Sender<ForwardTarget>,
+) {
+    let until = async |is_bad: bool| {
+        while consensus.disk_fault(local_identity.node).is_some() != is_bad {
+            sleep(POLL_INTERVAL).await;
+        }
+    };
+    loop {
+        found.send_replace(None);
+        until(true).await;
+        tokio::select! {
+            () = find_target(consensus.clone(), local_identity, channels.clone(), found.clone()) => {}
+            () = until(false) => {}
+        }
+    }
+}
+
+/// Serves requests with `local` while the disk works, and forwards them to another node while the disk is faulty.
+pub(in crate::app) fn forward_while_disk_is_bad(
+    local: Handler,
+    consensus: Consensus,
+    forwarder: RequestForwarder,
+) -> Handler {
+    Arc::new(move |request| {
+        let path = request.uri().path();
+        let fault = consensus.disk_fault(consensus.node()).filter(|_| path.starts_with(SERVICES));
+        match fault {
+            Some(_) if forwarder.has_target() => {
+                let forwarder = forwarder.clone();
+                Box::pin(async move { forwarder.forward(request).await })
+            }
+            // On a full disk, the rest of the reserve still has room for the read audit.
+            None | Some(DiskFault::Full) => local(request),
+            Some(_) if path == CONDITION => local(request),
+            Some(fault) => {
+                let text =
+                    format!("the disk of this node {}, and no other node can take the request", fault.describe());
+                let refusal = coded_status(Code::Unavailable, text, code::DISK_HANGS, true);
+                Box::pin(std::future::ready(refusal.into_http()))
+            }
+        }
+    })
+}

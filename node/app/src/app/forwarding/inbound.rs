@@ -1,0 +1,102 @@
+//! The receiving side of forwarding: serves the public services on the peer plane, for clients that called another node.
+
+use super::super::listeners::Handler;
+use super::{HEALTH, SERVICES, take_forwarding_headers};
+use http::{Request, Response};
+use plantao_node_ops::telemetry::RequestMeter;
+use plantao_node_raft::consensus::Consensus;
+use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
+use plantao_node_raft::transport::{PeerIdentity, Plane, PlaneLayer};
+use plantao_proto::refusal::localized_status;
+use plantao_proto::rpc::Router;
+use plantao_text::Phrase;
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+use tonic::Status;
+use tonic::body::Body;
+use tower::{Layer, Service as _};
+
+/// Limit on concurrent requests forwarded by all other nodes. Further requests are refused, and the client tries another node.
+const IN_FLIGHT_MAX: usize = 512;
+
+/// Serves the client requests that other nodes forward. Cheap to clone.
+#[derive(Clone)]
+pub(in crate::app) struct ForwardedRequests {
+    authorizer: PeerAuthorizer,
+    consensus: Consensus,
+    /// Checks a client's certificate and counts its requests, as on this node's own public port.
+    public: (PlaneLayer, RequestMeter),
+    services: Router,
+    in_flight: Arc<Semaphore>,
+}
+
+impl ForwardedRequests {
+    /// Serves relayed requests with `services`, if `public` admits their caller and a member relays them.
+    pub(in crate::app) fn new(
+        authorizer: PeerAuthorizer,
+        consensus: Consensus,
+        public: (PlaneLayer, RequestMeter),
+        services: Router,
+    ) -> Self {
+        debug_assert_eq!(public.0.plane(), Plane::Public);
+        Self { authorizer, consensus, public, services, in_flight: Arc::new(Semaphore::new(IN_FLIGHT_MAX)) }
+    }
+
+    /// Returns a handler that serves forwarded client requests and health checks, and passes all other requests to `others`.
+    pub(in crate::app) fn wrap(self, others: Handler) -> Handler {
+        Arc::new(move |request| {
+            let path = request.uri().path();
+            if !path.starts_with(SERVICES) && !path.starts_with(HEALTH) {
+                return others(request);
+            }
+            let forwarded = self.clone();
+            Box::pin(async move { forwarded.serve(request).await })
+        })
+    }
+
+    async fn serve(&self, mut request: Request<Body>) -> Response<Body> {
+        let admitted = self.admit(&mut request);
+        let Ok(_permit) = self.in_flight.try_acquire() else {
+            return Status::resource_exhausted("too many client requests forwarded by other nodes; try another node")
+                .into_http();
+        };
+        let answered = match admitted {
+            Err(refusal) => return refusal.into_http(),
+            Ok(None) => self.services.clone().call(request).await,
+            Ok(Some(caller)) => {
+                request.extensions_mut().insert(caller);
+                let (plane, meter) = &self.public;
+                plane.layer(meter.layer(self.services.clone())).call(request).await
+            }
+        };
+        match answered {
+            Ok(response) => response,
+            Err(never) => match never {},
+        }
+    }
+
+    /// Checks the forwarding node, and returns the client's identity from the forwarded certificates, or `None` for a health
+    /// check.
+    #[allow(clippy::result_large_err)]
+    fn admit(&self, request: &mut Request<Body>) -> Result<Option<PeerIdentity>, Status> {
+        let (header, chain) = take_forwarding_headers(request.headers_mut());
+        let node = request.extensions().get::<PeerIdentity>().cloned();
+        let mut asked = tonic::Request::new(());
+        if let Some(node) = &node {
+            asked.extensions_mut().insert(node.clone());
+        }
+        let from = self.authorizer.admit(CallerNode::from_request(&asked)?, header.as_ref())?;
+        if request.uri().path().starts_with(HEALTH) {
+            return Ok(None);
+        }
+        if !self.consensus.member(from).is_some_and(|member| member.keyed) {
+            return Err(Status::permission_denied(format!(
+                "node {from} has no root key, so it may not forward client requests; connect to another node"
+            )));
+        }
+        let caller = node.and_then(|node| node.relayed_caller(chain).ok());
+        caller.map(Some).ok_or_else(|| {
+            localized_status(tonic::Code::InvalidArgument, Phrase("server-certificate-of-program-missing"))
+        })
+    }
+}

@@ -1,0 +1,143 @@
+//! The sending side of forwarding: finds a node that can serve requests, and forwards requests to it.
+
+use super::super::listeners::starting_status;
+use super::{SERVICES, set_caller, set_peer};
+use futures_util::future::join_all;
+use http::{Request, Response};
+use plantao_net::transport::ConnectError;
+use plantao_node_clinic::pipeline::deadline;
+use plantao_node_raft::consensus::{Consensus, LocalIdentity};
+use plantao_node_raft::transport::{Lane, PeerChannels, PeerIdentity};
+use plantao_node_store::storage::state::RowsVerification;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+use tonic::Status;
+use tonic::body::Body;
+use tonic_health::pb::HealthCheckRequest;
+use tonic_health::pb::health_check_response::ServingStatus;
+use tonic_health::pb::health_client::HealthClient;
+use tower::{Service as _, ServiceExt as _};
+
+/// Interval between searches for a node that can serve requests.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// Timeout of the health check on another node.
+const ANSWER_TIME_MAX: Duration = Duration::from_secs(1);
+/// Forwarded requests include images, so they use the lane for large transfers.
+const LANE: Lane = Lane::Bulk;
+
+/// The id and address of the node that requests are forwarded to, if there is one.
+pub(in crate::app) type ForwardTarget = Option<(u64, String)>;
+
+/// Keeps `found` set to a node that serves clients, preferring the leader. Never returns.
+pub(in crate::app) async fn find_target(
+    consensus: Consensus,
+    local_identity: LocalIdentity,
+    channels: PeerChannels,
+    found: watch::Sender<ForwardTarget>,
+) {
+    loop {
+        let status = consensus.status();
+        let others = status.members.iter().filter(|member| member.id != local_identity.node && member.member.keyed);
+        let asked = others.map(|member| {
+            let (id, address) = (member.id, member.member.peer_address.clone());
+            let (channels, time_max) = (channels.clone(), ANSWER_TIME_MAX + consensus.round_trips().to_peer(id) * 2);
+            async move {
+                let serves = timeout(time_max, serves(id, &address, local_identity, &channels)).await;
+                serves.unwrap_or(false).then_some((id, address))
+            }
+        });
+        let able: Vec<(u64, String)> = join_all(asked).await.into_iter().flatten().collect();
+        let leader = able.iter().find(|(id, _)| Some(*id) == status.leader);
+        let target = leader.or_else(|| able.first()).cloned();
+        found.send_if_modified(|known| {
+            let is_new = *known != target;
+            *known = target;
+            is_new
+        });
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+async fn serves(id: u64, address: &str, local_identity: LocalIdentity, channels: &PeerChannels) -> bool {
+    let Ok(channel) = channels.channel(id, address, LANE) else { return false };
+    let mut question = tonic::Request::new(HealthCheckRequest::default());
+    let mut headers = http::HeaderMap::new();
+    set_peer(&mut headers, &local_identity.header(id));
+    *question.metadata_mut() = tonic::metadata::MetadataMap::from_headers(headers);
+    let answer = HealthClient::new(channel).check(question).await;
+    answer.is_ok_and(|answer| answer.into_inner().status() == ServingStatus::Serving)
+}
+
+/// Forwards client requests to another node. Cheap to clone.
+#[derive(Clone)]
+pub(in crate::app) struct RequestForwarder {
+    local_identity: LocalIdentity,
+    channels: PeerChannels,
+    target: watch::Receiver<ForwardTarget>,
+    verification: RowsVerification,
+}
+
+impl RequestForwarder {
+    /// Forwards to the node that `target` currently names. Refusals report the progress of row verification from `verification`.
+    pub(in crate::app) fn new(
+        local_identity: LocalIdentity,
+        channels: PeerChannels,
+        target: watch::Receiver<ForwardTarget>,
+        verification: RowsVerification,
+    ) -> Self {
+        Self { local_identity, channels, target, verification }
+    }
+
+    pub(super) fn has_target(&self) -> bool {
+        self.target.borrow().is_some()
+    }
+
+    fn no_target_response(&self) -> Response<Body> {
+        let why = if self.verification.is_verified() {
+            "this node cannot serve now".to_owned()
+        } else {
+            describe_progress(&self.verification)
+        };
+        starting_status(format!("{why}, and no other node can take the request")).into_http()
+    }
+
+    /// Forwards a request, and returns the other node's response or an error that says why there is none.
+    pub(in crate::app) async fn forward(&self, mut request: Request<Body>) -> Response<Body> {
+        let target = self.target.borrow().clone();
+        let Some((id, address)) = target.filter(|_| request.uri().path().starts_with(SERVICES)) else {
+            return self.no_target_response();
+        };
+        let Ok(channel) = self.channels.channel(id, &address, LANE) else {
+            return self.no_target_response();
+        };
+        set_peer(request.headers_mut(), &self.local_identity.header(id));
+        deadline::propagate(request.headers_mut());
+        let caller = request.extensions_mut().remove::<PeerIdentity>();
+        if !caller.is_some_and(|caller| set_caller(request.headers_mut(), caller.presented_chain())) {
+            return self.no_target_response();
+        }
+        let answer = async { channel.clone().ready_oneshot().await?.call(request).await };
+        match answer.await {
+            Ok(response) => response,
+            Err(error) if failed_before_sending(&error) => self.no_target_response(),
+            Err(_) => Status::unavailable(
+                "the node that was handling the request disconnected; send it again with the same request id",
+            )
+            .into_http(),
+        }
+    }
+}
+
+/// Whether the error is a failure to connect, in which case the request certainly had no effect.
+fn failed_before_sending(error: &(dyn std::error::Error + 'static)) -> bool {
+    let causes = std::iter::successors(Some(error), |error| error.source());
+    causes.take(8).any(|error| error.is::<ConnectError>() || error.is::<tonic::ConnectError>())
+}
+
+/// Describes the progress of this node's start, for use in refusals.
+pub(in crate::app) fn describe_progress(verification: &RowsVerification) -> String {
+    let Some(verifying) = verification.progress() else { return "this node is starting".to_owned() };
+    let left = verifying.remaining().map_or_else(String::new, |left| format!(", about {} s left", left.as_secs() + 1));
+    format!("this node is still verifying its data after a start: {} % done{left}", verifying.percent())
+}

@@ -1,0 +1,473 @@
+//! The composition root: the only place that wires components.
+//!
+//! ```text
+//! start: lock ─► identity ─► storage slot ─► certificates ─► ports ─► log, snapshots, state ─► Raft ─► keys ─► journal
+//!        ─► requests ─► outbox ─► chunks ─► services ─► tasks
+//! stop:  not ready ─► no new requests ─► leadership transfer ─► archive ─► Raft ─► checkpoint ─► lock
+//! ```
+//! Ports are bound before any slow step, so that a wrong address is reported at once. Certificates are loaded first, because a
+//! port is useless without an identity. Any failure aborts the start with a message that says what happened, why, and what to do.
+
+mod archive_socket;
+mod background;
+mod budgets;
+mod failure_report;
+mod format_level;
+mod forwarding;
+mod listeners;
+mod node_core;
+mod platform;
+mod services;
+mod storage;
+mod verifying;
+
+use crate::config::Config;
+use anyhow::Context;
+use futures_util::future::BoxFuture;
+use node_core::superseded;
+use plantao_net::system::process::program::StartCheck;
+use plantao_net::transport::Network;
+use plantao_node_base::entropy::random;
+use plantao_node_clinic::images::maintenance::{ChunkMaintenance, MaintenanceOptions};
+use plantao_node_clinic::images::{
+    Bandwidth, ChunkPeers, DirectoryRegistration, Images, ImagesDependencies as ImageParts, LocalChunks,
+};
+use plantao_node_clinic::outbox::Outbox;
+use plantao_node_clinic::pipeline::handle::{Requests, RequestsDependencies as RequestParts, node_actor};
+use plantao_node_ops::backup::archive::{ArchivePeers, ArchiveSender, Archiver, ArchiverDependencies as ArchiveParts};
+use plantao_node_ops::backup::drill::Drills;
+use plantao_node_ops::backup::proof::OwnEvidence;
+use plantao_node_ops::leadership::ForcedElection;
+use plantao_node_ops::lock::{Locks, RemovalShutdown};
+use plantao_node_ops::members::Members;
+use plantao_node_ops::members::join::Invitations;
+use plantao_node_ops::members::quorum::recovery::{QuorumRecoverer, RecoveryOrder};
+use plantao_node_ops::processes::control::RestartOrder;
+use plantao_node_ops::tasks::{Supervisor, Task, TaskReport};
+use plantao_node_ops::telemetry::RequestCounts;
+use plantao_node_ops::telemetry::grpc_health::HealthPublisher;
+use plantao_node_ops::telemetry::scrape::MetricsServer;
+use plantao_node_raft::consensus::{Consensus, RaftStopped, announce_stop};
+use plantao_node_raft::transport::{
+    Acceptor, AcceptorOptions, ConnectionSender, Plane, PlaneLayer, TlsReloader, TunnelTargets, Tunnels,
+};
+use plantao_node_rules::{JournalId, NodeId, rows};
+use plantao_node_store::chunks::DirectoryOptions;
+use plantao_node_store::chunks::scrub::ScrubOptions;
+use plantao_node_store::crypto::JournalCipher;
+use plantao_node_store::journal::{Journal, JournalOptions};
+use plantao_node_store::outbox::OutboxFiles;
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::state::StateStore;
+use plantao_text::{Phrase, text};
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{mpsc, watch};
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+use tonic_health::server::HealthReporter;
+use tracing::{info, warn};
+
+pub use failure_report::report_failure;
+use listeners::{Listener, Listeners};
+pub use node_core::{Core, certificates, check_start, log_identity, owner, passphrase_cost, slot_secret, storage_key};
+pub use platform::{Platform, Storage, Store};
+use services::GatewayIntake;
+
+/// How long open requests may take once the node stops.
+const DRAIN_TIME_MAX: Duration = Duration::from_secs(5);
+/// How long a stopping node waits for the archiver. The next start archives the rest.
+const LAST_ARCHIVE_TIME_MAX: Duration = Duration::from_secs(1);
+
+/// The addresses that a node listens on, with the actual ports where the configuration says port 0.
+#[derive(Clone, Copy, Debug)]
+pub struct Addresses {
+    /// For programs and people of the units.
+    pub public: SocketAddr,
+    /// For operators.
+    pub admin: SocketAddr,
+    /// For nodes.
+    pub peer: SocketAddr,
+}
+
+/// A running node.
+pub struct App {
+    /// Set once the services run.
+    locks: Option<Locks>,
+    core: Core,
+    requests: Requests,
+    images: Images,
+    registration: DirectoryRegistration,
+    evidence: OwnEvidence,
+    chunk_maintenance: ChunkMaintenance,
+    members: Members,
+    archive_sender: ArchiveSender,
+    archive_peers: ArchivePeers,
+    drills: Drills,
+    addresses: Addresses,
+    stopping: CancellationToken,
+    listeners: Listeners,
+    tasks: Supervisor,
+    report: TaskReport,
+    health_publisher: HealthPublisher,
+    /// Request counts of the public plane and of the admin plane.
+    request_counts: (Arc<RequestCounts>, Arc<RequestCounts>),
+    forced_election: ForcedElection,
+    /// Operators' orders for a quorum recovery, which this node carries out after it has stopped.
+    recovery_orders: mpsc::Receiver<RecoveryOrder>,
+    restart: mpsc::Sender<RestartOrder>,
+    restart_orders: Option<mpsc::Receiver<RestartOrder>>,
+    start_check: Arc<StartCheck>,
+    web_settings: watch::Sender<BTreeMap<String, String>>,
+    metrics: Option<MetricsServer>,
+}
+
+impl App {
+    /// Starts the node with all its services and background tasks.
+    ///
+    /// # Errors
+    /// The node cannot serve safely. The message says what to do.
+    pub fn start<'a>(config: &'a Config, platform: &'a Platform) -> BoxFuture<'a, anyhow::Result<Self>> {
+        Self::start_with_report(config, platform, TaskReport::default())
+    }
+
+    /// As [`Self::start`], for a test that makes tasks fail.
+    #[doc(hidden)]
+    pub fn start_with_report<'a>(
+        config: &'a Config,
+        platform: &'a Platform,
+        report: TaskReport,
+    ) -> BoxFuture<'a, anyhow::Result<Self>> {
+        // Boxing the future compiles the node once in this crate, instead of again in each crate that awaits it.
+        Box::pin(Self::start_unboxed(config, platform, report))
+    }
+
+    async fn start_unboxed(config: &Config, platform: &Platform, report: TaskReport) -> anyhow::Result<Self> {
+        let started = std::time::Instant::now();
+        let (clock, network) = (platform.clock.clone(), &platform.network);
+        let tls = certificates(config, &clock)?;
+        let public = bind(network, Plane::Public, config.listen.public, &tls).await?;
+        let admin = bind(network, Plane::Admin, config.listen.admin, &tls).await?;
+        let mut peer = bind(network, Plane::Peer, config.listen.peer, &tls).await?;
+        let addresses = Addresses { public: public.local_addr(), admin: admin.local_addr(), peer: peer.local_addr() };
+        let request_counts: (Arc<RequestCounts>, Arc<RequestCounts>) = Default::default();
+        let stopping = CancellationToken::new();
+        let mut tasks = Supervisor::new(report.clone(), stopping.clone());
+        let invitations =
+            Invitations::new(Arc::clone(&tls)).with_outgoing_calls(network.clone(), peer.connection_sender());
+        let tunnels =
+            Tunnels::new(tls.client().with_network(network.clone()), u64::from_be_bytes(random(&*platform.entropy)));
+        let (web_app, visitors) = ConnectionSender::new();
+        let (tunnel_targets, layer) = (
+            tunnel_targets(&public, &admin, &peer, web_app),
+            PlaneLayer::new(Plane::Peer, tls.server(), clock.clone()),
+        );
+        let intake = GatewayIntake { visitors, takes_programs: tunnel_targets.public.is_some() };
+        tasks.run_once(Task::Tunnels, tunnels.clone().serve(peer.tunnel_calls(), layer, tunnel_targets));
+        let listener = |acceptor, plane, counts| {
+            Listener::new(acceptor, PlaneLayer::new(plane, tls.server(), clock.clone()), counts)
+        };
+        let mut listeners = Listeners::new(
+            [
+                listener(public, Plane::Public, Arc::clone(&request_counts.0)),
+                listener(admin, Plane::Admin, Arc::clone(&request_counts.1)),
+                listener(peer, Plane::Peer, Arc::default()),
+            ],
+            report.clone(),
+            stopping.clone(),
+        );
+        let metrics = match config.listen.metrics {
+            Some(address) => Some(MetricsServer::bind(address).await?),
+            None => None,
+        };
+        let server = metrics.clone();
+        tasks.supervise(Task::Scrapes, move || MetricsServer::run(server.clone()));
+        let health = HealthReporter::new();
+        let (core, verification_phase) =
+            verifying::open(config, &tls, &tunnels, platform, &mut listeners, &health).await?;
+        tasks.hold_until_served(Arc::clone(core.consensus.levels()));
+        let journal = open_journal(config, &core)?;
+        let requests = Requests::new(RequestParts {
+            node: core.identity.node,
+            consensus: core.consensus.clone(),
+            forwarder: core.forwarder.clone(),
+            state: Arc::clone(&core.state),
+            keyring: Arc::clone(&core.keyring),
+            journal,
+            clock: clock.clone(),
+            entropy: core.entropy.clone(),
+            requests_max: config.limits.requests_max,
+            treats_within: config.people.treats_within,
+            outbox: Outbox::new(
+                config.outbox.clone(),
+                OutboxFiles::new(core.data.outbox(), config.outbox.mirror.clone(), platform.storage.chunks()),
+            ),
+        });
+        requests.install_keys().context(Phrase("startup-keys-unreadable"))?;
+        // Before any call is served, so that no reception client misses what it entered. If this fails, the delivery tries again
+        // and says why.
+        if !core.keyring.is_sealed() {
+            let _ = requests.load_outbox().await;
+        }
+        let bandwidth =
+            Bandwidth::new(config.links.caps.clone(), config.links.zone.clone(), clock.clone(), core.consensus.clone());
+        let registration = DirectoryRegistration {
+            requests: requests.clone(),
+            identity: core.tls.identity(),
+            chunks: LocalChunks::new(core.identity.node, Arc::clone(&core.state)),
+            options: DirectoryOptions { path: config.chunk_dir(), reserve_bytes: config.chunks.reserve_bytes },
+            is_configured: config.chunks.directory.is_some(),
+            workers: config.chunks.workers,
+            medium: config.node.medium.clone(),
+            clock: clock.clone(),
+            entropy: core.entropy.clone(),
+            observer: platform.storage.chunks(),
+        };
+        registration.open().await;
+        let images = Images::new(ImageParts {
+            requests: requests.clone(),
+            identity: core.tls.identity(),
+            chunks: registration.chunks.clone(),
+            peers: ChunkPeers::new(core.cluster_identity(), core.consensus.clone(), core.channels.clone(), bandwidth),
+            entropy: core.entropy.clone(),
+            thumbnailer: platform.thumbnailer.clone(),
+        });
+        let evidence = OwnEvidence::new(
+            Arc::clone(&core.state),
+            config.node.data_dir.clone(),
+            &config.node.medium,
+            config.chunks.simulated_media,
+            started,
+        );
+        let chunk_maintenance = ChunkMaintenance::new(
+            requests.clone(),
+            core.tls.identity(),
+            images.chunks().clone(),
+            images.peers().clone(),
+            chunk_maintenance_options(config),
+        );
+        let members = Members::new(
+            requests.clone(),
+            chunk_maintenance.clone(),
+            core.tls.identity(),
+            config.members.replace_silent_after,
+        );
+        let (recoverer, recovery_orders) = QuorumRecoverer::new(
+            requests.clone(),
+            core.identity.cluster_name.clone(),
+            core.cluster_identity(),
+            core.channels.clone(),
+        );
+        let archive_peers = ArchivePeers::new(
+            requests.clone(),
+            core.identity.cluster_name.clone(),
+            core.cluster_identity(),
+            core.channels.clone(),
+        );
+        let archive = ArchiveParts {
+            requests: requests.clone(),
+            identity: Arc::clone(&core.identity),
+            log: core.log.clone(),
+            snapshots: Arc::clone(&core.snapshots),
+            signer: core.storage_seal.archive_signer(),
+            peers: archive_peers.clone(),
+            entropy: core.entropy.clone(),
+        };
+        let archive_sender = ArchiveSender::new(Archiver::new(config, archive), images.clone());
+        let drills = Drills::new(
+            config,
+            images.clone(),
+            archive_sender.clone(),
+            archive_peers.clone(),
+            node_actor(&core.tls.identity()),
+        );
+        let (restart, restart_orders) = mpsc::channel(1);
+        let mut app = Self {
+            core,
+            requests,
+            images,
+            registration,
+            evidence,
+            chunk_maintenance,
+            members,
+            archive_sender,
+            archive_peers,
+            locks: None,
+            drills,
+            addresses,
+            listeners,
+            tasks,
+            report,
+            stopping,
+            health_publisher: HealthPublisher::new(health.clone()),
+            request_counts,
+            forced_election: ForcedElection::default(),
+            recovery_orders,
+            restart,
+            restart_orders: Some(restart_orders),
+            start_check: Arc::default(),
+            web_settings: watch::Sender::default(),
+            metrics,
+        };
+        app.serve(config, health, recoverer, invitations, intake, started)?;
+        drop(verification_phase);
+        app.start_tasks(config, started)?;
+        info!(
+            node = app.core.identity.node.0,
+            name = app.core.identity.name,
+            version = env!("CARGO_PKG_VERSION"),
+            sealed = app.core.keyring.is_sealed(),
+            took_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX),
+            "node started"
+        );
+        Ok(app)
+    }
+
+    pub fn addresses(&self) -> Addresses {
+        self.addresses
+    }
+
+    /// Returns the node's Raft handle, for a simulation that inspects it.
+    pub fn consensus(&self) -> &Consensus {
+        &self.core.consensus
+    }
+
+    pub fn state(&self) -> &Arc<dyn StateStore> {
+        &self.core.state
+    }
+
+    /// Returns the node's request pipeline, for a test that proposes without a client.
+    #[doc(hidden)]
+    pub fn requests(&self) -> &Requests {
+        &self.requests
+    }
+
+    pub fn node(&self) -> NodeId {
+        self.core.identity.node
+    }
+
+    /// Resolves when this node learns that it was removed from the cluster.
+    pub fn removal(&self) -> impl Future<Output = RemovalShutdown> + Send + use<> {
+        self.locks.clone().expect("a started node has its services").wait_for_removal()
+    }
+
+    /// Resolves when the node can no longer continue safely. The process must then exit.
+    pub fn fatal(&self) -> impl Future<Output = RaftStopped> + Send + use<> {
+        let raft = self.core.consensus.wait_for_fatal_error();
+        let log = self.core.log.clone();
+        let mut journal = self.requests.journal().backlog();
+        let (data, ours) = (self.core.data.clone(), self.core.identity.incarnation);
+        let mut newest = self.core.consensus.incarnations().watch();
+        let report = self.report.clone();
+        async move {
+            let superseded = async {
+                let newer = newest.wait_for(|newest| *newest > ours).await.map(|newest| *newest);
+                newer.map(|newer| RaftStopped { reason: format!("{:#}", superseded(&data, newer)) })
+            };
+            tokio::select! {
+                stopped = raft => stopped,
+                Ok(stopped) = superseded => stopped,
+                error = log.wait_for_failure() => RaftStopped { reason: format!("the log failed: {error}") },
+                // An error only means that the journal was dropped with the node, so it is ignored.
+                Ok(_) = journal.wait_for(|backlog| backlog.broken) => {
+                    RaftStopped { reason: Phrase("server-read-audit-journal-cannot-written").to_string() }
+                }
+                task = report.fatal() => RaftStopped { reason: format!("the background task {} failed", task.name()) },
+            }
+        }
+    }
+
+    /// Resolves when an operator orders this node to continue without a majority. The caller must then stop the node. Cancel
+    /// safe.
+    pub async fn wait_for_recovery_order(&mut self) -> RecoveryOrder {
+        match self.recovery_orders.recv().await {
+            Some(order) => order,
+            // The services are gone, so the node is stopping anyway.
+            None => std::future::pending().await,
+        }
+    }
+
+    /// Returns the receiver of operators' orders to restart this process. Only the first caller gets it.
+    pub fn take_restart_orders(&mut self) -> Option<mpsc::Receiver<RestartOrder>> {
+        self.restart_orders.take()
+    }
+
+    /// Returns where the process puts the variables of `web.env`.
+    pub fn web_settings(&self) -> watch::Sender<BTreeMap<String, String>> {
+        self.web_settings.clone()
+    }
+
+    /// Returns where the process notes whether it would start again. Otherwise the node does not count as a spare.
+    pub fn start_check(&self) -> Arc<StartCheck> {
+        Arc::clone(&self.start_check)
+    }
+
+    /// Stops the node gracefully: reports not ready, transfers leadership, drains requests, stops Raft and flushes the state.
+    pub fn stop(mut self) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            self.health_publisher.stop().await;
+            // Transfer leadership while this node still responds, so that writers wait for one round instead of an election.
+            self.core.hand_over().await;
+            self.stopping.cancel();
+            self.health_publisher.end_streams().await;
+            let drained = timeout(DRAIN_TIME_MAX, self.listeners.wait_until_drained()).await;
+            if drained.is_err() {
+                warn!("requests were still open; they are cut off");
+            }
+            self.listeners.abort().await;
+            announce_stop(&self.core.consensus, self.core.cluster_identity(), &self.core.channels).await;
+            self.archive_sender.archiver().run_now(LAST_ARCHIVE_TIME_MAX).await;
+            self.tasks.shutdown().await;
+            self.core.stop().await;
+            info!("node stopped");
+        })
+    }
+}
+
+fn chunk_maintenance_options(config: &Config) -> MaintenanceOptions {
+    MaintenanceOptions {
+        scrub: ScrubOptions {
+            bytes_per_second: config.chunks.scrub_bytes_per_second,
+            interval: config.chunks.scrub_interval,
+        },
+        compare_interval: config.chunks.compare_interval,
+        delete_after: config.chunks.delete_after,
+        orphan_after: config.chunks.orphan_after,
+        backup_free_bytes_min: config.chunks.backup_free_bytes_min(),
+    }
+}
+
+async fn bind(
+    network: &Network,
+    plane: Plane,
+    address: SocketAddr,
+    tls: &Arc<TlsReloader>,
+) -> anyhow::Result<Acceptor> {
+    Acceptor::bind_on(network, AcceptorOptions::for_plane(plane, address), tls.server())
+        .await
+        .with_context(|| text!("startup-port-unusable", plane))
+}
+
+/// Selects the ports that tunnels may reach. A tunnel must not expose a port that the operator has bound to loopback.
+fn tunnel_targets(public: &Acceptor, admin: &Acceptor, peer: &Acceptor, web_app: ConnectionSender) -> TunnelTargets {
+    let is_local = |port: &Acceptor| port.local_addr().ip().is_loopback();
+    let inlet = |port: &Acceptor| (!is_local(port) || is_local(peer)).then(|| port.connection_sender());
+    TunnelTargets { public: inlet(public), admin: inlet(admin), peer: peer.connection_sender(), web_app: Some(web_app) }
+}
+
+fn open_journal(config: &Config, core: &Core) -> anyhow::Result<Journal> {
+    let seal = Arc::clone(&core.storage_seal);
+    let journal = Journal::open(JournalOptions {
+        directory: DataDir::new(&config.node.data_dir).journal(),
+        bytes_max: config.limits.journal_bytes_max,
+        fresh_id: JournalId::from_bytes(random(&*core.entropy)),
+        cipher: Box::new(move |id| JournalCipher::new(seal, id)),
+    })
+    .context(Phrase("startup-journal-unusable"))?;
+    let known = rows::last_journal_sequence(&*core.state, core.identity.node, journal.id())
+        .context(Phrase("startup-database-unreadable"))?;
+    journal.reconcile_with_audit_trail(known).context(Phrase("startup-journal-unwritable"))?;
+    Ok(journal)
+}

@@ -1,0 +1,211 @@
+//! A node that is still verifying its rows after a start. It votes, appends entries, and forwards client requests to another
+//! node.
+//!
+//! ```text
+//! peer plane    Raft, forwarding to the leader, Hello, and whether the leader's process has ended
+//!                                                          everything else: refused with how far it is
+//! public plane  requests go to a verified node with keys   health: not serving, so that a rolling update waits
+//! admin plane   refused with how far it is
+//! ```
+
+use super::Platform;
+use super::background::start_peer_tasks;
+use super::forwarding::{HEALTH, RequestForwarder, describe_progress, find_target};
+use super::listeners::{Listeners, handler_for, starting_status};
+use super::node_core::Core;
+use super::storage::{RowVerification, snapshot_missing_entries};
+use crate::config::Config;
+use anyhow::{Context, bail};
+use plantao_node_ops::tasks::Supervisor;
+use plantao_node_ops::telemetry::grpc_health::HealthPublisher;
+use plantao_node_raft::peer::{PeerAuthorizer, PeerForwardService, PeerRaftService, PeerSuccessionService};
+use plantao_node_raft::transport::{PeerChannels, TlsReloader, Tunnels};
+use plantao_node_store::storage::open_state::VerifyError;
+use plantao_node_store::storage::state::StateStore;
+use plantao_proto::peer::v1::{forward_service_server, raft_service_server, succession_service_server};
+use plantao_proto::rpc::{Router, peer};
+use plantao_text::{Phrase, text};
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+use tonic::service::Routes;
+use tonic_health::pb::health_server::HealthServer;
+use tonic_health::server::{HealthReporter, HealthService};
+use tracing::{error, info};
+
+/// How long requests in progress may keep the old state open when it has to be reopened.
+const STATE_RELEASE_TIME_MAX: Duration = Duration::from_secs(10);
+const STARTUP_POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// How long a start waits for a leader. It allows for two elections when all nodes start at once.
+const LEADER_TIME_MAX: Duration = Duration::from_secs(5);
+
+/// Opens a node's directory, starts Raft, and returns once the rows are verified. If verification is slow, the node takes part in
+/// Raft meanwhile, [`VerificationPhase`] handles requests until it is dropped, and `health` reports "not serving".
+pub(super) async fn open(
+    config: &Config,
+    tls: &Arc<TlsReloader>,
+    tunnels: &Tunnels,
+    platform: &Platform,
+    listeners: &mut Listeners,
+    health: &HealthReporter,
+) -> anyhow::Result<(Core, Option<VerificationPhase>)> {
+    let (mut rows, mut start_state) = (RowVerification::Concurrent, None);
+    loop {
+        let mut core = Core::open_rows(
+            config,
+            Arc::clone(tls),
+            PeerChannels::with_tunnels(tunnels.clone()),
+            platform,
+            rows,
+            start_state,
+        )
+        .await?;
+        let Some(mut verification) = core.verification.take() else { return Ok((core, None)) };
+        let (began, report) = (Instant::now(), listeners.report().clone());
+        info!(rows = core.state.count(), "this node votes and passes requests on while its rows are verified");
+        HealthPublisher::new(health.clone()).publish_not_serving().await;
+        let verification_phase = VerificationPhase::serve(config, &core, listeners, health.clone());
+        let verified = tokio::select! {
+            biased;
+            verified = &mut verification => verified,
+            // Raft stops by itself when the rows fail verification. In that case use the verification's result, not Raft's error.
+            stopped = core.consensus.wait_for_fatal_error() => match core.state.verification().progress() {
+                Some(_) => return Err(stopped.into()),
+                None => verification.await,
+            },
+            task = report.fatal() => bail!(text!("startup-task-failed", task = task.name())),
+        };
+        rows = match verified.context(Phrase("startup-verifying-interrupted"))? {
+            Ok(()) => {
+                let took_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
+                info!(took_ms, "the rows are verified");
+                let (log, snapshots, state) = (core.log.clone(), Arc::clone(&core.snapshots), Arc::clone(&core.state));
+                let reaching =
+                    plantao_node_base::work::blocking(move || snapshot_missing_entries(&log, &snapshots, &*state));
+                reaching.await.context(Phrase("startup-search-interrupted"))?;
+                core.consensus.set_elections(true);
+                if !has_unapplied_without_leader(&core).await {
+                    return Ok((core, Some(verification_phase)));
+                }
+                info!("no leader answers: replication starts anew, to apply what the log says is committed");
+                RowVerification::BeforeRaft
+            }
+            Err(VerifyError::File(error)) => return Err(error).context(Phrase("startup-state-unverified")),
+            Err(VerifyError::Untrusted(reason)) => {
+                error!(%reason, "the rows are others than were written: they are set aside and rebuilt, and replication starts anew");
+                RowVerification::Rebuild(reason)
+            }
+        };
+        verification_phase.end(listeners).await;
+        // Reuse the recorded start. Peers would mistake a second one for another server with this node's identity.
+        start_state = Some(core.consensus.rollback_detector().start_state());
+        stop_and_release(core).await?;
+    }
+}
+
+/// Whether committed entries are still unapplied and no leader has been heard. Raft started without knowing of that commit, so a
+/// unit that is cut off would show an old agenda, and accept provisional work against it, until its link is back.
+async fn has_unapplied_without_leader(core: &Core) -> bool {
+    let committed = core.log.state().committed.map_or(0, |id| id.index);
+    let until = Instant::now() + LEADER_TIME_MAX;
+    while core.consensus.progress().index < committed && core.consensus.time_since_leader_contact().is_none() {
+        if Instant::now() >= until {
+            return true;
+        }
+        sleep(STARTUP_POLL_INTERVAL).await;
+    }
+    false
+}
+
+/// Stops Raft and waits until every handle to the state is dropped, because only then can the rows be reopened.
+async fn stop_and_release(core: Core) -> anyhow::Result<()> {
+    let state: Weak<dyn StateStore> = Arc::downgrade(&core.state);
+    core.stop().await;
+    let until = Instant::now() + STATE_RELEASE_TIME_MAX;
+    while state.strong_count() > 0 {
+        if Instant::now() >= until {
+            bail!(Phrase("startup-state-in-use"));
+        }
+        sleep(STARTUP_POLL_INTERVAL).await;
+    }
+    Ok(())
+}
+
+/// The services and tasks that run while the rows are being verified.
+pub(super) struct VerificationPhase {
+    stopping: CancellationToken,
+    tasks: Supervisor,
+    /// The task that searches for a node to forward requests to.
+    target_search: JoinSet<()>,
+}
+
+impl VerificationPhase {
+    fn serve(config: &Config, core: &Core, listeners: &mut Listeners, health: HealthReporter) -> Self {
+        let (local_identity, trust) = (core.cluster_identity(), core.state.verification());
+        let stopping = listeners.stopping().child_token();
+        let mut tasks = Supervisor::new(listeners.report().clone(), stopping.clone());
+        start_peer_tasks(&mut tasks, core, config);
+        let (mut target_search, (found, target)) = (JoinSet::new(), watch::channel(None));
+        // Other nodes refuse requests forwarded by a node without the root key.
+        if core.identity.keyed {
+            target_search.spawn(find_target(core.consensus.clone(), local_identity, core.channels.clone(), found));
+        }
+
+        let authorizer = PeerAuthorizer::new(local_identity, core.consensus.clone());
+        let raft = PeerRaftService::new(
+            authorizer.clone(),
+            core.consensus.clone(),
+            Arc::clone(&core.snapshots),
+            stopping.clone(),
+        )
+        .with_failover(core.fast_failover.clone());
+        let succession = PeerSuccessionService::new(authorizer.clone(), core.fast_failover.clone());
+        let forward = PeerForwardService::new(authorizer, core.forwarder.clone(), stopping.clone());
+        let limit = plantao_net::transport::MESSAGE_BYTES_MAX;
+        let peers = Router::default()
+            .with(peer::raft(raft).request_bytes_max(limit))
+            .with(peer::succession(succession))
+            .with(peer::forward(forward));
+        let (peers, unready) = (handler_for(peers), trust.clone());
+        let served = [
+            raft_service_server::SERVICE_NAME,
+            succession_service_server::SERVICE_NAME,
+            forward_service_server::SERVICE_NAME,
+        ];
+        listeners.peer(Arc::new(move |request| {
+            let service = request.uri().path().split('/').nth(1);
+            if service.is_some_and(|service| served.contains(&service)) {
+                return peers(request);
+            }
+            let refusal = starting_status(describe_progress(&unready)).into_http();
+            Box::pin(async move { refusal })
+        }));
+
+        let health =
+            handler_for(Router::new(Routes::new(HealthServer::new(HealthService::from_health_reporter(health)))));
+        let forwarder = RequestForwarder::new(local_identity, core.channels.clone(), target, trust.clone());
+        listeners.public(Arc::new(move |request| {
+            if request.uri().path().starts_with(HEALTH) {
+                return health(request);
+            }
+            let forwarder = forwarder.clone();
+            Box::pin(async move { forwarder.forward(request).await })
+        }));
+        listeners.admin(Arc::new(move |_| {
+            let refusal = starting_status(describe_progress(&trust)).into_http();
+            Box::pin(async move { refusal })
+        }));
+        Self { stopping, tasks, target_search }
+    }
+
+    /// Removes the startup handlers and stops their tasks, which releases their handles to the state.
+    async fn end(mut self, listeners: &Listeners) {
+        self.stopping.cancel();
+        listeners.clear_handlers();
+        self.tasks.shutdown().await;
+        self.target_search.shutdown().await;
+    }
+}

@@ -1,0 +1,125 @@
+//! The kinds of values that settings take. Each form has a parser and a description for error messages. Components
+//! combine forms for their keys.
+
+use super::values::SettingValue;
+use bytesize::ByteSize;
+use std::fmt::Debug;
+use std::net::SocketAddr;
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// The longest duration that a setting accepts: one leap year.
+pub const YEAR: Duration = Duration::from_secs(366 * 86_400);
+
+/// Parses a value. The error lists the specific faults, and is empty if the value simply does not have the expected form.
+type ParseFn<T> = Box<dyn Fn(&SettingValue) -> Result<T, Vec<String>>>;
+
+/// A parser of setting values into `T`, with a description of the accepted values.
+pub struct SettingParser<T> {
+    /// Describes the accepted values. It completes the messages "not …" and "it must be given: …".
+    pub(super) expected: String,
+    read: ParseFn<T>,
+}
+
+impl<T: 'static> SettingParser<T> {
+    /// Creates a form that accepts the values for which `read` returns `Some`.
+    pub fn new(expected: impl Into<String>, read: impl Fn(&SettingValue) -> Option<T> + 'static) -> Self {
+        Self { expected: expected.into(), read: Box::new(move |value| read(value).ok_or_else(Vec::new)) }
+    }
+
+    /// See [`ParseFn`].
+    pub(super) fn read(&self, value: &SettingValue) -> Result<T, Vec<String>> {
+        (self.read)(value)
+    }
+
+    /// Returns a form that accepts the same values and converts the result with `map`.
+    pub fn map<U: 'static>(self, map: impl Fn(T) -> U + 'static) -> SettingParser<U> {
+        let Self { expected, read } = self;
+        SettingParser { expected, read: Box::new(move |value| read(value).map(&map)) }
+    }
+}
+
+/// Accepts a string for which `parse` returns `Some`.
+pub fn text<T: 'static>(expected: impl Into<String>, parse: impl Fn(&str) -> Option<T> + 'static) -> SettingParser<T> {
+    SettingParser::new(expected, move |value| match value {
+        SettingValue::Text(text) => parse(text),
+        _ => None,
+    })
+}
+
+/// Accepts a string that `parse` accepts, and reports each of the parser's error messages.
+pub fn explained_text<T: 'static>(
+    expected: impl Into<String>,
+    parse: impl Fn(&str) -> Result<T, Vec<String>> + 'static,
+) -> SettingParser<T> {
+    let read = move |value: &SettingValue| match value {
+        SettingValue::Text(text) => parse(text),
+        _ => Err(Vec::new()),
+    };
+    SettingParser { expected: expected.into(), read: Box::new(read) }
+}
+
+/// A short name: lowercase letters, digits and hyphens.
+pub(crate) fn slug() -> SettingParser<String> {
+    text("lowercase letters, digits and hyphens, 1 to 32", |text| {
+        let is_slug = (1..=32).contains(&text.len())
+            && text.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-');
+        is_slug.then(|| text.to_owned())
+    })
+}
+
+/// An absolute path.
+pub fn path() -> SettingParser<PathBuf> {
+    text("an absolute path", |text| Path::new(text).is_absolute().then(|| text.into()))
+}
+
+/// A listen address: an IP address and a port.
+pub fn address() -> SettingParser<SocketAddr> {
+    text("an address and a port, as \"127.0.0.1:7400\"", |text| text.parse().ok())
+}
+
+/// Accepts one of `words`, and returns the value that is paired with it.
+pub fn word<T: Copy + 'static>(words: &'static [(&'static str, T)]) -> SettingParser<T> {
+    let expected = words.iter().map(|(word, _)| format!("\"{word}\"")).collect::<Vec<_>>().join(" or ");
+    text(expected, |text| words.iter().find(|(word, _)| *word == text).map(|(_, value)| *value))
+}
+
+/// `true` or `false`.
+pub fn boolean() -> SettingParser<bool> {
+    SettingParser::new("true or false", |value| match value {
+        SettingValue::Boolean(value) => Some(*value),
+        _ => None,
+    })
+}
+
+/// A whole number.
+pub fn number<T: TryFrom<u64> + 'static>(range: RangeInclusive<u64>) -> SettingParser<T> {
+    let expected = format!("a whole number from {} to {}", range.start(), range.end());
+    SettingParser::new(expected, move |value| match value {
+        SettingValue::Integer(number) if range.contains(number) => T::try_from(*number).ok(),
+        _ => None,
+    })
+}
+
+/// A duration with its unit.
+pub fn duration(range: RangeInclusive<Duration>) -> SettingParser<Duration> {
+    with_unit("a time with its unit, as \"10s\"", "", range, plantao_net::time::parse_duration)
+}
+
+/// A size with its unit.
+pub fn bytes(range: RangeInclusive<u64>) -> SettingParser<u64> {
+    // A bare number may be meant in any unit, and a small `b` may mean bits.
+    let parse = |text: &str| Some(text.parse::<ByteSize>().ok().filter(|_| text.trim().ends_with('B'))?.as_u64());
+    with_unit("a size with its unit, as \"64 MiB\"", " B", range, parse)
+}
+
+fn with_unit<T: PartialOrd + Debug + 'static>(
+    expected: &str,
+    unit: &str,
+    range: RangeInclusive<T>,
+    parse: impl Fn(&str) -> Option<T> + 'static,
+) -> SettingParser<T> {
+    let expected = format!("{expected}, from {:?}{unit} to {:?}{unit}", range.start(), range.end());
+    text(expected, move |text| parse(text).filter(|value| range.contains(value)))
+}

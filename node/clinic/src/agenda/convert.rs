@@ -1,0 +1,257 @@
+//! Converts bookings and agenda queries.
+
+use super::booked_service::SERVICE_CHARS_MAX;
+use super::days::AgendaDays;
+use super::vacancies::{FreeRoom, VacancyQuery};
+use crate::grpc::convert::appointment_id;
+use crate::grpc::convert::patient_id;
+use crate::grpc::convert::practitioner_id;
+use crate::grpc::convert::room_id;
+use crate::grpc::convert::unit_id;
+use crate::grpc::convert::{Checked, invalid, optional, page_token, parse_page_token, time_after_1970, wire};
+use crate::grpc::validate::REASON_CHARS_MAX;
+use crate::grpc::validate::document;
+use crate::grpc::validate::line;
+use crate::pipeline::handle::Draft;
+use crate::pipeline::handle::Requests;
+use bytes::Bytes;
+use plantao_node_rules::Command;
+use plantao_node_rules::clinic::agenda::{AmendAppointment, Block, BlockTime, BookingAmendment, Slot};
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::model::outcome::Resource;
+use plantao_node_rules::rows::{AgendaCursor, AgendaOwner};
+use plantao_node_rules::{AppointmentId, ClusterTime, Interval, Sealed};
+use plantao_node_rules::{command, rows};
+use plantao_proto::limits::APPOINTMENT_DOCUMENT_BYTES_MAX;
+use plantao_proto::public::v1;
+use plantao_text::Phrase;
+
+pub(crate) fn agenda_cursor(token: &[u8]) -> Checked<Option<AgendaCursor>> {
+    Ok(parse_page_token(token)?.map(|(start, id)| AgendaCursor { start, appointment: AppointmentId::from_bytes(id) }))
+}
+
+pub(crate) fn agenda_token(item: &(AppointmentId, rows::AppointmentRow)) -> Bytes {
+    page_token(item.1.slot.interval.start, item.0.as_bytes())
+}
+
+pub(crate) fn slot(slot: Option<&v1::Slot>) -> Checked<Slot> {
+    let Some(slot) = slot else { return invalid("slot", Phrase("request-missing")) };
+    Ok(Slot {
+        unit: unit_id("slot.unit_id", &slot.unit_id)?,
+        practitioner: practitioner_id("slot.practitioner_id", &slot.practitioner_id)?,
+        room: room_id("slot.room_id", &slot.room_id)?,
+        interval: Interval {
+            start: time_after_1970("slot.start_ms", slot.start_ms)?,
+            end: time_after_1970("slot.end_ms", slot.end_ms)?,
+        },
+    })
+}
+
+pub(crate) fn encaixe_reason(text: &str) -> Checked<Option<String>> {
+    if text.is_empty() { Ok(None) } else { line("encaixe_reason", text, 1, REASON_CHARS_MAX).map(Some) }
+}
+
+pub(crate) fn book_draft(request: &v1::BookRequest) -> Checked<Draft> {
+    Ok(Draft::Book {
+        id: appointment_id("appointment_id", &request.appointment_id)?,
+        patient: patient_id("patient_id", &request.patient_id)?,
+        slot: slot(request.slot.as_ref())?,
+        encaixe_reason: encaixe_reason(&request.encaixe_reason)?,
+        document: document("document", &request.document, 0, APPOINTMENT_DOCUMENT_BYTES_MAX)?,
+    })
+}
+
+pub(crate) fn move_draft(request: &v1::MoveAppointmentRequest) -> Checked<Draft> {
+    Ok(Draft::Move {
+        id: appointment_id("appointment_id", &request.appointment_id)?,
+        seen_version: request.seen_version,
+        slot: slot(request.slot.as_ref())?,
+        encaixe_reason: encaixe_reason(&request.encaixe_reason)?,
+    })
+}
+
+pub(crate) fn state(state: i32) -> Checked<command::AppointmentState> {
+    use plantao_proto::public::v1::AppointmentState as Wire;
+    Ok(match Wire::try_from(state) {
+        Ok(Wire::Booked) => command::AppointmentState::Booked,
+        Ok(Wire::Arrived) => command::AppointmentState::Arrived,
+        Ok(Wire::Closed) => command::AppointmentState::Closed,
+        Ok(Wire::Cancelled) => command::AppointmentState::Cancelled,
+        Ok(Wire::NoShow) => command::AppointmentState::NoShow,
+        Ok(Wire::Unspecified) | Err(_) => return invalid("state", Phrase("service-not-state-version-knows")),
+    })
+}
+
+pub(crate) fn state_draft(request: &v1::ChangeAppointmentStateRequest) -> Checked<Draft> {
+    let state = state(request.state)?;
+    Ok(Draft::State {
+        id: appointment_id("appointment_id", &request.appointment_id)?,
+        seen_version: request.seen_version,
+        state,
+        reason: line("reason", &request.reason, 0, REASON_CHARS_MAX)?,
+    })
+}
+
+pub(crate) fn amendment_draft(request: &v1::AmendAppointmentRequest) -> Checked<Draft> {
+    use plantao_proto::public::v1::amend_appointment_request::Amendment as Wire;
+    let (id, seen_version) = (appointment_id("appointment_id", &request.appointment_id)?, request.seen_version);
+    match &request.amendment {
+        None => invalid("amendment", Phrase("request-missing")),
+        Some(Wire::Service(text)) => {
+            Ok(Draft::Service { id, seen_version, service: line("service", text, 0, SERVICE_CHARS_MAX)? })
+        }
+        Some(Wire::Document(bytes)) => Ok(Draft::BookingDocument {
+            id,
+            seen_version,
+            document: document("document", bytes, 0, APPOINTMENT_DOCUMENT_BYTES_MAX)?,
+        }),
+        Some(Wire::Confirmed(is_confirmed)) => {
+            let amend = AmendAppointment {
+                appointment: id,
+                seen_version,
+                amendment: BookingAmendment::Confirmed(*is_confirmed),
+            };
+            Ok(Draft::Plain(Command::AmendAppointment(amend)))
+        }
+    }
+}
+
+pub(crate) fn appointment_state(state: command::AppointmentState) -> v1::AppointmentState {
+    use plantao_node_rules::command::AppointmentState as State;
+    match state {
+        State::Booked => v1::AppointmentState::Booked,
+        State::Arrived => v1::AppointmentState::Arrived,
+        State::Closed => v1::AppointmentState::Closed,
+        State::Cancelled => v1::AppointmentState::Cancelled,
+        State::NoShow => v1::AppointmentState::NoShow,
+    }
+}
+
+pub(crate) fn wire_slot(slot: &Slot) -> v1::Slot {
+    v1::Slot {
+        unit_id: wire(slot.unit.as_bytes()),
+        practitioner_id: wire(slot.practitioner.as_bytes()),
+        room_id: wire(slot.room.as_bytes()),
+        start_ms: slot.interval.start.millis(),
+        end_ms: slot.interval.end.millis(),
+    }
+}
+
+pub(crate) fn appointment(
+    requests: &Requests,
+    id: AppointmentId,
+    row: &rows::AppointmentRow,
+    document: Vec<u8>,
+) -> v1::Appointment {
+    v1::Appointment {
+        id: wire(id.as_bytes()),
+        patient_id: wire(row.patient.as_bytes()),
+        slot: Some(wire_slot(&row.slot)),
+        state: appointment_state(row.state).into(),
+        encaixe: row.encaixe.is_some(),
+        version: requests.shown_version(Object::Appointment(id), row.version),
+        document: document.into(),
+        confirmed: row.confirmed_at.is_some(),
+        service: String::new(),
+    }
+}
+
+pub(crate) fn agenda_owner(of: Option<&v1::list_appointments_request::Of>) -> Checked<AgendaOwner> {
+    use plantao_proto::public::v1::list_appointments_request::Of;
+    match of {
+        None => invalid("of", Phrase("service-missing-say-whose-agenda")),
+        Some(Of::UnitId(id)) => Ok(AgendaOwner::Unit(unit_id("unit_id", id)?)),
+        Some(Of::PractitionerId(id)) => Ok(AgendaOwner::Practitioner(practitioner_id("practitioner_id", id)?)),
+        Some(Of::RoomId(id)) => Ok(AgendaOwner::Room(room_id("room_id", id)?)),
+        Some(Of::PatientId(id)) => Ok(AgendaOwner::Patient(patient_id("patient_id", id)?)),
+    }
+}
+
+/// Parses a search for free times.
+pub(crate) fn vacancy_query(request: &v1::FindFreeTimesRequest) -> Checked<VacancyQuery> {
+    // The search ignores the room, so the unit's id serves as a placeholder.
+    let wanted = request.slot.clone().map(|slot| v1::Slot { room_id: slot.unit_id.clone(), ..slot });
+    Ok(VacancyQuery {
+        slot: slot(wanted.as_ref())?,
+        patient: optional(&request.patient_id, |id| patient_id("patient_id", id))?,
+        moved: optional(&request.appointment_id, |id| appointment_id("appointment_id", id))?,
+        hours: Interval {
+            start: crate::grpc::convert::time("from_ms", request.from_ms)?,
+            end: crate::grpc::convert::time("to_ms", request.to_ms)?,
+        },
+    })
+}
+
+pub(crate) fn free_times(
+    (rooms, own): (Vec<FreeRoom>, Option<Slot>),
+    as_of: Option<v1::AsOf>,
+) -> v1::FindFreeTimesResponse {
+    let rooms = rooms.into_iter().map(|FreeRoom { room, starts, obstacle }| v1::FreeRoom {
+        room_id: wire(room.as_bytes()),
+        starts_ms: starts.into_iter().map(ClusterTime::millis).collect(),
+        busy: obstacle.map_or(0, |it| crate::grpc::convert::resource(it.resource).kind),
+        holder_id: obstacle.map(|it| wire(it.holder.as_bytes())).unwrap_or_default(),
+    });
+    v1::FindFreeTimesResponse { as_of, rooms: rooms.collect(), own: own.as_ref().map(wire_slot) }
+}
+
+pub(crate) fn block_parts(block: Option<&v1::Block>) -> Checked<(Resource, Interval, String)> {
+    let v1::Block { resource, start_ms, end_ms, reason, .. } = block.cloned().unwrap_or_default();
+    let resource = resource.unwrap_or_default();
+    let resource = match resource.kind() {
+        v1::ResourceKind::Practitioner => Resource::Practitioner(practitioner_id("block.resource", &resource.id)?),
+        v1::ResourceKind::Room => Resource::Room(room_id("block.resource", &resource.id)?),
+        _ => return invalid("block.resource", Phrase("request-missing")),
+    };
+    let during = Interval {
+        start: crate::grpc::convert::time("block.start_ms", start_ms)?,
+        end: crate::grpc::convert::time("block.end_ms", end_ms)?,
+    };
+    Ok((resource, during, line("block.reason", &reason, 0, 80)?))
+}
+
+pub(crate) fn block_draft(request: &v1::BlockTimeRequest) -> Checked<Draft> {
+    let (resource, during, reason) = block_parts(request.block.as_ref())?;
+    let id = request.block.as_ref().map_or(&[][..], |block| &block.id);
+    let block = Block { id: appointment_id("block.id", id)?, during, reason: Sealed::default() };
+    let blocking =
+        BlockTime { resource, block, remove: request.remove, keep_bookings: request.keep_bookings.then_some(true) };
+    Ok(Draft::Block(blocking, reason))
+}
+
+pub(crate) fn days(
+    requests: &Requests,
+    AgendaDays { bookings, imported_encaixes, patients, blocks, has_more, gaps }: AgendaDays,
+    as_of: Option<v1::AsOf>,
+) -> v1::OpenAgendaResponse {
+    let items = bookings.into_iter().map(|((id, row), service, arrived_at)| {
+        let contact = patients.get(&row.patient).cloned().unwrap_or_default();
+        v1::AgendaItem {
+            appointment: Some(appointment(requests, id, &row, Vec::new())),
+            patient_name: contact.name,
+            phones: contact.phones,
+            patient_has_died: contact.has_died,
+            service,
+            arrived_ms: arrived_at.map_or(0, ClusterTime::millis),
+            is_imported_encaixe: imported_encaixes.contains(&id),
+        }
+    });
+    v1::OpenAgendaResponse {
+        as_of,
+        items: items.collect(),
+        blocks: self::blocks(blocks),
+        more: has_more,
+        gaps: crate::grpc::convert::gaps(gaps),
+    }
+}
+
+pub(crate) fn blocks(blocks: Vec<(Resource, Block, String)>) -> Vec<v1::Block> {
+    let blocks = blocks.into_iter().map(|(resource, Block { id, during, .. }, reason)| v1::Block {
+        id: wire(id.as_bytes()),
+        resource: Some(crate::grpc::convert::resource(resource)),
+        start_ms: during.start.millis(),
+        end_ms: during.end.millis(),
+        reason,
+    });
+    blocks.collect()
+}

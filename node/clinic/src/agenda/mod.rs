@@ -1,0 +1,7 @@
+//! Agendas: days, free times and blocks, and the gRPC service for bookings.
+
+pub mod booked_service;
+pub(crate) mod convert;
+pub mod days;
+mod service;
+pub mod vacancies;

@@ -1,0 +1,135 @@
+//! Finds the free times that the booking rule would accept, and the bookings that overlap blocks. Both searches consider every
+//! unit, but show only the caller's unit.
+
+use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::read::{Booking, sees_agenda_texts};
+use plantao_node_rules::clinic::agenda;
+use plantao_node_rules::clinic::agenda::{LENGTH_MS_MAX, Overlap, Slot, SlotConflict};
+use plantao_node_rules::clinic::audit::{Module, Object};
+use plantao_node_rules::clinic::imports::is_erased_or_hidden;
+use plantao_node_rules::command::AppointmentState::Closed;
+use plantao_node_rules::model::outcome::Resource;
+use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner, Occupancy, PAGE_ROWS_MAX};
+use plantao_node_rules::{
+    Actor, AppointmentId, ClusterTime, Interval, PatientId, RoomId, UnitId, View, ViewFault, rows,
+};
+use plantao_text::Phrase;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Enough for half a year of lunch breaks in ten rooms.
+const BLOCKS_MAX: usize = 2_000;
+/// A room counts as a professional's usual room for this long after they have worked in it.
+const USUAL_ROOM_MS: i64 = 12 * 3_600_000;
+
+/// A booking that staff are planning, for which free times are wanted.
+pub struct VacancyQuery {
+    /// The wanted slot. Its room is ignored.
+    pub slot: Slot,
+    pub patient: Option<PatientId>,
+    pub moved: Option<AppointmentId>,
+    pub hours: Interval,
+}
+
+pub struct FreeRoom {
+    pub room: RoomId,
+    pub starts: Vec<ClusterTime>,
+    /// The reason why the wanted time is not available in this room, if any.
+    pub obstacle: Option<SlotConflict>,
+}
+
+impl Requests {
+    /// Returns the unit's rooms with their free times, best first, and the slot that the booking being moved holds in this unit.
+    pub async fn free_times(&self, actor: &Actor, query: VacancyQuery) -> Result<(Vec<FreeRoom>, Option<Slot>), Error> {
+        let (view, VacancyQuery { slot, patient, moved, hours }) = (self.view(), query);
+        if hours.length_ms() > 2 * LENGTH_MS_MAX || !(1..=LENGTH_MS_MAX).contains(&slot.interval.length_ms()) {
+            return Err(Error::Invalid { field: "to_ms", why: Phrase("request-gives-more-than-two-days") });
+        }
+        self.authorize_read(actor, Module::Agenda, Some(slot.unit), Object::Many, None).await?;
+        if let Some(patient) = patient {
+            if !sees_agenda_texts(actor, slot.unit) {
+                return Err(Error::Denied);
+            }
+            self.audit_program_list(actor, Object::Many, patient).await?;
+        }
+        let day =
+            Interval { start: ClusterTime::saturating_from_millis(hours.start.millis() - USUAL_ROOM_MS), ..hours };
+        let held = |of| rows::agenda_entries(view, of, Occupancy::Held, day, None, PAGE_ROWS_MAX);
+        let worked =
+            BTreeSet::from_iter(held(AgendaOwner::Practitioner(slot.practitioner))?.iter().map(|it| it.appointment));
+        let mut ranked = Vec::new();
+        for (room, _) in rows::rooms(view, Some(slot.unit), None, PAGE_ROWS_MAX)?
+            .into_iter()
+            .filter(|(_, row)| row.retired_at.is_none())
+        {
+            let (slot, uses) = (Slot { room, ..slot }, held(AgendaOwner::Room(room))?);
+            let obstacle = agenda::first_conflict(view, &slot, patient, &Overlap::Refuse, moved)?;
+            let is_usual = uses.iter().any(|entry| worked.contains(&entry.appointment));
+            let used_ms: i64 = uses.iter().map(|entry| entry.end.millis() - entry.start.millis()).sum();
+            let starts = agenda::free_starts(view, &slot, hours, patient, moved)?;
+            ranked.push(((obstacle.is_some(), !is_usual, used_ms), FreeRoom { room, starts, obstacle }));
+            tokio::task::consume_budget().await;
+        }
+        ranked.sort_by_key(|(rank, _)| *rank);
+        let own = moved.map(|id| rows::appointment(view, id)).transpose()?.flatten();
+        let own = own.filter(|row| row.slot.unit == slot.unit && Occupancy::of(row.state) == Occupancy::Held);
+        Ok((ranked.into_iter().map(|(_, room)| room).collect(), own.map(|row| row.slot)))
+    }
+
+    /// Returns the unit's bookings that overlap these blocks, and the number of such bookings in other units. If `blocks` is
+    /// empty, the existing blocks are used.
+    pub async fn blocked_bookings(
+        &self,
+        actor: &Actor,
+        unit: UnitId,
+        blocks: &[(Resource, Interval)],
+    ) -> Result<(Vec<Booking>, usize), Error> {
+        if blocks.len() > BLOCKS_MAX {
+            return Err(Error::Invalid { field: "blocks", why: Phrase("request-more-than-2-000") });
+        }
+        self.authorize_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
+        let (view, mut found) = (self.view(), BTreeMap::new());
+        for (resource, during) in blocks {
+            found.extend(held_bookings(view, (*resource).into(), *during)?);
+            tokio::task::consume_budget().await;
+        }
+        if blocks.is_empty() {
+            found.extend(bookings_under_blocks(view, unit, self.time_of_day()?)?);
+        }
+        let (mut own, others): (Vec<_>, Vec<_>) = found.into_iter().partition(|(_, row)| row.slot.unit == unit);
+        own.sort_by_key(|(_, row)| row.slot.interval.start);
+        Ok((own, others.len()))
+    }
+}
+
+/// Returns the unit's upcoming bookings that overlap any block. An encaixe is left out, because its overlap may be intended.
+fn bookings_under_blocks(view: &dyn View, unit: UnitId, now: ClusterTime) -> Result<Vec<Booking>, ViewFault> {
+    let (coming, mut blocks, mut found) = (Interval { start: now, end: ClusterTime::MAX }, BTreeMap::new(), Vec::new());
+    for (id, row) in held_bookings(view, AgendaOwner::Unit(unit), coming)? {
+        let (Interval { start, end }, mut is_blocked) = (row.slot.interval, false);
+        for resource in [Resource::Practitioner(row.slot.practitioner), Resource::Room(row.slot.room)] {
+            let own = match blocks.entry(resource) {
+                Entry::Occupied(known) => known.into_mut(),
+                Entry::Vacant(new) => new.insert(agenda::blocks(view, resource, coming)?),
+            };
+            is_blocked |= own.iter().any(|block| block.during.start < end && start < block.during.end);
+        }
+        if is_blocked && row.encaixe.is_none() && row.state != Closed && !is_erased_or_hidden(view, row.patient)? {
+            found.push((id, row));
+        }
+    }
+    Ok(found)
+}
+
+fn held_bookings(view: &dyn View, of: AgendaOwner, during: Interval) -> Result<Vec<Booking>, ViewFault> {
+    let mut all: Vec<Booking> = Vec::new();
+    loop {
+        let after = all.last().map(|(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id });
+        let page = rows::agenda(view, of, during, AgendaFilter::Held, after, PAGE_ROWS_MAX)?;
+        let is_last = page.len() < PAGE_ROWS_MAX;
+        all.extend(page);
+        if is_last {
+            return Ok(all);
+        }
+    }
+}

@@ -1,0 +1,171 @@
+//! Converts audit entries and the changes that a watch streams.
+
+use crate::grpc::convert::{Checked, invalid, wire};
+use bytes::Bytes;
+use plantao_node_rules::clinic::audit;
+use plantao_node_rules::clinic::audit::{Action, AuditEntry, Object};
+use plantao_node_rules::{ClusterTime, PatientId, RequestId, Role, UnitId};
+use plantao_proto::public::v1;
+use plantao_text::Phrase;
+
+const MODULES: [(audit::Module, v1::Module); 15] = [
+    (audit::Module::Directory, v1::Module::Directory),
+    (audit::Module::Patients, v1::Module::Patients),
+    (audit::Module::Agenda, v1::Module::Agenda),
+    (audit::Module::Records, v1::Module::Records),
+    (audit::Module::Consents, v1::Module::Consents),
+    (audit::Module::Audit, v1::Module::Audit),
+    (audit::Module::Cluster, v1::Module::Cluster),
+    (audit::Module::Keys, v1::Module::Keys),
+    (audit::Module::Images, v1::Module::Images),
+    (audit::Module::Documents, v1::Module::Documents),
+    (audit::Module::UnitDocuments, v1::Module::UnitDocuments),
+    (audit::Module::People, v1::Module::People),
+    (audit::Module::Pending, v1::Module::Pending),
+    (audit::Module::Privacy, v1::Module::Privacy),
+    (audit::Module::Backups, v1::Module::Backups),
+];
+
+pub(crate) fn module(module: audit::Module) -> i32 {
+    MODULES.iter().find(|(ours, _)| *ours == module).map_or(0, |(_, wire)| (*wire).into())
+}
+
+/// Parses a filter by module. Returns `None` for `UNSPECIFIED`.
+pub(crate) fn module_filter(value: i32) -> Checked<Option<audit::Module>> {
+    match v1::Module::try_from(value) {
+        Ok(v1::Module::Unspecified) => Ok(None),
+        Ok(wanted) => Ok(MODULES.iter().find(|(_, wire)| *wire == wanted).map(|(ours, _)| *ours)),
+        Err(_) => invalid("module", Phrase("service-not-module-version-knows")),
+    }
+}
+
+/// Parses a watch's module filters, and skips those that are `UNSPECIFIED`.
+pub(crate) fn module_filters(values: &[i32]) -> Checked<Vec<audit::Module>> {
+    if values.len() > 16 {
+        return invalid("modules", Phrase("service-more-than-16"));
+    }
+    values.iter().filter_map(|value| module_filter(*value).transpose()).collect()
+}
+
+fn action(action: Action) -> &'static str {
+    match action {
+        Action::Read => "read",
+        Action::Create => "create",
+        Action::Amend => "amend",
+        Action::Move => "move",
+        Action::ChangeState => "change_state",
+        Action::Revoke => "revoke",
+        Action::Encaixe => "encaixe",
+        Action::Join => "join",
+        Action::HandKey => "hand_key",
+        Action::Commit => "commit",
+        Action::Discard => "discard",
+        Action::NoteCopies => "note_copies",
+        Action::Expire => "expire",
+        Action::Restore => "restore",
+        Action::Drill => "drill",
+        Action::Merge => "merge",
+        Action::Separate => "separate",
+        Action::SignIn => "sign_in",
+        Action::SignOut => "sign_out",
+        Action::Confirm => "confirm",
+        Action::Reset => "reset",
+        Action::Review => "review",
+        Action::Emergency => "emergency",
+        Action::Block => "block",
+        Action::Withdraw => "withdraw",
+        Action::Hold => "hold",
+        Action::Erase => "erase",
+        Action::Extend => "extend",
+    }
+}
+
+pub(crate) fn object(object: Object) -> (&'static str, Bytes) {
+    match object {
+        Object::Cluster => ("cluster", Bytes::new()),
+        Object::Node(id) => ("node", Bytes::copy_from_slice(&id.0.to_be_bytes())),
+        Object::Unit(id) => ("unit", wire(id.as_bytes())),
+        Object::Practitioner(id) => ("practitioner", wire(id.as_bytes())),
+        Object::Room(id) => ("room", wire(id.as_bytes())),
+        Object::Patient(id) => ("patient", wire(id.as_bytes())),
+        Object::Appointment(id) => ("appointment", wire(id.as_bytes())),
+        Object::Record(id) => ("record", wire(id.as_bytes())),
+        Object::Consent(id) => ("consent", wire(id.as_bytes())),
+        Object::Person(id) => ("person", wire(id.as_bytes())),
+        Object::Agenda { unit, .. } => ("agenda", wire(unit.as_bytes())),
+        Object::Pending(id) => ("pending", wire(id.as_bytes())),
+        Object::Computer(id) => ("computer", wire(id.as_bytes())),
+        Object::CopyRequest(id) => ("copy_request", wire(id.as_bytes())),
+        Object::Alert(id) => ("alert", wire(id.as_bytes())),
+        Object::Incident(id) => ("incident", wire(id.as_bytes())),
+        Object::AccessReview(id) => ("access_review", wire(id.as_bytes())),
+        Object::Many => ("many", Bytes::new()),
+        Object::Document(id) => ("document", wire(id.as_bytes())),
+        Object::Image(id) => ("image", wire(id.as_bytes())),
+    }
+}
+
+pub fn role(role: Role) -> &'static str {
+    match role {
+        Role::Reception => "reception",
+        Role::Clinician => "clinician",
+        Role::Finance => "finance",
+        Role::Manager => "manager",
+        Role::Operator => "operator",
+        Role::Auditor => "auditor",
+        Role::Dpo => "dpo",
+        Role::Integration => "integration",
+        Role::Node => "node",
+    }
+}
+
+fn some_wire(id: Option<&[u8; 16]>) -> Bytes {
+    id.map(wire).unwrap_or_default()
+}
+
+pub fn audit_entry(entry: &AuditEntry) -> v1::AuditEntry {
+    let (object_kind, object_id) = object(entry.object);
+    v1::AuditEntry {
+        sequence: entry.sequence,
+        index: entry.index,
+        at_ms: entry.at.millis(),
+        actor_id: wire(entry.actor.id.as_bytes()),
+        role: role(entry.actor.role).to_string(),
+        actor_unit_id: some_wire(entry.actor.unit.as_ref().map(UnitId::as_bytes)),
+        via_node_id: entry.via.0,
+        module: module(entry.module),
+        action: action(entry.action).to_string(),
+        object_kind: object_kind.to_string(),
+        object_id,
+        version: entry.version,
+        patient_id: some_wire(entry.patient.as_ref().map(PatientId::as_bytes)),
+        unit_id: some_wire(entry.unit.as_ref().map(UnitId::as_bytes)),
+        request_id: some_wire(entry.request_id.as_ref().map(RequestId::as_bytes)),
+        refusal: entry.refusal,
+        program_id: some_wire(entry.actor.via_program.as_ref().map(|through| through.program.as_bytes())),
+        asserted: entry.actor.via_program.is_some_and(|through| through.is_asserted),
+        previous: Bytes::copy_from_slice(&entry.previous),
+        made_ms: entry.made_at.map_or(0, ClusterTime::millis),
+    }
+}
+
+pub(crate) fn access(access: super::accesses::Access) -> v1::Access {
+    let super::accesses::Access { event: deed, name, name_then, program, unit } = access;
+    let (repetitions, first_ms) = (deed.count - 1, deed.first_at.millis());
+    v1::Access { entry: Some(audit_entry(&deed.entry)), name, name_then, program, unit, repetitions, first_ms }
+}
+
+pub(crate) fn change(entry: &AuditEntry) -> v1::Change {
+    let (object_kind, object_id) = object(entry.object);
+    v1::Change {
+        index: entry.index,
+        at_ms: entry.at.millis(),
+        module: module(entry.module),
+        action: action(entry.action).to_string(),
+        object_kind: object_kind.to_string(),
+        object_id,
+        version: entry.version,
+        unit_id: some_wire(entry.unit.as_ref().map(UnitId::as_bytes)),
+        patient_id: some_wire(entry.patient.as_ref().map(PatientId::as_bytes)),
+    }
+}

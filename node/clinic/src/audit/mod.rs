@@ -1,0 +1,8 @@
+//! Reads, verifies and watches the audit trail, with the gRPC services for both.
+
+pub mod accesses;
+pub(crate) mod convert;
+mod service;
+pub(super) mod trail;
+pub mod unit_changes;
+pub(crate) mod watch_service;

@@ -1,0 +1,54 @@
+//! Converts the writes of a batch, with the same validation as when each write is sent alone.
+
+use crate::grpc::convert;
+use crate::imports::convert::put_draft;
+use crate::pipeline::handle::{BatchDraft, Error};
+use plantao_node_rules::command::{Batch, BatchGrouping};
+use plantao_proto::limits;
+use plantao_proto::public::v1::batch_write::Write;
+use plantao_proto::public::v1::{self, BatchMode};
+use plantao_text::Phrase;
+
+const _: () = assert!(limits::BATCH_WRITES_MAX == Batch::PARTS_MAX);
+const _: () = assert!(limits::BATCH_BYTES_MAX == plantao_node_rules::base::codec::ENTRY_BYTES_MAX);
+
+/// Parses the batch's mode. Also checks the batch's size, as far as that is known before encryption.
+pub(super) fn grouping(request: &v1::WriteBatchRequest) -> Result<BatchGrouping, Error> {
+    if !(1..=Batch::PARTS_MAX).contains(&request.writes.len()) {
+        return Err(Error::Invalid { field: "writes", why: Phrase("service-must-1-to-256") });
+    }
+    if prost::Message::encoded_len(request) > limits::BATCH_BYTES_MAX {
+        return Err(Error::Invalid { field: "writes", why: Phrase("request-too-large-for-one-log-entry") });
+    }
+    match request.mode() {
+        BatchMode::Each => Ok(BatchGrouping::Each),
+        BatchMode::AllOrNothing => Ok(BatchGrouping::AllOrNothing),
+        BatchMode::Unspecified => Err(Error::Invalid { field: "mode", why: Phrase("request-missing") }),
+    }
+}
+
+pub(super) fn draft(write: &v1::BatchWrite) -> Result<BatchDraft, Error> {
+    let (header, draft) =
+        match write.write.as_ref().ok_or(Error::Invalid { field: "write", why: Phrase("request-missing") })? {
+            Write::RegisterPatient(request) => (&request.header, convert::patient_draft(request)?),
+            Write::AmendPatient(request) => (&request.header, convert::amend_patient_draft(request)?),
+            Write::Book(request) => (&request.header, convert::book_draft(request)?),
+            Write::MoveAppointment(request) => (&request.header, convert::move_draft(request)?),
+            Write::ChangeAppointmentState(request) => (&request.header, convert::state_draft(request)?),
+            Write::AmendAppointment(request) => (&request.header, convert::amendment_draft(request)?),
+            Write::AddRecord(request) => (&request.header, convert::record_draft(request)?),
+            Write::AmendRecord(request) => (&request.header, convert::amend_record_draft(request)?),
+            Write::WithdrawRecord(request) => (&request.header, convert::withdraw_record_draft(request)?),
+            Write::GrantConsent(request) => (&request.header, convert::consent_draft(request)?),
+            Write::RevokeConsent(request) => (&request.header, convert::revoke_consent_draft(request)?),
+            Write::PutAppointment(request) => {
+                return without_header(request.header.as_ref(), BatchDraft::Import(put_draft(request)?));
+            }
+        };
+    without_header(header.as_ref(), BatchDraft::Write(draft))
+}
+
+/// Rejects a write with its own header, because the client would wrongly rely on that request id for a retry.
+fn without_header(header: Option<&v1::RequestHeader>, draft: BatchDraft) -> Result<BatchDraft, Error> {
+    header.map_or(Ok(draft), |_| Err(Error::Invalid { field: "header", why: Phrase("service-belongs-to-batch") }))
+}

@@ -1,0 +1,41 @@
+//! The public service that takes many writes in one call.
+
+use crate::grpc::{PublicServices, caller_allowing_token, convert, to_status};
+use crate::pipeline::handle::BatchDraft;
+use plantao_proto::public::v1;
+use plantao_proto::rpc;
+use prost::Message as _;
+use tonic::{Request, Response, Status};
+
+impl rpc::public::BatchService for PublicServices {
+    async fn write_batch(
+        &self,
+        request: Request<v1::WriteBatchRequest>,
+    ) -> Result<Response<v1::WriteBatchResponse>, Status> {
+        let (who, message) = (caller_allowing_token(&request)?, request.get_ref());
+        let header = convert::header(message.header.as_ref(), self.0.clock().now()).map_err(to_status)?;
+        let grouping = super::convert::grouping(message).map_err(to_status)?;
+        let draft = |(number, write)| {
+            super::convert::draft(write).map_err(|error| with_write_position(number, &to_status(error)))
+        };
+        let drafts = message.writes.iter().enumerate().map(draft).collect::<Result<Vec<_>, Status>>()?;
+        let answers = self.0.write_batch(&who, header, &message.encode_to_vec(), (grouping, &drafts)).await;
+        let mut outcomes = Vec::with_capacity(drafts.len());
+        for (written, draft) in answers.map_err(to_status)?.into_iter().zip(&drafts) {
+            let is_kept = match draft {
+                BatchDraft::Write(draft) if convert::is_unchanged(&written) => {
+                    self.0.has_same_content(written.index, draft).await
+                }
+                _ => None,
+            };
+            outcomes.extend(convert::outcome_comparing(written, is_kept));
+        }
+        Ok(Response::new(v1::WriteBatchResponse { outcomes }))
+    }
+}
+
+/// Adds to `status` the position of the failed write in its batch, counted from 0.
+fn with_write_position(number: usize, status: &Status) -> Status {
+    let message = format!("{} (in writes[{number}])", status.message());
+    Status::with_metadata(status.code(), message, status.metadata().clone())
+}

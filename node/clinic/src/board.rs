@@ -1,0 +1,78 @@
+//! Small facts that a node or an operator posts for all nodes. A node's fact is the title of an incident that has ended.
+
+use crate::pipeline::handle::{Error, Requests, propose_as_node};
+use plantao_messages::todo::CA_DRIVE;
+use plantao_net::identity::Identity;
+use plantao_node_rules::ops::backup::restored_at;
+use plantao_node_rules::ops::notices::{NoticeIncident, QueueNotice};
+use plantao_node_rules::ops::todo::{done_at, todo_decisions};
+use plantao_node_rules::{ActorId, ClusterTime, Command, NodeId, View, ViewFault, rows};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+#[derive(Clone, Copy)]
+pub enum PostedFact {
+    /// The node's `outbox.accept_for`, in milliseconds.
+    OutboxTimeLimit(NodeId),
+    /// The fingerprint of the key with which the node asks whether it was removed.
+    FarewellKey(NodeId),
+    /// The same fingerprint, once the removed node has confirmed that it has locked itself.
+    LockConfirmed(NodeId),
+    /// The address of the node's web app, then a space and the former address.
+    WebAppAddress(NodeId),
+    /// Set if a thief could take the node's router along.
+    PortableRouter(NodeId),
+    /// The checksum of the inventory on the printed runbooks.
+    PrintedRunbooks,
+    /// The address of the router or of a server, from which this person has signed in without a code.
+    RouterUser(ActorId),
+}
+
+impl PostedFact {
+    /// The tilde sorts behind all real incidents, whose list is bounded.
+    fn topic(self) -> String {
+        match self {
+            Self::OutboxTimeLimit(node) => format!("~term-{node}"),
+            Self::FarewellKey(node) => format!("~farewell-{node}"),
+            Self::LockConfirmed(node) => format!("~closed-{node}"),
+            Self::WebAppAddress(node) => format!("~page-{node}"),
+            Self::PortableRouter(node) => format!("~router-{node}"),
+            Self::PrintedRunbooks => "~printed".to_owned(),
+            Self::RouterUser(person) => format!("~user-{person}"),
+        }
+    }
+
+    /// Returns the fact and the time of its last change.
+    pub fn read(self, view: &dyn View) -> Result<Option<(String, ClusterTime)>, ViewFault> {
+        Ok(rows::incident(view, &self.topic())?.filter(|row| !row.title.is_empty()).map(|row| (row.title, row.since)))
+    }
+
+    /// Writes the fact if it has changed. An empty text withdraws the fact.
+    pub async fn post(self, title: String, requests: &Requests, own: &Identity) -> Result<(), Error> {
+        let (topic, now) = (self.topic(), requests.consensus().cluster_time());
+        let seen = rows::incident(requests.view(), &topic)?;
+        if seen.as_ref().map_or("", |seen| &seen.title) == title {
+            return Ok(());
+        }
+        let incident = NoticeIncident { topic, title, since: now, ended: Some(now), is_relapse: false };
+        propose_as_node(requests, own, Command::QueueNotice(QueueNotice { seen, incident, notice: None }))
+            .await?
+            .confirmed()?;
+        requests.catch_up_committed().await.map(drop)
+    }
+}
+
+/// Whether an operator has marked this step as done since `at`. A restore makes a new CA drive.
+pub fn is_done_since(view: &dyn View, step: &str, at: ClusterTime) -> Result<bool, ViewFault> {
+    Ok(done_at(view, step)?.max(restored_at(view)?.filter(|_| step == CA_DRIVE)) >= Some(at))
+}
+
+/// Returns the ids of the accepted risks. Returns none on a read error, because unreadable rows stop the node.
+pub fn accepted_ids(requests: &Requests) -> BTreeSet<String> {
+    let (all, now) = (todo_decisions(requests.view()).unwrap_or_default(), requests.consensus().cluster_time());
+    all.into_iter().filter(|remark| remark.acceptance(now).is_some()).map(|remark| remark.id).collect()
+}
+
+pub fn time_before(time: ClusterTime, by: Duration) -> ClusterTime {
+    ClusterTime::saturating_from_millis(time.millis().saturating_sub(i64::try_from(by.as_millis()).unwrap_or(i64::MAX)))
+}

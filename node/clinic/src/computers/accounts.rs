@@ -1,0 +1,164 @@
+//! Creates, checks and decrypts the passwords of the clinic's other computers. `repositories` has their files.
+
+use crate::pipeline::content;
+use crate::pipeline::encrypt::Binding;
+use crate::pipeline::handle::{Draft, Error, Requests};
+use data_encoding::HEXLOWER;
+use minicbor::{Decode, Encode};
+use plantao_node_base::entropy::random;
+use plantao_node_rules::clinic::audit::{Action, Module, Object};
+use plantao_node_rules::command::Tag;
+use plantao_node_rules::engine::access::{AccessDecision, check_access};
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::KeyOwner;
+use plantao_node_rules::security::computers::{AddComputer, BackupAccount, ComputerRow, RenewAccount, rows};
+use plantao_node_rules::{Actor, Command, ComputerId, Rejection, Sealed, UnitId};
+use plantao_node_store::crypto::{DataKey, Kind};
+use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
+
+/// The version number to which the encrypted frames of small files are bound. No account has this version.
+pub(crate) const FILE_VERSION: u32 = 0;
+
+/// The passwords of a computer. Each is 160 random bits, in hexadecimal.
+#[derive(Encode, Decode, Zeroize, ZeroizeOnDrop)]
+pub struct ComputerSecrets {
+    /// The password for HTTP authentication.
+    #[n(0)]
+    pub account_password: String,
+    /// The password that encrypts the restic repository. It never changes.
+    #[n(1)]
+    pub restic_password: String,
+}
+
+/// The operator's description of a new computer.
+pub struct NewComputer {
+    pub name: String,
+    pub unit: UnitId,
+    pub quota_bytes: u64,
+    pub every_ms: u64,
+}
+
+pub(crate) fn binding(unit: UnitId, computer: &ComputerId, version: u32) -> Binding<'_> {
+    Binding { owner: KeyOwner::Unit(unit).into(), object: computer.as_bytes(), version, kind: Kind::Computer }
+}
+
+fn digest(password: &str) -> Tag {
+    Tag(blake3::derive_key("plantao 2026-12 account of a computer", password.as_bytes()))
+}
+
+/// Whether this is the password of the computer's account. The timing of the check reveals nothing about the password.
+pub(crate) fn is_password_of(computer: &ComputerRow, password: &str) -> bool {
+    blake3::Hash::from(digest(password).0) == blake3::Hash::from(computer.account.digest.0)
+}
+
+impl Requests {
+    /// The computers whose backups the actor may see.
+    ///
+    /// # Errors
+    /// The actor may not see any computer's backups.
+    pub async fn computers(&self, actor: &Actor) -> Result<Vec<ComputerRow>, Error> {
+        let actor = &self.in_role_for(actor, Module::Backups, Action::Read)?;
+        self.authorize_read(actor, Module::Backups, actor.unit, Object::Many, None).await?;
+        let mut all = rows::computers(self.view())?;
+        all.retain(|row| check_access(actor, Module::Backups, Action::Read, Some(row.unit)) == AccessDecision::Allowed);
+        Ok(all)
+    }
+
+    /// The command that adds a computer, with new passwords.
+    ///
+    /// # Errors
+    /// The unit is not known, or this node has no root key.
+    pub async fn add_computer_draft(&self, new: NewComputer) -> Result<Draft, Error> {
+        let NewComputer { name, unit, quota_bytes, every_ms } = new;
+        self.catch_up().await?;
+        let id = ComputerId::from_bytes(random(&*self.0.parts.entropy));
+        let account = self.new_account((unit, id), 1, self.new_password()).await?;
+        Ok(Draft::Plain(Command::AddComputer(AddComputer {
+            computer: name,
+            id,
+            unit,
+            account,
+            quota_bytes,
+            interval_ms: every_ms,
+        })))
+    }
+
+    /// The command that gives a computer's account another password.
+    ///
+    /// # Errors
+    /// This node has no root key.
+    pub async fn renew_account_draft(&self, name: String) -> Result<Draft, Error> {
+        self.catch_up().await?;
+        let Some(row) = rows::computer(self.view(), &name)? else {
+            // The computer is unknown. The rules reject the command, after they have checked the caller's permission.
+            return Ok(Draft::Plain(Command::RenewAccount(RenewAccount {
+                computer: name,
+                account: BackupAccount::default(),
+            })));
+        };
+        let restic_password = self.secrets_of(&row).await?.restic_password.clone();
+        let account = self.new_account((row.unit, row.id), row.account.version + 1, restic_password).await?;
+        Ok(Draft::Plain(Command::RenewAccount(RenewAccount { computer: name, account })))
+    }
+
+    /// Returns the passwords. Call it after the log has allowed their handover for this version of the account.
+    ///
+    /// # Errors
+    /// The account was renewed since, or this node has no root key.
+    pub async fn passwords_to_hand_over(&self, name: &str, version: u32) -> Result<ComputerSecrets, Error> {
+        let index = self.catch_up().await?;
+        let row = self.known_computer(name)?;
+        if row.account.version != version {
+            return Err(Error::Rejected(Rejection::HandoverUnconfirmed, index));
+        }
+        self.secrets_of(&row).await
+    }
+
+    /// Records in the audit trail that a computer opens its repository.
+    pub(crate) async fn audit_repository_open(&self, computer: &ComputerRow) -> Result<(), Error> {
+        self.audit_read(&computer.actor(), Object::Computer(computer.id), None, Some(1)).await
+    }
+
+    pub(crate) fn encrypt_small_file(&self, key: &DataKey, computer: &ComputerRow, bytes: &[u8]) -> Sealed {
+        self.encrypt(key, binding(computer.unit, &computer.id, FILE_VERSION), bytes)
+    }
+
+    pub(crate) fn decrypt_small_file(
+        &self,
+        key: &DataKey,
+        computer: &ComputerRow,
+        frame: &Sealed,
+    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+        self.decrypt(key, binding(computer.unit, &computer.id, FILE_VERSION), frame)
+    }
+
+    fn known_computer(&self, name: &str) -> Result<ComputerRow, Error> {
+        rows::computer(self.view(), name)?.ok_or(Error::NotFound(ObjectKind::Computer))
+    }
+
+    fn new_password(&self) -> String {
+        HEXLOWER.encode(&random::<20>(&*self.0.parts.entropy))
+    }
+
+    async fn new_account(
+        &self,
+        (unit, id): (UnitId, ComputerId),
+        version: u32,
+        restic_password: String,
+    ) -> Result<BackupAccount, Error> {
+        // The epoch is read before the key. After a rotation in between, the account is expired; its key never predates its
+        // epoch.
+        self.follow_rotations()?;
+        let epoch = self.keyring().generation();
+        let key = self.key_of_owner(KeyOwner::Unit(unit)).await?;
+        let secrets = ComputerSecrets { account_password: self.new_password(), restic_password };
+        let frame = self.encrypt(&key, binding(unit, &id, version), &Zeroizing::new(content::encode(&secrets)));
+        Ok(BackupAccount { version, epoch, digest: digest(&secrets.account_password), secrets: frame })
+    }
+
+    async fn secrets_of(&self, row: &ComputerRow) -> Result<ComputerSecrets, Error> {
+        let key = self.key_of_owner(KeyOwner::Unit(row.unit)).await?;
+        let opened = self.decrypt(&key, binding(row.unit, &row.id, row.account.version), &row.account.secrets)?;
+        content::decode(&opened).ok_or(Error::Damaged)
+    }
+}

@@ -1,0 +1,251 @@
+//! The restic repositories of the clinic's other computers. `plantao-web` speaks restic's protocol, and this module checks the
+//! account of each call.
+//!
+//! ```text
+//! admit: account, quota, disk ─► the bytes, in memory ─► SHA-256 = name? ─► chunks on this disk ─► one log entry ─► acknowledged
+//! read:  account ─► one chunk, from this disk or from another node
+//! ```
+//! Reading needs no majority, so a unit that is cut off can restore what its node holds.
+
+mod allowance;
+mod convert;
+mod error;
+mod reports;
+pub(crate) mod service;
+mod store;
+
+pub use error::RepositoryError;
+pub use store::IncomingFile;
+
+use crate::computers::accounts::is_password_of;
+use crate::images::Images;
+use crate::pipeline::handle;
+use crate::pipeline::handle::Requests;
+use allowance::{Allowances, RequestKind};
+use bytes::Bytes;
+use plantao_node_rules::clinic::images::{CHUNK_BYTES, ChunkHolders, CopyCounts};
+use plantao_node_rules::rows::{KeyOwner, PAGE_ROWS_MAX, PartId};
+use plantao_node_rules::security::computers;
+use plantao_node_rules::security::computers::{
+    ComputerRow, DeleteBackupFile, FileContent, FileKind, FileName, FileRow, NoteBackupServer, ResticServerRow,
+};
+use plantao_node_rules::{ClusterTime, Command, NodeId, Outcome, Rejection, UploadId, rows};
+use reports::CurrentRuns;
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
+
+/// Memory limit for all files that are being received. The largest allowed file must fit.
+const INTAKE_BYTES_MAX: usize = 96 << 20;
+
+/// The credentials and options of one restic request.
+pub struct ResticAccess {
+    pub repository: String,
+    pub user: String,
+    pub password: String,
+    /// Set to read the repository as of an earlier time. This hides later changes, such as by ransomware or from a lost unit.
+    pub as_of: Option<ClusterTime>,
+    /// The sender reports each complete snapshot.
+    pub reports: bool,
+    /// The digest of the backup script's installation id. `None` for restic itself, and for a script without an id.
+    pub installation: Option<u64>,
+}
+
+/// One page of names and sizes.
+pub struct FileListing {
+    pub files: Vec<([u8; 32], u64)>,
+    /// The next page begins after this name.
+    pub next: Option<[u8; 32]>,
+}
+
+/// Serves the repositories on this node. Cheap to clone.
+#[derive(Clone)]
+pub struct Repositories {
+    images: Images,
+    /// A new file must leave this much disk space free.
+    free_bytes_min: u64,
+    /// One permit for each byte of the files that are being received.
+    intake: Arc<Semaphore>,
+    allowances: Arc<Allowances>,
+    runs: Arc<CurrentRuns>,
+}
+
+impl Repositories {
+    pub fn new(images: Images, free_bytes_min: u64) -> Self {
+        let intake = Arc::new(Semaphore::new(INTAKE_BYTES_MAX));
+        Self { images, free_bytes_min, intake, allowances: Arc::default(), runs: Arc::default() }
+    }
+
+    /// Records this node as a backup server, unless the rows already have the same entry.
+    ///
+    /// # Errors
+    /// As [`Requests::write`].
+    pub async fn register_server(&self, server: ResticServerRow) -> Result<(), RepositoryError> {
+        let known = computers::rows::servers(self.requests().view())?;
+        if !known.iter().any(|(node, row)| *node == self.images.node() && *row == server) {
+            self.images.propose(Command::NoteBackupServer(NoteBackupServer(server))).await?.confirmed()?;
+        }
+        Ok(())
+    }
+
+    /// Lists the files of one kind that restic sees. Each run of restic lists the keys, and the audit trail records that.
+    ///
+    /// # Errors
+    /// See [`RepositoryError`].
+    pub async fn list(
+        &self,
+        access: &ResticAccess,
+        kind: FileKind,
+        after: Option<[u8; 32]>,
+    ) -> Result<FileListing, RepositoryError> {
+        self.catch_up_if_possible().await;
+        let computer = self.computer(access)?;
+        let mut first_number = 0;
+        if kind == FileKind::Key {
+            self.count_run(&computer)?;
+            self.requests().audit_repository_open(&computer).await?;
+            first_number = computers::first_key_number(self.requests().view(), &computer)?;
+        }
+        let page = computers::rows::files(self.requests().view(), (computer.id, kind), after, PAGE_ROWS_MAX)?;
+        let next = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(|(file, _)| file.sha256);
+        let in_use = page.into_iter().filter(|(_, row)| row.is_visible(access.as_of) && row.number >= first_number);
+        Ok(FileListing { files: in_use.map(|(file, row)| (file.sha256, row.bytes)).collect(), next })
+    }
+
+    /// The size of a file, and at most `length` of its bytes from `offset` to the end of that chunk.
+    ///
+    /// # Errors
+    /// See [`RepositoryError`].
+    pub async fn read(
+        &self,
+        access: &ResticAccess,
+        file: FileName,
+        (offset, length): (u64, u64),
+    ) -> Result<(u64, Bytes), RepositoryError> {
+        // A restore reads each MiB with a call of its own, so only a refusal is worth a round trip to the leader.
+        let (computer, row) = match self.find(access, file) {
+            Ok(found) => found,
+            Err(_) => {
+                self.catch_up_if_possible().await;
+                self.find(access, file)?
+            }
+        };
+        if file.kind == FileKind::Config {
+            self.runs.begin(computer.id);
+        }
+        if length == 0 || offset >= row.bytes {
+            return Ok((row.bytes, Bytes::new()));
+        }
+        let chunk = self.read_chunk(&computer, &row, offset / u64::from(CHUNK_BYTES)).await?;
+        let start = (offset % u64::from(CHUNK_BYTES)) as usize;
+        let rest = chunk.len().checked_sub(start).ok_or(handle::Error::Damaged)?;
+        Ok((row.bytes, chunk.slice(start..start + usize::try_from(length).map_or(rest, |length| length.min(rest)))))
+    }
+
+    /// Deletes a file. The command is decided in the log, so that the audit trail also shows rejected attempts.
+    ///
+    /// # Errors
+    /// See [`RepositoryError`].
+    pub async fn delete(&self, access: &ResticAccess, file: FileName) -> Result<(), RepositoryError> {
+        let computer = self.current_computer(access).await?;
+        let may_prune = computer.may_prune(self.requests().consensus().cluster_time()) && file.kind != FileKind::Config;
+        // restic deletes the file after each failed upload. That is not an attack on the backups.
+        let row = computers::rows::file(self.requests().view(), computer.id, file)?;
+        if row.is_none_or(|row| row.deleted_at.is_some()) {
+            return Ok(());
+        }
+        let is_allowed = may_prune || file.kind == FileKind::Lock;
+        if !is_allowed && !self.allowances.try_take(computer.id, RequestKind::RefusedDeletion, Instant::now()) {
+            return Err(Rejection::AppendOnly.into());
+        }
+        self.propose(&computer, Command::DeleteBackupFile(DeleteBackupFile { computer: computer.name.clone(), file }))
+            .await
+    }
+
+    fn requests(&self) -> &Requests {
+        self.images.requests()
+    }
+
+    fn count_run(&self, computer: &ComputerRow) -> Result<(), RepositoryError> {
+        if self.allowances.try_take(computer.id, RequestKind::Run, Instant::now()) {
+            Ok(())
+        } else {
+            Err(handle::Error::Busy.into())
+        }
+    }
+
+    /// Without a leader, reads use the rows of this node.
+    async fn catch_up_if_possible(&self) {
+        if self.requests().consensus().status().leader.is_some() {
+            drop(self.requests().catch_up_committed().await);
+        }
+    }
+
+    /// Authenticates the computer that requests a change.
+    async fn current_computer(&self, access: &ResticAccess) -> Result<ComputerRow, RepositoryError> {
+        self.requests().catch_up_committed().await?;
+        let computer = self.computer(access)?;
+        if access.as_of.is_some() { Err(RepositoryError::ReadOnly) } else { Ok(computer) }
+    }
+
+    /// Authenticates a computer. A caller with a wrong password learns only that the password is wrong.
+    fn computer(&self, access: &ResticAccess) -> Result<ComputerRow, RepositoryError> {
+        let view = self.requests().view();
+        let row = computers::rows::computer(view, &access.user)?;
+        let row = row.filter(|row| is_password_of(row, &access.password)).ok_or(RepositoryError::WrongPassword)?;
+        if access.repository != row.name {
+            return Err(RepositoryError::OtherRepository);
+        }
+        computers::check_account(view, &row)??;
+        Ok(row)
+    }
+
+    fn find(&self, access: &ResticAccess, file: FileName) -> Result<(ComputerRow, FileRow), RepositoryError> {
+        let computer = self.computer(access)?;
+        let row = computers::rows::file(self.requests().view(), computer.id, file)?;
+        Ok((computer, row.filter(|row| row.is_visible(access.as_of)).ok_or(RepositoryError::NoSuchFile)?))
+    }
+
+    /// Reads and decrypts one chunk of a file. A small file is stored in its row, and counts as one chunk.
+    async fn read_chunk(&self, computer: &ComputerRow, row: &FileRow, place: u64) -> Result<Bytes, RepositoryError> {
+        let (requests, owner) = (self.requests(), KeyOwner::Unit(computer.unit));
+        let key = requests.key_of_owner(owner).await?;
+        match &row.content {
+            FileContent::Small(frame) => {
+                Ok(Bytes::copy_from_slice(&requests.decrypt_small_file(&key, computer, frame)?))
+            }
+            FileContent::Chunks(upload) => {
+                let part = rows::part(requests.view(), PartId { upload: *upload, part: 0 })?;
+                let entry = part.and_then(|part| part.chunks.get(usize::try_from(place).ok()?).copied());
+                let chunk = entry.ok_or(RepositoryError::NoSuchFile)?.chunk;
+                // This node is listed as a holder only if it has the chunk. Otherwise a restore would store each fetched chunk
+                // here, and fill the disk past its reserve.
+                let is_here =
+                    self.images.chunks().store().is_some_and(|store| store.directory().held(&chunk).is_some());
+                let mut holders = self.other_holders(*upload)?;
+                holders.extend(is_here.then_some(self.images.node()));
+                Ok(self.images.fetch_and_decrypt(owner, &key, chunk, &holders).await?)
+            }
+        }
+    }
+
+    /// Returns the other nodes, those with a receipt first. After a cluster restore, a node may have chunks without a receipt.
+    fn other_holders(&self, upload: UploadId) -> Result<Vec<NodeId>, RepositoryError> {
+        let holders = ChunkHolders::read(self.requests().view())?;
+        let with_receipt = CopyCounts::read_for(self.requests().view(), &holders, upload)?.nodes;
+        let mut nodes =
+            self.images.sort_by_preference(holders.0.into_keys().filter(|node| *node != self.images.node()).collect());
+        nodes.sort_by_key(|node| !(with_receipt.contains(node) && self.images.peers().is_reachable(*node)));
+        Ok(nodes)
+    }
+
+    /// Proposes in the computer's name, and waits until restic's next request would see the change.
+    async fn propose(&self, computer: &ComputerRow, command: Command) -> Result<(), RepositoryError> {
+        let written = self.requests().propose_once(computer.actor(), command).await?;
+        self.images.requests().wait_applied(written.index).await?;
+        match written.outcome {
+            Outcome::Rejected(rejection) => Err(rejection.into()),
+            _ => Ok(()),
+        }
+    }
+}

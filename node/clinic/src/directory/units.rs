@@ -1,0 +1,38 @@
+//! What status, diagnosis, metrics and e-mail say about the units and their provisional work. No personal data.
+
+use plantao_node_raft::consensus::RaftStatus;
+use plantao_node_rules::rows::PAGE_ROWS_MAX;
+use plantao_node_rules::{NodeId, UnitId, View, ViewFault, rows};
+use std::collections::BTreeSet;
+
+/// A unit's short name; empty if the rows do not know the unit.
+pub fn slug(view: &dyn View, unit: UnitId) -> Result<String, ViewFault> {
+    Ok(rows::unit(view, unit)?.map(|row| row.slug).unwrap_or_default())
+}
+
+/// The short name of each unit with open pending items, and their number, which stops at [`PAGE_ROWS_MAX`].
+pub fn with_pending_items(view: &dyn View) -> Result<Vec<(String, usize)>, ViewFault> {
+    let mut found = Vec::new();
+    // This is asked every second, and nearly always there is none.
+    if rows::pending_items(view, None, None, 1)?.is_empty() {
+        return Ok(found);
+    }
+    for (unit, row) in rows::units(view, None, PAGE_ROWS_MAX)? {
+        let count = rows::pending_items(view, Some(unit), None, PAGE_ROWS_MAX)?.len();
+        found.extend((count > 0).then_some((row.slug, count)));
+    }
+    Ok(found)
+}
+
+/// The short names of the units in use whose work no other member would take.
+pub fn without_other_node(view: &dyn View, status: &RaftStatus) -> Result<Vec<String>, ViewFault> {
+    let mut served = BTreeSet::new();
+    for member in status.members.iter().filter(|member| member.id != status.node) {
+        served.extend(rows::home_unit(view, NodeId(member.id))?);
+    }
+    let units = rows::units(view, None, PAGE_ROWS_MAX)?.into_iter();
+    Ok(units
+        .filter(|(unit, row)| row.retired_at.is_none() && !served.contains(unit))
+        .map(|(_, row)| row.slug)
+        .collect())
+}

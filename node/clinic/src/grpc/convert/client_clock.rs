@@ -1,0 +1,43 @@
+//! Words the rejection of a request whose deadline is wrong because the client's clock is wrong.
+
+use crate::pipeline::handle::DeadlineTimes;
+use plantao_net::time::format_rfc3339;
+use plantao_node_rules::Rejection;
+use plantao_proto::public::v1;
+
+/// Adds both times and the cluster's clock to the rejection. Nothing was done, so the client may retry with a new deadline.
+pub(super) fn explain_clock(rejection: &Rejection, late: DeadlineTimes, wired: &mut v1::Rejection) {
+    let [limit, now] = [late.not_after, late.now]
+        .map(|time| format_rfc3339(time.millis()).unwrap_or_else(|| time.millis().to_string()));
+    wired.message = format!("{rejection}: its time limit is {limit}, and the clocks of this cluster say {now}");
+    wired.help = "nothing was done: set the clock of the computer that sent the request, then send it again".to_owned();
+    wired.clock_ms = late.now.millis();
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::pipeline::handle::WriteResult;
+    use plantao_node_rules::{ClusterTime, Outcome};
+
+    #[test]
+    fn rejection_caused_by_a_wrong_clock_names_both_times() {
+        let told = |late| {
+            let written =
+                WriteResult { outcome: Outcome::Rejected(Rejection::Expired), index: 7, late, is_provisional: false };
+            match super::super::outcome(written).unwrap().outcome.unwrap() {
+                v1::write_outcome::Outcome::Rejection(rejection) => rejection,
+                other => panic!("{other:?}"),
+            }
+        };
+        let time = |ms| ClusterTime::from_millis(ms).unwrap();
+        let named = told(Some(DeadlineTimes { not_after: time(1_795_435_200_000), now: time(1_795_435_800_000) }));
+        for part in ["2026-11-23T12:00:00Z", "2026-11-23T12:10:00Z", "clock"] {
+            assert!(named.message.contains(part), "{}", named.message);
+        }
+        assert_eq!((named.code, named.clock_ms), (1101, 1_795_435_800_000));
+        let plain = told(None);
+        assert_eq!((plain.message, plain.clock_ms), (Rejection::Expired.to_string(), 0), "a copy may have been done");
+    }
+}

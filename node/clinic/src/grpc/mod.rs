@@ -1,0 +1,151 @@
+//! The public gRPC services. Each handler validates its input, calls the request layer and converts the answer.
+
+pub mod convert;
+pub mod validate;
+
+pub use crate::computers::repositories::service::RepositoryServices;
+pub use crate::images::service::ImageServices;
+pub use crate::outbox::service::OutboxServices;
+pub use crate::privacy::service::PrivacyOfficerServices;
+
+use crate::audit::watch_service;
+use crate::pipeline::caller::CallerCredential;
+use crate::pipeline::draft::Draft;
+use crate::pipeline::handle::{Caller, Error, ReadContext, Requests};
+use plantao_node_raft::transport::peer_identity;
+use plantao_proto::public::v1;
+use tokio_util::sync::CancellationToken;
+use tonic::{Request, Status};
+
+/// All public services of one node.
+#[derive(Clone)]
+pub struct PublicServices(pub(crate) Requests, pub(crate) watch_service::Watches);
+
+impl PublicServices {
+    pub fn new(requests: Requests) -> Self {
+        Self(requests, watch_service::Watches::until(CancellationToken::new()))
+    }
+
+    /// Ends the watch streams when `stopping` is cancelled, because an open stream would delay the server's shutdown.
+    #[must_use]
+    pub fn with_shutdown(self, stopping: CancellationToken) -> Self {
+        Self(self.0, watch_service::Watches::until(stopping))
+    }
+
+    pub fn requests(&self) -> &Requests {
+        &self.0
+    }
+
+    /// Proposes one write, and converts its outcome. `canonical` is the request as it was received, and `parse` makes its draft.
+    pub async fn write(
+        &self,
+        who: &Caller,
+        header: Option<&v1::RequestHeader>,
+        label: &'static str,
+        canonical: &[u8],
+        parse: &(dyn Fn() -> Result<Draft, Error> + Sync),
+    ) -> Result<Option<v1::WriteOutcome>, Status> {
+        let header = convert::header(header, self.0.clock().now()).map_err(to_status)?;
+        let draft = parse().map_err(to_status)?;
+        let slot = draft.slot();
+        let written = self.0.write(who, header, label, canonical, draft).await.map_err(to_status)?;
+        let is_kept = if convert::is_unchanged(&written) {
+            // An unchanged write is rare, so parse the message again instead of keeping a copy of every draft.
+            self.0.has_same_content(written.index, &parse().map_err(to_status)?).await
+        } else {
+            None
+        };
+        let mut outcome = convert::outcome_comparing(written, is_kept);
+        if let Some(slot) = slot.filter(|_| who.accepts_provisional) {
+            crate::outbox::service::convert::mark_silent_unit(&self.0, &slot, &mut outcome);
+        }
+        Ok(outcome)
+    }
+
+    /// Begins a read: identifies the caller, waits for the requested consistency, and returns the log position reached.
+    pub async fn begin_read<T>(
+        &self,
+        request: &Request<T>,
+        read: Option<&v1::ReadOptions>,
+    ) -> Result<ReadContext, Status> {
+        self.open_read(request, read).await.map(|(_, asked)| asked)
+    }
+
+    /// Like `begin_read`, but also returns the request layer to read from, which includes provisional work if the call opts in.
+    pub(crate) async fn open_read<T>(
+        &self,
+        request: &Request<T>,
+        read: Option<&v1::ReadOptions>,
+    ) -> Result<(Requests, ReadContext), Status> {
+        self.open_read_for(&caller(request)?, read).await
+    }
+
+    /// Like [`Self::begin_read`], but also accepts a program's token.
+    pub(crate) async fn begin_read_allowing_token<T>(
+        &self,
+        request: &Request<T>,
+        read: Option<&v1::ReadOptions>,
+    ) -> Result<ReadContext, Status> {
+        self.open_read_for(&caller_allowing_token(request)?, read).await.map(|(_, asked)| asked)
+    }
+
+    pub(crate) async fn open_read_for(
+        &self,
+        who: &Caller,
+        read: Option<&v1::ReadOptions>,
+    ) -> Result<(Requests, ReadContext), Status> {
+        let requests = self.request_layer_for(who, read);
+        let consistency = convert::consistency(read).map_err(to_status)?;
+        let asked = requests.begin_read(who, consistency).await.map_err(to_status)?;
+        Ok((requests, asked))
+    }
+
+    /// Chooses the request layer for a read. An explicitly linearizable read never sees provisional work.
+    pub(crate) fn request_layer_for(&self, who: &Caller, read: Option<&v1::ReadOptions>) -> Requests {
+        let is_linearizable = read.is_some_and(|read| read.consistency() == v1::Consistency::Linearizable);
+        if is_linearizable { self.0.clone() } else { self.0.with_view_for(who) }
+    }
+}
+
+/// Identifies the caller. Refuses a program's token, because most calls do not enforce the token's narrower rights.
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+pub fn caller<T>(request: &Request<T>) -> Result<Caller, Status> {
+    let who = caller_allowing_token(request)?;
+    if matches!(who.person, Some(CallerCredential::Program(_))) { Err(to_status(Error::Denied)) } else { Ok(who) }
+}
+
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+pub fn caller_allowing_token<T>(request: &Request<T>) -> Result<Caller, Status> {
+    crate::people::convert::caller(peer_identity(request)?, request.metadata()).map_err(to_status)
+}
+
+pub fn to_status(error: Error) -> Status {
+    if matches!(
+        error,
+        Error::State(_) | Error::Damaged | Error::Journal(plantao_node_store::journal::JournalWriteError::Broken)
+    ) {
+        tracing::error!(%error, code = error.code(), "a request failed on this node's own data");
+    }
+    convert::status(&error)
+}
+
+/// Implements a service's unary writes with [`PublicServices::write`]. Each line names the method, its messages, the label of the
+/// request and the function that parses the draft. Any other methods of the service follow the lines.
+#[macro_export]
+macro_rules! writes {
+    ($service:ident for $type:ty; $($method:ident: $request:ident -> $response:ident, $label:literal, $draft:expr;)*; $($rest:item)*) => {
+        impl plantao_proto::rpc::public::$service for $type {
+            $(async fn $method(
+                &self,
+                request: tonic::Request<v1::$request>,
+            ) -> Result<tonic::Response<v1::$response>, tonic::Status> {
+                let who = $crate::grpc::caller_allowing_token(&request)?;
+                let message = request.into_inner();
+                let canonical = prost::Message::encode_to_vec(&message);
+                let outcome = self.write(&who, message.header.as_ref(), $label, &canonical, &|| $draft(&message)).await?;
+                Ok(tonic::Response::new(v1::$response { outcome }))
+            })*
+            $($rest)*
+        }
+    };
+}

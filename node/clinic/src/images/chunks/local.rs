@@ -1,0 +1,265 @@
+//! This node's chunks, and the receipts on which other nodes rely. Only a registered directory issues receipts. A
+//! receipt carries the deletion epoch that the node had applied before it verified the bytes.
+//!
+//! ```text
+//! put: gc epoch of the own state ─► registered? ─► directory: verify, write, sync ─► still the same? ─► receipt
+//! ```
+//! This module calls no other node and decrypts no chunk.
+
+use super::convert::{HeldPartition, HeldReport, ListedChunk, page};
+use super::upload_notes::{ChunkNote, UploadNotes};
+use bytes::Bytes;
+use plantao_node_raft::disk_space_monitor::free_bytes;
+use plantao_node_rules::clinic::images;
+use plantao_node_rules::{ChunkId, ClusterTime, NodeId, StoreIncarnation, UploadId, ViewFault, rows};
+use plantao_node_store::chunks::{ChunkStore, GetError, PutError, disk_identity};
+use plantao_node_store::storage::state::StateStore;
+use plantao_text::Phrase;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long a refused put is reported. Repair retries sooner than this if the chunk is still wanted.
+const REFUSAL_TTL: Duration = Duration::from_secs(15 * 60);
+
+/// Where and when a chunk became durable.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ChunkReceipt {
+    /// The registered directory that stored the chunk.
+    pub incarnation: StoreIncarnation,
+    /// `images::gc_epoch` of the node's state, read before the bytes were verified.
+    pub gc_epoch: u64,
+}
+
+/// Why this node did not store a chunk.
+#[derive(Debug, thiserror::Error)]
+pub enum StoreChunkError {
+    /// The node has no chunk directory, or its directory is not the registered one.
+    #[error("this node has no registered chunk directory")]
+    NoStore,
+    /// The directory failed to store the chunk.
+    #[error("the chunk directory did not take the chunk")]
+    Put(#[source] PutError),
+    /// The state cannot be read.
+    #[error("{}", Phrase("request-fetch-state"))]
+    State(#[source] ViewFault),
+}
+
+pub struct Inner {
+    node: NodeId,
+    store: OnceLock<ChunkStore>,
+    /// The path of a configured directory that the node waits for.
+    missing_path: Mutex<Option<PathBuf>>,
+    state: Arc<dyn StateStore>,
+    notes: UploadNotes,
+    refused_at: Mutex<Option<Instant>>,
+}
+
+/// A handle to this node's chunk directory. Cheap to clone.
+#[derive(Clone)]
+pub struct LocalChunks(Arc<Inner>);
+
+impl LocalChunks {
+    /// Creates the handle without a directory. Until the directory is open, the node serves everything except chunks.
+    pub fn new(node: NodeId, state: Arc<dyn StateStore>) -> Self {
+        let (store, missing_path, notes, refused_at) = Default::default();
+        Self(Arc::new(Inner { node, store, missing_path, state, notes, refused_at }))
+    }
+
+    pub(crate) fn open(&self, store: ChunkStore) -> &ChunkStore {
+        self.0.store.get_or_init(|| store)
+    }
+
+    /// Returns the opened directory, even while it is missing from the disk.
+    pub(crate) fn opened(&self) -> Option<&ChunkStore> {
+        self.0.store.get()
+    }
+
+    /// The path of the configured directory, while the node waits for its return.
+    pub fn missing_path(&self) -> Option<PathBuf> {
+        self.0.missing_path.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(super) fn set_missing(&self, path: Option<PathBuf>) {
+        *self.0.missing_path.lock().unwrap_or_else(PoisonError::into_inner) = path;
+    }
+
+    pub fn node(&self) -> NodeId {
+        self.0.node
+    }
+
+    /// The directory, if there is one.
+    pub fn store(&self) -> Option<&ChunkStore> {
+        self.opened().filter(|_| self.missing_path().is_none())
+    }
+
+    pub fn state(&self) -> &Arc<dyn StateStore> {
+        &self.0.state
+    }
+
+    /// Returns the notes on the chunks of open uploads.
+    pub fn notes(&self) -> &UploadNotes {
+        &self.0.notes
+    }
+
+    /// Returns the directory's incarnation, if the state has it as this node's registered directory.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn registered_incarnation(&self) -> Result<Option<StoreIncarnation>, ViewFault> {
+        let Some(store) = self.store() else { return Ok(None) };
+        let here = store.directory().incarnation();
+        let row = rows::live_store(&*self.0.state, self.0.node)?;
+        Ok(row.filter(|row| row.incarnation == here).map(|_| here))
+    }
+
+    /// Whether the directory's disk has at least `bytes` free.
+    pub(crate) fn has_free(&self, bytes: u64) -> bool {
+        self.store().and_then(|store| free_bytes(store.directory().path())).is_some_and(|free| free >= bytes)
+    }
+
+    /// Whether the directory's last put was refused, and recently.
+    pub fn last_put_failed(&self) -> bool {
+        self.refused_at().is_some_and(|at| at.elapsed() < REFUSAL_TTL)
+    }
+
+    /// Clears the refusal once its cause has ended.
+    pub fn clear_put_failure(&self) {
+        *self.refused_at() = None;
+    }
+
+    fn refused_at(&self) -> MutexGuard<'_, Option<Instant>> {
+        self.0.refused_at.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Stores a chunk durably on this node. `of` is the chunk's upload and its sequence number in that upload.
+    ///
+    /// # Errors
+    /// See [`StoreChunkError`]. A retry is harmless.
+    pub async fn put(
+        &self,
+        id: ChunkId,
+        sealed: Bytes,
+        of: Option<(UploadId, u32)>,
+    ) -> Result<ChunkReceipt, StoreChunkError> {
+        let gc_epoch = images::gc_epoch(&*self.0.state).map_err(StoreChunkError::State)?;
+        let (Some(incarnation), Some(store)) =
+            (self.registered_incarnation().map_err(StoreChunkError::State)?, self.store())
+        else {
+            return Err(StoreChunkError::NoStore);
+        };
+        let kept = store.put(id, sealed).await;
+        if !matches!(kept, Err(PutError::Size { .. } | PutError::DigestMismatch { .. })) {
+            *self.refused_at() = kept.is_err().then(Instant::now);
+        }
+        let kept = kept.map_err(StoreChunkError::Put)?;
+        if kept.incarnation != incarnation {
+            // The directory was recreated meanwhile, and the new one is not registered yet.
+            return Err(StoreChunkError::NoStore);
+        }
+        if let Some((upload, sequence)) = of {
+            self.0.notes.note(upload, ChunkNote { sequence, chunk: id, stored_bytes: kept.bytes });
+        }
+        Ok(ChunkReceipt { incarnation, gc_epoch })
+    }
+
+    /// Reads and syncs each chunk as a put would. Returns which chunks are present and good, and one receipt for all good ones.
+    ///
+    /// # Errors
+    /// The node has no registered directory, or the state cannot be read.
+    pub async fn verify(&self, ids: &[ChunkId]) -> Result<(Vec<bool>, ChunkReceipt), StoreChunkError> {
+        let gc_epoch = images::gc_epoch(&*self.0.state).map_err(StoreChunkError::State)?;
+        let (Some(incarnation), Some(store)) =
+            (self.registered_incarnation().map_err(StoreChunkError::State)?, self.store())
+        else {
+            return Err(StoreChunkError::NoStore);
+        };
+        let mut good = Vec::with_capacity(ids.len());
+        for id in ids {
+            // Only a put justifies a receipt, because a put is recorded under the chunk's lock and syncs the file name.
+            let kept = match store.get(*id).await {
+                Ok(bytes) => store.put(*id, bytes).await.is_ok_and(|kept| kept.incarnation == incarnation),
+                Err(_) => false,
+            };
+            good.push(kept);
+        }
+        Ok((good, ChunkReceipt { incarnation, gc_epoch }))
+    }
+
+    /// Summarizes the chunks that this node holds, with ages as of `now`. Returns `None` if there is no readable directory.
+    pub async fn held_report(&self, now: ClusterTime) -> Option<HeldReport> {
+        let store = self.store()?.clone();
+        // The index is read before the directory, so the report covers every chunk that had to be held at that index.
+        let applied_index = self.0.state.meta().applied.map_or(0, |entry| entry.index);
+        let look = move || {
+            let directory = store.directory();
+            let partitions = (0..=u8::MAX).map(|number| {
+                let held_report = directory.partition(number);
+                let oldest_check_age = held_report.oldest_check.map_or(Duration::ZERO, |at| age(at, now));
+                HeldPartition {
+                    count: held_report.count,
+                    bytes: held_report.bytes,
+                    digest: held_report.digest,
+                    oldest_check_age,
+                }
+            });
+            Some(HeldReport {
+                incarnation: directory.incarnation(),
+                disk: disk_identity::disk_id_of(directory.path()).ok()?,
+                applied_index,
+                partitions: partitions.collect(),
+                bad: directory.bad_count(),
+            })
+        };
+        plantao_node_base::work::blocking(look).await.ok().flatten()
+    }
+
+    /// Lists up to `limit` chunks of one partition, or of all, in id order after `after`, with ages as of `now`. Returns `None`
+    /// if there is no directory.
+    pub fn list(
+        &self,
+        partition: Option<u8>,
+        after: Option<ChunkId>,
+        limit: usize,
+        now: ClusterTime,
+    ) -> Option<Vec<ListedChunk>> {
+        let directory = self.store()?.directory();
+        let held_report = page(partition, after, limit, |after, limit| directory.list(after, limit));
+        let listed = held_report.iter().map(|chunk| ListedChunk {
+            id: chunk.id,
+            stored_bytes: chunk.bytes,
+            check_age: age(chunk.checked_at, now),
+        });
+        Some(listed.collect())
+    }
+
+    /// Reads and verifies a chunk. Returns `None` if this node has no good copy.
+    ///
+    /// # Errors
+    /// The operating system failed to do the read, so the state of the copy is unknown.
+    pub async fn get(&self, id: ChunkId) -> Result<Option<Bytes>, GetError> {
+        self.get_with(id, Bytes::from).await
+    }
+
+    /// As [`Self::get`], and also calls `with` on the bytes, on the thread that read them.
+    ///
+    /// # Errors
+    /// As [`Self::get`].
+    pub async fn get_with<T: Send + 'static>(
+        &self,
+        id: ChunkId,
+        with: impl FnOnce(Vec<u8>) -> T + Send + 'static,
+    ) -> Result<Option<T>, GetError> {
+        let Some(store) = self.store() else { return Ok(None) };
+        match store.get_with(id, with).await {
+            Ok(made) => Ok(Some(made)),
+            Err(error) if error.needs_other_copy() => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+fn age(at: ClusterTime, now: ClusterTime) -> Duration {
+    Duration::from_millis(u64::try_from(now.millis().saturating_sub(at.millis())).unwrap_or(0))
+}

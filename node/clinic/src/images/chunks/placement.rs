@@ -1,0 +1,330 @@
+//! Chooses the nodes for an image. The candidates are the nodes with a registered store that are not leaving, and `chunks::placement` picks
+//! among them.
+
+use plantao_node_rules::clinic::images::{ChunkHolder, ChunkHolders, PLACEMENT_NODES_MAX, SITES_MIN};
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::{ImageId, NodeId, Outcome, Rejection, View, ViewFault, layout};
+use plantao_node_store::chunks::placement::{CANDIDATES_MAX, PlacementCandidate, PlacementRules, place_copies};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Returns the nodes for an image, in ascending order. Units that are `away` are skipped if that costs no copy. An off-site node
+/// is never skipped, because its copy may come later. If the placement rules cannot be met, returns all nodes, and the cluster's
+/// rules decide whether they are enough.
+///
+/// # Errors
+/// The state cannot be read.
+pub(crate) fn choose_nodes(
+    view: &dyn View,
+    image: ImageId,
+    is_unreachable: impl Fn(&NodeId) -> bool,
+) -> Result<Vec<NodeId>, ViewFault> {
+    let holders = ChunkHolders::read_staying(view)?;
+    let candidates: Vec<PlacementCandidate> = holders
+        .0
+        .into_iter()
+        .take(CANDIDATES_MAX)
+        .map(|(node, holder)| PlacementCandidate {
+            node,
+            site: holder.site,
+            country: holder.country,
+            medium: holder.medium,
+            is_off_site: holder.off_site,
+        })
+        .collect();
+    let here: Vec<PlacementCandidate> = candidates
+        .iter()
+        .filter(|candidate| candidate.is_off_site || !is_unreachable(&candidate.node))
+        .cloned()
+        .collect();
+    let (wanted, reachable) = (pick_nodes(image, &candidates), pick_nodes(image, &here));
+    Ok(if reachable.len() >= wanted.len() { reachable } else { wanted })
+}
+
+/// As [`choose_nodes`], for a file that `holder` is receiving or already has. A unit then has its own images when it is cut off.
+///
+/// # Errors
+/// The state cannot be read.
+pub(crate) fn choose_nodes_with(
+    view: &dyn View,
+    (file, holder): (ImageId, NodeId),
+    is_unreachable: impl Fn(&NodeId) -> bool,
+) -> Result<Vec<NodeId>, ViewFault> {
+    let (mut nodes, holders) = (choose_nodes(view, file, is_unreachable)?, ChunkHolders::read(view)?.0);
+    if nodes.contains(&holder) || !holders.contains_key(&holder) {
+        return Ok(nodes);
+    }
+    let (sites, media) = count_sites_and_media(&holders, nodes.iter());
+    let is_leaving = layout::leaving_members(view)?.contains_key(&holder);
+    nodes.push(holder);
+    // The holder replaces a unit, unless that would lose a site or the second medium.
+    let is_spare = |unit: &NodeId| {
+        let left = count_sites_and_media(&holders, nodes.iter().filter(|node| *node != unit));
+        *unit != holder && holders.get(unit).is_some_and(|it| !it.off_site) && left.0 >= sites && left.1 >= media
+    };
+    let replaced =
+        nodes.iter().copied().find(is_spare).filter(|_| !is_leaving && nodes.len() > PlacementRules::default().copies);
+    nodes.retain(|node| Some(*node) != replaced);
+    nodes.sort_unstable();
+    Ok(nodes)
+}
+
+/// Returns the nodes of `placement` that are still registered, plus further nodes until the image has enough copies. No node
+/// loses its copy, because the new nodes have none yet, and because the node may be the unit that took the image.
+///
+/// # Errors
+/// The state cannot be read.
+pub(crate) fn complete_placement(
+    view: &dyn View,
+    image: ImageId,
+    placement: &[NodeId],
+) -> Result<Vec<NodeId>, ViewFault> {
+    let (mut further, holders) = (choose_nodes(view, image, |_| false)?, ChunkHolders::read_staying(view)?.0);
+    let (copies, is_off_site) = (further.len(), |node: &NodeId| holders.get(node).is_some_and(|it| it.off_site));
+    let sites = count_sites_and_media(&holders, further.iter()).0.min(SITES_MIN as usize);
+    let mut nodes = Vec::from_iter(placement.iter().copied().filter(|node| holders.contains_key(node)));
+    if !nodes.iter().any(is_off_site) {
+        nodes.extend(further.iter().copied().find(is_off_site));
+    }
+    while nodes.len() < copies || count_sites_and_media(&holders, nodes.iter()).0 < sites {
+        further.retain(|node| !nodes.contains(node));
+        let Some(best) = further.iter().max_by_key(|node| count_sites_and_media(&holders, nodes.iter().chain([*node])))
+        else {
+            break;
+        };
+        nodes.push(*best);
+    }
+    // A node that is leaving remains a source.
+    nodes.extend(
+        ChunkHolders::read(view)?
+            .filtered(|node| placement.contains(node) && !holders.contains_key(node))
+            .0
+            .into_keys(),
+    );
+    nodes.sort_unstable();
+    Ok(nodes)
+}
+
+/// Counts the distinct sites and media of these nodes. The media count is capped at the number that the rules require.
+fn count_sites_and_media<'a>(
+    holders: &BTreeMap<NodeId, ChunkHolder>,
+    nodes: impl Iterator<Item = &'a NodeId>,
+) -> (usize, usize) {
+    let (sites, media): (BTreeSet<_>, BTreeSet<_>) =
+        nodes.filter_map(|node| holders.get(node)).map(|it| (&it.site, &it.medium)).unzip();
+    (sites.len(), media.len().min(PlacementRules::default().media))
+}
+
+/// Whether the log refused an upload because of the nodes that were chosen for it. The rows of a node that lags still have the
+/// stores of members that were removed, and lack those of members that joined.
+pub(crate) fn is_placement_rejected(outcome: &Outcome) -> bool {
+    use Rejection::{NoSecondSite, Unknown};
+    matches!(outcome, Outcome::Rejected(NoSecondSite | Unknown { what: ObjectKind::Node | ObjectKind::Store }))
+}
+
+fn pick_nodes(image: ImageId, candidates: &[PlacementCandidate]) -> Vec<NodeId> {
+    // A cluster without an off-site node still places images as well as it can, and each report shows the missing off-site copy.
+    let off_site_min = usize::from(candidates.iter().any(|candidate| candidate.is_off_site));
+    let rules = PlacementRules { off_site_min, ..PlacementRules::default() };
+    let mut nodes = place_copies(image.as_bytes(), candidates, &rules)
+        .unwrap_or_else(|_| candidates.iter().map(|candidate| candidate.node).take(PLACEMENT_NODES_MAX).collect());
+    nodes.sort_unstable();
+    nodes
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::images::maintenance::testing::{Rows, at, incarnation, patient, upload};
+    use plantao_node_rules::clinic::images::{MediaType, NewImage};
+    use plantao_node_rules::cluster::NodeDescription;
+    use plantao_node_rules::command::{Actor, Sealed, Tag};
+
+    use plantao_node_rules::rows::{Purpose, WrappedKey};
+    use plantao_node_rules::{ActorId, ClusterId, Command, ConsentId, Envelope, KeyId, LogId, RequestId, Role, UnitId};
+
+    fn candidate(node: u64, is_off_site: bool) -> PlacementCandidate {
+        PlacementCandidate {
+            node: NodeId(node),
+            site: format!("site-{node}"),
+            country: "BR".to_owned(),
+            medium: "ssd".to_owned(),
+            is_off_site,
+        }
+    }
+
+    #[test]
+    fn a_cluster_without_an_off_site_node_still_gets_a_placement() {
+        let image = ImageId::from_bytes([7; 16]);
+        let units: Vec<PlacementCandidate> = (1..=2).map(|node| candidate(node, false)).collect();
+        assert_eq!(pick_nodes(image, &units), [NodeId(1), NodeId(2)]);
+        assert_eq!(pick_nodes(image, &units[..1]), [NodeId(1)], "the rules of the network refuse it");
+        assert!(pick_nodes(image, &[]).is_empty());
+        let many: Vec<PlacementCandidate> = (1..=6).map(|node| candidate(node, node == 6)).collect();
+        let placed = pick_nodes(image, &many);
+        assert!(placed.len() == 3 && placed.contains(&NodeId(6)), "{placed:?}");
+    }
+    #[test]
+    fn unreachable_unit_is_skipped_if_another_can_replace_it() {
+        let image = ImageId::from_bytes([7; 16]);
+        let with = |nodes: &[(u8, bool)]| {
+            let mut rows = Rows::default();
+            for (node, keyed) in nodes {
+                rows.holder((*node).into(), &format!("site-{node}"), *keyed, incarnation(*node));
+            }
+            rows.0
+        };
+        let four = with(&[(1, true), (2, true), (3, true), (4, false)]);
+        for is_unreachable in (1..=3).map(NodeId) {
+            let chosen = choose_nodes(&four, image, |node| *node == is_unreachable).unwrap();
+            assert!(
+                chosen.len() == 3 && !chosen.contains(&is_unreachable) && chosen.contains(&NodeId(4)),
+                "{is_unreachable}: {chosen:?}"
+            );
+        }
+        // The off-site copy may come later; it is never given up for a third one nearby.
+        let chosen = choose_nodes(&four, image, |node| *node == NodeId(4)).unwrap();
+        assert!(chosen.len() == 3 && chosen.contains(&NodeId(4)), "{chosen:?}");
+        // Skipping the absent node would leave fewer copies, so it stays in the placement.
+        let three = with(&[(1, true), (2, true), (4, false)]);
+        for is_unreachable in [1, 2, 4].map(NodeId) {
+            assert_eq!(choose_nodes(&three, image, |node| *node == is_unreachable).unwrap(), [1, 2, 4].map(NodeId));
+        }
+    }
+
+    #[test]
+    fn a_file_stays_on_the_node_that_took_it_and_keeps_its_off_site_copy() {
+        let mut rows = Rows::default();
+        for node in 1..=6 {
+            rows.holder(node.into(), &format!("site-{node}"), node != 6, incarnation(node));
+        }
+        for holder in (1..=5).map(NodeId) {
+            let chosen = choose_nodes_with(&rows.0, (ImageId::from_bytes([7; 16]), holder), |_| false).unwrap();
+            assert!(chosen.len() == 3 && chosen.contains(&holder) && chosen.contains(&NodeId(6)), "{chosen:?}");
+        }
+    }
+
+    #[test]
+    fn new_off_site_node_does_not_displace_a_unit() {
+        let mut rows = Rows::default();
+        for node in 1..=6 {
+            rows.holder(node.into(), &format!("site-{node}"), node != 6, incarnation(node));
+        }
+        for (one, other) in (1..=5).flat_map(|one| (one + 1..=5).map(move |other| (one, other))) {
+            let completed =
+                complete_placement(&rows.0, ImageId::from_bytes([7; 16]), &[one, other, 9].map(NodeId)).unwrap();
+            assert_eq!(completed, [one, other, 6].map(NodeId));
+        }
+    }
+
+    /// 2026-11-23T12:00:00Z.
+    const NOW: i64 = 1_795_435_200_000;
+
+    /// Applies a command as a node would. `number` identifies the request.
+    fn decide(rows: &mut Rows, number: u8, role: Role, command: Command) -> Outcome {
+        let envelope = Envelope {
+            request_id: RequestId::from_bytes([number; 16]),
+            content_tag: Tag([0; 32]),
+            actor: Actor { id: ActorId::from_bytes([9; 16]), role, unit: None, via_program: None },
+            via: NodeId(1),
+            not_after: at(NOW + Envelope::LIFETIME_MS),
+            proposed_at: at(NOW),
+            command,
+        };
+        let applied = plantao_node_rules::apply(&rows.0, LogId { term: 1, index: number.into() }, &envelope).unwrap();
+        rows.0.write(&applied.changes);
+        applied.outcome
+    }
+
+    /// A clinic with one patient, and three nodes that store images.
+    fn clinic() -> Rows {
+        let (sealed, unit) = (|| Sealed(vec![1]), UnitId::from_bytes([1; 16]));
+        let key = |n: u8| WrappedKey { key_id: KeyId::from_bytes([n; 16]), epoch: 1, frame: sealed() };
+        let first_node = NodeDescription {
+            name: "centro".to_owned(),
+            site: "site-1".to_owned(),
+            country: "BR".to_owned(),
+            medium: "ssd".to_owned(),
+            peer_address: "127.0.0.1:1".to_owned(),
+            keyed: true,
+            voter: true,
+        };
+        let create = Command::CreateCluster {
+            cluster_id: ClusterId::from_bytes([1; 16]),
+            name: "rede".to_owned(),
+            recovery_slot: sealed(),
+            epoch_key: sealed(),
+            search_key: key(1),
+            tag_key: key(2),
+            first_node,
+            level: None,
+        };
+        let grant = Command::GrantConsent {
+            consent: ConsentId::from_bytes([1; 16]),
+            patient: patient(1),
+            unit,
+            purposes: vec![Purpose::ClinicalImages],
+            valid_from: at(NOW),
+            valid_until: None,
+            content: sealed(),
+        };
+        let (tokens, content) = (vec![Tag([1; 32])], sealed());
+        let register = Command::RegisterPatient { patient: patient(1), unit, key: key(4), tokens, content };
+        let unit = Command::RegisterUnit { unit, slug: "centro".to_owned(), key: key(3), content: sealed() };
+        let mut rows = Rows::default();
+        for (number, role, command) in [
+            (1, Role::Node, create),
+            (2, Role::Manager, unit),
+            (3, Role::Clinician, register),
+            (4, Role::Clinician, grant),
+        ] {
+            let outcome = decide(&mut rows, number, role, command);
+            assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{number}: {outcome:?}");
+        }
+        for (node, keyed) in [(1, true), (2, true), (3, false)] {
+            rows.holder(node.into(), &format!("site-{node}"), keyed, incarnation(node));
+        }
+        rows
+    }
+
+    fn open(placement: &[NodeId]) -> Command {
+        let image = NewImage {
+            image: ImageId::from_bytes([7; 16]),
+            patient: Some(patient(1)),
+            unit: UnitId::from_bytes([1; 16]),
+            visit: None,
+            consent: Some(ConsentId::from_bytes([1; 16])),
+            kind: "before".to_owned(),
+            media_type: MediaType::Jpeg,
+            bytes: 1,
+            taken_at: at(NOW),
+            content: Sealed(vec![1]),
+            tokens: None,
+        };
+        Command::OpenUpload { upload: upload(1), image, placement: placement.to_vec(), lease_ms: 60_000 }
+    }
+
+    /// Node 2 has rejoined as node 4, and the node that receives the upload has not applied that yet.
+    #[test]
+    fn upload_placed_on_a_replaced_node_opens_on_its_successor_even_on_retry() {
+        let image = ImageId::from_bytes([7; 16]);
+        let lagging = clinic();
+        let mut log = lagging.clone();
+        log.holder(4, "site-2", true, incarnation(4));
+        let succeed = Command::SucceedMember { old: NodeId(2), new: NodeId(4), keep_old: false };
+        assert!(matches!(decide(&mut log, 5, Role::Node, succeed), Outcome::Confirmed { changed: true, .. }));
+
+        let outdated = choose_nodes(&lagging.0, image, |_| false).unwrap();
+        assert_eq!(outdated, [1, 2, 3].map(NodeId));
+        let refused = decide(&mut log, 6, Role::Clinician, open(&outdated));
+        assert!(is_placement_rejected(&refused), "{refused:?}");
+        let chosen = choose_nodes(&log.0, image, |_| false).unwrap();
+        assert_eq!(chosen, [1, 3, 4].map(NodeId));
+        assert_eq!(decide(&mut log, 6, Role::Clinician, open(&chosen)), refused, "the request has its answer");
+        for (number, changed) in [(7, true), (8, false)] {
+            let opened = decide(&mut log, number, Role::Clinician, open(&chosen));
+            assert_eq!(opened, Outcome::Confirmed { version: 0, changed, node: None });
+        }
+        assert!(!is_placement_rejected(&Outcome::Rejected(Rejection::TooManyUploads)));
+    }
+}

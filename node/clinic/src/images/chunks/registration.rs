@@ -1,0 +1,165 @@
+//! Opens this node's chunk directory and registers it in the log, which must happen before the node issues a receipt. The node
+//! registers again if the directory was lost or moved.
+//!
+//! A configured directory is usually on a disk of its own. If it is missing or empty, that disk may only be unmounted, so the node
+//! waits for it and does not fill the system disk with a new one.
+
+use super::local::LocalChunks;
+use crate::pipeline::handle::{Error, Requests, propose_as_node};
+use plantao_net::identity::Identity;
+use plantao_node_base::clock::SharedClock;
+use plantao_node_base::entropy::SharedEntropy;
+use plantao_node_base::work::blocking;
+use plantao_node_rules::{Command, Outcome, Rejection, ViewFault, rows};
+use plantao_node_store::chunks::{
+    ChunkDirectory, ChunkStore, DirectoryOptions, FileObserver, OpenStoreError, disk_identity,
+};
+use plantao_text::Phrase;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::sleep;
+use tracing::{info, warn};
+
+/// Interval between checks of the directory. A put into a lost directory fails even before the next check.
+const CHECK_INTERVAL: Duration = Duration::from_secs(2);
+/// Pause after a failed attempt, for instance while there is no leader.
+const RETRY_AFTER: Duration = Duration::from_millis(500);
+
+/// Everything that opens and registers the chunk directory.
+#[derive(Clone)]
+pub struct DirectoryRegistration {
+    pub requests: Requests,
+    pub identity: Identity,
+    pub chunks: LocalChunks,
+    pub options: DirectoryOptions,
+    /// The settings name the path, so it lies outside the data directory.
+    pub is_configured: bool,
+    pub workers: usize,
+    /// The storage medium that the configuration declares.
+    pub medium: String,
+    pub clock: SharedClock,
+    pub entropy: SharedEntropy,
+    pub observer: Option<Arc<dyn FileObserver>>,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum RegistrationError {
+    #[error("the directory cannot be examined")]
+    Inspect,
+    #[error("the directory is missing or empty, and its disk may not be mounted")]
+    Missing,
+    #[error(transparent)]
+    Open(#[from] OpenStoreError),
+    #[error(transparent)]
+    Propose(#[from] Error),
+    #[error("the cluster refuses this chunk directory: {0}")]
+    Refused(Rejection),
+}
+
+impl From<ViewFault> for RegistrationError {
+    fn from(fault: ViewFault) -> Self {
+        Self::Propose(fault.into())
+    }
+}
+
+impl DirectoryRegistration {
+    /// Opens the directory before the node serves, if that needs no other node. Images never stop the agenda, so a failure only
+    /// leaves the directory to [`Self::run`].
+    pub async fn open(&self) {
+        let this = self.clone();
+        drop(blocking(move || this.is_present().then(|| this.open_directory())).await);
+    }
+
+    /// Keeps the directory open and registered until the node stops.
+    pub async fn run(self) {
+        let mut last_logged = None;
+        loop {
+            let Err(error) = self.register_once().await else {
+                last_logged = None;
+                sleep(CHECK_INTERVAL).await;
+                continue;
+            };
+            let text = plantao_text::error_chain_text(&error).english();
+            // Every start begins with a wait for a leader or for this node's own row, so those errors are not logged.
+            if !matches!(error, RegistrationError::Propose(Error::Unavailable { .. } | Error::Busy | Error::Unknown))
+                && last_logged.as_ref() != Some(&text)
+            {
+                warn!(error = %text, "the chunk directory of this node does not count yet");
+                last_logged = Some(text);
+            }
+            sleep(RETRY_AFTER).await;
+        }
+    }
+
+    async fn register_once(&self) -> Result<(), RegistrationError> {
+        let (view, node) = (self.requests.view(), self.chunks.node());
+        if !self.on_disk(|this| Ok(this.is_present())).await? {
+            if rows::store(view, node)?.is_none() {
+                // Rows that are being rebuilt may still lack the directory that this node had.
+                self.requests.catch_up_committed().await?;
+            }
+            if rows::store(view, node)?.is_some() {
+                self.chunks.set_missing(Some(self.options.path.clone()));
+                return Err(RegistrationError::Missing);
+            }
+        }
+        let store = self.on_disk(Self::open_directory).await?;
+        let disk = self
+            .on_disk(|this| disk_identity::disk_id_of(&this.options.path).map_err(|_| RegistrationError::Inspect))
+            .await?;
+        let (incarnation, row) = (store.directory().incarnation(), rows::store(view, node)?);
+        if row
+            .as_ref()
+            .is_some_and(|row| row.incarnation == incarnation && row.disk == disk && row.medium == self.medium)
+        {
+            return Ok(());
+        }
+        if rows::node(view, node)?.is_none() {
+            return Err(Error::Unavailable { why: Phrase("request-node-not-registered") }.into());
+        }
+        let command = Command::RegisterStore { node, incarnation, disk, medium: self.medium.clone() };
+        match propose_as_node(&self.requests, &self.identity, command).await?.outcome {
+            // Another directory was registered since, so this one's receipts are void. Repair reverifies its chunks.
+            Outcome::Rejected(Rejection::StoreRefused) if !plantao_node_rules::layout::is_removed(view, node)? => {
+                warn!("a former chunk directory has returned, and is registered anew");
+                self.on_disk(move |_| Ok(store.directory().reset_incarnation()?)).await
+            }
+            Outcome::Rejected(rejection) => Err(RegistrationError::Refused(rejection)),
+            _ => {
+                info!(node = node.0, "the chunk directory counts");
+                Ok(())
+            }
+        }
+    }
+
+    /// Whether the directory may be opened without checking the rows. Blocks.
+    fn is_present(&self) -> bool {
+        !self.is_configured || ChunkDirectory::is_chunk_directory(&self.options.path)
+    }
+
+    /// Opens the directory, or reads it again if it was missing. Blocks.
+    fn open_directory(&self) -> Result<ChunkStore, RegistrationError> {
+        let store = match self.chunks.opened() {
+            Some(store) => store,
+            None => {
+                let Self { options, clock, entropy, observer, .. } = self.clone();
+                let directory = ChunkDirectory::open_with_observer(options, clock, entropy, observer)?;
+                self.chunks.open(ChunkStore::new(Arc::new(directory), self.workers))
+            }
+        };
+        let (directory, before) = (store.directory(), store.directory().incarnation());
+        if (self.chunks.missing_path().is_some() || !directory.is_intact()) && directory.reopen()? != before {
+            warn!(path = %directory.path().display(), "the chunk directory was lost; a new one takes its place");
+        }
+        self.chunks.set_missing(None);
+        Ok(store.clone())
+    }
+
+    async fn on_disk<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Self) -> Result<T, RegistrationError> + Send + 'static,
+    ) -> Result<T, RegistrationError> {
+        let this = self.clone();
+        blocking(move || work(&this)).await.map_err(|_| RegistrationError::Inspect)?
+    }
+}

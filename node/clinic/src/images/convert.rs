@@ -1,0 +1,291 @@
+//! Converts image requests between protobuf messages and domain types.
+
+use crate::grpc::convert::{
+    Checked, as_of, consent_id, image_id, invalid, optional, page_token, parse_page_token, patient_id, rejection,
+    unit_id, upload_id, wire,
+};
+use crate::grpc::convert::{outcome, time};
+use crate::grpc::validate::{NAME_CHARS_MAX, document, line};
+use crate::images::{
+    CopyReport, Error, ErrorClass, FinishResult, ImageReader, ImageVariant, NewUpload, UploadProgress,
+};
+use crate::pipeline::handle;
+use crate::pipeline::handle::{ImageContent, ReadPosition};
+use bytes::Bytes;
+use plantao_node_rules::clinic::images::{CHUNK_BYTES, ChunkHolders, CopyCounts, ImageStatus, MediaType, NewImage};
+use plantao_node_rules::command::Sealed;
+use plantao_node_rules::rows::{ImageCursor, ImageRow, UploadState};
+pub(super) use plantao_node_rules::{Actor, NodeId, UploadId};
+use plantao_node_rules::{AppointmentId, ImageId, ImportId, View};
+use plantao_node_store::chunks::content_type::ContentType;
+use plantao_proto::limits::DOCUMENT_BYTES_MAX;
+use plantao_proto::public::v1;
+use plantao_proto::refusal::coded_status;
+use plantao_text::Phrase;
+use tonic::{Code, Status};
+
+/// The limit on remarks in characters. Shorter remarks are still refused if their bytes do not fit into one frame.
+const REMARKS_CHARS_MAX: usize = 2_000;
+/// The limit on name, remarks and digest together, so that the padded frame stays within the size that the rules allow.
+const CONTENT_BYTES_MAX: usize = 3_700;
+
+/// Converts an error to a status with its error code, its remedy, and whether the request is known to have had no effect.
+pub fn status(error: &Error) -> Status {
+    let grpc = match (error, error.class()) {
+        (Error::Request(error), _) => return crate::grpc::convert::status(error),
+        (_, Some(ErrorClass::Invalid)) => Code::InvalidArgument,
+        (_, Some(ErrorClass::Resume | ErrorClass::NeedsOperator)) => Code::FailedPrecondition,
+        (_, Some(ErrorClass::Unavailable) | None) => Code::Unavailable,
+        (_, Some(ErrorClass::Busy)) => Code::ResourceExhausted,
+        (_, Some(ErrorClass::Denied)) => Code::PermissionDenied,
+        (_, Some(ErrorClass::NotFound)) => Code::NotFound,
+    };
+    coded_status(grpc, error, error.code(), true)
+}
+
+const MEDIA_TYPES: [(MediaType, v1::MediaType); 8] = [
+    (MediaType::Jpeg, v1::MediaType::Jpeg),
+    (MediaType::Png, v1::MediaType::Png),
+    (MediaType::Dicom, v1::MediaType::Dicom),
+    (MediaType::Webp, v1::MediaType::Webp),
+    (MediaType::Heic, v1::MediaType::Heic),
+    (MediaType::Tiff, v1::MediaType::Tiff),
+    (MediaType::Bmp, v1::MediaType::Bmp),
+    (MediaType::Document, v1::MediaType::Document),
+];
+
+fn media_type(value: i32) -> Checked<MediaType> {
+    let wanted = v1::MediaType::try_from(value).ok();
+    match MEDIA_TYPES.iter().find(|(_, wire)| Some(*wire) == wanted) {
+        Some((ours, _)) => Ok(*ours),
+        None => invalid("media_type", Phrase("service-not-supported-image-type")),
+    }
+}
+
+fn wire_media_type(media_type: MediaType) -> i32 {
+    MEDIA_TYPES.iter().find(|(ours, _)| *ours == media_type).map_or(0, |(_, wire)| (*wire).into())
+}
+
+fn wire_content_type(kind: ContentType) -> i32 {
+    match kind {
+        ContentType::Jpeg => v1::MediaType::Jpeg,
+        ContentType::Png => v1::MediaType::Png,
+        ContentType::Dicom => v1::MediaType::Dicom,
+        ContentType::Webp => v1::MediaType::Webp,
+        ContentType::Heic => v1::MediaType::Heic,
+        ContentType::Tiff => v1::MediaType::Tiff,
+        ContentType::Bmp => v1::MediaType::Bmp,
+        ContentType::Document => v1::MediaType::Document,
+    }
+    .into()
+}
+
+pub(super) fn sha256(field: &'static str, bytes: &[u8]) -> Checked<[u8; 32]> {
+    match bytes.try_into() {
+        Ok(digest) => Ok(digest),
+        Err(_) => invalid(field, Phrase("service-must-32-bytes")),
+    }
+}
+
+pub(crate) fn begin(request: &v1::BeginUploadRequest, import: Option<ImportId>) -> Checked<NewUpload> {
+    if request.bytes == 0 {
+        return invalid("bytes", Phrase("service-must-not-zero"));
+    }
+    let digest = optional(&request.sha256, |bytes| sha256("sha256", bytes))?;
+    let visit = optional(&request.visit_id, |bytes| crate::grpc::convert::appointment_id("visit_id", bytes))?;
+    let content = ImageContent {
+        name: line("name", &request.name, 0, NAME_CHARS_MAX)?,
+        remarks: line("remarks", &request.remarks, 0, REMARKS_CHARS_MAX)?,
+        sha256: digest.map(|digest| digest.to_vec()).unwrap_or_default(),
+        document: optional(&request.document, |bytes| document("document", bytes, 0, DOCUMENT_BYTES_MAX))?
+            .map(Into::into),
+    };
+    if content.name.len() + content.remarks.len() > CONTENT_BYTES_MAX {
+        return invalid("remarks", Phrase("service-too-long-together-with-name"));
+    }
+    // Only a document may omit an id. For an image, an empty id is parsed anyway, so that the error names the field.
+    let is_given = |id: &Bytes| !id.is_empty() || request.media_type() != v1::MediaType::Document;
+    // Only an import may add images without a consent.
+    let has_consent = is_given(&request.consent_id) && !(request.consent_id.is_empty() && import.is_some());
+    let image = NewImage {
+        image: image_id("image_id", &request.image_id)?,
+        patient: is_given(&request.patient_id).then(|| patient_id("patient_id", &request.patient_id)).transpose()?,
+        unit: unit_id("unit_id", &request.unit_id)?,
+        visit,
+        consent: has_consent.then(|| consent_id("consent_id", &request.consent_id)).transpose()?,
+        kind: request.kind.clone(),
+        media_type: media_type(request.media_type)?,
+        bytes: request.bytes,
+        taken_at: time("taken_ms", request.taken_ms)?,
+        content: Sealed::default(),
+        tokens: None,
+    };
+    Ok(NewUpload { upload: upload_id("upload_id", &request.upload_id)?, image, content })
+}
+
+pub(super) fn upload(bytes: &[u8]) -> Checked<UploadId> {
+    upload_id("upload_id", bytes)
+}
+
+pub(super) fn image(bytes: &[u8]) -> Checked<ImageId> {
+    image_id("image_id", bytes)
+}
+
+pub(super) fn patient(bytes: &[u8]) -> Checked<plantao_node_rules::PatientId> {
+    patient_id("patient_id", bytes)
+}
+
+pub(super) fn variant(value: i32) -> Checked<ImageVariant> {
+    match v1::ImageVariant::try_from(value) {
+        Ok(v1::ImageVariant::Unspecified | v1::ImageVariant::Original) => Ok(ImageVariant::Original),
+        Ok(v1::ImageVariant::Thumbnail) => Ok(ImageVariant::Thumbnail),
+        Err(_) => invalid("variant", Phrase("service-not-variant-version-knows")),
+    }
+}
+
+pub(crate) fn cursor(token: &[u8]) -> Checked<Option<ImageCursor>> {
+    Ok(parse_page_token(token)?.map(|(at, id)| ImageCursor { at, image: ImageId::from_bytes(id) }))
+}
+
+pub(super) fn token(item: &(ImageId, ImageRow)) -> Bytes {
+    page_token(item.1.taken_at, item.0.as_bytes())
+}
+
+pub(super) fn wire_upload(view: UploadProgress) -> v1::Upload {
+    let state = match view.state {
+        UploadState::Open => v1::UploadState::Open,
+        UploadState::Committed(_) => v1::UploadState::Committed,
+        UploadState::Closed => v1::UploadState::Closed,
+    };
+    v1::Upload {
+        id: wire(view.upload.as_bytes()),
+        image_id: wire(view.image.as_bytes()),
+        state: state.into(),
+        chunk_bytes: CHUNK_BYTES,
+        chunk_count: view.chunks,
+        next_sequence: view.next,
+        lease_until_ms: view.lease_until.millis(),
+        sites: view.sites,
+        waiting_for_off_site: view.waits_for_off_site,
+    }
+}
+
+/// Builds the response to a `FinishUpload` that is still waiting for a copy at another site.
+fn waiting(view: UploadProgress) -> v1::ImageWaiting {
+    let message = match view.waits_for_off_site {
+        _ if view.next < view.chunks => "waiting for the remaining chunks: send them with Upload",
+        true => "waiting for off-site",
+        false => "waiting for a second site",
+    };
+    v1::ImageWaiting { upload: Some(wire_upload(view)), retry_after_ms: 500, message: message.to_owned() }
+}
+
+pub(super) fn finished(finished: FinishResult, view: &dyn View, node: NodeId) -> Checked<v1::FinishUploadResponse> {
+    use v1::finish_upload_response::Result as Wire;
+    let result = match finished {
+        FinishResult::Committed { written, id, row, content, reading } => Wire::Committed(v1::ImageCommitted {
+            as_of: as_of(&reading, node),
+            outcome: outcome(written),
+            image: Some(wire_image(id, &row, Some(&content), view)?),
+        }),
+        FinishResult::Waiting(view) => Wire::Waiting(waiting(view)),
+        FinishResult::Rejected(refused) => Wire::Rejection(rejection(&refused)),
+    };
+    Ok(v1::FinishUploadResponse { result: Some(result) })
+}
+
+/// Builds the response to a call that ended before the whole image had arrived.
+pub(super) fn unfinished(view: UploadProgress) -> v1::FinishUploadResponse {
+    v1::FinishUploadResponse { result: Some(v1::finish_upload_response::Result::Waiting(waiting(view))) }
+}
+
+pub(crate) fn wire_image(
+    id: ImageId,
+    row: &ImageRow,
+    content: Option<&ImageContent>,
+    view: &dyn View,
+) -> Checked<v1::Image> {
+    let holders = ChunkHolders::read(view).map_err(handle::Error::State)?;
+    let copies = CopyCounts::read_for(view, &holders, row.upload).map_err(handle::Error::State)?;
+    let status = match copies.status(&holders) {
+        _ if row.is_in_outbox() => v1::ImageStatus::Unspecified,
+        ImageStatus::AtRisk => v1::ImageStatus::AtRisk,
+        ImageStatus::Committed => v1::ImageStatus::Committed,
+        ImageStatus::Replicated => v1::ImageStatus::Replicated,
+        ImageStatus::Protected => v1::ImageStatus::Protected,
+    };
+    let visit_id = row.visit.as_ref().map(|visit: &AppointmentId| wire(visit.as_bytes())).unwrap_or_default();
+    Ok(v1::Image {
+        id: wire(id.as_bytes()),
+        provisional: row.is_in_outbox(),
+        document: Bytes::new(),
+        replaced_by_id: Bytes::new(),
+        preliminary: content.is_some_and(ImageContent::is_preliminary),
+        upload_id: wire(row.upload.as_bytes()),
+        patient_id: row.patient.map(|patient| wire(patient.as_bytes())).unwrap_or_default(),
+        unit_id: wire(row.unit.as_bytes()),
+        visit_id,
+        consent_id: row.consent.map(|consent| wire(consent.as_bytes())).unwrap_or_default(),
+        kind: row.kind.clone(),
+        media_type: wire_media_type(row.media_type),
+        bytes: row.bytes,
+        taken_ms: row.taken_at.millis(),
+        committed_ms: row.committed_at.millis(),
+        sender_id: wire(row.sent_by.as_bytes()),
+        thumbnail: row.thumbnail,
+        status: status.into(),
+        copies: copies.copies,
+        sites: copies.sites,
+        off_site: copies.off_site,
+        sha256: content.map(|content| Bytes::copy_from_slice(&content.sha256)).unwrap_or_default(),
+        name: content.map(|content| content.name.clone()).unwrap_or_default(),
+        remarks: content.map(|content| content.remarks.clone()).unwrap_or_default(),
+    })
+}
+
+pub(super) fn header(
+    id: ImageId,
+    reader: &ImageReader,
+    reading: &ReadPosition,
+    view: &dyn View,
+    node: NodeId,
+) -> Checked<v1::ImageHeader> {
+    Ok(v1::ImageHeader {
+        as_of: as_of(reading, node),
+        image: Some(wire_image(id, &reader.row, Some(&reader.content), view)?),
+        media_type: wire_content_type(reader.content_type),
+        bytes: reader.bytes,
+        offset: reader.offset,
+        length: reader.length,
+    })
+}
+
+pub(super) fn copy(report: CopyReport) -> v1::ImageCopy {
+    v1::ImageCopy {
+        node_id: report.node.0,
+        site: report.site,
+        country: report.country,
+        medium: report.medium,
+        off_site: report.is_off_site,
+        placed: report.is_placed,
+        receipt: report.has_receipt,
+        chunks: report.chunks,
+        good: report.good,
+        bad: report.bad,
+        unknown: report.unknown,
+    }
+}
+
+/// Like [`wire_image`], but adds the sender's document and the file that replaces this image.
+pub(crate) fn wire_image_with_details(
+    id: ImageId,
+    row: &ImageRow,
+    content: Option<&ImageContent>,
+    requests: &handle::Requests,
+) -> Checked<v1::Image> {
+    Ok(v1::Image {
+        document: content.map(|content| Bytes::copy_from_slice(content.document())).unwrap_or_default(),
+        replaced_by_id: requests.replacement_of(id, row)?.map(|newer| wire(newer.as_bytes())).unwrap_or_default(),
+        ..wire_image(id, row, content, requests.view())?
+    })
+}

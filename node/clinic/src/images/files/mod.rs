@@ -1,0 +1,5 @@
+//! Lists, withdraws and restores images and documents.
+
+mod convert;
+pub mod list;
+mod service;

@@ -1,0 +1,32 @@
+//! Lists, withdraws and restores images and documents.
+
+use super::convert::{query, removal_draft, restoration_draft, wire_file, withdrawal_draft};
+use crate::grpc::PublicServices;
+use crate::grpc::convert::Checked;
+use crate::grpc::{convert, to_status};
+use crate::writes;
+use plantao_proto::public::v1;
+use tonic::{Request, Response, Status};
+
+writes! {
+    FileService for PublicServices;
+    withdraw_file: WithdrawFileRequest -> WithdrawFileResponse, "WithdrawFile", withdrawal_draft;
+    remove_file: RemoveFileRequest -> RemoveFileResponse, "RemoveFile", removal_draft;
+    restore_file: RestoreFileRequest -> RestoreFileResponse, "RestoreFile", restoration_draft;
+    ;
+    async fn list_files(
+        &self,
+        request: Request<v1::ListFilesRequest>,
+    ) -> Result<Response<v1::ListFilesResponse>, Status> {
+        let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
+        let query = query(request.get_ref()).map_err(to_status)?;
+        let page = requests.files(&actor, query).await.map_err(to_status)?;
+        let files = page.files.into_iter().map(|file| wire_file(file, &requests));
+        let next = page.next.map(|next| convert::page_token(next.at, next.image.as_bytes()));
+        Ok(Response::new(v1::ListFilesResponse {
+            as_of: convert::as_of(&reading, requests.node()),
+            files: files.collect::<Checked<_>>().map_err(to_status)?,
+            next_page_token: next.unwrap_or_default(),
+        }))
+    }
+}

@@ -1,0 +1,175 @@
+//! The report on image copies for operators. It has each node's totals from the rows, plus the node's own figures about
+//! its directory if the node answers at once.
+
+use super::ChunkMaintenance;
+use super::backlog::{Backlog, LinkRate, estimate_backlog};
+use crate::images::chunks::convert::HeldReport;
+use crate::pipeline::handle::Error;
+use plantao_node_rules::rows::{ChunkTotals, ImagesHead, PAGE_ROWS_MAX};
+use plantao_node_rules::{NodeId, rows};
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+/// Timeout for another node's report on its chunks. It is short so that a status request finishes within a second.
+const ANSWER_TIME_MAX: Duration = Duration::from_millis(250);
+
+/// The copies of one node.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct NodeCopies {
+    pub node: NodeId,
+    /// The storage medium, as the node registered it.
+    pub medium: String,
+    /// The amount that committed images place on the node.
+    pub expected: ChunkTotals,
+    /// The part of `expected` that has a receipt.
+    pub received: ChunkTotals,
+    /// The part of `expected` that has no receipt, and the time to fetch it, estimated from this node's view of the links.
+    pub backlog: Backlog,
+    /// The node's own figures about its directory; `None` if it did not answer in time.
+    pub directory: Option<DirectoryState>,
+}
+
+/// The figures that a node reports about its own chunk directory.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct DirectoryState {
+    pub chunks: u64,
+    pub bytes: u64,
+    /// Time since the least recently verified chunk was verified.
+    pub oldest_check_age: Duration,
+    /// Bad copies that were found since the node started.
+    pub bad: u64,
+}
+
+/// The report on all images of the cluster.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ImagesReport {
+    /// Cluster-wide totals.
+    pub head: ImagesHead,
+    /// The nodes with a registered directory, in order.
+    pub nodes: Vec<NodeCopies>,
+    /// Whether this node has a directory that can be used.
+    pub has_directory: bool,
+    /// The number of chunks that this node lacks and that no node could supply.
+    pub without_source: u64,
+}
+
+impl ChunkMaintenance {
+    /// Builds the current report. It waits briefly for the other nodes' figures.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub async fn report(&self) -> Result<ImagesReport, Error> {
+        let mut report = self.rows_report(|_| true)?;
+        // A hung node must not slow down the status of the others.
+        let nodes = report
+            .nodes
+            .iter()
+            .map(|copies| copies.node)
+            .filter(|node| self.requests.consensus().reachability().silent_for(node.0).is_none())
+            .collect();
+        let mut query_directories = self.query_directories(nodes).await;
+        for copies in &mut report.nodes {
+            copies.directory = query_directories.remove(&copies.node);
+        }
+        Ok(report)
+    }
+
+    /// Builds the report for this node alone, without asking other nodes.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn own_report(&self) -> Result<ImagesReport, Error> {
+        let us = self.chunks.node();
+        let mut report = self.rows_report(|node| node == us)?;
+        if let Some(own) = report.nodes.first_mut() {
+            own.directory = self.own_directory();
+        }
+        Ok(report)
+    }
+
+    /// Estimates the time until the first node with a backlog has fetched all its chunks, from this node's view of the links.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn time_to_next_site(&self) -> Result<Option<Duration>, Error> {
+        let behind = self.rows_report(|_| true)?.nodes.into_iter().filter(|node| node.backlog.amount.bytes > 0);
+        Ok(behind.filter_map(|node| node.backlog.time).min())
+    }
+
+    fn rows_report(&self, wanted: impl Fn(NodeId) -> bool) -> Result<ImagesReport, Error> {
+        let state = &**self.chunks.state();
+        let head = rows::images_head(state)?;
+        let stores = plantao_node_rules::ops::members::rows::stores(state, None, PAGE_ROWS_MAX)?;
+        let live: Vec<_> = stores.into_iter().filter(|(_, row)| row.retired_at.is_none()).collect();
+        let us = self.chunks.node();
+        let bandwidth = self.peers.bandwidth();
+        let calendars: BTreeMap<NodeId, _> = live.iter().map(|(node, _)| (*node, bandwidth.calendar(*node))).collect();
+        let rate = |node: NodeId| {
+            let calendar = calendars.get(&node).filter(|_| node != us)?;
+            Some(LinkRate { calendar, measured: bandwidth.throughput(node) })
+        };
+        let nodes = live.iter().filter(|(node, _)| wanted(*node)).map(|(node, row)| {
+            // This node can fetch from any other node. Another node's backlog is estimated from this node's link to it.
+            let over: Vec<LinkRate<'_>> = if *node == us {
+                live.iter().filter_map(|(other, _)| rate(*other)).collect()
+            } else {
+                rate(*node).into_iter().collect()
+            };
+            NodeCopies {
+                node: *node,
+                medium: row.medium.clone(),
+                expected: row.expected,
+                received: row.received,
+                backlog: estimate_backlog(row, &over, bandwidth.minute()),
+                directory: None,
+            }
+        });
+        let nodes = nodes.collect();
+        let without_source = self.counters.without_source();
+        Ok(ImagesReport { head, nodes, has_directory: self.chunks.store().is_some(), without_source })
+    }
+
+    /// Returns the figures of this node's chunk directory.
+    pub fn own_directory(&self) -> Option<DirectoryState> {
+        let counters = self.chunks.store()?.directory().stats();
+        let now = self.requests.clock().now().millis();
+        let age = counters.held.oldest_check.map_or(0, |at| now.saturating_sub(at.millis()));
+        Some(DirectoryState {
+            chunks: counters.held.count,
+            bytes: counters.held.bytes,
+            oldest_check_age: Duration::from_millis(u64::try_from(age).unwrap_or(0)),
+            bad: counters.bad.iter().sum(),
+        })
+    }
+
+    async fn query_directories(&self, nodes: Vec<NodeId>) -> BTreeMap<NodeId, DirectoryState> {
+        let us = self.chunks.node();
+        let mut asked = JoinSet::new();
+        for node in nodes.into_iter().filter(|node| *node != us && self.peers.is_reachable(*node)) {
+            let peers = self.peers.clone();
+            asked.spawn(async move { (node, timeout(ANSWER_TIME_MAX, peers.held(node)).await) });
+        }
+        let mut found: BTreeMap<NodeId, DirectoryState> =
+            self.own_directory().map(|own| (us, own)).into_iter().collect();
+        while let Some(answer) = asked.join_next().await {
+            if let Ok((node, Ok(Ok(report)))) = answer {
+                found.insert(node, DirectoryState::from_report(&report));
+            }
+        }
+        found
+    }
+}
+
+impl DirectoryState {
+    fn from_report(report: &HeldReport) -> Self {
+        let ages = report.partitions.iter().map(|partition| partition.oldest_check_age);
+        Self {
+            chunks: report.partitions.iter().map(|partition| partition.count).sum(),
+            bytes: report.partitions.iter().map(|partition| partition.bytes).sum(),
+            oldest_check_age: ages.max().unwrap_or_default(),
+            bad: report.bad,
+        }
+    }
+}

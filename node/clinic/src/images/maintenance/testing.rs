@@ -1,0 +1,163 @@
+//! Fixtures for the tests in this folder: rows as the commands would have written them, and chunk directories with real files.
+#![allow(clippy::unwrap_used)]
+
+use plantao_node_base::clock::SystemClock;
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_rules::clinic::images::{ChunkEntry, MediaType, part_digest};
+use plantao_node_rules::cluster::NodeRow;
+use plantao_node_rules::rows::{
+    ChunkRow, ChunkTotals, ExpectedPartRow, ImageRow, PartId, PartRow, ReceiptRow, StoreRef, StoreRow, TombstoneRow,
+    UploadRow, UploadState,
+};
+use plantao_node_rules::{rows, *};
+use plantao_node_store::chunks::{ChunkDirectory, ChunkStore, DirectoryOptions};
+use plantao_node_store::crypto::chunk_id;
+use std::path::Path;
+use std::sync::Arc;
+
+pub(crate) const US: NodeId = NodeId(1);
+
+pub fn at(millis: i64) -> ClusterTime {
+    ClusterTime::from_millis(millis).unwrap()
+}
+
+pub fn incarnation(n: u8) -> StoreIncarnation {
+    StoreIncarnation::from_bytes([n; 16])
+}
+
+pub fn upload(n: u8) -> UploadId {
+    UploadId::from_bytes([n; 16])
+}
+
+pub(crate) fn patient(n: u8) -> PatientId {
+    PatientId::from_bytes([n; 16])
+}
+
+pub fn store(home: &Path) -> ChunkStore {
+    let options = DirectoryOptions { path: home.join("chunks"), reserve_bytes: 0 };
+    let directory = ChunkDirectory::open(options, Arc::new(SystemClock), Arc::new(SystemEntropy)).unwrap();
+    ChunkStore::new(Arc::new(directory), 2)
+}
+
+/// Bytes of a chunk, different for each number.
+pub fn chunk(n: u8) -> (ChunkId, Vec<u8>) {
+    let bytes = vec![n; 200];
+    (chunk_id(&bytes), bytes)
+}
+
+/// Returns the row of a one-byte upload whose image has the same id.
+pub fn upload_row(id: UploadId, of: PatientId, state: UploadState, placement: &[NodeId]) -> UploadRow {
+    UploadRow {
+        image: ImageId::from_bytes(*id.as_bytes()),
+        patient: Some(of),
+        unit: UnitId::default(),
+        visit: None,
+        consent: Some(ConsentId::default()),
+        kind: "before".to_owned(),
+        media_type: MediaType::Jpeg,
+        bytes: 1,
+        taken_at: at(0),
+        content: command::Sealed::default(),
+        placement: placement.to_vec(),
+        opened_at: at(0),
+        opened_by: ActorId::default(),
+        lease_until: at(0),
+        state,
+    }
+}
+
+/// A state made of rows.
+#[derive(Default, Clone)]
+pub(crate) struct Rows(pub(crate) MemView);
+
+impl Rows {
+    fn put<T: minicbor::Encode<()>>(&mut self, key: Vec<u8>, row: &T) {
+        self.0.write(&Changes::from([(key, Some(base::codec::encode_row(row)))]));
+    }
+
+    /// Adds a node with a registered chunk directory.
+    pub(crate) fn holder(&mut self, node: u64, site: &str, keyed: bool, directory: StoreIncarnation) {
+        let description = plantao_node_rules::cluster::NodeDescription {
+            name: format!("node-{node}"),
+            site: site.to_owned(),
+            country: "BR".to_owned(),
+            medium: "ssd".to_owned(),
+            peer_address: "127.0.0.1:1".to_owned(),
+            keyed,
+            voter: true,
+        };
+        self.put(rows::node_key(NodeId(node)), &NodeRow { description, joined_at: at(0), root_handed: true });
+        let row = StoreRow {
+            incarnation: directory,
+            disk: DiskId::from_bytes([u8::try_from(node).unwrap(); 32]),
+            medium: "ssd".to_owned(),
+            registered_at: at(0),
+            retired_at: None,
+            expected: ChunkTotals::default(),
+            received: ChunkTotals::default(),
+        };
+        self.put(rows::store_key(NodeId(node)), &row);
+    }
+
+    pub(crate) fn upload(&mut self, id: UploadId, of: PatientId, state: UploadState, placement: &[NodeId]) {
+        self.put(rows::upload_key(id), &upload_row(id, of, state, placement));
+        if state == UploadState::Open {
+            self.0.write(&Changes::from([(rows::upload_by_patient_key(of, id), Some(Vec::new()))]));
+        }
+    }
+
+    /// Adds a part of an upload with these chunks.
+    pub(crate) fn part(&mut self, of: PartId, chunks: &[ChunkId]) {
+        let entries: Vec<ChunkEntry> =
+            chunks.iter().map(|chunk| ChunkEntry { chunk: *chunk, stored_bytes: 200 }).collect();
+        for chunk in chunks {
+            self.put(rows::chunk_key(*chunk, of), &ChunkRow { stored_bytes: 200 });
+        }
+        let digest = part_digest(of.upload, of.part, &entries);
+        self.put(rows::part_key(of), &PartRow { chunks: entries, digest, epoch: 0 });
+    }
+
+    /// Adds a committed image of one part that is placed on this node. `received` is the directory that gave a receipt, if any.
+    pub(crate) fn image(&mut self, n: u8, committed: i64, chunks: &[ChunkId], received: Option<StoreIncarnation>) {
+        let of = PartId { upload: upload(n), part: 0 };
+        self.upload(of.upload, patient(n), UploadState::Committed(at(committed)), &[US]);
+        self.part(of, chunks);
+        let row = ExpectedPartRow { chunks: u32::try_from(chunks.len()).unwrap(), bytes: 200, received };
+        self.put(rows::expected_key(US, at(committed), of), &row);
+        if let Some(incarnation) = received {
+            self.receipt(of, US, incarnation);
+        }
+    }
+
+    /// Adds a file of a restic repository that this node should hold and lacks.
+    pub(crate) fn backup(&mut self, n: u8, committed: i64, chunks: &[ChunkId]) {
+        self.image(n, committed, chunks, None);
+        let row = upload_row(upload(n), patient(n), UploadState::Committed(at(committed)), &[US]);
+        self.put(rows::upload_key(upload(n)), &UploadRow { patient: None, media_type: MediaType::Backup, ..row });
+    }
+
+    /// Adds a committed image that is placed on these nodes, without its parts.
+    pub(crate) fn committed(&mut self, n: u8, placement: &[NodeId]) {
+        let row = upload_row(upload(n), patient(n), UploadState::Committed(at(1)), placement);
+        self.put(rows::upload_key(upload(n)), &row);
+        self.put(rows::image_key(row.image), &ImageRow::of(upload(n), &row, at(1)));
+    }
+
+    pub(crate) fn receipt(&mut self, of: PartId, node: NodeId, incarnation: StoreIncarnation) {
+        self.put(rows::receipt_key(of, node), &ReceiptRow { incarnation, gc_epoch: 0, at: at(0) });
+    }
+
+    pub(crate) fn tombstone(
+        &mut self,
+        chunk: ChunkId,
+        epoch: u64,
+        made: i64,
+        of: Option<PatientId>,
+        waiting: StoreRef,
+    ) {
+        self.put(
+            rows::tombstone_key(chunk),
+            &TombstoneRow { epoch, at: at(made), patient: of, waiting: vec![waiting] },
+        );
+    }
+}

@@ -1,0 +1,145 @@
+//! Uploads the outbox's files as ordinary uploads, after all its other requests. An image's id makes a second attempt harmless.
+//!
+//! If the cluster has refused the booking that a file names as its visit, the file enters without a visit.
+
+use crate::images::error::Error;
+use crate::images::{FinishResult, Images};
+use crate::outbox::{FileParts, OutboxEntry, QueuedEntry, WaitingFile, derived_id};
+use crate::pipeline::handle;
+use crate::pipeline::handle::node_envelope;
+use plantao_node_base::entropy::random;
+use plantao_node_rules::clinic::images::NewImage;
+use plantao_node_rules::clinic::provisional::{DeliveryVerdict, has_lost_access};
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::DeliveryState;
+use plantao_node_rules::{ImageId, Rejection, UploadId, rows};
+use plantao_text::Phrase;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tracing::warn;
+
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+/// Longest backoff between attempts. The pauses grow because each failed attempt adds an audit trail entry.
+const PAUSE_MAX: Duration = Duration::from_secs(60);
+
+/// Delivers files, and carries out people's decisions about held files, until the node stops.
+pub async fn deliver_files(images: Images) {
+    let (requests, mut pause) = (images.requests().clone(), CHECK_INTERVAL);
+    loop {
+        sleep(pause).await;
+        let mut failure = None;
+        for waiting in requests.files_to_deliver() {
+            failure = images.process_waiting_file(&waiting).await.err().or(failure);
+        }
+        pause = match failure.filter(|_| requests.has_majority()) {
+            Some(error) => {
+                warn!(%error, code = error.code(), "a file in the outbox is not delivered yet");
+                (pause * 2).min(PAUSE_MAX)
+            }
+            None => CHECK_INTERVAL,
+        };
+    }
+}
+
+impl Images {
+    async fn process_waiting_file(&self, waiting: &Arc<QueuedEntry>) -> Result<(), Error> {
+        let requests = self.requests();
+        let entry = requests.with_unique_id(&waiting.entry)?;
+        let fate = || Ok::<_, Error>(rows::request_result(requests.view(), entry.origin.request)?.map(|row| row.state));
+        if let (before @ (None | Some(DeliveryState::Resolved)), Some(file)) = (fate()?, entry.file())
+            && requests.has_majority()
+        {
+            let verdict = self.deliver_file(&entry, (FileParts::of(&waiting.entry, file), file), before).await?;
+            requests.note_delivery(self.identity(), &entry, verdict).await?;
+            if before.is_none() {
+                requests.count_delivered(&entry)?;
+            }
+        }
+        match fate()? {
+            None | Some(DeliveryState::Resolved) => requests.set_file_held(waiting, false).await?,
+            Some(DeliveryState::Held { .. }) => requests.set_file_held(waiting, true).await?,
+            Some(DeliveryState::Confirmed { .. } | DeliveryState::Discarded | DeliveryState::Refused { .. }) => {
+                requests.remove_delivered(waiting).await?
+            }
+        }
+        Ok(())
+    }
+
+    async fn deliver_file(
+        &self,
+        entry: &OutboxEntry,
+        (parts, file): (FileParts, &WaitingFile),
+        before: Option<DeliveryState>,
+    ) -> Result<DeliveryVerdict, Error> {
+        let (requests, is_approved) = (self.requests(), before.is_some());
+        let (view, hold) = (requests.view(), |code| Ok(requests.hold_as_pending(entry, code, None)?));
+        requests.catch_up_committed().await?;
+        let mut image =
+            if is_approved { requests.as_approved(&file.image)? } else { requests.without_lost_visit(&file.image)? };
+        // The unit and the cluster may have used one id for different files. On approval, the unit's file gets a derived id.
+        let own = ImageId::from_bytes(derived_id("beside", &[entry.origin.request.as_bytes()]));
+        for id in [image.image, own] {
+            image.image = id;
+            let Some(row) = rows::image(view, id)? else { break };
+            match requests.is_same_file(&image, &row, &file.found.sha256) {
+                Ok(true) => return Ok(DeliveryVerdict::Confirmed(1)),
+                Ok(false) if is_approved && id != own => {}
+                Ok(false) => return hold(Rejection::Exists { what: ObjectKind::Image }.code()),
+                Err(error) if error.is_final() => return hold(error.code()),
+                Err(error) => return Err(error.into()),
+            }
+        }
+        if let Some(rejection) = image.refusal(view, requests.consensus().cluster_time(), &entry.actor)? {
+            return hold(rejection.code());
+        }
+        if !is_approved && has_lost_access(view, &entry.actor, &entry.origin.certificate)? {
+            return hold(Rejection::NeedsApproval.code());
+        }
+        match self.upload_parts(entry, (parts, file), image).await {
+            Ok(()) => Ok(DeliveryVerdict::Confirmed(1)),
+            Err(Error::Request(error @ (handle::Error::Damaged | handle::Error::Erased))) => hold(error.code()),
+            // If the rules reject the file permanently, the checks above find that on the next attempt.
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Resumes the upload that has claimed the image, which may be the client's own upload from before the unit was cut off.
+    async fn upload_parts(
+        &self,
+        entry: &OutboxEntry,
+        (parts, file): (FileParts, &WaitingFile),
+        image: NewImage,
+    ) -> Result<(), Error> {
+        let (requests, entropy, actor) = (self.requests(), &*self.0.parts.entropy, entry.actor);
+        let upload =
+            rows::image_claim(requests.view(), image.image)?.unwrap_or_else(|| UploadId::from_bytes(random(entropy)));
+        let command = self.open_command(upload, image, &file.content).await?;
+        let intent = node_envelope(self.node(), actor, command, requests.consensus().cluster_time(), entropy);
+        let written = self.propose_intent(Ok(intent)).await?.written;
+        let opened = self.progress_after_intent(upload, &written).await?;
+        written.confirmed()?;
+        let mut next = opened.map_or(0, |view| view.next);
+        while next < file.chunks() {
+            if !requests.has_majority() {
+                return Err(handle::Error::Unavailable { why: Phrase("request-node-cut-off-again") }.into());
+            }
+            let mut taking = self.receive(&actor, upload).await?;
+            while next < file.chunks()
+                && Instant::now() < taking.deadline()
+                && taking.receive(next, requests.read_part(&parts, next).await?).await?
+            {
+                next += 1;
+            }
+            next = taking.wait_until_durable().await?.next;
+        }
+        let sha256 = file.found.sha256.as_slice().try_into().map_err(|_| handle::Error::Damaged)?;
+        match self.finish(actor, upload, sha256, file.image.bytes).await? {
+            FinishResult::Committed { .. } => Ok(()),
+            FinishResult::Waiting(_) => {
+                Err(handle::Error::Unavailable { why: Phrase("request-no-second-site-file") }.into())
+            }
+            FinishResult::Rejected(rejection) => Err(Error::Refused(rejection)),
+        }
+    }
+}

@@ -1,0 +1,157 @@
+//! Receives a file into the outbox, one chunk per call. The file gets the same checks as an upload.
+
+use crate::images::error::Error;
+use crate::images::uploads::session::{ingest_error, is_photograph_in_disguise};
+use crate::images::uploads::thumbnails::THUMBNAIL_TIME_MAX;
+use crate::images::{Images, NewUpload, content_type};
+use crate::outbox::{FileParts, WaitingFile};
+use crate::pipeline::handle;
+use crate::pipeline::handle::{Caller, ImageDigests, Requests, WriteResult};
+use bytes::Bytes;
+use plantao_node_base::work;
+use plantao_node_rules::clinic::images::{FRAME_BYTES, NewImage, stored_bytes};
+use plantao_node_rules::{Actor, RequestId};
+use plantao_node_store::chunks::ingest::{Chunker, DeclaredImage, IngestError};
+use plantao_node_store::chunks::thumbnail::SOURCE_BYTES_MAX;
+use plantao_text::Phrase;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use tokio::time::timeout;
+
+/// Limit on the files that are received at once. Each holds up to one chunk in memory.
+const INTAKES_MAX: usize = 32;
+
+/// The chunk of a file that one call sends.
+pub struct FileChunk {
+    pub request: RequestId,
+    pub file: NewUpload,
+    pub sequence: u32,
+    /// Empty data only asks which chunk comes next.
+    pub data: Bytes,
+}
+
+pub enum IntakeProgress {
+    /// The client must send this chunk next.
+    Next(u32),
+    Answered(WriteResult),
+    /// The node can reach the cluster, so the client must use an ordinary upload.
+    UploadInstead,
+}
+
+/// The running hash of one file, with the digest that its sender declared.
+type Intake = Arc<tokio::sync::Mutex<Option<(Chunker, [u8; 32])>>>;
+
+#[derive(Default)]
+pub(in crate::images) struct Intakes(Mutex<BTreeMap<RequestId, Intake>>);
+
+impl Intakes {
+    /// Returns a file's intake. At the limit, an idle file is evicted, and its sender must start again.
+    fn of(&self, request: RequestId) -> Result<Intake, Error> {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if all.len() >= INTAKES_MAX && !all.contains_key(&request) {
+            let idle = all.iter().find(|(_, intake)| Arc::strong_count(intake) == 1).map(|(request, _)| *request);
+            all.remove(&idle.ok_or(Error::Busy)?);
+        }
+        Ok(Arc::clone(all.entry(request).or_default()))
+    }
+
+    fn end(&self, request: RequestId) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(&request);
+    }
+}
+
+impl Images {
+    /// # Errors
+    /// See [`Error`].
+    pub async fn receive_provisional(&self, caller: &Caller, chunk: FileChunk) -> Result<IntakeProgress, Error> {
+        let requests = self.requests().with_view_for(caller);
+        if !requests.is_local() {
+            return Ok(IntakeProgress::UploadInstead);
+        }
+        let actor = requests.caller(caller).await?;
+        let Some(actor) = requests.provisional_file_actor(&actor, &chunk.file.image)? else {
+            return Ok(IntakeProgress::UploadInstead);
+        };
+        if chunk.data.is_empty() {
+            return Ok(IntakeProgress::Next(0));
+        }
+        if let Some(written) =
+            requests.answer_for_known_file(chunk.request, &actor, &chunk.file.image, &chunk.file.content.sha256)?
+        {
+            return Ok(IntakeProgress::Answered(written));
+        }
+        // A separate task does the work, so a disconnecting client cannot leave the running hash out of step with the parts.
+        let (images, sender) = (self.with_requests(requests), (actor, caller.leaf.serial.clone()));
+        work::spawn(async move { images.store_chunk(sender, chunk).await }).await.map_err(|_| Error::Busy)?
+    }
+
+    async fn store_chunk(&self, sender: (Actor, String), chunk: FileChunk) -> Result<IntakeProgress, Error> {
+        let FileChunk { request, file: NewUpload { image, content, .. }, sequence, data } = chunk;
+        let (requests, parts) = (self.requests(), FileParts { request, unit: image.unit, bytes: image.bytes });
+        let sha256 = <[u8; 32]>::try_from(content.sha256.as_slice())
+            .map_err(|_| handle::Error::Invalid { field: "file.sha256", why: Phrase("request-missing") })?;
+        check_chunk(&image, sequence, &data)?;
+        let intake = self.0.waiting.of(request)?;
+        let mut intake = intake.lock().await;
+        let chunker = match intake.take().filter(|(_, declared)| *declared == sha256) {
+            _ if sequence == 0 => {
+                let declared = DeclaredImage {
+                    bytes: image.bytes,
+                    content_type: content_type(image.media_type),
+                    sha256: Some(sha256),
+                };
+                Chunker::new(declared).map_err(|error| ingest_error(error, 0))?
+            }
+            Some((chunker, _)) if sequence == requests.next_part(&parts) => chunker,
+            known => {
+                *intake = known;
+                return Ok(IntakeProgress::Next(if intake.is_some() { requests.next_part(&parts) } else { 0 }));
+            }
+        };
+        let chunker = hash(chunker, data.clone()).await?.map_err(|error| ingest_error(error, sequence))?;
+        requests.write_part(&parts, sequence, &data).await?;
+        if chunker.bytes() < image.bytes {
+            *intake = Some((chunker, sha256));
+            return Ok(IntakeProgress::Next(sequence + 1));
+        }
+        self.0.waiting.end(request);
+        let whole = chunker.finish(None).map_err(|error| ingest_error(error, sequence))?;
+        let export_sha256 = whole.export_sha256.map(|digest| digest.to_vec()).unwrap_or_default();
+        let found = ImageDigests { sha256: whole.sha256.to_vec(), export_sha256 };
+        let mut file = WaitingFile { image, content, found, thumbnail_bytes: None };
+        if let Ok(Some(small)) = timeout(THUMBNAIL_TIME_MAX, self.thumbnail_of(requests, &parts, &file)).await {
+            requests.write_part(&parts, file.chunks(), &small).await?;
+            file.thumbnail_bytes = u32::try_from(small.len()).ok();
+        }
+        Ok(IntakeProgress::Answered(requests.enqueue_file(request, sender, file).await?))
+    }
+
+    async fn thumbnail_of(&self, requests: &Requests, parts: &FileParts, file: &WaitingFile) -> Option<Vec<u8>> {
+        if file.image.bytes > SOURCE_BYTES_MAX as u64
+            || !self.thumbnailer().can_decode(content_type(file.image.media_type))
+        {
+            return None;
+        }
+        let mut making = self.thumbnailer().turn().await.ok()?.start().ok()?;
+        for number in 0..file.chunks() {
+            making.feed(&requests.read_part(parts, number).await.ok()?).await.ok()?;
+        }
+        Some(making.finish().await.ok()?.to_vec())
+    }
+}
+
+fn check_chunk(image: &NewImage, sequence: u32, data: &[u8]) -> Result<(), Error> {
+    let expected = stored_bytes(image.bytes, sequence.into()).map_or(0, |stored| (stored - FRAME_BYTES) as usize);
+    if data.len() != expected {
+        return Err(Error::ChunkLength { sequence, bytes: data.len(), expected });
+    }
+    if sequence == 0 && is_photograph_in_disguise(image.category(), &image.kind, data) {
+        return Err(Error::Photograph);
+    }
+    Ok(())
+}
+
+async fn hash(mut chunker: Chunker, data: Bytes) -> Result<Result<Chunker, IngestError>, Error> {
+    let hashing = work::blocking(move || chunker.push(&data, |_| Ok::<_, IngestError>(())).map(|()| chunker));
+    hashing.await.map_err(|_| Error::Busy)
+}

@@ -1,0 +1,335 @@
+//! The public service that uploads, reads and verifies images.
+
+use super::convert;
+use crate::grpc::{PublicServices, caller_allowing_token, convert as common};
+use crate::images::{Error, Images, UploadProgress, UploadSlot};
+use crate::pipeline::handle;
+use futures_util::{Stream, StreamExt};
+use plantao_node_base::work;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::put_image_request::Part;
+use plantao_proto::rpc;
+use plantao_text::Phrase;
+use prost::Message as _;
+use std::pin::Pin;
+use tokio::time::timeout_at;
+use tonic::{Request, Response, Status, Streaming};
+
+#[derive(Clone)]
+pub struct ImageServices {
+    common: PublicServices,
+    images: Images,
+}
+
+impl ImageServices {
+    pub fn new(images: Images) -> Self {
+        Self { common: PublicServices::new(images.requests().clone()), images }
+    }
+
+    fn node(&self) -> convert::NodeId {
+        self.images.requests().node()
+    }
+
+    async fn actor<T>(&self, request: &Request<T>) -> Result<convert::Actor, Status> {
+        let who = &caller_allowing_token(request)?;
+        self.images.requests().writing_program(who).await.map_err(request_error_status)?;
+        self.images.requests().caller(who).await.map_err(request_error_status)
+    }
+}
+
+pub(crate) fn to_status(error: Error) -> Status {
+    match error {
+        Error::Request(error) => crate::grpc::to_status(error),
+        error => convert::status(&error),
+    }
+}
+
+fn request_error_status(error: handle::Error) -> Status {
+    crate::grpc::to_status(error)
+}
+
+/// Returns the next message of an upload stream, or `None` when the stream ends or its time is up.
+async fn next_message<M>(stream: &mut Streaming<M>, receiver: &mut UploadSlot) -> Result<Option<M>, Status> {
+    let deadline = receiver.deadline();
+    tokio::select! {
+        biased;
+        () = receiver.superseded() => Err(to_status(Error::Superseded)),
+        message = timeout_at(deadline, stream.message()) => message.unwrap_or(Ok(None)),
+    }
+}
+
+fn wrong_upload_error() -> Status {
+    request_error_status(handle::Error::Invalid { field: "upload_id", why: Phrase("service-not-of-first-message") })
+}
+
+impl rpc::public::ImageService for ImageServices {
+    async fn begin_upload(
+        &self,
+        request: Request<v1::BeginUploadRequest>,
+    ) -> Result<Response<v1::BeginUploadResponse>, Status> {
+        let who = caller_allowing_token(&request)?;
+        let message = request.into_inner();
+        let now = self.images.requests().clock().now();
+        let header = common::header(message.header.as_ref(), now).map_err(request_error_status)?;
+        let begin = convert::begin(&message, who.import).map_err(request_error_status)?;
+        self.images
+            .requests()
+            .check_upload_of_program(&who, begin.image.patient)
+            .await
+            .map_err(request_error_status)?;
+        let canonical = message.encode_to_vec();
+        let (written, view) = self.images.begin(&who, header, &canonical, begin).await.map_err(to_status)?;
+        let upload = view.map(convert::wire_upload);
+        Ok(Response::new(v1::BeginUploadResponse { outcome: common::outcome(written), upload }))
+    }
+
+    async fn upload(
+        &self,
+        request: Request<Streaming<v1::UploadRequest>>,
+    ) -> Result<Response<v1::UploadResponse>, Status> {
+        let actor = self.actor(&request).await?;
+        let mut stream = request.into_inner();
+        let Some(first) = stream.message().await? else {
+            return Err(request_error_status(handle::Error::Invalid {
+                field: "upload_id",
+                why: Phrase("request-missing"),
+            }));
+        };
+        let upload = convert::upload(&first.upload_id).map_err(request_error_status)?;
+        let mut receiver = self.images.receive(&actor, upload).await.map_err(to_status)?;
+        let mut message = Some(first);
+        while let Some(v1::UploadRequest { upload_id, sequence, data }) = message {
+            if !upload_id.is_empty() && upload_id != upload.as_bytes().as_slice() {
+                return Err(wrong_upload_error());
+            }
+            if !receiver.receive(sequence, data).await.map_err(to_status)? {
+                break;
+            }
+            message = next_message(&mut stream, &mut receiver).await?;
+        }
+        let view = receiver.wait_until_durable().await.map_err(to_status)?;
+        Ok(Response::new(v1::UploadResponse { upload: Some(convert::wire_upload(view)) }))
+    }
+
+    async fn upload_status(
+        &self,
+        request: Request<v1::UploadStatusRequest>,
+    ) -> Result<Response<v1::UploadStatusResponse>, Status> {
+        let actor = self.actor(&request).await?;
+        let upload = convert::upload(&request.get_ref().upload_id).map_err(request_error_status)?;
+        let view = self.images.upload_status(&actor, upload).await.map_err(to_status)?;
+        Ok(Response::new(v1::UploadStatusResponse { upload: Some(convert::wire_upload(view)) }))
+    }
+
+    async fn finish_upload(
+        &self,
+        request: Request<v1::FinishUploadRequest>,
+    ) -> Result<Response<v1::FinishUploadResponse>, Status> {
+        let actor = self.actor(&request).await?;
+        let finished = self.finish(actor, request.get_ref()).await?;
+        Ok(Response::new(finished))
+    }
+
+    async fn abandon_upload(
+        &self,
+        request: Request<v1::AbandonUploadRequest>,
+    ) -> Result<Response<v1::AbandonUploadResponse>, Status> {
+        let who = caller_allowing_token(&request)?;
+        let message = request.into_inner();
+        let now = self.images.requests().clock().now();
+        let header = common::header(message.header.as_ref(), now).map_err(request_error_status)?;
+        let upload = convert::upload(&message.upload_id).map_err(request_error_status)?;
+        let canonical = message.encode_to_vec();
+        self.images.requests().writing_program(&who).await.map_err(request_error_status)?;
+        let written = self.images.abandon(&who, header, &canonical, upload).await.map_err(to_status)?;
+        Ok(Response::new(v1::AbandonUploadResponse { outcome: common::outcome(written) }))
+    }
+
+    async fn put_image(
+        &self,
+        request: Request<Streaming<v1::PutImageRequest>>,
+    ) -> Result<Response<v1::PutImageResponse>, Status> {
+        let who = caller_allowing_token(&request)?;
+        let actor = self.actor(&request).await?;
+        let mut stream = request.into_inner();
+        let Some(v1::PutImageRequest { part: Some(Part::Begin(message)) }) = stream.message().await? else {
+            return Err(out_of_order_error());
+        };
+        let now = self.images.requests().clock().now();
+        let header = common::header(message.header.as_ref(), now).map_err(request_error_status)?;
+        let begin = convert::begin(&message, who.import).map_err(request_error_status)?;
+        self.images
+            .requests()
+            .check_upload_of_program(&who, begin.image.patient)
+            .await
+            .map_err(request_error_status)?;
+        let upload = begin.upload;
+        let canonical = message.encode_to_vec();
+        let (announced, receiver) = self.images.begin_pipelined(&who, header, &canonical, begin).await;
+        let ahead = match receiver {
+            Some(receiver) => Some(store_chunks(&mut stream, upload, receiver).await?),
+            None => None,
+        };
+        let (written, view) = announced.outcome().await.map_err(to_status)?;
+        let begun = common::outcome(written);
+        let Some(view) = view else { return Ok(Response::new(v1::PutImageResponse { begun, finished: None })) };
+        let end = match ahead {
+            Some(end) => end,
+            None if view.next == view.chunks => discard_chunks(&mut stream, view).await?,
+            None => {
+                let receiver = self.images.receive(&actor, upload).await.map_err(to_status)?;
+                store_chunks(&mut stream, upload, receiver).await?
+            }
+        };
+        let finished = match end {
+            ChunkStreamEnd::Finish(message) => self.finish(actor, &message).await?,
+            ChunkStreamEnd::Unfinished(view) => convert::unfinished(view),
+        };
+        Ok(Response::new(v1::PutImageResponse { begun, finished: Some(finished) }))
+    }
+
+    async fn get_image(&self, request: Request<v1::GetImageRequest>) -> Result<Response<v1::GetImageResponse>, Status> {
+        let (requests, (actor, reading)) = self.common.open_read(&request, request.get_ref().read.as_ref()).await?;
+        let id = convert::image(&request.get_ref().image_id).map_err(request_error_status)?;
+        let (row, content) = self.images.with_requests(requests.clone()).image(&actor, id).await.map_err(to_status)?;
+        let state = requests.view();
+        let image = convert::wire_image(id, &row, Some(&content), state).map_err(request_error_status)?;
+        Ok(Response::new(v1::GetImageResponse { as_of: common::as_of(&reading, self.node()), image: Some(image) }))
+    }
+
+    async fn list_images(
+        &self,
+        request: Request<v1::ListImagesRequest>,
+    ) -> Result<Response<v1::ListImagesResponse>, Status> {
+        let (requests, (actor, reading)) = self.common.open_read(&request, request.get_ref().read.as_ref()).await?;
+        let message = request.get_ref();
+        let (size, token) = common::page(message.page.as_ref()).map_err(request_error_status)?;
+        let after = convert::cursor(&token).map_err(request_error_status)?;
+        let patient = convert::patient(&message.patient_id).map_err(request_error_status)?;
+        let order = common::order(message.newest_first);
+        let found = requests.images(&actor, patient, order, after, size).await.map_err(request_error_status)?;
+        let next_page_token = common::next_page_token_of(&found, size, convert::token);
+        let state = requests.view();
+        let in_use = found.iter().filter(|(_, row)| row.withdrawal.is_none());
+        let images = in_use.map(|(id, row)| convert::wire_image(*id, row, None, state));
+        let images = images.collect::<Result<_, _>>().map_err(request_error_status)?;
+        let as_of = common::as_of(&reading, self.node());
+        Ok(Response::new(v1::ListImagesResponse { as_of, images, next_page_token }))
+    }
+
+    type ReadImageStream = Pin<Box<dyn Stream<Item = Result<v1::ReadImageResponse, Status>> + Send>>;
+
+    async fn read_image(
+        &self,
+        request: Request<v1::ReadImageRequest>,
+    ) -> Result<Response<Self::ReadImageStream>, Status> {
+        use v1::read_image_response::Part;
+        let (who, message) = (caller_allowing_token(&request)?, request.get_ref());
+        let (requests, (actor, reading)) = self.common.open_read_for(&who, message.read.as_ref()).await?;
+        let id = convert::image(&message.image_id).map_err(request_error_status)?;
+        requests.check_download_of_program(&who, id).await.map_err(request_error_status)?;
+        let variant = convert::variant(message.variant).map_err(request_error_status)?;
+        let reader = match message.copy_request {
+            0 => {
+                self.images
+                    .with_requests(requests.clone())
+                    .read(&actor, id, variant, message.offset, message.length)
+                    .await
+            }
+            number => self.images.read_for_copy(&actor, id, number, (message.offset, message.length)).await,
+        };
+        let reader = reader.map_err(to_status)?;
+        let state = requests.view();
+        let header = convert::header(id, &reader, &reading, state, self.node()).map_err(request_error_status)?;
+        let answer = |part| v1::ReadImageResponse { part: Some(part) };
+        let first = futures_util::stream::iter([Ok(answer(Part::Header(header)))]);
+        let rest = reader.into_stream().map(move |piece| piece.map(|data| answer(Part::Data(data))).map_err(to_status));
+        Ok(Response::new(Box::pin(first.chain(rest))))
+    }
+
+    async fn verify_image(
+        &self,
+        request: Request<v1::VerifyImageRequest>,
+    ) -> Result<Response<v1::VerifyImageResponse>, Status> {
+        let (actor, reading) = self.common.begin_read(&request, request.get_ref().read.as_ref()).await?;
+        let id = convert::image(&request.get_ref().image_id).map_err(request_error_status)?;
+        let verified = self.images.verify(&actor, id).await.map_err(to_status)?;
+        let state = &**self.images.requests().state();
+        let image =
+            convert::wire_image(id, &verified.row, Some(&verified.content), state).map_err(request_error_status)?;
+        Ok(Response::new(v1::VerifyImageResponse {
+            as_of: common::as_of(&reading, self.node()),
+            image: Some(image),
+            whole: verified.is_intact,
+            copies: verified.copies.into_iter().map(convert::copy).collect(),
+        }))
+    }
+}
+
+/// How the stream of chunks in one call ended.
+enum ChunkStreamEnd {
+    /// The sender ended the stream with a `Finish` message.
+    Finish(v1::FinishUploadRequest),
+    /// The stream ended without a `Finish` message, or before all chunks had arrived.
+    Unfinished(UploadProgress),
+}
+
+/// Stores the incoming chunks, up to the `Finish` message.
+async fn store_chunks(
+    stream: &mut Streaming<v1::PutImageRequest>,
+    upload: convert::UploadId,
+    mut receiver: UploadSlot,
+) -> Result<ChunkStreamEnd, Status> {
+    while let Some(part) = next_message(stream, &mut receiver).await?.and_then(|message| message.part) {
+        match part {
+            Part::Chunk(v1::UploadRequest { upload_id, sequence, data }) => {
+                if !upload_id.is_empty() && upload_id != upload.as_bytes().as_slice() {
+                    return Err(wrong_upload_error());
+                }
+                if !receiver.receive(sequence, data).await.map_err(to_status)? {
+                    break;
+                }
+            }
+            Part::Finish(message) => return Ok(ChunkStreamEnd::Finish(message)),
+            Part::Begin(_) => return Err(out_of_order_error()),
+        }
+    }
+    Ok(ChunkStreamEnd::Unfinished(receiver.wait_until_durable().await.map_err(to_status)?))
+}
+
+/// Discards the incoming chunks up to the `Finish` message, because an earlier call has already delivered them all.
+async fn discard_chunks(
+    stream: &mut Streaming<v1::PutImageRequest>,
+    view: UploadProgress,
+) -> Result<ChunkStreamEnd, Status> {
+    while let Some(part) = stream.message().await?.and_then(|message| message.part) {
+        match part {
+            Part::Chunk(_) => {}
+            Part::Finish(message) => return Ok(ChunkStreamEnd::Finish(message)),
+            Part::Begin(_) => return Err(out_of_order_error()),
+        }
+    }
+    Ok(ChunkStreamEnd::Unfinished(view))
+}
+
+fn out_of_order_error() -> Status {
+    request_error_status(handle::Error::Invalid { field: "part", why: Phrase("service-out-of-order") })
+}
+
+impl ImageServices {
+    async fn finish(
+        &self,
+        actor: convert::Actor,
+        message: &v1::FinishUploadRequest,
+    ) -> Result<v1::FinishUploadResponse, Status> {
+        common::header(message.header.as_ref(), self.images.requests().clock().now()).map_err(request_error_status)?;
+        let upload = convert::upload(&message.upload_id).map_err(request_error_status)?;
+        let sha256 = convert::sha256("sha256", &message.sha256).map_err(request_error_status)?;
+        // The commit runs in its own task, because a client that disconnects halfway would leave the outcome unknown.
+        let (images, bytes) = (self.images.clone(), message.bytes);
+        let finishing = work::spawn(async move { images.finish(actor, upload, sha256, bytes).await });
+        let finished = finishing.await.map_err(|_| request_error_status(handle::Error::Unknown))?.map_err(to_status)?;
+        let state = &**self.images.requests().state();
+        convert::finished(finished, state, self.node()).map_err(request_error_status)
+    }
+}

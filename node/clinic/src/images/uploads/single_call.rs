@@ -1,0 +1,99 @@
+//! Uploads an image that arrives in a single call. The node encrypts and writes the chunks while the upload's intent is still
+//! being committed.
+//!
+//! ```text
+//! begin ─► would the rules take it, by the rows here? ─ yes ─► session ─► chunks, receipts ─┐
+//!        └► intent in the log ───────────────────────────────────────────────── opened ─────┴► finish, as ever
+//! ```
+//! The node acknowledges nothing earlier than usual: the commit still needs the intent and receipts from two sites. If
+//! the log rejects the intent, no row refers to the chunks, and garbage collection removes them as orphans.
+
+use super::steps::{IntentOutcome, NewUpload, UploadProgress, UploadSlot};
+use crate::images::Images;
+use crate::images::error::Error;
+use crate::pipeline::handle;
+use crate::pipeline::handle::{Caller, RequestHeader, WriteResult};
+use plantao_node_base::work;
+use plantao_node_rules::command::Envelope;
+use plantao_node_rules::{Outcome, Overlay, UploadId, rows};
+use std::sync::Arc;
+
+/// An upload intent that was proposed and has no outcome yet.
+pub struct PendingIntent {
+    images: Images,
+    upload: UploadId,
+    /// The task that proposes the intent. It continues if the client disconnects.
+    writing: work::TaskHandle<Result<WriteResult, Error>>,
+}
+
+impl PendingIntent {
+    /// Returns the intent's outcome and, if it was confirmed, the upload's progress.
+    ///
+    /// # Errors
+    /// As [`Images::begin`].
+    pub async fn outcome(self) -> Result<(WriteResult, Option<UploadProgress>), Error> {
+        let written = self.writing.await.map_err(|_| handle::Error::Unknown)??;
+        let view = self.images.progress_after_intent(self.upload, &written).await?;
+        Ok((written, view))
+    }
+}
+
+impl Images {
+    /// Proposes an upload's intent like [`Images::begin`], but does not wait for the outcome. Also returns the right to
+    /// send chunks at once, unless this node expects the intent to be rejected.
+    pub async fn begin_pipelined(
+        &self,
+        caller: &Caller,
+        header: RequestHeader,
+        canonical: &[u8],
+        begin: NewUpload,
+    ) -> (PendingIntent, Option<UploadSlot>) {
+        let upload = begin.upload;
+        let intent = self.build_intent(caller, header, canonical, begin).await;
+        let slot = match &intent {
+            Ok(intent) => self.early_slot(upload, intent).await,
+            Err(_) => None,
+        };
+        let (images, session) = (self.clone(), slot.as_ref().map(UploadSlot::session));
+        let writing = work::spawn(async move {
+            let answer = images.propose_intent(intent).await;
+            if let Some(session) = session {
+                // The session is dropped if the intent was rejected, has an unknown outcome, or was opened by another call,
+                // perhaps with another placement.
+                let is_opened = matches!(&answer, Ok(answer) if is_opened(&answer.written.outcome));
+                if !is_opened || !matches!(images.insert_session(Arc::clone(&session)), Ok((_, true))) {
+                    images.drop_session(&session);
+                } else if let Ok(IntentOutcome { moved_to: Some(nodes), .. }) = &answer {
+                    images.set_target_nodes(&session, nodes);
+                }
+            }
+            answer.map(|answer| answer.written)
+        });
+        (PendingIntent { images: self.clone(), upload, writing }, slot)
+    }
+
+    /// The right to send chunks before the intent is committed. `None` if this node's rows would reject the intent or
+    /// already have it, or if the call would have to wait. Other calls do not see the session until the intent is
+    /// committed.
+    async fn early_slot(&self, upload: UploadId, intent: &Envelope) -> Option<UploadSlot> {
+        if self.known_session(upload).is_some() {
+            return None;
+        }
+        let permit = Arc::clone(self.intakes()).try_acquire_owned().ok()?;
+        let predicted = self.requests().dry_run(intent).ok()?;
+        if !is_opened(&predicted.outcome) {
+            return None;
+        }
+        let mut view = Overlay::new(&**self.requests().state());
+        view.write(predicted.changes);
+        let row = rows::upload(&view, upload).ok()??;
+        let session = self.new_session(upload, row, true).await.ok()?;
+        let intake = Arc::clone(&session.intake).try_lock_owned().ok()?;
+        self.start_senders(&session);
+        Some(self.new_slot(session, intake, permit))
+    }
+}
+
+fn is_opened(outcome: &Outcome) -> bool {
+    matches!(outcome, Outcome::Confirmed { changed: true, .. })
+}

@@ -1,0 +1,291 @@
+//! Converts the messages of imports.
+
+use super::{
+    Comparison, ENCAIXE_REASON, ImportDraft, ImportedBooking, ImportsPage, ItemComparison, ItemKind, ItemQuery,
+    ItemToCompare, RecordWithoutId, UndoPart, UndoResult,
+};
+use crate::agenda::booked_service::SERVICE_CHARS_MAX;
+use crate::grpc::convert;
+use crate::grpc::convert::{Checked, invalid, optional, parse_id_bytes, wire};
+use crate::grpc::validate::{REASON_CHARS_MAX, cpf, document, line};
+use crate::pipeline::handle::Draft;
+use bytes::Bytes;
+use plantao_node_rules::clinic::consents::NoteObjection;
+use plantao_node_rules::clinic::imports::{EVERY_MS_MAX, KeepReason, NoteImport, NoteLabel, is_source_name};
+use plantao_node_rules::rows::ItemCursor;
+use plantao_node_rules::{Actor, ClusterTime, Command, ImportId, PatientId, UnitId};
+use plantao_proto::imports::COMPARED_MAX;
+use plantao_proto::limits::APPOINTMENT_DOCUMENT_BYTES_MAX;
+use plantao_proto::public::v1;
+use plantao_text::Phrase;
+
+// The agenda must recognise the overbooking (encaixe) reason that importers send.
+const _: () = assert!(ENCAIXE_REASON.eq_ignore_ascii_case(plantao_proto::imports::ENCAIXE_REASON));
+
+pub(super) fn source(field: &'static str, name: &str) -> Checked<String> {
+    if is_source_name(name) { Ok(name.to_owned()) } else { invalid(field, Phrase("service-up-to-32-letters")) }
+}
+
+pub(super) fn note_draft(request: &v1::NoteImportRequest) -> Checked<Draft> {
+    let Some(import) = &request.import else { return invalid("import", Phrase("request-missing")) };
+    match import.every_ms {
+        Some(1..) if import.source.is_empty() => {
+            return invalid("import.every_ms", Phrase("service-needs-name-of-source"));
+        }
+        None | Some(0..=EVERY_MS_MAX) => {}
+        Some(_) => return invalid("import.every_ms", Phrase("service-negative-or-more-than-366")),
+    }
+    Ok(Draft::Plain(Command::NoteImport(NoteImport {
+        import: convert::import_id("import.id", &import.id)?,
+        source: source("import.source", &import.source)?,
+        is_update: import.is_update,
+        // A source file can carry any export time, and an invalid time must not stop the import.
+        exported_at: ClusterTime::from_millis(import.exported_ms).filter(|at| at.millis() > 0),
+        every_ms: import.every_ms,
+        is_finished: import.is_finished,
+        problems: import.problems,
+    })))
+}
+
+pub(super) fn objection_draft(request: &v1::NoteObjectionRequest) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::NoteObjection(NoteObjection {
+        patient: convert::patient_id("patient_id", &request.patient_id)?,
+        unit: convert::unit_id("unit_id", &request.unit_id)?,
+    })))
+}
+
+pub(super) fn label_draft(request: &v1::NoteLabelRequest) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::NoteLabel(NoteLabel {
+        import: convert::import_id("import_id", &request.import_id)?,
+        label: convert::patient_id("label_id", &request.label_id)?,
+        patient: convert::patient_id("patient_id", &request.patient_id)?,
+    })))
+}
+
+fn booking(booking: Option<&v1::Booking>) -> Checked<ImportedBooking> {
+    let Some(booking) = booking else { return invalid("booking", Phrase("request-missing")) };
+    Ok(ImportedBooking {
+        patient: convert::patient_id("booking.patient_id", &booking.patient_id)?,
+        slot: convert::slot(booking.slot.as_ref())?,
+        state: convert::state(booking.state)?,
+        is_confirmed: booking.confirmed,
+        service: line("booking.service", &booking.service, 0, SERVICE_CHARS_MAX)?,
+    })
+}
+
+pub(crate) fn put_draft(request: &v1::PutAppointmentRequest) -> Checked<ImportDraft> {
+    let document = document("document", &request.document, 0, APPOINTMENT_DOCUMENT_BYTES_MAX)?;
+    Ok(ImportDraft::Put {
+        id: convert::appointment_id("appointment_id", &request.appointment_id)?,
+        seen_version: request.seen_version,
+        booking: booking(request.booking.as_ref())?,
+        encaixe_reason: convert::encaixe_reason(&request.encaixe_reason)?,
+        document: if request.seen_version == 0 || request.replaces_document { document } else { Vec::new() },
+    })
+}
+
+pub(super) fn retraction_draft(request: &v1::RetractItemRequest) -> Checked<ImportDraft> {
+    let (seen_version, reason) = (request.seen_version, line("reason", &request.reason, 1, REASON_CHARS_MAX)?);
+    Ok(match request.kind() {
+        v1::ItemKind::Record => {
+            ImportDraft::RetractRecord { id: convert::record_id("id", &request.id)?, seen_version, reason }
+        }
+        v1::ItemKind::Consent => {
+            ImportDraft::RetractConsent { id: convert::consent_id("id", &request.id)?, seen_version, reason }
+        }
+        v1::ItemKind::Block => ImportDraft::RetractBlock(convert::appointment_id("id", &request.id)?),
+        _ => return invalid("kind", Phrase("service-not-record")),
+    })
+}
+
+/// Returns the name of the source, and the queries about its items.
+pub(super) fn queries(request: &v1::CompareItemsRequest) -> Checked<(String, Vec<ItemQuery>)> {
+    if request.items.len() > COMPARED_MAX {
+        return invalid("items", Phrase("service-more-than-500-2"));
+    }
+    Ok((source("source", &request.source)?, request.items.iter().map(query).collect::<Checked<_>>()?))
+}
+
+fn query(item: &v1::ItemQuery) -> Checked<ItemQuery> {
+    let wanted = match item.kind() {
+        v1::ItemKind::Patient => {
+            let (name, birth_date) = (item.name.clone(), item.birth_date.clone());
+            let (cpf, phone) = (cpf("items.cpf", &item.cpf)?, line("items.phone", &item.phone, 0, 64)?);
+            ItemToCompare::Patient { cpf, phone, name, birth_date }
+        }
+        v1::ItemKind::Record => {
+            let patient = Some(&item.patient_id).filter(|id| !id.is_empty());
+            ItemToCompare::Record {
+                patient: patient.map(|id| convert::patient_id("items.patient_id", id)).transpose()?,
+                nameless: item.nameless.as_ref().map(nameless).transpose()?,
+            }
+        }
+        v1::ItemKind::Consent => ItemToCompare::Consent,
+        v1::ItemKind::Appointment => ItemToCompare::Booking(booking(item.booking.as_ref())?),
+        v1::ItemKind::Block => {
+            let (resource, during, reason) = convert::block_parts(item.block.as_ref())?;
+            ItemToCompare::Block { resource, during, reason }
+        }
+        v1::ItemKind::Image => ItemToCompare::File(ItemKind::Image),
+        v1::ItemKind::Document => ItemToCompare::File(ItemKind::Document),
+        v1::ItemKind::Objection => ItemToCompare::Objection,
+        v1::ItemKind::Unspecified => return invalid("items.kind", Phrase("service-not-kind-version-knows")),
+    };
+    let sha256 = if matches!(wanted, ItemToCompare::Booking(_)) { &item.details_sha256 } else { &item.sha256 };
+    if !matches!(sha256.len(), 0 | 32) {
+        return invalid("items.sha256", Phrase("service-must-32-bytes"));
+    }
+    Ok(ItemQuery {
+        id: parse_id_bytes("items.id", &item.id)?,
+        unit: optional(&item.unit_id, |id| convert::unit_id("items.unit_id", id))?,
+        sha256: sha256.to_vec(),
+        wanted,
+    })
+}
+
+fn nameless(record: &v1::NamelessRecord) -> Checked<RecordWithoutId> {
+    Ok(RecordWithoutId {
+        patient: convert::patient_id("items.nameless.patient_id", &record.patient_id)?,
+        kind: line("items.nameless.kind", &record.kind, 1, 64)?,
+        authored_at: convert::time("items.nameless.authored_ms", record.authored_ms)?,
+        essence: document("items.nameless.essence_sha256", &record.essence_sha256, 32, 32)?,
+    })
+}
+
+fn wire_patient(id: Option<PatientId>) -> Bytes {
+    id.map(|id| wire(id.as_bytes())).unwrap_or_default()
+}
+
+fn wire_unit(id: Option<UnitId>) -> Bytes {
+    id.map(|id| wire(id.as_bytes())).unwrap_or_default()
+}
+
+pub(super) fn comparison(comparison: Comparison, actor: &Actor) -> v1::CompareItemsResponse {
+    v1::CompareItemsResponse {
+        as_of: None,
+        findings: comparison.findings.into_iter().map(finding).collect(),
+        keeps_imports: true,
+        holds_items: true,
+        knows_privacy: true,
+        may_encaixe: comparison.may_encaixe,
+        may_register_places: comparison.may_register_places,
+        own_unit_id: wire_unit(actor.unit),
+    }
+}
+
+fn finding(found: ItemComparison) -> v1::ItemFinding {
+    if found.is_denied {
+        return v1::ItemFinding { is_denied: true, ..v1::ItemFinding::default() };
+    }
+    let (record_kind, authored_at) = found.record.unwrap_or_default();
+    let holders = found.holders.iter().map(|holder| v1::Holder {
+        id: wire(holder.id.as_bytes()),
+        resource: convert::resource(holder.resource).kind,
+        is_block: holder.is_block,
+        is_of_source: holder.is_of_source,
+    });
+    v1::ItemFinding {
+        id: wire(&found.id),
+        is_denied: false,
+        exists: found.exists,
+        is_same: found.is_same,
+        is_changed_by_staff: found.is_changed_by_staff,
+        is_of_source: found.is_of_source,
+        version: found.version,
+        patient_id: wire_patient(found.patient),
+        unit_id: wire_unit(found.unit),
+        is_withdrawn: found.is_withdrawn,
+        record_kind,
+        authored_ms: authored_at.millis(),
+        cpf_holder_id: wire_patient(found.cpf_holder),
+        slot: found.slot.as_ref().map(convert::wire_slot),
+        holders: holders.collect(),
+        is_erased: found.named.is_erased,
+        is_erased_person: found.is_erased_person,
+        noted_patient_ids: found.named.others.iter().map(|id| wire(id.as_bytes())).collect(),
+        is_shared: found.named.is_shared,
+        has_phone: found.has_phone,
+        is_dismissed: found.is_dismissed,
+        is_in_doubt: found.named.is_in_doubt,
+        alike: found
+            .similar_records
+            .into_iter()
+            .map(|(id, has_essence)| v1::AlikeRecord { id: wire(id.as_bytes()), has_essence })
+            .collect(),
+    }
+}
+
+pub(super) fn import_cursor(token: &[u8]) -> Checked<Option<(ClusterTime, ImportId)>> {
+    Ok(convert::parse_page_token(token)?.map(|(begun_at, id)| (begun_at, ImportId::from_bytes(id))))
+}
+
+pub(super) fn imports(page: ImportsPage, now: ClusterTime) -> v1::ListImportsResponse {
+    let imports = page.imports.into_iter().map(|(id, row)| v1::Import {
+        id: wire(id.as_bytes()),
+        source: row.source,
+        is_update: row.is_update,
+        exported_ms: row.exported_at.map_or(0, ClusterTime::millis),
+        every_ms: None,
+        is_finished: row.is_finished,
+        problems: row.problems,
+        begun_ms: row.started_at.millis(),
+        created: row.created,
+        changed: row.changed,
+        undone_ms: row.undone_at.map_or(0, ClusterTime::millis),
+        author_name: page.authors.get(&row.author.id).cloned().unwrap_or_default(),
+    });
+    let sources = page.sources.into_iter().map(|(name, row)| v1::RegularSource {
+        name,
+        every_ms: row.every_ms,
+        last_ms: row.last.millis(),
+        is_late: row.is_late(now),
+    });
+    v1::ListImportsResponse {
+        as_of: None,
+        imports: imports.collect(),
+        next_page_token: page.next.map(|(at, id)| convert::page_token(at, id.as_bytes())).unwrap_or_default(),
+        sources: sources.collect(),
+    }
+}
+
+pub(super) fn item_cursor(token: &[u8]) -> Checked<ItemCursor> {
+    let parts = token.split_first().and_then(|(stage, number)| Some((*stage, number.try_into().ok()?)));
+    match parts {
+        Some((stage, number)) => Ok(ItemCursor { stage, number: u64::from_be_bytes(number) }),
+        None => invalid("token", Phrase("service-not-value-cluster-returned")),
+    }
+}
+
+pub(super) fn undo_part(part: UndoPart) -> v1::UndoImportResponse {
+    let counts = part.counts.into_iter().map(|((kind, step), tally)| v1::UndoCount {
+        kind: wire_kind(kind).into(),
+        step: wire_step(step).into(),
+        count: tally.count,
+        ids: tally.ids.iter().map(wire).collect(),
+    });
+    let token = |at: ItemCursor| Bytes::from([&[at.stage][..], &at.number.to_be_bytes()].concat());
+    v1::UndoImportResponse { counts: counts.collect(), next_token: part.next.map(token).unwrap_or_default() }
+}
+
+const fn wire_kind(kind: ItemKind) -> v1::ItemKind {
+    match kind {
+        ItemKind::Patient => v1::ItemKind::Patient,
+        ItemKind::Record => v1::ItemKind::Record,
+        ItemKind::Consent => v1::ItemKind::Consent,
+        ItemKind::Booking => v1::ItemKind::Appointment,
+        ItemKind::Block => v1::ItemKind::Block,
+        ItemKind::Image => v1::ItemKind::Image,
+        ItemKind::Document => v1::ItemKind::Document,
+    }
+}
+
+const fn wire_step(step: UndoResult) -> v1::UndoStep {
+    match step {
+        UndoResult::Withdrawn => v1::UndoStep::Withdrawn,
+        UndoResult::Restored => v1::UndoStep::Restored,
+        UndoResult::Left(KeepReason::Changed) => v1::UndoStep::LeftChanged,
+        UndoResult::Left(KeepReason::Revoked) => v1::UndoStep::LeftRevoked,
+        UndoResult::Left(KeepReason::Taken) => v1::UndoStep::LeftTaken,
+        UndoResult::Left(KeepReason::Denied) => v1::UndoStep::LeftDenied,
+    }
+}

@@ -1,0 +1,293 @@
+//! Encrypts, lists and resolves the items that an import holds for review.
+//!
+//! No response reveals to an importer whether a chart already has an item, because a manager may import but may not read charts.
+
+use super::RoleActors;
+use crate::people::default_if_erased;
+use crate::pipeline::encrypt::patient_binding;
+use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::read::readable_registrations;
+use crate::privacy::patient_copy::all_pages;
+use plantao_client::record_fingerprint::fingerprint;
+use plantao_node_base::work;
+use plantao_node_rules::base::view::Order;
+use plantao_node_rules::clinic::audit::{Action, Module, Object};
+use plantao_node_rules::clinic::imports::{HeldVerdict, HoldItem, ImportSubject, SettleHeld, current_subject};
+use plantao_node_rules::command::Tag;
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::{HeldKey, HeldList, HeldReason, HeldRecord, HeldRow, KeyOwner, PAGE_ROWS_MAX};
+use plantao_node_rules::{
+    Actor, ClusterTime, Command, ImportId, Interval, Outcome, PatientId, RecordId, Rejection, UnitId, rows,
+};
+use plantao_node_store::crypto::Kind;
+use sha2::{Digest, Sha256};
+
+/// Items that a chart shows at once. With the largest documents, they are less than 1 MiB.
+const SHOWN_MAX: usize = 20;
+/// Limit on the records with the same patient and time that are compared.
+const ALIKE_MAX: usize = 32;
+
+/// An item as an importer sends it.
+pub struct HeldDraft {
+    pub key: HeldKey,
+    pub unit: UnitId,
+    pub reason: HeldReason,
+    pub record: Option<PlainRecord>,
+    /// Whether the id derives from the record's content.
+    pub is_nameless: bool,
+}
+
+/// A record in plaintext.
+pub struct PlainRecord {
+    pub kind: String,
+    pub authored_at: ClusterTime,
+    pub document: Vec<u8>,
+}
+
+/// A held item as a reader gets it. Its record is included only when a chart is opened.
+pub struct DecryptedHeldItem {
+    pub item: HeldDraft,
+    pub source: String,
+    pub has_record: bool,
+}
+
+impl Requests {
+    /// # Errors
+    /// The caller may not import, the import is not theirs, or a write has an unknown outcome.
+    pub async fn hold_items(&self, actor: &Actor, import: ImportId, drafts: Vec<HeldDraft>) -> Result<(), Error> {
+        let _permit = self.acquire_permit()?;
+        self.authorize_import(actor).await?;
+        let requests = self.without_forecast();
+        let sealed = work::blocking(move || {
+            drafts
+                .into_iter()
+                .map(|draft| default_if_erased(requests.encrypt_held(import, draft)))
+                .collect::<Result<Vec<_>, _>>()
+        });
+        let holds = sealed.await.map_err(|_| Error::Damaged)??.into_iter().flatten();
+        self.propose_about_held(actor, holds.map(Command::HoldItem).collect()).await
+    }
+
+    /// Encrypts an item to hold. Returns `None` if the cluster already has the item, either held or in the chart.
+    fn encrypt_held(&self, import: ImportId, draft: HeldDraft) -> Result<Option<HoldItem>, Error> {
+        let HeldDraft { mut key, unit, mut reason, record, is_nameless } = draft;
+        let text = record.as_ref().map(|it| self.text_tag(key.patient, &Sha256::digest(&it.document))).transpose()?;
+        if let Some((plain, text)) = record.as_ref().zip(text) {
+            key.item = RecordId::from_bytes(current_subject(self.view(), ImportSubject::Record(key.item))?.id());
+            match rows::record(self.view(), key.item)? {
+                Some(row)
+                    if row.patient == key.patient
+                        && self.any_version_matches(key.item, &row, &|had| had == plain.document)? =>
+                {
+                    return Ok(None);
+                }
+                Some(row) => {
+                    reason = if row.patient == key.patient { HeldReason::OtherVersion } else { reason };
+                    key.item = id_of_other_version(key.item, text);
+                }
+                None if is_nameless && self.has_alike(key.patient, plain)? => return Ok(None),
+                None => {}
+            }
+        }
+        let is_known = match rows::held(self.view(), key)? {
+            Some(held) => held.text_digest == text,
+            None => rows::record(self.view(), key.item)?.is_some(),
+        };
+        if is_known {
+            return Ok(None);
+        }
+        let seal = |PlainRecord { kind, authored_at, document }| {
+            let secret = self.key(KeyOwner::Patient(key.patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
+            let content =
+                self.encrypt(&secret, patient_binding(key.patient, key.item.as_bytes(), 1, Kind::Record), &document);
+            Ok::<_, Error>(HeldRecord { kind, authored_at, content })
+        };
+        let record = record.map(seal).transpose()?;
+        Ok(Some(HoldItem {
+            key,
+            row: HeldRow { import, unit, reason, record, is_dismissed: false, text_digest: text },
+        }))
+    }
+
+    /// Whether any version of a record satisfies `is_wanted`.
+    fn any_version_matches(
+        &self,
+        id: RecordId,
+        row: &rows::RecordRow,
+        is_wanted: &dyn Fn(&[u8]) -> bool,
+    ) -> Result<bool, Error> {
+        for version in 1..=row.version {
+            if is_wanted(&self.decrypt_record(id, row.clone(), version)?.document) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    pub(super) fn has_essence(&self, id: RecordId, row: &rows::RecordRow, wanted: &[u8]) -> Result<bool, Error> {
+        self.any_version_matches(id, row, &|document| fingerprint(document) == wanted)
+    }
+
+    /// Returns the records of one registration with this kind and time, except those that an import has undone.
+    pub(super) fn records_at(
+        &self,
+        patient: PatientId,
+        kind: &str,
+        at: ClusterTime,
+    ) -> Result<Vec<(RecordId, rows::RecordRow)>, Error> {
+        let instant = Interval { start: at, end: ClusterTime::saturating_from_millis(at.millis().saturating_add(1)) };
+        let mut found = Vec::new();
+        for (id, row) in
+            rows::records_of_patient(self.view(), patient, Some(instant), Order::Ascending, None, ALIKE_MAX)?
+        {
+            let is_gone =
+                rows::import_mark(self.view(), ImportSubject::Record(id))?.is_some_and(|mark| mark.is_superseded);
+            found.extend((row.kind == kind && !is_gone).then_some((id, row)));
+        }
+        Ok(found)
+    }
+
+    fn has_alike(&self, patient: PatientId, plain: &PlainRecord) -> Result<bool, Error> {
+        for (id, row) in self.records_at(patient, &plain.kind, plain.authored_at)? {
+            if self.has_essence(id, &row, &fingerprint(&plain.document))? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns a tag for a record's text. The tag derives from a secret key, so it cannot confirm a guess at the content.
+    fn text_tag(&self, patient: PatientId, sha256: &[u8]) -> Result<Tag, Error> {
+        let canonical = [&b"held text"[..], patient.as_bytes(), sha256].concat();
+        self.with_keys(|| self.keyring().content_tag(&canonical))
+    }
+
+    /// Whether a clinician has dismissed this text, as a new record or as another version of a stored one.
+    pub(super) fn is_dismissed(&self, key: HeldKey, sha256: &[u8]) -> Result<bool, Error> {
+        if rows::held_of_patient(self.view(), key.patient, None, 1)?.is_empty() {
+            return Ok(false);
+        }
+        let text = self.text_tag(key.patient, sha256)?;
+        let dismisses = |item| {
+            let row = rows::held(self.view(), HeldKey { item, ..key })?;
+            Ok::<_, Error>(row.is_some_and(|row| row.dismisses(Some(text))))
+        };
+        Ok(dismisses(key.item)? || dismisses(id_of_other_version(key.item, text))?)
+    }
+
+    fn decrypt_held_record(&self, key: HeldKey, row: &HeldRow) -> Result<Option<PlainRecord>, Error> {
+        let Some(HeldRecord { kind, authored_at, content }) = &row.record else { return Ok(None) };
+        let document = self.decrypt_for_patient(key.patient, key.item.as_bytes(), 1, Kind::Record, content)?;
+        Ok(Some(PlainRecord { kind: kind.clone(), authored_at: *authored_at, document }))
+    }
+
+    /// Applies a verdict to held items. Items that are no longer held are skipped.
+    ///
+    /// # Errors
+    /// The caller may not decide one of the items, or a write has an unknown outcome. Earlier writes stay in effect.
+    pub async fn resolve_held(&self, actor: &Actor, verdict: HeldVerdict, keys: Vec<HeldKey>) -> Result<(), Error> {
+        let _permit = self.acquire_permit()?;
+        let (rights, mut commands) = (self.authorize_import(actor).await?, Vec::new());
+        for key in keys {
+            let Some(row) = rows::held(self.view(), key)?.filter(|row| !row.is_dismissed) else { continue };
+            if verdict != HeldVerdict::Cleared && !is_routine(&rights, &row, verdict) {
+                let (reader, object) =
+                    (self.in_role_for(actor, Module::Records, Action::Create)?, Object::Record(key.item));
+                self.authorize_read(&reader, Module::Records, Some(row.unit), object, Some(key.patient)).await?;
+            }
+            commands.push(Command::SettleHeld(SettleHeld { key, verdict }));
+        }
+        self.propose_about_held(actor, commands).await
+    }
+
+    /// Proposes the commands, and returns once this node has applied them. A rejection because the patient was erased or
+    /// withdrawn meanwhile is ignored.
+    pub(super) async fn propose_about_held(&self, actor: &Actor, commands: Vec<Command>) -> Result<(), Error> {
+        let answers = self.without_forecast().propose_each(*actor, commands).await?;
+        let index = answers.iter().map(|written| written.index).max().unwrap_or(0);
+        self.wait_applied(index).await?;
+        answers.into_iter().try_for_each(|written| match written.outcome {
+            Outcome::Rejected(Rejection::PatientErased | Rejection::PatientWithdrawn) => Ok(()),
+            Outcome::Rejected(rejection) => Err(Error::Rejected(rejection, written.index)),
+            _ => Ok(()),
+        })
+    }
+
+    /// Returns one page of held items without content, and the next cursor. Records of units in which the caller may not write
+    /// records are left out.
+    ///
+    /// # Errors
+    /// The caller may not import.
+    pub async fn list_held(
+        &self,
+        actor: &Actor,
+        (list, source): (HeldList, Option<&str>),
+        (after, limit): (&[u8], usize),
+    ) -> Result<(Vec<DecryptedHeldItem>, Vec<u8>), Error> {
+        let (rights, mut items) = (self.authorize_import(actor).await?, Vec::new());
+        if list == HeldList::Records && !rights.has(Module::Records, Action::Create, None) {
+            return Ok(Default::default());
+        }
+        let page = rows::waiting_items(self.view(), list, source, after, limit)?;
+        let next = page.last().filter(|_| page.len() == limit).map(|last| last.cursor.clone()).unwrap_or_default();
+        for waiting in page {
+            let Some(row) = rows::held(self.view(), waiting.key)? else { continue };
+            let is_own = list == HeldList::Markers || rights.has(Module::Records, Action::Create, Some(row.unit));
+            let is_in_use = self.check_not_erased(waiting.key.patient).is_ok()
+                && !rows::is_withdrawn(self.view(), waiting.key.patient)?;
+            if is_own && is_in_use {
+                items.push(self.shown_held(waiting.key, &row, None)?);
+            }
+        }
+        Ok((items, next))
+    }
+
+    /// Returns all held items of a person's chart.
+    pub(crate) fn held_in_chart(&self, patient: PatientId) -> Result<Vec<(HeldKey, HeldRow)>, Error> {
+        let (view, mut all) = (self.view(), Vec::new());
+        for patient in readable_registrations(view, patient)? {
+            let rows =
+                all_pages(|after| rows::held_of_patient(view, patient, after, PAGE_ROWS_MAX), |(item, _)| *item)?;
+            let waiting = rows.into_iter().filter(|(_, row)| !row.is_dismissed && row.reason != HeldReason::Number);
+            all.extend(waiting.map(|(item, row)| (HeldKey { patient, item }, row)));
+        }
+        Ok(all)
+    }
+
+    /// Decrypts the first held items of a chart, those of the pinned kinds first. The caller must audit the reads.
+    pub(crate) fn decrypt_held(
+        &self,
+        mut all: Vec<(HeldKey, HeldRow)>,
+        pinned_kinds: &[String],
+    ) -> Result<Vec<DecryptedHeldItem>, Error> {
+        all.sort_by_key(|(key, row)| {
+            let rank = row.record.as_ref().and_then(|record| pinned_kinds.iter().position(|kind| *kind == record.kind));
+            (
+                rank.unwrap_or(usize::MAX),
+                row.reason,
+                row.record.as_ref().map(|it| std::cmp::Reverse(it.authored_at)),
+                *key,
+            )
+        });
+        let shown = all.iter().take(SHOWN_MAX);
+        shown.map(|(key, row)| self.shown_held(*key, row, self.decrypt_held_record(*key, row)?)).collect()
+    }
+
+    fn shown_held(&self, key: HeldKey, row: &HeldRow, record: Option<PlainRecord>) -> Result<DecryptedHeldItem, Error> {
+        let source = rows::import(self.view(), row.import)?.map(|import| import.source).unwrap_or_default();
+        let item = HeldDraft { key, unit: row.unit, reason: row.reason, record, is_nameless: false };
+        Ok(DecryptedHeldItem { item, source, has_record: row.record.is_some() })
+    }
+}
+
+fn id_of_other_version(record: RecordId, text: Tag) -> RecordId {
+    let digest = blake3::derive_key("plantao 2026-12 held version", &[&record.as_bytes()[..], &text.0].concat());
+    RecordId::from_bytes(digest.first_chunk().copied().unwrap_or_default())
+}
+
+/// Whether the verdict does only what the caller's own import of the same file would do. Other verdicts require access to the
+/// chart.
+fn is_routine(rights: &RoleActors, row: &HeldRow, verdict: HeldVerdict) -> bool {
+    (verdict, row.reason) == (HeldVerdict::Approved, HeldReason::Clinician)
+        && rights.has(Module::Records, Action::Create, Some(row.unit))
+}

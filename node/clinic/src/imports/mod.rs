@@ -1,0 +1,105 @@
+//! Requests of imports (docs/decisions/application.md): comparing a source's items with the cluster's data, the writes that only
+//! an import makes, the list of imports, and their undo.
+
+mod compare;
+pub(crate) mod convert;
+mod convert_held;
+mod convert_origins;
+mod held;
+mod origins;
+mod service;
+pub(crate) mod source_notes;
+mod undo;
+mod write;
+
+pub use compare::{Comparison, ItemComparison, ItemQuery, ItemToCompare, RecordWithoutId, SlotHolder};
+pub use held::{DecryptedHeldItem, HeldDraft, PlainRecord};
+pub(super) use origins::mask_digests;
+pub use origins::{ErasedElsewhere, OriginDraft, essence_in_chart};
+pub use source_notes::{SourceDetails, SourceSelector};
+pub use undo::{UndoMode, UndoPart, UndoResult, UndoTally};
+pub use write::{ImportDraft, ImportedBooking};
+
+use super::pipeline::handle::{Error, Requests};
+use super::undo::Authors;
+use plantao_node_rules::clinic::audit::{Action, Module, Object};
+use plantao_node_rules::engine::access::{AccessDecision, check_access};
+use plantao_node_rules::rows::{ImportRow, RegularSource};
+use plantao_node_rules::{Actor, ClusterTime, ImportId, Role, UnitId, rows};
+
+/// The reason that an importer gives to an *encaixe*.
+pub const ENCAIXE_REASON: &str = "importado";
+
+/// The kinds of objects by which an import's counts are shown to people.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum ItemKind {
+    Patient,
+    Record,
+    Consent,
+    Booking,
+    Block,
+    Image,
+    Document,
+}
+
+/// One page of imports.
+pub struct ImportsPage {
+    pub imports: Vec<(ImportId, ImportRow)>,
+    pub authors: Authors,
+    /// Where the next page begins, if there may be one.
+    pub next: Option<(ClusterTime, ImportId)>,
+    /// The known sources; filled only on the first page.
+    pub sources: Vec<(String, RegularSource)>,
+}
+
+/// A caller as one actor for each of their roles.
+#[derive(Clone)]
+struct RoleActors(Vec<Actor>);
+
+impl RoleActors {
+    /// Whether any of the roles has the permission. A `unit` of `None` means the caller's own unit.
+    fn has(&self, module: Module, action: Action, unit: Option<UnitId>) -> bool {
+        self.0.iter().any(|actor| check_access(actor, module, action, unit.or(actor.unit)) == AccessDecision::Allowed)
+    }
+
+    fn may_import(&self) -> bool {
+        self.has(Module::Patients, Action::Create, None)
+    }
+}
+
+impl Requests {
+    /// Lists imports, newest first. Imports that the caller may not see are left out, so a page may be shorter than requested.
+    ///
+    /// # Errors
+    /// The caller is no operator and may not import.
+    pub async fn list_imports(
+        &self,
+        actor: &Actor,
+        after: Option<(ClusterTime, ImportId)>,
+        limit: usize,
+    ) -> Result<ImportsPage, Error> {
+        if actor.role != Role::Operator {
+            self.authorize_import(actor).await?;
+        }
+        let mut imports = rows::imports(self.view(), after, limit)?;
+        let next = imports.last().filter(|_| imports.len() == limit).map(|(id, row)| (row.started_at, *id));
+        imports.retain(|(_, row)| actor.role == Role::Operator || row.is_visible_to(actor));
+        let authors = self.author_names(imports.iter().map(|(_, row)| row.author.id))?;
+        let sources = if after.is_none() { rows::regular_sources(self.view())? } else { Vec::new() };
+        Ok(ImportsPage { imports, authors, next, sources })
+    }
+
+    fn rights_of(&self, actor: &Actor) -> Result<RoleActors, Error> {
+        Ok(RoleActors([vec![*actor], self.in_other_roles(actor)?].concat()))
+    }
+
+    /// Checks that the caller may import, and audits a refusal.
+    async fn authorize_import(&self, actor: &Actor) -> Result<RoleActors, Error> {
+        let rights = self.rights_of(actor)?;
+        if !rights.may_import() {
+            self.audit_read(actor, Object::Many, None, None).await?;
+            return Err(Error::Denied);
+        }
+        Ok(rights)
+    }
+}

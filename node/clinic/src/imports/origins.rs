@@ -1,0 +1,127 @@
+//! Records from which sources another cluster had imported the items that move to this cluster (docs/decisions/application.md).
+
+use super::write::ImportedBooking;
+use crate::pipeline::handle::{Error, Requests};
+use data_encoding::HEXLOWER;
+use plantao_node_rules::base::codec;
+use plantao_node_rules::clinic::imports::{ImportOrigin, ImportSubject, NoteErasedLabel, NoteOrigin, VersionAndMark};
+use plantao_node_rules::command::Tag;
+use plantao_node_rules::security::privacy::NoteForeignTokens;
+use plantao_node_rules::{Actor, Command, ImportId, PatientId, RecordId, rows};
+use plantao_node_store::crypto::{KeyError, Keyring};
+use sha2::{Digest as _, Sha256};
+
+/// An origin as an importer sends it.
+pub struct OriginDraft {
+    pub subject: ImportSubject,
+    pub source: String,
+    pub label: Option<String>,
+    pub brought: Vec<[u8; 32]>,
+    pub is_changed_by_staff: bool,
+    pub is_withdrawn: bool,
+    pub is_superseded: bool,
+}
+
+/// How to recognise erased patients of whom this cluster has no registration.
+pub struct ErasedElsewhere<'a> {
+    pub labels: &'a [String],
+    pub keys: Vec<Tag>,
+    pub tokens: Vec<Tag>,
+}
+
+impl ImportedBooking {
+    /// Returns a digest of everything that a source says about the booking. It is the same in every cluster.
+    pub fn digest(&self) -> [u8; 32] {
+        Sha256::digest(codec::encode_row(&(self.slot, self.state, self.is_confirmed, &self.service))).into()
+    }
+}
+
+impl Requests {
+    /// # Errors
+    /// The caller may not import, the import is not theirs, or a write has an unknown outcome.
+    pub async fn note_origins(
+        &self,
+        (actor, import): (&Actor, ImportId),
+        drafts: Vec<OriginDraft>,
+        erased: ErasedElsewhere<'_>,
+    ) -> Result<(), Error> {
+        let _permit = self.acquire_permit()?;
+        self.authorize_import(actor).await?;
+        let mut commands = Vec::new();
+        for OriginDraft { subject, source, label, brought, is_changed_by_staff, is_withdrawn, is_superseded } in drafts
+        {
+            let label = label.map(|label| self.with_keys(|| self.keyring().patient_id(&label))).transpose()?;
+            let (subject, label) = match (subject, label) {
+                (ImportSubject::Record(_), Some(id)) if is_withdrawn => {
+                    (ImportSubject::Record(RecordId::from_bytes(id)), None)
+                }
+                other => other,
+            };
+            let label = label.filter(|label| *label != subject.id()).map(PatientId::from_bytes);
+            let brought = self.with_keys(|| mask_digests(self.keyring(), subject, brought.iter().copied()))?;
+            let brought = brought.into_iter().map(Tag).collect();
+            let origin = ImportOrigin { source: Some(source), source_digests: brought, label, is_withdrawn };
+            commands.push(Command::NoteOrigin(NoteOrigin {
+                import,
+                subject,
+                origin,
+                is_changed_by_staff,
+                is_superseded,
+            }));
+        }
+        if !erased.keys.is_empty() || !erased.tokens.is_empty() {
+            let keys = erased.keys.into_iter().map(|key| self.encrypt_erasure_key(key)).collect::<Result<_, _>>()?;
+            commands.push(Command::NoteForeignTokens(NoteForeignTokens { import, keys, tokens: erased.tokens }));
+        }
+        for label in erased.labels {
+            commands.push(Command::NoteErasedLabel(NoteErasedLabel { import, label: self.patient_of_label(label)? }));
+        }
+        self.propose_about_held(actor, commands).await
+    }
+
+    /// Returns the import marks of records with this essence digest that another cluster had withdrawn from this person's chart.
+    pub(super) fn withdrawn_elsewhere(&self, patient: PatientId, essence: &[u8]) -> Result<Vec<RecordId>, Error> {
+        let mut found = Vec::new();
+        for patient in rows::merged_registrations(self.view(), patient)? {
+            let label = HEXLOWER.encode(&essence_in_chart(patient, essence));
+            let id = RecordId::from_bytes(self.with_keys(|| self.keyring().patient_id(&label))?);
+            found.extend(rows::import_mark(self.view(), ImportSubject::Record(id))?.map(|_| id));
+        }
+        Ok(found)
+    }
+
+    /// Whether the item's source had imported content with this digest into the cluster that had the item before.
+    pub(super) fn was_imported_elsewhere(
+        &self,
+        subject: ImportSubject,
+        now: &VersionAndMark,
+        digest: &[u8],
+    ) -> Result<bool, Error> {
+        let Some(origin) = now.mark.origin.as_ref().filter(|origin| !origin.source_digests.is_empty()) else {
+            return Ok(false);
+        };
+        let brought =
+            self.with_keys(|| mask_digests(self.keyring(), subject, origin.source_digests.iter().map(|tag| tag.0)))?;
+        Ok(brought.iter().any(|brought| brought == digest))
+    }
+}
+
+/// Identifies a record that has no id, in the same way in every cluster. In hexadecimal, the result is the label of a withdrawn
+/// record's import mark.
+pub fn essence_in_chart(patient: PatientId, essence: &[u8]) -> [u8; 32] {
+    Sha256::digest([patient.as_bytes(), essence].concat()).into()
+}
+
+/// Masks the digests of one item with a secret key, so that its import mark cannot confirm a guess at the content. Masking them
+/// again restores them, which a further extract needs.
+pub(crate) fn mask_digests(
+    keyring: &Keyring,
+    subject: ImportSubject,
+    digests: impl Iterator<Item = [u8; 32]>,
+) -> Result<Vec<[u8; 32]>, KeyError> {
+    let mask = |(digest, nth): ([u8; 32], u8)| {
+        let pad = keyring.content_tag(&[&b"brought"[..], &subject.id(), &[nth]].concat())?;
+        Ok(std::array::from_fn(|at| digest[at] ^ pad.0[at]))
+    };
+    digests.zip(0..=u8::MAX).map(mask).collect()
+}

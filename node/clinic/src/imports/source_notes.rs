@@ -1,0 +1,80 @@
+//! Encrypts and decrypts the notes that the cluster keeps about an import source.
+
+use crate::pipeline::encrypt::Binding;
+use crate::pipeline::handle::{Caller, Draft, Error, RequestHeader, Requests, WriteResult};
+use plantao_node_rules::clinic::audit::{Module, Object};
+use plantao_node_rules::clinic::imports::{ImportSubject, NoteSource};
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::{ImportShortfall, KeyOwner, SourceNotes};
+use plantao_node_rules::{Actor, Command, PatientId, UnitId, rows};
+use plantao_node_store::crypto::{FrameOwner, Kind};
+
+/// How a caller names a source.
+pub enum SourceSelector {
+    Name(String),
+    /// The source whose import last wrote this registration.
+    Patient(PatientId),
+}
+
+pub struct SourceDetails {
+    pub name: String,
+    /// Empty for a caller who may not import.
+    pub notes: Vec<u8>,
+    pub shortfall: ImportShortfall,
+    pub open_titles: Vec<String>,
+}
+
+impl Requests {
+    /// # Errors
+    /// The caller may not read patients.
+    pub async fn source(&self, actor: &Actor, of: SourceSelector) -> Result<SourceDetails, Error> {
+        self.authorize_read(actor, Module::Patients, actor.unit, Object::Many, None).await?;
+        let name = match of {
+            SourceSelector::Name(name) => name,
+            SourceSelector::Patient(id) => {
+                let mark = rows::import_mark(self.view(), ImportSubject::Patient(id))?;
+                mark.map(|mark| mark.source(self.view())).transpose()?.flatten().unwrap_or_default()
+            }
+        };
+        let (memory, may_import) = (rows::source_state(self.view(), &name)?, self.rights_of(actor)?.may_import());
+        let notes = match memory.notes.filter(|_| may_import) {
+            Some(SourceNotes { unit, content }) => {
+                let key = self.key(KeyOwner::Unit(unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
+                self.decrypt(&key, binding(unit, &object(&name)), &content)?.to_vec()
+            }
+            None => Vec::new(),
+        };
+        Ok(SourceDetails { name, notes, shortfall: memory.shortfall, open_titles: memory.non_clinical_titles })
+    }
+
+    /// As [`Requests::write`]. `notes` are encrypted into `note`.
+    ///
+    /// # Errors
+    /// As `Requests::write`.
+    pub async fn note_source(
+        &self,
+        (caller, header, canonical): (&Caller, RequestHeader, &[u8]),
+        mut note: NoteSource,
+        notes: Option<Vec<u8>>,
+    ) -> Result<WriteResult, Error> {
+        if let Some(notes) = notes {
+            // Any unit's key will do: no unit is ever removed, and every node with keys has them all.
+            let (unit, _) = rows::units(self.view(), None, 1)?.pop().ok_or(Error::NotFound(ObjectKind::Unit))?;
+            let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
+            note.notes =
+                Some(SourceNotes { unit, content: self.encrypt(&key, binding(unit, &object(&note.source)), &notes) });
+        }
+        self.write(caller, header, "NoteSource", canonical, Draft::Plain(Command::NoteSource(note))).await
+    }
+}
+
+pub(crate) fn object(source: &str) -> [u8; 16] {
+    blake3::derive_key("plantao 2026-12 notes of a source", source.as_bytes())
+        .first_chunk()
+        .copied()
+        .unwrap_or_default()
+}
+
+fn binding(unit: UnitId, object: &[u8; 16]) -> Binding<'_> {
+    Binding { owner: FrameOwner::Unit(unit), object, version: 1, kind: Kind::Directory }
+}

@@ -1,0 +1,315 @@
+//! Undoes an import in parts. `plantao_node_rules::imports::UndoPlanner` decides each item's fate; this module proposes the commands.
+//!
+//! ```text
+//! the next items ─► their fates ─► batches ─► applied here ─► the next items … until the part's time is over
+//! ```
+//! Each write deletes its item, so a part that is repeated finds only what is left.
+
+use super::{ItemKind, RoleActors};
+use crate::pipeline::handle::{Draft, Error, Requests};
+use plantao_node_base::work;
+use plantao_node_rules::clinic::agenda::RestoreTarget;
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::clinic::images::FileCategory;
+use plantao_node_rules::clinic::imports::{
+    BeginUndo, HeldVerdict, ImportAction, ImportSubject, KeepReason, SettleHeld, UndoAction, UndoPlanner,
+    WithdrawPatient,
+};
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::{HeldList, ImportItem, ItemCursor, PAGE_ROWS_MAX};
+use plantao_node_rules::{Actor, ClusterTime, Command, ImportId, Outcome, Rejection, RestoreId, rows};
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// A part takes no further items after this time, so that it ends well within a client's 5 s for one attempt.
+const PART_TIME: Duration = Duration::from_secs(1);
+/// Items that are planned together. They are also written together, unless one may depend on another.
+const ITEMS_AHEAD: usize = 128;
+/// Limit on the ids that one `UndoTally` lists.
+const LISTED_MAX: usize = 20;
+/// The cursor of an undo while it is still removing held items.
+const BEFORE_ALL_ITEMS: ItemCursor = ItemCursor { stage: 0, number: u64::MAX };
+/// The reason of an undo. It is in Portuguese because staff read it in the history of each object.
+const REASON: &str = "importação desfeita";
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum UndoMode {
+    /// Only counts the items, and writes nothing.
+    Count,
+    Apply,
+}
+
+/// The result of the undo for one item.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum UndoResult {
+    Withdrawn,
+    Restored,
+    Left(KeepReason),
+}
+
+/// The items of one kind that had the same result.
+#[derive(Default)]
+pub struct UndoTally {
+    pub count: u64,
+    /// The first ids of the items that the undo leaves unchanged.
+    pub ids: Vec<[u8; 16]>,
+}
+
+/// One part of an undo.
+#[derive(Default)]
+pub struct UndoPart {
+    pub counts: BTreeMap<(ItemKind, UndoResult), UndoTally>,
+    /// Where the next part begins, if there may be one.
+    pub next: Option<ItemCursor>,
+}
+
+impl Requests {
+    /// Undoes or counts the items beyond `after`, for about a second.
+    ///
+    /// # Errors
+    /// The caller may not import or may not see this import, or a write has an unknown outcome. Earlier writes stay in effect.
+    pub async fn undo_import(
+        &self,
+        actor: &Actor,
+        import: ImportId,
+        mode: UndoMode,
+        after: Option<ItemCursor>,
+    ) -> Result<UndoPart, Error> {
+        let _permit = self.acquire_permit()?;
+        let rights = self.authorize_import(actor).await?;
+        if self.keyring().is_sealed() {
+            return Err(Error::Sealed);
+        }
+        let row = rows::import(self.view(), import)?.filter(|row| row.is_visible_to(actor));
+        let row = row.ok_or(Error::NotFound(ObjectKind::Import))?;
+        let (requests, is_author) = (self.without_forecast(), row.author.id == actor.id);
+        let undoer = Undoer { requests, actor: *actor, is_author, rights, import, begun_at: row.started_at };
+        if mode == UndoMode::Apply
+            && row.undone_at.is_none()
+            && let Some(Some(rejection)) = undoer.propose(vec![Command::BeginUndo(BeginUndo(import))]).await?.pop()
+        {
+            return Err(Error::Rejected(rejection, self.consensus().progress().index));
+        }
+        undoer.undo_part(mode, after).await
+    }
+}
+
+#[derive(Clone)]
+struct Undoer {
+    requests: Requests,
+    actor: Actor,
+    /// Whether the actor made the import.
+    is_author: bool,
+    rights: RoleActors,
+    import: ImportId,
+    begun_at: ClusterTime,
+}
+
+/// Objects, each with the result of the undo.
+type UndoResults = Vec<(ImportSubject, UndoResult)>;
+
+impl Undoer {
+    async fn undo_part(&self, mode: UndoMode, mut after: Option<ItemCursor>) -> Result<UndoPart, Error> {
+        let (mut undo_part, end) = (UndoPart::default(), Instant::now() + PART_TIME);
+        if mode == UndoMode::Apply && after.is_none_or(|at| at == BEFORE_ALL_ITEMS) && !self.clear_held(end).await? {
+            return Ok(UndoPart { next: Some(BEFORE_ALL_ITEMS), ..undo_part });
+        }
+        loop {
+            let undoer = self.clone();
+            let planned = work::blocking(move || undoer.plan(mode, after)).await.map_err(|_| Error::Damaged)??;
+            let Some((last, _)) = planned.last() else { return Ok(undo_part) };
+            after = Some(last.cursor());
+            let steps = match mode {
+                UndoMode::Count => planned.iter().map(|(item, fate)| predicted_results(item, fate)).collect(),
+                UndoMode::Apply => self.apply(&planned).await?,
+            };
+            for (subject, step) in steps.into_iter().flatten() {
+                let tally = undo_part.counts.entry((self.kind_of(subject)?, step)).or_default();
+                tally.count += 1;
+                if matches!(step, UndoResult::Left(_)) && tally.ids.len() < LISTED_MAX {
+                    tally.ids.push(subject.id());
+                }
+            }
+            if Instant::now() >= end {
+                return Ok(UndoPart { next: after, ..undo_part });
+            }
+        }
+    }
+
+    /// Removes the import's held items, and returns whether all are gone. It stops after `end`, once it has made progress.
+    async fn clear_held(&self, end: Instant) -> Result<bool, Error> {
+        let view = self.requests.view();
+        let source = rows::import(view, self.import)?.map(|row| row.source);
+        for shelf in [HeldList::Markers, HeldList::Records] {
+            let mut page = rows::waiting_items(view, shelf, source.as_deref(), &[], PAGE_ROWS_MAX)?;
+            while let Some(last) = page.last() {
+                let own = page.iter().filter(|item| item.import == self.import);
+                let clear = |key| Command::SettleHeld(SettleHeld { key, verdict: HeldVerdict::Cleared });
+                let commands: Vec<Command> = own.map(|item| clear(item.key)).collect();
+                if !commands.is_empty() {
+                    self.requests.propose_about_held(&self.actor, commands).await?;
+                    if Instant::now() >= end {
+                        return Ok(false);
+                    }
+                }
+                page = rows::waiting_items(view, shelf, source.as_deref(), &last.cursor, PAGE_ROWS_MAX)?;
+            }
+        }
+        Ok(true)
+    }
+
+    /// The next items that can be written together, each with its fate. Blocks.
+    fn plan(&self, mode: UndoMode, after: Option<ItemCursor>) -> Result<Vec<(ImportItem, UndoAction)>, Error> {
+        let mut items = rows::import_items(self.requests.view(), self.import, after, ITEMS_AHEAD)?;
+        if mode == UndoMode::Apply {
+            let stage = items.first().map(|item| item.subject.stage());
+            let together =
+                items.iter().take_while(|item| Some(item.subject.stage()) == stage && !may_wait(item)).count();
+            items.truncate(together.max(1));
+        }
+        let may = |module, action, unit| self.rights.has(module, action, unit);
+        let undo = UndoPlanner { view: self.requests.view(), import: self.import, has_right: &may };
+        items.into_iter().map(|item| Ok((item.clone(), self.deny_hidden_reverts(undo.plan(&item)?)?))).collect()
+    }
+
+    /// Denies a fate that would revert hidden columns. Reception may undo the clinical columns of its own import, which it has
+    /// seen, but of no other.
+    fn deny_hidden_reverts(&self, fate: UndoAction) -> Result<UndoAction, Error> {
+        let reverts = |object, seen, to| self.requests.reverts_hidden(&self.actor, object, (seen, to));
+        let is_denied = match &fate {
+            _ if self.is_author => false,
+            UndoAction::RestorePatient { id, seen, to } => reverts(Object::Patient(*id), *seen, *to)?,
+            UndoAction::ReturnBookings { items, .. } => items.iter().try_fold(false, |found, one| match one.to {
+                RestoreTarget::Version(to) if !found => {
+                    reverts(Object::Appointment(one.appointment), one.seen_version, to)
+                }
+                _ => Ok(found),
+            })?,
+            _ => false,
+        };
+        Ok(if is_denied { UndoAction::Leave(KeepReason::Denied) } else { fate })
+    }
+
+    async fn apply(&self, planned: &[(ImportItem, UndoAction)]) -> Result<Vec<UndoResults>, Error> {
+        let (mut steps, mut sent, mut commands) = (Vec::new(), Vec::new(), Vec::new());
+        for (item, fate) in planned {
+            match Box::pin(self.command(fate.clone())).await {
+                Ok(Some(command)) => {
+                    sent.push((item, fate));
+                    commands.push(command);
+                }
+                Ok(None) => steps.push(predicted_results(item, fate)),
+                Err(Error::Erased) => steps.push(predicted_results(item, &UndoAction::Leave(KeepReason::Changed))),
+                Err(error) => return Err(error),
+            }
+        }
+        for ((item, fate), refusal) in sent.into_iter().zip(self.propose(commands).await?) {
+            steps.push(self.results_of(item, fate, refusal)?);
+        }
+        Ok(steps)
+    }
+
+    fn results_of(
+        &self,
+        item: &ImportItem,
+        fate: &UndoAction,
+        refusal: Option<Rejection>,
+    ) -> Result<UndoResults, Error> {
+        let left = |why| Ok(predicted_results(item, &UndoAction::Leave(why)));
+        match (refusal, fate) {
+            // The entry's other bookings are counted here, because their items are deleted and no later step sees them.
+            (None, UndoAction::ReturnBookings { items, .. }) => {
+                let step = |to: &RestoreTarget| {
+                    if *to == RestoreTarget::Cancelled { UndoResult::Withdrawn } else { UndoResult::Restored }
+                };
+                Ok(items.iter().map(|one| (ImportSubject::Booking(one.appointment), step(&one.to))).collect())
+            }
+            (None, _) => Ok(predicted_results(item, fate)),
+            // A concurrent undo has already handled the item, and counts it.
+            _ if rows::import_item(self.requests.view(), self.import, item.cursor())?.is_none() => {
+                Ok(UndoResults::new())
+            }
+            (Some(Rejection::Denied), _) => left(KeepReason::Denied),
+            (Some(Rejection::SlotTaken { .. } | Rejection::Duplicate { .. }), _) => left(KeepReason::Taken),
+            (Some(_), _) => left(KeepReason::Changed),
+        }
+    }
+
+    /// Returns the command for a fate, or `None` if there is nothing to write.
+    async fn command(&self, fate: UndoAction) -> Result<Option<Command>, Error> {
+        let (requests, reason) = (&self.requests, REASON.to_owned());
+        let draft = match fate {
+            UndoAction::Nothing | UndoAction::Leave(_) => return Ok(None),
+            UndoAction::AbandonUpload(upload) => return Ok(Some(Command::AbandonUpload { upload })),
+            UndoAction::WithdrawFile(id) => Draft::WithdrawFile(id, reason),
+            UndoAction::ReturnBookings { unit, items } => Draft::Plain(
+                requests.restore_bookings_command(self.restore_id(), (unit, REASON), self.begun_at, items).await?,
+            ),
+            UndoAction::Block(blocking) => Draft::Plain(Command::BlockTime(blocking)),
+            UndoAction::WithdrawRecord { id, seen } => {
+                Draft::WithdrawRecord { id, seen_version: seen, reason, undo: false, document_of: seen }
+            }
+            UndoAction::RestoreRecord { id, patient, seen, to } => {
+                requests.record_as_it_was(patient, id, (seen, to), reason)?
+            }
+            UndoAction::RevokeConsent { id, seen } => Draft::RevokeConsent { id, seen_version: seen, reason },
+            UndoAction::Separate(merge) => Draft::Plain(Command::MergePatients(merge)),
+            UndoAction::WithdrawPatient(id) => Draft::Plain(Command::WithdrawPatient(WithdrawPatient(id))),
+            UndoAction::RestorePatient { id, seen, to } => requests.patient_as_it_was(id, (seen, to), reason)?,
+        };
+        Ok(Some(requests.command(draft).await?.for_import(self.import, ImportAction::Undo)))
+    }
+
+    /// Proposes the commands, waits until this node has applied them, and returns each command's rejection, if any.
+    async fn propose(&self, commands: Vec<Command>) -> Result<Vec<Option<Rejection>>, Error> {
+        let answers = self.requests.propose_each(self.actor, commands).await?;
+        let index = answers.iter().map(|written| written.index).max().unwrap_or(0);
+        self.requests.wait_applied(index).await?;
+        let refusal = |outcome| if let Outcome::Rejected(rejection) = outcome { Some(rejection) } else { None };
+        Ok(answers.into_iter().map(|written| refusal(written.outcome)).collect())
+    }
+
+    /// Derives the restore id from the import and the actor. A restore has one actor, but several may undo parts of one import.
+    fn restore_id(&self) -> RestoreId {
+        let of = [*self.import.as_bytes(), *self.actor.id.as_bytes()].concat();
+        let digest = blake3::derive_key("plantao 2026-12 restore of an import", &of);
+        RestoreId::from_bytes(digest.first_chunk().copied().unwrap_or_default())
+    }
+
+    fn kind_of(&self, subject: ImportSubject) -> Result<ItemKind, Error> {
+        Ok(match subject {
+            ImportSubject::File(id) => match rows::image(self.requests.view(), id)?.map(|row| row.category()) {
+                Some(FileCategory::Documents | FileCategory::UnitDocuments) => ItemKind::Document,
+                Some(FileCategory::Images) | None => ItemKind::Image,
+            },
+            ImportSubject::Booking(_) => ItemKind::Booking,
+            ImportSubject::Block(_) => ItemKind::Block,
+            ImportSubject::Record(_) => ItemKind::Record,
+            ImportSubject::Consent(_) => ItemKind::Consent,
+            ImportSubject::Merge(_) | ImportSubject::Patient(_) => ItemKind::Patient,
+        })
+    }
+}
+
+/// Whether undoing the item may need a slot, a CPF or a chart that a newer item has to release first.
+fn may_wait(item: &ImportItem) -> bool {
+    match item.subject {
+        ImportSubject::Booking(_) | ImportSubject::Patient(_) => item.before.is_some(),
+        ImportSubject::Merge(_) => true,
+        _ => false,
+    }
+}
+
+/// Returns the result that a fate predicts for the item's own object.
+fn predicted_results(item: &ImportItem, fate: &UndoAction) -> UndoResults {
+    let step = match fate {
+        _ if !item.is_counted => return UndoResults::new(),
+        UndoAction::Nothing | UndoAction::AbandonUpload(_) => return UndoResults::new(),
+        UndoAction::Leave(why) => UndoResult::Left(*why),
+        UndoAction::Separate(_) => UndoResult::Restored,
+        _ if item.before.is_some() => UndoResult::Restored,
+        _ => UndoResult::Withdrawn,
+    };
+    vec![(item.subject, step)]
+}

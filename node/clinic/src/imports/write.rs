@@ -1,0 +1,155 @@
+//! Encrypts the writes that only an import makes.
+
+use crate::agenda::booked_service::service_in_document;
+use crate::pipeline::encrypt::patient_binding;
+use crate::pipeline::handle::{Caller, Draft, Error, RequestHeader, Requests, WriteResult};
+use plantao_node_rules::clinic::agenda::{BlockTime, PutAppointment, Slot};
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::clinic::imports::{ImportAction, ImportSubject, MarkDetail};
+use plantao_node_rules::command::{AppointmentState, Sealed};
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::KeyOwner;
+use plantao_node_rules::{
+    Actor, AppointmentId, Command, ConsentId, ImportId, Outcome, PatientId, RecordId, Rejection, rows,
+};
+use plantao_node_store::crypto::Kind;
+use plantao_text::Phrase;
+
+/// A source's data about a booking, apart from its document.
+#[derive(Clone)]
+pub struct ImportedBooking {
+    pub patient: PatientId,
+    pub slot: Slot,
+    pub state: AppointmentState,
+    pub is_confirmed: bool,
+    pub service: String,
+}
+
+/// A validated request that needs an import. Unlike a [`Draft`], it never waits in an outbox.
+#[derive(Clone)]
+pub enum ImportDraft {
+    /// `seen_version` is 0 for a new booking.
+    Put {
+        id: AppointmentId,
+        seen_version: u32,
+        booking: ImportedBooking,
+        encaixe_reason: Option<String>,
+        /// Empty if a stored booking keeps its document.
+        document: Vec<u8>,
+    },
+    RetractRecord {
+        id: RecordId,
+        seen_version: u32,
+        reason: String,
+    },
+    RetractConsent {
+        id: ConsentId,
+        seen_version: u32,
+        reason: String,
+    },
+    RetractBlock(AppointmentId),
+}
+
+impl Requests {
+    /// As [`Requests::write`].
+    ///
+    /// # Errors
+    /// The call names no import, or as [`Requests::write`].
+    pub async fn write_for_import(
+        &self,
+        caller: &Caller,
+        header: RequestHeader,
+        method: &'static str,
+        canonical: &[u8],
+        draft: ImportDraft,
+    ) -> Result<WriteResult, Error> {
+        let actor = self.caller(caller).await?;
+        match Box::pin(self.encrypt_for_import(&actor, caller.import, draft)).await {
+            Ok(command) => self.write(caller, header, method, canonical, Draft::Plain(command)).await,
+            Err(Error::Rejected(rejection, index)) => Ok(WriteResult::new(Outcome::Rejected(rejection), index)),
+            Err(error) => Err(error),
+        }
+    }
+
+    pub(crate) async fn encrypt_for_import(
+        &self,
+        actor: &Actor,
+        import: Option<ImportId>,
+        mut draft: ImportDraft,
+    ) -> Result<Command, Error> {
+        let Some(import) = import else {
+            return Err(Error::Invalid { field: "plantao-import", why: Phrase("request-missing-only-import-may") });
+        };
+        if let ImportDraft::Put { id, seen_version, document, .. } = &mut draft {
+            self.keep_in_row(actor, (Object::Appointment(*id), *seen_version), document)?;
+        }
+        let action = if matches!(draft, ImportDraft::Put { .. }) { ImportAction::Write } else { ImportAction::Retract };
+        match self.import_command(draft).await {
+            Err(Error::Erased) => Err(Error::Rejected(Rejection::PatientErased, self.consensus().progress().index)),
+            sealed => Ok(sealed?.for_import(import, action)),
+        }
+    }
+
+    async fn import_command(&self, draft: ImportDraft) -> Result<Command, Error> {
+        if self.keyring().is_sealed() {
+            return Err(Error::Sealed);
+        }
+        match draft {
+            ImportDraft::Put { id, seen_version, booking, encaixe_reason, document } => {
+                let ImportedBooking { patient, slot, state, is_confirmed, service } = booking;
+                let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
+                let binding = |version| patient_binding(patient, id.as_bytes(), version, Kind::Appointment);
+                let is_new = seen_version == 0;
+                let kept = if is_new {
+                    Some(service_in_document(&document))
+                } else {
+                    self.seen_service(id, seen_version).await?
+                };
+                let is_other = kept.is_none_or(|kept| kept != service);
+                let is_first = is_new && !document.is_empty();
+                let is_later = !is_new && !document.is_empty() && !self.has_document(id, &document)?;
+                let next = binding(seen_version.saturating_add(1));
+                Ok(Command::PutAppointment(PutAppointment {
+                    appointment: id,
+                    seen_version,
+                    patient,
+                    slot,
+                    state,
+                    is_confirmed,
+                    service: is_other.then(|| self.encrypt_text(&key, next, &service)),
+                    overlap: self.overlap(slot.unit, id, encaixe_reason).await?,
+                    tokens: if is_first || is_later { self.tokens_of(&document)? } else { None },
+                    content: if is_first { self.encrypt(&key, binding(1), &document) } else { Sealed::default() },
+                    document: is_later.then(|| self.encrypt(&key, next, &document)),
+                }))
+            }
+            ImportDraft::RetractRecord { id, seen_version, reason } => {
+                self.command(Draft::WithdrawRecord { id, seen_version, reason, undo: false, document_of: seen_version })
+                    .await
+            }
+            ImportDraft::RetractConsent { id, seen_version, reason } => {
+                self.command(Draft::RevokeConsent { id, seen_version, reason }).await
+            }
+            ImportDraft::RetractBlock(id) => {
+                let written = self.existing_row(ObjectKind::Appointment, |view| {
+                    Ok(match rows::import_mark(view, ImportSubject::Block(id))?.and_then(|mark| mark.detail) {
+                        Some(MarkDetail::Block(written)) => Some(written),
+                        _ => None,
+                    })
+                });
+                Ok(Command::BlockTime(BlockTime { remove: true, ..written.await? }))
+            }
+        }
+    }
+
+    fn has_document(&self, id: AppointmentId, document: &[u8]) -> Result<bool, Error> {
+        rows::appointment(self.view(), id)?.map_or(Ok(false), |row| Ok(self.document_of(id, &row)? == document))
+    }
+
+    /// Returns a booking's service at `version`, or `None` if there is no such version. The rules then reject the write.
+    async fn seen_service(&self, id: AppointmentId, version: u32) -> Result<Option<String>, Error> {
+        let seen = self.seen_row(version, |view, version| rows::appointment_version(view, id, version)).await?;
+        let both = seen.zip(rows::appointment(self.view(), id)?);
+        both.map(|(seen, row)| self.service_of(id, &row, seen.service.as_ref())).transpose()
+    }
+}

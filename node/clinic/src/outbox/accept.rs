@@ -1,0 +1,308 @@
+//! Accepts a request into the outbox. The rules first run on the forecast, and the client gets any rejection at once.
+
+use super::draft_properties::{OutboxAction, patient_of};
+use super::entry::{OutboxEntry, OutboxWork, ProvisionalAnswer};
+use super::forecast::Forecast;
+use super::queue::QueuedEntry;
+use super::report::OutboxState;
+use crate::pipeline::handle::{Caller, DeadlineTimes, Draft, Error, Requests};
+use crate::pipeline::write::{RequestHeader, WriteResult, envelope};
+use plantao_node_base::work;
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::clinic::people::{AuthStep, Authenticate};
+use plantao_node_rules::clinic::provisional::{RequestOrigin, VERSION_MIN};
+use plantao_node_rules::command::Tag;
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::DeliveryState;
+use plantao_node_rules::{
+    Actor, Command, Outcome, Rejection, RequestId, UnitId, outcome_before_rule, predict, rows, stays_in_unit,
+};
+use plantao_node_store::outbox::OutboxFiles;
+use plantao_node_store::storage::fs::FsError;
+use plantao_text::Phrase;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+use tracing::error;
+
+/// Limit on the total size of the encrypted changes in the outbox. They and their rows in the forecast are also in memory.
+pub(super) const CHANGE_BYTES_MAX: u64 = 64 << 20;
+/// Sign-ins have their own limit, so that an outbox full of changes locks nobody out.
+const SIGN_INS_MAX: u32 = 20_000;
+/// No object has this version, so the rules reject it as stale and report the current version.
+const NO_VERSION: u32 = 0;
+
+/// A write on its way to the log or into the outbox.
+pub(crate) struct PreparedWrite {
+    pub(crate) header: RequestHeader,
+    pub(crate) tag: Tag,
+    pub(crate) actor: Actor,
+    pub(crate) draft: Draft,
+}
+
+pub(crate) enum OutboxDecision {
+    Answered(WriteResult),
+    /// The outbox did not take the write, so it goes to the log like any other.
+    Passed(Box<PreparedWrite>),
+}
+
+impl Requests {
+    /// Puts the write into the outbox if its caller opts in, and this node is cut off or is still delivering earlier requests.
+    pub(crate) async fn offer(&self, caller: &Caller, offer: PreparedWrite) -> Result<OutboxDecision, Error> {
+        if !caller.accepts_provisional {
+            return Ok(OutboxDecision::Passed(Box::new(offer)));
+        }
+        if let Some(written) = self.answer_for_retry(offer.header.request_id, offer.tag)? {
+            return Ok(OutboxDecision::Answered(written));
+        }
+        if !self.with_view_for(caller).is_local() {
+            return self.pass_to_log(offer);
+        }
+        // A separate task does the work, so a disconnecting client cannot leave a request on the disk that the queue lacks.
+        let (requests, certificate) = (self.without_forecast(), caller.leaf.serial.clone());
+        work::spawn(async move { requests.accept(offer, certificate).await }).await.map_err(|_| Error::Unknown)?
+    }
+
+    /// Fails at once instead of waiting for a leader, if the caller opts in and this node is cut off.
+    pub fn require_majority(&self, caller: &Caller) -> Result<(), Error> {
+        if self.with_view_for(caller).is_local() && self.is_cut_off() { Err(Error::NeedsMajority) } else { Ok(()) }
+    }
+
+    /// Passes a write on to the log. It translates the version first, because a form may still carry a provisional version whose
+    /// request has been delivered.
+    fn pass_to_log(&self, mut offer: PreparedWrite) -> Result<OutboxDecision, Error> {
+        if let Some(((_, object), seen)) = offer.draft.action_and_object().zip(offer.draft.seen_version())
+            && let Some(maker) = self.request_that_made(object, seen)
+            && let Some(version) = self.without_forecast().version_of(maker)?
+        {
+            offer.draft.set_seen_version(version);
+        }
+        Ok(OutboxDecision::Passed(Box::new(offer)))
+    }
+
+    async fn accept(&self, offer: PreparedWrite, certificate: String) -> Result<OutboxDecision, Error> {
+        let _accepting = self.outbox().accept_lock.lock().await;
+        if let Some(written) = self.answer_for_retry(offer.header.request_id, offer.tag)? {
+            return Ok(OutboxDecision::Answered(written));
+        }
+        let (state, unit) = self.outbox_state()?;
+        let Some(unit) = unit.filter(|_| self.is_queueing(state)) else { return self.pass_to_log(offer) };
+        let object = offer.draft.action_and_object().filter(|_| offer.actor.unit.is_none_or(|own| own == unit));
+        let mut answer = None;
+        if let Some((action, object)) = object {
+            if state == OutboxState::CutOffTooLong && action != OutboxAction::SignIn {
+                return Err(Error::CutOffTooLong);
+            }
+            let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());
+            let with_view_for = self.with_forecast(&forecast);
+            answer = match with_view_for.check_and_append(&forecast, &offer, (unit, object), certificate).await {
+                Err(Error::Rejected(rejection, _)) => Some(with_view_for.refusal(object, rejection, &offer)),
+                other => other?,
+            };
+        }
+        match answer {
+            Some(written) => Ok(OutboxDecision::Answered(written)),
+            None if self.is_cut_off() => Err(Error::NeedsMajority),
+            None => self.pass_to_log(offer),
+        }
+    }
+
+    /// Checks a request on the forecast, and appends it to the outbox. Returns `None` if the request touches another unit.
+    async fn check_and_append(
+        &self,
+        forecast: &Arc<Forecast>,
+        offer: &PreparedWrite,
+        (unit, object): (UnitId, Object),
+        certificate: String,
+    ) -> Result<Option<WriteResult>, Error> {
+        let PreparedWrite { header, tag, actor, .. } = *offer;
+        // The index is read before the stored outcomes are checked, so a copy applied in between is found in the audit trail.
+        let since_index = self.consensus().progress().index;
+        let mut draft = offer.draft.clone();
+        if let Draft::Patient { content, .. } = &mut draft {
+            content.drop_empty();
+        }
+        let after = self.translate_version(forecast, object, &mut draft)?;
+        self.keep_hidden_members(&actor, None, &mut draft).await?;
+        let mut request = envelope(self.node(), header, tag, actor, self.command(draft.clone()).await?);
+        self.choose_role(&mut request)?;
+        if let Some(written) = self.translate_to_cluster_time(&mut request).await? {
+            return Ok(Some(written));
+        }
+        request.proposed_at = self.time_of_request(request.not_after);
+        match outcome_before_rule(&**self.state(), &request)? {
+            None => {}
+            Some(Outcome::Rejected(rejection)) => return Err(Error::Rejected(rejection, 0)),
+            Some(outcome) => return Ok(Some(WriteResult::new(outcome, self.consensus().progress().index))),
+        }
+        if !stays_in_unit(self.view(), &request.command, unit)? {
+            return Ok(None);
+        }
+        let (outcome, rows) = predict(self.view(), &request)?;
+        let answer = match &outcome {
+            Outcome::Rejected(Rejection::SignInRefused) => ProvisionalAnswer::SignInRefused,
+            Outcome::Rejected(rejection) => return Err(Error::Rejected(rejection.clone(), 0)),
+            Outcome::Confirmed { version, changed: false, .. } => self.answer_unchanged(&draft, object, *version)?,
+            _ => ProvisionalAnswer::Changed,
+        };
+        // Delivery trusts a stored sign-in, so a sign-in that the rules rejected here must be stored as a failure.
+        if let (ProvisionalAnswer::SignInRefused, Draft::Plain(Command::Authenticate(Authenticate(_, step, _)))) =
+            (&answer, &mut draft)
+        {
+            *step = AuthStep::Fail;
+        }
+        let entry = OutboxEntry {
+            origin: RequestOrigin { request: header.request_id, tag, unit, made_at: request.proposed_at, certificate },
+            actor: request.actor,
+            patient: patient_of(self.view(), &draft, object)?,
+            not_after: request.not_after,
+            since_index,
+            after,
+            key: if let Command::RegisterPatient { key, .. } = request.command { Some(key) } else { None },
+            answer,
+            work: OutboxWork::Request(Box::new(draft)),
+        };
+        self.check_room(&entry)?;
+        let waiting = self.append(entry).await?;
+        forecast.add_request(&waiting, &outcome, rows);
+        self.publish(forecast, &waiting);
+        Ok(Some(answer_of(&waiting)))
+    }
+
+    /// Answers a request that changed nothing. If its content differs, the cluster would silently keep the stored content.
+    /// Delivery would turn that into a pending item, so the request is rejected now.
+    fn answer_unchanged(&self, draft: &Draft, object: Object, version: u32) -> Result<ProvisionalAnswer, Error> {
+        if self.compare_content(draft)? == Some(false) {
+            return Err(Error::Rejected(exists_rejection(object), 0));
+        }
+        Ok(ProvisionalAnswer::Unchanged(self.shown_version(object, version)))
+    }
+
+    /// Translates the draft's provisional version into the forecast's number. Returns the request that created this version.
+    fn translate_version(
+        &self,
+        forecast: &Forecast,
+        object: Object,
+        draft: &mut Draft,
+    ) -> Result<Option<RequestId>, Error> {
+        let Some(seen) = draft.seen_version() else { return Ok(None) };
+        if seen >= VERSION_MIN {
+            let maker = self.request_that_made(object, seen);
+            let version = maker.map(|maker| self.version_of(maker)).transpose()?.flatten();
+            draft.set_seen_version(version.unwrap_or(NO_VERSION));
+            return Ok(maker);
+        }
+        // The caller saw the cluster's version with this number, but the forecast has a different version under the same number.
+        if let Some(maker) = forecast.request_that_made(object, seen)
+            && self.without_forecast().version_of(maker)? != Some(seen)
+        {
+            draft.set_seen_version(NO_VERSION);
+        }
+        Ok(None)
+    }
+
+    fn request_that_made(&self, object: Object, version: u32) -> Option<RequestId> {
+        self.outbox().queue().request_at(version.checked_sub(VERSION_MIN)?, object)
+    }
+
+    fn refusal(&self, object: Object, rejection: Rejection, offer: &PreparedWrite) -> WriteResult {
+        let late = DeadlineTimes { not_after: offer.header.not_after, now: self.outbox_time() };
+        let late = (rejection == Rejection::LifetimeTooLong).then_some(late);
+        let rejection = match rejection {
+            Rejection::StaleVersion { current } => {
+                Rejection::StaleVersion { current: self.shown_version(object, current) }
+            }
+            other => other,
+        };
+        WriteResult { late, ..WriteResult::provisional(Outcome::Rejected(rejection)) }
+    }
+
+    /// Returns the response for a retry of a request that is in this outbox, or that some outbox has delivered.
+    pub(super) fn answer_for_retry(&self, request: RequestId, tag: Tag) -> Result<Option<WriteResult>, Error> {
+        let reused = || WriteResult::provisional(Outcome::Rejected(Rejection::RequestIdReused));
+        // The queue is read before the results, because a request leaves the queue only after it has a result.
+        if let Some(waiting) = self.outbox().queue().get(request) {
+            return Ok(Some(if waiting.entry.origin.tag == tag { answer_of(&waiting) } else { reused() }));
+        }
+        let Some(result) = rows::request_result(&**self.state(), request)? else { return Ok(None) };
+        let index = self.consensus().progress().index;
+        Ok(Some(match result.state {
+            _ if result.tag != tag => reused(),
+            DeliveryState::Confirmed { version } => {
+                WriteResult::new(Outcome::Confirmed { version, changed: true, node: None }, index)
+            }
+            DeliveryState::Refused { .. } => WriteResult::new(Outcome::Rejected(Rejection::SignInRefused), index),
+            DeliveryState::Held { .. } | DeliveryState::Resolved | DeliveryState::Discarded => {
+                WriteResult::provisional(Outcome::Confirmed { version: VERSION_MIN, changed: true, node: None })
+            }
+        }))
+    }
+
+    fn check_room(&self, entry: &OutboxEntry) -> Result<(), Error> {
+        let queue = self.outbox().queue();
+        match entry.is_change() {
+            true if self.has_bad_disk() => Err(Error::OutboxFull { why: Phrase("request-on-disk-full-or-fails") }),
+            true if queue.is_full(&self.outbox().settings) => {
+                Err(Error::OutboxFull { why: Phrase("request-reached-limit") })
+            }
+            false if queue.sign_ins() >= SIGN_INS_MAX => {
+                Err(Error::OutboxFull { why: Phrase("request-holds-too-many-sign-ins") })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Encrypts an entry and syncs it at the next position. The caller must hold the `turn` lock, and add the entry to the queue.
+    pub(super) async fn append(&self, entry: OutboxEntry) -> Result<Arc<QueuedEntry>, Error> {
+        let bytes = self.encrypt_entry(&entry)?;
+        let position = {
+            let mut queue = self.outbox().queue();
+            queue.last_position = queue.last_position.saturating_add(1);
+            queue.last_position
+        };
+        let waiting = QueuedEntry::new(position, bytes.len(), entry);
+        let name = waiting.name();
+        let write = move |files: &OutboxFiles| files.write(name, &bytes).inspect_err(|_| files.remove(name));
+        self.outbox().on_disk(write).await?.map_err(disk_error)?;
+        Ok(waiting)
+    }
+
+    pub(super) fn publish(&self, forecast: &Arc<Forecast>, waiting: &Arc<QueuedEntry>) {
+        let mut queue = self.outbox().queue();
+        queue.insert(waiting);
+        queue.forecast = Some(Arc::clone(forecast));
+        queue.revision += u64::from(waiting.entry.is_change());
+        self.outbox().wake_delivery.notify_one();
+    }
+}
+
+pub(super) fn answer_of(waiting: &QueuedEntry) -> WriteResult {
+    WriteResult::provisional(match waiting.entry.answer {
+        ProvisionalAnswer::Changed => {
+            Outcome::Confirmed { version: VERSION_MIN.saturating_add(waiting.position), changed: true, node: None }
+        }
+        ProvisionalAnswer::Unchanged(version) => Outcome::Confirmed { version, changed: false, node: None },
+        ProvisionalAnswer::SignInRefused => Outcome::Rejected(Rejection::SignInRefused),
+    })
+}
+
+pub(super) fn exists_rejection(object: Object) -> Rejection {
+    let what = match object {
+        Object::Patient(_) => ObjectKind::Patient,
+        Object::Appointment(_) => ObjectKind::Appointment,
+        Object::Record(_) => ObjectKind::Record,
+        Object::Consent(_) => ObjectKind::Consent,
+        _ => ObjectKind::Image,
+    };
+    Rejection::Exists { what }
+}
+
+/// Converts a disk error. It logs the cause at most once a minute, because delivery and every client keep retrying.
+pub(super) fn disk_error(fault: FsError) -> Error {
+    static LOGGED: Mutex<Option<Instant>> = Mutex::new(None);
+    let mut logged = LOGGED.lock().unwrap_or_else(PoisonError::into_inner);
+    if logged.is_none_or(|at| at.elapsed() >= Duration::from_secs(60)) {
+        *logged = Some(Instant::now());
+        error!(error = format!("{:#}", anyhow::Error::new(fault)), "the files of the outbox cannot be used");
+    }
+    Error::OutboxFull { why: Phrase("request-cannot-use-disk") }
+}

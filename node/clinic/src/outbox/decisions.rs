@@ -1,0 +1,86 @@
+//! Searches the audit trail for earlier decisions about the requests in the outbox.
+//!
+//! A client may have sent a request just before the link failed, lost the response, and sent it again into the outbox. The
+//! cluster keeps outcomes only for minutes, but it keeps the audit trail permanently.
+
+use super::queue::QueuedEntry;
+use crate::pipeline::clock_ahead::is_decision;
+use crate::pipeline::handle::{Error, Requests};
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::rows::{AuditStart, PAGE_ROWS_MAX};
+use plantao_node_rules::{Outcome, Rejection, RequestId, View, ViewFault, rows};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// The rules' decision about a request.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum RuleDecision {
+    Confirmed { version: u32 },
+    Refused { code: u32 },
+}
+
+impl From<&Outcome> for RuleDecision {
+    fn from(outcome: &Outcome) -> Self {
+        match outcome {
+            Outcome::Confirmed { version, .. } => Self::Confirmed { version: *version },
+            Outcome::ConfirmedWithConflict { .. } => Self::Confirmed { version: 1 },
+            // A batch outcome can only belong to another request with the same id.
+            Outcome::Batch(_) => Self::Refused { code: Rejection::RequestIdReused.code() },
+            Outcome::Rejected(rejection) => Self::Refused { code: rejection.code() },
+        }
+    }
+}
+
+/// The state of the search. One pass over the audit trail serves all requests that were waiting when it began.
+#[derive(Default)]
+pub(super) struct DecisionSearch {
+    /// Each request is matched with its object too, so a client that reuses an id cannot make a second request look decided.
+    sought: BTreeMap<RequestId, (Object, Option<RuleDecision>)>,
+    /// The audit trail has been searched up to this log index.
+    index: u64,
+}
+
+impl DecisionSearch {
+    /// Returns the first decision about a request, searching up to a log index that this node has applied.
+    pub(super) async fn find(
+        &mut self,
+        requests: &Requests,
+        waiting: &QueuedEntry,
+        index: u64,
+    ) -> Result<Option<RuleDecision>, Error> {
+        let request = waiting.entry.origin.request;
+        if !self.sought.contains_key(&request) {
+            let queue = requests.outbox().queue();
+            let entries = || queue.requests.values().map(|waiting| &waiting.entry);
+            self.sought = entries().map(|entry| (entry.origin.request, (entry.object(), None))).collect();
+            self.index = entries().map(|entry| entry.since_index).min().unwrap_or(index);
+        }
+        let (state, mut this) = (Arc::clone(requests.state()), std::mem::take(self));
+        let searching = plantao_node_base::work::blocking(move || this.search(&*state, index).map(|()| this));
+        *self = searching.await.map_err(|_| Error::Busy)??;
+        Ok(self.sought.get(&request).and_then(|(_, decision)| *decision))
+    }
+
+    fn search(&mut self, view: &dyn View, index: u64) -> Result<(), ViewFault> {
+        let mut from = AuditStart::Index(self.index.saturating_add(1));
+        loop {
+            let page = rows::audit(view, from, index.saturating_add(1), PAGE_ROWS_MAX)?;
+            for (_, entry) in page.iter().filter(|(_, entry)| is_decision(entry.refusal)) {
+                if let Some((object, decision)) = entry.request_id.and_then(|request| self.sought.get_mut(&request))
+                    && *object == entry.object
+                {
+                    decision.get_or_insert(match entry.refusal {
+                        0 => RuleDecision::Confirmed { version: entry.version },
+                        code => RuleDecision::Refused { code },
+                    });
+                }
+            }
+            match page.last() {
+                Some((place, _)) if page.len() == PAGE_ROWS_MAX => from = AuditStart::After(*place),
+                _ => break,
+            }
+        }
+        self.index = index;
+        Ok(())
+    }
+}

@@ -1,0 +1,337 @@
+//! Delivers the waiting requests in order.
+//!
+//! Requests that do not depend on each other's results are first sent in one batch. Each keeps its own id, so the batch is only
+//! one more copy that was applied before. The `OutboxDeliverer` then takes them one at a time, and judges those that have no result.
+//!
+//! # Why each request takes effect once
+//! - **Repeated deliveries**: the entry that applies a request writes its result, and the rules reject a request that has a
+//!   result. A request leaves the disk only after its result is applied here.
+//! - **A copy that was applied before**: the audit trail is searched up to the applied index.
+//! - **A copy that is still in flight**: it can be applied only until its time limit. While that limit lies ahead, the delivery
+//!   has the same id and the same limit, so the later of the two gets the stored outcome of the earlier.
+
+use super::decisions::{DecisionSearch, RuleDecision};
+use super::entry::OutboxEntry;
+use super::queue::QueuedEntry;
+use crate::pipeline::batch::EntryBudget;
+use crate::pipeline::clock_ahead::is_decision;
+use crate::pipeline::handle::{Draft, Error, Requests, WriteResult, node_envelope, propose_as_node};
+use plantao_net::identity::Identity;
+use plantao_node_raft::consensus::AppliedProgress;
+use plantao_node_rules::base::codec;
+use plantao_node_rules::base::planted::{Bug, planted};
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::clinic::provisional::ServeUnit;
+use plantao_node_rules::command::{Batch, BatchGrouping, BatchPart};
+use plantao_node_rules::model::outcome::Field;
+use plantao_node_rules::rows::{DeliveryState, KeyOwner, WrappedKey};
+use plantao_node_rules::{Changes, ClusterTime, Command, Envelope, PatientId, Rejection, rows};
+use plantao_node_store::outbox::OutboxFiles;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
+use tracing::{info, warn};
+
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+const RETRY: Duration = Duration::from_millis(500);
+/// A persistent fault is logged at this interval.
+const WARN_INTERVAL: Duration = Duration::from_secs(60);
+/// While the rows change, the forecast is rebuilt after this time, or after ten times the duration of the last rebuild.
+const FORECAST_AGE_MIN: Duration = Duration::from_millis(500);
+
+/// Delivers requests and keeps the forecast fresh, for as long as the node runs.
+pub async fn deliver_requests(requests: Requests, identity: Identity) {
+    let mut deliverer = OutboxDeliverer {
+        requests,
+        identity,
+        decisions: DecisionSearch::default(),
+        rebuild_at: Instant::now(),
+        forecast_keys: BTreeMap::new(),
+    };
+    let mut warned: Option<Instant> = None;
+    // A node without the root key cannot read its outbox, but must still report that the outbox is not empty.
+    let has_files = deliverer.requests.outbox().on_disk(OutboxFiles::has_requests).await.unwrap_or(false);
+    loop {
+        deliverer.announce_undelivered(has_files);
+        match deliverer.deliver_next().await {
+            Ok(DeliveryStep::Delivered) => {}
+            Ok(DeliveryStep::Idle) => {
+                drop(timeout(CHECK_INTERVAL, deliverer.requests.outbox().wake_delivery.notified()).await)
+            }
+            Err(error) => {
+                let is_link = matches!(error, Error::Unavailable { .. } | Error::Busy | Error::Unknown);
+                if !is_link && warned.is_none_or(|at| at.elapsed() >= WARN_INTERVAL) {
+                    warn!(%error, code = error.code(), "provisional work is not delivered yet");
+                    warned = Some(Instant::now());
+                }
+                sleep(RETRY).await;
+            }
+        }
+    }
+}
+
+enum DeliveryStep {
+    Delivered,
+    Idle,
+}
+
+struct OutboxDeliverer {
+    requests: Requests,
+    identity: Identity,
+    decisions: DecisionSearch,
+    rebuild_at: Instant,
+    /// Empty, except in the build with planted bugs.
+    forecast_keys: BTreeMap<PatientId, WrappedKey>,
+}
+
+impl OutboxDeliverer {
+    async fn deliver_next(&mut self) -> Result<DeliveryStep, Error> {
+        let requests = self.requests.clone();
+        if requests.keyring().is_sealed() {
+            return Ok(DeliveryStep::Idle);
+        }
+        requests.maintain_files().await?;
+        self.refresh_forecast().await?;
+        if !requests.has_majority() {
+            return Ok(DeliveryStep::Idle);
+        }
+        let next = requests.outbox().queue().requests.values().next().cloned();
+        let Some(waiting) = next else {
+            self.decisions = DecisionSearch::default();
+            requests.report_damaged(&self.identity).await?;
+            self.announce_unit().await?;
+            return Ok(DeliveryStep::Idle);
+        };
+        let entry = requests.with_unique_id(&waiting.entry)?;
+        let is_open = || Ok::<_, Error>(rows::request_result(&**requests.state(), entry.origin.request)?.is_none());
+        if is_open()? {
+            self.send_first_batch().await?;
+        }
+        if is_open()? {
+            self.deliver(&waiting, &entry).await?;
+        }
+        requests.count_delivered(&entry)?;
+        requests.remove_delivered(&waiting).await?;
+        Ok(DeliveryStep::Delivered)
+    }
+
+    /// Announces that this node has undelivered work, so that charts on all nodes show a warning.
+    fn announce_undelivered(&self, has_files: bool) {
+        let has_work = {
+            let queue = self.requests.outbox().queue();
+            if queue.is_loaded { queue.has_changes() } else { has_files }
+        };
+        self.requests.consensus().reachability().note_undelivered(has_work, Instant::now().into_std());
+    }
+
+    async fn refresh_forecast(&mut self) -> Result<(), Error> {
+        let (forecast, is_drained) = {
+            let queue = self.requests.outbox().queue();
+            (queue.forecast.clone(), queue.requests.is_empty())
+        };
+        let Some(forecast) = forecast else { return Ok(()) };
+        let has_moved = forecast.index != self.requests.consensus().progress().index;
+        let has_ended = is_drained && forecast.has_requests();
+        if has_ended || (has_moved && Instant::now() >= self.rebuild_at) {
+            let began = Instant::now();
+            self.requests.rebuild_forecast().await?;
+            self.rebuild_at = Instant::now() + FORECAST_AGE_MIN.max(began.elapsed() * 10);
+        }
+        if has_ended {
+            let round = self.requests.outbox().contact().round;
+            info!(confirmed = round.confirmed, held = round.held, "the waiting requests are delivered");
+        }
+        Ok(())
+    }
+
+    /// Proposes the first waiting requests as one batch, if there are several that can go together.
+    async fn send_first_batch(&mut self) -> Result<(), Error> {
+        let requests = self.requests.clone();
+        let first = Vec::from_iter(requests.outbox().queue().requests.values().take(Batch::PARTS_MAX).cloned());
+        let (mut room, mut objects, mut run) = (EntryBudget::default(), BTreeSet::new(), Vec::new());
+        for waiting in &first {
+            let entry = &waiting.entry;
+            // The batch ends before a request whose encryption or verdict would read an object that the batch changes.
+            let needs_earlier = entry.patient.is_some_and(|patient| objects.contains(&Object::Patient(patient)));
+            if needs_earlier || !objects.insert(entry.object()) {
+                break;
+            }
+            let Some(delivery) = self.first_delivery(waiting).await?.filter(|delivery| room.try_add(delivery)) else {
+                break;
+            };
+            run.push(delivery);
+        }
+        let [first, _, ..] = &run[..] else { return Ok(()) };
+        let (now, entropy) = (requests.consensus().cluster_time(), &*requests.0.parts.entropy);
+        let outer = node_envelope(requests.node(), first.actor, first.command.clone(), now, entropy);
+        let batch = Batch { grouping: BatchGrouping::Each, parts: run.into_iter().map(BatchPart::request).collect() };
+        let answer = requests.propose_batch(&outer, batch).await?.pop().ok_or(Error::Unknown)?;
+        requests.wait_until_applied(answer).await.map(drop)
+    }
+
+    /// Returns the envelope for a request that the cluster has never decided, or `None` if it must be delivered on its own.
+    async fn first_delivery(&mut self, waiting: &QueuedEntry) -> Result<Option<Envelope>, Error> {
+        let (requests, entry) = (self.requests.clone(), &waiting.entry);
+        if rows::request_result(&**requests.state(), entry.origin.request)?.is_some() {
+            return Ok(None);
+        }
+        let Ok(draft) = self.draft_of(entry)? else { return Ok(None) };
+        let progress = requests.consensus().progress();
+        if self.earlier_decision(waiting, entry, progress).await?.is_some() {
+            return Ok(None);
+        }
+        match self.delivery_envelope(entry, draft, progress).await {
+            Ok(mut delivery) => requests.choose_role(&mut delivery).map(|()| Some(delivery)),
+            Err(error) if error.is_final() => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Returns the draft with the real version that it builds on. If the request that was to create that version was not
+    /// confirmed, returns that request's fate, if any.
+    fn draft_of(&self, entry: &OutboxEntry) -> Result<Result<Draft, Option<DeliveryState>>, Error> {
+        let mut draft = entry.draft().ok_or(Error::Damaged)?.clone();
+        if let Some(after) = entry.after.filter(|_| !planted(Bug::ProvisionalVersionPlain)) {
+            match rows::request_result(&**self.requests.state(), after)?.map(|row| row.state) {
+                Some(DeliveryState::Confirmed { version }) => draft.set_seen_version(version),
+                failed => return Ok(Err(failed)),
+            }
+        }
+        Ok(Ok(draft))
+    }
+
+    /// Delivers one request, and returns once this node's rows have its result.
+    async fn deliver(&mut self, waiting: &Arc<QueuedEntry>, entry: &OutboxEntry) -> Result<(), Error> {
+        let requests = self.requests.clone();
+        let draft = match self.draft_of(entry)? {
+            Ok(draft) => draft,
+            Err(failed) => {
+                return requests.note_delivery(&self.identity, entry, requests.hold_dependent(entry, failed)?).await;
+            }
+        };
+        let decision = match self.decide(waiting, entry, &draft).await {
+            Err(error) if error.is_final() => RuleDecision::Refused { code: error.code() },
+            other => other?,
+        };
+        if rows::request_result(&**requests.state(), entry.origin.request)?.is_some() {
+            return Ok(());
+        }
+        let verdict = match requests.judge_delivery(entry, &draft, decision) {
+            // The cluster's stored content cannot be decrypted. The request is held, so it does not block later ones.
+            Err(error) if error.is_final() => requests.hold_as_pending(entry, error.code(), None)?,
+            other => other?,
+        };
+        requests.note_delivery(&self.identity, entry, verdict).await
+    }
+
+    async fn decide(
+        &mut self,
+        waiting: &QueuedEntry,
+        entry: &OutboxEntry,
+        draft: &Draft,
+    ) -> Result<RuleDecision, Error> {
+        let requests = self.requests.clone();
+        let (progress, now) = (requests.consensus().progress(), requests.consensus().cluster_time());
+        let decision = match self.earlier_decision(waiting, entry, progress).await? {
+            Some(decision) => decision,
+            None => requests.propose_and_apply(self.delivery_envelope(entry, draft.clone(), progress).await?).await?,
+        };
+        // A rejection as a duplicate was the outcome of a copy from before the cut. A delivery registers the patient anyway.
+        let duplicate = Rejection::Duplicate { patient: PatientId::default(), token: Default::default() };
+        // This rejection means that a rotation ended the epoch of the patient's key. This node has applied it by now.
+        let old_key = Rejection::Invalid { field: Field::Content };
+        let is_mended = [duplicate, old_key].iter().any(|it| decision == (RuleDecision::Refused { code: it.code() }));
+        if matches!(draft, Draft::Patient { .. }) && is_mended {
+            let command = requests.delivery(entry, draft.clone(), now).await?.command;
+            let again = node_envelope(requests.node(), entry.actor, command, now, &*requests.0.parts.entropy);
+            return requests.propose_and_apply(again).await;
+        }
+        Ok(decision)
+    }
+
+    /// Returns the rules' decision about an earlier copy of the request, searching up to `progress`.
+    async fn earlier_decision(
+        &mut self,
+        waiting: &QueuedEntry,
+        entry: &OutboxEntry,
+        progress: AppliedProgress,
+    ) -> Result<Option<RuleDecision>, Error> {
+        let is_searched = entry.origin.request == waiting.entry.origin.request && !planted(Bug::TrailNotSearched);
+        if is_searched { self.decisions.find(&self.requests, waiting, progress.index).await } else { Ok(None) }
+    }
+
+    /// Builds the envelope for a delivery. `progress` is the point up to which the audit trail was searched.
+    async fn delivery_envelope(
+        &mut self,
+        entry: &OutboxEntry,
+        draft: Draft,
+        progress: AppliedProgress,
+    ) -> Result<Envelope, Error> {
+        let now = self.requests.consensus().cluster_time();
+        let is_alive = (progress.time..=add_ms(now, Envelope::AHEAD_MS_MAX)).contains(&entry.not_after);
+        let not_after = if is_alive { entry.not_after } else { add_ms(now, Envelope::LIFETIME_MS / 2) };
+        self.encrypting_handle(entry).delivery(entry, draft, not_after).await
+    }
+
+    /// A delivery uses the cluster's keys, because the unit and the cluster may each have a different key for one patient.
+    fn encrypting_handle(&mut self, entry: &OutboxEntry) -> Requests {
+        if planted(Bug::ForecastKeyKept)
+            && let Some(patient) = entry.patient
+        {
+            self.forecast_keys.extend(entry.key.clone().map(|key| (patient, key)));
+            let forecast = self.requests.empty_forecast();
+            let row = |key| (rows::data_key_key(KeyOwner::Patient(patient)), Some(codec::encode_row(key)));
+            forecast.add_rows(self.forecast_keys.get(&patient).map(row).into_iter().collect::<Changes>());
+            return self.requests.with_forecast(&forecast);
+        }
+        self.requests.clone()
+    }
+
+    /// Announces this node's home unit. Other nodes must know it, to warn before they book for that unit.
+    async fn announce_unit(&self) -> Result<(), Error> {
+        let (requests, view) = (&self.requests, &**self.requests.state());
+        let named = requests.outbox().settings.unit.as_deref();
+        let unit = named.map(|slug| rows::unit_by_slug(view, slug)).transpose()?.flatten();
+        if rows::served_unit(view, requests.node())? != unit {
+            let written = propose_as_node(requests, &self.identity, Command::ServeUnit(ServeUnit(unit))).await?;
+            requests.wait_until_applied(written).await?.confirmed()?;
+        }
+        Ok(())
+    }
+}
+
+impl Requests {
+    async fn propose_and_apply(&self, envelope: Envelope) -> Result<RuleDecision, Error> {
+        match RuleDecision::from(&self.wait_until_applied(self.propose(envelope).await?).await?.outcome) {
+            // An expiry is not a decision. Its entry has advanced cluster time, so the next attempt gets a new time limit.
+            RuleDecision::Refused { code } if !is_decision(code) && code != Rejection::RequestIdReused.code() => {
+                Err(Error::Busy)
+            }
+            decision => Ok(decision),
+        }
+    }
+
+    /// Waits until this node has applied the write.
+    ///
+    /// # Errors
+    /// The wait timed out.
+    pub async fn wait_until_applied(&self, written: WriteResult) -> Result<WriteResult, Error> {
+        self.wait_applied(written.index).await.map(|()| written).map_err(|_| Error::Unknown)
+    }
+
+    pub(crate) fn count_delivered(&self, entry: &OutboxEntry) -> Result<(), Error> {
+        let result = rows::request_result(&**self.state(), entry.origin.request)?.ok_or(Error::Unknown)?;
+        let round = &mut self.outbox().contact().round;
+        match result.state {
+            DeliveryState::Confirmed { .. } if entry.is_change() => round.confirmed += 1,
+            DeliveryState::Held { .. } => round.held += 1,
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+fn add_ms(time: ClusterTime, by_ms: i64) -> ClusterTime {
+    ClusterTime::saturating_from_millis(time.millis().saturating_add(by_ms))
+}

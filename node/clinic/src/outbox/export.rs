@@ -1,0 +1,51 @@
+//! Gives a backup the files of the outbox, encrypted as they are on the disk. `load` imports them again.
+
+use super::accept::disk_error;
+use crate::pipeline::handle::{Error, Requests};
+use plantao_node_rules::rows;
+use plantao_node_rules::rows::DeliveryState;
+use plantao_node_store::outbox::OutboxFileName;
+use std::ops::Bound::{Excluded, Unbounded};
+
+impl Requests {
+    /// Returns the file name of the request that follows `after`, and the names of its parts.
+    pub fn next_outbox_file(&self, after: Option<OutboxFileName>) -> Option<(OutboxFileName, Vec<OutboxFileName>)> {
+        let from = if let Some(OutboxFileName::Request { position, request }) = after {
+            Excluded((position, request))
+        } else {
+            Unbounded
+        };
+        let queue = self.outbox().queue();
+        let firsts = [&queue.requests, &queue.files].map(|all| all.range((from, Unbounded)).next());
+        let (&(_, request), next) = firsts.into_iter().flatten().min_by_key(|(place, _)| **place)?;
+        let parts = (0..next.entry.file().map_or(0, |file| file.parts()))
+            .map(|number| OutboxFileName::Part { request, number });
+        Some((next.name(), parts.collect()))
+    }
+
+    /// Reads an outbox file. Returns `None` if no copy of it can be decrypted, so that damage never replaces a good backup.
+    pub async fn read_outbox_file(&self, name: OutboxFileName) -> Result<Option<Vec<u8>>, Error> {
+        let (this, Some(waiting)) = (self.clone(), self.outbox().queue().get(name.request())) else { return Ok(None) };
+        let opens = move |bytes: &Vec<u8>| match (name, waiting.entry.file()) {
+            (OutboxFileName::Part { number, .. }, Some(file)) => {
+                this.decrypt_part(&super::FileParts::of(&waiting.entry, file), number, bytes.clone()).is_ok()
+            }
+            _ => matches!(this.decrypt_entry(bytes), Ok(Ok(_))),
+        };
+        self.outbox()
+            .on_disk(move |files| files.read(name, |bytes| Some(bytes).filter(&opens)))
+            .await?
+            .map_err(disk_error)
+    }
+
+    /// Whether the cluster has the request. A held or approved file is not delivered: only its parts have its bytes.
+    pub fn is_delivered(&self, name: OutboxFileName) -> Result<bool, Error> {
+        let result = rows::request_result(&**self.state(), name.request())?;
+        Ok(result.is_some_and(|row| {
+            !matches!(
+                (name, row.state),
+                (OutboxFileName::Part { .. }, DeliveryState::Held { .. } | DeliveryState::Resolved)
+            )
+        }))
+    }
+}

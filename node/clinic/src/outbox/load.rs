@@ -1,0 +1,241 @@
+//! Keeps the queue and the disk in step: loads the outbox at a start, imports another outbox, and removes delivered requests.
+
+use super::entry::{EntryDecryptError, OutboxEntry};
+use super::parts::FileParts;
+use super::queue::QueuedEntry;
+use super::{MirrorState, accept, derived_request};
+use crate::pipeline::handle::{Error, Requests};
+use bytes::Bytes;
+use plantao_net::identity::Identity;
+use plantao_node_base::work;
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::rows::DeliveryState;
+use plantao_node_rules::{Interval, rows};
+use plantao_node_store::outbox::{OutboxFileName, OutboxFiles};
+use plantao_text::Phrase;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use tracing::{error, info};
+
+/// An import may fill the outbox up to this many requests, beyond the limits for new work.
+const IMPORTED_MAX: usize = 100_000;
+
+/// The result of importing one request of another outbox.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum OutboxImportResult {
+    Taken,
+    AlreadyWaiting,
+    AlreadyDelivered,
+    /// The part with this file name must be sent first.
+    NeedsPart(String),
+    /// The request is damaged, or belongs to another cluster.
+    Unreadable,
+}
+
+/// The files in the outbox directory that the queue does not have yet.
+#[derive(Default)]
+struct UnqueuedFiles {
+    entries: Vec<Arc<QueuedEntry>>,
+    damaged: Vec<OutboxFileName>,
+    position: u32,
+}
+
+impl Requests {
+    /// Reads the files that the queue lacks, from the outbox and from its mirror.
+    ///
+    /// # Errors
+    /// The directory cannot be read, or this node does not have its keys and rows yet.
+    pub async fn load_outbox(&self) -> Result<(), Error> {
+        let accept_lock = self.outbox().accept_lock.lock().await;
+        let requests = self.clone();
+        let found = self.outbox().on_disk(move |files| requests.read_files(files)).await??;
+        let is_news = !found.entries.is_empty();
+        {
+            let mut queue = self.outbox().queue();
+            found.entries.iter().for_each(|waiting| queue.insert(waiting));
+            queue.damaged.extend(found.damaged);
+            queue.last_position = queue.last_position.max(found.position);
+        }
+        drop(accept_lock);
+        if is_news {
+            info!(requests = found.entries.len(), "provisional work waits in the outbox");
+        }
+        if is_news || !self.outbox().queue().is_loaded {
+            self.rebuild_forecast().await?;
+        }
+        self.outbox().queue().is_loaded = true;
+        Ok(())
+    }
+
+    fn read_files(&self, files: &OutboxFiles) -> Result<UnqueuedFiles, Error> {
+        let names = files.load().map_err(accept::disk_error)?;
+        let (mut found, mut seen) =
+            (UnqueuedFiles { position: files.position(), ..UnqueuedFiles::default() }, BTreeSet::new());
+        for name in &names {
+            let OutboxFileName::Request { position, request } = *name else { continue };
+            found.position = found.position.max(position);
+            let known = self.outbox().queue().get(request);
+            if known.as_ref().is_some_and(|known| known.position == position) {
+                seen.insert(request);
+                continue;
+            }
+            match self.read_entry(files, *name)? {
+                // The request is a duplicate at a second position, as when both a mirror and an import supplied it.
+                Some(_) if !seen.insert(request) || known.is_some() => files.remove(*name),
+                Some((entry, bytes)) => {
+                    let fate = rows::request_result(&**self.state(), request)?.map(|row| row.state);
+                    let waiting = QueuedEntry::new(position, bytes, entry);
+                    waiting
+                        .set_held(waiting.entry.file().is_some() && matches!(fate, Some(DeliveryState::Held { .. })));
+                    found.entries.push(waiting);
+                }
+                None => found.damaged.push(*name),
+            }
+        }
+        seen.extend(found.damaged.iter().map(|name| name.request()));
+        seen.extend(self.outbox().queue().arrivals.keys());
+        // Remove the parts of unfinished files, whose sender never got a response.
+        names.iter().filter(|name| !seen.contains(&name.request())).for_each(|name| files.remove(*name));
+        Ok(found)
+    }
+
+    /// Reads an entry. Returns `None` if no copy of its file can be decrypted.
+    fn read_entry(&self, files: &OutboxFiles, name: OutboxFileName) -> Result<Option<(OutboxEntry, usize)>, Error> {
+        let opened = files.read(name, |bytes| match self.decrypt_entry(&bytes) {
+            Ok(Ok(entry)) => (entry.origin.request == name.request()).then_some(Ok((entry, bytes.len()))),
+            Ok(Err(EntryDecryptError::UnknownUnit)) if self.may_lag() => {
+                Some(Err(Error::Unavailable { why: Phrase("request-node-lags") }))
+            }
+            Ok(Err(_)) => None,
+            Err(error) => Some(Err(error)),
+        });
+        opened.map_err(accept::disk_error)?.transpose()
+    }
+
+    /// Whether this node's rows may still lag. A node that has just joined finds its predecessor's mirror before it has any row.
+    fn may_lag(&self) -> bool {
+        !self.has_majority() && !self.outbox_state().is_ok_and(|(_, unit)| unit.is_some())
+    }
+
+    /// Loads the files that could not be loaded at the start, repairs the mirror, and drops abandoned files.
+    pub(super) async fn maintain_files(&self) -> Result<(), Error> {
+        let is_failing =
+            self.outbox().files.mirror() == MirrorState::Failing && self.outbox().queue().is_mirror_retry_due();
+        let has_more = is_failing && self.outbox().on_disk(OutboxFiles::resync_mirror).await?;
+        let is_loaded = self.outbox().queue().is_loaded;
+        if self.drop_idle_arrivals() || has_more || !is_loaded {
+            self.load_outbox().await?;
+        }
+        Ok(())
+    }
+
+    /// Sets aside each file that cannot be decrypted, and opens a pending item which says that work may be lost.
+    pub(super) async fn report_damaged(&self, identity: &Identity) -> Result<(), Error> {
+        let Some(name) = self.outbox().queue().damaged.first().copied() else { return Ok(()) };
+        let (view, now) = (&**self.state(), self.consensus().cluster_time());
+        let unit = self.outbox_state()?.1.or(rows::units(view, None, 1)?.first().map(|(id, _)| *id));
+        if let (None, Some(unit)) = (rows::request_result(view, name.request())?, unit) {
+            error!(file = %name, "a request in the outbox is damaged, or of another cluster; it is set aside");
+            // The item gets a derived id, so that a good copy of the request can still be imported.
+            let id = derived_request("damaged", &[name.request().as_bytes()]);
+            let written_at = self.outbox().on_disk(move |files| files.written_at(name)).await?.unwrap_or(now).min(now);
+            self.note_lost(
+                identity,
+                (id, Object::Node(self.node())),
+                unit,
+                Interval { start: written_at, end: written_at },
+            )
+            .await?;
+        }
+        let position = self.outbox().queue().last_position;
+        let set_aside = move |files: &OutboxFiles| files.save_position(position).map(|()| files.set_aside(name));
+        let _accepting = self.outbox().accept_lock.lock().await;
+        self.outbox().on_disk(set_aside).await?.map_err(accept::disk_error)?;
+        self.outbox().queue().damaged.remove(&name);
+        Ok(())
+    }
+
+    /// Removes an entry from the outbox once the cluster has its result.
+    pub(crate) async fn remove_delivered(&self, waiting: &Arc<QueuedEntry>) -> Result<(), Error> {
+        let (name, request) = (waiting.name(), waiting.entry.origin.request);
+        let parts = waiting.entry.file().map_or(0, |file| file.parts());
+        let accept_lock = self.outbox().accept_lock.lock().await;
+        let is_last = self.outbox().queue().last_position == waiting.position;
+        let position = waiting.position;
+        let remove = move |files: &OutboxFiles| {
+            if is_last {
+                files.save_position(position)?;
+            }
+            files.remove(name);
+            Ok(())
+        };
+        self.outbox().on_disk(remove).await?.map_err(accept::disk_error)?;
+        self.outbox().queue().remove(waiting);
+        drop(accept_lock);
+        if parts > 0 {
+            // The forecast is rebuilt before the parts are removed, because readers of the old forecast still need them.
+            self.rebuild_forecast().await?;
+            let remove = move |files: &OutboxFiles| {
+                (0..parts).for_each(|number| files.remove(OutboxFileName::Part { request, number }))
+            };
+            self.outbox().on_disk(remove).await?;
+        }
+        Ok(())
+    }
+
+    /// Imports one request of another outbox. `part` is the file that the previous response asked for, or empty.
+    ///
+    /// # Errors
+    /// This node has no keys, or the outbox has no room.
+    pub async fn import_request(&self, request: Bytes, part: Bytes) -> Result<OutboxImportResult, Error> {
+        let requests = self.without_forecast();
+        work::spawn(async move { requests.import(&request, part).await }).await.map_err(|_| Error::Unknown)?
+    }
+
+    async fn import(&self, request: &[u8], part: Bytes) -> Result<OutboxImportResult, Error> {
+        if self.keyring().is_sealed() || !self.outbox().queue().is_loaded {
+            return Err(Error::Sealed);
+        }
+        let Ok(entry) = self.decrypt_entry(request)? else { return Ok(OutboxImportResult::Unreadable) };
+        let _accepting = self.outbox().accept_lock.lock().await;
+        let known = self.outbox().queue().get(entry.origin.request);
+        match known {
+            Some(known) if known.entry.origin.tag == entry.origin.tag => return Ok(OutboxImportResult::AlreadyWaiting),
+            Some(_) => return Err(Error::Busy),
+            None => {}
+        }
+        match rows::request_result(&**self.state(), self.with_unique_id(&entry)?.origin.request)?.map(|row| row.state) {
+            // A held or approved file is still imported, because its bytes exist nowhere else.
+            Some(DeliveryState::Held { .. } | DeliveryState::Resolved) if entry.file().is_some() => {}
+            Some(_) => return Ok(OutboxImportResult::AlreadyDelivered),
+            None => {}
+        }
+        if self.outbox().queue().requests.len() >= IMPORTED_MAX {
+            return Err(Error::OutboxFull { why: Phrase("request-reached-limit") });
+        }
+        if let Some(file) = entry.file() {
+            let parts = FileParts::of(&entry, file);
+            let mut next = self.next_part(&parts);
+            if !part.is_empty() && next < file.parts() {
+                let Ok(plaintext) = self.decrypt_part(&parts, next, part.to_vec()) else {
+                    return Ok(OutboxImportResult::Unreadable);
+                };
+                self.store_part(&parts, next, &plaintext).await?;
+                next += 1;
+            }
+            if next < file.parts() {
+                return Ok(OutboxImportResult::NeedsPart(
+                    OutboxFileName::Part { request: parts.request, number: next }.to_string(),
+                ));
+            }
+        }
+        // After a quorum recovery, the log may be shorter than that of the node that accepted the request.
+        let since_index = entry.since_index.min(self.consensus().progress().index);
+        let waiting = self.append(OutboxEntry { since_index, ..entry }).await?;
+        let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());
+        self.outbox().queue().arrivals.remove(&waiting.entry.origin.request);
+        let shown = self.with_forecast(&forecast).replay(&forecast, &waiting).await;
+        self.publish(&forecast, &waiting);
+        shown.map(|()| OutboxImportResult::Taken)
+    }
+}

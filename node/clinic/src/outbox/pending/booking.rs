@@ -1,0 +1,232 @@
+//! Resolves a pending booking: the state that the unit wanted, the conflict that prevents it, and the requests that reach it.
+
+use crate::agenda::booked_service::service_in_document;
+use crate::outbox::derived_id;
+use crate::outbox::entry::OutboxEntry;
+use crate::people::default_if_erased;
+use crate::pipeline::handle::{Draft, Error, Requests};
+use plantao_node_rules::clinic::agenda;
+use plantao_node_rules::clinic::agenda::{AmendAppointment, BookingAmendment, Slot};
+use plantao_node_rules::command::AppointmentState;
+use plantao_node_rules::model::outcome::Resource;
+use plantao_node_rules::rows::{AppointmentRow, Occupancy, PendingRow};
+use plantao_node_rules::{AppointmentId, ClusterTime, Command, PatientId, RequestId, rows};
+
+/// The state of a booking after all requests of its pending item.
+#[derive(Clone)]
+pub struct RequestedBooking {
+    pub id: AppointmentId,
+    pub patient: PatientId,
+    pub slot: Slot,
+    pub state: AppointmentState,
+    pub encaixe_reason: Option<String>,
+    pub service: String,
+    pub is_confirmed: bool,
+    document: Vec<u8>,
+    state_reason: String,
+    /// The fields that the requests have set. The other fields stay as the cluster has them.
+    changed: ChangedFields,
+}
+
+#[derive(Clone, Copy, Default)]
+struct ChangedFields {
+    slot: bool,
+    state: bool,
+    service: bool,
+    confirmation: bool,
+}
+
+/// The booking or block that occupies a wanted slot.
+pub struct SlotHolder {
+    pub resource: Resource,
+    /// The occupying booking's slot, and when it was booked; `None` for a block.
+    pub booking: Option<(Slot, ClusterTime)>,
+    pub unit_name: String,
+    /// The occupying booking's patient, if that booking is in the item's own unit.
+    pub patient: Option<(PatientId, String)>,
+}
+
+impl RequestedBooking {
+    fn apply_draft(&mut self, draft: &Draft) {
+        match draft {
+            Draft::Book { slot, encaixe_reason, .. } | Draft::Move { slot, encaixe_reason, .. } => {
+                if self.state == AppointmentState::Arrived
+                    && !agenda::is_same_visit(self.slot.interval.start, slot.interval.start)
+                {
+                    (self.state, self.changed.state) = (AppointmentState::Booked, false);
+                }
+                self.is_confirmed &= self.slot.interval.start == slot.interval.start;
+                (self.slot, self.encaixe_reason, self.changed.slot) = (*slot, encaixe_reason.clone(), true);
+            }
+            Draft::State { state, reason, .. } => {
+                (self.state, self.state_reason, self.changed.state) = (*state, reason.clone(), true)
+            }
+            Draft::Service { service, .. } => (self.service, self.changed.service) = (service.clone(), true),
+            Draft::Plain(Command::AmendAppointment(AmendAppointment {
+                amendment: BookingAmendment::Confirmed(is),
+                ..
+            })) => {
+                (self.is_confirmed, self.changed.confirmation) = (*is, true);
+            }
+            Draft::Unit { .. }
+            | Draft::Practitioner { .. }
+            | Draft::Room { .. }
+            | Draft::Patient { .. }
+            | Draft::AmendPatient { .. }
+            | Draft::Record { .. }
+            | Draft::AmendRecord { .. }
+            | Draft::WithdrawRecord { .. }
+            | Draft::Consent { .. }
+            | Draft::RevokeConsent { .. }
+            | Draft::WithdrawFile(..)
+            | Draft::Plain(..)
+            | Draft::Invite(..)
+            | Draft::AmendPerson(..)
+            | Draft::Rename(..)
+            | Draft::BreakGlass(..)
+            | Draft::BookingDocument { .. }
+            | Draft::Hold(..)
+            | Draft::Block(..) => {}
+        }
+    }
+
+    fn holds_slot(&self) -> bool {
+        Occupancy::of(self.state) == Occupancy::Held
+    }
+
+    /// Whether the wanted state is tied to its slot. An arrival, a no-show and a confirmation refer to one time, so they never
+    /// follow a move that the cluster made meanwhile.
+    fn concerns_its_slot(&self) -> bool {
+        (self.changed.slot || self.changed.state || self.changed.confirmation)
+            && self.state != AppointmentState::Cancelled
+    }
+
+    /// Applies the deciding person's choice of another slot or an encaixe. A patient who is to come at another time has neither
+    /// arrived nor confirmed, unless they are waiting in the unit for a later turn.
+    pub(super) fn rebook(&mut self, slot: Option<Slot>, encaixe_reason: Option<String>, now: ClusterTime) {
+        if let Some(slot) = slot.filter(|slot| *slot != self.slot) {
+            let is_near = |slot: Slot| agenda::is_same_visit(slot.interval.start, now);
+            let is_waiting = self.state == AppointmentState::Arrived && is_near(slot) && is_near(self.slot);
+            if slot.interval.start != self.slot.interval.start && !is_waiting {
+                (self.state, self.is_confirmed, self.changed.state) = (AppointmentState::Booked, false, false);
+            }
+            (self.slot, self.encaixe_reason, self.changed.slot) = (slot, None, true);
+        }
+        if encaixe_reason.is_some() {
+            (self.encaixe_reason, self.changed.slot) = (encaixe_reason, true);
+        }
+    }
+
+    /// Returns the requests that turn the cluster's booking into this one. Their versions are filled in as they are sent.
+    pub(super) fn drafts(self, item: RequestId, current: Option<&AppointmentRow>) -> Vec<Draft> {
+        let is_live =
+            current.is_some_and(|row| row.patient == self.patient && Occupancy::of(row.state) == Occupancy::Held);
+        if !is_live && !self.holds_slot() {
+            return Vec::new();
+        }
+        // A cancelled booking never comes back, so the patient gets a new one.
+        let is_replaced = !is_live && current.is_some();
+        let id =
+            if is_replaced { AppointmentId::from_bytes(derived_id("rebooked", &[item.as_bytes()])) } else { self.id };
+        let (slot, encaixe_reason, seen_version) = (self.slot, self.encaixe_reason.clone(), 0);
+        let mut drafts = Vec::new();
+        if !is_live {
+            drafts.push(Draft::Book {
+                id,
+                patient: self.patient,
+                slot,
+                encaixe_reason,
+                document: self.document.clone(),
+            });
+        } else if self.concerns_its_slot() {
+            drafts.push(Draft::Move { id, seen_version, slot, encaixe_reason });
+        }
+        if self.changed.service || (is_replaced && self.service != service_in_document(&self.document)) {
+            drafts.push(Draft::Service { id, seen_version, service: self.service.clone() });
+        }
+        if self.changed.confirmation && self.state == AppointmentState::Booked {
+            let amendment = BookingAmendment::Confirmed(self.is_confirmed);
+            drafts.push(Draft::Plain(Command::AmendAppointment(AmendAppointment {
+                appointment: id,
+                seen_version,
+                amendment,
+            })));
+        }
+        if self.changed.state && self.state == AppointmentState::Closed {
+            drafts.push(Draft::State { id, seen_version, state: AppointmentState::Arrived, reason: String::new() });
+        }
+        if self.changed.state {
+            drafts.push(Draft::State { id, seen_version, state: self.state, reason: self.state_reason });
+        }
+        drafts
+    }
+}
+
+impl Requests {
+    /// Returns the booking that the steps lead to, or `None` while the booking's creation waits in another pending item.
+    pub(super) fn requested_booking(
+        &self,
+        id: AppointmentId,
+        steps: &[OutboxEntry],
+    ) -> Result<Option<RequestedBooking>, Error> {
+        let new = |patient, slot, document: Vec<u8>| RequestedBooking {
+            id,
+            patient,
+            slot,
+            state: AppointmentState::Booked,
+            encaixe_reason: None,
+            service: service_in_document(&document),
+            is_confirmed: false,
+            document,
+            state_reason: String::new(),
+            changed: ChangedFields::default(),
+        };
+        let mut requested_booking =
+            match (steps.first().and_then(OutboxEntry::draft), rows::appointment(self.view(), id)?) {
+                (Some(Draft::Book { patient, slot, document, .. }), _) => new(*patient, *slot, document.clone()),
+                (Some(first), Some(row)) => {
+                    let seen = rows::appointment_version(self.view(), id, first.seen_version().unwrap_or(row.version))?;
+                    let seen = seen.unwrap_or_else(|| rows::AppointmentVersionRow::from_booking(&row));
+                    let document = default_if_erased(self.document_of(id, &row))?;
+                    RequestedBooking {
+                        state: seen.state,
+                        service: self.service_of(id, &row, seen.service.as_ref())?,
+                        is_confirmed: seen.confirmed_at.is_some(),
+                        ..new(row.patient, seen.slot, document)
+                    }
+                }
+                _ => return Ok(None),
+            };
+        steps.iter().filter_map(OutboxEntry::draft).for_each(|draft| requested_booking.apply_draft(draft));
+        Ok(Some(requested_booking))
+    }
+
+    /// Finds the booking or block that occupies the wanted slot. It checks the patient first, because the unit and the cluster
+    /// may have made the same booking.
+    pub(super) fn holder_of(
+        &self,
+        item: &PendingRow,
+        requested_booking: &RequestedBooking,
+    ) -> Result<Option<SlotHolder>, Error> {
+        let (view, slot) = (self.view(), requested_booking.slot);
+        let patients = rows::merged_registrations(view, requested_booking.patient)?.into_iter().map(Resource::Patient);
+        let resources = patients.chain([Resource::Practitioner(slot.practitioner), Resource::Room(slot.room)]);
+        for resource in resources.filter(|_| requested_booking.holds_slot()) {
+            let other = agenda::first_overlap(view, resource, slot.interval, Some(requested_booking.id))?;
+            if let Some(row) = other.map(|entry| rows::appointment(view, entry.appointment)).transpose()?.flatten() {
+                let is_own = row.slot.unit == item.unit;
+                let name = is_own.then(|| default_if_erased(self.contact_of(row.patient))).transpose()?;
+                return Ok(Some(SlotHolder {
+                    resource,
+                    booking: Some((row.slot, row.booked_at)),
+                    unit_name: self.unit_name(row.slot.unit)?,
+                    patient: name.map(|contact| (row.patient, contact.name)),
+                }));
+            }
+            if !agenda::blocks(view, resource, slot.interval)?.is_empty() {
+                return Ok(Some(SlotHolder { resource, booking: None, unit_name: String::new(), patient: None }));
+            }
+        }
+        Ok(None)
+    }
+}

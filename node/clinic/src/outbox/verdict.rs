@@ -1,0 +1,242 @@
+//! Judges a request that changed nothing at its delivery: it counts as done, or it waits for a person.
+
+use super::accept::exists_rejection;
+use super::decisions::RuleDecision;
+use super::derived_request;
+use super::draft_properties::OutboxAction;
+use super::entry::OutboxEntry;
+use crate::pipeline::handle::{Draft, Error, Requests, node_actor};
+use plantao_net::identity::Identity;
+use plantao_node_rules::clinic::agenda::BookingAmendment;
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::clinic::imports::is_erased_or_hidden;
+use plantao_node_rules::clinic::provisional::{
+    DeliveryVerdict, HeldRequest, NoteDelivery, RequestOrigin, has_lost_access,
+};
+use plantao_node_rules::command::{AppointmentState, Tag};
+use plantao_node_rules::layout::DesiredRole;
+use plantao_node_rules::rows::{DeliveryState, KeyOwner};
+use plantao_node_rules::{Command, Interval, NodeId, Rejection, RequestId, UnitId, View, ViewFault, layout, rows};
+use std::borrow::Cow;
+
+impl Requests {
+    pub(super) fn judge_delivery(
+        &self,
+        entry: &OutboxEntry,
+        draft: &Draft,
+        decision: RuleDecision,
+    ) -> Result<DeliveryVerdict, Error> {
+        match decision {
+            // The unit and the cluster both used this id. The rules keep the first content, and cannot see the difference.
+            RuleDecision::Confirmed { .. } if draft.is_creation() && self.compare_content(draft)? == Some(false) => {
+                self.hold_as_pending(entry, exists_rejection(entry.object()).code(), None)
+            }
+            // Later requests built on version 1, regardless of how the cluster has changed the object since.
+            RuleDecision::Confirmed { .. } if draft.is_creation() => Ok(DeliveryVerdict::Confirmed(1)),
+            RuleDecision::Confirmed { version } => Ok(DeliveryVerdict::Confirmed(version)),
+            RuleDecision::Refused { .. } if self.is_already_satisfied(draft)? => {
+                Ok(DeliveryVerdict::Confirmed(draft.seen_version().map_or(1, |seen| seen.saturating_add(1))))
+            }
+            RuleDecision::Refused { code } => self.hold_as_pending(entry, code, None),
+        }
+    }
+
+    /// Holds a request that builds on the version of a request that failed.
+    pub(super) fn hold_dependent(
+        &self,
+        entry: &OutboxEntry,
+        failed: Option<DeliveryState>,
+    ) -> Result<DeliveryVerdict, Error> {
+        let has_left = has_lost_access(&**self.state(), &entry.actor, &entry.origin.certificate)?;
+        let rejection = if has_left { Rejection::NeedsApproval } else { Rejection::StaleVersion { current: 0 } };
+        let joins = if let Some(DeliveryState::Held { pending, .. }) = failed { Some(pending) } else { None };
+        self.hold_as_pending(entry, rejection.code(), joins)
+    }
+
+    /// Holds a request as a pending item. It is encrypted with its patient's key if that key is usable, so that erasing the key
+    /// erases the request.
+    pub(crate) fn hold_as_pending(
+        &self,
+        entry: &OutboxEntry,
+        code: u32,
+        joins: Option<RequestId>,
+    ) -> Result<DeliveryVerdict, Error> {
+        let Some(topic) = entry.action().and_then(OutboxAction::topic) else {
+            return Ok(DeliveryVerdict::Refused(code));
+        };
+        let view = &**self.state();
+        let owner = match entry.patient {
+            Some(id) if rows::data_key(view, KeyOwner::Patient(id))?.is_some() && !is_erased_or_hidden(view, id)? => {
+                KeyOwner::Patient(id)
+            }
+            _ => KeyOwner::Unit(entry.origin.unit),
+        };
+        let content = self.encrypt_step(owner, &OutboxEntry { key: None, ..entry.clone() })?;
+        let (author, patient, object) = (entry.actor, entry.patient, entry.object());
+        Ok(DeliveryVerdict::Held(Box::new(HeldRequest { topic, code, author, patient, object, joins, owner, content })))
+    }
+
+    /// Whether the object is already in the state that this draft asks for.
+    pub(super) fn is_already_satisfied(&self, draft: &Draft) -> Result<bool, Error> {
+        let view = self.view();
+        let booking = |id, fits: &dyn Fn(&rows::AppointmentRow) -> bool| {
+            Ok(rows::appointment(view, id)?.is_some_and(|row| fits(&row)))
+        };
+        let holds = match draft {
+            Draft::Move { id, slot, .. } => {
+                booking(*id, &|row| row.slot == *slot && rows::Occupancy::of(row.state) == rows::Occupancy::Held)
+            }
+            Draft::State { id, state, .. } => booking(*id, &|row| {
+                row.state == *state || (*state, row.state) == (AppointmentState::Arrived, AppointmentState::Closed)
+            }),
+            Draft::Service { id, service, .. } => {
+                booking(*id, &|row| self.service_of(*id, row, row.service.as_ref()).is_ok_and(|now| now == *service))
+            }
+            Draft::BookingDocument { id, seen_version, .. } => booking(*id, &|row| row.version > *seen_version),
+            Draft::Plain(Command::AmendAppointment(amend)) => booking(amend.appointment, &|row| {
+                amend.amendment == BookingAmendment::Confirmed(row.confirmed_at.is_some())
+            }),
+            Draft::AmendPatient { id, content, .. } => match rows::patient(view, *id)? {
+                Some(row) => self.decrypt_patient(*id, &row, row.version).map(|open| {
+                    let mut asked = content.clone();
+                    asked.inherit(open.content.clone());
+                    asked.drop_empty();
+                    open.content == asked
+                }),
+                None => Ok(false),
+            },
+            Draft::AmendRecord { id, document, .. } => match rows::record(view, *id)? {
+                Some(row) => self.decrypt_record(*id, row.clone(), row.version).map(|open| open.document == *document),
+                None => Ok(false),
+            },
+            Draft::WithdrawRecord { id, undo, .. } => {
+                Ok(rows::record(view, *id)?.is_some_and(|row| row.withdrawn_in.is_none() == *undo))
+            }
+            Draft::RevokeConsent { id, .. } => {
+                Ok(rows::consent(view, *id)?.is_some_and(|row| row.revoked_at.is_some()))
+            }
+            Draft::Plain(Command::ManagePerson(manage)) => {
+                Ok(rows::person(view, manage.0)?.is_some_and(|row| row.ended_at.is_some()))
+            }
+            Draft::Unit { .. }
+            | Draft::Practitioner { .. }
+            | Draft::Room { .. }
+            | Draft::Patient { .. }
+            | Draft::Book { .. }
+            | Draft::Record { .. }
+            | Draft::Consent { .. }
+            | Draft::WithdrawFile(..)
+            | Draft::Plain(..)
+            | Draft::Invite(..)
+            | Draft::AmendPerson(..)
+            | Draft::Rename(..)
+            | Draft::BreakGlass(..)
+            | Draft::Hold(..)
+            | Draft::Block(..) => Ok(false),
+        };
+        match holds {
+            Err(error) if error.is_final() => Ok(false),
+            other => other,
+        }
+    }
+
+    /// Returns the entry, with a derived id if its own id has another request's result. Two units may have accepted different
+    /// requests from a client that reuses ids.
+    pub(crate) fn with_unique_id<'a>(&self, entry: &'a OutboxEntry) -> Result<Cow<'a, OutboxEntry>, Error> {
+        let RequestOrigin { request, tag, .. } = entry.origin;
+        if rows::request_result(&**self.state(), request)?.is_none_or(|result| result.tag == tag) {
+            return Ok(Cow::Borrowed(entry));
+        }
+        let request = derived_request("reused", &[request.as_bytes(), &tag.0]);
+        Ok(Cow::Owned(OutboxEntry { origin: RequestOrigin { request, ..entry.origin.clone() }, ..entry.clone() }))
+    }
+
+    /// Records a request's verdict in the log, and returns once this node's rows have the result.
+    pub(crate) async fn note_delivery(
+        &self,
+        identity: &Identity,
+        entry: &OutboxEntry,
+        judge_delivery: DeliveryVerdict,
+    ) -> Result<(), Error> {
+        let earlier = rows::request_result(&**self.state(), entry.origin.request)?;
+        let is_after_approval =
+            entry.file().is_some() && earlier.is_some_and(|row| row.state == DeliveryState::Resolved);
+        self.propose_note(
+            identity,
+            NoteDelivery { origin: entry.origin.clone(), verdict: judge_delivery, is_after_approval },
+        )
+        .await
+    }
+
+    /// Opens a pending item which says that the work of a removed node may be lost. A second call changes nothing.
+    ///
+    /// # Errors
+    /// As [`Requests::write`].
+    pub async fn note_lost_outbox(
+        &self,
+        identity: &Identity,
+        node: NodeId,
+        unit: UnitId,
+        period: Interval,
+    ) -> Result<(), Error> {
+        self.note_lost(identity, (lost_node_id(node), Object::Node(node)), unit, period).await
+    }
+
+    /// # Errors
+    /// The state cannot be read.
+    pub fn has_noted_lost_outbox(&self, node: NodeId) -> Result<bool, Error> {
+        Ok(rows::request_result(&**self.state(), lost_node_id(node))?.is_some())
+    }
+
+    pub(super) async fn note_lost(
+        &self,
+        identity: &Identity,
+        (request, object): (RequestId, Object),
+        unit: UnitId,
+        period: Interval,
+    ) -> Result<(), Error> {
+        self.propose_note(identity, lost_work_note((request, object), unit, period)).await
+    }
+
+    async fn propose_note(&self, identity: &Identity, note: NoteDelivery) -> Result<(), Error> {
+        let written = self.propose_once(node_actor(identity), Command::NoteDelivery(note)).await?;
+        self.wait_until_applied(written).await?.confirmed().map(drop)
+    }
+}
+
+/// Returns pending items for the work that each unit may have done in the `gap` between a backup and its restore onto the node
+/// `restored`. Only the restore knows where the backup ends, so the running cluster cannot add them later.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn lost_before_restore(view: &dyn View, restored: NodeId, gap: Interval) -> Result<Vec<Command>, ViewFault> {
+    let (standings, mut items) = (layout::effective_roles(view)?, Vec::new());
+    let is_lone_voter = |node| !standings.iter().any(|(id, standing)| *standing == DesiredRole::Voter && *id != node);
+    for (&node, _) in standings.iter().filter(|(_, standing)| **standing != DesiredRole::Removed) {
+        // A lone voter always has its majority, so it accepts no provisional work.
+        let Some(unit) = rows::home_unit(view, node)?.filter(|_| !is_lone_voter(node)) else { continue };
+        // A unit already silent at the backup has worked alone for longer. Only a cluster with e-mail alerts has this row.
+        let silence = rows::incident(view, &format!("silent-{}", node.0))?.filter(|one| one.ended.is_none());
+        let period = Interval { start: silence.map_or(gap.start, |one| one.since.min(gap.start)), ..gap };
+        // The restored node keeps its id and may be lost again, so its item's id includes the time.
+        let request = if node == restored {
+            derived_request("lost computer", &[&node.0.to_be_bytes(), &gap.end.millis().to_be_bytes()])
+        } else {
+            lost_node_id(node)
+        };
+        if period.start < period.end {
+            items.push(Command::NoteDelivery(lost_work_note((request, Object::Node(node)), unit, period)));
+        }
+    }
+    Ok(items)
+}
+
+fn lost_work_note((request, object): (RequestId, Object), unit: UnitId, period: Interval) -> NoteDelivery {
+    let origin =
+        RequestOrigin { request, tag: Tag::default(), unit, made_at: period.start, certificate: String::new() };
+    NoteDelivery { origin, verdict: DeliveryVerdict::Lost(period.end, object), is_after_approval: false }
+}
+
+fn lost_node_id(node: NodeId) -> RequestId {
+    derived_request("lost node", &[&node.0.to_be_bytes()])
+}

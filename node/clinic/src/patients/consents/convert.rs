@@ -1,0 +1,78 @@
+//! Converts the messages about consents.
+
+use crate::grpc::convert::consent_id;
+use crate::grpc::convert::patient_id;
+use crate::grpc::convert::unit_id;
+use crate::grpc::convert::{Checked, invalid, start_time, time_after_1970, wire};
+use crate::grpc::validate::REASON_CHARS_MAX;
+use crate::grpc::validate::document;
+use crate::grpc::validate::line;
+use crate::pipeline::handle::Draft;
+use crate::pipeline::handle::Requests;
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::rows;
+use plantao_node_rules::rows::Purpose;
+use plantao_node_rules::{ClusterTime, ConsentId};
+use plantao_proto::limits::DOCUMENT_BYTES_MAX;
+use plantao_proto::public::v1;
+use plantao_text::Phrase;
+
+pub(crate) fn consent_draft(request: &v1::GrantConsentRequest) -> Checked<Draft> {
+    if request.purposes.len() > 8 {
+        return invalid("purposes", Phrase("service-more-than-8"));
+    }
+    let purposes = request.purposes.iter().map(|purpose| match v1::Purpose::try_from(*purpose) {
+        Ok(v1::Purpose::Treatment) => Ok(Purpose::Treatment),
+        Ok(v1::Purpose::ClinicalImages) => Ok(Purpose::ClinicalImages),
+        Ok(v1::Purpose::Sharing) => Ok(Purpose::Sharing),
+        Ok(v1::Purpose::Research) => Ok(Purpose::Research),
+        Ok(v1::Purpose::Marketing) => Ok(Purpose::Marketing),
+        Ok(v1::Purpose::Publication) => Ok(Purpose::Publication),
+        Ok(v1::Purpose::Privacy) => Ok(Purpose::Privacy),
+        Ok(v1::Purpose::Unspecified) | Err(_) => invalid("purposes", Phrase("service-one-version-not-know")),
+    });
+    Ok(Draft::Consent {
+        id: consent_id("consent_id", &request.consent_id)?,
+        patient: patient_id("patient_id", &request.patient_id)?,
+        unit: unit_id("unit_id", &request.unit_id)?,
+        purposes: purposes.collect::<Checked<_>>()?,
+        valid_from: start_time("valid_from_ms", request.valid_from_ms)?,
+        valid_until: match request.valid_until_ms {
+            0 => None,
+            millis => Some(time_after_1970("valid_until_ms", millis)?),
+        },
+        document: document("document", &request.document, 0, DOCUMENT_BYTES_MAX)?,
+    })
+}
+
+pub(crate) fn revoke_consent_draft(request: &v1::RevokeConsentRequest) -> Checked<Draft> {
+    Ok(Draft::RevokeConsent {
+        id: consent_id("consent_id", &request.consent_id)?,
+        seen_version: request.seen_version,
+        reason: line("reason", &request.reason, 0, REASON_CHARS_MAX)?,
+    })
+}
+
+pub(crate) fn consent(requests: &Requests, id: ConsentId, row: &rows::ConsentRow, document: Vec<u8>) -> v1::Consent {
+    let purposes = row.purposes.iter().map(|purpose| match purpose {
+        Purpose::Treatment => v1::Purpose::Treatment.into(),
+        Purpose::ClinicalImages => v1::Purpose::ClinicalImages.into(),
+        Purpose::Sharing => v1::Purpose::Sharing.into(),
+        Purpose::Research => v1::Purpose::Research.into(),
+        Purpose::Marketing => v1::Purpose::Marketing.into(),
+        Purpose::Publication => v1::Purpose::Publication.into(),
+        Purpose::Privacy => v1::Purpose::Privacy.into(),
+    });
+    v1::Consent {
+        id: wire(id.as_bytes()),
+        patient_id: wire(row.patient.as_bytes()),
+        unit_id: wire(row.unit.as_bytes()),
+        purposes: purposes.collect(),
+        valid_from_ms: row.valid_from.millis(),
+        valid_until_ms: row.valid_until.map_or(0, ClusterTime::millis),
+        revoked_ms: row.revoked_at.map_or(0, ClusterTime::millis),
+        revoked: row.revoked_at.is_some(),
+        version: requests.shown_version(Object::Consent(id), row.version),
+        document: document.into(),
+    }
+}

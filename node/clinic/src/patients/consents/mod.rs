@@ -1,0 +1,4 @@
+//! The gRPC service for patients' consents.
+
+pub(crate) mod convert;
+mod service;

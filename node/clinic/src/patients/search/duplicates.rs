@@ -1,0 +1,134 @@
+//! Finds the probable duplicates of one patient, or all such pairs in the cluster. The results are not stored, so a correction, a
+//! merge or an erasure ends a warning at once.
+
+use super::criterion::Criterion;
+use super::table::SignatureTable;
+use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::read::readable_registrations;
+use plantao_node_base::work;
+use plantao_node_rules::clinic::audit::{Module, Object};
+use plantao_node_rules::clinic::imports::is_erased_or_hidden;
+use plantao_node_rules::clinic::patients::distinct_registrations;
+use plantao_node_rules::{Actor, PatientId, rows};
+use std::collections::BTreeSet;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
+
+const PAGE_PAIRS: usize = 25;
+/// More than a patient's merged registrations plus those that staff have marked as different people.
+const CANDIDATES_MAX: usize = 600;
+/// Table slots that are scanned while the index is locked once. The limit lets charts open in between.
+const SLOTS_PER_LOCK: usize = 4_096;
+
+/// Two main registrations that may be the same person.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct DuplicatePair {
+    pub is_told_apart: bool,
+    pub ids: [PatientId; 2],
+}
+
+impl Requests {
+    /// Returns one page of pairs, and whether there are more.
+    pub async fn list_duplicates(
+        &self,
+        actor: &Actor,
+        of: Option<PatientId>,
+        skip: usize,
+    ) -> Result<(Vec<DuplicatePair>, bool), Error> {
+        self.authorize_read(actor, Module::Patients, None, Object::Many, None).await?;
+        let _permit = self.acquire_permit()?;
+        let all = match of {
+            Some(patient) => self.pairs_of(patient).await?,
+            None => self.undecided_pairs(skip.saturating_add(PAGE_PAIRS + 1)).await?,
+        };
+        let mut rest = all.into_iter().skip(skip);
+        Ok((rest.by_ref().take(PAGE_PAIRS).collect(), rest.next().is_some()))
+    }
+
+    /// Returns a patient's pairs, undecided pairs first. The patient is the first of each pair.
+    pub(crate) async fn pairs_of(&self, patient: PatientId) -> Result<Vec<DuplicatePair>, Error> {
+        let (mut criteria, mut pairs) = (Vec::new(), BTreeSet::new());
+        for id in readable_registrations(self.view(), patient)? {
+            criteria.extend(self.traits_of(id)?.map(Criterion::ProbableDuplicate));
+        }
+        for other in self.find_matching(Criterion::Any(criteria), CANDIDATES_MAX).await? {
+            pairs.extend(self.pair(patient, other)?);
+            tokio::task::consume_budget().await;
+        }
+        Ok(Vec::from_iter(pairs))
+    }
+
+    /// Sorts all patients by their keys, and compares those who share one.
+    async fn undecided_pairs(&self, most: usize) -> Result<Vec<DuplicatePair>, Error> {
+        let (mut keys, mut pairs, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
+        for from in (0..self.with_ready_table(SignatureTable::capacity).await?).step_by(SLOTS_PER_LOCK) {
+            keys.extend(self.with_ready_table(move |table| keys_from(table, from)).await?);
+        }
+        for turn in work::blocking(move || lock_batches(keys)).await.or(Err(Error::Damaged))? {
+            for [one, other] in self.with_ready_table(move |table| similar_pairs(table, &turn)).await? {
+                let Some(mut pair) = self.pair(one, other)?.filter(|pair| !pair.is_told_apart) else { continue };
+                pair.ids.sort();
+                pairs.extend(seen.insert(pair).then_some(pair));
+                if pairs.len() == most {
+                    return Ok(pairs);
+                }
+                tokio::task::consume_budget().await;
+            }
+        }
+        Ok(pairs)
+    }
+
+    /// Looks up two similar registrations in the rows. Returns `None` if they are already merged, or cannot be merged.
+    fn pair(&self, one: PatientId, other: PatientId) -> Result<Option<DuplicatePair>, Error> {
+        let view = self.view();
+        let (ours, theirs) = (rows::merged_registrations(view, one)?, rows::merged_registrations(view, other)?);
+        let ids = [ours.first().copied().unwrap_or(one), theirs.first().copied().unwrap_or(other)];
+        if ids[0] == ids[1] || is_erased_or_hidden(view, ids[1])? || (self.has_cpf(&ours)? && self.has_cpf(&theirs)?) {
+            return Ok(None);
+        }
+        // Only the decision about the main registrations counts, because a person compared those and can revoke it.
+        Ok(Some(DuplicatePair { is_told_apart: distinct_registrations(view, ids[0])?.contains(&ids[1]), ids }))
+    }
+
+    fn has_cpf(&self, registrations: &[PatientId]) -> Result<bool, Error> {
+        let all = registrations.iter().map(|id| self.traits_of(*id)).collect::<Result<Vec<_>, _>>()?;
+        Ok(all.iter().flatten().any(|traits| traits.fields().has_cpf))
+    }
+}
+
+/// The checksum of a likeness key, and the table slot of a patient who has that key.
+type Key = (u32, u32);
+
+fn keys_from(table: &SignatureTable, from: u32) -> Vec<Key> {
+    let (hasher, mut keys) = (BuildHasherDefault::<DefaultHasher>::new(), Vec::new());
+    for (place, (_, traits)) in (from..).take(SLOTS_PER_LOCK).filter_map(|place| Some((place, table.at(place)?))) {
+        keys.extend(traits.fields().keys().map(|key| (hasher.hash_one(key) as u32, place)));
+    }
+    keys
+}
+
+/// Sorts the keys that several patients share, and splits them into batches. No batch ends inside the group of one key.
+fn lock_batches(mut keys: Vec<Key>) -> Vec<Vec<Key>> {
+    keys.sort_unstable();
+    let mut lock_batches: Vec<Vec<Key>> = Vec::new();
+    for group in keys.chunk_by(|one, other| one.0 == other.0).filter(|group| group.len() > 1) {
+        match lock_batches.last_mut().filter(|turn| turn.len() < SLOTS_PER_LOCK) {
+            Some(turn) => turn.extend(group),
+            None => lock_batches.push(group.to_vec()),
+        }
+    }
+    lock_batches
+}
+
+fn similar_pairs(table: &SignatureTable, keys: &[Key]) -> Vec<[PatientId; 2]> {
+    let mut pairs = Vec::new();
+    for group in keys.chunk_by(|one, other| one.0 == other.0) {
+        // The group is capped, but only a load test has a name that common.
+        let patients = group.iter().take(SLOTS_PER_LOCK).filter_map(|(_, place)| table.at(*place));
+        let patients = Vec::from_iter(patients.map(|(id, traits)| (*id, traits.fields())));
+        for (at, (id, one)) in patients.iter().enumerate() {
+            let earlier = patients[..at].iter().filter(|(_, other)| one.is_like(other));
+            pairs.extend(earlier.take(PAGE_PAIRS).map(|(other, _)| [*other, *id]));
+        }
+    }
+    pairs
+}

@@ -1,0 +1,195 @@
+//! Keeps the search table up to date with the rows. The table lives in memory only, so no file and no row key reveals a name.
+//!
+//! ```text
+//! start ─► list all patients ──────────────────┐
+//! the audit trail ─► patients who have changed ─┴─► decrypt the demographics ─► table
+//! ```
+//! A task does this in the background. A search first does any remaining work, so it never sees a table that is older than the
+//! rows. A search is refused only during a long first listing, so that the client asks another node.
+
+use super::criterion::{Criterion, SearchTraits};
+use super::table::SignatureTable;
+use crate::pipeline::handle::{Error, Requests};
+use plantao_node_base::work;
+use plantao_node_rules::clinic::audit::{Action, Module};
+use plantao_node_rules::rows::AuditStart;
+use plantao_node_rules::{PatientId, rows};
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+use tokio::sync::Mutex;
+use tokio::time::{Instant, timeout_at};
+use tracing::warn;
+
+/// Patients or audit entries per step. A step takes a few milliseconds.
+pub(super) const STEP_ITEMS: usize = 256;
+/// Patients in one step of the first listing, which all processors share.
+const LISTING_STEP: usize = rows::PAGE_ROWS_MAX;
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// Searches wait for the first listing until it has lasted this long, which is enough for about 100,000 patients.
+const INITIAL_LOAD_WAIT: Duration = Duration::from_secs(4);
+
+#[derive(Default)]
+pub(crate) struct SearchIndex {
+    state: Arc<Mutex<IndexState>>,
+    began: OnceLock<Instant>,
+    /// Whether the first listing is complete, or has failed.
+    has_ended: AtomicBool,
+}
+
+impl SearchIndex {
+    /// Returns when the first listing began, or now if it has not begun.
+    fn began(&self) -> Instant {
+        *self.began.get_or_init(Instant::now)
+    }
+
+    /// Returns until when a search may wait for the table; `None` means without limit.
+    fn awaited_until(&self) -> Option<Instant> {
+        (!self.has_ended.load(Ordering::Relaxed)).then(|| self.began() + INITIAL_LOAD_WAIT)
+    }
+}
+
+#[derive(Default)]
+struct IndexState {
+    table: SignatureTable,
+    /// The position in the audit trail from which changes are read; `None` until the listing begins.
+    audit_trail: Option<AuditStart>,
+    /// The listing continues after this patient.
+    listed: Option<PatientId>,
+    is_listed: bool,
+    /// Patients whose entry in the table may be outdated.
+    changed: BTreeSet<PatientId>,
+    /// Patients whom a doubted erasure hides. Any step of the data protection officer may bring them back.
+    hidden: BTreeSet<PatientId>,
+}
+
+impl IndexState {
+    /// Does one step of indexing. Returns `true` if nothing was left to do up to this log index.
+    fn step(&mut self, requests: &Requests, index: u64) -> Result<bool, Error> {
+        let view = requests.view();
+        if self.changed.is_empty() {
+            // The rows that the listing reads are at least as new as `index`.
+            let from = *self.audit_trail.get_or_insert(AuditStart::Index(index.saturating_add(1)));
+            let entries = rows::audit(view, from, index.saturating_add(1), STEP_ITEMS)?;
+            for (place, entry) in &entries {
+                self.audit_trail = Some(AuditStart::After(*place));
+                if matches!(entry.module, Module::Patients | Module::Privacy) && entry.action != Action::Read {
+                    self.changed.extend(entry.patient);
+                }
+                if entry.module == Module::Privacy {
+                    self.changed.append(&mut self.hidden);
+                }
+            }
+            if entries.len() < STEP_ITEMS && self.changed.is_empty() {
+                if self.is_listed {
+                    return Ok(true);
+                }
+                let page = rows::all_patient_ids(view, self.listed, LISTING_STEP)?;
+                (self.listed, self.is_listed) = (page.last().copied(), page.len() < LISTING_STEP);
+                self.changed.extend(page);
+            }
+        }
+        let ids = Vec::from_iter(self.changed.iter().copied().take(LISTING_STEP));
+        for (id, traits) in ids.iter().copied().zip(requests.traits_of_all(&ids)?) {
+            if traits.is_none() && rows::is_hidden(view, id)? {
+                self.hidden.insert(id);
+            }
+            self.table.set(id, traits);
+            self.changed.remove(&id);
+        }
+        Ok(false)
+    }
+}
+
+impl Requests {
+    /// Returns a patient's traits, or `None` for a patient whom no search may find.
+    pub(super) fn traits_of(&self, id: PatientId) -> Result<Option<SearchTraits>, Error> {
+        let Some(row) = rows::patient(self.view(), id)?.filter(|row| row.withdrawn_at.is_none()) else {
+            return Ok(None);
+        };
+        match self.decrypt_patient(id, &row, row.version) {
+            Err(Error::Erased) => Ok(None),
+            opened => Ok(Some(SearchTraits::of(&opened?.content))),
+        }
+    }
+
+    /// Updates the table to this node's applied index, and then reads it. Other searches can run between the steps.
+    async fn with_table<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&SignatureTable) -> T + Send + 'static,
+    ) -> Result<T, Error> {
+        if self.keyring().is_sealed() {
+            return Err(Error::Sealed);
+        }
+        self.0.index.began();
+        let (index, mut read) = (self.consensus().progress().index, read);
+        let found = loop {
+            let (mut state, requests) = (Arc::clone(&self.0.index.state).lock_owned().await, self.without_forecast());
+            let stepping = work::blocking(move || {
+                Ok::<_, Error>(if state.step(&requests, index)? { Ok(read(&state.table)) } else { Err(read) })
+            });
+            match stepping.await.unwrap_or(Err(Error::Damaged)) {
+                Ok(Err(unused)) => read = unused,
+                Ok(Ok(found)) => break Ok(found),
+                Err(error) => break Err(error),
+            }
+        };
+        self.0.index.has_ended.store(true, Ordering::Relaxed);
+        found
+    }
+
+    /// Returns up to `limit` patients who match the criterion, as this handle sees them.
+    pub(super) async fn find_matching(&self, criterion: Criterion, limit: usize) -> Result<Vec<PatientId>, Error> {
+        let (provisional, mut found) = (self.provisional_patients(), Vec::new());
+        for id in &provisional {
+            found.extend(self.traits_of(*id)?.filter(|traits| criterion.fits(traits)).map(|_| *id));
+            tokio::task::consume_budget().await;
+        }
+        self.with_ready_table(move |table| {
+            let filter = criterion.filter();
+            let decided =
+                table.passing(&filter).filter(|(id, traits)| criterion.fits(traits) && !provisional.contains(id));
+            found.into_iter().chain(decided.map(|(id, _)| id)).take(limit).collect()
+        })
+        .await
+    }
+
+    /// As `with_table`, but fails during a long first listing.
+    pub(super) async fn with_ready_table<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&SignatureTable) -> T + Send + 'static,
+    ) -> Result<T, Error> {
+        let searching = self.with_table(read);
+        match self.0.index.awaited_until() {
+            Some(deadline) => timeout_at(deadline, searching).await.unwrap_or(Err(Error::Indexing)),
+            None => searching.await,
+        }
+    }
+
+    /// Returns once the table holds nothing of the patients who are erased by now.
+    pub(crate) async fn drop_erased_names(&self) {
+        if self.with_table(|_| ()).await.is_err() {
+            *self.0.index.state.lock().await = IndexState::default();
+        }
+    }
+}
+
+/// Keeps the index ready for searches, for as long as the node runs.
+pub async fn index_patients(requests: Requests) {
+    let (mut indexed, mut has_warned) = (None, false);
+    loop {
+        let index = requests.consensus().progress().index;
+        if indexed != Some(index) {
+            match requests.with_table(|_| ()).await {
+                Ok(()) => (indexed, has_warned) = (Some(index), false),
+                Err(Error::Sealed) => {}
+                Err(error) if !std::mem::replace(&mut has_warned, true) => {
+                    warn!(%error, code = error.code(), "patients cannot be indexed, so searches fail on this node");
+                }
+                Err(_) => {}
+            }
+        }
+        tokio::time::sleep(CHECK_INTERVAL).await;
+    }
+}

@@ -1,0 +1,65 @@
+//! Decrypts many patients at once, for the first listing after a start. Each processor takes a run of neighbouring ids, and reads
+//! their heads, versions and keys with three ordered scans.
+
+use super::criterion::SearchTraits;
+use super::index::STEP_ITEMS;
+use super::table::IndexedTraits;
+use crate::pipeline::handle::{Error, Requests};
+use plantao_node_rules::base::view::Order;
+use plantao_node_rules::rows::KeyOwner;
+use plantao_node_rules::{MemView, PatientId, rows};
+
+/// A scan takes this many rows for each patient at most. Patients beyond its end are looked up one by one.
+const ROWS_OF_PATIENT: usize = 3;
+
+impl Requests {
+    /// `ids` must be sorted.
+    pub(super) fn traits_of_all(&self, ids: &[PatientId]) -> Result<Vec<Option<IndexedTraits>>, Error> {
+        if ids.len() <= STEP_ITEMS || plantao_net::system::work::is_inline() {
+            return ids.iter().map(|id| Ok(self.traits_of(*id)?.map(IndexedTraits::from))).collect();
+        }
+        let threads = std::thread::available_parallelism().map_or(1, usize::from);
+        std::thread::scope(|scope| {
+            let runs = ids.chunks(ids.len().div_ceil(threads).max(STEP_ITEMS));
+            let mut all = Vec::with_capacity(ids.len());
+            for run in Vec::from_iter(runs.map(|run| scope.spawn(|| self.traits_of_run(run)))) {
+                all.extend(run.join().map_err(|_| Error::Damaged)??);
+            }
+            Ok(all)
+        })
+    }
+
+    fn traits_of_run(&self, ids: &[PatientId]) -> Result<Vec<Option<IndexedTraits>>, Error> {
+        let (Some(&first), Some(&last)) = (ids.first(), ids.last()) else { return Ok(Vec::new()) };
+        let mut scanned = Vec::new();
+        for [from, to] in [
+            [first, last].map(rows::patient_key),
+            [first, last].map(KeyOwner::Patient).map(rows::data_key_key),
+            [rows::patient_version_key(first, 0), rows::patient_version_key(last, u32::MAX)],
+        ] {
+            let found =
+                self.view().range(&from, &rows::successor(&to), Order::Ascending, ids.len() * ROWS_OF_PATIENT)?;
+            scanned.extend(found);
+        }
+        let scanned = MemView::from_iter(scanned);
+        let of = |id: &PatientId| match self.scanned_traits(&scanned, *id) {
+            Some(traits) if !rows::is_hidden(self.view(), *id)? => Ok(Some(traits)),
+            _ => self.traits_of(*id),
+        };
+        ids.iter().map(|id| Ok(of(id)?.map(IndexedTraits::from))).collect()
+    }
+
+    /// Returns the traits of an ordinary patient whose rows were all scanned, and `None` for any other patient.
+    fn scanned_traits(&self, scanned: &MemView, id: PatientId) -> Option<SearchTraits> {
+        let head = rows::patient(scanned, id).ok()?.filter(|head| head.withdrawn_at.is_none())?;
+        let version = rows::patient_version(scanned, id, head.version).ok()??;
+        let wrapped = rows::data_key(scanned, KeyOwner::Patient(id)).ok()?.filter(|key| !key.is_erased())?;
+        let key = self.keyring().uncached_key(KeyOwner::Patient(id), &wrapped).ok()?;
+        Some(SearchTraits::of(
+            &self
+                .decrypt_demographics_with(&key, id, head.version, &version.content)
+                .ok()?
+                .with_whole_name(head.version),
+        ))
+    }
+}

@@ -1,0 +1,355 @@
+//! Converts requests about people and sessions between protobuf messages and domain types.
+
+use super::sessions::{Enrolment, PasswordChange, SignInAttempt, SignInClaim, Token};
+use super::{EmergencyAccess, Profile};
+use crate::board::PostedFact;
+use crate::grpc::convert::{
+    actor_id, former_names, invalid, patient_id, practitioner_id, retired_ms, role, unit_id, wire,
+};
+pub(super) use crate::grpc::convert::{consistency, header};
+use crate::grpc::convert::{outcome, time};
+use crate::grpc::validate::{NAME_CHARS_MAX, REASON_CHARS_MAX, line};
+use crate::pipeline::caller::CallerCredential;
+use crate::pipeline::handle::{Caller, Draft, Error, Requests, WriteResult, role_of};
+use plantao_net::identity::Identity;
+use plantao_net::normalize::compose;
+use plantao_node_raft::transport::PeerIdentity;
+use plantao_node_rules::clinic::people::{
+    AccessChange, AgendaColumn, AmendPerson, Duties, InvitePerson, ManagePerson, ReviewEmergency, SettleDuties,
+    is_staff, trusts_router, waiting_managers,
+};
+use plantao_node_rules::command::Tag;
+use plantao_node_rules::model::wait_clock;
+use plantao_node_rules::rows::PersonRow;
+use plantao_node_rules::{ActorId, Command, Outcome, Role, Sealed, View, rows};
+use plantao_proto::person::{PROGRAM_KEY, SESSION_KEY, UNIT_KEY, USER_ID_KEY, USER_NAME_KEY, USER_ROLE_KEY};
+use plantao_proto::provisional;
+use plantao_proto::public::v1::{self, PersonChange, PersonState};
+use plantao_text::Phrase;
+use tonic::metadata::MetadataMap;
+
+const PASSWORD_CHARS: std::ops::RangeInclusive<usize> = 8..=256;
+
+/// Identifies the caller. Refuses a call that names a person incompletely, so that it cannot fall back to the program's own
+/// rights.
+pub(crate) fn caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Result<Caller, Error> {
+    let text = |key| metadata.get(key).map(|value| value.to_str().unwrap_or("\0"));
+    if let Some(held) = text(PROGRAM_KEY) {
+        let person = Some(CallerCredential::Program(token(held)?));
+        return Ok(Caller { leaf: peer.leaf.clone(), person, unit: None, accepts_provisional: false, import: None });
+    }
+    let name = metadata
+        .get_bin(USER_NAME_KEY)
+        .map(|name| String::from_utf8_lossy(&name.to_bytes().unwrap_or_default()).into_owned());
+    let person = match (text(SESSION_KEY), text(USER_ID_KEY), text(USER_ROLE_KEY), name) {
+        (None, None, None, None) => None,
+        (Some(session), None, None, None) => Some(CallerCredential::Session(token(session)?)),
+        (None, Some(id), Some(kind), Some(name)) => Some(CallerCredential::Asserted {
+            id: line(USER_ID_KEY, id, 1, 128)?,
+            kind: kind.parse().map_err(|_| Error::Denied)?,
+            name: line(USER_NAME_KEY, &name, 1, NAME_CHARS_MAX)?,
+        }),
+        _ => return invalid(USER_ID_KEY, Phrase("service-comes-with-plantao-user-role")),
+    };
+    let import = match text(plantao_proto::imports::KEY).map(str::parse::<plantao_node_rules::ImportId>) {
+        None => None,
+        Some(Ok(import)) => Some(import),
+        Some(Err(_)) => return invalid(plantao_proto::imports::KEY, Phrase("service-not-valid-uuid")),
+    };
+    Ok(Caller {
+        import,
+        leaf: peer.leaf.clone(),
+        person,
+        unit: text(UNIT_KEY).filter(|unit| !unit.is_empty()).map(str::to_owned),
+        accepts_provisional: match text(provisional::KEY) {
+            None => false,
+            Some(provisional::OPT_IN) => import.is_none(),
+            Some(_) => return invalid(provisional::KEY, Phrase("service-must-1")),
+        },
+    })
+}
+
+pub fn may_see_protection(role: Role) -> bool {
+    matches!(role, Role::Manager | Role::Operator | Role::Dpo | Role::Auditor)
+}
+
+pub(crate) fn digest(secret: &str) -> Result<Tag, Error> {
+    if !(32..=64).contains(&secret.len()) {
+        return invalid("secret", Phrase("service-needs-32-to-64-random"));
+    }
+    Ok(Tag(blake3::derive_key("plantao 2026-12 secret of a person", secret.as_bytes())))
+}
+
+pub fn token(text: &str) -> Result<Token, Error> {
+    let parts = text.split_once('.');
+    parts
+        .and_then(|(person, secret)| Some(Token { person: person.parse().ok()?, digest: digest(secret).ok()? }))
+        .ok_or(Error::NoSession)
+}
+
+/// Normalizes a code, which people may type with spaces and hyphens and in any case.
+fn normalize_code(typed: &str) -> String {
+    typed.chars().filter(char::is_ascii_alphanumeric).take(64).collect::<String>().to_uppercase()
+}
+
+pub(super) fn invite_draft(request: &v1::InvitePersonRequest) -> Result<Draft, Error> {
+    let login = request.login.trim().to_lowercase();
+    if !(3..=64).contains(&login.len())
+        || !login.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_@".contains(&byte))
+    {
+        return invalid("login", Phrase("service-needs-3-to-64-letters"));
+    }
+    let roles = std::iter::once(&request.role).chain(&request.other_roles).cloned().collect();
+    let Duties { role, other_roles, units } = duties(&v1::Duties { roles, unit_ids: request.unit_ids.clone() })?;
+    let invite = InvitePerson {
+        id: ActorId::from_bytes([0; 16]),
+        role,
+        units,
+        profile: Sealed::default(),
+        invitation: digest(&request.secret)?,
+        other_roles: (!other_roles.is_empty()).then_some(other_roles),
+    };
+    let name = line("name", &request.name, 1, NAME_CHARS_MAX)?;
+    Ok(Draft::Invite(invite, Profile { login, name, former_names: None }))
+}
+
+fn duties(asked: &v1::Duties) -> Result<Duties, Error> {
+    let units = asked.unit_ids.iter().map(|id| unit_id("unit_ids", id)).collect::<Result<_, _>>()?;
+    let roles: Option<Vec<Role>> = asked.roles.iter().map(|role| role.parse().ok().and_then(role_of)).collect();
+    let Some(duties) = roles.and_then(|roles| Duties::new(&roles, units)) else {
+        return invalid("role", Phrase("service-not-role-of-person"));
+    };
+    if duties.mixes_operator() {
+        return invalid("role", Phrase("service-operator-cannot-another-role"));
+    }
+    if is_staff(duties.role) && duties.units.is_empty() {
+        return invalid("unit_ids", Phrase("service-role-needs-unit"));
+    }
+    Ok(duties)
+}
+
+fn wire_duties(duties: &Duties) -> v1::Duties {
+    v1::Duties {
+        roles: duties.roles().into_iter().map(|one| role(one).to_owned()).collect(),
+        unit_ids: duties.units.iter().map(|unit| wire(unit.as_bytes())).collect(),
+    }
+}
+
+pub(super) fn amend_draft(request: &v1::AmendPersonRequest) -> Result<Draft, Error> {
+    let column = match (request.practitioner_id.is_empty(), request.without_practitioner) {
+        (true, false) => None,
+        (true, true) => Some(AgendaColumn::None),
+        (false, false) => {
+            Some(AgendaColumn::Practitioner(practitioner_id("practitioner_id", &request.practitioner_id)?))
+        }
+        (false, true) => return invalid("without_practitioner", Phrase("service-contradicts-practitioner-id")),
+    };
+    let amend = AmendPerson {
+        id: actor_id("person_id", &request.person_id)?,
+        profile: None,
+        duties: request.duties.as_ref().map(duties).transpose()?,
+        invitation: if request.duties.is_some() { digest(&request.secret)? } else { Tag::default() },
+        column,
+    };
+    let name = (!request.name.is_empty()).then(|| line("name", &request.name, 1, NAME_CHARS_MAX)).transpose()?;
+    Ok(Draft::AmendPerson(amend, name))
+}
+
+pub(super) fn settle_draft(request: &v1::SettleDutiesRequest) -> Result<Draft, Error> {
+    let Some(seen) = &request.duties else { return invalid("duties", Phrase("request-missing")) };
+    let id = actor_id("person_id", &request.person_id)?;
+    Ok(Draft::Plain(Command::SettleDuties(SettleDuties { id, duties: duties(seen)?, decline: request.decline })))
+}
+
+pub(super) fn manage_draft(request: &v1::ManagePersonRequest) -> Result<Draft, Error> {
+    let change = match request.change() {
+        PersonChange::Unspecified => return invalid("change", Phrase("request-missing")),
+        PersonChange::Confirm => AccessChange::Confirm,
+        PersonChange::Reset => AccessChange::Reset(digest(&request.secret)?),
+        PersonChange::Keep => AccessChange::Keep,
+        PersonChange::End => AccessChange::End,
+    };
+    Ok(Draft::Plain(Command::ManagePerson(ManagePerson(actor_id("person_id", &request.person_id)?, change))))
+}
+
+pub(super) fn emergency_access_draft(request: &v1::BreakGlassRequest) -> Result<Draft, Error> {
+    Ok(Draft::BreakGlass(
+        patient_id("patient_id", &request.patient_id)?,
+        line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
+    ))
+}
+
+pub(super) fn review_draft(request: &v1::ReviewEmergencyRequest) -> Result<Draft, Error> {
+    Ok(Draft::Plain(Command::ReviewEmergency(ReviewEmergency(
+        time("at_ms", request.at_ms)?,
+        actor_id("actor_id", &request.actor_id)?,
+    ))))
+}
+
+fn check_length(password: &str) -> Result<(), Error> {
+    if !PASSWORD_CHARS.contains(&compose(password).chars().count()) {
+        return invalid("password", Phrase("service-needs-8-to-256-characters"));
+    }
+    Ok(())
+}
+
+pub(super) fn password_change(request: &v1::ChangePasswordRequest) -> Result<PasswordChange, Error> {
+    check_length(&request.new_password)?;
+    Ok(PasswordChange {
+        token: token(&request.token)?,
+        password: request.password.clone().into(),
+        new_password: request.new_password.clone().into(),
+    })
+}
+
+pub(super) fn enrolment(request: &v1::EnrolRequest) -> Result<Enrolment, Error> {
+    check_length(&request.password)?;
+    if ![0, 20].contains(&request.authenticator_key.len()) {
+        return invalid("authenticator_key", Phrase("service-not-20-bytes"));
+    }
+    Ok(Enrolment {
+        token: token(&request.token)?,
+        password: request.password.clone().into(),
+        authenticator: request.authenticator_key.to_vec(),
+        code: normalize_code(&request.code),
+        recovery_codes: request.recovery_codes.iter().map(|one| normalize_code(one)).collect(),
+    })
+}
+
+pub(super) fn attempt(request: &v1::SignInRequest) -> Result<SignInAttempt, Error> {
+    let claim = match request.unlock.as_str() {
+        "" => SignInClaim::New {
+            login: request.login.trim().to_lowercase(),
+            code: normalize_code(&request.code),
+            session: digest(&request.secret)?,
+        },
+        session => SignInClaim::Unlock(token(session)?),
+    };
+    Ok(SignInAttempt {
+        claim,
+        password: request.password.clone().into(),
+        is_outside: request.outside,
+        away_browser: (!request.away_browser.is_empty())
+            .then(|| Tag(request.away_browser[..].try_into().unwrap_or_default())),
+        extends: request.extend,
+    })
+}
+
+pub(super) fn sign_in_response(request: &v1::SignInRequest, written: WriteResult, id: ActorId) -> v1::SignInResponse {
+    let token = match written.outcome {
+        Outcome::Rejected(_) => String::new(),
+        _ if request.unlock.is_empty() => format!("{id}.{}", request.secret),
+        _ => request.unlock.clone(),
+    };
+    v1::SignInResponse { outcome: outcome(written), token }
+}
+
+pub(super) fn person(row: &PersonRow, profile: Profile, requests: &Requests) -> Result<v1::Person, Error> {
+    let now = requests.time_of_day()?;
+    let state = match row {
+        PersonRow { ended_at: Some(_), .. } => PersonState::Ended,
+        PersonRow { first_approver: Some(_), .. } => PersonState::Unconfirmed,
+        _ if row.access.secrets.0.is_empty() => PersonState::Invited,
+        _ if row.is_locked(now) => PersonState::Locked,
+        _ => PersonState::Active,
+    };
+    let v1::Duties { roles, unit_ids } = wire_duties(&row.duties());
+    let has_link = row.access.invitation.as_ref().is_some_and(|link| row.is_invited(&link.digest, now));
+    Ok(v1::Person {
+        link_has_ended: state == PersonState::Invited && !has_link,
+        id: wire(row.id.as_bytes()),
+        login: profile.login,
+        invited_by: row
+            .access
+            .invitation
+            .filter(|it| now < it.until)
+            .and(row.access.invited_by)
+            .map(|id| wire(id.as_bytes()))
+            .unwrap_or_default(),
+        name: profile.name,
+        former_names: former_names(profile.former_names),
+        role: role(row.role).to_owned(),
+        roles,
+        unit_ids,
+        practitioner_id: row.practitioner.map(|id| wire(id.as_bytes())).unwrap_or_default(),
+        proposed: row.proposal.as_ref().map(|proposal| wire_duties(&proposal.duties)),
+        proposed_by: row.proposal.as_ref().map(|proposal| wire(proposal.by.id.as_bytes())).unwrap_or_default(),
+        awaits_readmission: row.awaits_readmission(),
+        wait_minutes: wait_minutes(requests.view(), row)?,
+        has_authenticator: row.access.has_authenticator(),
+        state: state.into(),
+        reviewed_ms: row.reviewed_at.millis(),
+        review_due: row.needs_review(now, plantao_node_rules::ops::backup::restored_at(&**requests.state())?),
+    })
+}
+
+/// Returns the fields of a node's condition that say who can sign in.
+pub fn condition(view: &dyn View) -> Result<v1::GetConditionResponse, Error> {
+    Ok(v1::GetConditionResponse {
+        router_is_outside: !trusts_router(view)?,
+        manager_waits: !waiting_managers(view)?.is_empty(),
+        staff_await_readmission: plantao_node_rules::rows::people(view)?.iter().any(PersonRow::awaits_readmission),
+        ..Default::default()
+    })
+}
+
+fn wait_minutes(view: &dyn View, row: &PersonRow) -> Result<u64, Error> {
+    if row.first_approver.is_none() {
+        return Ok(0);
+    }
+    let due = waiting_managers(view)?.into_iter().find(|(person, _)| *person == row.id).map_or(0, |(_, due)| due);
+    Ok(due.saturating_sub(wait_clock::current_minute(view)?))
+}
+
+/// Records for `plantao todo` a sign-in that will need a code after the upgrade. A failure here must not fail the sign-in.
+pub(super) async fn note_router_user(requests: &Requests, caller: &Caller, person: ActorId, address: &str) {
+    if let Ok(address) = address.parse::<std::net::IpAddr>()
+        && requests.require_majority(caller).is_ok()
+        && trusts_router(requests.view()).unwrap_or(false)
+    {
+        let own = Identity::Node { cluster: caller.leaf.identity.cluster().clone(), id: requests.node().0 };
+        drop(PostedFact::RouterUser(person).post(address.to_string(), requests, &own).await);
+    }
+}
+
+pub(super) fn invitation(requests: &Requests, row: &PersonRow) -> Result<v1::GetInvitationResponse, Error> {
+    Ok(v1::GetInvitationResponse {
+        person: Some(person(row, requests.profile(row)?, requests)?),
+        needs_second_factor: !is_staff(row.role),
+    })
+}
+
+pub(super) fn session(requests: &Requests, text: &str) -> Result<v1::GetSessionResponse, Error> {
+    let (view, (row, ticket)) = (&**requests.state(), requests.session(&token(text)?)?);
+    let own = rows::units(view, None, rows::PAGE_ROWS_MAX)?
+        .into_iter()
+        .filter(|(id, _)| row.units.is_empty() || row.units.contains(id));
+    let units = own.map(|(id, unit)| {
+        Ok(v1::SessionUnit {
+            id: wire(id.as_bytes()),
+            name: requests.directory(id, id.as_bytes(), &unit.content)?.name,
+            slug: unit.slug,
+            retired_ms: retired_ms(unit.retired_at),
+            pending: requests.pending_count(id, &row)?,
+            time_zone: rows::unit_zone(view, id)?.unwrap_or_default(),
+        })
+    });
+    Ok(v1::GetSessionResponse {
+        units: units.collect::<Result<_, Error>>()?,
+        has_second_factor: ticket.has_second_factor,
+        clinic_name: crate::privacy::service::convert_inventory::clinic_name(requests)?,
+        draft_key: requests.draft_key(row.id)?.to_vec().into(),
+        person: Some(person(&row, requests.profile(&row)?, requests)?),
+    })
+}
+
+pub(super) fn emergency(EmergencyAccess { row, name, reason }: EmergencyAccess) -> v1::Emergency {
+    v1::Emergency {
+        at_ms: row.at.millis(),
+        actor_id: wire(row.actor.id.as_bytes()),
+        actor_name: name,
+        patient_id: wire(row.patient.as_bytes()),
+        reason,
+        reviewed: row.reviewed_by.is_some(),
+    }
+}

@@ -1,0 +1,132 @@
+//! The public services for people and their sessions.
+
+use super::convert;
+use super::sessions::RetryableCall;
+use crate::grpc::{PublicServices, caller, to_status};
+use crate::pipeline::handle::{Caller, RequestHeader};
+use crate::writes;
+use plantao_proto::public::v1;
+use plantao_proto::rpc;
+use prost::Message as _;
+use tonic::{Request, Response, Status};
+
+writes! {
+    PeopleService for PublicServices;
+    invite_person: InvitePersonRequest -> InvitePersonResponse, "InvitePerson", convert::invite_draft;
+    manage_person: ManagePersonRequest -> ManagePersonResponse, "ManagePerson", convert::manage_draft;
+    amend_person: AmendPersonRequest -> AmendPersonResponse, "AmendPerson", convert::amend_draft;
+    settle_duties: SettleDutiesRequest -> SettleDutiesResponse, "SettleDuties", convert::settle_draft;
+    break_glass: BreakGlassRequest -> BreakGlassResponse, "BreakGlass", convert::emergency_access_draft;
+    review_emergency: ReviewEmergencyRequest -> ReviewEmergencyResponse, "ReviewEmergency", convert::review_draft;
+    ;
+    async fn list_people(
+        &self,
+        request: Request<v1::ListPeopleRequest>,
+    ) -> Result<Response<v1::ListPeopleResponse>, Status> {
+        let (requests, (actor, _)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
+        let found = requests.people(&actor).await.map_err(to_status)?;
+        let people = found.into_iter().map(|(row, profile)| convert::person(&row, profile, &requests));
+        let people = people.collect::<Result<_, _>>().map_err(to_status)?;
+        Ok(Response::new(v1::ListPeopleResponse { people }))
+    }
+
+    async fn list_emergencies(
+        &self,
+        request: Request<v1::ListEmergenciesRequest>,
+    ) -> Result<Response<v1::ListEmergenciesResponse>, Status> {
+        let (requests, (actor, _)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
+        let emergencies = requests.emergencies(&actor).await.map_err(to_status)?.into_iter().map(convert::emergency).collect();
+        Ok(Response::new(v1::ListEmergenciesResponse { emergencies }))
+    }
+}
+
+fn web_app_caller<T>(request: &Request<T>) -> Result<Caller, Status> {
+    let caller = caller(request)?;
+    caller.check_is_web_app().map_err(to_status)?;
+    Ok(caller)
+}
+
+impl PublicServices {
+    fn header(&self, header: Option<&v1::RequestHeader>) -> Result<RequestHeader, Status> {
+        convert::header(header, self.0.clock().now()).map_err(to_status)
+    }
+}
+
+impl rpc::public::SessionService for PublicServices {
+    async fn get_invitation(
+        &self,
+        request: Request<v1::GetInvitationRequest>,
+    ) -> Result<Response<v1::GetInvitationResponse>, Status> {
+        self.0.require_majority(&web_app_caller(&request)?).map_err(to_status)?;
+        let row = self
+            .0
+            .invitation(&convert::token(&request.get_ref().token).map_err(to_status)?)
+            .await
+            .map_err(to_status)?;
+        convert::invitation(&self.0, &row).map(Response::new).map_err(to_status)
+    }
+
+    async fn enrol(&self, request: Request<v1::EnrolRequest>) -> Result<Response<v1::EnrolResponse>, Status> {
+        let message = request.get_ref();
+        let call = RetryableCall {
+            caller: &web_app_caller(&request)?,
+            header: self.header(message.header.as_ref())?,
+            canonical: &message.encode_to_vec(),
+        };
+        let written = self.0.enrol(call, convert::enrolment(message).map_err(to_status)?).await.map_err(to_status)?;
+        Ok(Response::new(v1::EnrolResponse { outcome: crate::grpc::convert::outcome(written) }))
+    }
+
+    async fn sign_in(&self, request: Request<v1::SignInRequest>) -> Result<Response<v1::SignInResponse>, Status> {
+        let message = request.get_ref();
+        let call = RetryableCall {
+            caller: &web_app_caller(&request)?,
+            header: self.header(message.header.as_ref())?,
+            canonical: &message.encode_to_vec(),
+        };
+        let (written, id) =
+            self.0.sign_in(call, convert::attempt(message).map_err(to_status)?).await.map_err(to_status)?;
+        let answer = convert::sign_in_response(message, written, id);
+        if !answer.token.is_empty() && message.code.is_empty() {
+            convert::note_router_user(&self.0, call.caller, id, &message.router_address).await;
+        }
+        Ok(Response::new(answer))
+    }
+
+    async fn change_password(
+        &self,
+        request: Request<v1::ChangePasswordRequest>,
+    ) -> Result<Response<v1::ChangePasswordResponse>, Status> {
+        let message = request.get_ref();
+        let call = RetryableCall {
+            caller: &web_app_caller(&request)?,
+            header: self.header(message.header.as_ref())?,
+            canonical: &message.encode_to_vec(),
+        };
+        let change = convert::password_change(message).map_err(to_status)?;
+        let written = self.0.change_password(call, change).await.map_err(to_status)?;
+        Ok(Response::new(v1::ChangePasswordResponse { outcome: crate::grpc::convert::outcome(written) }))
+    }
+
+    async fn sign_out(&self, request: Request<v1::SignOutRequest>) -> Result<Response<v1::SignOutResponse>, Status> {
+        let message = request.get_ref();
+        let call = RetryableCall {
+            caller: &web_app_caller(&request)?,
+            header: self.header(message.header.as_ref())?,
+            canonical: &message.encode_to_vec(),
+        };
+        let written =
+            self.0.sign_out(call, convert::token(&message.token).map_err(to_status)?).await.map_err(to_status)?;
+        Ok(Response::new(v1::SignOutResponse { outcome: crate::grpc::convert::outcome(written) }))
+    }
+
+    async fn get_session(
+        &self,
+        request: Request<v1::GetSessionRequest>,
+    ) -> Result<Response<v1::GetSessionResponse>, Status> {
+        let read = request.get_ref().read.as_ref();
+        let requests = self.request_layer_for(&web_app_caller(&request)?, read);
+        requests.wait_for_consistency(convert::consistency(read).map_err(to_status)?).await.map_err(to_status)?;
+        convert::session(&requests, &request.get_ref().token).map(Response::new).map_err(to_status)
+    }
+}

@@ -1,0 +1,344 @@
+//! Checks passwords, codes and sessions. `domain::people` decides what follows from a check.
+
+use crate::outbox::PreparedWrite;
+use crate::people::SECRETS;
+use crate::pipeline::handle::{Caller, Draft, Error, RequestHeader, Requests, WriteResult};
+use plantao_node_base::entropy::random;
+use plantao_node_rules::base::digest;
+use plantao_node_rules::clinic::people::{AuthStep, Authenticate, SecondFactor, is_staff};
+use plantao_node_rules::command::Tag;
+use plantao_node_rules::ops::gateway::rows::has_signed_in_at_clinic;
+use plantao_node_rules::rows::{PersonRow, Ticket};
+use plantao_node_rules::{ActorId, Command, Outcome, Rejection, rows};
+use plantao_node_store::crypto::login_factors::{LoginSecrets, is_guessable};
+use plantao_text::Phrase;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
+use zeroize::Zeroizing;
+
+/// Sessions stop working once a node has been cut off for this long, because it does not learn who was dismissed. With
+/// provisional work, `outbox::time_limit` sets the limits instead.
+const CUT_OFF_MS_MAX: i64 = 12 * 3_600_000;
+const CHECKS_AT_ONCE: usize = 2;
+/// Failed attempts before a local lockout, on a node that cannot count failures in the log.
+const CUT_OFF_TRIES_MAX: u32 = 10;
+const CUT_OFF_LOCKOUT: Duration = Duration::from_secs(15 * 60);
+
+/// The sign-in state that one node keeps in memory.
+pub(crate) struct SignInState {
+    checks: Arc<Semaphore>,
+    /// Failed attempts while cut off. The map has at most one entry for each person with a session.
+    cut_off_tries: Mutex<BTreeMap<ActorId, (u32, Instant)>>,
+}
+
+impl Default for SignInState {
+    fn default() -> Self {
+        Self { checks: Arc::new(Semaphore::new(CHECKS_AT_ONCE)), cut_off_tries: Mutex::default() }
+    }
+}
+
+/// The token of a session or an invitation.
+#[derive(Clone, Copy)]
+pub struct Token {
+    pub person: ActorId,
+    pub digest: Tag,
+}
+
+pub struct Enrolment {
+    pub token: Token,
+    pub password: Zeroizing<String>,
+    pub authenticator: Vec<u8>,
+    pub code: String,
+    pub recovery_codes: Vec<String>,
+}
+
+pub struct PasswordChange {
+    pub token: Token,
+    pub password: Zeroizing<String>,
+    pub new_password: Zeroizing<String>,
+}
+
+pub struct SignInAttempt {
+    pub claim: SignInClaim,
+    pub password: Zeroizing<String>,
+    pub is_outside: bool,
+    /// Identifies the browser, if the attempt comes through the gateway from an address outside the clinic.
+    pub away_browser: Option<Tag>,
+    /// Whether the person also wants to extend provisional work.
+    pub extends: bool,
+}
+
+pub enum SignInClaim {
+    New { login: String, code: String, session: Tag },
+    Unlock(Token),
+}
+
+/// A password, compared with the secrets that this node's rows have for a person.
+struct TriedPassword {
+    id: ActorId,
+    row: Option<PersonRow>,
+    /// The digest of the secrets against which the password was checked.
+    checked: Tag,
+    secrets: LoginSecrets,
+    fits: bool,
+}
+
+/// The parts of a call that make it safe to retry.
+#[derive(Clone, Copy)]
+pub struct RetryableCall<'a> {
+    pub caller: &'a Caller,
+    pub header: RequestHeader,
+    pub canonical: &'a [u8],
+}
+
+impl Requests {
+    pub fn session(&self, token: &Token) -> Result<(PersonRow, Ticket), Error> {
+        let is_in_time = self.data_age_ms() <= CUT_OFF_MS_MAX || self.is_local();
+        let row = rows::person(self.view(), token.person)?.filter(|row| is_in_time && !row.awaits_readmission());
+        let now = self.time_of_day()?;
+        row.and_then(|row| row.session(&token.digest, now).map(|session| (row, session))).ok_or(Error::NoSession)
+    }
+
+    pub async fn invitation(&self, token: &Token) -> Result<PersonRow, Error> {
+        self.catch_up().await?;
+        let now = self.time_of_day()?;
+        rows::person(self.view(), token.person)?
+            .filter(|row| row.is_invited(&token.digest, now))
+            .ok_or(Error::NoSession)
+    }
+
+    pub async fn enrol(&self, call: RetryableCall<'_>, enrolment: Enrolment) -> Result<WriteResult, Error> {
+        self.require_majority(call.caller)?;
+        let Enrolment { token, password, authenticator, code, recovery_codes } = enrolment;
+        let row = match self.invitation(&token).await {
+            // The first attempt may have used up the invitation and lost its response.
+            Err(Error::NoSession) => return self.stored_outcome(call)?.ok_or(Error::NoSession),
+            other => other?,
+        };
+        self.check_password(&row, &password)?;
+        let (salt, is_without) = (random(&*self.0.parts.entropy), authenticator.is_empty() && is_staff(row.role));
+        let secrets = self.run_password_hash(move || LoginSecrets::new(&password, salt, authenticator)).await?;
+        let step =
+            secrets.totp_step_of(&code, self.consensus().corrected_clock_time().millis()).or(is_without.then_some(0));
+        let step =
+            step.ok_or(Error::Invalid { field: "code", why: Phrase("request-not-one-authenticator-shows-now") })?;
+        let recovery_codes = recovery_codes
+            .iter()
+            .filter(|_| !is_without)
+            .map(|code| self.recovery_digest(code))
+            .collect::<Result<_, _>>()?;
+        let secrets = self.encrypt_person(row.id, SECRETS, &secrets)?;
+        self.authenticate(
+            call,
+            row.id,
+            AuthStep::Enrol { invitation: token.digest, secrets, recovery_codes, step },
+            false,
+        )
+        .await
+    }
+
+    /// Signs a person in. Every attempt costs one password hash and one log entry, regardless of why it fails.
+    pub async fn sign_in(
+        &self,
+        call: RetryableCall<'_>,
+        attempt: SignInAttempt,
+    ) -> Result<(WriteResult, ActorId), Error> {
+        // The permission to sign in from outside must be checked against the cluster's current state.
+        let with_view_for = self.with_view_for(call.caller);
+        if attempt.is_outside && matches!(attempt.claim, SignInClaim::New { .. }) && with_view_for.is_local() {
+            // With slow round trips, a node can count as cut off while its last confirmation is still valid.
+            self.require_majority(call.caller)?;
+            if !self.has_majority() {
+                return Err(Error::NeedsMajority);
+            }
+        }
+        with_view_for.check_sign_in(call, attempt).await
+    }
+
+    async fn check_sign_in(
+        &self,
+        call: RetryableCall<'_>,
+        attempt: SignInAttempt,
+    ) -> Result<(WriteResult, ActorId), Error> {
+        let SignInAttempt { claim, password, is_outside, away_browser, extends } = attempt;
+        let is_inside = !is_outside && away_browser.is_none();
+        let mut tried = self.try_password(&claim, &password, None).await?;
+        // The rules recheck a success, so only a failure must be judged on current rows. All failures take equally long.
+        if matches!(claim, SignInClaim::New { .. }) && !(is_inside && self.will_sign_in(&claim, &tried)?) {
+            self.catch_up().await?;
+            tried = self.try_password(&claim, &password, Some(tried)).await?;
+        }
+        let TriedPassword { id, row, checked, secrets, fits } = tried;
+        let (factor, session) = match &claim {
+            SignInClaim::Unlock(token) => (
+                (!is_outside || self.session(token)?.1.has_second_factor).then_some(SecondFactor::Session),
+                token.digest,
+            ),
+            SignInClaim::New { code, session, .. } if code.is_empty() => {
+                let is_own =
+                    away_browser.map_or(Ok(true), |browser| has_signed_in_at_clinic(self.view(), &browser, id))?;
+                ((is_own && !is_outside).then_some(SecondFactor::None), *session)
+            }
+            SignInClaim::New { code, session, .. } => {
+                let step = secrets.totp_step_of(code, self.consensus().corrected_clock_time().millis());
+                (Some(step.map_or(SecondFactor::Recovery(self.recovery_digest(code)?), SecondFactor::Code)), *session)
+            }
+        };
+        // The rules below format level 8 know no readmission. A correct password must not count as a failure here, or staff would
+        // be locked out at the moment of their confirmation.
+        let waiting = row.as_ref().filter(|row| row.awaits_readmission());
+        if fits && is_inside && waiting.is_some_and(|row| self.time_of_day().is_ok_and(|now| !row.is_locked(now))) {
+            return Ok((WriteResult::new(Outcome::Rejected(Rejection::NeedsManager), 0), id));
+        }
+        let step = match (factor.filter(|_| fits && waiting.is_none()), &row) {
+            (Some(factor), _) if !extends => AuthStep::SignIn { checked, factor, session },
+            (Some(factor @ (SecondFactor::Code(_) | SecondFactor::Recovery(_))), Some(row)) => {
+                match self.extension_by(row) {
+                    // A distinct error would confirm the password, even during a lockout.
+                    Err(Error::Denied) => AuthStep::Fail,
+                    term_ms => AuthStep::Extend { checked, factor, session, duration_ms: term_ms? },
+                }
+            }
+            _ => AuthStep::Fail,
+        };
+        let is_read_only =
+            self.consensus().status().leader.is_none() || self.consensus().low_disks_that_block_writes().is_some();
+        let unlocking = row.filter(|_| matches!(claim, SignInClaim::Unlock(_)));
+        if let Some(row) = unlocking.as_ref().filter(|_| is_read_only && !self.is_local()) {
+            return Ok((self.unlock_while_cut_off(row, &step), id));
+        }
+        match (self.authenticate(call, id, step.clone(), !is_inside).await, unlocking) {
+            (Err(Error::OutboxFull { .. }), Some(row)) => Ok((self.unlock_while_cut_off(&row, &step), id)),
+            (written, _) => Ok((written?, id)),
+        }
+    }
+
+    /// Hashes the password, unless `earlier` has tried it against the same secrets.
+    async fn try_password(
+        &self,
+        claim: &SignInClaim,
+        password: &Zeroizing<String>,
+        earlier: Option<TriedPassword>,
+    ) -> Result<TriedPassword, Error> {
+        let id = match claim {
+            SignInClaim::New { login, .. } => self.person_id("login", login)?,
+            SignInClaim::Unlock(token) => self.session(token)?.0.id,
+        };
+        let row = rows::person(self.view(), id)?;
+        let sealed = row.as_ref().map(|row| row.access.secrets.clone()).unwrap_or_default();
+        let checked = Tag(digest::of_bytes(&sealed.0));
+        if let Some(earlier) = earlier.filter(|earlier| earlier.id == id && earlier.checked == checked) {
+            return Ok(TriedPassword { row, ..earlier });
+        }
+        let secrets: LoginSecrets =
+            if sealed.0.is_empty() { LoginSecrets::default() } else { self.decrypt_person(id, SECRETS, &sealed)? };
+        let password = password.clone();
+        let (fits, secrets) = self.run_password_hash(move || (secrets.matches_password(&password), secrets)).await?;
+        Ok(TriedPassword { id, row, checked, secrets, fits })
+    }
+
+    /// Whether the sign-in would succeed according to this node's rows.
+    fn will_sign_in(&self, claim: &SignInClaim, tried: &TriedPassword) -> Result<bool, Error> {
+        let (SignInClaim::New { code, .. }, Some(row), true) = (claim, &tried.row, tried.fits) else {
+            return Ok(false);
+        };
+        let step = tried.secrets.totp_step_of(code, self.consensus().corrected_clock_time().millis());
+        let has_factor = if code.is_empty() { is_staff(row.role) } else { step > Some(row.access.last_totp_step) };
+        Ok(has_factor && row.ended_at.is_none() && !row.awaits_readmission() && !row.is_locked(self.time_of_day()?))
+    }
+
+    /// Changes a password. A wrong old password counts as a failed sign-in, so an unlocked session cannot be used to guess it.
+    pub async fn change_password(&self, call: RetryableCall<'_>, change: PasswordChange) -> Result<WriteResult, Error> {
+        let PasswordChange { token, password, new_password } = change;
+        self.require_majority(call.caller)?;
+        self.catch_up().await?;
+        let (row, _) = self.session(&token)?;
+        self.check_password(&row, &new_password)?;
+        let secrets: LoginSecrets = self.decrypt_person(row.id, SECRETS, &row.access.secrets)?;
+        let salt = random(&*self.0.parts.entropy);
+        let change = move || secrets.matches_password(&password).then(|| secrets.with_password(&new_password, salt));
+        let step = match self.run_password_hash(change).await? {
+            Some(secrets) => AuthStep::ChangePassword {
+                checked: Tag(digest::of_bytes(&row.access.secrets.0)),
+                secrets: self.encrypt_person(row.id, SECRETS, &secrets)?,
+                session: token.digest,
+            },
+            None => AuthStep::Fail,
+        };
+        match self.authenticate(call, row.id, step, false).await {
+            Err(Error::Rejected(rejection, index)) => Ok(WriteResult::new(Outcome::Rejected(rejection), index)),
+            other => other,
+        }
+    }
+
+    fn check_password(&self, row: &PersonRow, password: &str) -> Result<(), Error> {
+        let profile = self.profile(row)?;
+        if is_guessable(password, &format!("{} {}", profile.login, profile.name)) {
+            return Err(Error::Invalid { field: "password", why: Phrase("request-too-easy-to-guess") });
+        }
+        Ok(())
+    }
+
+    pub async fn sign_out(&self, call: RetryableCall<'_>, token: Token) -> Result<WriteResult, Error> {
+        self.authenticate(call, token.person, AuthStep::SignOut(token.digest), false).await
+    }
+
+    fn unlock_while_cut_off(&self, row: &PersonRow, step: &AuthStep) -> WriteResult {
+        let mut all = self.0.sessions.cut_off_tries.lock().unwrap_or_else(PoisonError::into_inner);
+        all.retain(|_, (_, last)| last.elapsed() < CUT_OFF_LOCKOUT);
+        let tries = all.get(&row.id).map_or(0, |(tries, _)| *tries);
+        if tries < CUT_OFF_TRIES_MAX && self.time_of_day().is_ok_and(|now| !row.is_locked(now)) {
+            if *step != AuthStep::Fail {
+                all.remove(&row.id);
+                return WriteResult::new(Outcome::Confirmed { version: 1, changed: false, node: None }, 0);
+            }
+            all.insert(row.id, (tries + 1, Instant::now()));
+        }
+        WriteResult::new(Outcome::Rejected(Rejection::SignInRefused), 0)
+    }
+
+    async fn authenticate(
+        &self,
+        call: RetryableCall<'_>,
+        id: ActorId,
+        step: AuthStep,
+        is_outside: bool,
+    ) -> Result<WriteResult, Error> {
+        let tag = self.tag_of(call)?;
+        let command = Command::Authenticate(Authenticate::new(self.view(), id, step, is_outside)?);
+        let (actor, draft) = (self.own_actor(call.caller), Draft::Plain(command));
+        let _permit = self.acquire_permit()?;
+        self.send_or_queue(call.caller, PreparedWrite { header: call.header, tag, actor, draft }).await
+    }
+
+    fn stored_outcome(&self, call: RetryableCall<'_>) -> Result<Option<WriteResult>, Error> {
+        let (tag, stored) = (self.tag_of(call)?, rows::outcome(self.view(), call.header.request_id)?);
+        let index = self.consensus().progress().index;
+        Ok(stored.filter(|stored| stored.content_tag == tag).map(|stored| WriteResult::new(stored.outcome, index)))
+    }
+
+    /// Returns the request's tag. It is the same on all nodes, because a retry through another must get the same outcome.
+    fn tag_of(&self, call: RetryableCall<'_>) -> Result<Tag, Error> {
+        self.with_keys(|| self.keyring().people_digest("request", call.canonical))
+    }
+
+    fn recovery_digest(&self, code: &str) -> Result<Tag, Error> {
+        self.with_keys(|| self.keyring().people_digest("recovery", code.as_bytes()))
+    }
+
+    /// Runs a password hash. The permit moves into the task, because the task continues if the caller disconnects.
+    async fn run_password_hash<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Error> {
+        let waiting = tokio::time::timeout_at(
+            crate::pipeline::deadline::deadline_within(crate::pipeline::handle::REQUEST_TIME_MAX),
+            Arc::clone(&self.0.sessions.checks).acquire_owned(),
+        );
+        let permit = waiting.await.map_err(|_| Error::Busy)?;
+        plantao_node_base::work::blocking(move || (work(), permit).0).await.map_err(|_| Error::Busy)
+    }
+}

@@ -1,0 +1,78 @@
+//! Recognises requests that were rejected for their time limit only because the client's clock is wrong. The response names both
+//! times. It also gives the cluster's clock if the client may resend the request under the same id.
+
+use crate::pipeline::deadline;
+use crate::pipeline::handle::Requests;
+use plantao_node_rules::command::Envelope;
+use plantao_node_rules::{ClusterTime, Outcome, Rejection, RequestId, View, ViewFault, rows};
+use std::time::Duration;
+
+/// How long the node waits to apply the rejected entry before it searches the audit trail.
+const APPLIED_TIME_MAX: Duration = Duration::from_secs(1);
+const PAGE: usize = 1_000;
+/// Limit on the audit entries that are searched. It is far more than a busy clinic writes while a request may be retried.
+const ENTRIES_MAX: usize = 20_000;
+
+/// The two times that explain a rejection for a time limit.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct DeadlineTimes {
+    /// The request's limit.
+    pub not_after: ClusterTime,
+    /// The time according to the cluster's clocks.
+    pub now: ClusterTime,
+}
+
+impl Requests {
+    /// Returns the two times if the request was rejected for its time limit and no copy of it was decided. The response to an
+    /// earlier copy may have been lost.
+    pub(super) async fn explain_expiry(
+        &self,
+        request: RequestId,
+        not_after: ClusterTime,
+        (outcome, index): (&Outcome, u64),
+    ) -> Option<DeadlineTimes> {
+        let explain_expiry = DeadlineTimes { not_after, now: self.consensus().corrected_clock_time() };
+        match outcome {
+            // A limit that is too far ahead now was also too far ahead for any earlier copy.
+            Outcome::Rejected(Rejection::LifetimeTooLong) => Some(explain_expiry),
+            Outcome::Rejected(Rejection::Expired) if not_after < explain_expiry.now => {
+                self.consensus().wait_applied(index, deadline::deadline_within(APPLIED_TIME_MAX)).await.ok()?;
+                let requests = self.clone();
+                let asked = plantao_node_base::work::blocking(move || {
+                    was_never_decided(&**requests.state(), request, not_after)
+                });
+                asked.await.ok()?.ok()?.then_some(explain_expiry)
+            }
+            _ => None,
+        }
+    }
+}
+
+/// Whether the audit trail has no decision on the request. The search stops early, because an earlier decision cannot
+/// be older than this copy's time limit allows.
+pub(super) fn was_never_decided(
+    view: &dyn View,
+    request: RequestId,
+    not_after: ClusterTime,
+) -> Result<bool, ViewFault> {
+    let oldest = not_after.millis().saturating_sub(Envelope::AHEAD_MS_MAX);
+    let mut before = None;
+    for _ in 0..ENTRIES_MAX / PAGE {
+        let page = rows::audit_newest(view, before, PAGE)?;
+        for (place, entry) in &page {
+            before = Some(*place);
+            // Reads are skipped, because they carry the clock times of the nodes that served them.
+            let Some(decided) = entry.request_id else { continue };
+            if entry.at.millis() < oldest {
+                return Ok(true);
+            }
+            if decided == request && super::clock_ahead::is_decision(entry.refusal) {
+                return Ok(false);
+            }
+        }
+        if page.len() < PAGE {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}

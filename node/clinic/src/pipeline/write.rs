@@ -1,0 +1,214 @@
+//! Writes: from a draft to the outcome that all nodes agree on.
+
+use crate::outbox::{OutboxDecision, PreparedWrite};
+use crate::pipeline::deadline;
+use crate::pipeline::handle::{Caller, DeadlineTimes, Draft, Error, REQUEST_TIME_MAX, Requests};
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use plantao_node_base::entropy::random;
+use plantao_node_raft::consensus::ForwardError;
+use plantao_node_rules::base::codec;
+use plantao_node_rules::base::planted::{Bug, planted};
+use plantao_node_rules::command::{Envelope, Tag};
+use plantao_node_rules::model::outcome::Field;
+use plantao_node_rules::ops::upgrade;
+use plantao_node_rules::{Actor, ClusterTime, Command, ImportId, NodeId, Outcome, Rejection, RequestId, Role};
+use plantao_node_store::crypto::Keyring;
+use plantao_text::Phrase;
+
+/// The id and time limit that make a request safe to retry.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct RequestHeader {
+    /// The id that the client chose.
+    pub request_id: RequestId,
+    /// The last instant at which the request may be applied.
+    pub not_after: ClusterTime,
+}
+
+/// A decided request.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct WriteResult {
+    pub outcome: Outcome,
+    /// The log index at which the request was decided.
+    pub index: u64,
+    /// Set if the caller's wrong clock explains a rejection.
+    pub late: Option<DeadlineTimes>,
+    /// Whether the outcome comes only from this node's forecast.
+    pub is_provisional: bool,
+}
+
+impl WriteResult {
+    pub(crate) fn new(outcome: Outcome, index: u64) -> Self {
+        Self { outcome, index, late: None, is_provisional: false }
+    }
+
+    pub(crate) fn provisional(outcome: Outcome) -> Self {
+        Self { is_provisional: true, ..Self::new(outcome, 0) }
+    }
+
+    /// Returns the confirmed version, for callers that treat a rejection as an error.
+    ///
+    /// # Errors
+    /// The rules refused.
+    pub fn confirmed(self) -> Result<u32, Error> {
+        match self.outcome {
+            Outcome::Confirmed { version, .. } => Ok(version),
+            Outcome::ConfirmedWithConflict { .. } => Ok(1),
+            Outcome::Batch(_) => Err(Error::Unknown),
+            Outcome::Rejected(rejection) => Err(Error::Rejected(rejection, self.index)),
+        }
+    }
+}
+
+impl Requests {
+    /// Encrypts a draft, proposes it, and waits for the outcome. `canonical` is the whole request as it arrived, so that a retry
+    /// with different content is detected. The method and the caller count as part of the request.
+    ///
+    /// # Errors
+    /// See [`Error`]; everything but [`Error::Unknown`] means that nothing was proposed.
+    pub fn write<'a>(
+        &'a self,
+        caller: &'a Caller,
+        header: RequestHeader,
+        method: &'static str,
+        canonical: &'a [u8],
+        draft: Draft,
+    ) -> BoxFuture<'a, Result<WriteResult, Error>> {
+        Box::pin(async move {
+            let _permit = self.acquire_permit()?;
+            let actor = self.caller(caller).await?;
+            self.check_write_of_program(caller, Some(&draft)).await?;
+            let canonical = caller.canonical(canonical);
+            let tag = self.with_keys(|| tag(self.keyring(), &actor, method, &canonical))?;
+            let prepared = PreparedWrite { header, tag, actor, draft };
+            let written = match caller.accepts_provisional {
+                true => Box::pin(self.send_or_queue(caller, prepared)).await,
+                false => self.without_forecast().send(prepared, caller.import).await,
+            };
+            match written {
+                // A read at the read index found the rejection. It is the same outcome as from the log, without an entry.
+                Err(Error::Rejected(rejection, index)) => Ok(WriteResult::new(Outcome::Rejected(rejection), index)),
+                other => other,
+            }
+        })
+    }
+
+    pub(crate) async fn send_or_queue(&self, caller: &Caller, offer: PreparedWrite) -> Result<WriteResult, Error> {
+        match self.offer(caller, offer).await? {
+            OutboxDecision::Answered(written) => Ok(written),
+            OutboxDecision::Passed(offer) => self.without_forecast().send(*offer, caller.import).await,
+        }
+    }
+
+    pub(crate) async fn send(&self, prepared: PreparedWrite, import: Option<ImportId>) -> Result<WriteResult, Error> {
+        let PreparedWrite { header, tag, actor, mut draft } = prepared;
+        self.keep_hidden_members(&actor, import, &mut draft).await?;
+        let with_new_key = matches!(draft, Draft::Patient { .. } | Draft::Unit { .. }).then(|| Box::new(draft.clone()));
+        let command = self.command(draft).await?;
+        if let Command::MergePatients(merge) = &command {
+            Box::pin(self.check_opens_no_chart(&actor, merge)).await?;
+        }
+        let written = self.propose(envelope(self.node(), header, tag, actor, command.within_import(import))).await?;
+        let is_key_outdated = written.outcome == Outcome::Rejected(Rejection::Invalid { field: Field::Content });
+        let draft = match with_new_key {
+            Some(draft) if is_key_outdated => draft,
+            _ => return Ok(written),
+        };
+        // A rotation has ended the epoch of the new key. The first request id keeps its rejection, so the write is resent under
+        // another id. A retry by the caller comes here again, and then finds the registration.
+        self.wait_until_applied(written).await?;
+        let command = Box::pin(self.command(*draft)).await?.within_import(import);
+        let header = RequestHeader { request_id: RequestId::from_bytes(random(&*self.0.parts.entropy)), ..header };
+        self.propose(envelope(self.node(), header, tag, actor, command)).await
+    }
+
+    /// Proposes a finished envelope, here or at the leader.
+    ///
+    /// # Errors
+    /// As [`Requests::write`].
+    pub fn propose(&self, mut envelope: Envelope) -> BoxFuture<'_, Result<WriteResult, Error>> {
+        Box::pin(async move {
+            let (request, not_after) = (envelope.request_id, envelope.not_after);
+            self.choose_role(&mut envelope)?;
+            if let Some(written) = self.translate_to_cluster_time(&mut envelope).await? {
+                return Ok(written);
+            }
+            // Every proposal of this node passes here. A command above the cluster's format level must not enter the log, because
+            // a member that cannot read it would stop there. Lagging rows can only show a level that is too low.
+            if let Err(rejection) = upgrade::check_level(&**self.state(), &envelope.command)? {
+                return Err(Error::Rejected(rejection, self.consensus().progress().index));
+            }
+            // Full disks do not stop nodes and operators: nodes write little, and operators must be able to fix it.
+            if !matches!(envelope.actor.role, Role::Node | Role::Operator)
+                && let Some(low) = self.consensus().low_disks_that_block_writes()
+            {
+                let members = self.consensus().status().members;
+                let voters = members.iter().filter(|member| member.voter).count();
+                return Err(Error::DisksFull { low: low.len(), voters });
+            }
+            let bytes = codec::encode_envelope(&envelope);
+            if bytes.len() > codec::ENTRY_BYTES_MAX {
+                return Err(match envelope.command {
+                    Command::Batch(_) => {
+                        Error::Invalid { field: "writes", why: Phrase("request-too-large-for-one-log-entry") }
+                    }
+                    _ => Error::Invalid { field: "document", why: Phrase("request-too-large-for-one-log") },
+                });
+            }
+            let deadline = deadline::deadline_within(REQUEST_TIME_MAX);
+            let applied =
+                self.0.parts.forwarder.propose(Bytes::from(bytes), deadline).await.map_err(|error| match error {
+                    ForwardError::NoLeader => Error::Unavailable { why: Phrase("request-no-leader-accepts-writes") },
+                    ForwardError::Busy => Error::Busy,
+                    ForwardError::Malformed(_) => {
+                        Error::Invalid { field: "request", why: Phrase("request-too-large-for-one-log") }
+                    }
+                    ForwardError::Unknown => Error::Unknown,
+                })?;
+            // Every node applied the same outcome. If this node cannot decode it, its version is too old to report what happened.
+            let outcome = codec::decode_outcome(&applied.outcome).map_err(|_| Error::Unknown)?;
+            let outcome = match outcome {
+                Outcome::Rejected(Rejection::SlotTaken { .. }) if planted(Bug::RefusalAsDone) => {
+                    Outcome::Confirmed { version: 1, changed: true, node: None }
+                }
+                outcome => outcome,
+            };
+            let index = applied.index - u64::from(planted(Bug::EarlierIndexTold));
+            let late = self.explain_expiry(request, not_after, (&outcome, index)).await;
+            Ok(WriteResult { late, ..WriteResult::new(outcome, index) })
+        })
+    }
+}
+
+pub(crate) fn tag(
+    keyring: &Keyring,
+    actor: &Actor,
+    method: &str,
+    canonical: &[u8],
+) -> Result<Tag, plantao_node_store::crypto::KeyError> {
+    let mut bytes = Vec::with_capacity(canonical.len() + 64);
+    bytes.extend_from_slice(actor.id.as_bytes());
+    bytes.extend_from_slice(&(method.len() as u64).to_be_bytes());
+    bytes.extend_from_slice(method.as_bytes());
+    bytes.extend_from_slice(canonical);
+    keyring.content_tag(&bytes)
+}
+
+pub(crate) fn envelope(
+    via: NodeId,
+    header: RequestHeader,
+    content_tag: Tag,
+    actor: Actor,
+    command: Command,
+) -> Envelope {
+    Envelope {
+        request_id: header.request_id,
+        content_tag,
+        actor,
+        via,
+        not_after: header.not_after,
+        // The leader stamps the time; this keeps the field valid until then.
+        proposed_at: ClusterTime::default(),
+        command,
+    }
+}

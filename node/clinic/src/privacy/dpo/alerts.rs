@@ -1,0 +1,227 @@
+//! A task on the leader that follows the audit trail, raises alerts, and sends reminders of deadlines.
+//!
+//! Its counts live in memory. The rows hold a checkpoint, the position of the oldest entry that still counts, so the next leader
+//! reads from there and arrives at the same counts.
+
+use super::duties::{Duty, DutyKind, duties};
+use super::unusual_use::{AlertContext, HOUR_MS, UsageCounter};
+use crate::pipeline::handle::{Error, Requests, propose_as_node};
+use crate::privacy::dpo::USE_NOTED_EVERY;
+use plantao_messages::dpo as say;
+use plantao_net::identity::Identity;
+use plantao_node_base::work::blocking;
+use plantao_node_rules::base::digest;
+use plantao_node_rules::ops::backup::active_mail;
+use plantao_node_rules::ops::gateway;
+use plantao_node_rules::ops::notices::{Notice, NoticeIncident, QueueNotice};
+use plantao_node_rules::ops::upgrade::{LEVEL_5, level_reached_at};
+use plantao_node_rules::rows::PAGE_ROWS_MAX;
+use plantao_node_rules::security::dpo;
+use plantao_node_rules::security::dpo::{AlertKind, NewAlert, NoteUse, ProgramPeak, UnusualUse};
+use plantao_node_rules::{ClusterTime, Command, MatterId, rows};
+use plantao_node_store::chunks::bandwidth::zone::Zone;
+use std::collections::VecDeque;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tracing::debug;
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// The limit on audit pages read in one round. It is several times what the fastest import writes between rounds.
+const PAGES_MAX: usize = 40;
+/// The checkpoint in the rows may lag by this number of entries, so that an idle cluster writes nothing.
+const LAG_MAX: u64 = 10_000;
+const PEAKS_EVERY: Duration = Duration::from_secs(600);
+const PEAKS_MAX: usize = 256;
+const REMIND_LOOK_EVERY: Duration = Duration::from_secs(10);
+/// The name of the row that holds the time of the last reminder.
+const REMINDER: &str = "desk";
+/// Reminders about a patient's copy begin this number of days before its deadline.
+const COPY_WARNING_DAYS: i32 = 5;
+
+#[derive(Clone)]
+pub struct AuditMonitor {
+    pub requests: Requests,
+    pub identity: Identity,
+    /// The time zone for people and deadlines that belong to no unit.
+    pub zone: Zone,
+}
+
+/// The current leader's progress through the audit trail, and its counts.
+struct AuditProgress {
+    tally: UsageCounter,
+    /// The sequence number of the next audit entry to read.
+    next: u64,
+    /// For each round in the last hour: its time, and the sequence number of its first entry that counts.
+    counted: VecDeque<(ClusterTime, u64)>,
+    peaks_noted: Instant,
+}
+
+impl AuditMonitor {
+    pub async fn run(self) {
+        let watch = async {
+            let mut reading = None;
+            loop {
+                sleep(POLL_INTERVAL).await;
+                // After a failure, reading restarts from the checkpoint, so an alert that was not raised is found again.
+                reading = self
+                    .run_once(reading)
+                    .await
+                    .inspect_err(|error| debug!(%error, "the trail is read again"))
+                    .unwrap_or(None);
+            }
+        };
+        let remind = async {
+            loop {
+                sleep(REMIND_LOOK_EVERY).await;
+                if let Err(error) = self.remind().await {
+                    debug!(%error, "the reminder of deadlines is queued later");
+                }
+            }
+        };
+        tokio::join!(watch, remind);
+    }
+
+    async fn run_once(&self, reading: Option<AuditProgress>) -> Result<Option<AuditProgress>, Error> {
+        if !self.requests.consensus().is_leader() {
+            return Ok(None);
+        }
+        let (head, noted) =
+            (rows::audit_head(self.requests.view())?.sequence, dpo::alert_scan(self.requests.view())?.from);
+        let mut reading = reading.unwrap_or_else(|| {
+            // An upgraded cluster has years of entries and no checkpoint yet, so start near the end.
+            let next = if noted == 0 { head.saturating_sub(2 * LAG_MAX).max(1) } else { noted };
+            AuditProgress {
+                tally: UsageCounter::default(),
+                next,
+                counted: VecDeque::new(),
+                peaks_noted: Instant::now(),
+            }
+        });
+        let from = reading.counted.front().map_or(reading.next, |(_, sequence)| *sequence);
+        let mut found = Vec::new();
+        if reading.next <= head {
+            let monitor = self.clone();
+            (reading, found) = blocking(move || monitor.read(reading)).await.map_err(|_| Error::Busy)??;
+        }
+        for one in found {
+            if !dpo::is_raised(self.requests.view(), &one)?
+                || dpo::alert_with_lower_count(self.requests.view(), &one)?.is_some()
+            {
+                self.record_checkpoint(from, Vec::new(), Some(self.alert(one))).await?;
+            }
+        }
+        let mut peaks = Vec::new();
+        if reading.peaks_noted.elapsed() >= PEAKS_EVERY {
+            (peaks, reading.peaks_noted) = (reading.tally.take_peaks(PEAKS_MAX), Instant::now());
+        }
+        if !peaks.is_empty() || from > noted + LAG_MAX {
+            self.record_checkpoint(from, peaks, None).await?;
+        }
+        Ok(Some(reading))
+    }
+
+    /// Reads new audit entries, and returns the unusual uses among them. Blocks the thread.
+    fn read(&self, mut reading: AuditProgress) -> Result<(AuditProgress, Vec<UnusualUse>), Error> {
+        let (view, now) = (self.requests.view(), self.requests.consensus().cluster_time());
+        let limits = AlertContext { view, settings: dpo::settings(view)?, zone: &self.zone, now };
+        let (since, mut first) = (level_reached_at(view, LEVEL_5)?.unwrap_or_default(), None);
+        let mut page = rows::audit_from_sequence(view, reading.next, PAGE_ROWS_MAX)?;
+        for _ in 0..PAGES_MAX {
+            for (_, entry) in &page {
+                reading.next = entry.sequence + 1;
+                if entry.at >= since && reading.tally.add(entry, &limits)? {
+                    first = first.or(Some(entry.sequence));
+                }
+            }
+            let Some((last, _)) = page.last().filter(|_| page.len() == PAGE_ROWS_MAX) else { break };
+            page = rows::audit(view, rows::AuditStart::After(*last), u64::MAX, PAGE_ROWS_MAX)?;
+        }
+        reading.counted.retain(|(at, _)| now.millis() - at.millis() <= HOUR_MS);
+        reading.counted.extend(first.map(|sequence| (now, sequence)));
+        let mut found = reading.tally.find_unusual_uses(&limits)?;
+        if found.iter().any(|one| one.kind == AlertKind::TwoPlaces) {
+            // Skip the alert near a use of the gateway. A short outage moves a browser to another unit and back, and sends its
+            // own e-mail.
+            let gateway_uses =
+                Vec::from_iter(gateway::rows::browsers(view)?.into_iter().filter_map(|one| one.used_gateway_at));
+            let is_near = |at: ClusterTime| {
+                gateway_uses
+                    .iter()
+                    .any(|used| u128::from(used.millis().abs_diff(at.millis())) <= 2 * USE_NOTED_EVERY.as_millis())
+            };
+            found.retain(|one| one.kind != AlertKind::TwoPlaces || !is_near(one.at));
+        }
+        Ok((reading, found))
+    }
+
+    fn alert(&self, found: UnusualUse) -> NewAlert {
+        let what = match found.kind {
+            AlertKind::ManyCharts => say::MANY_CHARTS,
+            AlertKind::ManyChartsByProgram => say::MANY_CHARTS_BY_PROGRAM,
+            AlertKind::Night => say::NIGHT,
+            AlertKind::FailedSignIns => say::FAILED_SIGN_INS,
+            AlertKind::Lockout => say::LOCKOUT,
+            AlertKind::RefusedReads => say::REFUSED_READS,
+            AlertKind::TwoPlaces => say::TWO_PLACES,
+        };
+        let moment = self.zone.local(found.at).strftime("%d/%m/%Y às %H:%M").to_string();
+        let digest = digest::of_bytes(format!("{found:?}").as_bytes());
+        let id = MatterId::from_bytes(*digest.first_chunk().expect("a digest has 32 bytes"));
+        NewAlert { id, usage: found, mail: say::alert(what, &moment) }
+    }
+
+    async fn record_checkpoint(
+        &self,
+        from: u64,
+        peaks: Vec<ProgramPeak>,
+        alert: Option<NewAlert>,
+    ) -> Result<(), Error> {
+        self.submit(Command::NoteUse(NoteUse { from, peaks, alert })).await
+    }
+
+    /// Sends one e-mail a day while a legal deadline runs, and one a week while only a recurring duty is due.
+    async fn remind(&self) -> Result<(), Error> {
+        let (view, now) = (self.requests.view(), self.requests.consensus().cluster_time());
+        if !self.requests.consensus().is_leader() || active_mail(view)?.server.is_empty() {
+            return Ok(());
+        }
+        let lines = Vec::from_iter(duties(view, &self.zone, now)?.iter().filter_map(reminder));
+        let (Some(days), seen) = (lines.iter().map(|(days, _)| *days).min(), rows::incident(view, REMINDER)?) else {
+            return Ok(());
+        };
+        if seen.as_ref().is_some_and(|last| (now.millis() - last.since.millis()).abs() < days * 24 * HOUR_MS) {
+            return Ok(());
+        }
+        let (subject, body) = say::reminder(lines.iter().map(|(_, line)| line.as_str()));
+        let notice = Notice { id: format!("{REMINDER}.{}", now.millis()), at: now, subject, body, ..Notice::default() };
+        let incident = NoticeIncident {
+            topic: REMINDER.to_owned(),
+            title: String::new(),
+            since: now,
+            ended: Some(now),
+            is_relapse: false,
+        };
+        self.submit(Command::QueueNotice(QueueNotice { seen, incident, notice: Some(notice) })).await
+    }
+
+    /// Proposes `command`, and returns once this node has applied it.
+    async fn submit(&self, command: Command) -> Result<(), Error> {
+        let written = propose_as_node(&self.requests, &self.identity, command).await?;
+        self.requests.wait_until_applied(written).await?.confirmed().map(drop)
+    }
+}
+
+/// Returns the number of days between reminders of this duty, and the duty's line in the e-mail.
+fn reminder(duty: &Duty) -> Option<(i64, String)> {
+    let (day, left) = duty.deadline.filter(|_| duty.is_due)?;
+    let (days, what) = match duty.kind {
+        DutyKind::IncidentNotices => (1, say::notices_owed(duty.number, duty.is_practice)),
+        DutyKind::IncidentSupplement => (1, say::supplement_owed(duty.number, duty.is_practice)),
+        DutyKind::IncidentDeclaration => (1, say::declaration_owed(duty.number, duty.is_practice)),
+        DutyKind::PatientCopy if left <= COPY_WARNING_DAYS => (1, say::copy_owed(duty.number)),
+        DutyKind::AccessReview => (7, say::REVIEW_OWED.to_owned()),
+        DutyKind::Practice => (7, say::PRACTICE_OWED.to_owned()),
+        _ => return None,
+    };
+    Some((days, say::deadline(&what, &day.strftime("%d/%m/%Y").to_string(), left)))
+}

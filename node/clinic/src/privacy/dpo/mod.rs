@@ -1,0 +1,27 @@
+//! Alerts and deadlines for the data protection officer (docs/decisions/security.md). The rules are in `domain::oversight`.
+//!
+//! ```text
+//! trail ─► tally ─► overseer: the leader raises alerts          calendar ─► duties ─► overseer: the leader reminds
+//! places: the country of each node and copy                     statistics: counts without identities
+//! ```
+
+mod alerts;
+pub(crate) mod calendar;
+pub(crate) mod duties;
+pub(crate) mod residency;
+pub(crate) mod statistics;
+mod unusual_use;
+
+pub use alerts::AuditMonitor;
+pub use calendar::age;
+
+use plantao_node_rules::{UnitId, View, ViewFault, rows};
+use plantao_node_store::chunks::bandwidth::zone::Zone;
+
+/// Returns the time zone of `unit`, or else this node's own.
+fn zone_of(view: &dyn View, unit: Option<UnitId>, own: &Zone) -> Result<Zone, ViewFault> {
+    let name = unit.map(|unit| rows::unit_zone(view, unit)).transpose()?.flatten();
+    Ok(name.and_then(|name| Zone::parse(&name).ok()).unwrap_or_else(|| own.clone()))
+}
+
+pub const USE_NOTED_EVERY: std::time::Duration = std::time::Duration::from_secs(10 * 60);

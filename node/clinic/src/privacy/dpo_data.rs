@@ -1,0 +1,247 @@
+//! The parts of the data protection officer's work that need keys: encrypted texts, actors' names, and an incident's patients.
+
+use crate::pipeline::handle::{DemographicsContent, Error, Requests};
+use crate::pipeline::read::readable_registrations;
+use crate::undo::authors::short_name;
+use futures_util::future::try_join_all;
+use minicbor::bytes::ByteVec;
+use plantao_net::identity::Identity;
+use plantao_node_base::work::blocking;
+use plantao_node_rules::clinic::audit::{Module, Object};
+use plantao_node_rules::command::AppointmentState;
+use plantao_node_rules::rows::PAGE_ROWS_MAX;
+use plantao_node_rules::security::dpo::{AffectedScope, Grantee, affected_patients, may_affect_others};
+use plantao_node_rules::{
+    Actor, ActorId, AppointmentId, ClusterTime, Interval, PatientId, RecordId, Role, Sealed, UnitId, rows,
+};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, PoisonError};
+
+/// No person has an encrypted part with this number.
+const DPO_TEXT_PART: u32 = 3;
+/// This many affected patients, with their contact details, fit into one response.
+const AFFECTED_PAGE: usize = 2_000;
+/// Bookings and records that statistics hold in memory at once.
+const COUNTED_AT_ONCE: usize = 100_000;
+
+/// The rest of the list of affected patients that is being read page by page.
+#[derive(Default)]
+pub(crate) struct AffectedListCache(Mutex<Option<RestOfList>>);
+
+pub(crate) struct RestOfList {
+    scope: AffectedScope,
+    after: Option<PatientId>,
+    /// The last audit trail entry that the list reflects.
+    seen: u64,
+    patients: BTreeSet<PatientId>,
+}
+
+/// A batch of people whose bookings and records are still to be counted. Each id comes with its person's index in `people`.
+#[derive(Default)]
+struct StatisticsBatch {
+    people: Vec<PatientId>,
+    bookings: Vec<(AppointmentId, usize)>,
+    records: Vec<(RecordId, usize)>,
+}
+
+/// The human-readable description of a person or a program.
+pub struct ActorDescription {
+    pub id: ActorId,
+    pub login: String,
+    pub name: String,
+    pub roles: Vec<&'static str>,
+    /// The short names of the units; empty for the whole cluster.
+    pub units: Vec<String>,
+}
+
+/// The kinds of events that statistics count.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum CountedKind {
+    Booking(AppointmentState),
+    Record(String),
+}
+
+/// One booking or record, without its id.
+pub type StatisticsEvent = (UnitId, ClusterTime, CountedKind);
+
+impl Requests {
+    /// Encrypts a text with the key of people's names, bound to `object`. An empty text stays empty.
+    ///
+    /// # Errors
+    /// This node has no root key.
+    pub fn encrypt_dpo_text(&self, object: &[u8; 16], text: &[u8]) -> Result<Sealed, Error> {
+        if text.is_empty() {
+            return Ok(Sealed::default());
+        }
+        self.encrypt_person(ActorId::from_bytes(*object), DPO_TEXT_PART, &ByteVec::from(text.to_vec()))
+    }
+
+    /// # Errors
+    /// This node has no root key, or the text is another object's.
+    pub fn decrypt_dpo_text(&self, object: &[u8; 16], sealed: &Sealed) -> Result<Vec<u8>, Error> {
+        if sealed.0.is_empty() {
+            return Ok(Vec::new());
+        }
+        Ok(self.decrypt_person::<ByteVec>(ActorId::from_bytes(*object), DPO_TEXT_PART, sealed)?.into())
+    }
+
+    /// Describes a grantee for people. `role_name` supplies the display name of each role.
+    ///
+    /// # Errors
+    /// This node has no root key.
+    pub fn describe_actor(
+        &self,
+        grantee: &Grantee,
+        role_name: fn(Role) -> &'static str,
+    ) -> Result<ActorDescription, Error> {
+        Ok(match grantee {
+            Grantee::Person { id, duties, .. } => {
+                let (profile, mut units) = (self.profile_of(*id)?.unwrap_or_default(), Vec::new());
+                for unit in &duties.units {
+                    units.extend(rows::unit(self.view(), *unit)?.map(|row| row.slug));
+                }
+                let roles = duties.roles().into_iter().map(role_name).collect();
+                ActorDescription { id: *id, login: profile.login, name: profile.name, roles, units }
+            }
+            Grantee::SecretHolder { id, grant, .. } => {
+                let name = self.profile_of(*id)?.unwrap_or_default().login;
+                let unit = grant.unit.map(|unit| rows::unit(self.view(), unit)).transpose()?.flatten();
+                let units = Vec::from_iter(unit.map(|row| row.slug));
+                ActorDescription { id: *id, login: name.clone(), name, roles: vec![role_name(grant.role)], units }
+            }
+            Grantee::Program { identity, .. } => {
+                let identity: Identity = identity.parse().map_err(|_| Error::Damaged)?;
+                let units = match &identity {
+                    Identity::Unit { unit: plantao_net::identity::Scope::Unit(slug), .. } => {
+                        vec![slug.as_str().to_owned()]
+                    }
+                    _ => Vec::new(),
+                };
+                let (id, name) = (ActorId::from_bytes(identity.actor_id()), short_name(&identity));
+                let roles = Vec::from_iter(identity.kind().map(|kind| kind.as_str()));
+                ActorDescription { id, login: name.clone(), name, roles, units }
+            }
+        })
+    }
+
+    /// Returns a person's demographics, completed from duplicates. The read is unaudited, so they must not leave the node.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub fn demographics_of(&self, main: PatientId) -> Result<DemographicsContent, Error> {
+        let open = self.decrypt_with_duplicates(main, &rows::patient(self.view(), main)?.ok_or(Error::Erased)?)?;
+        Ok(open.combined.unwrap_or(open.content))
+    }
+
+    /// One page of the patients of a scope, each as an audited read, and whether more may follow.
+    ///
+    /// # Errors
+    /// `Denied` unless the actor may read the audit trail of the whole cluster.
+    pub async fn affected_page(
+        &self,
+        actor: &Actor,
+        scope: AffectedScope,
+        after: Option<PatientId>,
+    ) -> Result<(Vec<(PatientId, DemographicsContent)>, bool), Error> {
+        self.authorize_read(actor, Module::Audit, None, Object::Many, None).await?;
+        let requests = self.clone();
+        let opening = blocking(move || {
+            let page = requests.next_affected(scope, after)?.into_iter();
+            page.map(|id| Ok((id, requests.demographics_of(id)?))).collect::<Result<Vec<_>, Error>>()
+        });
+        let page = opening.await.map_err(|_| Error::Busy)??;
+        let notes = page.iter().map(|(id, _)| self.audit_read(actor, Object::Patient(*id), Some(*id), Some(0)));
+        try_join_all(notes.collect::<Vec<_>>()).await?;
+        let has_more = page.len() == AFFECTED_PAGE;
+        Ok((page, has_more))
+    }
+
+    /// Returns the next page of affected patients. The list is computed for the first page, and again only if new audit entries
+    /// affect it. Blocks.
+    fn next_affected(&self, scope: AffectedScope, after: Option<PatientId>) -> Result<Vec<PatientId>, Error> {
+        let (view, open) = (self.view(), || self.0.affected.0.lock().unwrap_or_else(PoisonError::into_inner));
+        let (seen, kept) =
+            (rows::audit_head(view)?.sequence, open().take_if(|rest| rest.after == after && rest.scope == scope));
+        let mut patients = match kept {
+            Some(rest) if !may_affect_others(view, &scope, rest.seen)? => rest.patients,
+            _ => affected_patients(view, &scope)?.into_iter().filter(|id| Some(*id) > after).collect(),
+        };
+        let page = Vec::from_iter(std::iter::from_fn(|| patients.pop_first()).take(AFFECTED_PAGE));
+        if !patients.is_empty() {
+            *open() = Some(RestOfList { scope, after: page.last().copied(), seen, patients });
+        }
+        Ok(page)
+    }
+
+    /// Calls `visit` once for each person who has bookings or records in the period, with their date of birth. Blocks.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub fn each_person_in(
+        &self,
+        period: Interval,
+        visit: &mut dyn FnMut(&str, Vec<StatisticsEvent>),
+    ) -> Result<(), Error> {
+        let (view, mut after, mut uncounted) = (self.view(), None, StatisticsBatch::default());
+        loop {
+            let page = rows::patients(view, after, PAGE_ROWS_MAX)?;
+            let (Some((first, _)), Some((last, _))) = (page.first(), page.last()) else {
+                return self.count(uncounted, visit);
+            };
+            after = Some(*last);
+            // `places` maps each registration to its person's index in `uncounted.people`.
+            let (mut places, mut ranges) = (BTreeMap::new(), vec![*first..=*last]);
+            for (main, _) in &page {
+                let registrations = readable_registrations(view, *main)?;
+                if registrations.first() == Some(main) {
+                    let elsewhere = registrations.iter().filter(|id| !(first..=last).contains(id));
+                    ranges.extend(elsewhere.map(|id| *id..=*id));
+                    places.extend(registrations.into_iter().map(|id| (id, uncounted.people.len())));
+                    uncounted.people.push(*main);
+                }
+            }
+            for patients in &ranges {
+                rows::each_booking_of(view, patients, &mut |patient, entry| {
+                    let place = places.get(&patient).filter(|_| entry.start < period.end && entry.end > period.start);
+                    uncounted.bookings.extend(place.map(|place| (entry.appointment, *place)));
+                })?;
+                rows::each_record_of(view, patients, &mut |patient, cursor| {
+                    let place =
+                        places.get(&patient).filter(|_| (period.start..period.end).contains(&cursor.authored_at));
+                    uncounted.records.extend(place.map(|place| (cursor.record, *place)));
+                })?;
+            }
+            if uncounted.people.len() + uncounted.bookings.len() + uncounted.records.len() >= COUNTED_AT_ONCE {
+                self.count(std::mem::take(&mut uncounted), visit)?;
+            }
+        }
+    }
+
+    /// Reads the rows in the order of their ids. In the order of their patients, each row would cost a disk block.
+    fn count(
+        &self,
+        uncounted: StatisticsBatch,
+        visit: &mut dyn FnMut(&str, Vec<StatisticsEvent>),
+    ) -> Result<(), Error> {
+        let StatisticsBatch { people, mut bookings, mut records } = uncounted;
+        let (view, mut events) = (self.view(), vec![Vec::new(); people.len()]);
+        bookings.sort_unstable();
+        for (id, person) in bookings {
+            let row = rows::appointment(view, id)?;
+            events[person]
+                .extend(row.map(|row| (row.slot.unit, row.slot.interval.start, CountedKind::Booking(row.state))));
+        }
+        records.sort_unstable();
+        for (id, person) in records {
+            let row = rows::record(view, id)?.filter(|row| row.withdrawn_in.is_none());
+            events[person].extend(row.map(|row| (row.unit, row.authored_at, CountedKind::Record(row.kind))));
+        }
+        for (main, events) in people.into_iter().zip(events).filter(|(_, events)| !events.is_empty()) {
+            match self.demographics_of(main) {
+                Err(Error::Erased) => {}
+                person => visit(&person?.birth_date, events),
+            }
+        }
+        Ok(())
+    }
+}

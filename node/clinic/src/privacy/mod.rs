@@ -1,0 +1,319 @@
+//! Retention, legal holds and the erasure list: permissions, the encrypted reasons of holds, and signatures.
+//!
+//! The modules below serve the data protection officer, and the rotation of keys.
+
+pub mod dpo;
+pub mod dpo_data;
+pub mod erasure_tokens;
+pub mod patient_copy;
+pub(super) mod recovery_key;
+pub(crate) mod service;
+
+use super::people::default_if_erased;
+use super::pipeline::handle::{Error, Requests};
+use crate::pipeline::encrypt::patient_binding;
+use plantao_client::Id;
+use plantao_net::archive::{ErasedKey, ErasureList, PublicKey};
+use plantao_node_base::work::blocking;
+use plantao_node_rules::clinic::audit::{Action, Module, Object};
+use plantao_node_rules::command::Tag;
+use plantao_node_rules::engine::access::{AccessDecision, check_access};
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::{KeyOwner, ListSignature};
+use plantao_node_rules::security::privacy;
+use plantao_node_rules::security::privacy::{
+    ErasureListEntry, HoldRow, LIST_ENTRIES_MAX, LoadErasureList, Retention, SetHold,
+};
+use plantao_node_rules::{Actor, ClusterTime, Command, KeyId, PatientId, View, ViewFault, rows};
+use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
+use plantao_node_store::crypto::{DataKey, Kind};
+use plantao_text::Phrase;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// No version of a patient has this number, so no other encrypted reason can be substituted for a hold's.
+const HOLD_VERSION: u32 = u32::MAX;
+/// Limit on the patients that are scanned for one page of expired people. The scan takes a second or two.
+const SCANNED_MAX: usize = 20_000;
+
+/// A legal hold with its reason.
+pub struct LegalHold {
+    pub patient: PatientId,
+    pub row: HoldRow,
+    pub reason: String,
+}
+
+/// The result of loading an erasure list.
+#[derive(Default)]
+pub struct ErasureListLoad {
+    pub is_verified: bool,
+    pub until_ms: i64,
+    /// The numbers of the erasures that the load has opened.
+    pub erasures: Vec<u32>,
+    pub patients: usize,
+    /// The number of patients on a verified list who were only hidden, because their data changed after a restore.
+    pub hidden: usize,
+}
+
+impl Requests {
+    /// Returns the actor in a role that may perform `action` in the privacy module. A refusal is audited.
+    ///
+    /// # Errors
+    /// `Denied`.
+    pub async fn authorize_privacy(&self, actor: &Actor, action: Action) -> Result<Actor, Error> {
+        let actor = self.in_role_for(actor, Module::Privacy, action)?;
+        if check_access(&actor, Module::Privacy, action, None) == AccessDecision::Denied {
+            self.audit_read(&actor, Object::Many, None, None).await?;
+            return Err(Error::Denied);
+        }
+        Ok(actor)
+    }
+
+    /// Returns a person's retention period and legal holds, or the time of their erasure.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn retention(
+        &self,
+        actor: &Actor,
+        patient: PatientId,
+    ) -> Result<Result<(Retention, Vec<LegalHold>), ClusterTime>, Error> {
+        let actor = self.authorize_privacy(actor, Action::Review).await?;
+        let row = rows::patient(self.view(), patient)?.ok_or(Error::NotFound(ObjectKind::Patient))?;
+        let Some(term) = privacy::retention(self.view(), patient)? else {
+            return Ok(Err(row.erased_at.unwrap_or_default()));
+        };
+        let mut holds = Vec::new();
+        for id in &term.registrations {
+            if let Some(row) = rows::hold(self.view(), *id)? {
+                holds.push(self.decrypt_hold(&actor, *id, row).await?);
+            }
+        }
+        Ok(Ok((term, holds)))
+    }
+
+    /// Returns a page of people whose retention period is over, and the patient after whom the next page starts.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn expired(
+        &self,
+        actor: &Actor,
+        after: Option<PatientId>,
+        limit: usize,
+    ) -> Result<(Vec<Retention>, Option<PatientId>), Error> {
+        self.authorize_privacy(actor, Action::Review).await?;
+        let (state, now) = (self.state().clone(), self.consensus().cluster_time());
+        Ok(blocking(move || expired(&*state, now, after, limit)).await.map_err(|_| Error::Busy)??)
+    }
+
+    /// Returns a page of legal holds. Decrypting each reason is an audited read.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn holds(&self, actor: &Actor, after: Option<PatientId>, limit: usize) -> Result<Vec<LegalHold>, Error> {
+        let (actor, mut holds) = (self.authorize_privacy(actor, Action::Review).await?, Vec::new());
+        for (patient, row) in rows::holds(self.view(), after, limit)? {
+            holds.push(self.decrypt_hold(&actor, patient, row).await?);
+        }
+        Ok(holds)
+    }
+
+    async fn decrypt_hold(&self, actor: &Actor, patient: PatientId, row: HoldRow) -> Result<LegalHold, Error> {
+        self.audit_read(actor, Object::Patient(patient), Some(patient), Some(0)).await?;
+        let binding = patient_binding(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason);
+        let reason = self
+            .key_even_if_hidden(patient)
+            .await
+            .and_then(|key| Ok(self.decrypt(&key, binding, &row.reason)?.to_vec()));
+        let row = HoldRow { lifted_by: privacy::first_lift_approver(self.view(), &row)?, ..row };
+        Ok(LegalHold { patient, reason: String::from_utf8_lossy(&default_if_erased(reason)?).into_owned(), row })
+    }
+
+    pub(super) async fn hold_command(&self, patient: PatientId, reason: &str) -> Result<Command, Error> {
+        let key = self.key_even_if_hidden(patient).await?;
+        let binding = patient_binding(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason);
+        Ok(Command::SetHold(SetHold(patient, self.encrypt_text(&key, binding, reason))))
+    }
+
+    /// Returns a patient's key even if the patient is hidden. A hold must be able to stop a hidden patient's erasure, and that
+    /// erasure needs its tokens.
+    async fn key_even_if_hidden(&self, patient: PatientId) -> Result<Arc<DataKey>, Error> {
+        let owner = KeyOwner::Patient(patient);
+        match rows::data_key(self.view(), owner)? {
+            Some(wrapped) if !wrapped.is_erased() && rows::is_hidden(self.view(), patient)? => {
+                self.unwrap_key(owner, &wrapped)
+            }
+            _ => self.existing_key(owner, ObjectKind::Patient).await,
+        }
+    }
+
+    /// Returns the cluster's current signing keys.
+    ///
+    /// # Errors
+    /// This node has no root key.
+    pub fn signing_keys(&self) -> Result<ArchiveKeys, Error> {
+        self.with_keys(|| self.keyring().archive_keys())
+    }
+
+    /// The erasure list as the rows have it, signed as complete up to `until`.
+    ///
+    /// # Errors
+    /// This node has no root key.
+    pub fn sign_erasure_list(&self, until: ClusterTime) -> Result<ErasureList, Error> {
+        let keys = self.signing_keys()?;
+        let mut list = self.erasure_list(keys.signer().public(), until)?;
+        list.signature = keys.signer().sign(list.signed_text().as_bytes());
+        Ok(list)
+    }
+
+    /// The list with the signature that a unit has put into the rows, if that still covers it. It needs no root key.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn signed_erasure_list(&self) -> Result<Option<ErasureList>, Error> {
+        let Some(ListSignature { until, cluster_key: Tag(key), signature, .. }) =
+            rows::privacy_head(&**self.state())?.signature
+        else {
+            return Ok(None);
+        };
+        let list = ErasureList { signature: signature.to_vec(), ..self.erasure_list(PublicKey(key), until)? };
+        Ok(list.is_signed_by(&list.cluster_key).then_some(list))
+    }
+
+    fn erasure_list(&self, cluster_key: PublicKey, until: ClusterTime) -> Result<ErasureList, Error> {
+        Ok(ErasureList {
+            cluster_id: Id::from_bytes(*self.keyring().cluster().as_bytes()),
+            cluster_key,
+            until_ms: until.millis(),
+            keys: erased_keys(&**self.state())?,
+            signature: Vec::new(),
+        })
+    }
+
+    /// Loads an erasure list file in parts. Loading it again changes nothing. An empty file states that no newer list exists.
+    ///
+    /// # Errors
+    /// The file is not an erasure list of this cluster; or as [`Requests::write`].
+    pub async fn load_erasure_list(&self, actor: &Actor, file: &[u8]) -> Result<ErasureListLoad, Error> {
+        let (actor, mut loaded) = (self.authorize_privacy(actor, Action::Restore).await?, ErasureListLoad::default());
+        let mut lines = Vec::new();
+        if !file.is_empty() {
+            let invalid = |why| Error::Invalid { field: "list", why };
+            let list = ErasureList::parse(file).ok_or(invalid(Phrase("request-file-not-complete-erasure-list")))?;
+            if list.cluster_id.as_bytes() != self.keyring().cluster().as_bytes() {
+                return Err(invalid(Phrase("request-read-foreign-erasure-list")));
+            }
+            (loaded.is_verified, loaded.until_ms) =
+                (list.is_signed_by(&self.signing_keys()?.signer().public()), list.until_ms);
+            let (state, keys) = (self.state().clone(), by_key(&list.keys));
+            lines =
+                blocking(move || privacy::resolve_list_entries(&*state, &keys)).await.map_err(|_| Error::Busy)??;
+        }
+        for patient in Vec::from_iter(lines.iter().filter_map(|line| line.patient)) {
+            if let Some(note) = self.erasure_tokens(patient).await? {
+                let note = Command::NoteErasureTokens(privacy::NoteErasureTokens { is_listed: true, ..note });
+                self.propose_once(actor, note).await?.confirmed()?;
+            }
+        }
+        if loaded.is_verified {
+            lines = self.hide_changed(actor, lines, &mut loaded).await?;
+        }
+        // The last, empty part ends the warning.
+        for part in lines.chunks(LIST_ENTRIES_MAX).chain([[].as_slice()]) {
+            let load = LoadErasureList { entries: part.to_vec(), is_verified: loaded.is_verified };
+            let number = self
+                .wait_until_applied(self.propose_once(actor, Command::LoadErasureList(load)).await?)
+                .await?
+                .confirmed()?;
+            if let Some(row) = rows::erasure(self.view(), number)? {
+                loaded.erasures.push(number);
+                loaded.patients += row.patients.len();
+            }
+        }
+        Ok(loaded)
+    }
+
+    /// Hides the patients who may have changed since their listed erasure, and returns the other lines. Each hidden patient gets
+    /// a separate doubted erasure, because each needs a separate decision.
+    async fn hide_changed(
+        &self,
+        actor: Actor,
+        lines: Vec<ErasureListEntry>,
+        loaded: &mut ErasureListLoad,
+    ) -> Result<Vec<ErasureListEntry>, Error> {
+        let state = self.state().clone();
+        let judging = blocking(move || {
+            let judge = |line| may_be_changed(&*state, &line).map(|is_changed| (line, is_changed));
+            lines.into_iter().map(judge).collect::<Result<Vec<_>, _>>()
+        });
+        let mut others = Vec::new();
+        for (line, is_changed) in judging.await.map_err(|_| Error::Busy)?? {
+            if is_changed {
+                let load = LoadErasureList { entries: vec![line], is_verified: false };
+                self.wait_until_applied(self.propose_once(actor, Command::LoadErasureList(load)).await?)
+                    .await?
+                    .confirmed()?;
+                loaded.hidden += 1;
+            } else {
+                others.push(line);
+            }
+        }
+        Ok(others)
+    }
+
+    /// Wipes the keys of all patients, and the names of the erased ones, from this node's memory.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub async fn forget_patients(&self) -> Result<(), ViewFault> {
+        self.drop_erased_names().await;
+        self.keyring().forget_data_keys();
+        self.install_keys()
+    }
+}
+
+/// As [`privacy::is_changed_since_restore`], which assumes that an erasure is older than a restore. A newer erasure comes from a parallel
+/// timeline, and the point where the timelines forked is unknown. The rule itself must not change, because existing logs hold
+/// entries that it has accepted.
+fn may_be_changed(view: &dyn View, line: &ErasureListEntry) -> Result<bool, ViewFault> {
+    match rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default().last() {
+        Some(last) if last.at >= line.at => privacy::is_changed_since_restore(view, line),
+        Some(_) => privacy::is_changed_since_restore(view, &ErasureListEntry { at: ClusterTime::MIN, ..*line }),
+        None => line.patient.map_or(Ok(false), |patient| Ok(!rows::is_erased(view, patient)?)),
+    }
+}
+
+/// The erasure list of these rows.
+pub fn erased_keys(view: &dyn View) -> Result<Vec<ErasedKey>, ViewFault> {
+    let list = rows::erased_keys(view)?.into_iter();
+    Ok(list.map(|(key, at)| ErasedKey { key: *key.as_bytes(), at_ms: at.millis() }).collect())
+}
+
+pub fn by_key(keys: &[ErasedKey]) -> BTreeMap<KeyId, ClusterTime> {
+    keys.iter().map(|one| (KeyId::from_bytes(one.key), ClusterTime::saturating_from_millis(one.at_ms))).collect()
+}
+
+fn expired(
+    view: &dyn View,
+    now: ClusterTime,
+    mut after: Option<PatientId>,
+    limit: usize,
+) -> Result<(Vec<Retention>, Option<PatientId>), ViewFault> {
+    let mut found = Vec::new();
+    for _ in 0..SCANNED_MAX / rows::PAGE_ROWS_MAX {
+        let page = rows::all_patient_ids(view, after, rows::PAGE_ROWS_MAX)?;
+        for term in privacy::expired_retentions(view, &page, now)? {
+            let main = term.registrations.first().copied();
+            found.push(term);
+            if found.len() == limit {
+                return Ok((found, main));
+            }
+        }
+        after = page.last().copied();
+        if page.len() < rows::PAGE_ROWS_MAX {
+            return Ok((found, None));
+        }
+    }
+    Ok((found, after))
+}

@@ -1,0 +1,351 @@
+//! Exports all data about one person, page by page, for the clinician whom the data protection officer's request names.
+//!
+//! ```text
+//! registrations ─► accesses ─► bookings ─► consents ─► records, each version ─► images ─► documents
+//! ```
+//! Only that request grants the permission here; units and consents do not matter. The accesses come early, so that they do not
+//! list this export's own reads.
+
+use crate::audit::accesses::{Access, AccessQuery, PAGE_MAX};
+use crate::pipeline::handle::{ChartRecord, DecryptedPatient, DemographicsContent, Error, Gap, ImageContent, Requests};
+use crate::pipeline::read::readable_registrations;
+use futures_util::future::try_join_all;
+use plantao_node_base::work::blocking;
+use plantao_node_rules::base::view::Order::Ascending;
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::{
+    AgendaCursor, AgendaFilter, AgendaOwner, ImageCursor, ImageRow, PAGE_ROWS_MAX, RecordCursor,
+};
+use plantao_node_rules::security::dpo::{CopyRequestRow, matter};
+use plantao_node_rules::{rows, *};
+use plantao_node_store::crypto::Kind;
+
+const PAGE_ITEMS: usize = 500;
+/// With one more of the largest items, a response stays below the message limit of 4 MiB.
+const PAGE_BYTES: usize = 2 << 20;
+/// Limit on the earlier versions of one registration or booking.
+const EARLIER_MAX: usize = 100;
+/// About the size of one earlier version of a booking.
+const EARLIER_BYTES: usize = 1 << 10;
+const SECTIONS: [Section; 7] = [
+    Section::Registrations,
+    Section::Accesses,
+    Section::Bookings,
+    Section::Consents,
+    Section::Records,
+    Section::Images,
+    Section::Documents,
+];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Section {
+    Registrations,
+    Accesses,
+    Bookings,
+    Consents,
+    Records,
+    Images,
+    Documents,
+}
+
+/// An id with a version. For an access, the id holds its sequence number in the audit trail.
+type ItemPosition = ([u8; 16], u32);
+
+/// Where the next page begins.
+#[derive(Clone, Copy, Default)]
+pub struct CopyCursor {
+    section: u8,
+    after: ItemPosition,
+}
+
+impl CopyCursor {
+    pub fn token(self) -> Vec<u8> {
+        [&[self.section][..], &self.after.0, &self.after.1.to_be_bytes()].concat()
+    }
+
+    /// An empty token is the beginning.
+    pub fn parse(token: &[u8]) -> Option<Self> {
+        let Some((section, rest)) = token.split_first() else { return Some(Self::default()) };
+        let (id, version) = rest.split_first_chunk()?;
+        let after = (*id, u32::from_be_bytes(version.try_into().ok()?));
+        (usize::from(*section) < SECTIONS.len()).then_some(Self { section: *section, after })
+    }
+}
+
+pub enum CopyItem {
+    Patient(DecryptedPatient),
+    Access(Access),
+    /// A booking with its document and its service.
+    Booking(AppointmentId, rows::AppointmentRow, Vec<u8>, String),
+    Consent(ConsentId, rows::ConsentRow, Vec<u8>),
+    Record(ChartRecord),
+    File(ImageId, ImageRow, ImageContent),
+}
+
+/// A version that was replaced.
+pub enum EarlierVersion {
+    Registration(ClusterTime, DemographicsContent),
+    /// A booking's version with its service.
+    Booking(rows::AppointmentVersionRow, String),
+}
+
+impl CopyItem {
+    /// Returns the object, patient and version to audit for this item. Reading the accesses is not a read of the chart.
+    fn read(&self) -> Option<(Object, Option<PatientId>, u32)> {
+        Some(match self {
+            Self::Patient(open) => (Object::Patient(open.id), Some(open.id), open.version),
+            Self::Access(_) => return None,
+            Self::Booking(id, row, ..) => (Object::Appointment(*id), Some(row.patient), row.version),
+            Self::Consent(id, row, _) => (Object::Consent(*id), Some(row.patient), row.version),
+            Self::Record(ChartRecord { open, .. }) => (Object::Record(open.id), Some(open.row.patient), open.version),
+            Self::File(id, row, _) => (row.category().object(*id), row.patient, 1),
+        })
+    }
+}
+
+impl Requests {
+    /// Returns one page, and the next cursor. Each item is audited before it leaves the node.
+    ///
+    /// # Errors
+    /// `Denied` unless the request permits it to this actor; or see [`Error`].
+    pub async fn read_copy(
+        &self,
+        actor: &Actor,
+        number: u32,
+        from: CopyCursor,
+    ) -> Result<(Vec<CopyItem>, Option<CopyCursor>), Error> {
+        let (actor, people) = self.copy_permission(actor, number).await?;
+        let requests = self.clone();
+        let page = blocking(move || requests.copy_page(&actor, &people, from)).await.map_err(|_| Error::Busy)?;
+        let (items, after) = page?;
+        let notes = items.iter().filter_map(CopyItem::read);
+        let notes = notes.map(|(object, patient, version)| self.audit_read(&actor, object, patient, Some(version)));
+        try_join_all(notes.collect::<Vec<_>>()).await?;
+        let section = from.section + u8::from(after.is_none());
+        let next = CopyCursor { section, after: after.unwrap_or_default() };
+        Ok((items, (usize::from(section) < SECTIONS.len()).then_some(next)))
+    }
+
+    /// Returns the earlier versions of an item from [`Self::read_copy`], newest first. A record's versions are items themselves.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub fn earlier_versions(&self, item: &CopyItem) -> Result<Vec<EarlierVersion>, Error> {
+        let (before, mut all) = (|version: u32| (1..version).rev().take(EARLIER_MAX), Vec::new());
+        match item {
+            CopyItem::Patient(open) => {
+                let row = rows::patient(self.view(), open.id)?.ok_or(Error::Erased)?;
+                for version in before(open.version) {
+                    let Some(kept) = rows::patient_version(self.view(), open.id, version)? else { continue };
+                    let content = self.decrypt_patient(open.id, &row, version)?.content;
+                    all.push(EarlierVersion::Registration(
+                        kept.at,
+                        DemographicsContent { document: Vec::new(), ..content },
+                    ));
+                }
+            }
+            CopyItem::Booking(id, row, ..) => {
+                for version in before(row.version) {
+                    let Some(kept) = rows::appointment_version(self.view(), *id, version)? else { continue };
+                    let service = self.service_of(*id, row, kept.service.as_ref())?;
+                    all.push(EarlierVersion::Booking(kept, service));
+                }
+            }
+            _ => {}
+        }
+        Ok(all)
+    }
+
+    /// Returns the copy's gaps and the patient's denial of allergies. Call it only after [`Self::read_copy`] succeeded.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub async fn copy_warnings(
+        &self,
+        number: u32,
+    ) -> Result<(Vec<Gap>, Option<crate::pipeline::handle::AllergyDenial>), Error> {
+        let Some(patient) = matter::<CopyRequestRow>(self.view(), number)?.map(|row| row.request.patient) else {
+            return Ok(Default::default());
+        };
+        let gaps = self.gaps_of_chart(patient).await?;
+        let duplicates = self.allergies_of_duplicates(None, &gaps, &self.pending_warnings(patient)?).await?;
+        Ok((gaps, self.allergy_denial(patient, &duplicates)?))
+    }
+
+    /// Returns the row of a file of the copy. Withdrawn files are not part of the copy.
+    pub(crate) async fn file_of_copy(&self, actor: &Actor, number: u32, id: ImageId) -> Result<ImageRow, Error> {
+        let (actor, people) = self.copy_permission(actor, number).await?;
+        let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Image))?;
+        if row.withdrawal.is_some() || row.patient.is_none_or(|patient| !people.contains(&patient)) {
+            self.audit_read(&actor, row.category().object(id), row.patient, None).await?;
+            return Err(Error::Denied);
+        }
+        Ok(row)
+    }
+
+    /// Returns the actor as a clinician, and the registrations to which the request grants access. A refusal is audited.
+    async fn copy_permission(&self, actor: &Actor, number: u32) -> Result<(Actor, Vec<PatientId>), Error> {
+        let actor = self.in_role(actor, |role| role == Role::Clinician)?;
+        let row = matter::<CopyRequestRow>(self.view(), number)?;
+        let Some(patient) = row
+            .as_ref()
+            .filter(|row| row.permits(&actor, self.consensus().cluster_time()))
+            .map(|row| row.request.patient)
+        else {
+            self.audit_read(&actor, Object::Many, row.map(|row| row.request.patient), None).await?;
+            return Err(Error::Denied);
+        };
+        self.check_not_erased(patient)?;
+        Ok((actor, readable_registrations(self.view(), patient)?))
+    }
+
+    /// Builds one page. Also returns the page's last item if its section has more.
+    fn copy_page(
+        &self,
+        actor: &Actor,
+        people: &[PatientId],
+        from: CopyCursor,
+    ) -> Result<(Vec<CopyItem>, Option<ItemPosition>), Error> {
+        let section = SECTIONS[usize::from(from.section)];
+        if section == Section::Accesses {
+            let after_sequence = u64::try_from(u128::from_be_bytes(from.after.0)).unwrap_or(u64::MAX);
+            let patient = *people.first().ok_or(Error::Erased)?;
+            let query = AccessQuery { patient, since: ClusterTime::MIN, after_sequence };
+            let found = self.with_names(self.access_events(&Actor { unit: None, ..*actor }, query)?)?;
+            let last = found.last().filter(|_| found.len() == PAGE_MAX).map(|last| last.event.entry.sequence);
+            return Ok((
+                found.into_iter().map(CopyItem::Access).collect(),
+                last.map(|last| (u128::from(last).to_be_bytes(), 0)),
+            ));
+        }
+        let mut places = Vec::new();
+        for patient in people {
+            add_positions(self.view(), section, *patient, &mut places)?;
+        }
+        // The few registrations fit into one page, and keep the main one first.
+        if section != Section::Registrations {
+            places.retain(|place| *place > from.after);
+            places.sort_unstable();
+        }
+        let (mut items, mut bytes) = (Vec::new(), 0);
+        for place in &places {
+            let (item, size) = self.copy_item(section, *place)?;
+            items.push(item);
+            bytes += size;
+            if items.len() == PAGE_ITEMS || bytes > PAGE_BYTES {
+                return Ok((items, Some(*place)));
+            }
+        }
+        Ok((items, None))
+    }
+
+    /// Reads one item, and returns its approximate size too.
+    fn copy_item(&self, section: Section, (id, version): ItemPosition) -> Result<(CopyItem, usize), Error> {
+        let view = self.view();
+        Ok(match section {
+            Section::Registrations | Section::Accesses => {
+                let id = PatientId::from_bytes(id);
+                let row = rows::patient(view, id)?.ok_or(Error::Erased)?;
+                (CopyItem::Patient(self.decrypt_with_duplicates(id, &row)?), 0)
+            }
+            Section::Bookings => {
+                let id = AppointmentId::from_bytes(id);
+                let row = rows::appointment(view, id)?.ok_or(Error::Erased)?;
+                let document = self.document_of(id, &row)?;
+                let service = self.service_of(id, &row, row.service.as_ref())?;
+                let size = document.len() + EARLIER_BYTES * EARLIER_MAX.min(row.version as usize);
+                (CopyItem::Booking(id, row, document, service), size)
+            }
+            Section::Consents => {
+                let id = ConsentId::from_bytes(id);
+                let (row, first) =
+                    rows::consent(view, id)?.zip(rows::consent_version(view, id, 1)?).ok_or(Error::Erased)?;
+                let document =
+                    self.decrypt_for_patient(row.patient, id.as_bytes(), 1, Kind::Consent, &first.content)?;
+                let size = document.len();
+                (CopyItem::Consent(id, row, document), size)
+            }
+            Section::Records => {
+                let id = RecordId::from_bytes(id);
+                let open = self.decrypt_record(id, rows::record(view, id)?.ok_or(Error::Erased)?, version)?;
+                let size = open.document.len() + open.reason.len();
+                (CopyItem::Record(self.with_authors(vec![open])?.pop().ok_or(Error::Damaged)?), size)
+            }
+            Section::Images | Section::Documents => {
+                let id = ImageId::from_bytes(id);
+                let row = rows::image(view, id)?.ok_or(Error::Erased)?;
+                let key = self.key(row.owner())?.ok_or(Error::Erased)?;
+                let sha256 = self.decrypt_image_digests(&key, id, &row)?.sha256;
+                let content =
+                    ImageContent { sha256, ..self.decrypt_image_metadata(&key, row.owner(), id, &row.content)? };
+                let size = content.remarks.len() + content.document().len();
+                (CopyItem::File(id, row, content), size)
+            }
+        })
+    }
+}
+
+fn add_positions(
+    view: &dyn View,
+    section: Section,
+    patient: PatientId,
+    places: &mut Vec<ItemPosition>,
+) -> Result<(), ViewFault> {
+    let file = |(id, row): &(ImageId, ImageRow)| ImageCursor { at: row.taken_at, image: *id };
+    let in_use = |(id, row): (ImageId, ImageRow)| row.withdrawal.is_none().then_some((*id.as_bytes(), 1));
+    match section {
+        Section::Registrations => places.push((*patient.as_bytes(), 1)),
+        Section::Accesses => {}
+        Section::Bookings => {
+            let (of, ever) =
+                (AgendaOwner::Patient(patient), Interval { start: ClusterTime::MIN, end: ClusterTime::MAX });
+            let found = all_pages(
+                |after| rows::agenda(view, of, ever, AgendaFilter::All, after, PAGE_ROWS_MAX),
+                |(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id },
+            );
+            places.extend(found?.into_iter().map(|(id, _)| (*id.as_bytes(), 1)));
+        }
+        Section::Consents => {
+            let found =
+                all_pages(|after| rows::consents_of_patient(view, patient, after, PAGE_ROWS_MAX), |(id, _)| *id);
+            places.extend(found?.into_iter().map(|(id, _)| (*id.as_bytes(), 1)));
+        }
+        Section::Records => {
+            let found = all_pages(
+                |after| rows::records_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX),
+                |(id, row)| RecordCursor { authored_at: row.authored_at, record: *id },
+            );
+            for (id, row) in found?.into_iter().filter(|(_, row)| row.withdrawn_in.is_none()) {
+                places.extend((1..=row.version).map(|version| (*id.as_bytes(), version)));
+            }
+        }
+        Section::Images => {
+            let found =
+                all_pages(|after| rows::images_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX), file);
+            places.extend(found?.into_iter().filter_map(in_use));
+        }
+        Section::Documents => {
+            let found =
+                all_pages(|after| rows::documents_of_patient(view, patient, Ascending, after, PAGE_ROWS_MAX), file);
+            places.extend(found?.into_iter().filter_map(in_use));
+        }
+    }
+    Ok(())
+}
+
+/// Collects all pages of one patient's rows of one kind.
+pub(crate) fn all_pages<T, C>(
+    page: impl Fn(Option<C>) -> Result<Vec<T>, ViewFault>,
+    cursor: impl Fn(&T) -> C,
+) -> Result<Vec<T>, ViewFault> {
+    let mut all = Vec::new();
+    loop {
+        let found = page(all.last().map(&cursor))?;
+        let is_last = found.len() < PAGE_ROWS_MAX;
+        all.extend(found);
+        if is_last {
+            return Ok(all);
+        }
+    }
+}

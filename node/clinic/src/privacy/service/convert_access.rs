@@ -1,0 +1,148 @@
+//! Converts people, programs and the review of their access.
+
+use super::convert_duties::{name, text};
+use super::{PrivacyOfficerServices, json_time};
+use crate::directory::units;
+use crate::grpc::convert::{Checked, matter_id, role, wire};
+use crate::grpc::validate::{REASON_CHARS_MAX, line};
+use crate::pipeline::handle::{Draft, Error};
+use crate::privacy::dpo_data::ActorDescription;
+use plantao_messages::say;
+use plantao_net::normalize::fold;
+use plantao_node_rules::clinic::audit::Action;
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::security::dpo as rules;
+use plantao_node_rules::security::dpo::{Grantee, ReviewRow};
+use plantao_node_rules::{Actor, Command, Role, rows};
+use plantao_proto::public::v1;
+use serde_json::{Value, json};
+
+const REVIEWS_LISTED: usize = 100;
+
+pub(super) async fn actors(
+    services: &PrivacyOfficerServices,
+    actor: &Actor,
+    _: &v1::ListActorsRequest,
+) -> Checked<v1::ListActorsResponse> {
+    services.requests().authorize_privacy(actor, Action::Review).await?;
+    Ok(v1::ListActorsResponse { as_of: None, actors: filter_visible_actors(services, actor, all_actors(services)?)?.0 })
+}
+
+/// Filters the list for a manager of some units, who sees only actors with access to those. Also returns whether any were hidden.
+pub(super) fn filter_visible_actors(
+    services: &PrivacyOfficerServices,
+    actor: &Actor,
+    mut all: Vec<v1::KnownActor>,
+) -> Checked<(Vec<v1::KnownActor>, bool)> {
+    let (view, count) = (services.requests().view(), all.len());
+    let (roles, own) = match rows::person(view, actor.id)? {
+        Some(row) => (Vec::from_iter(row.duties().roles()), row.units),
+        None => (vec![actor.role], Vec::from_iter(actor.unit)),
+    };
+    if !own.is_empty() && roles.contains(&Role::Manager) && !roles.contains(&Role::Dpo) {
+        let own = own.into_iter().map(|unit| units::slug(view, unit)).collect::<Result<Vec<_>, _>>()?;
+        all.retain(|one| one.units.is_empty() || one.units.iter().any(|unit| own.contains(unit)));
+    }
+    let is_partial = all.len() < count;
+    Ok((all, is_partial))
+}
+
+/// Lists all actors, including those who no longer have access.
+pub(super) fn all_actors(services: &PrivacyOfficerServices) -> Checked<Vec<v1::KnownActor>> {
+    describe_actors(
+        services,
+        rules::grantees(services.requests().view(), services.requests().consensus().cluster_time())?,
+    )
+}
+
+pub(super) fn actors_with_access(services: &PrivacyOfficerServices) -> Checked<Vec<v1::KnownActor>> {
+    Ok(all_actors(services)?.into_iter().filter(|one| !one.ended).collect())
+}
+
+fn describe_actors(services: &PrivacyOfficerServices, grantees: Vec<(Grantee, bool)>) -> Checked<Vec<v1::KnownActor>> {
+    let mut all = Vec::new();
+    for (grantee, has_access) in grantees {
+        let ActorDescription { id, login, name, roles, units } = services.requests().describe_actor(&grantee, role)?;
+        let (program, idle_days, unreviewed) = match grantee {
+            Grantee::Person { is_unreviewed, idle_days, .. } => (false, idle_days, is_unreviewed),
+            Grantee::Program { idle_days, .. } => (true, idle_days, false),
+            Grantee::SecretHolder { idle_days, .. } => (true, Some(idle_days), false),
+        };
+        let country =
+            if let Grantee::SecretHolder { country, .. } = &grantee { country.clone() } else { String::new() };
+        let invited = has_access && matches!(grantee, Grantee::Person { is_invited: Some(true), .. });
+        let (id, roles) = (wire(id.as_bytes()), roles.into_iter().map(str::to_owned).collect());
+        all.push(v1::KnownActor {
+            id,
+            program,
+            login,
+            name,
+            roles,
+            units,
+            ended: !has_access,
+            idle_days,
+            unreviewed,
+            invited,
+            country,
+        });
+    }
+    all.sort_by_cached_key(|one| (one.program, fold(&one.name)));
+    Ok(all)
+}
+
+pub(super) fn actors_json(actors: &[v1::KnownActor]) -> Value {
+    let actor = |one: &v1::KnownActor| {
+        json!({
+            "kind": if one.program { "program" } else { "person" }, "login": one.login, "name": one.name, "roles": one.roles,
+            "units": one.units, "idle_days": one.idle_days, "unreviewed": one.unreviewed, "invited": one.invited,
+            "country": (!one.country.is_empty()).then_some(&one.country),
+        })
+    };
+    actors.iter().map(actor).collect()
+}
+
+pub(super) async fn review(
+    services: &PrivacyOfficerServices,
+    actor: &Actor,
+    request: &v1::GetAccessReviewRequest,
+) -> Checked<v1::GetAccessReviewResponse> {
+    services.requests().authorize_privacy(actor, Action::Review).await?;
+    let view = services.requests().view();
+    let head = |row: &ReviewRow| {
+        let (signed_by, remarks) =
+            (name(services, row.signed.by)?, text(services, row.review.id.as_bytes(), &row.review.remarks)?);
+        Ok(v1::AccessReview { number: row.number, signed_ms: row.signed.at.millis(), signed_by, remarks })
+    };
+    let reviews = rules::matters(view, None, REVIEWS_LISTED)?.iter().map(head).collect::<Checked<_>>()?;
+    if request.number == 0 {
+        let (actors, partial) = filter_visible_actors(services, actor, actors_with_access(services)?)?;
+        return Ok(v1::GetAccessReviewResponse { actors, partial, reviews, ..Default::default() });
+    }
+    let review = head(&rules::matter(view, request.number)?.ok_or(Error::NotFound(ObjectKind::Matter))?)?;
+    let actors = describe_actors(
+        services,
+        rules::reviewed_grantees(view, request.number)?.into_iter().map(|one| (one, true)).collect(),
+    )?;
+    let (actors, partial) = filter_visible_actors(services, actor, actors)?;
+    let report = json!({
+        "number": review.number, "reviewed_at": json_time(review.signed_ms), "reviewed_by": review.signed_by,
+        "remarks": review.remarks, "actors": actors_json(&actors), "partial": partial,
+        "limit": say!(plantao_messages::Lang::PtBr, "privacy-unused-certificates"),
+    });
+    let report = services.sign("signed_access_review", report)?;
+    Ok(v1::GetAccessReviewResponse { as_of: None, review: Some(review), actors, report, reviews, partial })
+}
+
+pub(super) async fn sign_draft(
+    services: &PrivacyOfficerServices,
+    actor: &Actor,
+    request: &v1::SignAccessReviewRequest,
+) -> Checked<Draft> {
+    // A signed review lists everybody, so only a person who may see the whole list can sign it.
+    if filter_visible_actors(services, actor, actors_with_access(services)?)?.1 {
+        return Err(Error::Denied);
+    }
+    let (id, remarks) = (matter_id("id", &request.id)?, line("remarks", &request.remarks, 0, REASON_CHARS_MAX)?);
+    let remarks = services.requests().encrypt_dpo_text(id.as_bytes(), remarks.as_bytes())?;
+    Ok(Draft::Plain(Command::SignReview(rules::SignReview { id, remarks })))
+}

@@ -1,0 +1,209 @@
+//! Converts requests for a patient's copy, and the pages of that copy.
+
+use super::PrivacyOfficerServices;
+use super::convert_access::actors_with_access;
+use super::convert_duties::{name, page_of_rows, time_or_now};
+use crate::grpc::convert;
+use crate::grpc::convert::{Checked, actor_id, invalid, matter_id, patient_id, role, wire};
+use crate::images::convert::wire_image_with_details;
+use crate::pipeline::handle::{Draft, Requests};
+use crate::privacy::dpo::duties::DeadlineCalculator;
+use crate::privacy::patient_copy::{CopyCursor, CopyItem, EarlierVersion};
+use plantao_node_rules::clinic::agenda::Slot;
+use plantao_node_rules::clinic::audit::{Action, Module};
+use plantao_node_rules::clinic::directory::DirectoryEntryId;
+use plantao_node_rules::clinic::images::FileCategory;
+use plantao_node_rules::engine::access::{RightScope, scope};
+use plantao_node_rules::security::dpo as rules;
+use plantao_node_rules::security::dpo::CopyRequestRow;
+use plantao_node_rules::{Actor, ClusterTime, Command, Role, rows};
+use plantao_proto::public::v1::{self, copy_item::Item};
+use plantao_text::Phrase;
+use std::collections::BTreeMap;
+
+pub(super) async fn open_draft(
+    services: &PrivacyOfficerServices,
+    actor: &Actor,
+    request: &v1::OpenCopyRequestRequest,
+) -> Checked<Draft> {
+    services.requests().authorize_privacy(actor, Action::Create).await?;
+    let open = rules::OpenCopy {
+        id: matter_id("id", &request.id)?,
+        patient: patient_id("patient_id", &request.patient_id)?,
+        clinician: actor_id("clinician_id", &request.clinician_id)?,
+        received_at: time_or_now(services, "received_ms", request.received_ms)?,
+    };
+    // The clinician is checked here, because the rules cannot derive a certificate's actor id from its row.
+    services.requests().catch_up_committed().await?;
+    let is_named = |one: &v1::KnownActor| {
+        one.id == request.clinician_id && one.roles.iter().any(|own| own == role(Role::Clinician))
+    };
+    if !actors_with_access(services)?.iter().any(is_named) {
+        return invalid("clinician_id", Phrase("service-not-active-clinician"));
+    }
+    Ok(Draft::Plain(Command::OpenCopy(open)))
+}
+
+pub(super) async fn end_draft(
+    _: &PrivacyOfficerServices,
+    _: &Actor,
+    request: &v1::EndCopyRequestRequest,
+) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::EndCopy(rules::EndCopy { number: request.number, is_delivered: request.delivered })))
+}
+
+pub(super) async fn exported_draft(
+    _: &PrivacyOfficerServices,
+    _: &Actor,
+    request: &v1::NoteCopyExportedRequest,
+) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::NoteExported(rules::NoteExported(request.number))))
+}
+
+pub(super) async fn requests(
+    services: &PrivacyOfficerServices,
+    actor: &Actor,
+    request: &v1::ListCopyRequestsRequest,
+) -> Checked<v1::ListCopyRequestsResponse> {
+    let (requests, reviews) =
+        (services.requests(), |role| scope(role, Module::Privacy, Action::Review) != RightScope::Nowhere);
+    let sees_all = reviews(requests.in_role(actor, reviews)?.role);
+    let actor = requests.authorize_privacy(actor, if sees_all { Action::Review } else { Action::Commit }).await?;
+    let keeps = |row: &CopyRequestRow| sees_all || row.permits(&actor, requests.consensus().cluster_time());
+    let (found, next_page_token) = page_of_rows(requests.view(), request.page.as_ref(), keeps)?;
+    let deadlines = DeadlineCalculator::new(requests.view(), &services.zone)?;
+    let shown = |row: &CopyRequestRow| {
+        let stage = match (row.ended, row.exported_at) {
+            (Some((_, true)), _) => v1::CopyRequestStage::Delivered,
+            (Some((_, false)), _) => v1::CopyRequestStage::Cancelled,
+            (None, Some(_)) => v1::CopyRequestStage::AwaitsDelivery,
+            (None, None) => v1::CopyRequestStage::AwaitsExport,
+        };
+        Ok(v1::CopyRequest {
+            number: row.number,
+            patient_id: wire(row.request.patient.as_bytes()),
+            stage: stage.into(),
+            received_ms: row.request.received_at.millis(),
+            due_day: deadlines.copy_deadline(row).to_string(),
+            opened_by: name(services, row.opened.by)?,
+            clinician_id: wire(row.request.clinician.as_bytes()),
+            clinician: name(services, row.request.clinician)?,
+            permitted_until_ms: row.permitted_until().millis(),
+            exported_ms: row.exported_at.map_or(0, ClusterTime::millis),
+            ended_ms: row.ended.map_or(0, |(signed, _)| signed.at.millis()),
+        })
+    };
+    Ok(v1::ListCopyRequestsResponse {
+        as_of: None,
+        requests: found.iter().map(shown).collect::<Checked<_>>()?,
+        next_page_token,
+    })
+}
+
+pub(super) async fn page_of_copy(
+    services: &PrivacyOfficerServices,
+    actor: &Actor,
+    request: &v1::ReadCopyRequest,
+) -> Checked<v1::ReadCopyResponse> {
+    let Some(from) = CopyCursor::parse(&request.page_token) else {
+        return invalid("page_token", Phrase("service-not-valid-token-of-list"));
+    };
+    let requests = services.requests();
+    let ((found, next), mut names) = (requests.read_copy(actor, request.number, from).await?, BTreeMap::new());
+    let earlier = found.iter().map(|item| requests.earlier_versions(item)).collect::<Checked<Vec<_>>>()?;
+    let of_earlier = earlier.iter().flatten().flat_map(|version| match version {
+        EarlierVersion::Booking(row, _) => directory_entries_of_slot(&row.slot),
+        EarlierVersion::Registration(..) => Vec::new(),
+    });
+    for entry in found.iter().flat_map(directory_entries_of).chain(of_earlier) {
+        let id = match &entry {
+            DirectoryEntryId::Unit(id) => *id.as_bytes(),
+            DirectoryEntryId::Practitioner(id) => *id.as_bytes(),
+            DirectoryEntryId::Room(id) => *id.as_bytes(),
+        };
+        if let std::collections::btree_map::Entry::Vacant(unknown) = names.entry(id) {
+            unknown.insert(named_entry(requests, entry, &id)?);
+        }
+    }
+    let item = |(item, earlier): (_, Vec<_>)| {
+        Ok(v1::CopyItem {
+            item: Some(wire_item(requests, item)?),
+            earlier: earlier.into_iter().map(wire_earlier).collect(),
+        })
+    };
+    let (gaps, denial) = requests.copy_warnings(request.number).await?;
+    Ok(v1::ReadCopyResponse {
+        as_of: None,
+        items: found.into_iter().zip(earlier).map(item).collect::<Checked<_>>()?,
+        next_page_token: next.map(|next| next.token().into()).unwrap_or_default(),
+        names: names.into_values().flatten().collect(),
+        gaps: convert::gaps(gaps),
+        denial: denial.map(convert::denial),
+    })
+}
+
+fn directory_entries_of(item: &CopyItem) -> Vec<DirectoryEntryId> {
+    match item {
+        CopyItem::Patient(open) => vec![DirectoryEntryId::Unit(open.unit)],
+        CopyItem::Access(access) => Vec::from_iter(access.event.entry.actor.unit.map(DirectoryEntryId::Unit)),
+        CopyItem::Booking(_, row, ..) => directory_entries_of_slot(&row.slot),
+        CopyItem::Consent(_, row, _) => vec![DirectoryEntryId::Unit(row.unit)],
+        CopyItem::Record(record) => vec![DirectoryEntryId::Unit(record.open.row.unit)],
+        CopyItem::File(_, row, _) => vec![DirectoryEntryId::Unit(row.unit)],
+    }
+}
+
+fn directory_entries_of_slot(slot: &Slot) -> Vec<DirectoryEntryId> {
+    vec![
+        DirectoryEntryId::Unit(slot.unit),
+        DirectoryEntryId::Practitioner(slot.practitioner),
+        DirectoryEntryId::Room(slot.room),
+    ]
+}
+
+fn named_entry(requests: &Requests, entry: DirectoryEntryId, id: &[u8; 16]) -> Checked<Option<v1::NamedEntry>> {
+    let view = requests.view();
+    let (found, zone) = match entry {
+        DirectoryEntryId::Unit(unit) => {
+            (rows::unit(view, unit)?.map(|row| (unit, row.content)), rows::unit_zone(view, unit)?)
+        }
+        DirectoryEntryId::Practitioner(id) => (rows::practitioner(view, id)?.map(|row| (row.unit, row.content)), None),
+        DirectoryEntryId::Room(id) => (rows::room(view, id)?.map(|row| (row.unit, row.content)), None),
+    };
+    let Some((unit, content)) = found else { return Ok(None) };
+    let name = requests.directory(unit, id, &content)?.name;
+    Ok(Some(v1::NamedEntry { id: wire(id), name, time_zone: zone.unwrap_or_default() }))
+}
+
+fn wire_item(requests: &Requests, item: CopyItem) -> Checked<Item> {
+    Ok(match item {
+        CopyItem::Patient(open) => Item::Patient(convert::patient(requests, open)),
+        CopyItem::Access(access) => Item::Access(convert::access(access)),
+        CopyItem::Booking(id, row, document, service) => {
+            Item::Appointment(v1::Appointment { service, ..convert::appointment(requests, id, &row, document) })
+        }
+        CopyItem::Consent(id, row, document) => Item::Consent(convert::consent(requests, id, &row, document)),
+        CopyItem::Record(record) => Item::Record(convert::chart_record(requests, record)),
+        CopyItem::File(id, row, content) => {
+            let file = wire_image_with_details(id, &row, Some(&content), requests)?;
+            if row.category() == FileCategory::Images { Item::Image(file) } else { Item::Document(file) }
+        }
+    })
+}
+
+fn wire_earlier(version: EarlierVersion) -> v1::EarlierVersion {
+    match version {
+        EarlierVersion::Registration(at, content) => v1::EarlierVersion {
+            written_ms: at.millis(),
+            demographics: Some(convert::demographics(content)),
+            ..Default::default()
+        },
+        EarlierVersion::Booking(row, service) => v1::EarlierVersion {
+            written_ms: row.at.millis(),
+            demographics: None,
+            slot: Some(convert::wire_slot(&row.slot)),
+            state: convert::appointment_state(row.state).into(),
+            service,
+        },
+    }
+}

@@ -1,0 +1,127 @@
+//! The public service for the data protection officer. Each `convert` file builds the write drafts and responses of one subject.
+
+mod convert_access;
+mod convert_copies;
+pub(crate) mod convert_duties;
+mod convert_incidents;
+pub(crate) mod convert_inventory;
+mod convert_letters;
+mod convert_theft;
+
+use crate::grpc::convert::Checked;
+use crate::grpc::{PublicServices, caller, convert, to_status};
+use crate::pipeline::handle::{Error, Requests};
+use plantao_node_base::work::blocking;
+use plantao_node_store::chunks::bandwidth::zone::Zone;
+use plantao_proto::public::v1;
+use plantao_proto::rpc;
+use serde_json::{Value, json};
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+use tonic::{Request, Response, Status};
+
+#[derive(Clone)]
+pub struct PrivacyOfficerServices {
+    common: PublicServices,
+    /// Deadlines are counted in calendar days of this time zone.
+    zone: Zone,
+    /// Allows one scan of all patients at a time, so that reports leave a CPU core for the clinic's work.
+    scans: Arc<Semaphore>,
+    counts: convert_incidents::AffectedCountCache,
+}
+
+impl PrivacyOfficerServices {
+    pub fn new(common: PublicServices, zone: Zone) -> Self {
+        Self { common, zone, scans: Arc::new(Semaphore::new(1)), counts: Arc::default() }
+    }
+
+    fn requests(&self) -> &Requests {
+        &self.common.0
+    }
+
+    /// Runs `work` under the scan permit. `work` keeps the permit, because it continues if the caller disconnects.
+    async fn scan<T: Send + 'static>(&self, work: impl FnOnce(&Self) -> Checked<T> + Send + 'static) -> Checked<T> {
+        let (permit, services) = (Arc::clone(&self.scans).acquire_owned().await, self.clone());
+        blocking(move || (work(&services), permit).0).await.map_err(|_| Error::Busy)?
+    }
+
+    /// Adds the fields that every report has, and signs the report with the cluster's key.
+    fn sign(&self, kind: &str, mut report: Value) -> Checked<Option<v1::SignedReport>> {
+        let keys = self.requests().signing_keys()?;
+        let signer = keys.signer();
+        report["schema_version"] = json!(1);
+        report["kind"] = json!(kind);
+        report["cluster"] = json!(convert_duties::cluster_name(self.requests())?);
+        report["network_key"] = json!(signer.public().to_string());
+        report["signed_at"] = json_time(self.requests().consensus().cluster_time().millis());
+        let json = format!("{report:#}\n");
+        let signature = signer.sign(json.as_bytes()).into();
+        Ok(Some(v1::SignedReport { json, signature, public_key_pem: signer.public().pem() }))
+    }
+}
+
+/// Converts a time for a report, where 0 becomes `null`.
+fn json_time(ms: i64) -> Value {
+    json!(plantao_net::time::format_rfc3339(ms).filter(|_| ms != 0))
+}
+
+/// Converts a protobuf enum name for a report: `DATA_CLASS_FILES` becomes `files`.
+fn json_enum_name(name: &str, prefix: &str) -> String {
+    name.trim_start_matches(prefix).to_lowercase()
+}
+
+/// Unlike [`super::writes`], this macro passes the services and the actor to each draft, which may encrypt or count.
+macro_rules! methods {
+    (
+        writes { $($write:ident: $draft_request:ident -> $outcome:ident, $draft:path;)* }
+        reads { $($read:ident: $request:ident -> $response:ident, $answer:path;)* }
+    ) => {
+        impl rpc::public::OversightService for PrivacyOfficerServices {
+            $(async fn $write(&self, request: Request<v1::$draft_request>) -> Result<Response<v1::$outcome>, Status> {
+                let (who, requests, message) = (caller(&request)?, self.requests(), request.get_ref());
+                let writing = async {
+                    let header = convert::header(message.header.as_ref(), requests.clock().now())?;
+                    let draft = $draft(self, &requests.caller(&who).await?, message).await?;
+                    requests.write(&who, header, stringify!($write), &prost::Message::encode_to_vec(message), draft).await
+                };
+                Ok(Response::new(v1::$outcome { outcome: convert::outcome(writing.await.map_err(to_status)?) }))
+            })*
+
+            $(async fn $read(&self, request: Request<v1::$request>) -> Result<Response<v1::$response>, Status> {
+                let (actor, reading) = self.common.begin_read(&request, request.get_ref().read.as_ref()).await?;
+                let answer = $answer(self, &actor, request.get_ref()).await.map_err(to_status)?;
+                Ok(Response::new(v1::$response { as_of: convert::as_of(&reading, self.requests().node()), ..answer }))
+            })*
+        }
+    };
+}
+
+methods! {
+    writes {
+        set_desk_settings: SetDeskSettingsRequest -> SetDeskSettingsResponse, convert_duties::settings_draft;
+        set_statement: SetStatementRequest -> SetStatementResponse, convert_inventory::statement_draft;
+        open_copy_request: OpenCopyRequestRequest -> OpenCopyRequestResponse, convert_copies::open_draft;
+        end_copy_request: EndCopyRequestRequest -> EndCopyRequestResponse, convert_copies::end_draft;
+        note_copy_exported: NoteCopyExportedRequest -> NoteCopyExportedResponse, convert_copies::exported_draft;
+        review_alert: ReviewAlertRequest -> ReviewAlertResponse, convert_duties::review_draft;
+        open_incident: OpenIncidentRequest -> OpenIncidentResponse, convert_incidents::open_draft;
+        add_incident_entry: AddIncidentEntryRequest -> AddIncidentEntryResponse, convert_incidents::entry_draft;
+        sign_access_review: SignAccessReviewRequest -> SignAccessReviewResponse, convert_access::sign_draft;
+        set_transfer_basis: SetTransferBasisRequest -> SetTransferBasisResponse, convert_duties::basis_draft;
+        declare_country: DeclareCountryRequest -> DeclareCountryResponse, convert_duties::country_draft;
+    }
+    reads {
+        get_desk: GetDeskRequest -> GetDeskResponse, convert_duties::overview;
+        get_residency: GetResidencyRequest -> GetResidencyResponse, convert_duties::residency;
+        list_alerts: ListAlertsRequest -> ListAlertsResponse, convert_duties::alerts;
+        list_actors: ListActorsRequest -> ListActorsResponse, convert_access::actors;
+        get_access_review: GetAccessReviewRequest -> GetAccessReviewResponse, convert_access::review;
+        list_incidents: ListIncidentsRequest -> ListIncidentsResponse, convert_incidents::incidents;
+        get_incident: GetIncidentRequest -> GetIncidentResponse, convert_incidents::incident_file;
+        list_affected: ListAffectedRequest -> ListAffectedResponse, convert_incidents::affected;
+        get_inventory: GetInventoryRequest -> GetInventoryResponse, convert_inventory::inventory;
+        get_statistics: GetStatisticsRequest -> GetStatisticsResponse, convert_inventory::statistics;
+        list_copy_requests: ListCopyRequestsRequest -> ListCopyRequestsResponse, convert_copies::requests;
+        read_copy: ReadCopyRequest -> ReadCopyResponse, convert_copies::page_of_copy;
+    }
+}

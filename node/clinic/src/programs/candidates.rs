@@ -1,0 +1,224 @@
+//! Lists the objects that may belong to a selection, in its order. Nothing here decrypts content or checks a permission.
+
+use super::reach::bookings_of;
+use super::selection::{Bookings, ResourceType, SearchToken, SelectionCursor};
+use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::read::{page_across_registrations, readable_registrations};
+use crate::privacy::patient_copy::all_pages;
+use plantao_node_rules::base::view::Order;
+use plantao_node_rules::base::view::Order::Ascending;
+use plantao_node_rules::clinic::agenda::{Block, blocks};
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::command::AppointmentState;
+use plantao_node_rules::model::outcome::Resource;
+use plantao_node_rules::rows::{
+    AgendaCursor, AgendaFilter, AgendaOwner, AppointmentRow, ImageCursor, ImageRow, PAGE_ROWS_MAX, RecordCursor,
+    RecordRow,
+};
+use plantao_node_rules::{AppointmentId, ClusterTime, ImageId, PatientId, RecordId, UnitId, View, ViewFault, rows};
+use plantao_text::Phrase;
+use std::collections::BTreeSet;
+
+/// Rows that one step of a long list reads.
+pub(super) const BATCH_ROWS: usize = 256;
+/// Limit on an agenda that is listed newest first. An agenda can only be read forwards, so all of it must be read first.
+const REVERSED_MAX: usize = 10_000;
+
+#[derive(Clone)]
+pub(super) enum Candidate {
+    Object(Object),
+    /// A booking of the caller's unit, which may have moved to another one since.
+    OwnBooking(Object),
+    Block(Resource, Block),
+    /// A change that may have opened a gap in this chart.
+    Chart(PatientId),
+    /// An entry that only advances the cursor.
+    Skipped,
+}
+
+/// A part of a list, and whether it is the last.
+pub(super) struct CandidateBatch {
+    pub(super) candidates: Vec<(SelectionCursor, Candidate)>,
+    pub(super) is_last: bool,
+}
+
+impl CandidateBatch {
+    pub(super) fn of(objects: impl IntoIterator<Item = (i64, Object)>, is_last: bool) -> Self {
+        let candidates =
+            objects.into_iter().map(|(rank, object)| (SelectionCursor::of(rank, object), Candidate::Object(object)));
+        Self { candidates: candidates.collect(), is_last }
+    }
+
+    /// Sorts a step that holds a whole list.
+    pub(super) fn in_order(mut self, order: Order) -> Self {
+        if order != Ascending {
+            self.candidates.iter_mut().for_each(|(place, _)| place.rank = place.rank.saturating_neg());
+        }
+        self
+    }
+}
+
+pub(super) fn all_patients(view: &dyn View, after: Option<SelectionCursor>) -> Result<CandidateBatch, ViewFault> {
+    let ids = rows::all_patient_ids(view, after.map(|after| PatientId::from_bytes(after.id)), BATCH_ROWS)?;
+    Ok(CandidateBatch::of(ids.iter().map(|id| (0, Object::Patient(*id))), ids.len() < BATCH_ROWS))
+}
+
+pub(super) fn bookings(
+    requests: &Requests,
+    asked: &Bookings,
+    after: Option<SelectionCursor>,
+) -> Result<CandidateBatch, Error> {
+    let mut all = next_bookings(requests, asked, after.filter(|_| asked.order == Ascending))?;
+    while asked.order != Ascending && !all.is_last {
+        if all.candidates.len() > REVERSED_MAX {
+            return Err(Error::Invalid { field: "_sort", why: Phrase("request-reverses-at-most-10-000") });
+        }
+        let last = all.candidates.iter().map(|(place, _)| *place).max();
+        let CandidateBatch { candidates, is_last } = next_bookings(requests, asked, last)?;
+        all.candidates.extend(candidates.into_iter().filter(|(place, _)| Some(*place) > last));
+        all.is_last = is_last;
+    }
+    Ok(all.in_order(asked.order))
+}
+
+fn ids_with_identifiers(requests: &Requests, identifiers: &[SearchToken]) -> Result<BTreeSet<[u8; 16]>, Error> {
+    let found = identifiers.iter().map(|one| requests.identified_by(&one.value)).collect::<Result<Vec<_>, _>>()?;
+    Ok(found.into_iter().flatten().collect())
+}
+
+pub(super) fn identified_files(requests: &Requests, identifiers: &[SearchToken]) -> Result<Vec<DatedObject>, Error> {
+    let mut found = Vec::new();
+    for id in ids_with_identifiers(requests, identifiers)?.into_iter().map(ImageId::from_bytes) {
+        found.extend(
+            rows::image(requests.view(), id)?.map(|row| (Some((row.taken_at, row.unit)), row.category().object(id))),
+        );
+    }
+    Ok(found)
+}
+
+fn next_bookings(
+    requests: &Requests,
+    asked: &Bookings,
+    last: Option<SelectionCursor>,
+) -> Result<CandidateBatch, Error> {
+    let view = requests.view();
+    let after = last.map(|SelectionCursor { rank, id }| AgendaCursor {
+        start: ClusterTime::saturating_from_millis(rank),
+        appointment: AppointmentId::from_bytes(id),
+    });
+    let is_only = |occupancy| asked.states.iter().all(|state| rows::Occupancy::of(*state) == occupancy);
+    let show = match (is_only(rows::Occupancy::Held), is_only(rows::Occupancy::Freed)) {
+        (true, false) => AgendaFilter::Held,
+        (false, true) => AgendaFilter::Freed,
+        _ => AgendaFilter::All,
+    };
+    let list = |of| rows::agenda(view, of, asked.start, show, after, BATCH_ROWS);
+    let place = |(id, row): &(AppointmentId, AppointmentRow)| {
+        SelectionCursor::of(row.slot.interval.start.millis(), Object::Appointment(*id))
+    };
+    let found = match (
+        asked.patient,
+        asked.practitioner.map(AgendaOwner::Practitioner).or(asked.room.map(AgendaOwner::Room)),
+    ) {
+        (Some(patient), _) => page_across_registrations(
+            view,
+            patient,
+            (Ascending, BATCH_ROWS),
+            |id| list(AgendaOwner::Patient(id)),
+            place,
+        )?,
+        (None, Some(of)) => list(of)?,
+        (None, None) => {
+            let mut found = Vec::new();
+            for id in ids_with_identifiers(requests, &asked.identifiers)?.into_iter().map(AppointmentId::from_bytes) {
+                found.extend(rows::appointment(view, id)?.map(|row| (id, row)).filter(|one| Some(place(one)) > last));
+            }
+            for unit in asked.start_by_unit.keys().filter(|_| asked.identifiers.is_empty()) {
+                found.extend(list(AgendaOwner::Unit(*unit))?);
+            }
+            found.sort_by_key(place);
+            found.truncate(BATCH_ROWS);
+            found
+        }
+    };
+    let has_state = |state| asked.states.is_empty() || asked.states.contains(&state);
+    let fits = |row: &AppointmentRow| {
+        let start = asked.start_by_unit.get(&row.slot.unit).unwrap_or(&asked.start);
+        (start.start..start.end).contains(&row.slot.interval.start)
+            && asked.unit.is_none_or(|id| id == row.slot.unit)
+            && has_state(row.state)
+            && asked.practitioner.is_none_or(|id| id == row.slot.practitioner)
+            && asked.room.is_none_or(|id| id == row.slot.room)
+    };
+    let candidate = |one: &(AppointmentId, AppointmentRow)| {
+        (place(one), if fits(&one.1) { Candidate::Object(Object::Appointment(one.0)) } else { Candidate::Skipped })
+    };
+    let (mut candidates, end) = (Vec::from_iter(found.iter().map(candidate)), found.get(BATCH_ROWS - 1).map(place));
+    // A holiday that began last week also covers today, so a block matches over its whole length.
+    for resource in resources(asked).filter(|_| asked.patient.is_none() && has_state(AppointmentState::Booked)) {
+        for block in blocks(view, resource, asked.start)? {
+            let place = SelectionCursor::of(block.during.start.millis(), Object::Appointment(block.id));
+            candidates.extend(end.is_none_or(|end| place < end).then_some((place, Candidate::Block(resource, block))));
+        }
+    }
+    Ok(CandidateBatch { candidates, is_last: end.is_none() })
+}
+
+pub(super) fn resources(asked: &Bookings) -> impl Iterator<Item = Resource> {
+    asked.practitioner.map(Resource::Practitioner).into_iter().chain(asked.room.map(Resource::Room))
+}
+
+/// An object of a chart, with its date and its unit. Registrations have neither.
+pub(super) type DatedObject = (Option<(ClusterTime, UnitId)>, Object);
+
+/// Returns the chart objects of all registrations of a person, including withdrawn objects.
+pub(super) fn chart(
+    view: &dyn View,
+    patient: PatientId,
+    only: Option<ResourceType>,
+) -> Result<Vec<DatedObject>, ViewFault> {
+    let (wants, mut found) = (|kind| only.is_none_or(|only| only == kind), Vec::new());
+    for id in readable_registrations(view, patient)? {
+        found.extend(wants(ResourceType::Patient).then_some((None, Object::Patient(id))));
+        let mut add = |at, unit, object| found.push((Some((at, unit)), object));
+        if wants(ResourceType::Appointment) {
+            for (id, row) in bookings_of(view, id)? {
+                add(row.slot.interval.start, row.slot.unit, Object::Appointment(id));
+            }
+        }
+        if wants(ResourceType::Consent) {
+            let page = |after| rows::consents_of_patient(view, id, after, PAGE_ROWS_MAX);
+            for (id, row) in all_pages(page, |(id, _)| *id)? {
+                add(row.valid_from, row.unit, Object::Consent(id));
+            }
+        }
+        if wants(ResourceType::Document) {
+            for (id, row) in files_of(view, id)? {
+                add(row.taken_at, row.unit, row.category().object(id));
+            }
+        }
+        if matches!(only, None | Some(ResourceType::Document | ResourceType::Record(_))) {
+            for (id, row) in records_of(view, id)? {
+                if !matches!(only, Some(ResourceType::Record(kind)) if kind != row.kind) {
+                    add(row.authored_at, row.unit, Object::Record(id));
+                }
+            }
+        }
+    }
+    Ok(found)
+}
+
+fn records_of(view: &dyn View, patient: PatientId) -> Result<Vec<(RecordId, RecordRow)>, ViewFault> {
+    all_pages(
+        |after| rows::records_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX),
+        |(id, row)| RecordCursor { authored_at: row.authored_at, record: *id },
+    )
+}
+
+fn files_of(view: &dyn View, patient: PatientId) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+    let place = |(id, row): &(ImageId, ImageRow)| ImageCursor { at: row.taken_at, image: *id };
+    let mut files =
+        all_pages(|after| rows::images_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX), place)?;
+    files.extend(all_pages(|after| rows::documents_of_patient(view, patient, Ascending, after, PAGE_ROWS_MAX), place)?);
+    Ok(files)
+}

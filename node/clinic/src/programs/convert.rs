@@ -1,0 +1,76 @@
+//! Converts registered programs, and the requests that manage them.
+
+pub(super) use plantao_node_rules::clinic::people::programs::{ProgramRow, TOKEN_MS};
+
+use super::ProgramDetails;
+use crate::grpc::convert::{Checked, invalid, optional, role, unit_id, wire};
+use crate::grpc::validate::line;
+use crate::people::convert::digest;
+use crate::pipeline::handle::{Draft, Requests, role_of};
+use crate::privacy::service::convert_duties::known_country;
+use plantao_node_rules::Command;
+use plantao_node_rules::clinic::people::programs::{ManageProgram, ProgramGrant, ProgramStep};
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::manage_program_request::Step;
+use plantao_text::Phrase;
+
+pub(super) fn draft(requests: &Requests, request: &v1::ManageProgramRequest) -> Checked<Draft> {
+    let (id, name) = requests.program_named(&line("name", request.name.trim(), 3, 60)?)?;
+    let step = match &request.step {
+        Some(Step::Register(new)) => {
+            let (mut grant, secret) = (grant(&new.grant.clone().unwrap_or_default())?, digest(&new.secret)?);
+            grant.all_allergies.get_or_insert(true);
+            ProgramStep::Register { name, country: known_country(&new.country)?, grant, secret }
+        }
+        Some(Step::NewSecret(secret)) => ProgramStep::NewSecret(digest(secret)?),
+        Some(Step::Regrant(asked)) => ProgramStep::Regrant(grant(asked)?),
+        Some(Step::ConfirmVersion(version)) => ProgramStep::Confirm(*version),
+        Some(Step::Decline(true)) => ProgramStep::Decline,
+        Some(Step::End(true)) => ProgramStep::End,
+        _ => return invalid("step", Phrase("request-missing")),
+    };
+    Ok(Draft::Plain(Command::ManageProgram(ManageProgram(id, step))))
+}
+
+fn grant(asked: &v1::ProgramGrant) -> Checked<ProgramGrant> {
+    let Some(role) = asked.role.parse().ok().and_then(role_of) else {
+        return invalid("role", Phrase("service-must-integration-or-reception"));
+    };
+    Ok(ProgramGrant {
+        role,
+        unit: optional(&asked.unit_id, |id| unit_id("unit_id", id))?,
+        is_read_only: asked.read_only,
+        all_allergies: asked.all_allergies,
+    })
+}
+
+pub(super) fn wire_grant(grant: ProgramGrant) -> v1::ProgramGrant {
+    let unit_id = grant.unit.map(|unit| wire(unit.as_bytes())).unwrap_or_default();
+    v1::ProgramGrant {
+        role: role(grant.role).to_owned(),
+        unit_id,
+        read_only: grant.is_read_only,
+        all_allergies: grant.all_allergies,
+    }
+}
+
+pub(super) fn program(ProgramDetails { row, name, proposer, has_access }: ProgramDetails) -> v1::RegisteredProgram {
+    let proposal = row.proposal.map(|proposed| v1::ProgramProposal {
+        grant: Some(wire_grant(proposed.grant)),
+        has_secret: proposed.secret.is_some(),
+        by_id: wire(proposed.by.id.as_bytes()),
+        by_name: proposer,
+    });
+    v1::RegisteredProgram {
+        id: wire(row.id.as_bytes()),
+        version: row.version,
+        name,
+        country: row.country,
+        grant: Some(wire_grant(row.grant)),
+        proposal,
+        has_access,
+        needs_new_secret: has_access && row.is_exposed.is_some(),
+        ended: row.is_ended,
+        used_ms: row.used_at.millis(),
+    }
+}

@@ -1,0 +1,244 @@
+//! Answers a program's selection. Every object passes the same check and the same decryption, however it was found.
+
+use super::candidates;
+use super::changes;
+use super::document::type_of_record;
+use super::reach::{ObjectFacts, may_have_copy, reaches};
+use super::selection::{
+    Chart, Page, Patients, ResourceType, ResultExtent, SelectedContent, SelectedObject, Selection, id_of,
+};
+use super::walk::SelectionScan;
+use crate::pipeline::handle::{Caller, Error, Gap, ImageContent, Requests};
+use futures_util::future::{BoxFuture, try_join_all};
+use plantao_node_base::work::blocking;
+use plantao_node_rules::clinic::audit::{Module, Object};
+use plantao_node_rules::clinic::images;
+use plantao_node_rules::model::outcome::{ObjectKind, Resource};
+use plantao_node_rules::{Actor, AppointmentId, ConsentId, ImageId, PatientId, RecordId, UnitId, rows};
+use plantao_node_store::crypto::Kind;
+
+impl Requests {
+    /// Returns one page of a selection. The caller must have made the node catch up.
+    pub fn select(
+        &self,
+        actor: Actor,
+        selection: Selection,
+        extent: ResultExtent,
+    ) -> BoxFuture<'_, Result<Page, Error>> {
+        Box::pin(async move {
+            let _permit = self.acquire_permit()?;
+            let mut page = match selection {
+                Selection::One(kind, id) => {
+                    Page { objects: vec![self.select_one(&actor, kind, id).await?], ..Page::default() }
+                }
+                _ => self.select_many(actor, selection, extent).await?,
+            };
+            let reads = page.objects.iter().filter_map(|one| one.read);
+            let notes =
+                reads.map(|(object, patient, version)| self.audit_read(&actor, object, Some(patient), Some(version)));
+            try_join_all(notes.collect::<Vec<_>>()).await?;
+            if matches!(extent, ResultExtent::Count) {
+                page.objects.clear();
+            }
+            Ok(page)
+        })
+    }
+
+    async fn select_one(&self, actor: &Actor, kind: ResourceType, id: [u8; 16]) -> Result<SelectedObject, Error> {
+        let (record, file) = (Object::Record(RecordId::from_bytes(id)), ImageId::from_bytes(id));
+        let object = match kind {
+            ResourceType::Patient => Object::Patient(PatientId::from_bytes(id)),
+            ResourceType::Appointment => Object::Appointment(AppointmentId::from_bytes(id)),
+            ResourceType::Consent => Object::Consent(ConsentId::from_bytes(id)),
+            ResourceType::Document => rows::image(self.view(), file)?.map_or(record, |row| row.category().object(file)),
+            ResourceType::Record(_) => record,
+        };
+        let (_, what) = kind.area();
+        let found = self.decrypt_selected(actor, object, self.authorize_object(actor, object, what).await?)?;
+        if found.kind == kind { Ok(found) } else { Err(Error::NotFound(what)) }
+    }
+
+    /// Checks that a program may download the file. Other callers always pass.
+    pub async fn check_download_of_program(&self, caller: &Caller, file: ImageId) -> Result<(), Error> {
+        let Some(program) = self.calling_program(caller).await? else { return Ok(()) };
+        Box::pin(self.authorize_object(&program.actor(), Object::Image(file), ObjectKind::Image)).await.map(drop)
+    }
+
+    /// Checks that the program may see the object, or may learn that it is gone. A refusal is audited.
+    async fn authorize_object(&self, actor: &Actor, object: Object, what: ObjectKind) -> Result<ObjectFacts, Error> {
+        let view = self.view();
+        let head = ObjectFacts::of(view, object)?.ok_or(Error::NotFound(what))?;
+        if head.is_in_role(view, actor)?
+            && (reaches(view, actor, head.patient)? || (head.is_gone && may_have_copy(view, actor, head.patient)?))
+        {
+            return Ok(head);
+        }
+        self.audit_read(actor, object, Some(head.patient), None).await.and(Err(Error::Denied))
+    }
+
+    async fn select_many(&self, actor: Actor, selection: Selection, extent: ResultExtent) -> Result<Page, Error> {
+        let mut page = Page { time: rows::audit_head(self.view())?.last_time.unwrap_or_default(), ..Page::default() };
+        let mut indexed = None;
+        match &selection {
+            Selection::Patients(asked) if *asked != Patients::default() => {
+                indexed = Some(self.patients_for_program(asked).await?)
+            }
+            Selection::Chart(Chart { patient: None, .. }) => {
+                self.authorize_read(&actor, Module::Documents, actor.unit, Object::Many, None).await?;
+                page.gaps = self.gaps_of_cluster(actor.unit)?;
+            }
+            Selection::Chart(Chart { patient: Some(patient), only, .. }) => {
+                self.begin_list_of(&actor, *patient, only.map_or(Module::Records, |kind| kind.area().0)).await?;
+                page.gaps = self.gaps_for_program(&actor, *patient).await?;
+            }
+            Selection::Bookings(asked) => {
+                let mut unit = asked.unit.or(actor.unit);
+                self.authorize_read(&actor, Module::Agenda, unit, Object::Many, None).await?;
+                for resource in candidates::resources(asked) {
+                    unit = Some(self.unit_of_resource(resource)?);
+                    self.authorize_read(&actor, Module::Agenda, unit, Object::Many, None).await?;
+                }
+                if let Some(patient) = asked.patient {
+                    self.begin_list_of(&actor, patient, Module::Agenda).await?;
+                }
+                page.gaps = self.gaps_of_cluster(unit)?;
+            }
+            Selection::Changes { since: Some(since) } if changes::is_recovered_since(self.view(), *since)? => {
+                return Ok(Page { is_recovered_since: true, ..page });
+            }
+            Selection::Changes { .. } => page.gaps = self.gaps_of_cluster(None)?,
+            _ => {}
+        }
+        let walk = SelectionScan::new(self.clone(), actor, selection, indexed, page);
+        let mut page = blocking(move || walk.run(extent)).await.map_err(|_| Error::Damaged)??;
+        for (patient, is_lacking) in page.charts.iter_mut().filter(|(_, is_lacking)| !**is_lacking) {
+            let gaps = self.gaps_for_program(&actor, *patient).await?;
+            if gaps.contains(&Gap::Unindexed) {
+                page.gaps.push(Gap::Unindexed);
+                break;
+            }
+            *is_lacking = gaps
+                .iter()
+                .any(|gap| !matches!(gap, Gap::SilentUnit { .. } | Gap::Undelivered { .. } | Gap::CutOff { .. }));
+        }
+        Ok(page)
+    }
+
+    /// Returns a chart's gaps, without duplicates beyond the program's reach. A program could otherwise register a namesake to
+    /// learn who is a patient elsewhere.
+    async fn gaps_for_program(&self, actor: &Actor, patient: PatientId) -> Result<Vec<Gap>, Error> {
+        let mut gaps = Vec::new();
+        for gap in self.gaps_of_chart(patient).await? {
+            let is_known = match &gap {
+                Gap::Duplicates(others) => others
+                    .iter()
+                    .map(|id| reaches(self.view(), actor, *id))
+                    .collect::<Result<Vec<_>, _>>()?
+                    .contains(&true),
+                _ => true,
+            };
+            gaps.extend(is_known.then_some(gap));
+        }
+        Ok(gaps)
+    }
+
+    /// Even an empty list or a count reveals something about a patient, so it is audited as a read.
+    async fn begin_list_of(&self, actor: &Actor, patient: PatientId, module: Module) -> Result<(), Error> {
+        let object = if module == Module::Agenda { Object::Patient(patient) } else { Object::Many };
+        self.authorize_read(actor, module, actor.unit, object, Some(patient)).await?;
+        if self.authorize_object(actor, Object::Patient(patient), ObjectKind::Patient).await?.is_gone {
+            return Err(Error::Erased);
+        }
+        self.audit_read(actor, object, Some(patient), Some(0)).await
+    }
+
+    fn unit_of_resource(&self, resource: Resource) -> Result<UnitId, Error> {
+        match resource {
+            Resource::Practitioner(id) => {
+                Ok(rows::practitioner(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Practitioner))?.unit)
+            }
+            Resource::Room(id) => Ok(rows::room(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Room))?.unit),
+            Resource::Patient(_) => Err(Error::NotFound(ObjectKind::Unit)),
+        }
+    }
+
+    /// Decrypts a selected object. Missing rows give `Error::Erased`, because only an erasure removes the rows behind a `ObjectFacts`.
+    pub(super) fn decrypt_selected(
+        &self,
+        actor: &Actor,
+        object: Object,
+        head: ObjectFacts,
+    ) -> Result<SelectedObject, Error> {
+        let (view, id) = (self.view(), id_of(object));
+        let gone = |kind| SelectedObject { kind, id, changed_at: None, content: SelectedContent::Gone, read: None };
+        let (kind, version, changed_at, content) = match object {
+            Object::Patient(_) if head.is_gone => return Ok(gone(ResourceType::Patient)),
+            Object::Patient(id) => {
+                let row = rows::patient(view, id)?.ok_or(Error::Erased)?;
+                let at = rows::patient_version(view, id, row.version)?.ok_or(Error::Erased)?.at;
+                (
+                    ResourceType::Patient,
+                    row.version,
+                    at,
+                    SelectedContent::Patient(self.decrypt_with_duplicates(id, &row)?.shown_to(actor)),
+                )
+            }
+            Object::Appointment(id) => {
+                let row = rows::appointment(view, id)?.ok_or(Error::Erased)?;
+                let document = self.document_for(actor, id, &row)?;
+                let service = self.service_of(id, &row, row.service.as_ref())?;
+                (
+                    ResourceType::Appointment,
+                    row.version,
+                    row.changed_at,
+                    SelectedContent::Booking { row, document, service },
+                )
+            }
+            Object::Record(id) => {
+                let row = rows::record(view, id)?.ok_or(Error::Erased)?;
+                let version = row.version;
+                let open = self.decrypt_record(id, row, version)?;
+                (
+                    type_of_record(&open.row.kind, &open.document),
+                    version,
+                    open.written_at,
+                    SelectedContent::Record(open),
+                )
+            }
+            Object::Consent(id) => {
+                let row = rows::consent(view, id)?.ok_or(Error::Erased)?;
+                let at = rows::consent_version(view, id, row.version)?.ok_or(Error::Erased)?.at;
+                let frame = rows::consent_version(view, id, 1)?.ok_or(Error::Erased)?.content;
+                let document = self.decrypt_for_patient(row.patient, id.as_bytes(), 1, Kind::Consent, &frame)?;
+                (ResourceType::Consent, row.version, at, SelectedContent::Consent(row, document))
+            }
+            Object::Image(id) | Object::Document(id) => {
+                let row = rows::image(view, id)?.ok_or(Error::Erased)?;
+                let content = self.metadata_if_readable(id, &row)?;
+                let newer = self.replacement_of(id, &row)?.map(|newer| rows::image(view, newer)).transpose()?.flatten();
+                (
+                    ResourceType::Document,
+                    1,
+                    newer.as_ref().unwrap_or(&row).committed_at,
+                    SelectedContent::File(row, content),
+                )
+            }
+            _ => return Err(Error::Denied),
+        };
+        let read = Some((object, head.patient, version));
+        Ok(if head.is_gone {
+            gone(kind)
+        } else {
+            SelectedObject { kind, id, changed_at: Some(changed_at), content, read }
+        })
+    }
+
+    fn metadata_if_readable(&self, id: ImageId, row: &rows::ImageRow) -> Result<Option<ImageContent>, Error> {
+        if images::read_rejection(self.view(), row, self.consensus().progress().time)?.is_some() {
+            return Ok(None);
+        }
+        let key = self.key(row.owner())?.ok_or(Error::Erased)?;
+        let sha256 = self.decrypt_image_digests(&key, id, row)?.sha256;
+        Ok(Some(ImageContent { sha256, ..self.decrypt_image_metadata(&key, row.owner(), id, &row.content)? }))
+    }
+}

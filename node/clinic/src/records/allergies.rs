@@ -1,0 +1,131 @@
+//! Decides whether a patient's denial of allergies is still valid. Charts and patients' copies both use this module.
+//!
+//! The decision needs data that no reader gets: withdrawn records, import marks, and the charts of probable duplicates.
+
+use crate::outbox::PendingWarnings;
+use crate::pipeline::handle::{DecryptedRecord, Error, Gap, Requests};
+use crate::pipeline::read::readable_registrations;
+use crate::privacy::patient_copy::all_pages;
+use crate::programs::ALLERGY;
+use plantao_client::clinical::Allergy;
+use plantao_node_rules::base::view::Order::Ascending;
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::clinic::imports::ImportSubject;
+use plantao_node_rules::clinic::wrong_merge::is_separated_since;
+use plantao_node_rules::rows::PAGE_ROWS_MAX;
+use plantao_node_rules::{Actor, ClusterTime, PatientId, RecordId, Role, rows};
+
+const YEAR_MS: i64 = 365 * 86_400_000;
+/// The web app stores a denial within this time of the user's click.
+const LATE_MS: i64 = 2 * 3_600_000;
+/// Limit on the duplicates whose allergies are read. Each adds an audit trail entry whenever the chart is opened.
+const DUPLICATES_MAX: usize = 8;
+
+/// `records.proto` explains the fields.
+pub struct AllergyDenial {
+    pub record: RecordId,
+    pub author_name: String,
+    pub authored_at: ClusterTime,
+    pub is_imported: bool,
+    pub is_old: bool,
+    pub is_doubted: bool,
+}
+
+/// A registration that may be the same person, and whether it may have an allergy. `None` means that the reader may not know.
+pub type DuplicateAllergy = (PatientId, Option<bool>);
+
+impl Requests {
+    /// Returns the patient's valid denial of allergies, if any. The caller must check the permission and audit the read.
+    pub(crate) fn allergy_denial(
+        &self,
+        patient: PatientId,
+        duplicates: &[DuplicateAllergy],
+    ) -> Result<Option<AllergyDenial>, Error> {
+        let (all, now, mut standing) = (self.allergies(patient)?, self.time_of_day()?.millis(), Vec::new());
+        let is_doubted = duplicates.len() >= DUPLICATES_MAX
+            || duplicates.iter().any(|(_, has_allergy)| *has_allergy != Some(false))
+            || self.holds_allergy(patient)?;
+        for (open, _) in all.iter().filter(|(open, says)| *says == Allergy::Denied && !open.is_withdrawn) {
+            let first = self.decrypt_record(open.id, open.row.clone(), 1)?;
+            let made_at = first.made_at.unwrap_or(first.written_at);
+            // A date in the future must not keep a denial fresh.
+            let authored_at = open.row.authored_at.min(made_at);
+            let ends_it = |(other, says): &(DecryptedRecord, Allergy)| match says {
+                Allergy::Present if !other.is_withdrawn => true,
+                Allergy::Present | Allergy::Ended => {
+                    let changed_at = other.made_at.unwrap_or(other.written_at);
+                    changed_at >= made_at || other.row.authored_at.min(changed_at) >= authored_at
+                }
+                Allergy::Denied | Allergy::Remark => false,
+            };
+            // After a wrong merge, the denial may be the other person's, and so may an allergy.
+            if !all.iter().any(ends_it) && !is_separated_since(self.view(), open.row.patient, made_at)? {
+                // A held record has no import mark once a person has approved it, but it keeps the date of its source.
+                let is_approved = made_at.millis() - authored_at.millis() > LATE_MS
+                    && rows::person(self.view(), first.author)?.is_some();
+                standing.push(AllergyDenial {
+                    record: open.id,
+                    author_name: self.author_names([open.author].into_iter())?.remove(&open.author).unwrap_or_default(),
+                    authored_at,
+                    is_imported: is_approved
+                        || rows::import_mark(self.view(), ImportSubject::Record(open.id))?.is_some(),
+                    is_old: now - authored_at.millis() > YEAR_MS,
+                    is_doubted,
+                });
+            }
+        }
+        Ok(standing.into_iter().max_by_key(|one| (!one.is_imported && !one.is_old, one.authored_at)))
+    }
+
+    /// Checks whether probable duplicates have allergies. Without a `reader`, the results may serve only [`Self::allergy_denial`]. A
+    /// person could otherwise register a namesake to learn about a stranger's health.
+    pub(crate) async fn allergies_of_duplicates(
+        &self,
+        reader: Option<&Actor>,
+        gaps: &[Gap],
+        undecided: &PendingWarnings,
+    ) -> Result<Vec<DuplicateAllergy>, Error> {
+        let alike = gaps.iter().flat_map(|gap| if let Gap::Duplicates(ids) = gap { &ids[..] } else { &[] });
+        let others = undecided.same_cpf.iter().chain(alike.filter(|id| !undecided.same_cpf.contains(id)));
+        let mut found = Vec::new();
+        for other in Vec::from_iter(others.copied().take(DUPLICATES_MAX)) {
+            if let Some(reader) = reader {
+                let is_person = reader.via_program.is_some() && reader.role == Role::Clinician;
+                if !(if is_person { self.has_chart_access(reader, other)? } else { reader.unit.is_none() }) {
+                    found.push((other, None));
+                    continue;
+                }
+                self.audit_read(reader, Object::Many, Some(other), Some(0)).await?;
+            }
+            let is_present =
+                self.allergies(other)?.iter().any(|(open, says)| *says == Allergy::Present && !open.is_withdrawn);
+            found.push((other, Some(is_present || self.holds_allergy(other)?)));
+        }
+        Ok(found)
+    }
+
+    fn holds_allergy(&self, patient: PatientId) -> Result<bool, Error> {
+        Ok(self.held_in_chart(patient)?.iter().any(|(_, row)| row.record.as_ref().is_some_and(|it| it.kind == ALLERGY)))
+    }
+
+    /// Returns the patient's allergy records, including withdrawn ones, without their documents.
+    fn allergies(&self, patient: PatientId) -> Result<Vec<(DecryptedRecord, Allergy)>, Error> {
+        let (view, mut found) = (self.view(), Vec::new());
+        for registration in readable_registrations(view, patient)? {
+            let page = |after| rows::records_of_patient(view, registration, None, Ascending, after, PAGE_ROWS_MAX);
+            for (id, row) in all_pages(page, super::chart::cursor)?.into_iter().filter(|(_, row)| row.kind == ALLERGY) {
+                let mut open = self.decrypt_current(id, row)?;
+                let mut says = Allergy::of(&std::mem::take(&mut open.document));
+                // If a program has overwritten an allergy with a denial, the record counts as an ended allergy.
+                if matches!(says, Allergy::Denied | Allergy::Remark)
+                    && open.version > 1
+                    && Allergy::of(&self.decrypt_record(id, open.row.clone(), 1)?.document) == Allergy::Present
+                {
+                    says = Allergy::Ended;
+                }
+                found.push((open, says));
+            }
+        }
+        Ok(found)
+    }
+}

@@ -1,0 +1,147 @@
+//! Converts the messages about patient records.
+
+use crate::grpc::convert::gaps::held_item;
+use crate::grpc::convert::patient_id;
+use crate::grpc::convert::record_id;
+use crate::grpc::convert::unit_id;
+use crate::grpc::convert::{Checked, gaps, invalid, page_token, parse_page_token, time, wire};
+use crate::grpc::validate::REASON_CHARS_MAX;
+use crate::grpc::validate::document;
+use crate::grpc::validate::line;
+use crate::pipeline::handle::Draft;
+use crate::pipeline::handle::Requests;
+use crate::pipeline::handle::{AllergyDenial, Chart, ChartRecord};
+use crate::pipeline::read::DecryptedRecord;
+use bytes::Bytes;
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::rows;
+use plantao_node_rules::rows::RecordCursor;
+use plantao_node_rules::{ClusterTime, RecordId};
+use plantao_proto::limits::DOCUMENT_BYTES_MAX;
+use plantao_proto::public::v1;
+use plantao_text::Phrase;
+
+const PINNED_KINDS_MAX: usize = 8;
+
+pub(crate) fn record_cursor(token: &[u8]) -> Checked<Option<RecordCursor>> {
+    Ok(parse_page_token(token)?.map(|(authored_at, id)| RecordCursor { authored_at, record: RecordId::from_bytes(id) }))
+}
+
+pub(crate) fn record_token(item: &(RecordId, rows::RecordRow)) -> Bytes {
+    page_token(item.1.authored_at, item.0.as_bytes())
+}
+
+pub(crate) fn record_draft(request: &v1::AddRecordRequest) -> Checked<Draft> {
+    Ok(Draft::Record {
+        id: record_id("record_id", &request.record_id)?,
+        patient: patient_id("patient_id", &request.patient_id)?,
+        unit: unit_id("unit_id", &request.unit_id)?,
+        kind: line("kind", &request.kind, 1, 64)?,
+        authored_at: time("authored_ms", request.authored_ms)?,
+        document: document("document", &request.document, 1, DOCUMENT_BYTES_MAX)?,
+    })
+}
+
+pub(crate) fn amend_record_draft(request: &v1::AmendRecordRequest) -> Checked<Draft> {
+    Ok(Draft::AmendRecord {
+        authored_at: request.authored_ms.map(|ms| time("authored_ms", ms)).transpose()?,
+        id: record_id("record_id", &request.record_id)?,
+        seen_version: request.seen_version,
+        reason: line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
+        document: document("document", &request.document, 1, DOCUMENT_BYTES_MAX)?,
+    })
+}
+
+pub(crate) fn withdraw_record_draft(request: &v1::WithdrawRecordRequest) -> Checked<Draft> {
+    Ok(Draft::WithdrawRecord {
+        id: record_id("record_id", &request.record_id)?,
+        seen_version: request.seen_version,
+        reason: line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
+        undo: request.undo,
+        document_of: request.seen_version,
+    })
+}
+
+pub(crate) fn pinned_kinds(kinds: &[String]) -> Checked<&[String]> {
+    if kinds.len() > PINNED_KINDS_MAX { invalid("pinned_kinds", Phrase("service-more-than-8")) } else { Ok(kinds) }
+}
+
+pub(crate) fn chart(requests: &Requests, chart: Chart, as_of: Option<v1::AsOf>) -> v1::OpenChartResponse {
+    let record = |record| chart_record(requests, record);
+    v1::OpenChartResponse {
+        as_of,
+        records: chart.records.into_iter().map(record).collect(),
+        next_page_token: chart
+            .next
+            .map(|last| page_token(last.authored_at, last.record.as_bytes()))
+            .unwrap_or_default(),
+        pinned: chart.pinned.into_iter().map(record).collect(),
+        more_pinned: chart.has_more_pinned,
+        has_pending: chart.undecided.has_clinical_write,
+        same_cpf_patient_ids: chart.undecided.same_cpf.iter().map(|id| wire(id.as_bytes())).collect(),
+        gaps: gaps(chart.gaps),
+        denial: chart.denial.map(denial),
+        takes_denial: true,
+        duplicates: Vec::from_iter(
+            chart
+                .duplicates
+                .into_iter()
+                .map(|(id, has_allergy)| v1::ProbableDuplicate { patient_id: wire(id.as_bytes()), has_allergy }),
+        ),
+        held: chart.held.0.into_iter().map(held_item).collect(),
+        held_count: u32::try_from(chart.held.1).unwrap_or(u32::MAX),
+    }
+}
+
+pub(crate) fn denial(denial: AllergyDenial) -> v1::AllergyDenial {
+    v1::AllergyDenial {
+        record_id: wire(denial.record.as_bytes()),
+        author_name: denial.author_name,
+        authored_ms: denial.authored_at.millis(),
+        imported: denial.is_imported,
+        over_a_year_old: denial.is_old,
+        doubted: denial.is_doubted,
+    }
+}
+
+pub(crate) fn chart_record(requests: &Requests, record: ChartRecord) -> v1::ChartRecord {
+    let ChartRecord { open, author_name, first_author_name } = record;
+    let head = Some(open_record_head(requests, &open));
+    v1::ChartRecord { head, document: open.document.into(), reason: open.reason, author_name, first_author_name }
+}
+
+/// The head of a record at its current version.
+pub(crate) fn record_head(requests: &Requests, id: RecordId, row: &rows::RecordRow) -> Checked<v1::RecordHead> {
+    let step = requests.record_version_row(id, row.version)?;
+    Ok(v1::RecordHead {
+        written_ms: step.at.millis(),
+        made_ms: step.made_at.map_or(0, ClusterTime::millis),
+        author_id: wire(step.by.as_bytes()),
+        withdrawn: row.withdrawn_in.is_some(),
+        ..head_at(requests, id, row, row.version)
+    })
+}
+
+pub(crate) fn open_record_head(requests: &Requests, open: &DecryptedRecord) -> v1::RecordHead {
+    v1::RecordHead {
+        written_ms: open.written_at.millis(),
+        made_ms: open.made_at.map_or(0, ClusterTime::millis),
+        author_id: wire(open.author.as_bytes()),
+        withdrawn: open.is_withdrawn,
+        ..head_at(requests, open.id, &open.row, open.version)
+    }
+}
+
+fn head_at(requests: &Requests, id: RecordId, row: &rows::RecordRow, number: u32) -> v1::RecordHead {
+    let version = requests.shown_version(Object::Record(id), number);
+    v1::RecordHead {
+        id: wire(id.as_bytes()),
+        patient_id: wire(row.patient.as_bytes()),
+        unit_id: wire(row.unit.as_bytes()),
+        kind: row.kind.clone(),
+        authored_ms: row.authored_at.millis(),
+        version,
+        number: if version == number { 0 } else { number },
+        ..v1::RecordHead::default()
+    }
+}

@@ -1,0 +1,236 @@
+//! Applies a restore plan, and plans again until nothing is left to do.
+//!
+//! ```text
+//! plan ─► bookings, entry after entry ─► patients and records, in batches ─► plan ─► … ─► nothing to do: the end
+//! ```
+//! Changes that others make after the restore began are kept, because the caller never saw them in a plan. If another
+//! writer is faster, the rules reject the write that was planned on the old version, and the next plan uses the new
+//! one. After three plans in a row without progress, the restore returns what is left.
+
+use super::bookings::booking_to_restore;
+use super::history::reason_of;
+use super::plan::{PlanItem, UndoPlan, UndoSubject};
+use super::scope::UndoScope;
+use crate::pipeline::handle::{Caller, Consistency, Draft, Error, RequestHeader, Requests, WriteResult};
+use crate::pipeline::write::{envelope, tag};
+use plantao_node_rules::clinic::agenda::BookingToRestore;
+use plantao_node_rules::clinic::audit::{Action, Module};
+use plantao_node_rules::command::Envelope;
+use plantao_node_rules::engine::access::{AccessDecision, check_access};
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::KeyOwner;
+use plantao_node_rules::{
+    Actor, ClusterTime, Command, Outcome, PatientId, RecordId, RequestId, RestoreId, UnitId, rows,
+};
+use tokio::sync::mpsc;
+
+/// Limit on consecutive plans that make no progress.
+const PLANS_WITHOUT_PROGRESS_MAX: u32 = 3;
+/// Patients and records that are written at once.
+const WRITES_AHEAD: usize = 64;
+
+/// A request to restore.
+#[derive(Clone, Debug)]
+pub struct UndoRequest {
+    /// The id that the caller chose. It stays the same when the caller resumes the restore.
+    pub id: RestoreId,
+    pub scope: UndoScope,
+    /// The time to restore to.
+    pub at: ClusterTime,
+    pub reason: String,
+    /// The digest of the plan that the caller saw ([`UndoPlan::digest`]). `None` accepts any plan.
+    pub seen: Option<[u8; 32]>,
+}
+
+/// The objects that one step has restored.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct RestoredObjects {
+    pub module: Module,
+    pub ids: Vec<[u8; 16]>,
+}
+
+impl Requests {
+    /// Restores a scope to an earlier time, as far as the caller may, and returns the plan of the remaining items. Ends early if
+    /// the receiver of the progress channel `told` is dropped.
+    ///
+    /// # Errors
+    /// As [`Requests::plan_restore`]; the first plan is not the one that the caller saw; or a write has an unknown outcome. The
+    /// objects reported until then are restored, and the same restore resumes from there.
+    pub async fn apply_restore(
+        &self,
+        caller: &Caller,
+        restore: &UndoRequest,
+        progress: &mpsc::Sender<RestoredObjects>,
+    ) -> Result<UndoPlan, Error> {
+        let (mut fewest, mut plans_without_progress, mut seen, mut until) = (usize::MAX, 0, restore.seen, None);
+        for round in 0_u32.. {
+            let (actor, reading) = self.begin_read(caller, Consistency::Linearizable).await?;
+            let began = rows::restore(&**self.state(), restore.id)?.filter(|row| row.by == actor.id).map(|row| row.at);
+            if began.is_some() {
+                // The restore has already begun, so the plan that the caller saw cannot match any more.
+                seen = None;
+            }
+            let until = *until.get_or_insert_with(|| began.unwrap_or(reading.time));
+            let plan = self.plan_restore(&actor, &restore.scope, restore.at, Some(until)).await?;
+            let left = plan.items.iter().filter(|item| item.is_to_do()).count();
+            // An empty plan is not a mismatch: somebody else has restored the same objects.
+            if left > 0 && seen.take().is_some_and(|seen| seen != plan.digest()) {
+                return Err(Error::PlanChanged);
+            }
+            (fewest, plans_without_progress) =
+                if left < fewest { (left, 0) } else { (fewest, plans_without_progress + 1) };
+            if left == 0 || plans_without_progress == PLANS_WITHOUT_PROGRESS_MAX || progress.is_closed() {
+                return Ok(plan);
+            }
+            let writer = UndoWriter { requests: self, actor, restore, round };
+            writer.bookings(&plan, progress).await?;
+            writer.documents(&plan, progress).await?;
+        }
+        Err(Error::Busy)
+    }
+
+    /// Builds the command that restores bookings. The key of `unit` encrypts the reason.
+    pub(crate) async fn restore_bookings_command(
+        &self,
+        restore: RestoreId,
+        (unit, reason): (UnitId, &str),
+        at: ClusterTime,
+        items: Vec<BookingToRestore>,
+    ) -> Result<Command, Error> {
+        let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
+        let reason = self.encrypt(&key, reason_of(&restore, unit), reason.as_bytes());
+        Ok(Command::ReturnAppointments { restore, unit, reason, at, items })
+    }
+
+    /// Builds a new version of a record, with the document and the withdrawal state of version `to`.
+    pub(crate) fn record_as_it_was(
+        &self,
+        patient: PatientId,
+        id: RecordId,
+        (seen_version, to): (u32, u32),
+        reason: String,
+    ) -> Result<Draft, Error> {
+        let was_withdrawn = self.was_withdrawn(id, to)?;
+        Ok(if was_withdrawn == self.was_withdrawn(id, seen_version)? {
+            Draft::AmendRecord {
+                id,
+                seen_version,
+                reason,
+                document: self.old_record(patient, id, to)?,
+                authored_at: plantao_node_rules::rows::former_date(self.view(), id, to)?,
+            }
+        } else {
+            Draft::WithdrawRecord { id, seen_version, reason, undo: !was_withdrawn, document_of: to }
+        })
+    }
+
+    /// A new version of a patient, with the demographics of version `to`.
+    pub(crate) fn patient_as_it_was(
+        &self,
+        id: PatientId,
+        (seen_version, to): (u32, u32),
+        reason: String,
+    ) -> Result<Draft, Error> {
+        let mut content = self.old_patient(id, to)?;
+        // An empty name removes a social name that was added since.
+        content.social_name.get_or_insert_default();
+        content.death.get_or_insert_default();
+        Ok(Draft::AmendPatient { id, seen_version, content, reason })
+    }
+}
+
+/// One round of writes.
+struct UndoWriter<'a> {
+    requests: &'a Requests,
+    actor: Actor,
+    restore: &'a UndoRequest,
+    round: u32,
+}
+
+impl UndoWriter<'_> {
+    /// Restores the plan's bookings, entry by entry in the plan's order. Each entry is atomic.
+    async fn bookings(&self, plan: &UndoPlan, progress: &mpsc::Sender<RestoredObjects>) -> Result<(), Error> {
+        for entry in &plan.entries {
+            let items: Vec<&PlanItem> = entry.iter().filter_map(|at| plan.items.get(*at)).collect();
+            if is_done(&self.return_bookings(&items).await?) {
+                let ids = items.iter().map(|item| *item.id()).collect();
+                if progress.send(RestoredObjects { module: Module::Agenda, ids }).await.is_err() {
+                    return Ok(());
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn return_bookings(&self, items: &[&PlanItem]) -> Result<WriteResult, Error> {
+        let requests = self.requests;
+        // The plan has only items in whose units the caller may restore.
+        let may = |unit: &_| {
+            check_access(&self.actor, Module::Agenda, Action::Restore, Some(*unit)) == AccessDecision::Allowed
+        };
+        let unit = items.iter().map(|item| item.unit).find(may).ok_or(Error::Denied)?;
+        let UndoRequest { id, reason, at, .. } = self.restore;
+        let booking_to_restore = items.iter().filter_map(|item| booking_to_restore(item)).collect();
+        let command = requests.restore_bookings_command(*id, (unit, reason), *at, booking_to_restore).await?;
+        let (header, canonical) = self.request(items);
+        let tag = requests.with_keys(|| tag(requests.keyring(), &self.actor, "ReturnAppointments", &canonical))?;
+        match requests.propose(envelope(requests.node(), header, tag, self.actor, command)).await {
+            Err(Error::Rejected(rejection, index)) => Ok(WriteResult::new(Outcome::Rejected(rejection), index)),
+            other => other,
+        }
+    }
+
+    /// Restores patients and records, each as a new version with the old content.
+    async fn documents(&self, plan: &UndoPlan, progress: &mpsc::Sender<RestoredObjects>) -> Result<(), Error> {
+        let is_document = |item: &&PlanItem| item.is_to_do() && item.module() != Module::Agenda;
+        let items: Vec<&PlanItem> = plan.items.iter().filter(is_document).collect();
+        for some in items.chunks(WRITES_AHEAD) {
+            let (mut sent, mut commands) = (Vec::new(), Vec::new());
+            for item in some {
+                match self.requests.command(self.document(item)?).await {
+                    // The next plan shows the obstacle.
+                    Err(Error::Rejected(..)) => continue,
+                    command => commands.push(command?),
+                }
+                sent.push(*item);
+            }
+            for (item, written) in sent.into_iter().zip(self.requests.propose_each(self.actor, commands).await?) {
+                let restored = RestoredObjects { module: item.module(), ids: vec![*item.id()] };
+                if is_done(&written) && progress.send(restored).await.is_err() {
+                    return Ok(());
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn document(&self, item: &PlanItem) -> Result<Draft, Error> {
+        let (versions, reason) = ((item.seen, item.to.unwrap_or(item.seen)), self.restore.reason.clone());
+        match item.subject {
+            UndoSubject::Record { id, .. } => self.requests.record_as_it_was(item.patient, id, versions, reason),
+            _ => self.requests.patient_as_it_was(item.patient, versions, reason),
+        }
+    }
+
+    /// Derives the request id from the items, so that a retry after a broken stream gets the first outcome.
+    fn request(&self, items: &[&PlanItem]) -> (RequestHeader, Vec<u8>) {
+        let mut canonical = self.restore.id.as_bytes().to_vec();
+        canonical.extend_from_slice(&self.round.to_be_bytes());
+        for item in items {
+            canonical.extend_from_slice(item.id());
+            canonical.extend_from_slice(&item.seen.to_be_bytes());
+        }
+        let mut id = [0; 16];
+        blake3::Hasher::new_derive_key("plantao 2026-12 request of a restore")
+            .update(&canonical)
+            .finalize_xof()
+            .fill(&mut id);
+        let limit = self.requests.consensus().cluster_time().millis().saturating_add(Envelope::LIFETIME_MS / 2);
+        let not_after = ClusterTime::saturating_from_millis(limit);
+        (RequestHeader { request_id: RequestId::from_bytes(id), not_after }, canonical)
+    }
+}
+
+fn is_done(written: &WriteResult) -> bool {
+    !matches!(written.outcome, Outcome::Rejected(_))
+}

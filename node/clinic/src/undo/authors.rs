@@ -1,0 +1,140 @@
+//! Names the authors of changes, and finds the author whom a name means.
+//!
+//! ```text
+//! a user of the web app         julia                       also found as centro/reception/julia
+//! a person named by a program   the id that the program gave
+//! a certificate                 centro/reception/balcao     also found as balcao, and by its whole identity
+//! ```
+
+use super::changed_objects;
+use crate::people::{PROFILE, Profile};
+use crate::pipeline::handle::{Error, Requests, role_of};
+use plantao_client::Id;
+use plantao_net::identity::{Identity, Scope};
+use plantao_node_rules::rows::{PersonRow, prefix};
+use plantao_node_rules::{ActorId, Sealed, UnitId, View, rows};
+use plantao_node_store::storage::scan::scan_rows;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Limit on the people named by programs whom one search decrypts. It equals the limit on web app users.
+const ASSERTED_MAX: usize = 20_000;
+
+/// Logins and names of certificates, by actor id. An author for whom the cluster has neither is missing.
+pub type Authors = BTreeMap<ActorId, String>;
+
+/// Returns the certificates that the cluster has recorded, by their actor id in the audit trail.
+pub(crate) fn certificates(view: &dyn View) -> Result<BTreeMap<ActorId, Identity>, Error> {
+    let identities = rows::certificates(view)?.into_iter().filter_map(|row| row.certificate.identity.parse().ok());
+    Ok(identities.map(|one: Identity| (ActorId::from_bytes(one.actor_id()), one)).collect())
+}
+
+/// Returns a short name such as `centro/reception/balcao` or `node/2`.
+pub(crate) fn short_name(identity: &Identity) -> String {
+    identity.to_string().splitn(4, '/').last().unwrap_or_default().trim_start_matches("unit/").to_owned()
+}
+
+impl Requests {
+    /// The names of these authors.
+    ///
+    /// # Errors
+    /// The rows cannot be read, or the node has no root key.
+    pub fn authors(&self, ids: impl Iterator<Item = ActorId>) -> Result<Authors, Error> {
+        let (certificates, mut authors) = (certificates(&**self.state())?, Authors::new());
+        for id in ids.collect::<BTreeSet<_>>() {
+            let name = match certificates.get(&id) {
+                Some(identity) => Some(short_name(identity)),
+                None => self.profile_of(id)?.map(|profile| profile.login),
+            };
+            authors.extend(name.map(|name| (id, name)));
+        }
+        Ok(authors)
+    }
+
+    /// The names of these authors as staff know them: a person's full name, or the name of a certificate.
+    ///
+    /// # Errors
+    /// As [`Requests::authors`].
+    pub fn author_names(&self, ids: impl Iterator<Item = ActorId>) -> Result<Authors, Error> {
+        let (mut names, mut programs) = (Authors::new(), Vec::new());
+        for id in ids.collect::<BTreeSet<_>>() {
+            match self.profile_of(id)? {
+                Some(profile) => drop(names.insert(id, profile.name)),
+                None => programs.push(id),
+            }
+        }
+        if !programs.is_empty() {
+            names.extend(self.authors(programs.into_iter())?);
+        }
+        Ok(names)
+    }
+
+    /// Everybody whom `name` can mean, each with the units in which they work. Blocks.
+    pub(super) fn find_authors(&self, cluster: &str, name: &str) -> Result<BTreeMap<ActorId, Vec<UnitId>>, Error> {
+        let (view, name) = (&**self.state(), name.trim().to_lowercase());
+        let certificates = certificates(view)?;
+        let (mut ids, mut identity) = (Vec::new(), None);
+        if let Ok(id) = name.parse::<Id>() {
+            ids.push(ActorId::from_bytes(*id.as_bytes()));
+        } else if name.contains("://") {
+            identity = name.parse::<Identity>().ok();
+        } else if let Some((place, login)) = name.rsplit_once('/') {
+            identity = format!("spiffe://{cluster}/unit/{name}").parse().ok();
+            // A login may have characters that the name of a certificate may not.
+            if let Ok(place) = format!("spiffe://{cluster}/unit/{place}/x").parse::<Identity>() {
+                let person = rows::person(view, self.person_id("login", login)?)?;
+                ids.extend(person.filter(|person| self.works_as(person, &place)).map(|person| person.id));
+            }
+        } else {
+            ids = self.people_called(&name)?;
+            if ids.is_empty() {
+                let is_called =
+                    |one: &Identity| matches!(one, Identity::Unit { name: own, .. } if own.as_str() == name);
+                ids.extend(certificates.iter().filter(|(_, one)| is_called(one)).map(|(id, _)| *id));
+            }
+        }
+        ids.extend(identity.as_ref().map(|one| ActorId::from_bytes(one.actor_id())));
+
+        let mut found = BTreeMap::new();
+        for id in ids {
+            let units = match (rows::person(view, id)?, certificates.get(&id)) {
+                (Some(person), _) => Some(person.units),
+                (None, Some(Identity::Unit { unit: Scope::Unit(slug), .. })) => {
+                    Some(Vec::from_iter(self.unit_of(slug.as_str()).ok()))
+                }
+                (None, Some(_)) => Some(Vec::new()),
+                // Only the audit trail knows a certificate that the cluster has not recorded.
+                (None, None) => match changed_objects::last_role_of(view, id)? {
+                    Some(actor) => Some(Vec::from_iter(actor.unit)),
+                    None => rows::asserted_name(view, id)?.map(|_| Vec::new()),
+                },
+            };
+            found.extend(units.map(|units| (id, units)));
+        }
+        Ok(found)
+    }
+
+    /// Returns the web app user with this login, and the people whom programs name by it.
+    fn people_called(&self, login: &str) -> Result<Vec<ActorId>, Error> {
+        let view = &**self.state();
+        let mut ids = Vec::from_iter(rows::person(view, self.person_id("login", login)?)?.map(|person| person.id));
+        for row in scan_rows::<Sealed>(view, prefix::ASSERTED_NAME).take(ASSERTED_MAX) {
+            let (id, sealed) = row.map(|(id, sealed)| (ActorId::from_bytes(id), sealed))?;
+            if self.decrypt_person::<Profile>(id, PROFILE, &sealed)?.login.to_lowercase() == login {
+                ids.push(id);
+            }
+        }
+        Ok(ids)
+    }
+
+    /// Whether the person has the role of `place`, and works in its unit.
+    fn works_as(&self, person: &PersonRow, place: &Identity) -> bool {
+        let Identity::Unit { unit, kind, .. } = place else { return false };
+        let works_there = match unit {
+            Scope::Unit(slug) => {
+                self.unit_of(slug.as_str()).is_ok_and(|unit| person.units.is_empty() || person.units.contains(&unit))
+            }
+            _ => person.units.is_empty(),
+        };
+        works_there && role_of(*kind).is_some_and(|role| person.duties().roles().contains(&role))
+    }
+}

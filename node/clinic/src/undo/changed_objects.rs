@@ -1,0 +1,141 @@
+//! Finds the objects that changed since a given time. The cost grows with the number of changes, not with the size of
+//! the clinic:
+//!
+//! ```text
+//! one booking or record       itself
+//! one patient                 the chart and the agenda of the patient
+//! else                        the audit trail, from its end back to the last write that is not after that time
+//! ```
+
+use super::scope::UndoScope;
+use crate::pipeline::handle::Error;
+use plantao_node_rules::base::view::Order;
+use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object};
+use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner, PAGE_ROWS_MAX, RecordCursor};
+use plantao_node_rules::{Actor, ActorId, ClusterTime, Interval, PatientId, View, ViewFault, rows};
+use plantao_text::Phrase;
+use std::collections::BTreeSet;
+
+/// Limit on the objects that one plan examines. A cluster of many units changes fewer in a day.
+pub(super) const OBJECTS_MAX: usize = 100_000;
+/// Limit on the audit entries that one plan reads. The scan takes seconds, so a mistyped year cannot use minutes of CPU time.
+const ENTRIES_MAX: usize = 2_000_000;
+
+/// Returns a superset of the objects that changed after `since`.
+pub(super) fn changed_objects(
+    view: &dyn View,
+    scope: &UndoScope,
+    since: ClusterTime,
+) -> Result<BTreeSet<Object>, Error> {
+    let mut objects = BTreeSet::new();
+    if let Some(id) = scope.appointment {
+        objects.insert(Object::Appointment(id));
+    } else if let Some(id) = scope.record {
+        objects.insert(Object::Record(id));
+    } else if let Some(patient) = scope.patient {
+        of_patient(view, scope, patient, &mut objects)?;
+    } else {
+        let (mut before, mut read) = (None, 0);
+        'trail: loop {
+            let page = rows::audit_newest(view, before, PAGE_ROWS_MAX)?;
+            read += page.len();
+            if read > ENTRIES_MAX {
+                return Err(too_many());
+            }
+            for (place, entry) in &page {
+                before = Some(*place);
+                // Only a write can end the scan, because reads carry the clock times of the nodes that served them.
+                if entry.request_id.is_some() && entry.at <= since {
+                    break 'trail;
+                }
+                if is_change(entry, scope) {
+                    objects.insert(entry.object);
+                }
+            }
+            if page.len() < PAGE_ROWS_MAX {
+                break;
+            }
+            check(&objects)?;
+        }
+    }
+    check(&objects)?;
+    objects.retain(|object| module_of(*object).is_some_and(|module| scope.has(module)));
+    Ok(objects)
+}
+
+/// Returns the role and unit with which `id` last acted, within the audit entries that a plan may read.
+pub(super) fn last_role_of(view: &dyn View, id: ActorId) -> Result<Option<Actor>, ViewFault> {
+    let mut before = None;
+    for _ in 0..ENTRIES_MAX / PAGE_ROWS_MAX {
+        let page = rows::audit_newest(view, before, PAGE_ROWS_MAX)?;
+        if let Some((_, entry)) = page.iter().find(|(_, entry)| entry.actor.id == id) {
+            return Ok(Some(entry.actor));
+        }
+        let Some((place, _)) = page.last() else { break };
+        before = Some(*place);
+    }
+    Ok(None)
+}
+
+fn check(objects: &BTreeSet<Object>) -> Result<(), Error> {
+    if objects.len() <= OBJECTS_MAX {
+        return Ok(());
+    }
+    Err(too_many())
+}
+
+fn too_many() -> Error {
+    Error::Invalid { field: "scope", why: Phrase("request-too-many-changes-after-choose-one") }
+}
+
+fn module_of(object: Object) -> Option<Module> {
+    match object {
+        Object::Appointment(_) => Some(Module::Agenda),
+        Object::Record(_) => Some(Module::Records),
+        Object::Patient(_) => Some(Module::Patients),
+        _ => None,
+    }
+}
+
+/// Whether an audit entry is a change within the scope. Most entries are reads, and a rejected request changed nothing.
+fn is_change(entry: &AuditEntry, scope: &UndoScope) -> bool {
+    !matches!(entry.action, Action::Read | Action::Review)
+        && entry.refusal == 0
+        // A booking that moved between units has an entry for each unit.
+        && scope.unit.is_none_or(|unit| entry.unit == Some(unit))
+        && scope.changed_by.is_none_or(|identity| entry.actor.id == identity)
+        && module_of(entry.object).is_some_and(|module| module == entry.module && scope.has(module))
+}
+
+fn of_patient(
+    view: &dyn View,
+    scope: &UndoScope,
+    patient: PatientId,
+    objects: &mut BTreeSet<Object>,
+) -> Result<(), ViewFault> {
+    objects.insert(Object::Patient(patient));
+    let mut after = None;
+    while scope.has(Module::Records) && objects.len() <= OBJECTS_MAX {
+        let page = rows::records_of_patient(view, patient, None, Order::Ascending, after, PAGE_ROWS_MAX)?;
+        objects.extend(page.iter().map(|(id, _)| Object::Record(*id)));
+        match page.last() {
+            Some((id, row)) if page.len() == PAGE_ROWS_MAX => {
+                after = Some(RecordCursor { authored_at: row.authored_at, record: *id });
+            }
+            _ => break,
+        }
+    }
+    let (of, always) = (AgendaOwner::Patient(patient), Interval { start: ClusterTime::MIN, end: ClusterTime::MAX });
+    let mut after = None;
+    while scope.has(Module::Agenda) && objects.len() <= OBJECTS_MAX {
+        let page = rows::agenda(view, of, always, AgendaFilter::All, after, PAGE_ROWS_MAX)?;
+        objects.extend(page.iter().map(|(id, _)| Object::Appointment(*id)));
+        match page.last() {
+            Some((id, row)) if page.len() == PAGE_ROWS_MAX => {
+                after = Some(AgendaCursor { start: row.slot.interval.start, appointment: *id });
+            }
+            _ => break,
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,181 @@
+//! The invented people of the demonstration, and what each of them can try.
+
+use super::agenda;
+use super::agenda::{Unit, WAITING};
+use super::fhir::Sandbox;
+use crate::printer::Printer;
+use anyhow::Context as _;
+use plantao_client::services::{Acting, LINEARIZABLE};
+use plantao_client::{Cluster, ConnectOptions, Id};
+use plantao_messages::say;
+use plantao_net::identity::{Kind, Scope};
+use plantao_net::time::unix_ms;
+use plantao_node_local::local_cluster::LocalCluster;
+use plantao_node_store::crypto::login_factors;
+use plantao_proto::public::v1;
+use plantao_text::Phrase;
+use std::time::SystemTime;
+
+pub(crate) const WEB_APP_IDENTITY: &str = "pagina";
+pub(crate) const PASSWORD: &str = "sexta de plantao";
+/// Login, name and role of those who sign in with the password alone.
+const STAFF: [(&str, &str, Kind); 3] = [
+    ("julia", "Júlia Prado", Kind::Reception),
+    ("eduardo", "Eduardo Rocha", Kind::Clinician),
+    ("helena", "Helena Almeida", Kind::Clinician),
+];
+
+/// The other roles, in the invented clinic. The manager comes first, because she confirms the others.
+const OFFICE: [(&str, &str, Kind); 5] = [
+    ("sonia", "Sônia Campos", Kind::Manager),
+    ("marcos", "Marcos Teles", Kind::Finance),
+    ("denise", "Denise Alves", Kind::Dpo),
+    ("artur", "Artur Mendes", Kind::Auditor),
+    ("tiago", "Tiago Farias", Kind::Operator),
+];
+/// This prefix plus a digit is a recovery code of each office user, so a visitor needs no authenticator app.
+pub(crate) const CODE: &str = "demo-codigo-";
+/// A fixed authenticator key, so that the demo can sign the office users in again in a cluster kept from an earlier run.
+const AUTHENTICATOR_KEY: &[u8; 20] = b"plantao demonstracao";
+
+pub(crate) struct Welcome {
+    /// One manager gets an invitation, which shows how an authenticator app is set up.
+    invitation: String,
+    /// `None` for an imported clinic.
+    today: Option<anyhow::Result<Sandbox>>,
+}
+
+impl Welcome {
+    pub(crate) fn sandbox(&self) -> Option<Sandbox> {
+        self.today.as_ref()?.as_ref().ok().cloned()
+    }
+
+    pub(crate) fn text(&self, address: &str, printer: &Printer) -> String {
+        let tasks = match &self.today {
+            None => String::new(),
+            Some(Err(error)) => say!(printer.lang, "demo-day-incomplete", why = printer.reason(error)),
+            Some(Ok(_)) => say!(printer.lang, "demo-tasks", patient = WAITING, code = CODE),
+        };
+        say!(
+            printer.lang,
+            "demo-logins",
+            password = PASSWORD,
+            invitation = format!("https://{address}/convite/{}", self.invitation),
+            tasks
+        )
+    }
+}
+
+/// Invites the people, or resets them. In the invented clinic they also fill today.
+pub(crate) async fn invite(cluster: &LocalCluster, is_invented: bool) -> anyhow::Result<Welcome> {
+    let (web_app, manager) =
+        (connect(cluster, WEB_APP_IDENTITY, Kind::Web)?, connect(cluster, "gerencia", Kind::Manager)?);
+    let read = Some(LINEARIZABLE);
+    let known = manager.list_people(v1::ListPeopleRequest { read }).await?.people;
+    let units = manager.list_units(v1::ListUnitsRequest { read, page: None }).await?.units;
+    let invite = async |(login, name, role): (&str, &str, Kind), second_person: &Cluster| {
+        let works_in = |unit: &&v1::Unit| match login {
+            "helena" if is_invented => unit.slug == "jardins",
+            // A cluster kept from an earlier run also has the units that the control room's load created.
+            _ => is_staff(role) && !unit.slug.starts_with("carga-"),
+        };
+        let request = v1::InvitePersonRequest {
+            login: login.into(),
+            name: name.into(),
+            role: role.to_string(),
+            unit_ids: units.iter().filter(works_in).map(|unit| unit.id.clone()).collect(),
+            ..Default::default()
+        };
+        let invited = match known.iter().find(|person| person.login == login) {
+            Some(person) => manager.reset(Id::from_wire(&person.id)?).await?,
+            None => manager.invite(request).await?,
+        };
+        if invited.person.state() == v1::PersonState::Unconfirmed {
+            let (person_id, change) = (invited.person.id, v1::PersonChange::Confirm.into());
+            second_person.manage_person(v1::ManagePersonRequest { person_id, change, ..Default::default() }).await?;
+        }
+        anyhow::Ok(invited.token)
+    };
+    let mut second_person = connect(cluster, "operador", Kind::Operator)?;
+    for person @ (login, _, role) in STAFF.into_iter().chain(OFFICE.into_iter().filter(|_| is_invented)) {
+        // Nobody could confirm a reset of the manager.
+        let is_active = |one: &v1::Person| one.login == login && one.state() == v1::PersonState::Active;
+        if role != Kind::Manager || !known.iter().any(is_active) {
+            web_app.enrol(enrolment(invite(person, &second_person).await?, role)).await?;
+        }
+        if role == Kind::Manager {
+            second_person = sign_in_with_code(&web_app, login).await?;
+        }
+    }
+    let invitation = invite(("renata", "Renata Lima", Kind::Manager), &second_person).await?;
+    let today = if is_invented { Some(Box::pin(fill_clinic(&web_app, &second_person, &units)).await) } else { None };
+    Ok(Welcome { invitation, today })
+}
+
+const fn is_staff(role: Kind) -> bool {
+    matches!(role, Kind::Reception | Kind::Clinician | Kind::Finance)
+}
+
+fn enrolment(token: String, role: Kind) -> v1::EnrolRequest {
+    let mut request = v1::EnrolRequest { token, password: PASSWORD.into(), ..Default::default() };
+    if !is_staff(role) {
+        request.authenticator_key = AUTHENTICATOR_KEY.to_vec().into();
+        request.code = login_factors::totp_code(&request.authenticator_key, unix_ms(SystemTime::now()));
+        request.recovery_codes = (0..8).map(|digit| format!("{CODE}{digit}")).collect();
+    }
+    request
+}
+
+/// Each code works once, so this tries the first recovery code, and then the authenticator's current and next code.
+async fn sign_in_with_code(web_app: &Cluster, login: &str) -> anyhow::Result<Cluster> {
+    let with = |code| {
+        web_app.sign_in(v1::SignInRequest {
+            login: login.into(),
+            code,
+            password: PASSWORD.into(),
+            ..Default::default()
+        })
+    };
+    let mut token = with(format!("{CODE}0")).await;
+    for ahead_ms in [0, 30_000] {
+        if token.is_err() {
+            token = with(login_factors::totp_code(AUTHENTICATOR_KEY, unix_ms(SystemTime::now()) + ahead_ms)).await;
+        }
+    }
+    Ok(web_app.acting_for(&Acting::Session { token: &token?, unit: "" })?)
+}
+
+async fn fill_clinic(web_app: &Cluster, manager: &Cluster, units: &[v1::Unit]) -> anyhow::Result<Sandbox> {
+    let sign_in = async |login: &str| {
+        let request = v1::SignInRequest { login: login.into(), password: PASSWORD.into(), ..Default::default() };
+        let token = web_app.sign_in(request).await?;
+        let session =
+            web_app.get_session(v1::GetSessionRequest { read: Some(LINEARIZABLE), token: token.clone() }).await?;
+        anyhow::Ok((token, session.person.unwrap_or_default().id))
+    };
+    let (reception, _) = sign_in("julia").await?;
+    let open = async |slug: &'static str, login: &str| {
+        let (token, person_id) = sign_in(login).await?;
+        let practitioner_id = agenda::practitioner_id(slug, 1);
+        manager.amend_person(v1::AmendPersonRequest { person_id, practitioner_id, ..Default::default() }).await?;
+        anyhow::Ok(Unit {
+            slug,
+            id: Id::from_wire(&units.iter().find(|unit| unit.slug == slug).context(Phrase("server-unit-missing"))?.id)?,
+            reception: web_app.acting_for(&Acting::Session { token: &reception, unit: slug })?,
+            clinician: web_app.acting_for(&Acting::Session { token: &token, unit: slug })?,
+        })
+    };
+    let centro = open("centro", "eduardo").await?;
+    agenda::fill(&centro, &open("jardins", "helena").await?).await?;
+    let officer = sign_in_with_code(web_app, "denise").await?;
+    let curious = web_app.acting_for(&Acting::Session { token: &reception, unit: "centro" })?;
+    super::privacy::fill(&officer, &curious).await?;
+    Sandbox::register(manager, &officer, centro.id).await
+}
+
+fn connect(cluster: &LocalCluster, name: &str, kind: Kind) -> anyhow::Result<Cluster> {
+    if !cluster.context(name).cert.exists() {
+        cluster.issue(name, Scope::Cluster, kind)?;
+    }
+    Ok(Cluster::open(&cluster.context(name), &ConnectOptions::default())?)
+}

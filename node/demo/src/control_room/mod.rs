@@ -1,0 +1,154 @@
+//! The control room: a web page on loopback whose buttons inject and repair faults in the demo's cluster, one at a time.
+//!
+//! ```text
+//! button ─► server ─► Board.order ─► Room::follow: the fault ─► writes flow again ─► all are read back ─► Board.events
+//! ```
+
+mod board;
+mod server;
+
+pub(super) use board::Guide;
+
+use super::figures::millis;
+use super::foreground::DemoParts;
+use super::printer::Printer;
+use super::scenarios::damage;
+use anyhow::{Context as _, ensure};
+use board::{Dashboard, Event, Fault, FaultOrder, Proof};
+use plantao_client::{Cluster, ConnectOptions};
+use plantao_messages::Lang;
+use plantao_node_local::local_cluster::checks::check_acknowledged;
+use plantao_node_local::local_cluster::load::{Load, LoadOptions, WriteMix};
+use plantao_node_local::local_cluster::{LocalCluster, Node};
+use plantao_text::Phrase;
+use rustix::process::{Pid, Signal, kill_process};
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
+
+const USUAL_PORT: u16 = 7_490;
+/// The load writes often enough to measure a pause to a tenth of a second.
+const LOAD: LoadOptions =
+    LoadOptions { work: WriteMix::Ordinary, every: Duration::from_millis(100), in_flight_max: 512 };
+/// This many writes after a change show that the cluster works. Fewer could have been in flight before the change.
+const WRITES_TO_CONFIRM: usize = 20;
+
+pub(super) struct ControlRoom {
+    board: Arc<Dashboard>,
+    client: Cluster,
+    /// Dropping the room aborts these tasks.
+    _tasks: JoinSet<()>,
+}
+
+impl ControlRoom {
+    pub(super) async fn open(cluster: &LocalCluster, lang: Lang, guide: Guide) -> anyhow::Result<Self> {
+        let port = super::web_apps::free_port(USUAL_PORT)?;
+        let listener =
+            TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await.context(Phrase("server-control-room-no-port"))?;
+        let (board, mut tasks) = (Arc::new(Dashboard::new(cluster, port, lang, guide)), JoinSet::new());
+        for node in Cluster::open(&cluster.context("operador"), &ConnectOptions::default())?.admin_nodes() {
+            tasks.spawn(Arc::clone(&board).watch(node.clone()));
+        }
+        tasks.spawn(server::serve(listener, Arc::clone(&board)));
+        Ok(Self { board, client: cluster.connect(&ConnectOptions::default())?, _tasks: tasks })
+    }
+
+    pub(super) fn address(&self) -> String {
+        self.board.address()
+    }
+
+    /// Carries out the waiting order. The load runs only while a browser watches, so a forgotten demo does not fill the disk.
+    pub(super) async fn run_pending_order(&self, cluster: &mut LocalCluster, stage: &mut DemoParts, printer: &Printer) {
+        let order = self.board.order();
+        let is_needed = order.is_some() || self.board.is_watched();
+        // The load cannot start without a majority. The next call tries again.
+        if is_needed
+            && self.board.load.get().is_none()
+            && let Ok(load) = Load::start(&self.client, &LOAD).await
+        {
+            self.board.load.get_or_init(|| load);
+        }
+        let Some(load) = self.board.load.get() else { return };
+        load.set_paused(!is_needed);
+        let Some(mut order) = order else { return };
+        let outcome = async {
+            load.acknowledged_after(Instant::now(), usize::from(!order.mends)).await?;
+            let (since, former_leader) = (Instant::now(), self.board.leader());
+            self.carry_out(&mut order, cluster, stage, printer).await?;
+            load.acknowledged_after(Instant::now(), WRITES_TO_CONFIRM).await?;
+            Ok(Proof { former_leader, ..self.prove(order, cluster, load, since).await? })
+        };
+        let outcome = outcome.await.map_err(|error: anyhow::Error| printer.reason(error));
+        self.board.finish(Event { order, outcome });
+    }
+
+    async fn carry_out(
+        &self,
+        order: &mut FaultOrder,
+        cluster: &mut LocalCluster,
+        stage: &mut DemoParts,
+        printer: &Printer,
+    ) -> anyhow::Result<()> {
+        let FaultOrder { fault, at, mends } = *order;
+        let node = cluster.nodes().get(at).context("there is no such node")?;
+        let web_app = stage.web_apps.iter_mut().find(|web_app| web_app.at == at);
+        match (fault, mends) {
+            (Fault::Plug, false) => {
+                cluster.kill(at).await?;
+                if let Some(web_app) = web_app {
+                    web_app.unplug().await?;
+                }
+            }
+            (Fault::Plug, true) => {
+                cluster.start(at).await?;
+                web_app.map_or(Ok(()), super::web_apps::WebApp::plug_in)?;
+            }
+            (Fault::Cut, false) => std::fs::write(stage.switches.file(node), [])?,
+            (Fault::Cut, true) => drop(std::fs::remove_file(stage.switches.file(node))),
+            (Fault::Hang, false) => signal(node, Signal::STOP)?,
+            (Fault::Hang, true) => signal(node, Signal::CONT)?,
+            (Fault::Rot, _) => {
+                let photographs = damage::DamageSetup::new(cluster, &self.client).await?;
+                order.at = photographs.at;
+                if mends {
+                    ensure!(photographs.repair().await?.is_whole(), "the proof finds no whole copy");
+                } else {
+                    photographs.damage_one().await?;
+                }
+            }
+        }
+        stage.switches.apply_files(cluster, printer)?;
+        if mends {
+            cluster.settle().await?;
+        }
+        Ok(())
+    }
+
+    /// Reads every confirmed write from each unit that can answer.
+    async fn prove(
+        &self,
+        order: FaultOrder,
+        cluster: &LocalCluster,
+        load: &Load,
+        since: Instant,
+    ) -> anyhow::Result<Proof> {
+        let ledger = load.ledger();
+        let (confirmed, mut readers) = (ledger.acknowledged.len() as u64, Vec::new());
+        let answers = |at| order.mends || order.fault == Fault::Rot || at != order.at;
+        for (at, node) in cluster.nodes().iter().enumerate().filter(|(at, node)| node.spec().keyed && answers(*at)) {
+            let only = self.client.only(&node.public()).context("a unit is not among the endpoints")?;
+            let found = check_acknowledged(&only, load.stage(), &ledger).await?.found;
+            ensure!(found == confirmed, "{} has only {found} of {confirmed} confirmed writes", node.name());
+            readers.push(at);
+        }
+        let pause_ms = millis(ledger.interruption(since).context("no write was confirmed")?.length());
+        Ok(Proof { former_leader: None, leader: self.board.next_leader(answers).await, pause_ms, confirmed, readers })
+    }
+}
+
+pub(super) fn signal(node: &Node, signal: Signal) -> anyhow::Result<()> {
+    let pid = node.pid().and_then(|pid| Pid::from_raw(pid.try_into().ok()?)).context("the node is not running")?;
+    Ok(kill_process(pid, signal)?)
+}

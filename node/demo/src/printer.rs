@@ -1,0 +1,151 @@
+//! The demo's output: results on standard output and progress on standard error, both in the visitor's language.
+
+use plantao_import::{ImportProgress, Phase};
+use plantao_messages::{Lang, decimal, say};
+use std::fmt::Display;
+use std::io::{IsTerminal, Write};
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+
+/// The minimum interval between progress updates on a terminal.
+const PROGRESS_PAUSE: Duration = Duration::from_millis(100);
+
+/// Prints the demo's output. A closed pipe is ignored, because the exit code and the figures also carry the results.
+#[derive(Debug)]
+pub(super) struct Printer {
+    terminal: bool,
+    shown: Mutex<ProgressThrottle>,
+    pub(super) lang: Lang,
+    /// Whether a control room shows the lines. The terminal then shows only how to begin.
+    pub(super) has_room: bool,
+    buffer: Mutex<String>,
+}
+
+/// The state that limits how often progress is printed.
+#[derive(Debug, Default)]
+struct ProgressThrottle {
+    /// The time of the last progress update.
+    at: Option<Instant>,
+    /// Whether the end of the phase was printed. The import reports the end twice: with its last line, and separately.
+    ended: bool,
+}
+
+impl Printer {
+    pub(super) fn new(lang: Lang) -> Self {
+        let terminal = std::io::stderr().is_terminal();
+        Self { terminal, shown: Mutex::default(), lang, has_room: false, buffer: Mutex::default() }
+    }
+
+    pub(super) fn line(&self, text: &str) {
+        match self.buffer.lock() {
+            Ok(mut buffer) if self.has_room => buffer.extend([text, "\n"]),
+            _ => Self::print(text),
+        }
+    }
+
+    pub(super) fn take_buffered_output(&self) -> String {
+        self.buffer.lock().map(|mut buffer| std::mem::take(&mut *buffer)).unwrap_or_default()
+    }
+
+    pub(super) fn print(text: &str) {
+        let mut out = std::io::stdout().lock();
+        let _ = writeln!(out, "{text}").and_then(|()| out.flush());
+    }
+
+    pub(super) fn step(&self, text: &str) {
+        self.line(&format!("\n== {text}"));
+    }
+
+    pub(super) fn detail(&self, text: &str) {
+        self.line(&format!("   {text}"));
+    }
+
+    /// Formats an error with its causes.
+    pub(super) fn reason(&self, error: impl Display) -> String {
+        self.lang.say(format_args!("{error:#}"))
+    }
+
+    /// Formats a duration as `2.41 s` or `2,41 s`, depending on the language.
+    pub(super) fn seconds(&self, duration: Duration) -> String {
+        format!("{} s", decimal(self.lang, duration.as_secs_f64(), 2))
+    }
+
+    /// Appends the duration `took` to `text`.
+    pub(super) fn timed(&self, text: &str, took: Duration) -> String {
+        say!(self.lang, "demo-timed", text, took = self.seconds(took))
+    }
+
+    /// Formats a number as `14,592` or `14.592`, depending on the language.
+    pub(super) fn format_number(&self, number: u64) -> String {
+        let (digits, mut text) = (number.to_string(), String::new());
+        for (at, digit) in digits.chars().enumerate() {
+            if at > 0 && (digits.len() - at).is_multiple_of(3) {
+                text.push(if self.lang == Lang::PtBr { '.' } else { ',' });
+            }
+            text.push(digit);
+        }
+        text
+    }
+
+    /// The callback for [`plantao_client::import::OnProgress`]. It updates one line on a terminal, and otherwise prints a line at
+    /// the end of each phase.
+    pub(super) fn progress(&self, what: &str, progress: ImportProgress) {
+        let ended = progress.done >= progress.total;
+        if self.has_room || !self.due(ended) {
+            return;
+        }
+        let [done, total, rate] =
+            [progress.done, progress.total, progress.rate as u64].map(|it| self.format_number(it));
+        let text = format!(
+            "   {}",
+            say!(self.lang, "demo-progress", what, phase = phase(self.lang, progress.phase), done, total, rate)
+        );
+        let mut out = std::io::stderr().lock();
+        let _ = match (self.terminal, ended) {
+            (true, false) => write!(out, "\r\x1b[2K{text}"),
+            (true, true) => write!(out, "\r\x1b[2K"),
+            (false, _) => writeln!(out, "{text}"),
+        }
+        .and_then(|()| out.flush());
+    }
+
+    fn due(&self, ended: bool) -> bool {
+        let Ok(mut shown) = self.shown.lock() else { return false };
+        if ended {
+            return !std::mem::replace(&mut shown.ended, true);
+        }
+        shown.ended = false;
+        if !self.terminal || shown.at.is_some_and(|at| at.elapsed() < PROGRESS_PAUSE) {
+            return false;
+        }
+        shown.at = Some(Instant::now());
+        true
+    }
+}
+
+fn phase(lang: Lang, phase: Phase) -> String {
+    match phase {
+        Phase::Organizations => say!(lang, "demo-units"),
+        Phase::Practitioners => say!(lang, "demo-professionals"),
+        Phase::Locations => say!(lang, "demo-rooms"),
+        Phase::Patients => say!(lang, "demo-patients"),
+        Phase::Records => say!(lang, "demo-records"),
+        Phase::Appointments => say!(lang, "demo-bookings"),
+        Phase::Images => say!(lang, "demo-images"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_are_formatted_for_the_language() {
+        let [portuguese, english] = [Lang::PtBr, Lang::En].map(Printer::new);
+        assert_eq!([&portuguese, &english].map(|it| it.seconds(Duration::from_millis(2_406))), ["2,41 s", "2.41 s"]);
+        for (number, text) in [(0, "0"), (999, "999"), (1_000, "1.000"), (14_592, "14.592"), (1_234_567, "1.234.567")] {
+            assert_eq!(portuguese.format_number(number), text);
+            assert_eq!(english.format_number(number), text.replace('.', ","));
+        }
+    }
+}

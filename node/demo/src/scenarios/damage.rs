@@ -1,0 +1,260 @@
+//! The demo scenarios in which one unit loses its chunk directory or has bits flipped in chunk files. No other part of the demo
+//! touches a node's files; this part does because it simulates a broken disk.
+
+use super::images::{ImageOutput, all_images};
+use crate::figures::{Damage, millis};
+use crate::name;
+use anyhow::Context;
+use futures_util::TryStreamExt;
+use futures_util::stream::{self, StreamExt};
+use plantao_client::Cluster;
+use plantao_client::services::LINEARIZABLE;
+use plantao_messages::say;
+use plantao_node_local::local_cluster::LocalCluster;
+use plantao_proto::public::v1;
+use plantao_text::{Phrase, text};
+use std::fs::{self, OpenOptions};
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+/// The time allowed for a unit to repair all its copies.
+const HEALED_MAX: Duration = Duration::from_secs(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// The number of chunk files that get a flipped bit.
+const DAMAGED_FILE_COUNT: usize = 10;
+/// The number of images that are checked concurrently.
+const AT_ONCE: usize = 4;
+/// The length of a chunk's file name, in hexadecimal digits.
+const NAME_CHARS: usize = 64;
+
+/// The state of one node's chunks, summed over all images.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct ChunkTotals {
+    chunks: u64,
+    good: u64,
+    bad: u64,
+    unknown: u64,
+    /// The number of images for which the node has no valid receipt.
+    unreceipted: u64,
+}
+
+impl ChunkTotals {
+    pub(crate) fn is_whole(&self) -> bool {
+        self.chunks > 0 && self.good == self.chunks && (self.bad, self.unknown, self.unreceipted) == (0, 0, 0)
+    }
+}
+
+/// Requests the proof of every image through `cluster`, and sums the results for `node`.
+async fn copies(client: &Cluster, images: &[v1::Image], node: u64) -> anyhow::Result<ChunkTotals> {
+    let asking: Vec<_> = images
+        .iter()
+        .map(|image| {
+            let image_id = image.id.clone();
+            async move { client.verify_image(v1::VerifyImageRequest { read: Some(LINEARIZABLE), image_id }).await }
+        })
+        .collect();
+    let answers: Vec<_> = stream::iter(asking).buffer_unordered(AT_ONCE).try_collect().await?;
+    let mut all = ChunkTotals::default();
+    for copy in answers.iter().flat_map(|answer| &answer.copies).filter(|copy| copy.node_id == node && copy.placed) {
+        all.chunks += u64::from(copy.chunks);
+        all.good += u64::from(copy.good);
+        all.bad += u64::from(copy.bad);
+        all.unknown += u64::from(copy.unknown);
+        all.unreceipted += u64::from(!copy.receipt);
+    }
+    Ok(all)
+}
+
+/// Polls until all of the node's copies are good or the timeout passes, and returns the last result.
+async fn wait_until_repaired(client: &Cluster, images: &[v1::Image], node: u64) -> anyhow::Result<ChunkTotals> {
+    let deadline = Instant::now() + HEALED_MAX;
+    loop {
+        let now = copies(client, images, node).await?;
+        if now.is_whole() || Instant::now() >= deadline {
+            return Ok(now);
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// The setup of a damage scenario: the last unit is damaged, and proofs are requested through the first unit.
+pub(crate) struct DamageSetup {
+    pub(crate) at: usize,
+    node: u64,
+    unit: String,
+    chunks: PathBuf,
+    prover: Cluster,
+    damaged: Cluster,
+    images: Vec<v1::Image>,
+}
+
+impl DamageSetup {
+    pub(crate) async fn new(cluster: &LocalCluster, client: &Cluster) -> anyhow::Result<Self> {
+        let keyed = |it: &&plantao_node_local::local_cluster::Node| it.spec().keyed;
+        let at = cluster.nodes().iter().rposition(|it| keyed(&it)).context("there is no unit")?;
+        let node = cluster.nodes().get(at).context("there is no unit")?;
+        let first = cluster.nodes().iter().find(keyed).context("there is no unit")?;
+        let through = |address: String| client.only(&address).context("a unit is not among the endpoints");
+        Ok(Self {
+            at,
+            node: node.id(),
+            unit: name(cluster, at)?,
+            chunks: node.data_dir().join("chunks"),
+            prover: through(first.public())?,
+            damaged: through(node.public())?,
+            images: all_images(client).await?,
+        })
+    }
+
+    /// Flips a bit in up to `files_max` chunk files. Returns the number of damaged files, and what the proof finds afterwards.
+    async fn flip_bits(&self, files_max: usize) -> anyhow::Result<(u64, ChunkTotals)> {
+        let files = chunk_files(&self.chunks)?;
+        let spread = files.iter().step_by((files.len() / files_max).max(1)).take(files_max);
+        let flipped = spread.map(|file| flip(file)).collect::<anyhow::Result<Vec<_>>>()?;
+        Ok((flipped.len() as u64, copies(&self.prover, &self.images, self.node).await?))
+    }
+
+    /// Damages one chunk of an image. A chunk's name does not show its owner, so a flip that the proof of the images misses is
+    /// undone, and the next file is tried.
+    pub(crate) async fn damage_one(&self) -> anyhow::Result<()> {
+        anyhow::ensure!(!self.images.is_empty(), Phrase("server-clinic-no-photograph"));
+        for file in chunk_files(&self.chunks)?.iter().take(2 * DAMAGED_FILE_COUNT) {
+            let before = count_quarantined(&self.chunks)?;
+            flip(file)?;
+            if copies(&self.prover, &self.images, self.node).await?.bad > 0 || count_quarantined(&self.chunks)? > before
+            {
+                return Ok(());
+            }
+            flip(file)?;
+        }
+        anyhow::bail!("the proof has not found the damage")
+    }
+
+    /// Reads every image through the damaged unit. The reads return correct bytes, and make the unit replace its bad copy.
+    pub(crate) async fn repair(&self) -> anyhow::Result<ChunkTotals> {
+        for image in &self.images {
+            let variants = [Some(v1::ImageVariant::Original), image.thumbnail.then_some(v1::ImageVariant::Thumbnail)];
+            for variant in variants.into_iter().flatten() {
+                let request = v1::ReadImageRequest {
+                    read: Some(LINEARIZABLE),
+                    image_id: image.id.clone(),
+                    variant: variant.into(),
+                    ..v1::ReadImageRequest::default()
+                };
+                self.damaged.read_image(request, |_| Ok(())).await?;
+            }
+        }
+        Box::pin(wait_until_repaired(&self.prover, &self.images, self.node)).await
+    }
+}
+
+/// Removes a stopped unit's chunk directory, and waits until the unit has fetched all chunks again.
+pub(super) async fn lose_directory(
+    cluster: &mut LocalCluster,
+    client: &Cluster,
+    account: &mut ImageOutput<'_>,
+) -> anyhow::Result<()> {
+    let stage = DamageSetup::new(cluster, client).await?;
+    let (unit, printer) = (stage.unit.clone(), account.printer);
+    printer.step(&say!(printer.lang, "demo-directory-step", node = unit));
+    cluster.stop(stage.at).await?;
+    let files = chunk_files(&stage.chunks)?.len() as u64;
+    fs::remove_dir_all(&stage.chunks)
+        .with_context(|| text!("server-cannot-remove", chunks = stage.chunks.display()))?;
+    cluster.start(stage.at).await?;
+    cluster.settle().await?;
+    let started_at = Instant::now();
+    let now = Box::pin(wait_until_repaired(&stage.prover, &stage.images, stage.node)).await?;
+    let took = started_at.elapsed();
+    let [lost, good, chunks] = [files, now.good, now.chunks].map(|count| printer.format_number(count));
+    let text =
+        printer.timed(&say!(printer.lang, "demo-directory-healed", node = unit, files = lost, good, chunks), took);
+    printer.detail(&text);
+    account.figures.claim("lost_directory_healed", files > 0 && now.is_whole(), text);
+    account.found.lost_directory =
+        Some(Damage { node: unit, files, found: files, set_aside: 0, healed: now.good, healed_ms: millis(took) });
+    Ok(())
+}
+
+/// Flips a bit in ten chunk files of a running unit. The proof finds them, and the unit quarantines and replaces them.
+pub(super) async fn corrupt_chunks(
+    cluster: &LocalCluster,
+    client: &Cluster,
+    account: &mut ImageOutput<'_>,
+) -> anyhow::Result<()> {
+    let stage = DamageSetup::new(cluster, client).await?;
+    let (unit, printer) = (stage.unit.clone(), account.printer);
+    printer.step(&say!(printer.lang, "demo-rot-step", files = DAMAGED_FILE_COUNT, node = unit));
+    // Start with only good copies, so that any damage found later comes from this scenario.
+    let before = Box::pin(wait_until_repaired(&stage.prover, &stage.images, stage.node)).await?;
+    let aside_before = count_quarantined(&stage.chunks)?;
+    let (count, rotten) = stage.flip_bits(DAMAGED_FILE_COUNT).await?;
+    let started_at = Instant::now();
+    let now = stage.repair().await?;
+    let took = started_at.elapsed();
+    let set_aside = count_quarantined(&stage.chunks)?.saturating_sub(aside_before);
+    let [good, chunks] = [now.good, now.chunks].map(|count| printer.format_number(count));
+    let text = printer.timed(
+        &say!(
+            printer.lang,
+            "demo-rot-healed",
+            flipped = count,
+            node = unit,
+            found = rotten.bad,
+            quarantined = set_aside,
+            good,
+            chunks
+        ),
+        took,
+    );
+    printer.detail(&text);
+    let holds = before.is_whole() && count > 0 && set_aside >= count && now.is_whole();
+    account.figures.claim("rot_found_and_healed", holds, text);
+    account.found.rot = Some(Damage {
+        node: unit,
+        files: count,
+        found: rotten.bad,
+        set_aside,
+        healed: now.good,
+        healed_ms: millis(took),
+    });
+    Ok(())
+}
+
+/// Lists all chunk files of a directory, in order.
+fn chunk_files(chunks: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    let entries = |directory: &Path| -> anyhow::Result<Vec<PathBuf>> {
+        let entries =
+            fs::read_dir(directory).with_context(|| text!("system-cannot-read", path = directory.display()))?;
+        Ok(entries.collect::<std::io::Result<Vec<_>>>()?.iter().map(fs::DirEntry::path).collect())
+    };
+    let named = |path: &Path, length: usize| path.file_name().is_some_and(|name| name.len() == length);
+    let mut files = Vec::new();
+    for part in entries(chunks)?.into_iter().filter(|path| named(path, 2) && path.is_dir()) {
+        files.extend(entries(&part)?.into_iter().filter(|path| named(path, NAME_CHARS)));
+    }
+    files.sort();
+    Ok(files)
+}
+
+/// Counts the bad copies that the node has quarantined.
+fn count_quarantined(chunks: &Path) -> anyhow::Result<u64> {
+    match fs::read_dir(chunks.join("quarantine")) {
+        Ok(entries) => Ok(entries.count() as u64),
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(0),
+        Err(error) => Err(error).context(Phrase("server-cannot-read-quarantine")),
+    }
+}
+
+/// Flips one bit in the middle of a file.
+fn flip(file: &Path) -> anyhow::Result<()> {
+    let told = || format!("cannot change {}", file.display());
+    let open = OpenOptions::new().read(true).write(true).open(file).with_context(told)?;
+    let middle = open.metadata().with_context(told)?.len() / 2;
+    let mut byte = [0];
+    open.read_exact_at(&mut byte, middle).with_context(told)?;
+    byte[0] ^= 1;
+    open.write_all_at(&byte, middle).with_context(told)?;
+    open.sync_all().with_context(told)
+}

@@ -1,0 +1,48 @@
+//! The erasure lists that a restore has found, in heads and in files.
+
+use super::error::ReadError;
+use plantao_net::archive::{ErasedKey, ErasureList, PublicKey};
+use plantao_node_clinic::privacy::by_key;
+use plantao_node_rules::{ClusterId, ClusterTime, KeyId};
+use std::collections::BTreeMap;
+
+/// The union of all erasure lists.
+#[derive(Clone, Default, Debug)]
+pub struct ErasureLists {
+    /// Erasures that the cluster's key has signed. A restore erases these patients.
+    pub verified: BTreeMap<KeyId, ClusterTime>,
+    /// Erasures that are unsigned, or signed by another key. A restore hides these patients.
+    pub doubted: BTreeMap<KeyId, ClusterTime>,
+    /// The time up to which the verified lists are complete.
+    pub until_ms: i64,
+}
+
+impl ErasureLists {
+    /// Adds a list that is complete up to `until_ms`.
+    pub fn add_verified(&mut self, keys: &[ErasedKey], until_ms: i64) {
+        self.verified.extend(by_key(keys));
+        self.until_ms = self.until_ms.max(until_ms);
+    }
+
+    pub(super) fn add_doubted(&mut self, keys: &[ErasedKey]) {
+        self.doubted.extend(by_key(keys));
+    }
+
+    /// Adds an erasure list from a file, and returns whether `network_key` has signed it.
+    ///
+    /// # Errors
+    /// The file is not an erasure list of this cluster.
+    pub fn add_file(&mut self, file: &[u8], cluster: ClusterId, cluster_key: &PublicKey) -> Result<bool, ReadError> {
+        let list = ErasureList::parse(file).ok_or(ReadError::NoErasureList)?;
+        if list.cluster_id.as_bytes() != cluster.as_bytes() {
+            return Err(ReadError::ForeignErasureList);
+        }
+        let is_verified = list.is_signed_by(cluster_key);
+        if is_verified {
+            self.add_verified(&list.keys, list.until_ms)
+        } else {
+            self.add_doubted(&list.keys)
+        }
+        Ok(is_verified)
+    }
+}

@@ -1,0 +1,40 @@
+//! Derives the lineage in archive heads from the recoveries in the rows. Every node of a timeline has the same rows, so all nodes
+//! write the same lineage, at any format level.
+
+use plantao_net::archive::{Fork, TimelineId};
+use plantao_node_rules::base::digest;
+use plantao_node_rules::command::Tag;
+use plantao_node_rules::ops::backup::reason_of_restore;
+use plantao_node_rules::recovery::{ClusterRow, RecoveryRow};
+
+/// Returns the forks that led to `incarnation`. The list is empty until the node has applied the last of them.
+pub(super) fn lineage_of(cluster: &ClusterRow, incarnation: u32) -> Vec<Fork> {
+    let recoveries = cluster.recoveries.iter().flatten().filter(|_| cluster.incarnation() == incarnation);
+    recoveries.map(fork_of).collect()
+}
+
+/// The timeline's id does not depend on the recovery's kept nodes, because a later restore adds its own node to them.
+fn fork_of(RecoveryRow { recovery, at, .. }: &RecoveryRow) -> Fork {
+    let (incarnation, index, at_ms) = (recovery.incarnation, recovery.last_index, at.millis());
+    let unique = [&recovery.reason.0[..], &incarnation.to_be_bytes(), &index.to_be_bytes(), &at_ms.to_be_bytes()];
+    Fork {
+        timeline: TimelineId::of(&unique.concat()),
+        incarnation,
+        index,
+        at_ms,
+        parent_last_index: known_index(recovery.reason),
+    }
+}
+
+/// Returns the tag of a restore that read its parent timeline up to log index `known`. `random` makes the new timeline unique.
+pub fn tag_of_restore(known: u64, random: [u8; 8]) -> Tag {
+    let bytes = [known.to_be_bytes(), random].concat();
+    reason_of_restore(std::array::from_fn(|at| bytes[at]))
+}
+
+/// The inverse of [`tag_of_restore`]. Some stored restores share one fixed tag, which holds no index.
+fn known_index(tag: Tag) -> Option<u64> {
+    let known = u64::from_be_bytes(std::array::from_fn(|at| tag.0[16 + at]));
+    let is_ours = tag == tag_of_restore(known, std::array::from_fn(|at| tag.0[24 + at]));
+    (is_ours && tag.0 != digest::of_bytes(b"restored from an archive")).then_some(known)
+}

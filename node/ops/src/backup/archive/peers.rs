@@ -1,0 +1,183 @@
+//! `plantao.peer.v1.ArchiveService`, both ends: grants for nodes without the root key, and files for another node's drill.
+
+use super::sender::ArchiveSender;
+use bytes::Bytes;
+use futures_util::stream::BoxStream;
+use futures_util::{StreamExt as _, TryStreamExt as _};
+use plantao_client::Id;
+use plantao_client::services::receive_file;
+use plantao_net::archive;
+use plantao_net::archive::{ArchiveGrant, ArchiveSource, Catalog, PublicKey, SignedGrant};
+use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_raft::consensus::LocalIdentity;
+use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
+use plantao_node_raft::transport::{Lane, PeerChannels};
+use plantao_proto::peer::v1 as wire;
+use plantao_proto::peer::v1::archive_service_client::ArchiveServiceClient;
+use plantao_proto::rpc::peer::ArchiveService;
+use std::time::Duration;
+use tokio::time::timeout;
+use tonic::transport::Channel;
+use tonic::{Request, Response, Status};
+
+const GRANT_TIME_MAX: Duration = Duration::from_secs(3);
+const FLUSH_TIME_MAX: Duration = Duration::from_secs(10);
+
+/// A client for the archives of the other nodes. Cheap to clone.
+#[derive(Clone)]
+pub struct ArchivePeers {
+    requests: Requests,
+    cluster_name: String,
+    own_identity: LocalIdentity,
+    channels: PeerChannels,
+}
+
+/// A client for one other node's archive.
+pub struct PeerArchive {
+    node: u64,
+    client: ArchiveServiceClient<Channel>,
+    header: Option<wire::PeerHeader>,
+}
+
+impl ArchivePeers {
+    /// Creates the client of node `own_identity` in the cluster named `cluster_name`.
+    pub fn new(requests: Requests, cluster_name: String, own_identity: LocalIdentity, channels: PeerChannels) -> Self {
+        Self { requests, cluster_name, own_identity, channels }
+    }
+
+    /// Returns the grant for this node's key after `rotations` key rotations. A node with the root key signs the grant itself.
+    /// Any other node gets it from the first unit that answers.
+    pub(super) async fn grant(&self, key: PublicKey, rotations: usize) -> Option<SignedGrant> {
+        if let Some((grant, _)) =
+            self.sign_grant(self.own_identity.node, key).filter(|(_, signed_after)| *signed_after as usize == rotations)
+        {
+            return Some(grant);
+        }
+        // Only units are asked, because any other node could name its own key as the recipient.
+        for (_, mut peer) in self.peer_archives().into_iter().filter(|(keyed, _)| *keyed).collect::<Vec<_>>() {
+            let request = wire::GetGrantRequest { header: peer.header, node_key: key.0.to_vec().into() };
+            if let Ok(Ok(answer)) = timeout(GRANT_TIME_MAX, peer.client.get_grant(request)).await
+                && let Some(grant) = SignedGrant::parse(&answer.get_ref().grant)
+                && (grant.node, grant.node_key, answer.get_ref().rotations as usize)
+                    == (self.own_identity.node, key, rotations)
+            {
+                return Some(grant);
+            }
+        }
+        None
+    }
+
+    /// Returns the archive of the first node that answers. Off-site nodes are asked first, because they survive a disaster.
+    pub async fn first_peer_archive(&self) -> Option<(Catalog, PeerArchive)> {
+        let mut peer_archives = self.peer_archives();
+        peer_archives.sort_by_key(|(keyed, _)| *keyed);
+        for (_, mut peer) in peer_archives {
+            let request = wire::GetHeadRequest { header: peer.header.clone() };
+            if let Ok(Ok(answer)) = timeout(FLUSH_TIME_MAX * 2, peer.client.get_head(request)).await
+                && let Ok(catalog) = Catalog::load(&peer, &answer.get_ref().series, &answer.get_ref().head).await
+            {
+                return Some((catalog, peer));
+            }
+        }
+        None
+    }
+
+    /// Signs a grant for `node_key`. Also returns the number of rotations that led to the signing key.
+    fn sign_grant(&self, node: u64, node_key: PublicKey) -> Option<(SignedGrant, u32)> {
+        let keys = self.requests.signing_keys().ok()?;
+        let rotations = self.requests.rotations_until(&keys.signer().public()).ok()?;
+        let grant = ArchiveGrant {
+            cluster: self.cluster_name.clone(),
+            cluster_id: Id::from_bytes(*self.own_identity.cluster.as_bytes()),
+            cluster_key: keys.signer().public(),
+            recipient: keys.recipient(),
+            node,
+            node_key,
+        };
+        Some((grant.sign(keys.signer()), rotations))
+    }
+
+    /// Returns a client for each other member, with whether that member may have the root key.
+    fn peer_archives(&self) -> Vec<(bool, PeerArchive)> {
+        let peer_archives =
+            self.requests.consensus().status().members.into_iter().filter(|other| other.id != self.own_identity.node);
+        let connect = peer_archives.filter_map(|other| {
+            let client = ArchiveServiceClient::new(
+                self.channels.channel(other.id, &other.member.peer_address, Lane::Capped).ok()?,
+            );
+            Some((
+                other.member.keyed,
+                PeerArchive { node: other.id, client, header: Some(self.own_identity.header(other.id)) },
+            ))
+        });
+        connect.collect()
+    }
+}
+
+#[tonic::async_trait]
+impl ArchiveSource for PeerArchive {
+    async fn read(&self, path: &str) -> Result<Option<Bytes>, archive::Error> {
+        let request = wire::ReadFileRequest { header: self.header.clone(), path: path.to_owned() };
+        let call = async { Ok(self.client.clone().read_file(request).await?.into_inner().map_ok(|piece| piece.piece)) };
+        receive_file(call).await.map_err(|status| archive::Error::Io {
+            path: format!("{path} (node {})", self.node),
+            source: std::io::Error::other(status.message().to_owned()),
+        })
+    }
+}
+
+/// Serves `ArchiveService` to the nodes that the `PeerAuthorizer` admits.
+#[derive(Clone)]
+pub struct PeerArchiveService {
+    authorizer: PeerAuthorizer,
+    peers: ArchivePeers,
+    sender: ArchiveSender,
+}
+
+impl PeerArchiveService {
+    pub fn new(authorizer: PeerAuthorizer, peers: ArchivePeers, sender: ArchiveSender) -> Self {
+        Self { authorizer, peers, sender }
+    }
+}
+
+impl ArchiveService for PeerArchiveService {
+    async fn get_grant(
+        &self,
+        request: Request<wire::GetGrantRequest>,
+    ) -> Result<Response<wire::GetGrantResponse>, Status> {
+        let node = self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        let key = request
+            .get_ref()
+            .node_key
+            .as_ref()
+            .try_into()
+            .map_err(|_| Status::invalid_argument("a key has 32 bytes"))?;
+        let (grant, rotations) = self
+            .peers
+            .sign_grant(node, PublicKey(key))
+            .ok_or_else(|| Status::unavailable("this node has no root key"))?;
+        Ok(Response::new(wire::GetGrantResponse { grant: grant.text(), rotations }))
+    }
+
+    async fn get_head(
+        &self,
+        request: Request<wire::GetHeadRequest>,
+    ) -> Result<Response<wire::GetHeadResponse>, Status> {
+        self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        self.sender.archiver().flush(FLUSH_TIME_MAX).await;
+        let head =
+            self.sender.archiver().status().head.ok_or_else(|| Status::unavailable("this node has no archive"))?;
+        Ok(Response::new(wire::GetHeadResponse { series: head.series(), head: head.path() }))
+    }
+
+    type ReadFileStream = BoxStream<'static, Result<wire::ReadFileResponse, Status>>;
+
+    async fn read_file(
+        &self,
+        request: Request<wire::ReadFileRequest>,
+    ) -> Result<Response<Self::ReadFileStream>, Status> {
+        let node = self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        let pieces = self.sender.send(request.into_inner().path, Some(node));
+        Ok(Response::new(pieces.map_ok(|piece| wire::ReadFileResponse { piece }).boxed()))
+    }
+}

@@ -1,0 +1,299 @@
+//! Rebuilds the rows at a given time. It installs the newest intact snapshot before that time, and then applies the log
+//! entries with `domain::apply`.
+//!
+//! ```text
+//! choose the period ─► install a snapshot ─► apply log files, compare with the node's totals ─► put the keys back ─► erase
+//! ```
+//! If a file is damaged, the replay uses another node's file or an older snapshot.
+
+use super::content::{LogFile, RowTotals, RowsFile};
+use super::error::ReadError;
+use super::patient_keys;
+use super::sources::{ArchiveSources, ListedArchiveFile};
+use plantao_net::archive::{Catalog, FileKind};
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_rules::base::codec;
+use plantao_node_rules::base::view::Row;
+use plantao_node_rules::ops::upgrade;
+use plantao_node_rules::ops::upgrade::LEVEL_NEWEST;
+use plantao_node_rules::security::privacy;
+use plantao_node_rules::{ClusterId, ClusterTime, LogId, NodeId, Overlay, rows};
+use plantao_node_store::crypto::{StorageCipher, StorageKey};
+use plantao_node_store::storage::snapshot::SnapshotStore;
+use plantao_node_store::storage::state::checkpoint::StateOwner;
+use plantao_node_store::storage::state::{EngineKind, EntryId, RowSource, StateBatch, StateMeta, StateStore, digest};
+use plantao_node_store::storage::{open_state, state};
+use plantao_text::text;
+use std::path::Path;
+use std::sync::Arc;
+
+/// Entries per applied batch, the same limit as in a running node.
+const BATCH_ENTRIES_MAX: usize = 512;
+
+/// The point at which a replay ended. The store is one index further, because putting the keys back is applied as one more entry.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ReplayResult {
+    /// The last replayed entry.
+    pub last: LogId,
+    /// The time of the last change.
+    pub time: ClusterTime,
+    /// The number of replayed patients who have no key: they were erased later, or their key is lost.
+    pub erased_patients: u64,
+    /// The number of those patients whose key is lost.
+    pub lost_keys: u64,
+    /// The last log index that the sources have of the replayed timeline, regardless of the requested time.
+    pub known_index: u64,
+}
+
+/// Creates an empty store, encrypted with a key that is lost when the process exits.
+///
+/// # Errors
+/// The directory cannot be used.
+pub fn scratch_state(
+    directory: &Path,
+    cluster: ClusterId,
+) -> Result<Arc<dyn StateStore>, Box<dyn std::error::Error + Send + Sync>> {
+    let owner = StateOwner { cluster, incarnation: 1, node: NodeId(1) };
+    let seal = Arc::new(StorageCipher::new(StorageKey::generate(&SystemEntropy), cluster, owner.node, &SystemEntropy));
+    let snapshots = SnapshotStore::open(&directory.join("snapshots"), seal.clone())?;
+    let options =
+        open_state::StateOptions { dir: directory.join("state"), owner, engine: EngineKind::Fjall, cipher: seal };
+    Ok(open_state::open(&options, &snapshots)?.store)
+}
+
+/// Fills an empty store with the rows at `at_ms`, or with the newest rows. Records any loss in `sources`. `on_file` receives the
+/// number of files read so far. Blocks.
+///
+/// # Errors
+/// The archive does not cover that time, or has no intact snapshot for it.
+pub fn replay(
+    sources: &ArchiveSources,
+    at_ms: Option<i64>,
+    store: &dyn StateStore,
+    on_file: &dyn Fn(u64),
+) -> Result<ReplayResult, ReadError> {
+    let (catalogs, last) = choose_timeline(sources, at_ms)?;
+    let at_ms = at_ms.unwrap_or(i64::MAX);
+    let mut replay = Replay {
+        sources,
+        store,
+        at_ms,
+        digest_delta: digest::EMPTY,
+        replaced_delta: digest::EMPTY,
+        unreadable: Vec::new(),
+        files: 0,
+        on_file,
+    };
+    replay.install_snapshot(catalogs)?;
+    if !replay.apply_log(catalogs, last)? {
+        let index = store.meta().applied.unwrap_or_default().index;
+        let time = plantao_net::time::format_rfc3339(store.meta().last_time).unwrap_or_default();
+        sources.record_loss(replay.unreadable.drain(..));
+        sources.record_loss([text!("request-changes-after", time, index)]);
+    }
+    let (meta, (erased, lost_keys)) = (store.meta(), replay.restore_keys(catalogs)?);
+    let EntryId { term, index, .. } = meta.applied.unwrap_or_default();
+    if upgrade::level(&store)? > LEVEL_NEWEST {
+        return Err(ReadError::Diverged { index });
+    }
+    Ok(ReplayResult {
+        last: LogId { term, index },
+        time: ClusterTime::saturating_from_millis(meta.last_time),
+        erased_patients: erased + lost_keys,
+        lost_keys,
+        known_index: catalogs
+            .iter()
+            .filter_map(|catalog| catalog.files.keys().map(|name| name.last).max())
+            .fold(index, u64::max),
+    })
+}
+
+/// Finds the newest timeline that covers `at_ms`, among the restored one and its ancestors. Returns its catalogs, and the last
+/// log index of the covering period.
+fn choose_timeline(sources: &ArchiveSources, at_ms: Option<i64>) -> Result<(&[Catalog], u64), ReadError> {
+    let mut all = Vec::new();
+    for (timeline, periods) in sources.ancestry() {
+        match periods.iter().rfind(|period| at_ms.is_none_or(|at_ms| (period.from_ms..=period.to_ms).contains(&at_ms)))
+        {
+            Some(period) => return Ok((&timeline.catalogs, period.last)),
+            None => all.extend(periods),
+        }
+    }
+    all.sort_by_key(|period| period.from_ms);
+    Err(match at_ms.filter(|_| !all.is_empty()) {
+        Some(at_ms) => ReadError::NotCovered { at_ms, periods: all },
+        None => ReadError::NoSnapshot(sources.damaged_files()),
+    })
+}
+
+struct Replay<'a> {
+    sources: &'a ArchiveSources,
+    store: &'a dyn StateStore,
+    at_ms: i64,
+    /// The change to the content digest if every placeholder seen so far became its key again.
+    digest_delta: [u8; 32],
+    /// The part of `digest_delta` that comes from placeholders which an erasure or a rotation has since replaced.
+    replaced_delta: [u8; 32],
+    unreadable: Vec<String>,
+    files: u64,
+    on_file: &'a dyn Fn(u64),
+}
+
+impl Replay<'_> {
+    fn read<T: for<'b> minicbor::Decode<'b, ()>>(
+        &mut self,
+        file: &ListedArchiveFile<'_>,
+    ) -> Result<Option<T>, ReadError> {
+        let content = self.sources.read(file)?;
+        self.unreadable.extend(content.is_none().then(|| file.path()));
+        self.files += 1;
+        (self.on_file)(self.files);
+        Ok(content)
+    }
+
+    fn install_snapshot(&mut self, catalogs: &[Catalog]) -> Result<(), ReadError> {
+        let mut snapshots: Vec<Vec<ListedArchiveFile<'_>>> = Vec::new();
+        for catalog in catalogs {
+            let parts: Vec<_> = ListedArchiveFile::all_of(catalog, FileKind::Snapshot)
+                .filter(|part| part.name.time_ms <= self.at_ms)
+                .collect();
+            snapshots.extend(parts.chunk_by(|a, b| a.name.last == b.name.last).map(<[_]>::to_vec));
+        }
+        snapshots.sort_by_key(|parts| std::cmp::Reverse(parts[0].name.last));
+        for parts in snapshots {
+            let last = parts[parts.len() - 1];
+            let Some(end) = self.read::<RowsFile>(&last)?.and_then(|file| file.end) else { continue };
+            let meta = StateMeta {
+                applied: Some(EntryId { term: end.term, node: 0, index: last.name.last }),
+                rows: end.totals.rows,
+                content: end.totals.content,
+                last_time: last.name.time_ms,
+                ..StateMeta::default()
+            };
+            let store = self.store;
+            let mut rows = SnapshotRows { replay: self, parts: parts.into_iter(), failure: None };
+            match (store.install(&meta, &mut rows), rows.failure) {
+                (_, Some(failure)) => return Err(failure),
+                (Err(state::Error::SnapshotMismatch), None) => continue,
+                (installed, None) => installed?,
+            }
+            for gain in rows::key_rows(&store)?.iter().filter_map(|(key, value)| patient_keys::digest_delta(key, value))
+            {
+                digest::merge(&mut self.digest_delta, &gain);
+            }
+            return Ok(());
+        }
+        Err(ReadError::NoSnapshot(std::mem::take(&mut self.unreadable)))
+    }
+
+    /// Applies the log files. Returns whether the replay reached the requested time or the index `last`.
+    fn apply_log(&mut self, catalogs: &[Catalog], last: u64) -> Result<bool, ReadError> {
+        let mut files: Vec<ListedArchiveFile<'_>> =
+            catalogs.iter().flat_map(|one| ListedArchiveFile::all_of(one, FileKind::Log)).collect();
+        files.sort_by_key(|file| file.name.first);
+        for file in files {
+            if (file.name.first..=file.name.last).contains(&self.next_index())
+                && let Some(content) = self.read(&file)?
+                && !self.apply_file(file.name.first, &content)?
+            {
+                return Ok(true);
+            }
+        }
+        Ok(self.next_index() > last)
+    }
+
+    fn next_index(&self) -> u64 {
+        self.store.meta().applied.map_or(0, |entry| entry.index + 1)
+    }
+
+    /// Applies one log file. Returns whether none of its entries is after the requested time.
+    fn apply_file(&mut self, first: u64, file: &LogFile) -> Result<bool, ReadError> {
+        let next = self.next_index();
+        let new = (first..).zip(&file.entries).filter(|(index, _)| *index >= next);
+        let is_later = |envelope| codec::stamped_at(envelope).is_ok_and(|at| at.millis() > self.at_ms);
+        let wanted: Vec<_> = new.clone().take_while(|(_, entry)| !is_later(&entry.envelope)).collect();
+        for group in wanted.chunks(BATCH_ENTRIES_MAX) {
+            let mut batch = StateBatch { last_time: self.store.meta().last_time, ..StateBatch::default() };
+            let mut overlay = Overlay::new(self.store);
+            for &(index, entry) in group {
+                batch.applied = EntryId { term: entry.term, node: 0, index };
+                if entry.envelope.is_empty() {
+                    continue;
+                }
+                let mut envelope =
+                    codec::decode_envelope(&entry.envelope).map_err(|_| ReadError::Diverged { index })?;
+                // As in the state machine, cluster time never goes back.
+                batch.last_time = batch.last_time.max(envelope.proposed_at.millis());
+                envelope.proposed_at = ClusterTime::saturating_from_millis(batch.last_time);
+                overlay
+                    .write(plantao_node_rules::apply(&overlay, LogId { term: entry.term, index }, &envelope)?.changes);
+            }
+            batch.changes = overlay.into_changes();
+            for (key, value) in batch.changes.iter().filter(|(key, _)| patient_keys::is_destroyable(key)) {
+                for (sum, value) in [(&mut self.replaced_delta, &self.store.get(key)?), (&mut self.digest_delta, value)]
+                {
+                    let gain = value.as_ref().and_then(|value| patient_keys::digest_delta(key, value));
+                    digest::merge(sum, &gain.unwrap_or(digest::EMPTY));
+                }
+            }
+            self.store.apply(batch)?;
+        }
+        let is_whole = wanted.len() == new.count();
+        if is_whole && file.totals.is_some_and(|totals| !self.matches_totals(totals)) {
+            return Err(ReadError::Diverged { index: self.next_index() - 1 });
+        }
+        Ok(is_whole)
+    }
+
+    /// Whether the replayed rows match the totals that the node recorded at this index.
+    fn matches_totals(&self, RowTotals { rows, content: mut theirs }: RowTotals) -> bool {
+        let meta = self.store.meta();
+        let mut ours = meta.content;
+        digest::merge(&mut ours, &self.digest_delta);
+        digest::merge(&mut theirs, &self.replaced_delta);
+        (meta.rows, ours) == (rows, theirs)
+    }
+
+    /// Puts the keys back and erases the patients on the verified lists. Returns the numbers of erased patients and of lost keys.
+    fn restore_keys(&self, catalogs: &[Catalog]) -> Result<(u64, u64), ReadError> {
+        let (sources, meta) = (self.sources, self.store.meta());
+        let is_ancestor = catalogs.first().is_some_and(|one| one.head.incarnation != sources.timeline().incarnation());
+        let keys = sources.archived_keys(if is_ancestor { catalogs } else { &[] })?;
+        let (erased, at) = (&sources.erasures().verified, ClusterTime::saturating_from_millis(meta.last_time));
+        let found = keys.restore_keys(&self.store, (sources.cluster(), sources.root()), sources.erasures(), at)?;
+        if found.lost > 0 {
+            sources.record_loss(keys.unreadable);
+            sources.record_loss([text!("request-keys-of-patients", lost = found.lost)]);
+        }
+        let mut rows = Overlay::new(self.store);
+        rows.write(found.changes);
+        let (changes, erased) = privacy::erase_listed(&rows, erased)?;
+        rows.write(changes);
+        let applied = EntryId { index: self.next_index(), ..meta.applied.unwrap_or_default() };
+        self.store.apply(StateBatch {
+            changes: rows.into_changes(),
+            applied,
+            last_time: meta.last_time,
+            ..StateBatch::default()
+        })?;
+        Ok((erased, found.lost))
+    }
+}
+
+struct SnapshotRows<'a, 'b, 'c> {
+    replay: &'a mut Replay<'b>,
+    parts: std::vec::IntoIter<ListedArchiveFile<'c>>,
+    /// An error from reading the archive. It is kept here because the store's error type cannot carry it.
+    failure: Option<ReadError>,
+}
+
+impl RowSource for SnapshotRows<'_, '_, '_> {
+    fn next_rows(&mut self) -> Result<Vec<Row>, state::Error> {
+        let Some(part) = self.parts.next() else { return Ok(Vec::new()) };
+        let file = self.replay.read(&part).unwrap_or_else(|failure| {
+            self.failure = Some(failure);
+            None
+        });
+        file.map(RowsFile::into_rows).ok_or(state::Error::SnapshotMismatch)
+    }
+}

@@ -1,0 +1,117 @@
+//! Sends archive files and chunks, still encrypted, to a backup copy or to another node's drill.
+
+use super::archiver::Archiver;
+use bytes::Bytes;
+use futures_util::stream::{self, BoxStream};
+use futures_util::{StreamExt as _, TryStreamExt as _};
+use plantao_net::archive;
+use plantao_net::archive::{ArchiveSource, FileName, parse_chunk_path, sha256};
+use plantao_node_clinic::images::Images;
+use plantao_node_clinic::images::chunks::bandwidth::ARCHIVE_LINK;
+use plantao_node_rules::rows::ImageRow;
+use plantao_node_rules::{ChunkId, NodeId, UploadId, View, ViewFault, rows};
+use plantao_proto::refusal::localized_status;
+use plantao_text::Phrase;
+use tonic::Status;
+
+/// A piece takes half a second on a link of 1 Mbit/s. A Raft message may have to wait that long behind it.
+const PIECE_BYTES: usize = 64 << 10;
+
+/// Reads archive files and chunks for a remote caller. Cheap to clone.
+#[derive(Clone)]
+pub struct ArchiveSender {
+    archiver: Archiver,
+    images: Images,
+}
+
+impl ArchiveSender {
+    /// Creates a sender for this node's archive and the cluster's images.
+    pub fn new(archiver: Archiver, images: Images) -> Self {
+        Self { archiver, images }
+    }
+
+    pub fn archiver(&self) -> &Archiver {
+        &self.archiver
+    }
+
+    /// Streams a file in pieces, at the rate that `links.bulk` allows towards node `to`, or backup copies if `to` is `None`.
+    pub fn send(&self, path: String, to: Option<u64>) -> BoxStream<'static, Result<Bytes, Status>> {
+        let (sender, bandwidth) = (self.clone(), self.images.peers().bandwidth().clone());
+        let pieces = async move {
+            let file = sender.read(&path).await.map_err(|error| Status::unavailable(error.to_string()))?;
+            let file = file.ok_or_else(|| Status::not_found("the archive has no such file"))?;
+            let pieces: Vec<_> = file.chunks(PIECE_BYTES).map(|piece| Ok(file.slice_ref(piece))).collect();
+            Ok::<_, Status>(stream::iter(pieces))
+        };
+        let paced = move |piece: Bytes| {
+            let bandwidth = bandwidth.clone();
+            async move {
+                let permit = bandwidth.acquire_to_serve(to.unwrap_or(ARCHIVE_LINK.0), piece.len() as u64, true).await;
+                permit.map(|_| piece).ok_or_else(|| {
+                    localized_status(tonic::Code::Unavailable, Phrase("request-links-bulk-allows-no-transfer"))
+                })
+            }
+        };
+        stream::once(pieces).try_flatten().and_then(paced).boxed()
+    }
+
+    /// Reads a chunk from this node's disk.
+    pub async fn read_local_chunk(&self, id: ChunkId) -> Option<Bytes> {
+        self.images.chunks().get(id).await.ok().flatten()
+    }
+
+    /// Fetches a chunk from the first other node that has it.
+    pub async fn fetch_peer_chunk(&self, id: ChunkId) -> Option<Bytes> {
+        let peers = self.images.peers();
+        let members = self.images.requests().consensus().status().members;
+        for node in members.into_iter().map(|member| NodeId(member.id)).collect::<Vec<_>>() {
+            if node != peers.us()
+                && peers.is_reachable(node)
+                && let Ok(chunk) = peers.get_in_background(node, id).await
+            {
+                return Some(chunk);
+            }
+        }
+        None
+    }
+}
+
+#[tonic::async_trait]
+impl ArchiveSource for ArchiveSender {
+    async fn read(&self, path: &str) -> Result<Option<Bytes>, archive::Error> {
+        if let Some(id) = parse_chunk_path(path).map(ChunkId::from_bytes) {
+            return Ok(match self.read_local_chunk(id).await {
+                Some(chunk) => Some(chunk),
+                None => self.fetch_peer_chunk(id).await,
+            });
+        }
+        // Only paths within the series are served, because the key slots are in the same directory.
+        let within = path.strip_prefix(&self.archiver.series_folder()).and_then(|rest| rest.strip_prefix('/'));
+        let Some(within) = within.filter(|within| !within.contains("..")) else { return Ok(None) };
+        let file = self.archiver.place()?.read(path).await?;
+        if let Some(name) = FileName::parse(within)
+            && file.as_ref().is_none_or(|file| name.path(&sha256(file)) != within)
+        {
+            self.archiver.report_damage(name);
+            return Ok(None);
+        }
+        Ok(file)
+    }
+}
+
+/// Returns the chunks of an image in order, followed by the chunk of its thumbnail.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn chunks_of_image(view: &dyn View, image: &ImageRow) -> Result<Vec<ChunkId>, ViewFault> {
+    chunks_of_upload(view, image.upload)
+}
+
+/// Returns the chunks of an image, a document or a backup file, in order.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn chunks_of_upload(view: &dyn View, upload: UploadId) -> Result<Vec<ChunkId>, ViewFault> {
+    let parts = rows::parts(view, upload, None, rows::PAGE_ROWS_MAX)?;
+    Ok(parts.into_iter().flat_map(|(_, part)| part.chunks).map(|entry| entry.chunk).collect())
+}

@@ -1,0 +1,342 @@
+//! This node's series of archive files on its disk. Files are added one by one, and belong to the series once a head
+//! lists them.
+//!
+//! ```text
+//! add … ─► publish: lists ─► signature ─► head ─► files that the head dropped are removed
+//! ```
+//! A crash leaves the last head with all its files, and perhaps some that no head names.
+
+use super::error::ArchiveWriteError;
+use super::retention::{self, FileSizes, RetentionPolicy};
+use minicbor::Encode;
+use plantao_net::archive::{
+    ArchiveLocation, ArchiveSource as _, Catalog, Digest, ErasedKey, FileKind, FileName, Fork, Head, KEPT_DAYS_MIN,
+    RestorablePeriod, Signer, Survey, sha256,
+};
+use plantao_node_base::entropy::SharedEntropy;
+use plantao_node_base::work::blocking;
+use plantao_node_raft::disk_space_monitor::free_bytes;
+use plantao_node_rules::ClusterId;
+use plantao_node_store::crypto::archive_cipher::encrypt_file;
+use plantao_node_store::storage::fs::{create_dir_durably, sync_dir};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+/// This many heads stay on disk with their lists, because a backup copy may have just begun to read one of them.
+const HEADS_KEPT: usize = 3;
+
+/// Where and how a series is written.
+#[derive(Clone)]
+pub(super) struct SeriesTarget {
+    pub(super) directory: PathBuf,
+    /// No file is added that would leave less free space than this.
+    pub(super) free_bytes_min: u64,
+    pub(super) signer: Arc<Signer>,
+    pub(super) entropy: SharedEntropy,
+}
+
+/// A file that is on the disk and not yet part of the series.
+pub(super) struct UnlistedFile {
+    name: FileName,
+    digest: Digest,
+    bytes: u64,
+}
+
+pub(super) struct Series {
+    target: SeriesTarget,
+    place: ArchiveLocation,
+    head: Head,
+    /// The files that the next head will list.
+    digests: BTreeMap<FileName, Digest>,
+    sizes: FileSizes,
+    is_changed: bool,
+    /// The periods that the last head can rebuild.
+    periods: Vec<RestorablePeriod>,
+    /// Paths of the last heads and their lists, from old to new.
+    indexes: VecDeque<BTreeSet<String>>,
+    /// Files to delete once a head without them is durable.
+    dropped: Vec<String>,
+}
+
+impl Series {
+    /// Opens the series of `head`, and continues from the files that `survey` found.
+    pub(super) fn open(target: SeriesTarget, place: ArchiveLocation, mut head: Head, survey: &Survey) -> Self {
+        let folder = format!("{}/", head.series());
+        let ours = || survey.entries.keys().filter_map(|path| Some((path, path.strip_prefix(&folder)?)));
+        // Damaged heads count too, because the next head must sort last.
+        let numbers = ours().filter_map(|(_, path)| path.split_once("heads/")?.1.split('-').next()?.parse().ok());
+        head.sequence = numbers.fold(head.sequence, u64::max);
+        let found = survey.catalogs.iter().find(|catalog| catalog.head.grant == head.grant);
+        let (mut digests, mut sizes) = (BTreeMap::new(), FileSizes::new());
+        for (name, digest) in found.iter().flat_map(|catalog| &catalog.files) {
+            digests.insert(*name, *digest);
+            let entry = survey.entries.get(&format!("{folder}{}", name.path(digest)));
+            sizes.extend(entry.map(|entry| (*name, entry.bytes)));
+        }
+        let mut series = Self {
+            indexes: [
+                ours().filter(|(_, path)| FileName::parse(path).is_none()).map(|(path, _)| path.clone()).collect(),
+                BTreeSet::new(),
+            ]
+            .into(),
+            head: Head {
+                until_ms: found.map_or(0, |catalog| catalog.head.until_ms),
+                erased: found.map(|catalog| catalog.head.erased.clone()).unwrap_or_default(),
+                ..head
+            },
+            // Each start writes all lists anew, which heals damaged ones.
+            is_changed: true,
+            periods: Vec::new(),
+            dropped: Vec::new(),
+            target,
+            place,
+            digests,
+            sizes,
+        };
+        let missing: Vec<FileName> =
+            series.digests.keys().filter(|name| !series.sizes.contains_key(name)).copied().collect();
+        missing.iter().for_each(|name| series.unlist_damaged(name));
+        // A snapshot that a crash interrupted is large and useless, so its files are deleted.
+        if found.is_some_and(|catalog| catalog.lost_lists.is_empty()) && survey.damaged_heads.is_empty() {
+            let is_left_over = |name: FileName| name.kind == FileKind::Snapshot && !series.sizes.contains_key(&name);
+            let left_over = ours().filter(|(_, path)| FileName::parse(path).is_some_and(is_left_over));
+            series.dropped = left_over.map(|(path, _)| path.clone()).collect();
+        }
+        series
+    }
+
+    /// Takes over the snapshots and entries that this node archived before a key rotation. Once this series has a head, the
+    /// former series is deleted, with its recovery slot and keys.
+    pub(super) async fn adopt_previous_series(&mut self, survey: &Survey) -> Result<(), ArchiveWriteError> {
+        let (folder, rotations) = (format!("{}/", self.head.series()), self.head.former_keys.len());
+        if rotations == 0 {
+            return Ok(());
+        }
+        self.dropped.extend(survey.entries.keys().filter(|path| !path.starts_with(&folder)).cloned());
+        let former = survey.catalogs.iter().rfind(|catalog| catalog.head.former_keys.len() < rotations);
+        let Some(former) = former.filter(|_| self.digests.is_empty()) else { return Ok(()) };
+        let (mut links, mut files) = (Vec::new(), Vec::new());
+        for (name, digest) in
+            former.files.iter().filter(|(name, _)| matches!(name.kind, FileKind::Snapshot | FileKind::Log))
+        {
+            let path = format!("{}/{}", former.head.series(), name.path(digest));
+            let Some(entry) = survey.entries.get(&path) else { continue };
+            links.push([path, self.path(name, digest)].map(|path| self.target.directory.join(path)));
+            files.push(UnlistedFile { name: *name, digest: *digest, bytes: entry.bytes });
+        }
+        blocking(move || link_all(&links))
+            .await
+            .map_err(ArchiveWriteError::input)?
+            .map_err(ArchiveWriteError::Input)?;
+        self.add(files);
+        Ok(())
+    }
+
+    /// The last head that was published.
+    pub(super) fn head(&self) -> &Head {
+        &self.head
+    }
+
+    /// Sets the lineage for the next head.
+    pub(super) fn set_lineage(&mut self, lineage: Vec<Fork>) {
+        self.is_changed |= self.head.lineage != lineage;
+        self.head.lineage = lineage;
+    }
+
+    /// Sets the image count for the next head.
+    pub(super) fn set_images(&mut self, images: u64) {
+        self.is_changed |= self.head.images != images;
+        self.head.images = images;
+    }
+
+    /// Sets the erasure list for the next head.
+    pub(super) fn set_erased(&mut self, erased: Vec<ErasedKey>) {
+        (self.head.erased, self.is_changed) = (erased, true);
+    }
+
+    pub(super) fn periods(&self) -> &[RestorablePeriod] {
+        &self.periods
+    }
+
+    /// The files of the next head.
+    pub(super) fn files(&self) -> &FileSizes {
+        &self.sizes
+    }
+
+    /// Whether the disk has room for `bytes` more.
+    pub(super) async fn has_space(&self, bytes: u64) -> bool {
+        let directory = self.target.directory.clone();
+        let free = blocking(move || free_bytes(&directory)).await.ok().flatten();
+        free.is_none_or(|free| free >= self.target.free_bytes_min.saturating_add(bytes))
+    }
+
+    /// Encrypts and writes a file.
+    pub(super) async fn write(
+        &self,
+        name: FileName,
+        content: impl Encode<()> + Send + 'static,
+    ) -> Result<UnlistedFile, ArchiveWriteError> {
+        let cluster = ClusterId::from_bytes(*self.head.grant.cluster_id.as_bytes());
+        let (recipient, entropy) = (self.head.grant.recipient, self.target.entropy.clone());
+        let sealing = blocking(move || {
+            let plaintext = minicbor::to_vec(content).expect("writing to memory does not fail");
+            let file = encrypt_file(cluster, &recipient, &plaintext, &*entropy);
+            (sha256(&file), file)
+        });
+        let (digest, file) = sealing.await.map_err(ArchiveWriteError::input)?;
+        let bytes = file.len() as u64;
+        if !self.has_space(bytes).await {
+            return Err(ArchiveWriteError::NoSpace);
+        }
+        self.place.write(&self.path(&name, &digest), file.into()).await?;
+        Ok(UnlistedFile { name, digest, bytes })
+    }
+
+    /// Adds a group of files that are only useful together.
+    pub(super) fn add(&mut self, files: impl IntoIterator<Item = UnlistedFile>) {
+        for UnlistedFile { name, digest, bytes } in files {
+            self.digests.insert(name, digest);
+            self.sizes.insert(name, bytes);
+            self.is_changed = true;
+        }
+    }
+
+    /// Deletes written files that will not be added to the series.
+    pub(super) async fn discard(&self, files: Vec<UnlistedFile>) -> Result<(), ArchiveWriteError> {
+        for file in files {
+            self.place.remove(&self.path(&file.name, &file.digest)).await?;
+        }
+        Ok(())
+    }
+
+    /// Takes files off the lists. They stay on the disk until [`Self::delete_old_unlisted`] deletes them as old.
+    pub(super) fn unlist(&mut self, is_unlisted: impl Fn(&FileName) -> bool) {
+        self.digests.retain(|name, _| !is_unlisted(name));
+        self.sizes.retain(|name, _| !is_unlisted(name));
+        self.is_changed = true;
+    }
+
+    /// Whether the last head, its lists and the oldest file of each kind are on the disk. This detects that somebody has deleted
+    /// the folder or old files.
+    pub(super) async fn is_on_disk(&self) -> bool {
+        let mut oldest = BTreeMap::new();
+        for (name, digest) in &self.digests {
+            oldest.entry(name.kind).or_insert_with(|| self.path(name, digest));
+        }
+        let paths = oldest.values().chain(self.indexes.back().into_iter().flatten());
+        let paths = Vec::from_iter(paths.map(|path| self.target.directory.join(path)));
+        blocking(move || paths.iter().all(|path| path.try_exists().unwrap_or(true))).await.unwrap_or(true)
+    }
+
+    /// Verifies a file that was reported as damaged. A report alone removes nothing, because remote callers can request any path.
+    pub(super) async fn recheck(&mut self, name: &FileName) -> Result<(), ArchiveWriteError> {
+        if let Some(digest) = self.digests.get(name)
+            && self.place.read_verified(&self.path(name, digest), digest).await?.is_none()
+        {
+            self.unlist_damaged(name);
+        }
+        Ok(())
+    }
+
+    /// Unlists a missing or damaged file, and the files that are useless without it. The next run replaces them if it can.
+    fn unlist_damaged(&mut self, damaged: &FileName) {
+        if self.digests.contains_key(damaged) {
+            tracing::warn!(
+                folder = damaged.kind.folder(),
+                index = damaged.last,
+                "a file of the archive is missing or damaged"
+            );
+            self.unlist(|name| name.kind == damaged.kind && (name.kind == FileKind::Keys || name.last == damaged.last));
+        }
+    }
+
+    /// Drops the files that the policy does not keep.
+    pub(super) fn prune(&mut self, policy: RetentionPolicy, now_ms: i64) {
+        let kept = retention::files_to_keep(&self.sizes, policy, now_ms);
+        let dropped = self.digests.iter().filter(|(name, _)| !kept.contains_key(name));
+        let dropped: Vec<String> = dropped.map(|(name, digest)| self.path(name, digest)).collect();
+        if !dropped.is_empty() {
+            self.dropped.extend(dropped);
+            self.unlist(|name| !kept.contains_key(name));
+        }
+    }
+
+    /// Deletes unlisted files, mostly replaced key files, once they have been out of use for 30 days.
+    pub(super) async fn delete_old_unlisted(&self, now_ms: i64) -> Result<(), ArchiveWriteError> {
+        // A set of keys is in use until the next snapshot.
+        let cutoff_ms = retention::cutoff_ms(&self.sizes, KEPT_DAYS_MIN + retention::SNAPSHOT_EVERY_DAYS, now_ms);
+        let folder = self.head.series();
+        for path in self.place.list(&folder).await?.into_keys() {
+            let Some(name) = path.get(folder.len() + 1..).and_then(FileName::parse) else { continue };
+            if name.time_ms < cutoff_ms && !self.sizes.contains_key(&name) {
+                self.place.remove(&path).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Deletes the key files up to `until_ms` that the last head does not list.
+    pub(super) async fn remove_unlisted_keys(&self, until_ms: i64) -> Result<(), ArchiveWriteError> {
+        let folder = self.head.series();
+        let keys = self.digests.iter().filter(|(name, _)| name.kind == FileKind::Keys);
+        let listed: BTreeSet<String> = keys.map(|(name, digest)| self.path(name, digest)).collect();
+        for path in self.place.list(&format!("{folder}/{}", FileKind::Keys.folder())).await?.into_keys() {
+            let name = path.get(folder.len() + 1..).and_then(FileName::parse);
+            if name.is_none_or(|name| name.time_ms <= until_ms) && !listed.contains(&path) {
+                self.place.remove(&path).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes a head if files changed, or if `until_ms` says that the series is complete up to a later time.
+    pub(super) async fn publish(&mut self, until_ms: Option<i64>) -> Result<(), ArchiveWriteError> {
+        if self.digests.is_empty() || !self.is_changed && until_ms <= Some(self.head.until_ms) {
+            return Ok(());
+        }
+        let timeline = self.sizes.keys().filter(|name| matches!(name.kind, FileKind::Snapshot | FileKind::Log));
+        let until_ms = timeline.map(|name| name.time_ms).chain(until_ms).max().unwrap_or_default();
+        let head = Head { sequence: self.head.sequence + 1, until_ms, ..self.head.clone() };
+        let (files, sizes, signer) = (self.digests.clone(), self.sizes.clone(), Arc::clone(&self.target.signer));
+        let catalog = blocking(move || Catalog::sign_with_lengths(head, files, sizes, &signer))
+            .await
+            .map_err(ArchiveWriteError::input)?;
+        let mut paths = BTreeSet::new();
+        for (path, bytes) in catalog.index_files() {
+            if self.indexes.back().is_none_or(|last| !last.contains(&path)) {
+                self.place.write(&path, bytes).await?;
+            }
+            paths.insert(path);
+        }
+        self.indexes.push_back(paths);
+        (self.periods, self.head, self.is_changed) = (catalog.periods(), catalog.head, false);
+        while self.indexes.len() > HEADS_KEPT {
+            let oldest = self.indexes.pop_front().unwrap_or_default().into_iter();
+            self.dropped.extend(oldest.filter(|path| self.indexes.iter().all(|kept| !kept.contains(path))));
+        }
+        for path in std::mem::take(&mut self.dropped) {
+            self.place.remove(&path).await?;
+        }
+        Ok(())
+    }
+
+    fn path(&self, name: &FileName, digest: &Digest) -> String {
+        format!("{}/{}", self.head.series(), name.path(digest))
+    }
+}
+
+/// Gives each file a second, durable name. A file system without hard links gets copies.
+fn link_all(links: &[[PathBuf; 2]]) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+    let folders: BTreeSet<_> = links.iter().filter_map(|[_, new]| new.parent()).collect();
+    folders.iter().try_for_each(|folder| create_dir_durably(folder))?;
+    for [old, new] in links {
+        // A crash may have left a truncated copy.
+        drop(std::fs::remove_file(new));
+        if std::fs::hard_link(old, new).is_err() {
+            std::fs::copy(old, new)?;
+            std::fs::File::open(new)?.sync_all()?;
+        }
+    }
+    Ok(folders.iter().try_for_each(|folder| sync_dir(folder))?)
+}

@@ -1,0 +1,334 @@
+//! One run of the archive. It writes the entries that the node has applied since the last run into files.
+//!
+//! ```text
+//! entries, with their new keys ─► a snapshot, if there is a gap or one is due ─► all keys, with a snapshot or once some are destroyed ─► revoked certificates ─► head
+//! ```
+
+use super::content::{ArchivedEntry, CONTENT_BYTES, LogFile, RowTotals, RowsFile, SnapshotEnd};
+use super::error::ArchiveWriteError;
+use super::patient_keys;
+use super::retention::{RetentionPolicy, is_snapshot_due, is_snapshot_worthwhile};
+use super::series::{Series, UnlistedFile};
+use minicbor::bytes::ByteVec;
+use plantao_net::archive::{FileKind, FileName, RestorablePeriod, periods};
+use plantao_net::transport::REVOCATION_BYTES_MAX;
+use plantao_node_base::work::blocking;
+use plantao_node_clinic::privacy::erased_keys;
+use plantao_node_raft::consensus::log_store::proposal_of;
+use plantao_node_rules::base::codec;
+use plantao_node_rules::base::view::Row;
+use plantao_node_rules::ops::purge;
+use plantao_node_rules::{NodeId, rows};
+use plantao_node_store::storage::fs::read_bounded;
+use plantao_node_store::storage::log::RaftLog;
+use plantao_node_store::storage::state::throttled_scan::ThrottledScan;
+use plantao_node_store::storage::state::{FrozenView, StateMeta, StateStore, digest};
+use plantao_node_store::storage::wal::LogEntry;
+use std::path::PathBuf;
+use std::sync::Arc;
+use tokio::time::Instant;
+
+/// The number of keys that fill one file.
+const FILE_KEYS_MAX: usize = CONTENT_BYTES / 256;
+/// After a failed snapshot, the next one waits this many times as long as the failed one took.
+const SNAPSHOT_BACKOFF: u32 = 20;
+
+/// The sources from which a run reads.
+#[derive(Clone)]
+pub(super) struct WriterInput {
+    pub(super) log: RaftLog,
+    pub(super) state: Arc<dyn StateStore>,
+    pub(super) revoked_file: PathBuf,
+}
+
+pub(super) struct ArchiveWriter {
+    input: WriterInput,
+    pub(super) series: Series,
+    policy: RetentionPolicy,
+    /// The list of revoked certificates that this process archived last.
+    revoked: Vec<u8>,
+    /// When a snapshot may be tried again, and whether the last one lacked space.
+    backoff: Option<(Instant, bool)>,
+    /// All key files on the disk are at least as new as this value of [`purge::PurgeRow::key_changes`].
+    pub(super) key_changes: u64,
+    /// Whether the current run has written a key set.
+    has_replaced_keys: bool,
+}
+
+impl ArchiveWriter {
+    pub(super) fn new(input: WriterInput, series: Series, policy: RetentionPolicy) -> Self {
+        Self { input, series, policy, revoked: Vec::new(), backoff: None, key_changes: 0, has_replaced_keys: false }
+    }
+
+    /// Archives the applied entries. `complete_ms` is a time up to which the caller knows that no other entry was committed.
+    pub(super) async fn run(&mut self, now_ms: i64, complete_ms: Option<i64>) -> Result<(), ArchiveWriteError> {
+        // The key changes are read before the rows, so that the rows include them.
+        let wanted = purge::requested(&*self.input.state).map_err(ArchiveWriteError::input)?;
+        let stale_ms = (wanted.key_changes != self.key_changes).then_some(wanted.keys_changed_at.millis());
+        let written = self.write_all(now_ms, stale_ms, complete_ms).await;
+        if matches!(written, Err(ArchiveWriteError::Rotated)) {
+            return written;
+        }
+        let is_short_of_space = matches!(written, Err(ArchiveWriteError::NoSpace));
+        self.series.prune(
+            if is_short_of_space { RetentionPolicy { bytes_max: 0, ..self.policy } } else { self.policy },
+            now_ms,
+        );
+        // Without keys, a head would look as if all patients were erased.
+        if self.last_key_set().is_some() {
+            self.publish(complete_ms.filter(|_| written.is_ok())).await?;
+        }
+        written?;
+        let is_fresh = |set: &FileName| self.has_replaced_keys || Some(set.time_ms) > stale_ms;
+        if let Some(stale_ms) = stale_ms.filter(|_| self.last_key_set().is_some_and(is_fresh)) {
+            self.series.remove_unlisted_keys(if self.has_replaced_keys { i64::MAX } else { stale_ms }).await?;
+            self.key_changes = wanted.key_changes;
+        }
+        Ok(())
+    }
+
+    /// Writes the files of one run. A key set from `stale_ms` or earlier may hold a destroyed key, and is replaced.
+    async fn write_all(
+        &mut self,
+        now_ms: i64,
+        stale_ms: Option<i64>,
+        complete_ms: Option<i64>,
+    ) -> Result<(), ArchiveWriteError> {
+        // A backup or an erasure waits for this run.
+        let is_awaited = complete_ms.or(stale_ms).is_some();
+        self.has_replaced_keys = false;
+        if !self.series.has_space(0).await {
+            return Err(ArchiveWriteError::NoSpace);
+        }
+        let meta = self.input.state.meta();
+        self.check_not_rotated()?;
+        let bytes_before: u64 = self.series.files().values().sum();
+        self.write_entries(&meta).await?;
+        let fresh_bytes = self.series.files().values().sum::<u64>().saturating_sub(bytes_before);
+        let is_worthwhile = !is_awaited && is_snapshot_worthwhile(self.series.files(), fresh_bytes);
+        let purged = purge::last_purge(&*self.input.state, NodeId(self.series.head().grant.node))
+            .map_err(ArchiveWriteError::input)?;
+        let purged_ms = (purged.number > 0 && !is_awaited).then(|| purged.at.millis());
+        let has_gap = self.last_period().is_none_or(|last_period| last_period.last < index_of(&meta));
+        if has_gap || is_worthwhile || is_snapshot_due(self.series.files(), meta.last_time, purged_ms) {
+            if self.last_key_set().is_some() {
+                self.publish(None).await?;
+            }
+            self.write_snapshot().await?;
+            self.series.delete_old_unlisted(now_ms).await?;
+        } else if self.last_key_set().is_none_or(|set| Some(set.time_ms) <= stale_ms) {
+            self.replace_keys().await?;
+            self.series.delete_old_unlisted(now_ms).await?;
+        }
+        self.write_revoked(&meta).await
+    }
+
+    /// Fails if the keys were rotated. Call it after reading rows: no post-rotation data may be encrypted to the former key.
+    fn check_not_rotated(&self) -> Result<(), ArchiveWriteError> {
+        let rotations = rows::cluster_signing_keys(&*self.input.state).map_err(ArchiveWriteError::input)?.len();
+        if rotations == self.series.head().former_keys.len() { Ok(()) } else { Err(ArchiveWriteError::Rotated) }
+    }
+
+    /// Publishes a head. The erasure list is read after the keys, so it names every key that the key files lack.
+    async fn publish(&mut self, until_ms: Option<i64>) -> Result<(), ArchiveWriteError> {
+        let state = &*self.input.state;
+        if rows::privacy_head(state).map_err(ArchiveWriteError::input)?.list_length
+            > self.series.head().erased.len() as u64
+        {
+            self.series.set_erased(erased_keys(state).map_err(ArchiveWriteError::input)?);
+        }
+        self.series.publish(until_ms).await
+    }
+
+    fn last_period(&self) -> Option<RestorablePeriod> {
+        periods(self.series.files().keys(), i64::MIN).pop()
+    }
+
+    fn last_key_set(&self) -> Option<&FileName> {
+        self.series.files().keys().find(|name| name.kind == FileKind::Keys && name.first == 0)
+    }
+
+    /// Continues the last period up to `meta`, as far as the log has the entries.
+    async fn write_entries(&mut self, meta: &StateMeta) -> Result<(), ArchiveWriteError> {
+        let (Some(end), Some(applied)) = (self.last_period(), meta.applied) else { return Ok(()) };
+        // After a snapshot from the leader, the log may still hold entries that were never committed. If the log has the last
+        // applied entry, all earlier entries are the committed ones.
+        let last = self.read_entries(applied.index, applied.index).await?;
+        if last.first().is_none_or(|last| (last.id.term, last.id.node) != (applied.term, applied.node)) {
+            return Ok(());
+        }
+        let (mut first, mut time_ms) = (end.last + 1, end.to_ms);
+        while first <= applied.index {
+            let entries = self.read_entries(first, applied.index).await?;
+            let Some(last) = entries.last().map(|entry| entry.id.index) else { break };
+            let (entries, keys, stamped_ms) =
+                blocking(move || split_keys_from_entries(&entries)).await.map_err(ArchiveWriteError::input)??;
+            time_ms = time_ms.max(stamped_ms);
+            let name = FileName { kind: FileKind::Log, first, last, time_ms, part: 0 };
+            let totals = (last == applied.index).then_some(RowTotals { rows: meta.rows, content: meta.content });
+            let mut files = if keys.is_empty() { Vec::new() } else { self.write_keys(name, keys).await? };
+            files.push(self.series.write(name, LogFile { entries, totals }).await?);
+            self.series.add(files);
+            first = last + 1;
+        }
+        Ok(())
+    }
+
+    /// Reads the entries for one file. Returns no entries if the log does not have `first`.
+    async fn read_entries(&self, first: u64, last: u64) -> Result<Vec<LogEntry>, ArchiveWriteError> {
+        let entries =
+            self.input.log.read(first..last + 1, Some(CONTENT_BYTES)).await.map_err(ArchiveWriteError::input)?;
+        Ok(if entries.first().is_some_and(|entry| entry.id.index == first) { entries } else { Vec::new() })
+    }
+
+    async fn write_snapshot(&mut self) -> Result<(), ArchiveWriteError> {
+        let began = Instant::now();
+        if let Some((_, lacked_space)) = self.backoff.filter(|(until, _)| began < *until) {
+            return Err(if lacked_space {
+                ArchiveWriteError::NoSpace
+            } else {
+                ArchiveWriteError::input("the last snapshot failed")
+            });
+        }
+        let mut parts = Vec::new();
+        let written = match self.write_rows(&mut parts).await {
+            // The keys are read after the rows, so they cover all patients in the snapshot.
+            Ok(()) => self.replace_keys().await,
+            failed => failed,
+        };
+        match &written {
+            Ok(()) => self.series.add(parts),
+            Err(error) => {
+                self.backoff =
+                    Some((began + began.elapsed() * SNAPSHOT_BACKOFF, matches!(error, ArchiveWriteError::NoSpace)));
+                self.series.discard(parts).await?;
+            }
+        }
+        written
+    }
+
+    async fn write_rows(&mut self, parts: &mut Vec<UnlistedFile>) -> Result<(), ArchiveWriteError> {
+        let state = Arc::clone(&self.input.state);
+        let frozen = blocking(move || state.freeze())
+            .await
+            .map_err(ArchiveWriteError::input)?
+            .map_err(ArchiveWriteError::input)?;
+        self.check_not_rotated()?;
+        let (meta, mut view) =
+            (Arc::clone(frozen.meta()), ThrottledScan::new(frozen, plantao_node_base::work::sleep_blocking));
+        // The node has applied more since this run began, and the next run continues after the snapshot.
+        self.write_entries(&meta).await?;
+        let (mut totals, mut rows_left) = (RowTotals { rows: meta.rows, content: meta.content }, meta.rows);
+        for part in 0.. {
+            let rows;
+            (rows, view) =
+                blocking(move || (view.next_part(CONTENT_BYTES), view)).await.map_err(ArchiveWriteError::input)?;
+            let mut rows = rows.map_err(ArchiveWriteError::input)?;
+            for row in &mut rows {
+                if let Some(key) = patient_keys::extract_key_from_row(row).map_err(ArchiveWriteError::input)? {
+                    digest::remove(&mut totals.content, &row.0, &key);
+                    digest::add(&mut totals.content, &row.0, &row.1);
+                }
+            }
+            rows_left = rows_left.saturating_sub(rows.len() as u64);
+            let term = meta.applied.map_or(0, |entry| entry.term);
+            let last_period = (rows_left == 0 || rows.is_empty()).then_some(SnapshotEnd { term, totals });
+            let name = FileName { part, ..file_name_up_to(FileKind::Snapshot, &meta) };
+            parts.push(self.series.write(name, RowsFile::new(rows, last_period)).await?);
+            if last_period.is_some() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Replaces the key files with the keys that the rows currently have, so that an erased key leaves the archive.
+    async fn replace_keys(&mut self) -> Result<(), ArchiveWriteError> {
+        let (state, name) = (Arc::clone(&self.input.state), file_name_up_to(FileKind::Keys, &self.input.state.meta()));
+        // After a power cut the rows are behind the archive until the node has applied its log again.
+        if self.last_period().is_some_and(|last_period| last_period.last > name.last) {
+            return Ok(());
+        }
+        let is_rotated = !self.series.head().former_keys.is_empty();
+        let reading = blocking(move || key_set(&*state, is_rotated)).await.map_err(ArchiveWriteError::input)?;
+        let keys = reading.map_err(ArchiveWriteError::input)?;
+        self.check_not_rotated()?;
+        let files = self.write_keys(name, keys).await?;
+        self.series.unlist(|name| name.kind == FileKind::Keys);
+        self.series.add(files);
+        self.has_replaced_keys = true;
+        Ok(())
+    }
+
+    /// Writes the keys to files. It writes one file even if there are no keys.
+    async fn write_keys(&self, name: FileName, mut keys: Vec<Row>) -> Result<Vec<UnlistedFile>, ArchiveWriteError> {
+        let mut files = Vec::new();
+        for part in 0.. {
+            let some = keys.split_off(keys.len().saturating_sub(FILE_KEYS_MAX));
+            let name = FileName { kind: FileKind::Keys, part, ..name };
+            files.push(self.series.write(name, RowsFile::new(some, None)).await?);
+            if keys.is_empty() {
+                break;
+            }
+        }
+        Ok(files)
+    }
+
+    /// Archives the revocation list, which no row holds. A restored cluster must not accept the certificate that did the damage.
+    async fn write_revoked(&mut self, meta: &StateMeta) -> Result<(), ArchiveWriteError> {
+        let path = self.input.revoked_file.clone();
+        // Most clusters have no list, and the certificate reload already reports an unreadable one.
+        let Ok(Ok(list)) = blocking(move || read_bounded(&path, REVOCATION_BYTES_MAX as u64)).await else {
+            return Ok(());
+        };
+        let is_listed = self.series.files().keys().any(|name| name.kind == FileKind::Revoked);
+        if list != self.revoked || !is_listed {
+            let file = self.series.write(file_name_up_to(FileKind::Revoked, meta), ByteVec::from(list.clone())).await?;
+            self.series.unlist(|name| name.kind == FileKind::Revoked);
+            self.series.add([file]);
+            self.revoked = list;
+        }
+        Ok(())
+    }
+}
+
+/// Reads the patients' keys, and after a key rotation every key row. The rows are read in pages, so the set is read again if a
+/// rotation ended meanwhile: it would lack the former epoch of its first keys.
+fn key_set(state: &dyn StateStore, is_rotated: bool) -> Result<Vec<Row>, plantao_node_rules::ViewFault> {
+    loop {
+        let before = purge::requested(state)?;
+        let mut keys = rows::key_rows(state)?;
+        if !is_rotated {
+            keys.retain(|(row, _)| row.starts_with(&rows::PATIENT_KEYS));
+        }
+        if !is_rotated || purge::requested(state)?.key_changes == before.key_changes {
+            return Ok(keys);
+        }
+    }
+}
+
+fn index_of(meta: &StateMeta) -> u64 {
+    meta.applied.map_or(0, |entry| entry.index)
+}
+
+/// The name of a file that covers everything up to `meta`.
+fn file_name_up_to(kind: FileKind, meta: &StateMeta) -> FileName {
+    FileName { kind, first: 0, last: index_of(meta), time_ms: meta.last_time, part: 0 }
+}
+
+/// Returns the entries without patients' keys, the rows of those keys, and the latest time of any entry.
+fn split_keys_from_entries(log: &[LogEntry]) -> Result<(Vec<ArchivedEntry>, Vec<Row>, i64), ArchiveWriteError> {
+    let (mut entries, mut keys, mut time_ms) = (Vec::with_capacity(log.len()), Vec::new(), i64::MIN);
+    for entry in log {
+        let mut envelope = Vec::new();
+        if let Some(proposal) = proposal_of(&entry.payload).map_err(ArchiveWriteError::input)? {
+            time_ms = time_ms.max(codec::stamped_at(&proposal).map_err(ArchiveWriteError::input)?.millis());
+            let taken;
+            (envelope, taken) =
+                patient_keys::extract_keys_from_envelope(&proposal).map_err(ArchiveWriteError::input)?;
+            keys.extend(taken);
+        }
+        entries.push(ArchivedEntry { term: entry.id.term, envelope });
+    }
+    Ok((entries, keys, time_ms))
+}

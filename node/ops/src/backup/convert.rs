@@ -1,0 +1,333 @@
+//! Converts rows about the archive, its copies and drills to and from protobuf messages.
+
+use super::archive::{ArchiveSender, ArchiveState, chunks_of_upload};
+use super::drill::{DRILLS_READ_MAX, ScenarioResults, module_name};
+use crate::backup::copies::Backup;
+use crate::health::about::NodeComponents;
+use bytes::Bytes;
+use plantao_node_clinic::images::maintenance::{ImagesReport, MissingChunks, MissingCursor};
+use plantao_node_clinic::pipeline::handle::{Error, Requests};
+pub(super) use plantao_node_rules::Actor;
+use plantao_node_rules::ops::backup::{
+    CopyCheck, CopyContent, CopyEvent, CopyKind, CopyMedium, DrillRow, DrillScenario, DrillVerdict, GiveUpChunks,
+    LOST_CHUNKS_MAX, NoteCopy, ReportCopy, TrialRestoreKey, records_checks,
+};
+use plantao_node_rules::{ChunkId, ClusterTime, Command, CopyId, Interval, Role, UploadId, rows};
+use plantao_proto::admin::v1;
+use plantao_proto::refusal::decode_text;
+use plantao_text::Phrase;
+
+/// A leader that is silent for this long counts as lost. No election takes longer.
+const LEADER_SILENCE_MAX: std::time::Duration = std::time::Duration::from_secs(10);
+const PAGE_IMAGES_MAX: usize = 256;
+/// A page ends with the first image that takes it past this number of chunks.
+const PAGE_CHUNKS: usize = 2_000;
+
+pub(super) const fn wire_state(state: ArchiveState) -> v1::ArchiveState {
+    match state {
+        ArchiveState::Starting => v1::ArchiveState::Starting,
+        ArchiveState::Running => v1::ArchiveState::Running,
+        ArchiveState::Paused => v1::ArchiveState::Paused,
+        ArchiveState::Failing => v1::ArchiveState::Failing,
+        ArchiveState::Disabled => v1::ArchiveState::Disabled,
+    }
+}
+
+pub(super) fn archive_status(
+    requests: &Requests,
+    about: &NodeComponents,
+    images: &ImagesReport,
+) -> Result<v1::GetArchiveResponse, Error> {
+    let (status, now) = (about.archiver.status(), requests.consensus().cluster_time());
+    let applied_index = requests.consensus().progress().index;
+    let copies = Backup::all(&**requests.state(), now)?.into_iter().map(|backup| wire_copy(&backup));
+    let backlog = images.nodes.iter().find(|one| one.node == requests.node()).map(|one| &one.backlog);
+    let backlog_time = backlog.and_then(|backlog| backlog.time).unwrap_or_default();
+    Ok(v1::GetArchiveResponse {
+        node_id: requests.node().0,
+        node_name: about.node.name.clone(),
+        unsealed: !requests.keyring().is_sealed(),
+        now_ms: now.millis(),
+        state: wire_state(status.state).into(),
+        periods: status
+            .periods
+            .iter()
+            .map(|one| v1::ArchivePeriod { from_ms: one.from_ms, to_ms: one.to_ms })
+            .collect(),
+        bytes: status.bytes,
+        first_network_key: status.head.as_ref().map(|head| head.first_key().to_string()).unwrap_or_default(),
+        network_key: status.head.map(|head| head.grant.cluster_key.to_string()).unwrap_or_default(),
+        image_bytes: images.head.image_bytes,
+        image_backlog_bytes: backlog.map_or(0, |backlog| backlog.amount.bytes),
+        image_backlog_ms: u64::try_from(backlog_time.as_millis()).unwrap_or(u64::MAX),
+        applied_index,
+        has_leader: has_leader(requests),
+        copies: copies.collect(),
+        records_kinds: true,
+        awaits_images: rows::awaits_images(&**requests.state())?,
+        records_names: true,
+        papers: recovery_keys(requests)?,
+    })
+}
+
+fn recovery_keys(requests: &Requests) -> Result<Vec<v1::Paper>, Error> {
+    let (view, mut recovery_keys) = (&**requests.state(), Vec::new());
+    for number in 1..=rows::cluster(view)?.map_or(0, |row| row.epoch) {
+        recovery_keys
+            .extend(rows::recovery_key_made_at(view, number)?.map(|at| v1::Paper { number, made_ms: at.millis() }));
+    }
+    Ok(recovery_keys)
+}
+
+fn has_leader(requests: &Requests) -> bool {
+    requests.consensus().time_since_leader_contact().is_some_and(|silence| silence < LEADER_SILENCE_MAX)
+}
+
+fn wire_copy(backup: &Backup) -> v1::ArchiveCopy {
+    let (content, medium) = (&backup.row.content, backup.row.medium.as_ref());
+    let text = |of: fn(&CopyMedium) -> &String| medium.map(of).cloned().unwrap_or_default();
+    let checks = backup.row.checks;
+    v1::ArchiveCopy {
+        offline: backup.is_offline(),
+        restorable: backup.is_restorable(),
+        trial_due: backup.is_trial_due(),
+        tried_ms: checks.and_then(|checks| checks.trial_restore_at).map_or(0, ClusterTime::millis),
+        tried_with_key_ms: checks.and_then(|checks| checks.recovery_key_trial_at).map_or(0, ClusterTime::millis),
+        read_since_ms: checks.map_or(0, |checks| checks.read_since.millis()),
+        id: Bytes::copy_from_slice(backup.id.as_bytes()),
+        place: backup.place().to_owned(),
+        period: Some(v1::ArchivePeriod { from_ms: content.period.start.millis(), to_ms: content.period.end.millis() }),
+        bytes: content.bytes,
+        missing_chunks: content.missing_chunks,
+        keys_from_ms: medium.and_then(|medium| medium.oldest_keys_at).map_or(0, |time| time.millis()),
+        seen_ms: backup.row.backed_up_at.millis(),
+        overdue: backup.is_overdue(),
+        kind: backup.kind().map_or(v1::CopyKind::Unspecified, wire_copy_kind).into(),
+        mount_point: text(|medium| &medium.mount_point),
+        volume: text(|medium| &medium.volume),
+        folder: text(|medium| &medium.folder),
+        connection: medium.map_or(0, |medium| medium.connection),
+        failure_code: backup.row.failure.unwrap_or(0),
+        automatic: backup.is_automatic(),
+        plugged_node_id: backup.plugged_into().map_or(0, |node| node.0),
+        stays_plugged: backup.plugged_too_long_ms().is_some(),
+        name: backup.row.name().unwrap_or_default().to_owned(),
+        paper: medium.and_then(|medium| medium.recovery_key_number).unwrap_or(0),
+    }
+}
+
+const fn wire_copy_kind(kind: CopyKind) -> v1::CopyKind {
+    match kind {
+        CopyKind::Disk => v1::CopyKind::Disk,
+        CopyKind::Folder => v1::CopyKind::Folder,
+        CopyKind::Share => v1::CopyKind::Share,
+        CopyKind::Bucket => v1::CopyKind::Bucket,
+    }
+}
+
+pub(super) fn image_chunks(requests: &Requests, token: &[u8]) -> Result<v1::ListImageChunksResponse, Error> {
+    let after = if token.is_empty() { None } else { Some(UploadId::from_bytes(parse_id("page_token", token)?)) };
+    let mut page = v1::ListImageChunksResponse::default();
+    for (upload, row) in rows::uploads(requests.state(), after, PAGE_IMAGES_MAX)? {
+        let chunks = if row.is_committed() { chunks_of_upload(requests.state(), upload)? } else { Vec::new() };
+        for chunk in chunks {
+            let ids = match rows::is_chunk_lost(requests.state(), chunk)? {
+                true => &mut page.lost_chunk_ids,
+                false if row.is_backup() => &mut page.backup_chunk_ids,
+                false => &mut page.chunk_ids,
+            };
+            ids.push(Bytes::copy_from_slice(chunk.as_bytes()));
+        }
+        page.next_page_token = Bytes::copy_from_slice(upload.as_bytes());
+        if page.chunk_ids.len() + page.backup_chunk_ids.len() + page.lost_chunk_ids.len() >= PAGE_CHUNKS {
+            break;
+        }
+    }
+    Ok(page)
+}
+
+pub(super) const END_IMAGE_WAIT: Command = Command::EndImageWait(plantao_node_rules::ops::backup::EndImageWait);
+
+pub(super) fn chunk_id(bytes: &[u8]) -> Result<ChunkId, Error> {
+    bytes
+        .try_into()
+        .map(ChunkId::from_bytes)
+        .map_err(|_| Error::Invalid { field: "id", why: Phrase("service-must-32-bytes") })
+}
+
+/// Builds the command that gives up the requested chunks that no node can supply. Returns `None` if all can be supplied.
+pub(super) async fn give_up_command(
+    archive_sender: &ArchiveSender,
+    request: &v1::GiveUpChunksRequest,
+) -> Result<Option<Command>, Error> {
+    if request.ids.len() > LOST_CHUNKS_MAX {
+        return Err(Error::Invalid { field: "ids", why: Phrase("service-must-at-most-256") });
+    }
+    let mut lost = Vec::new();
+    for id in &request.ids {
+        let id = chunk_id(id)?;
+        if archive_sender.read_local_chunk(id).await.is_none() && archive_sender.fetch_peer_chunk(id).await.is_none() {
+            lost.push(id);
+        }
+    }
+    Ok((!lost.is_empty()).then_some(Command::GiveUpChunks(GiveUpChunks(lost))))
+}
+
+/// Parses a page token, which is empty, or one letter with an optional upload id.
+pub(super) fn parse_page_token(token: &[u8]) -> Result<MissingCursor, Error> {
+    let after =
+        |rest: &[u8]| (!rest.is_empty()).then(|| parse_id("page_token", rest).map(UploadId::from_bytes)).transpose();
+    match token {
+        [] => Ok(MissingCursor::Booked),
+        [b'i', rest @ ..] => after(rest).map(MissingCursor::Images),
+        [b'b', rest @ ..] => after(rest).map(MissingCursor::Backups),
+        _ => Err(Error::Invalid { field: "page_token", why: Phrase("service-not-from-list") }),
+    }
+}
+
+pub(super) fn missing_chunks(from: MissingCursor, page: MissingChunks) -> v1::ListMissingChunksResponse {
+    let token = |letter: u8, after: Option<UploadId>| {
+        std::iter::once(letter).chain(after.into_iter().flat_map(|upload| *upload.as_bytes())).collect()
+    };
+    let chunk = |(id, bytes): (ChunkId, u32)| v1::MissingChunk { id: Bytes::copy_from_slice(id.as_bytes()), bytes };
+    v1::ListMissingChunksResponse {
+        chunks: page.chunks.into_iter().map(chunk).collect(),
+        next_page_token: match page.next {
+            None | Some(MissingCursor::Booked) => Bytes::new(),
+            Some(MissingCursor::Images(after)) => token(b'i', after),
+            Some(MissingCursor::Backups(after)) => token(b'b', after),
+        },
+        of_booked_patients: from == MissingCursor::Booked,
+    }
+}
+
+pub(super) fn note_copy(request: v1::NoteCopyRequest, actor: &Actor) -> Result<Command, Error> {
+    let (copy, is_unattended) = (request.copy.unwrap_or_default(), actor.role == Role::Node);
+    let kinds = [CopyKind::Disk, CopyKind::Folder, CopyKind::Share, CopyKind::Bucket];
+    let found = kinds.into_iter().find(|one| wire_copy_kind(*one) == copy.kind());
+    let medium = found.filter(|_| !request.forget).map(|kind| CopyMedium {
+        kind,
+        mount_point: copy.mount_point,
+        volume: copy.volume,
+        folder: copy.folder,
+        connection: copy.connection,
+        oldest_keys_at: (copy.keys_from_ms != 0).then(|| ClusterTime::saturating_from_millis(copy.keys_from_ms)),
+        name: Some(copy.name).filter(|name| !name.is_empty()),
+        recovery_key_number: Some(copy.paper).filter(|recovery_key| *recovery_key != 0),
+    });
+    let period = copy.period.unwrap_or_default();
+    let [start, end] = [period.from_ms, period.to_ms].map(ClusterTime::saturating_from_millis);
+    let content = CopyContent {
+        location: copy.place,
+        period: Interval { start, end },
+        bytes: copy.bytes,
+        missing_chunks: copy.missing_chunks,
+    };
+    let copy = CopyId::from_bytes(parse_id("copy.id", &copy.id)?);
+    match medium {
+        Some(medium) => {
+            Ok(Command::ReportCopy(ReportCopy { copy, event: CopyEvent::BackedUp(content, medium), is_unattended }))
+        }
+        None if is_unattended => Err(Error::Denied),
+        None => Ok(Command::NoteCopy(NoteCopy { copy, content: (!request.forget).then_some(content) })),
+    }
+}
+
+pub(super) fn note_copy_event(
+    requests: &Requests,
+    request: &v1::NoteCopyEventRequest,
+    actor: &Actor,
+) -> Result<Vec<Command>, Error> {
+    let is_unattended = actor.role == Role::Node;
+    let (oldest_read_age_ms, has_repaired) = (request.oldest_read_age_ms, request.repaired);
+    let checked = |trial| vec![CopyEvent::Checked(CopyCheck { oldest_read_age_ms, trial, has_repaired })];
+    let events = match request.event() {
+        v1::CopyEvent::Unspecified => return Err(Error::Invalid { field: "event", why: Phrase("request-missing") }),
+        v1::CopyEvent::Failed if request.failure_code == 0 => {
+            return Err(Error::Invalid { field: "failure_code", why: Phrase("request-missing") });
+        }
+        v1::CopyEvent::Failed => vec![CopyEvent::Failed(request.failure_code)],
+        v1::CopyEvent::PluggedIn if is_unattended => vec![CopyEvent::PluggedIn],
+        v1::CopyEvent::Unplugged if is_unattended => vec![CopyEvent::Unplugged],
+        // The rules accept an unplug only from the node that has the disk, so this node first reports the disk as plugged in.
+        v1::CopyEvent::Unplugged => vec![CopyEvent::PluggedIn, CopyEvent::Unplugged],
+        _ if !records_checks(requests.view())? => Vec::new(),
+        v1::CopyEvent::PluggedIn => vec![CopyEvent::Reconnected],
+        v1::CopyEvent::Read => checked(None),
+        v1::CopyEvent::Tried => checked(Some(TrialRestoreKey::RootKey)),
+        v1::CopyEvent::TriedWithKey => checked(Some(TrialRestoreKey::RecoveryKey)),
+    };
+    let copy = CopyId::from_bytes(parse_id("copy_id", &request.copy_id)?);
+    Ok(events.into_iter().map(|event| Command::ReportCopy(ReportCopy { copy, event, is_unattended })).collect())
+}
+
+fn parse_id(field: &'static str, bytes: &[u8]) -> Result<[u8; 16], Error> {
+    bytes.try_into().map_err(|_| Error::Invalid { field, why: Phrase("service-must-16-bytes") })
+}
+
+const fn wire_scenario(scenario: DrillScenario) -> v1::DrillScenario {
+    match scenario {
+        DrillScenario::Deletion => v1::DrillScenario::Deletion,
+        DrillScenario::Corruption => v1::DrillScenario::Corruption,
+        DrillScenario::Ransomware => v1::DrillScenario::Ransomware,
+        DrillScenario::NetworkLoss => v1::DrillScenario::NetworkLoss,
+        DrillScenario::StorageFailure => v1::DrillScenario::StorageFailure,
+    }
+}
+
+pub(super) fn parse_scenario(wire: v1::DrillScenario) -> Result<DrillScenario, Error> {
+    let found = DrillScenario::ALL.into_iter().find(|one| wire_scenario(*one) == wire);
+    found.ok_or(Error::Invalid { field: "scenario", why: Phrase("request-missing") })
+}
+
+pub(super) fn drills(requests: &Requests) -> Result<v1::ListDrillsResponse, Error> {
+    let (drills, now, nodes) =
+        (rows::drills(requests.state(), DRILLS_READ_MAX)?, requests.consensus().cluster_time(), requests.nodes()?);
+    let scenarios = DrillScenario::ALL.map(|one| {
+        let record = ScenarioResults::from_drills(one, &drills);
+        let restored_ms = record.restored_at.map_or(0, ClusterTime::millis);
+        v1::DrillDue { scenario: wire_scenario(one).into(), restored_ms, overdue: record.is_overdue(now) }
+    });
+    let named = drills.into_iter().map(|row| {
+        let node = nodes.iter().find(|(id, _)| *id == row.node);
+        wire_drill(row, node.map(|(_, node)| node.description.name.clone()).unwrap_or_default(), now)
+    });
+    Ok(v1::ListDrillsResponse { drills: named.collect(), scenarios: scenarios.into() })
+}
+
+fn wire_drill(row: DrillRow, node_name: String, now: ClusterTime) -> v1::Drill {
+    let verdict = match row.verdict(now) {
+        None => v1::DrillVerdict::Unspecified,
+        Some(DrillVerdict::Passed) => v1::DrillVerdict::Passed,
+        Some(DrillVerdict::GoalMissed) => v1::DrillVerdict::GoalMissed,
+        Some(DrillVerdict::Failed) => v1::DrillVerdict::Failed,
+        Some(DrillVerdict::Stopped) => v1::DrillVerdict::Stopped,
+    };
+    let begun = v1::Drill {
+        number: row.number,
+        scenario: wire_scenario(row.scenario).into(),
+        node_name,
+        started_ms: row.started_at.millis(),
+        verdict: verdict.into(),
+        ..v1::Drill::default()
+    };
+    let Some((ended_at, result)) = row.end else { return begun };
+    let measures = result.measures.iter().map(|one| v1::DrillMeasure {
+        module: module_name(one.module).to_owned(),
+        restored: one.restored,
+        live: one.live,
+        compared: one.compared,
+        rpo_ms: one.rpo_ms,
+        rto_ms: one.rto_ms,
+        estimated: one.is_estimated,
+    });
+    v1::Drill {
+        ended_ms: ended_at.millis(),
+        rpo_goal_ms: result.rpo_goal_ms,
+        rto_goal_ms: result.rto_goal_ms,
+        measures: measures.collect(),
+        finding: result.finding,
+        finding_text: result.message.and_then(|message| decode_text(&message)),
+        ..begun
+    }
+}

@@ -1,0 +1,117 @@
+//! Compares the data that the sandbox restored with the live data, and computes RPO and RTO.
+
+use super::DrillError;
+use super::sandbox::RestoredSummary;
+use plantao_node_rules::base::{codec, digest};
+use plantao_node_rules::clinic::audit::{Action, Module};
+use plantao_node_rules::ops::backup::DrillMeasurement;
+use plantao_node_rules::rows::AuditStart;
+use plantao_node_rules::security::computers;
+use plantao_node_rules::security::privacy::ErasureProgress;
+use plantao_node_rules::{ClusterTime, View, ViewFault, rows};
+use plantao_node_store::storage::scan::ItemCounts;
+use plantao_text::{Phrase, text};
+use std::collections::BTreeMap;
+
+/// The times that the node measured before it started the sandbox.
+pub(super) struct FetchTimes {
+    /// The moment of the disaster.
+    pub(super) started_at: ClusterTime,
+    /// Time taken to obtain the archive files for the rows.
+    pub(super) rows_ms: u64,
+    /// Time taken to obtain the samples' chunks.
+    pub(super) chunks_ms: u64,
+}
+
+/// Compares the restored data with `live`, and returns each module's measures. Blocks, because it reads a row for every item.
+pub(super) fn measure_modules(
+    live: &dyn View,
+    found: &RestoredSummary,
+    times: &FetchTimes,
+) -> Result<Vec<DrillMeasurement>, DrillError> {
+    let (sequence, restored_digest) = found.trail;
+    let entry = rows::audit_from_sequence(live, sequence, 1)?.pop();
+    if entry.is_none_or(|(_, entry)| digest::of_bytes(&codec::encode_row(&entry)) != restored_digest) {
+        return Err(DrillError::Failed(Phrase("drill-trail-differs").into()));
+    }
+    if rows::awaits_images(live)? && found.counts.images > 0 && found.images.count == 0 {
+        return Err(DrillError::Failed(Phrase("drill-images-not-restored").into()));
+    }
+    // The counts are read first, so that every change they include is in the audit trail.
+    let (counts, missed) = (ItemCounts::of(live)?, first_changes(live, found.last_index)?);
+    // An erasure during the drill, or one whose rows are still being deleted, changes the counts without any loss of data.
+    let is_erasing = rows::erasures(live, None, rows::PAGE_ROWS_MAX)?.iter().any(|row| match row.stage {
+        ErasureProgress::Erased { at, purge } => purge.is_none() || at >= times.started_at,
+        _ => false,
+    });
+    let is_sample = found.sample_bytes < found.image_bytes;
+    let chunks_ms = u128::from(times.chunks_ms + found.chunks_ms) * u128::from(found.image_bytes);
+    let chunks_ms =
+        chunks_ms.checked_div(found.sample_bytes.into()).map_or(0, |ms| u64::try_from(ms).unwrap_or(u64::MAX));
+    let modules = [
+        (Module::Agenda, found.counts.bookings, counts.bookings, found.bookings),
+        (Module::Records, found.counts.records, counts.records, found.records),
+        (Module::Images, found.counts.images, counts.images, found.images),
+    ];
+    let mut measure_modules = Vec::new();
+    for (module, restored, live, served) in modules {
+        let missed = missed.get(&module);
+        if !is_erasing && (restored > live || restored < live && missed.is_none()) {
+            return Err(DrillError::Failed(text!("drill-counts-differ", restored, live)));
+        }
+        measure_modules.push(DrillMeasurement {
+            module,
+            restored,
+            live,
+            compared: served.count,
+            rpo_ms: missed.map_or(0, |at| u64::try_from(times.started_at.millis() - at.millis()).unwrap_or(0)),
+            // A restored node starts once it has all chunks, so the agenda waits for them too.
+            rto_ms: (times.rows_ms + served.after_ms).saturating_add(chunks_ms),
+            is_estimated: is_sample,
+        });
+    }
+    if let Some(live) = count_backup_files(live)? {
+        let missed = missed.get(&Module::Backups).filter(|_| found.backup_files < live);
+        measure_modules.push(DrillMeasurement {
+            module: Module::Backups,
+            restored: found.backup_files,
+            live,
+            compared: found.backups.count,
+            rpo_ms: missed.map_or(0, |at| u64::try_from(times.started_at.millis() - at.millis()).unwrap_or(0)),
+            rto_ms: times.rows_ms + found.backups.after_ms,
+            is_estimated: true,
+        });
+    }
+    Ok(measure_modules)
+}
+
+/// Returns how many files restic has ever stored, or `None` if the cluster backs up no computers.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn count_backup_files(view: &dyn View) -> Result<Option<u64>, ViewFault> {
+    Ok(computers::rows::computers(view)?.iter().map(|row| row.next_number).reduce(u64::saturating_add))
+}
+
+/// Returns the time of each module's first change after log index `index`.
+fn first_changes(view: &dyn View, index: u64) -> Result<BTreeMap<Module, ClusterTime>, ViewFault> {
+    let (end, mut from, mut first) = (rows::audit_head(view)?.index + 1, AuditStart::Index(index + 1), BTreeMap::new());
+    loop {
+        let page = rows::audit(view, from, end, rows::PAGE_ROWS_MAX)?;
+        let Some((last, _)) = page.last() else { return Ok(first) };
+        from = AuditStart::After(*last);
+        for (_, entry) in page {
+            let (module, is_change) = match entry.module {
+                // A drill measures documents with the images, whose storage they share.
+                Module::Images | Module::Documents | Module::UnitDocuments => {
+                    (Module::Images, entry.action == Action::Commit)
+                }
+                Module::Backups => (Module::Backups, entry.action == Action::Commit),
+                module => (module, entry.action != Action::Read),
+            };
+            if is_change && entry.refusal == 0 {
+                first.entry(module).or_insert(entry.at);
+            }
+        }
+    }
+}

@@ -1,0 +1,44 @@
+//! Recovery drills. A drill runs a real restore in a sandbox and times it, because only a restore proves that a backup
+//! works.
+//!
+//! ```text
+//! BeginDrill in the log ─► disaster: the surviving files ─► child process: restore, start a node, read samples
+//!                       ─► measure: compare with the cluster ─► EndDrill in the log           schedule: monthly, by itself
+//! ```
+//! The log lets one drill run at a time. The clinic comes first: a drill stops when disk or memory run short.
+
+mod disaster;
+mod file_stream;
+mod measure;
+mod report;
+mod runner;
+mod samples;
+mod sandbox;
+mod schedule;
+mod settings;
+
+pub use file_stream::BackupFileStream;
+pub use measure::count_backup_files;
+pub use report::{module_name, signed_report};
+pub use runner::{DrillOptions, Drills};
+pub use samples::{BackupSample, Sample, Samples};
+pub use sandbox::{RestoredSummary, SandboxFailure, SandboxRequest, ServedSamples};
+pub use schedule::{DRILLS_READ_MAX, ScenarioResults};
+pub use settings::DrillSettings;
+
+use plantao_text::{Phrase, Text};
+
+/// Why a drill has no measurements, for the operator.
+#[derive(Debug)]
+enum DrillError {
+    /// The restore would not have recovered the data.
+    Failed(Text),
+    /// The drill was interrupted, so it proves nothing about the archive.
+    Stopped(Phrase),
+}
+
+impl<E: std::error::Error + 'static> From<E> for DrillError {
+    fn from(error: E) -> Self {
+        Self::Failed(plantao_text::error_chain_text(&error))
+    }
+}

@@ -1,0 +1,323 @@
+//! The task that runs this node's drills, one after the other, and its handle.
+
+use super::disaster::{BackupSource, Disaster};
+use super::measure::FetchTimes;
+use super::samples::Samples;
+use super::sandbox::SandboxRequest;
+use super::schedule::{DRILLS_READ_MAX, ScenarioResults};
+use super::{BackupFileStream, DrillError, DrillSettings, measure, sandbox};
+use crate::backup::archive::{ArchivePeers, ArchiveSender, ArchiveState};
+use plantao_net::archive::ArchiveLocation;
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_base::memory;
+use plantao_node_base::work::blocking;
+use plantao_node_clinic::images::Images;
+use plantao_node_clinic::pipeline::handle::{Error, Plaintext, Requests};
+use plantao_node_raft::disk_space_monitor::free_bytes;
+use plantao_node_rules::ops::backup::{
+    BeginDrill, DRILL_MS_MAX, DrillMeasurement, DrillResult, DrillScenario, DrillVerdict, EndDrill,
+};
+use plantao_node_rules::{Actor, ChunkId, Command, rows};
+use plantao_node_store::storage::fs::{DataDir, create_dir_durably};
+use plantao_proto::refusal::encode_text;
+use plantao_text::{Phrase, Text};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::process::Child;
+use tokio::sync::{Mutex, Notify};
+use tokio::time::{Instant, sleep};
+use tracing::{info, warn};
+
+const CHECK_INTERVAL: Duration = Duration::from_secs(10);
+/// Interval between checks of free disk space and memory. A fast disk can fill the margin above the reserve in about a second.
+const RESOURCE_CHECK_INTERVAL: Duration = Duration::from_millis(200);
+const MEMORY_PERCENT_MIN: u64 = 10;
+/// Time limit of a drill. It expires well before the log lets the next drill begin.
+const TIME_MAX: Duration = Duration::from_millis(DRILL_MS_MAX as u64 * 3 / 4);
+
+/// A handle to the drill task. Cheap to clone.
+#[derive(Clone)]
+pub struct Drills(Arc<Inner>);
+
+/// The settings that drills need.
+#[derive(Clone, Debug)]
+pub struct DrillOptions {
+    /// The section `[drills]`.
+    pub settings: DrillSettings,
+    /// `node.data_dir`.
+    pub data_dir: PathBuf,
+    /// A drill stops when the disk has less free space.
+    pub free_bytes_min: u64,
+}
+
+struct Inner {
+    images: Images,
+    sender: ArchiveSender,
+    peers: ArchivePeers,
+    node: Actor,
+    settings: DrillSettings,
+    data: DataDir,
+    free_bytes_min: u64,
+    /// Locked while a drill is being proposed, so that the task does not mistake the new drill's row for an interrupted drill.
+    current: Mutex<Option<RunningDrill>>,
+    wake: Notify,
+}
+
+struct RunningDrill {
+    number: u32,
+    scenario: DrillScenario,
+    backup: Option<BackupSource>,
+}
+
+impl Drills {
+    /// `node` is this node as an actor.
+    pub fn new(
+        options: impl Into<DrillOptions>,
+        images: Images,
+        sender: ArchiveSender,
+        peers: ArchivePeers,
+        node: Actor,
+    ) -> Self {
+        let DrillOptions { settings, data_dir, free_bytes_min } = options.into();
+        Self(Arc::new(Inner {
+            images,
+            sender,
+            peers,
+            node,
+            settings,
+            data: DataDir::new(&data_dir),
+            free_bytes_min,
+            current: Mutex::default(),
+            wake: Notify::new(),
+        }))
+    }
+
+    fn requests(&self) -> &Requests {
+        self.0.images.requests()
+    }
+
+    /// Starts a drill and returns its number.
+    ///
+    /// # Errors
+    /// This node has no root key or cannot reach the backup copy, or the rules reject the drill.
+    pub async fn start(&self, actor: Actor, scenario: DrillScenario, copy: Option<String>) -> Result<u32, Error> {
+        self.check_unsealed()?;
+        let copy = if scenario.reads_a_backup() { Some(self.reachable_copy(copy).await?) } else { None };
+        self.begin(actor, scenario, copy.map(BackupSource::Place)).await
+    }
+
+    /// Begins the trial restore of a backup whose files arrive through `handover`.
+    ///
+    /// # Errors
+    /// This node has no root key, or the rules reject the drill.
+    pub async fn start_trial(&self, actor: Actor, handover: BackupFileStream) -> Result<(), Error> {
+        self.check_unsealed()?;
+        self.begin(actor, DrillScenario::Ransomware, Some(BackupSource::Streamed(Box::new(handover)))).await.map(drop)
+    }
+
+    fn check_unsealed(&self) -> Result<(), Error> {
+        if self.requests().keyring().is_sealed() { Err(Error::Sealed) } else { Ok(()) }
+    }
+
+    async fn begin(&self, actor: Actor, scenario: DrillScenario, backup: Option<BackupSource>) -> Result<u32, Error> {
+        let mut current = self.0.current.lock().await;
+        let number =
+            self.requests().propose_once(actor, Command::BeginDrill(BeginDrill { scenario })).await?.confirmed()?;
+        if let Some(BackupSource::Streamed(handover)) = &backup {
+            handover.announce(number);
+        }
+        *current = Some(RunningDrill { number, scenario, backup });
+        self.0.wake.notify_one();
+        Ok(number)
+    }
+
+    /// Chooses the backup copy and checks that it is reachable, so that an unplugged disk does not count as a failed drill.
+    async fn reachable_copy(&self, given: Option<String>) -> Result<String, Error> {
+        let copies = rows::archive_copies(self.requests().state())?.into_iter().map(|(_, row)| row);
+        let attached = copies.max_by_key(|row| row.backed_up_at).map(|row| row.content.location);
+        let copy = given.or_else(|| self.0.settings.copy.clone()).or(attached).ok_or(Error::NoBackupCopy)?;
+        let name = copy.clone();
+        let place = blocking(move || ArchiveLocation::open(&name))
+            .await
+            .ok()
+            .and_then(Result::ok)
+            .ok_or(Error::NoBackupCopy)?;
+        if place.list("archive").await.is_ok_and(|files| !files.is_empty()) {
+            Ok(copy)
+        } else {
+            Err(Error::NoBackupCopy)
+        }
+    }
+
+    /// Runs the drill task until the node stops.
+    pub async fn run(self) {
+        self.remove_sandbox().await;
+        loop {
+            let (current, last) = {
+                let mut current = self.0.current.lock().await;
+                (current.take(), rows::drills(self.requests().state(), 1).unwrap_or_default().pop())
+            };
+            if let Some(current) = current {
+                self.record_result(current.number, self.run_within_limits(current).await).await;
+            } else if let Some(open) = last.filter(|last| last.end.is_none() && last.node == self.requests().node()) {
+                self.record_result(open.number, Err(DrillError::Stopped(Phrase("drill-node-stopped")))).await;
+            } else {
+                self.start_due_drill().await;
+            }
+            tokio::select! {
+                () = sleep(CHECK_INTERVAL) => {}
+                () = self.0.wake.notified() => {}
+            }
+        }
+    }
+
+    async fn start_due_drill(&self) -> Option<()> {
+        let (settings, requests) = (&self.0.settings, self.requests());
+        let is_quiet_hour = self.0.images.peers().bandwidth().minute().minutes() / 60 == settings.hour;
+        if !settings.monthly || !is_quiet_hour || self.0.sender.archiver().status().state != ArchiveState::Running {
+            return None;
+        }
+        // Catch up first, because another unit may just have run the due drill.
+        requests.catch_up_committed().await.ok()?;
+        let (drills, now) =
+            (rows::drills(requests.state(), DRILLS_READ_MAX).ok()?, requests.consensus().cluster_time());
+        if drills.first().is_some_and(|last| last.verdict(now).is_none()) {
+            return None;
+        }
+        let created_at = rows::cluster(requests.state()).ok()??.created_at;
+        for scenario in DrillScenario::ALL {
+            let is_possible = match scenario {
+                DrillScenario::Ransomware => settings.copy.is_some(),
+                DrillScenario::StorageFailure => requests.consensus().status().members.len() > 1,
+                _ => true,
+            };
+            if is_possible
+                && ScenarioResults::from_drills(scenario, &drills).is_due(created_at, now)
+                && self.start(self.0.node, scenario, None).await.is_ok()
+            {
+                return Some(());
+            }
+        }
+        None
+    }
+
+    /// Runs a drill until it ends or the server runs short of disk space or memory, and then removes the sandbox.
+    async fn run_within_limits(&self, current: RunningDrill) -> Result<Vec<DrillMeasurement>, DrillError> {
+        let mut child = None;
+        let measures = tokio::select! {
+            measures = self.restore_in_sandbox(current, &mut child) => measures,
+            why = self.wait_for_shortage() => Err(DrillError::Stopped(why)),
+            () = sleep(TIME_MAX) => Err(DrillError::Failed(Phrase("drill-timed-out").into())),
+        };
+        if let Some(mut child) = child {
+            // An error means that the child process has already exited.
+            let _ = child.kill().await;
+        }
+        self.remove_sandbox().await;
+        measures
+    }
+
+    async fn restore_in_sandbox(
+        &self,
+        current: RunningDrill,
+        child: &mut Option<Child>,
+    ) -> Result<Vec<DrillMeasurement>, DrillError> {
+        let (requests, scenario, directory) = (self.requests().clone(), current.scenario, self.0.data.drill());
+        let started_at = requests.consensus().cluster_time();
+        let (images, stage) = (self.0.images.clone(), directory.join("stage"));
+        let preparing = blocking(move || {
+            let (requests, store) = (images.requests(), images.chunks().store());
+            let is_reachable = |id: &ChunkId| {
+                let is_held = || store.is_some_and(|store| store.directory().held(id).is_some());
+                rows::is_chunk_lost(requests.state(), *id).is_ok_and(|is_lost| !is_lost)
+                    && (scenario != DrillScenario::NetworkLoss || is_held())
+            };
+            let plain = Plaintext::new(requests.keyring(), requests.state())?;
+            create_dir_durably(&stage)?;
+            Ok::<_, DrillError>((
+                Samples::draw(&plain, started_at, is_reachable, &SystemEntropy)?,
+                ArchiveLocation::private(&stage)?,
+            ))
+        });
+        let ((samples, chunks), stage) = preparing.await??;
+
+        let (disaster, began) = (Disaster { sender: &self.0.sender, peers: &self.0.peers, stage }, Instant::now());
+        let is_streamed = matches!(current.backup, Some(BackupSource::Streamed(_)));
+        let (places, chunks_time) = disaster.prepare(scenario, current.backup, &chunks).await?;
+        let watch =
+            FetchTimes { started_at, rows_ms: millis(began.elapsed() - chunks_time), chunks_ms: millis(chunks_time) };
+        let (has_all_images, undoes_a_day) = (scenario.reads_a_backup(), scenario == DrillScenario::Deletion);
+        let erased =
+            rows::erased_keys(requests.state())?.iter().map(|(key, at)| (*key.as_bytes(), at.millis())).collect();
+        let is_rotated = !rows::cluster_signing_keys(requests.state())?.is_empty();
+        let order = SandboxRequest {
+            directory,
+            places,
+            samples,
+            has_all_images,
+            is_handed_over: is_streamed,
+            undoes_a_day,
+            erased,
+            is_rotated,
+        };
+        let found = sandbox::run_sandbox(&order, requests.keyring(), child).await?;
+        if scenario == DrillScenario::Corruption && found.damaged_files == 0 {
+            return Err(DrillError::Failed(Phrase("drill-damage-unnoticed").into()));
+        }
+        // Another node's archive may be ahead of this node.
+        requests.catch_up_committed().await.map_err(|_| DrillError::Stopped(Phrase("drill-no-leader")))?;
+        blocking(move || measure::measure_modules(requests.state(), &found, &watch)).await?
+    }
+
+    /// Completes when disk space or memory runs short, and returns the reason.
+    async fn wait_for_shortage(&self) -> Phrase {
+        loop {
+            let directory = self.0.data.root().to_owned();
+            let (disk, memory) =
+                blocking(move || (free_bytes(&directory), memory::free_percent())).await.unwrap_or_default();
+            if disk.is_some_and(|free| free < self.0.free_bytes_min) {
+                return Phrase("drill-needs-disk-space");
+            }
+            if memory.is_some_and(|percent| percent < MEMORY_PERCENT_MIN) {
+                return Phrase("drill-needs-memory");
+            }
+            sleep(RESOURCE_CHECK_INTERVAL).await;
+        }
+    }
+
+    async fn remove_sandbox(&self) {
+        let directory = self.0.data.drill();
+        if let Ok(Err(error)) = blocking(move || std::fs::remove_dir_all(directory)).await
+            && error.kind() != std::io::ErrorKind::NotFound
+        {
+            warn!(%error, "the sandbox of a drill cannot be removed");
+        }
+    }
+
+    /// Records the drill's result in the Raft log, and retries until the entry is committed.
+    async fn record_result(&self, number: u32, measures: Result<Vec<DrillMeasurement>, DrillError>) {
+        let (rpo_goal_ms, rto_goal_ms) = (millis(self.0.settings.rpo_goal), millis(self.0.settings.rto_goal));
+        let meets_goals = |one: &DrillMeasurement| one.rpo_ms <= rpo_goal_ms && one.rto_ms <= rto_goal_ms;
+        let (verdict, why, measures) = match measures {
+            Ok(measures) if measures.iter().all(meets_goals) => (DrillVerdict::Passed, Text::default(), measures),
+            Ok(measures) => (DrillVerdict::GoalMissed, Text::default(), measures),
+            Err(DrillError::Failed(why)) => (DrillVerdict::Failed, why, Vec::new()),
+            Err(DrillError::Stopped(why)) => (DrillVerdict::Stopped, why.into(), Vec::new()),
+        };
+        let (finding, message) = (why.english(), encode_text(&why).map(Into::into));
+        info!(number, ?verdict, finding, "a drill ended");
+        let result = DrillResult { verdict, finding, rpo_goal_ms, rto_goal_ms, measures, message };
+        let propose = async || {
+            let end = EndDrill::new(self.requests().state(), number, result.clone())?;
+            self.requests().propose_once(self.0.node, Command::EndDrill(end)).await
+        };
+        while propose().await.is_err() {
+            sleep(CHECK_INTERVAL).await;
+        }
+    }
+}
+
+fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}

@@ -1,0 +1,10 @@
+//! Each node's archive, the copies of it, restore drills and the proof of 3-2-1, with their admin services.
+
+pub mod archive;
+mod convert;
+pub(crate) mod copies;
+pub mod drill;
+pub(crate) mod outbox_service;
+pub mod plugged_disk;
+pub mod proof;
+pub(crate) mod service;

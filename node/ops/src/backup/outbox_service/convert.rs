@@ -1,0 +1,92 @@
+//! Converts an outbox and the open pending items to admin API messages.
+
+use crate::health::about::NodeComponents;
+use plantao_node_clinic::directory::units;
+use plantao_node_clinic::outbox::{EntrySummary, MirrorState, OutboxImportResult, OutboxState};
+use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_rules::rows::PendingRow;
+use plantao_node_rules::{ClusterTime, View, rows};
+use plantao_proto::admin::v1;
+
+/// A response lists at most this number of outbox entries, and the same number of pending items.
+pub(super) const LISTED_MAX: usize = 1_000;
+
+pub(super) fn outbox(requests: &Requests, about: &NodeComponents) -> Result<v1::GetOutboxResponse, Error> {
+    let (report, view) = (requests.outbox_report()?, &**requests.state());
+    let mirror = match report.mirror {
+        MirrorState::None => v1::MirrorState::Unspecified,
+        MirrorState::InSync => v1::MirrorState::Whole,
+        MirrorState::Failing => v1::MirrorState::Failing,
+    };
+    let items = rows::pending_items(view, None, None, LISTED_MAX)?;
+    let (links, members) = (requests.consensus().reachability(), requests.consensus().status().members);
+    let may_have_work = |node| links.silent_for(node).is_some() || links.nodes_with_undelivered_work().contains(&node);
+    let elsewhere = members.into_iter().filter(|one| one.member.keyed && may_have_work(one.id));
+    Ok(v1::GetOutboxResponse {
+        node_id: about.node.node.0,
+        node_name: about.node.name.clone(),
+        unit: report.unit.map(|unit| units::slug(view, unit)).transpose()?.unwrap_or_default(),
+        // The off-site node has no unit, which is no fault there, so it reports `Sealed` instead.
+        state: state(if about.node.keyed { report.state } else { OutboxState::Sealed }).into(),
+        cut_off_since_ms: report.cut_off_since.map_or(0, ClusterTime::millis),
+        waiting_elsewhere: elsewhere.map(|one| one.member.name).collect(),
+        until_ms: report.until.filter(|_| report.state != OutboxState::CutOffTooLong).map_or(0, ClusterTime::millis),
+        requests: report.requests,
+        files: report.files,
+        file_bytes: report.file_bytes,
+        sign_ins: report.sign_ins,
+        held_files: report.held_files,
+        entries: requests.outbox_entries(LISTED_MAX).iter().map(entry).collect(),
+        mirror: mirror.into(),
+        pending: items.iter().map(|item| pending(view, item)).collect::<Result<_, _>>()?,
+    })
+}
+
+fn state(state: OutboxState) -> v1::OutboxState {
+    match state {
+        OutboxState::Ready => v1::OutboxState::Ready,
+        OutboxState::Accepting => v1::OutboxState::Accepting,
+        OutboxState::TurnedOff => v1::OutboxState::TurnedOff,
+        OutboxState::NoUnit => v1::OutboxState::NoUnit,
+        OutboxState::Sealed => v1::OutboxState::Sealed,
+        OutboxState::RolledBack => v1::OutboxState::OldCopy,
+        OutboxState::CutOffTooLong => v1::OutboxState::CutOffTooLong,
+        OutboxState::Full => v1::OutboxState::Full,
+    }
+}
+
+fn entry(listed: &EntrySummary) -> v1::OutboxEntry {
+    v1::OutboxEntry {
+        position: listed.position,
+        request_id: listed.request.as_bytes().to_vec().into(),
+        action: listed.action.to_owned(),
+        made_ms: listed.made_at.millis(),
+        bytes: listed.bytes,
+        held: listed.is_held,
+    }
+}
+
+fn pending(view: &dyn View, item: &PendingRow) -> Result<v1::PendingSummary, Error> {
+    Ok(v1::PendingSummary {
+        id: item.id.as_bytes().to_vec().into(),
+        unit: units::slug(view, item.unit)?,
+        topic: item.topic.name().to_owned(),
+        code: item.code,
+        made_ms: item.made_at.millis(),
+        last_made_ms: item.last_made_at.millis(),
+        opened_ms: item.opened_at.millis(),
+        count: item.count,
+        node_id: item.node.0,
+    })
+}
+
+pub(super) fn imported(imported: OutboxImportResult) -> v1::ImportOutboxResponse {
+    let (result, part_name) = match imported {
+        OutboxImportResult::Taken => (v1::ImportResult::Taken, String::new()),
+        OutboxImportResult::AlreadyWaiting => (v1::ImportResult::AlreadyWaiting, String::new()),
+        OutboxImportResult::AlreadyDelivered => (v1::ImportResult::AlreadyDelivered, String::new()),
+        OutboxImportResult::NeedsPart(name) => (v1::ImportResult::NeedsPart, name),
+        OutboxImportResult::Unreadable => (v1::ImportResult::Unreadable, String::new()),
+    };
+    v1::ImportOutboxResponse { result: result.into(), part_name }
+}

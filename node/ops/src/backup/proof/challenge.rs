@@ -1,0 +1,168 @@
+//! Challenges nodes to prove that they hold chunks. All holders of a chunk get the same challenge. If at least two
+//! answer and all agree, their proof is accepted. Otherwise this node fetches the chunk and computes the proof itself.
+
+use super::copy_source::CopySource;
+use plantao_node_clinic::images::PeerError;
+use plantao_node_clinic::images::chunks::convert::ChunkRefusal;
+use plantao_node_rules::{ChunkId, NodeId};
+use plantao_node_store::chunks::challenge::{CHALLENGE_CHUNKS_MAX, PossessionAnswer, proof};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use tokio::sync::{Semaphore, mpsc};
+use tokio::task::JoinSet;
+
+/// Holders that are challenged at once. Each gets one batch at a time, because a disk is fastest without competing reads.
+const HOLDERS_AT_ONCE: usize = 16;
+/// Chunks that are fetched at once to compute their correct proofs.
+const FETCHED_AT_ONCE: usize = 4;
+
+/// How a challenge went for one node.
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+pub(super) struct ChallengeResult {
+    /// The number of chunks that the node was asked to prove.
+    pub(super) asked: u32,
+    /// The number of chunks that the node proved to have.
+    pub(super) proved: u32,
+    /// Chunks that the node listed, but then admitted to not having.
+    pub(super) missing: BTreeSet<ChunkId>,
+    /// Chunks for which the node's proof is wrong.
+    pub(super) refuted: BTreeSet<ChunkId>,
+    /// The number of chunks for which the challenge gave no result.
+    pub(super) unanswered: u32,
+}
+
+type Answers = BTreeMap<ChunkId, BTreeMap<NodeId, PossessionAnswer>>;
+
+/// Challenges each node for its chunks. The callback `told` receives the number of answers so far.
+pub(super) async fn challenge(
+    copy_source: &Arc<dyn CopySource>,
+    nonce: [u8; 32],
+    of: BTreeMap<NodeId, Vec<ChunkId>>,
+    on_progress: &(dyn Fn(u64) + Send + Sync),
+) -> BTreeMap<NodeId, ChallengeResult> {
+    let places = Arc::new(Semaphore::new(HOLDERS_AT_ONCE));
+    let (sender, mut heard) = mpsc::channel(HOLDERS_AT_ONCE);
+    let mut asking = JoinSet::new();
+    for (node, ids) in of {
+        let (copy_source, places, sender) = (Arc::clone(copy_source), Arc::clone(&places), sender.clone());
+        asking.spawn(async move {
+            let _place = places.acquire().await;
+            for batch in ids.chunks(CHALLENGE_CHUNKS_MAX) {
+                let answers = copy_source.challenge(node, &nonce, batch).await;
+                let answers = answers.unwrap_or_else(|_| vec![PossessionAnswer::ReadFailed; batch.len()]);
+                let both: Vec<_> = batch.iter().copied().zip(answers).collect();
+                if sender.send((node, both)).await.is_err() {
+                    return;
+                }
+            }
+        });
+    }
+    drop(sender);
+    let mut answers = Answers::new();
+    let mut count = 0;
+    while let Some((node, batch)) = heard.recv().await {
+        count += batch.len() as u64;
+        for (id, possession) in batch {
+            answers.entry(id).or_default().insert(node, possession);
+        }
+        on_progress(count);
+    }
+    let reference_proofs = reference_proofs(copy_source, nonce, &answers).await;
+    judge_answers(&answers, &reference_proofs)
+}
+
+/// The correct proof for a chunk, if it could be established.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ReferenceProof {
+    Proof([u8; 32]),
+    /// No node that claims the chunk could return its bytes.
+    NoBytes,
+    /// The correct proof could not be determined.
+    Unknown,
+}
+
+/// Determines the correct proof of each chunk.
+async fn reference_proofs(
+    copy_source: &Arc<dyn CopySource>,
+    nonce: [u8; 32],
+    answers: &Answers,
+) -> BTreeMap<ChunkId, ReferenceProof> {
+    let mut reference_proofs = BTreeMap::new();
+    let places = Arc::new(Semaphore::new(FETCHED_AT_ONCE));
+    let mut fetching = JoinSet::new();
+    for (id, of) in answers {
+        if let Some(agreed_proof) = agreed_proof(of) {
+            reference_proofs.insert(*id, ReferenceProof::Proof(agreed_proof));
+            continue;
+        }
+        let claims = of.iter().filter(|(_, possession)| matches!(possession, PossessionAnswer::Proof(_)));
+        let claims: Vec<NodeId> = claims.map(|(node, _)| *node).collect();
+        let (id, copy_source, places) = (*id, Arc::clone(copy_source), Arc::clone(&places));
+        fetching.spawn(async move {
+            let _place = places.acquire().await;
+            (id, proof_from_bytes(&*copy_source, &nonce, id, &claims).await)
+        });
+    }
+    while let Some(proof_from_bytes) = fetching.join_next().await {
+        reference_proofs.extend(proof_from_bytes.ok());
+    }
+    reference_proofs
+}
+
+/// Returns the proof on which at least two nodes agree, if no node contradicts it.
+fn agreed_proof(of: &BTreeMap<NodeId, PossessionAnswer>) -> Option<[u8; 32]> {
+    let mut proofs = of.values().filter_map(|possession| match possession {
+        PossessionAnswer::Proof(proof) => Some(*proof),
+        PossessionAnswer::None | PossessionAnswer::ReadFailed => None,
+    });
+    let (first, second) = (proofs.next()?, proofs.next()?);
+    (second == first && proofs.all(|other| other == first)).then_some(first)
+}
+
+/// Fetches the chunk from any node that claims it, and computes the proof from its bytes.
+async fn proof_from_bytes(
+    copy_source: &dyn CopySource,
+    nonce: &[u8; 32],
+    id: ChunkId,
+    claims: &[NodeId],
+) -> ReferenceProof {
+    let mut reference = ReferenceProof::NoBytes;
+    for node in claims {
+        match copy_source.get(*node, id).await {
+            Ok(bytes) => return ReferenceProof::Proof(proof(nonce, &id, &bytes)),
+            Err(
+                PeerError::Unreachable { .. }
+                | PeerError::Refused { refusal: ChunkRefusal::Busy | ChunkRefusal::CheckFailed, .. },
+            ) => reference = ReferenceProof::Unknown,
+            Err(_) => {}
+        }
+    }
+    reference
+}
+
+fn judge_answers(
+    answers: &Answers,
+    reference_proofs: &BTreeMap<ChunkId, ReferenceProof>,
+) -> BTreeMap<NodeId, ChallengeResult> {
+    let mut judged: BTreeMap<NodeId, ChallengeResult> = BTreeMap::new();
+    for (id, of) in answers {
+        let reference = reference_proofs.get(id).copied().unwrap_or(ReferenceProof::Unknown);
+        for (node, possession) in of {
+            let one = judged.entry(*node).or_default();
+            one.asked += 1;
+            match (possession, reference) {
+                (PossessionAnswer::Proof(proof), ReferenceProof::Proof(reference)) if *proof == reference => {
+                    one.proved += 1
+                }
+                (PossessionAnswer::Proof(_), ReferenceProof::Proof(_) | ReferenceProof::NoBytes) => {
+                    one.refuted.insert(*id);
+                }
+                (PossessionAnswer::None, _) => drop(one.missing.insert(*id)),
+                (PossessionAnswer::ReadFailed, _) | (PossessionAnswer::Proof(_), ReferenceProof::Unknown) => {
+                    one.unanswered += 1
+                }
+            }
+        }
+    }
+    judged
+}

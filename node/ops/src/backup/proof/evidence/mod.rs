@@ -1,0 +1,189 @@
+//! Compares the digests of the replicated state across nodes.
+
+use futures_util::future::join_all;
+use plantao_node_raft::consensus::{Consensus, LocalIdentity};
+use plantao_node_raft::transport::{Lane, PeerChannels};
+use plantao_node_rules::{DiskId, NodeId};
+use plantao_node_store::chunks::disk_identity;
+use plantao_node_store::storage::state::StateStore;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::time::sleep;
+
+pub mod service;
+
+/// Timeout for one request to a node.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
+/// Time limit for polling the nodes until each has reported a log index that this node also reported.
+const COMPARE_TIME_MAX: Duration = Duration::from_secs(5);
+/// Pause between two rounds of polling.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// A node's report on its replicated state.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct StateEvidence {
+    /// Log index of the digests.
+    pub applied_index: u64,
+    /// Digest of all rows.
+    pub content: [u8; 32],
+    /// Chained digest of all applied entries.
+    pub chain: [u8; 32],
+    pub rows: u64,
+    /// The detected disk of the data directory.
+    pub disk: DiskId,
+    /// The storage medium that the node declares.
+    pub medium: String,
+    /// Whether the node declares that its disk counts as a separate disk.
+    pub simulated: bool,
+    /// Time since all rows were last read and compared with the digest.
+    pub check_age: Duration,
+}
+
+/// Produces this node's [`StateEvidence`]. Cheap to clone.
+#[derive(Clone)]
+pub struct OwnEvidence {
+    state: Arc<dyn StateStore>,
+    data_dir: Arc<PathBuf>,
+    medium: Arc<str>,
+    simulated: bool,
+    started: Instant,
+}
+
+impl OwnEvidence {
+    /// `started` is when the rows were verified.
+    pub fn new(state: Arc<dyn StateStore>, data_dir: PathBuf, medium: &str, simulated: bool, started: Instant) -> Self {
+        Self { state, data_dir: Arc::new(data_dir), medium: medium.into(), simulated, started }
+    }
+
+    /// Returns the current evidence, or `None` if the data directory cannot be inspected.
+    pub fn current(&self) -> Option<StateEvidence> {
+        let disk = disk_identity::disk_id_of(&self.data_dir).ok()?;
+        let meta = self.state.meta();
+        Some(StateEvidence {
+            applied_index: meta.applied.map_or(0, |entry| entry.index),
+            content: meta.content,
+            chain: meta.chain,
+            rows: meta.rows,
+            disk,
+            medium: self.medium.to_string(),
+            simulated: self.simulated,
+            check_age: self.started.elapsed(),
+        })
+    }
+}
+
+/// Asks nodes about their state, this one included. Cheap to clone.
+#[derive(Clone)]
+pub struct EvidencePeers {
+    own: OwnEvidence,
+    us: LocalIdentity,
+    consensus: Consensus,
+    channels: PeerChannels,
+}
+
+/// The result of comparing the states of all nodes.
+#[derive(Default)]
+pub(super) struct StateComparison {
+    /// The last response of each node.
+    pub(super) last: BTreeMap<NodeId, StateEvidence>,
+    /// Nodes whose digests equal this node's at the same log index.
+    pub(super) agree: BTreeSet<NodeId>,
+}
+
+type Digests = ([u8; 32], [u8; 32], u64);
+
+/// The digests that each node reported, by log index.
+#[derive(Default)]
+struct DigestsByIndex(BTreeMap<u64, BTreeMap<NodeId, Digests>>);
+
+impl DigestsByIndex {
+    fn record(&mut self, node: NodeId, evidence: &StateEvidence) {
+        self.0
+            .entry(evidence.applied_index)
+            .or_default()
+            .insert(node, (evidence.content, evidence.chain, evidence.rows));
+    }
+
+    /// Whether two nodes reported the same digests; `None` if they never reported the same log index.
+    fn compare(&self, a: NodeId, b: NodeId) -> Option<bool> {
+        let common = self.0.values().filter_map(|of| Some(of.get(&a)? == of.get(&b)?));
+        // A difference at any common index counts as disagreement.
+        common.reduce(|all, one| all && one)
+    }
+}
+
+impl EvidencePeers {
+    /// Creates a client that calls as `us`.
+    pub fn new(own: OwnEvidence, us: LocalIdentity, consensus: Consensus, channels: PeerChannels) -> Self {
+        Self { own, us, consensus, channels }
+    }
+
+    /// The nodes that should have the state.
+    pub(super) fn members(&self) -> BTreeSet<NodeId> {
+        self.consensus.status().members.iter().map(|member| NodeId(member.id)).collect()
+    }
+
+    async fn ask(&self, node: NodeId) -> Option<StateEvidence> {
+        if node.0 == self.us.node {
+            let own = self.own.clone();
+            return plantao_node_base::work::blocking(move || own.current()).await.ok().flatten();
+        }
+        let member = self.consensus.member(node.0)?;
+        let channel = self.channels.channel(node.0, &member.peer_address, Lane::Bulk).ok()?;
+        service::ask(channel, self.us.header(node.0), QUERY_TIMEOUT).await
+    }
+
+    /// Polls these nodes until each one that answers has reported a log index that this node also reported, or the time is up.
+    pub(super) async fn compare(&self, nodes: &BTreeSet<NodeId>) -> StateComparison {
+        let us = NodeId(self.us.node);
+        let deadline = Instant::now() + COMPARE_TIME_MAX;
+        let (mut digests, mut states) = (DigestsByIndex::default(), StateComparison::default());
+        loop {
+            let answers = join_all(nodes.iter().map(|node| async move { (*node, self.ask(*node).await) })).await;
+            states.last.clear();
+            for (node, evidence) in answers {
+                if let Some(evidence) = evidence {
+                    digests.record(node, &evidence);
+                    states.last.insert(node, evidence);
+                }
+            }
+            let open = states.last.keys().any(|node| digests.compare(us, *node).is_none());
+            if !open || Instant::now() >= deadline {
+                states.agree =
+                    states.last.keys().copied().filter(|node| digests.compare(us, *node) == Some(true)).collect();
+                return states;
+            }
+            sleep(PAUSE).await;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn states_are_compared_only_at_the_same_log_index() {
+        let evidence = |applied_index, content| StateEvidence {
+            applied_index,
+            content: [content; 32],
+            chain: [0; 32],
+            rows: 1,
+            disk: DiskId::from_bytes([0; 32]),
+            medium: String::new(),
+            simulated: false,
+            check_age: Duration::ZERO,
+        };
+        let (a, b) = (NodeId(1), NodeId(2));
+        let mut digests = DigestsByIndex::default();
+        digests.record(a, &evidence(7, 1));
+        digests.record(b, &evidence(8, 1));
+        assert_eq!(digests.compare(a, b), None);
+        digests.record(a, &evidence(8, 1));
+        assert_eq!(digests.compare(a, b), Some(true));
+        digests.record(b, &evidence(7, 2));
+        assert_eq!(digests.compare(a, b), Some(false), "they differed once");
+    }
+}

@@ -1,0 +1,68 @@
+//! `plantao.peer.v1.EvidenceService` on the wire.
+
+use super::{OwnEvidence, StateEvidence};
+use bytes::Bytes;
+use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
+use plantao_node_rules::DiskId;
+use plantao_proto::peer::v1 as wire;
+use plantao_proto::rpc;
+use plantao_proto::rpc::peer::EvidenceService;
+use std::time::Duration;
+use tokio::time::timeout;
+use tonic::transport::Channel;
+use tonic::{Request, Response, Status};
+
+/// Requests a node's evidence. A malformed response counts as no response.
+pub(super) async fn ask(channel: Channel, header: wire::PeerHeader, time_max: Duration) -> Option<StateEvidence> {
+    let mut request = Request::new(wire::StateEvidenceRequest { header: Some(header) });
+    request.set_timeout(time_max);
+    let answer = timeout(time_max, rpc::call(channel, request)).await.ok()?.ok()?;
+    let digest = |bytes: &Bytes| <[u8; 32]>::try_from(&**bytes).ok();
+    Some(StateEvidence {
+        applied_index: answer.applied_index,
+        content: digest(&answer.content)?,
+        chain: digest(&answer.chain)?,
+        rows: answer.rows,
+        disk: DiskId::from_bytes(digest(&answer.disk_id)?),
+        medium: answer.medium,
+        simulated: answer.simulated_media,
+        check_age: Duration::from_millis(answer.check_age_ms),
+    })
+}
+
+/// Serves this node's state evidence to its peers.
+#[derive(Clone)]
+pub struct PeerEvidenceService {
+    authorizer: PeerAuthorizer,
+    own: OwnEvidence,
+}
+
+impl PeerEvidenceService {
+    /// Creates a service that reports `own` to the peers that `authorizer` admits.
+    pub fn new(authorizer: PeerAuthorizer, own: OwnEvidence) -> Self {
+        Self { authorizer, own }
+    }
+}
+
+impl EvidenceService for PeerEvidenceService {
+    async fn state_evidence(
+        &self,
+        request: Request<wire::StateEvidenceRequest>,
+    ) -> Result<Response<wire::StateEvidenceResponse>, Status> {
+        let caller = CallerNode::from_request(&request)?;
+        self.authorizer.admit(caller, request.get_ref().header.as_ref())?;
+        let own = self.own.clone();
+        let told = plantao_node_base::work::blocking(move || own.current()).await.ok().flatten();
+        let told = told.ok_or_else(|| Status::unavailable("the data directory cannot be examined; see its log"))?;
+        Ok(Response::new(wire::StateEvidenceResponse {
+            applied_index: told.applied_index,
+            content: Bytes::copy_from_slice(&told.content),
+            chain: Bytes::copy_from_slice(&told.chain),
+            rows: told.rows,
+            disk_id: Bytes::copy_from_slice(told.disk.as_bytes()),
+            medium: told.medium,
+            simulated_media: told.simulated,
+            check_age_ms: u64::try_from(told.check_age.as_millis()).unwrap_or(u64::MAX),
+        }))
+    }
+}

@@ -1,0 +1,495 @@
+//! Compares what nodes should hold with what they report and prove, and builds the report.
+
+use super::challenge::{ChallengeResult, challenge};
+use super::copies::{CopiesPage, CopiesQuery};
+use super::copy_source::CopySource;
+use super::evidence::{EvidencePeers, StateComparison, StateEvidence};
+use super::expected::{self, ExpectedCopies, FilePlacement};
+use super::report::{FindingCollector, FindingKind, HolderReport, NodeResponse, ObjectsReport, ProofReport};
+use super::safety::CopyLocation;
+use plantao_node_clinic::images::PeerError;
+use plantao_node_clinic::images::chunks::convert::{ChunkRefusal, HeldReport};
+use plantao_node_rules::cluster::NodeDescription;
+use plantao_node_rules::rows::StoreRow;
+use plantao_node_rules::{ChunkId, DiskId, ImageId, NodeId, ViewFault, rows};
+use plantao_node_store::storage::state::StateStore;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::task::JoinSet;
+
+/// The parameters of a proof.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ProofOptions {
+    /// The number of chunks that each holder must prove to have.
+    pub challenge_chunks: usize,
+    /// A copy that was last verified longer ago than this counts as an error.
+    pub check_age_max: Duration,
+}
+
+/// The current phase of a proof.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ProofPhase {
+    /// The prover reads which chunks each node should hold. Progress counts chunks.
+    Expected,
+    /// The nodes report which chunks they hold. Progress counts nodes.
+    Held,
+    /// The prover challenges the holders. Progress counts chunks.
+    Challenge,
+}
+
+/// The progress of a proof.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ProofProgress {
+    pub step: ProofPhase,
+    /// Items done in the current phase.
+    pub done: u64,
+    /// Total items of the current phase; 0 if unknown.
+    pub total: u64,
+}
+
+/// Why a proof produced no report.
+#[derive(Debug, thiserror::Error)]
+pub enum ProveError {
+    /// The rows cannot be read.
+    #[error("the node's database cannot be read")]
+    State(#[from] ViewFault),
+    /// The node is shutting down.
+    #[error("the work was interrupted")]
+    Interrupted,
+}
+
+/// A node that should hold copies, as the rows describe it.
+#[derive(Clone)]
+pub(super) struct KnownNode {
+    pub(super) description: NodeDescription,
+    pub(super) store: Option<StoreRow>,
+}
+
+/// The facts that the rows give about the nodes, before any node is asked.
+#[derive(Clone, Default)]
+pub struct KnownNodes {
+    pub(super) nodes: BTreeMap<NodeId, KnownNode>,
+}
+
+impl KnownNodes {
+    /// Reads the facts of the nodes that are `members`, or have a store that was not retired.
+    pub(super) fn read(state: &dyn StateStore, members: &BTreeSet<NodeId>) -> Result<Self, ViewFault> {
+        let mut nodes = BTreeMap::new();
+        for (node, row) in rows::every_node(state)? {
+            let store = rows::live_store(state, node)?;
+            if members.contains(&node) || store.is_some() {
+                nodes.insert(node, KnownNode { description: row.description, store });
+            }
+        }
+        Ok(Self { nodes })
+    }
+
+    /// Returns the disk of a node's image copies. It is the disk reported in `held`, or else the registered disk.
+    pub(super) fn place(&self, node: NodeId, held: Option<&HeldReport>, state: Option<&StateEvidence>) -> CopyLocation {
+        let known = self.nodes.get(&node);
+        let store = known.and_then(|known| known.store.as_ref());
+        let nowhere = DiskId::from_bytes([0; 32]);
+        CopyLocation {
+            node,
+            disk: held.map(|held| held.disk).or(store.map(|store| store.disk)).unwrap_or(nowhere),
+            simulated: state.is_some_and(|state| state.simulated),
+            medium: store
+                .map(|store| store.medium.clone())
+                .or(known.map(|known| known.description.medium.clone()))
+                .unwrap_or_default(),
+            off_site: known.is_some_and(|known| !known.description.keyed),
+        }
+    }
+}
+
+/// Makes proofs on one node. Cheap to clone.
+#[derive(Clone)]
+pub struct Prover {
+    pub(super) image_prover: ImageProver,
+    pub(super) evidence: EvidencePeers,
+}
+
+/// The part of the prover that checks images.
+#[derive(Clone)]
+pub(super) struct ImageProver {
+    pub(super) state: Arc<dyn StateStore>,
+    pub(super) copy_source: Arc<dyn CopySource>,
+    /// These nodes count as silent without being asked.
+    pub(super) absent: BTreeSet<NodeId>,
+}
+
+/// A node's report on its chunks, and how it differs from what is expected.
+#[derive(Default)]
+struct HolderInventory {
+    held: Option<HeldReport>,
+    answer: Option<NodeResponse>,
+    /// Chunks that the node should have and does not list.
+    missing: BTreeSet<ChunkId>,
+    challenged: ChallengeResult,
+    lost: u64,
+    awaited: u64,
+}
+
+impl Prover {
+    pub fn new(state: Arc<dyn StateStore>, copy_source: Arc<dyn CopySource>, evidence: EvidencePeers) -> Self {
+        Self { image_prover: ImageProver { state, copy_source, absent: BTreeSet::new() }, evidence }
+    }
+
+    /// A prover whose proofs do not wait for these nodes, and count no copy on them.
+    #[must_use]
+    pub fn without_nodes(mut self, absent: BTreeSet<NodeId>) -> Self {
+        self.image_prover.absent = absent;
+        self
+    }
+
+    /// Checks all copies and builds the report. `seed` must be fresh randomness. The callback `told` receives the progress.
+    ///
+    /// # Errors
+    /// See [`ProveError`]. A node that does not answer is a finding, not an error.
+    pub async fn prove(
+        &self,
+        options: ProofOptions,
+        seed: [u8; 32],
+        linearizable: bool,
+        on_progress: impl Fn(ProofProgress) + Clone + Send + Sync + 'static,
+    ) -> Result<ProofReport, ProveError> {
+        let members = self.evidence.members();
+        let states = self.evidence.compare(&(&members - &self.image_prover.absent)).await;
+        self.image_prover.prove_images(options, seed, (members, states), linearizable, on_progress).await
+    }
+
+    /// The copies of some objects; see [`super::copies`].
+    ///
+    /// # Errors
+    /// As [`Self::prove`].
+    pub async fn copies(&self, of: CopiesQuery) -> Result<CopiesPage, ProveError> {
+        super::copies::list_copies(self, of).await
+    }
+}
+
+impl ImageProver {
+    async fn prove_images(
+        &self,
+        options: ProofOptions,
+        seed: [u8; 32],
+        (members, states): (BTreeSet<NodeId>, StateComparison),
+        linearizable: bool,
+        on_progress: impl Fn(ProofProgress) + Clone + Send + Sync + 'static,
+    ) -> Result<ProofReport, ProveError> {
+        // The expectation is read before the nodes are asked, so every expected chunk was due before they answer.
+        let (facts, expected, applied_index) =
+            self.expected(options, seed, members.clone(), on_progress.clone()).await?;
+        let mut inventories = self.inventories(&facts, &expected, &on_progress).await?;
+        self.challenge(expected_samples(&expected, &inventories), &mut inventories, seed, &on_progress).await;
+
+        let mut findings = FindingCollector::default();
+        let short = self.incomplete_images(&mut inventories, &mut findings).await?;
+        let holder_reports = holder_reports(&facts, &expected, &inventories, &states, options, &mut findings);
+        let places: BTreeMap<NodeId, CopyLocation> = holder_reports
+            .iter()
+            .filter(|holder| holder.answer == NodeResponse::Answered)
+            .map(|holder| (holder.place.node, holder.place.clone()))
+            .collect();
+        let [images, backups] = file_reports(&expected, &short, &places);
+        let mut objects = vec![images, state_copies(&facts, &states)];
+        objects.extend((backups.objects > 0).then_some(backups));
+        for node in &members {
+            if !states.agree.contains(node) {
+                findings.add(FindingKind::State, *node, None, None);
+            }
+        }
+        let mut first = findings.first;
+        first.sort();
+        Ok(ProofReport {
+            applied_index,
+            linearizable,
+            holders: holder_reports,
+            objects,
+            findings: first,
+            findings_total: findings.total,
+        })
+    }
+
+    async fn expected(
+        &self,
+        options: ProofOptions,
+        seed: [u8; 32],
+        members: BTreeSet<NodeId>,
+        on_progress: impl Fn(ProofProgress) + Send + 'static,
+    ) -> Result<(KnownNodes, ExpectedCopies, u64), ProveError> {
+        let state = Arc::clone(&self.state);
+        let read = move || {
+            let applied_index = state.meta().applied.map_or(0, |entry| entry.index);
+            let facts = KnownNodes::read(&*state, &members)?;
+            let mut tell = |done| on_progress(ProofProgress { step: ProofPhase::Expected, done, total: 0 });
+            let expected = ExpectedCopies::read(&*state, seed, options.challenge_chunks, &mut tell)?;
+            Ok((facts, expected, applied_index))
+        };
+        plantao_node_base::work::blocking(read).await.map_err(|_| ProveError::Interrupted)?
+    }
+
+    /// Collects the report of each node that should hold chunks, and finds the expected chunks that it does not list.
+    async fn inventories(
+        &self,
+        facts: &KnownNodes,
+        expected: &ExpectedCopies,
+        on_progress: &impl Fn(ProofProgress),
+    ) -> Result<BTreeMap<NodeId, HolderInventory>, ProveError> {
+        let nodes: BTreeSet<NodeId> = facts
+            .nodes
+            .iter()
+            .filter(|(_, known)| known.store.is_some())
+            .map(|(node, _)| *node)
+            .chain(expected.nodes.keys().copied())
+            .collect();
+        let total = nodes.len() as u64;
+        let mut asking = JoinSet::new();
+        for node in &nodes - &self.absent {
+            let copy_source = Arc::clone(&self.copy_source);
+            asking.spawn(async move { (node, copy_source.held(node).await) });
+        }
+        let silent = || HolderInventory { answer: Some(NodeResponse::Silent), ..HolderInventory::default() };
+        let mut inventories = BTreeMap::from_iter(nodes.intersection(&self.absent).map(|node| (*node, silent())));
+        while let Some(answer) = asking.join_next().await {
+            let (node, answer) = answer.map_err(|_| ProveError::Interrupted)?;
+            let registered = facts.nodes.get(&node).and_then(|known| known.store.as_ref());
+            let one = match (answer, registered) {
+                (Ok(held), Some(store)) if held.incarnation == store.incarnation => {
+                    self.compare(node, held, expected).await?
+                }
+                (Ok(_), _) | (Err(PeerError::Refused { refusal: ChunkRefusal::NoStore, .. }), _) => {
+                    HolderInventory { answer: Some(NodeResponse::NoStore), ..HolderInventory::default() }
+                }
+                (Err(_), _) => silent(),
+            };
+            inventories.insert(node, one);
+            on_progress(ProofProgress { step: ProofPhase::Held, done: inventories.len() as u64, total });
+        }
+        Ok(inventories)
+    }
+
+    /// Lists the partitions in which a node's chunks differ from the expected ones. Extra chunks are not a fault.
+    async fn compare(
+        &self,
+        node: NodeId,
+        held: HeldReport,
+        expected: &ExpectedCopies,
+    ) -> Result<HolderInventory, ProveError> {
+        let mut inventories = HolderInventory { answer: Some(NodeResponse::Answered), ..HolderInventory::default() };
+        if let Some(of) = expected.nodes.get(&node) {
+            for (partition, (should, has)) in (0..=u8::MAX).zip(of.digests.iter().zip(&held.partitions)) {
+                if *should == has.digest {
+                    continue;
+                }
+                let state = Arc::clone(&self.state);
+                let read = move || expected::expected_in_partition(&*state, node, partition);
+                let mut missing =
+                    plantao_node_base::work::blocking(read).await.map_err(|_| ProveError::Interrupted)??;
+                let mut after = None;
+                while !missing.is_empty() {
+                    let Ok(page) = self.copy_source.list(node, partition, after).await else {
+                        return Ok(HolderInventory {
+                            answer: Some(NodeResponse::Silent),
+                            ..HolderInventory::default()
+                        });
+                    };
+                    for chunk in &page {
+                        missing.remove(&chunk.id);
+                    }
+                    // A page that does not advance ends the list, so a faulty node cannot cause an endless loop.
+                    match page.last() {
+                        Some(last) if after.is_none_or(|before| last.id > before) => after = Some(last.id),
+                        _ => break,
+                    }
+                }
+                inventories.missing.extend(missing);
+            }
+        }
+        inventories.held = Some(held);
+        Ok(inventories)
+    }
+
+    async fn challenge(
+        &self,
+        of: BTreeMap<NodeId, Vec<ChunkId>>,
+        inventories: &mut BTreeMap<NodeId, HolderInventory>,
+        nonce: [u8; 32],
+        on_progress: &(impl Fn(ProofProgress) + Send + Sync),
+    ) {
+        let total = of.values().map(|ids| ids.len() as u64).sum();
+        let tell = |done| on_progress(ProofProgress { step: ProofPhase::Challenge, done, total });
+        for (node, challenged) in challenge(&self.copy_source, nonce, of, &tell).await {
+            let Some(inventories) = inventories.get_mut(&node) else { continue };
+            inventories.missing.extend(challenged.missing.iter().copied());
+            if !challenged.refuted.is_empty() {
+                inventories.answer = Some(NodeResponse::Refuted);
+            }
+            inventories.challenged = challenged;
+        }
+    }
+
+    /// Groups the missing chunks by image and node, and records the findings for them.
+    async fn incomplete_images(
+        &self,
+        inventories: &mut BTreeMap<NodeId, HolderInventory>,
+        findings: &mut FindingCollector,
+    ) -> Result<BTreeMap<ImageId, IncompleteImage>, ProveError> {
+        let mut short: BTreeMap<ImageId, IncompleteImage> = BTreeMap::new();
+        for (node, one) in inventories {
+            let (node, missing, state) = (*node, one.missing.clone(), Arc::clone(&self.state));
+            let read = move || {
+                let gap_of = |id: ChunkId| expected::describe_missing_chunk(&*state, node, id).map(|gap| (id, gap));
+                missing.into_iter().map(gap_of).collect::<Result<Vec<_>, _>>()
+            };
+            for (id, gap) in plantao_node_base::work::blocking(read).await.map_err(|_| ProveError::Interrupted)?? {
+                let kind = if gap.lost { FindingKind::Lost } else { FindingKind::Awaited };
+                *(if gap.lost { &mut one.lost } else { &mut one.awaited }) += 1;
+                let image = gap.images.iter().find(|(_, placed, _)| !placed.is_backup).map(|(image, ..)| *image);
+                findings.add(kind, node, image, Some(id));
+                for (image, placement, bytes) in gap.images {
+                    let entry = short.entry(image).or_insert_with(|| IncompleteImage {
+                        placement,
+                        bytes,
+                        without_nodes: BTreeSet::new(),
+                    });
+                    entry.without_nodes.insert(node);
+                }
+            }
+            for id in &one.challenged.refuted {
+                findings.add(FindingKind::Refuted, node, None, Some(*id));
+            }
+        }
+        Ok(short)
+    }
+}
+
+/// An image of which some node lacks chunks.
+struct IncompleteImage {
+    placement: FilePlacement,
+    bytes: u64,
+    without_nodes: BTreeSet<NodeId>,
+}
+
+/// Returns the sample of each node that answered, without the chunks that the node does not list.
+fn expected_samples(
+    expected: &ExpectedCopies,
+    inventories: &BTreeMap<NodeId, HolderInventory>,
+) -> BTreeMap<NodeId, Vec<ChunkId>> {
+    let asked = inventories.iter().filter(|(_, inventories)| inventories.answer == Some(NodeResponse::Answered));
+    asked
+        .filter_map(|(node, inventories)| {
+            let sample = expected.nodes.get(node)?.sample.clone().into_chunks();
+            Some((*node, sample.difference(&inventories.missing).copied().collect()))
+        })
+        .collect()
+}
+
+fn holder_reports(
+    facts: &KnownNodes,
+    expected: &ExpectedCopies,
+    inventories: &BTreeMap<NodeId, HolderInventory>,
+    states: &StateComparison,
+    options: ProofOptions,
+    findings: &mut FindingCollector,
+) -> Vec<HolderReport> {
+    let mut holder_reports = Vec::new();
+    for (node, known) in &facts.nodes {
+        let none = HolderInventory { answer: Some(NodeResponse::NoStore), ..HolderInventory::default() };
+        let one = inventories.get(node).unwrap_or(&none);
+        let answer = one.answer.unwrap_or(NodeResponse::Silent);
+        let state = states.last.get(node);
+        let held = one.held.as_ref();
+        let partitions = || held.into_iter().flat_map(|held| &held.partitions);
+        let check_age = partitions().map(|part| part.oldest_check_age).max().unwrap_or_default();
+        let of = expected.nodes.get(node);
+        match answer {
+            NodeResponse::Silent => findings.add(FindingKind::Silent, *node, None, None),
+            // A node that should hold nothing needs no directory.
+            NodeResponse::NoStore if of.is_some() || known.store.is_some() => {
+                findings.add(FindingKind::NoStore, *node, None, None);
+            }
+            NodeResponse::Answered | NodeResponse::Refuted | NodeResponse::NoStore => {}
+        }
+        if one.challenged.unanswered > 0 && answer != NodeResponse::Silent {
+            findings.add(FindingKind::Silent, *node, None, None);
+        }
+        if check_age > options.check_age_max {
+            findings.add(FindingKind::Overdue, *node, None, None);
+        }
+        let description = &known.description;
+        holder_reports.push(HolderReport {
+            place: facts.place(*node, held, state),
+            name: description.name.clone(),
+            site: description.site.clone(),
+            country: description.country.clone(),
+            answer,
+            expected_chunks: of.map_or(0, |of| of.chunks),
+            expected_bytes: of.map_or(0, |of| of.bytes),
+            lost_chunks: one.lost,
+            awaited_chunks: one.awaited,
+            held_chunks: partitions().map(|part| part.count).sum(),
+            held_bytes: partitions().map(|part| part.bytes).sum(),
+            check_age,
+            bad: held.map_or(0, |held| held.bad),
+            challenged: one.challenged.asked,
+            proved: one.challenged.proved,
+            applied_index: state.map(|state| state.applied_index),
+            state_check_age: state.map(|state| state.check_age).unwrap_or_default(),
+            state_agrees: states.agree.contains(node),
+        });
+    }
+    holder_reports
+}
+
+/// Builds the reports for images and backup files. Complete files are counted by placement, and incomplete files one by one.
+fn file_reports(
+    expected: &ExpectedCopies,
+    short: &BTreeMap<ImageId, IncompleteImage>,
+    places: &BTreeMap<NodeId, CopyLocation>,
+) -> [ObjectsReport; 2] {
+    let mut whole = expected.placements.clone();
+    let mut reports = ["images", "backups"].map(ObjectsReport::new);
+    for image in short.values() {
+        // An image that came after the placements were counted is not among them.
+        if let Some(amount) = whole.get_mut(&image.placement) {
+            amount.images = amount.images.saturating_sub(1);
+            amount.bytes = amount.bytes.saturating_sub(image.bytes);
+        }
+        let holding = image.placement.nodes.iter().filter(|node| !image.without_nodes.contains(*node));
+        let report = &mut reports[usize::from(image.placement.is_backup)];
+        report.add(1, image.bytes, holding.filter_map(|node| places.get(node)));
+    }
+    for (placement, amount) in &whole {
+        let report = &mut reports[usize::from(placement.is_backup)];
+        report.add(amount.images, amount.bytes, placement.nodes.iter().filter_map(|node| places.get(node)));
+    }
+    reports
+}
+
+/// Builds the report for the replicated state. It counts as one object, with a copy on each node whose digests agree.
+fn state_copies(facts: &KnownNodes, states: &StateComparison) -> ObjectsReport {
+    let mut report = ObjectsReport::new("state");
+    let places: Vec<CopyLocation> = state_places(facts, states);
+    let rows = states.last.values().map(|state| state.rows).max().unwrap_or(1);
+    report.add(rows.max(1), 0, places.iter());
+    report
+}
+
+/// Returns the disks of the nodes whose state agrees with this node's.
+pub(super) fn state_places(facts: &KnownNodes, states: &StateComparison) -> Vec<CopyLocation> {
+    let agreeing = states.last.iter().filter(|(node, _)| states.agree.contains(node));
+    agreeing
+        .map(|(node, state)| CopyLocation {
+            node: *node,
+            disk: state.disk,
+            simulated: state.simulated,
+            medium: state.medium.clone(),
+            off_site: facts.nodes.get(node).is_some_and(|known| !known.description.keyed),
+        })
+        .collect()
+}
+
+#[cfg(test)]
+#[path = "prover_tests.rs"]
+mod tests;

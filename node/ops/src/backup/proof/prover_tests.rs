@@ -1,0 +1,368 @@
+#![allow(clippy::unwrap_used)]
+
+use super::super::report::ProofFinding;
+use super::super::safety::ProofVerdict;
+use super::*;
+use bytes::Bytes;
+use plantao_node_clinic::images::chunks::convert::{HeldPartition, ListedChunk};
+use plantao_node_rules::base::view::Changes;
+use plantao_node_rules::clinic::images::ChunkEntry;
+use plantao_node_rules::rows::{ChunkRow, ImageRow, PartId, PartRow, ReceiptRow, UploadRow, UploadState};
+use plantao_node_rules::*;
+use plantao_node_store::chunks::challenge::{PossessionAnswer, proof};
+use plantao_node_store::chunks::{PARTITIONS, SetDigest, partition_of};
+use plantao_node_store::crypto::chunk_id;
+use plantao_node_store::storage::state::{EngineKind, EntryId, StateBatch};
+use plantao_node_store::storage::testing::TestStorage as StatePlace;
+use std::sync::Mutex;
+
+const NODES: [(u64, &str, &str, bool); 3] =
+    [(1, "centro", "ssd", true), (2, "jardins", "ssd", true), (3, "cofre", "hdd", false)];
+const IMAGES: u8 = 40;
+const NONCE: [u8; 32] = [9; 32];
+
+fn incarnation(node: u64) -> StoreIncarnation {
+    StoreIncarnation::from_bytes([u8::try_from(node).unwrap(); 16])
+}
+
+fn bytes_of(image: u8) -> Vec<u8> {
+    vec![image; 200]
+}
+
+fn image_id(image: u8) -> ImageId {
+    ImageId::from_bytes([image; 16])
+}
+
+/// The rows of [`IMAGES`] images of one chunk each, placed on all three nodes; node 3 has no receipt for the last one.
+fn rows_of_images() -> Changes {
+    let mut changes = Changes::new();
+    let at = ClusterTime::saturating_from_millis(1_000_000);
+    let mut put = |key: Vec<u8>, value: Vec<u8>| drop(changes.insert(key, Some(value)));
+    for (node, name, medium, keyed) in NODES {
+        let description = NodeDescription {
+            name: name.into(),
+            site: name.into(),
+            country: "BR".into(),
+            medium: medium.into(),
+            peer_address: "x:1".into(),
+            keyed,
+            voter: true,
+        };
+        let row = cluster::NodeRow { description, joined_at: at, root_handed: keyed };
+        put(rows::node_key(NodeId(node)), base::codec::encode_row(&row));
+        let store = StoreRow {
+            incarnation: incarnation(node),
+            disk: DiskId::from_bytes([u8::try_from(node).unwrap(); 32]),
+            medium: medium.into(),
+            registered_at: at,
+            retired_at: None,
+            expected: rows::ChunkTotals::default(),
+            received: rows::ChunkTotals::default(),
+        };
+        put(rows::store_key(NodeId(node)), base::codec::encode_row(&store));
+    }
+    for image in 1..=IMAGES {
+        let upload = UploadId::from_bytes([image; 16]);
+        let of = PartId { upload, part: 0 };
+        let chunk = chunk_id(&bytes_of(image));
+        let placement = NODES.map(|(node, ..)| NodeId(node));
+        let row = UploadRow {
+            image: ImageId::from_bytes(*upload.as_bytes()),
+            patient: Some(PatientId::default()),
+            unit: Default::default(),
+            visit: None,
+            consent: Some(Default::default()),
+            kind: "before".to_owned(),
+            media_type: plantao_node_rules::clinic::images::MediaType::Jpeg,
+            bytes: 94,
+            taken_at: at,
+            content: Default::default(),
+            placement: placement.to_vec(),
+            opened_at: at,
+            opened_by: Default::default(),
+            lease_until: at,
+            state: UploadState::Committed(at),
+        };
+        put(rows::upload_key(upload), base::codec::encode_row(&row));
+        put(rows::image_key(row.image), base::codec::encode_row(&ImageRow::of(upload, &row, at)));
+        let chunks = vec![ChunkEntry { chunk, stored_bytes: 200 }];
+        let part = PartRow { digest: clinic::images::part_digest(upload, 0, &chunks), chunks, epoch: 0 };
+        put(rows::part_key(of), base::codec::encode_row(&part));
+        put(rows::chunk_key(chunk, of), base::codec::encode_row(&ChunkRow { stored_bytes: 200 }));
+        for (node, ..) in NODES.iter().filter(|(node, ..)| *node != 3 || image != IMAGES) {
+            let row = ReceiptRow { incarnation: incarnation(*node), gc_epoch: 0, at };
+            put(rows::receipt_key(of, NodeId(*node)), base::codec::encode_row(&row));
+        }
+    }
+    changes
+}
+
+/// A fake node's chunks, and the ways in which it lies about them.
+#[derive(Clone)]
+struct FakeNode {
+    here: BTreeMap<ChunkId, Vec<u8>>,
+    disk: u8,
+    age: Duration,
+    silent: bool,
+    /// Chunks that the node lists without having them. It makes up their proofs.
+    claims: BTreeSet<ChunkId>,
+    /// Chunks that the node lists, but finds corrupt when it is challenged.
+    rotten: BTreeSet<ChunkId>,
+    /// The node lists its chunks but answers no challenge.
+    proves_nothing: bool,
+    /// The directory incarnation that the node reports.
+    incarnation: StoreIncarnation,
+}
+
+struct FakeCopySource(Mutex<BTreeMap<NodeId, FakeNode>>);
+
+impl FakeCopySource {
+    fn of(&self, node: NodeId) -> Result<FakeNode, PeerError> {
+        let change_node = self.0.lock().unwrap()[&node].clone();
+        if change_node.silent { Err(PeerError::Unreachable { node }) } else { Ok(change_node) }
+    }
+}
+
+#[tonic::async_trait]
+impl CopySource for FakeCopySource {
+    async fn held(&self, node: NodeId) -> Result<HeldReport, PeerError> {
+        let change_node = self.of(node)?;
+        let empty =
+            HeldPartition { count: 0, bytes: 0, digest: SetDigest::default(), oldest_check_age: Duration::ZERO };
+        let mut partitions = vec![empty; PARTITIONS];
+        for id in change_node.here.keys().chain(&change_node.claims) {
+            let partition = &mut partitions[usize::from(partition_of(id))];
+            partition.count += 1;
+            partition.bytes += 200;
+            partition.digest.add(id);
+            partition.oldest_check_age = change_node.age;
+        }
+        let disk = DiskId::from_bytes([change_node.disk; 32]);
+        Ok(HeldReport { incarnation: change_node.incarnation, disk, applied_index: 1, partitions, bad: 0 })
+    }
+
+    async fn list(&self, node: NodeId, partition: u8, after: Option<ChunkId>) -> Result<Vec<ListedChunk>, PeerError> {
+        let change_node = self.of(node)?;
+        let all: BTreeSet<ChunkId> = change_node.here.keys().chain(&change_node.claims).copied().collect();
+        let page = all.into_iter().filter(|id| partition_of(id) == partition && after.is_none_or(|after| *id > after));
+        // Each page has one chunk, so the prover must join the pages.
+        Ok(page.take(1).map(|id| ListedChunk { id, stored_bytes: 200, check_age: change_node.age }).collect())
+    }
+
+    async fn challenge(
+        &self,
+        node: NodeId,
+        nonce: &[u8; 32],
+        ids: &[ChunkId],
+    ) -> Result<Vec<PossessionAnswer>, PeerError> {
+        let change_node = self.of(node)?;
+        if change_node.proves_nothing {
+            return Err(PeerError::Unreachable { node });
+        }
+        let answers = ids.iter().map(|id| match change_node.here.get(id) {
+            Some(_) if change_node.rotten.contains(id) => PossessionAnswer::None,
+            Some(bytes) => PossessionAnswer::Proof(proof(nonce, id, bytes)),
+            None => PossessionAnswer::Proof(proof(nonce, id, b"made up")),
+        });
+        Ok(answers.collect())
+    }
+
+    async fn get(&self, node: NodeId, id: ChunkId) -> Result<Bytes, PeerError> {
+        let bytes = self.of(node)?.here.get(&id).cloned();
+        bytes.map(Bytes::from).ok_or(PeerError::DigestMismatch { node, id })
+    }
+
+    async fn have(&self, node: NodeId, ids: &[ChunkId]) -> Result<Vec<Option<u32>>, PeerError> {
+        let change_node = self.of(node)?;
+        Ok(ids.iter().map(|id| change_node.here.get(id).map(|_| 200)).collect())
+    }
+}
+
+struct ProofFixture {
+    _home: tempfile::TempDir,
+    image_prover: ImageProver,
+    source: Arc<FakeCopySource>,
+    simulated: bool,
+    /// Nodes whose replicated state differs.
+    diverged: BTreeSet<NodeId>,
+}
+
+impl ProofFixture {
+    /// Creates a cluster in which every node has every image.
+    fn new() -> Self {
+        let home = tempfile::tempdir().unwrap();
+        let (state, _) = StatePlace::new(home.path(), EngineKind::Fjall).open();
+        let applied = EntryId { term: 1, node: 1, index: 7 };
+        let batch =
+            StateBatch { changes: rows_of_images(), applied, membership: None, chain: [0; 32], last_time: 1_000_000 };
+        state.apply(batch).unwrap();
+        let here: BTreeMap<ChunkId, Vec<u8>> =
+            (1..=IMAGES).map(|image| (chunk_id(&bytes_of(image)), bytes_of(image))).collect();
+        let change_node = NODES.map(|(node, ..)| {
+            let change_node = FakeNode {
+                here: here.clone(),
+                disk: u8::try_from(node).unwrap(),
+                age: Duration::from_secs(60),
+                silent: false,
+                claims: BTreeSet::new(),
+                rotten: BTreeSet::new(),
+                proves_nothing: false,
+                incarnation: incarnation(node),
+            };
+            (NodeId(node), change_node)
+        });
+        let source = Arc::new(FakeCopySource(Mutex::new(change_node.into_iter().collect())));
+        let image_prover = ImageProver { state, copy_source: source.clone(), absent: Default::default() };
+        Self { _home: home, image_prover, source, simulated: false, diverged: BTreeSet::new() }
+    }
+
+    fn change_node(&self, node: u64, change: impl FnOnce(&mut FakeNode)) {
+        change(self.source.0.lock().unwrap().get_mut(&NodeId(node)).unwrap());
+    }
+
+    async fn prove_images(&self) -> ProofReport {
+        let members: BTreeSet<NodeId> = NODES.iter().map(|(node, ..)| NodeId(*node)).collect();
+        let mut states = StateComparison {
+            agree: members.difference(&self.diverged).copied().collect(),
+            ..StateComparison::default()
+        };
+        for node in &members {
+            let change_node = self.source.0.lock().unwrap()[node].clone();
+            let state = StateEvidence {
+                applied_index: 7,
+                content: [0; 32],
+                chain: [0; 32],
+                rows: 5,
+                disk: DiskId::from_bytes([change_node.disk; 32]),
+                medium: NODES.iter().find(|(id, ..)| *id == node.0).unwrap().2.to_owned(),
+                simulated: self.simulated,
+                check_age: Duration::ZERO,
+            };
+            states.last.insert(*node, state);
+        }
+        let options = ProofOptions { challenge_chunks: 10, check_age_max: Duration::from_secs(3_600) };
+        self.image_prover.prove_images(options, NONCE, (members, states), true, |_| {}).await.unwrap()
+    }
+}
+
+fn kinds(report: &ProofReport) -> Vec<(FindingKind, u64)> {
+    report.findings.iter().map(|finding| (finding.kind, finding.node.0)).collect()
+}
+
+#[tokio::test]
+async fn the_proof_holds_if_all_nodes_have_and_prove_their_chunks() {
+    let world = ProofFixture::new();
+    let report = world.prove_images().await;
+    assert_eq!((report.verdict(), report.findings_total, report.applied_index), (ProofVerdict::Holds, 0, 7));
+    for holder in &report.holders {
+        assert_eq!((holder.expected_chunks, holder.expected_bytes), (40, 8_000));
+        assert_eq!((holder.held_chunks, holder.challenged, holder.proved), (40, 10, 10));
+        assert_eq!(holder.check_age, Duration::from_secs(60));
+    }
+    let images = &report.objects[0];
+    assert_eq!((images.kind, images.objects, images.bytes), ("images", 40, 40 * 94));
+    assert_eq!(images.lowest_declared, super::super::safety::CopyCounts { copies: 3, media: 2, off_site: 1 });
+    // An extra chunk is not a fault.
+    world.change_node(2, |change_node| drop(change_node.here.insert(chunk_id(b"orphan"), b"orphan".to_vec())));
+    assert_eq!(world.prove_images().await.verdict(), ProofVerdict::Holds);
+}
+
+#[tokio::test]
+async fn two_nodes_on_one_disk_pass_only_if_declared_as_simulated() {
+    let mut world = ProofFixture::new();
+    world.change_node(2, |change_node| change_node.disk = 1);
+    let report = world.prove_images().await;
+    assert_eq!(report.verdict(), ProofVerdict::DoesNotHold);
+    assert_eq!((report.objects[0].lacking_three_copies, report.objects[0].lacking_two_media), (40, 0));
+    world.simulated = true;
+    assert_eq!(world.prove_images().await.verdict(), ProofVerdict::HoldsSimulated);
+}
+
+#[tokio::test]
+async fn lost_chunks_are_reported_separately_from_chunks_never_received() {
+    let world = ProofFixture::new();
+    let (first, last) = (chunk_id(&bytes_of(1)), chunk_id(&bytes_of(IMAGES)));
+    world.change_node(3, |change_node| {
+        change_node.here.remove(&first);
+        change_node.here.remove(&last);
+    });
+    let report = world.prove_images().await;
+    let finding =
+        |kind, image, chunk| ProofFinding { kind, node: NodeId(3), image: Some(image_id(image)), chunk: Some(chunk) };
+    assert_eq!(report.findings, [finding(FindingKind::Lost, 1, first), finding(FindingKind::Awaited, IMAGES, last)]);
+    let cofre = &report.holders[2];
+    assert_eq!((cofre.lost_chunks, cofre.awaited_chunks, cofre.answer), (1, 1, NodeResponse::Answered));
+    let images = &report.objects[0];
+    assert_eq!(
+        (images.objects, images.lacking_three_copies, images.lacking_two_media, images.lacking_off_site),
+        (40, 2, 2, 2)
+    );
+    assert_eq!(report.verdict(), ProofVerdict::DoesNotHold);
+}
+
+#[tokio::test]
+async fn a_node_that_claims_chunks_it_lacks_is_refuted_and_counts_as_no_copy() {
+    let world = ProofFixture::new();
+    world.change_node(2, |change_node| {
+        change_node.claims = std::mem::take(&mut change_node.here).into_keys().collect();
+    });
+    let report = world.prove_images().await;
+    let jardins = &report.holders[1];
+    assert_eq!((jardins.answer, jardins.held_chunks, jardins.proved), (NodeResponse::Refuted, 40, 0));
+    assert_eq!(kinds(&report), [(FindingKind::Refuted, 2); 10]);
+    assert_eq!(report.objects[0].lacking_three_copies, 40);
+    assert_eq!(report.verdict(), ProofVerdict::DoesNotHold);
+    assert!(report.holders.iter().filter(|holder| holder.place.node.0 != 2).all(|holder| holder.proved == 10));
+    // The lie is also caught if two of three nodes lie alike, and if no other node answers.
+    world
+        .change_node(1, |change_node| change_node.claims = std::mem::take(&mut change_node.here).into_keys().collect());
+    let report = world.prove_images().await;
+    assert_eq!(report.holders.iter().map(|holder| holder.proved).collect::<Vec<_>>(), [0, 0, 10]);
+    world.change_node(3, |change_node| change_node.silent = true);
+    world.change_node(1, |change_node| change_node.silent = true);
+    assert_eq!(world.prove_images().await.holders[1].answer, NodeResponse::Refuted);
+}
+
+#[tokio::test]
+async fn bit_rot_an_overdue_check_and_a_silent_node_are_errors() {
+    let world = ProofFixture::new();
+    world.change_node(1, |change_node| change_node.rotten = change_node.here.keys().copied().collect());
+    let report = world.prove_images().await;
+    assert_eq!(kinds(&report), [(FindingKind::Lost, 1); 10]);
+    assert_eq!((report.holders[0].answer, report.holders[0].lost_chunks), (NodeResponse::Answered, 10));
+    assert_eq!(report.objects[0].lacking_three_copies, 10);
+
+    let world = ProofFixture::new();
+    world.change_node(2, |change_node| change_node.age = Duration::from_secs(3_601));
+    let report = world.prove_images().await;
+    assert_eq!((report.verdict(), kinds(&report)), (ProofVerdict::DoesNotHold, vec![(FindingKind::Overdue, 2)]));
+
+    let world = ProofFixture::new();
+    world.change_node(3, |change_node| change_node.silent = true);
+    let report = world.prove_images().await;
+    assert_eq!((report.verdict(), kinds(&report)), (ProofVerdict::DoesNotHold, vec![(FindingKind::Silent, 3)]));
+    assert_eq!((report.objects[0].lacking_three_copies, report.objects[0].lacking_off_site), (40, 40));
+}
+
+#[tokio::test]
+async fn an_unregistered_directory_a_diverged_state_and_a_missing_proof_are_errors() {
+    // An unregistered directory may be an outdated copy of the registered one.
+    let world = ProofFixture::new();
+    world.change_node(2, |change_node| change_node.incarnation = incarnation(9));
+    let report = world.prove_images().await;
+    assert_eq!((report.verdict(), kinds(&report)), (ProofVerdict::DoesNotHold, vec![(FindingKind::NoStore, 2)]));
+    assert_eq!((report.holders[1].answer, report.objects[0].lacking_three_copies), (NodeResponse::NoStore, 40));
+
+    let mut world = ProofFixture::new();
+    world.diverged.insert(NodeId(3));
+    let report = world.prove_images().await;
+    assert_eq!((report.verdict(), kinds(&report)), (ProofVerdict::DoesNotHold, vec![(FindingKind::State, 3)]));
+    let state = &report.objects[1];
+    assert_eq!((state.kind, state.lowest_declared.copies, state.lowest_declared.off_site), ("state", 2, 0));
+
+    let world = ProofFixture::new();
+    world.change_node(1, |change_node| change_node.proves_nothing = true);
+    let report = world.prove_images().await;
+    assert_eq!((report.verdict(), kinds(&report)), (ProofVerdict::DoesNotHold, vec![(FindingKind::Silent, 1)]));
+    assert_eq!((report.holders[0].challenged, report.holders[0].proved), (10, 0));
+}

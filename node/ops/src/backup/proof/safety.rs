@@ -1,0 +1,169 @@
+//! Judges a set of copies by the 3-2-1 rule. The functions are pure.
+
+use plantao_node_rules::{DiskId, NodeId};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The required number of copies.
+const COPIES: u32 = 3;
+/// The required number of kinds of media.
+const MEDIA: u32 = 2;
+/// The required number of off-site copies.
+const OFF_SITE: u32 = 1;
+
+/// The node and disk that hold a copy.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct CopyLocation {
+    pub node: NodeId,
+    /// The disk, as the node detected it.
+    pub disk: DiskId,
+    /// Whether the node declares that its disk counts as a separate disk, regardless of the detected one.
+    pub simulated: bool,
+    /// The kind of medium that the node declares.
+    pub medium: String,
+    /// Whether the node is at another site and cannot decrypt any data.
+    pub off_site: bool,
+}
+
+/// The 3-2-1 counts of an object's copies.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub struct CopyCounts {
+    /// The number of distinct disks.
+    pub copies: u32,
+    /// The number of kinds of media among those disks.
+    pub media: u32,
+    /// The number of those disks that are off-site.
+    pub off_site: u32,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Disk {
+    Detected(DiskId),
+    Declared(NodeId),
+}
+
+impl CopyCounts {
+    /// Counts the copies at these places. If `declared` is set, simulated disks count as real, separate disks.
+    pub fn of<'a>(places: impl IntoIterator<Item = &'a CopyLocation>, declared: bool) -> Self {
+        let mut disks: BTreeMap<Disk, &CopyLocation> = BTreeMap::new();
+        for place in places {
+            let disk = match place.simulated && declared {
+                true => Disk::Declared(place.node),
+                false => Disk::Detected(place.disk),
+            };
+            let first = disks.entry(disk).or_insert(place);
+            // If a unit and an off-site node report the same disk, the disk does not count as off-site.
+            if first.off_site && !place.off_site {
+                *first = place;
+            }
+        }
+        let number = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
+        Self {
+            copies: number(disks.len()),
+            media: number(disks.values().map(|place| place.medium.as_str()).collect::<BTreeSet<_>>().len()),
+            off_site: number(disks.values().filter(|place| place.off_site).count()),
+        }
+    }
+
+    /// Whether there are three copies.
+    pub fn has_three_copies(self) -> bool {
+        self.copies >= COPIES
+    }
+
+    /// Whether the copies are on two kinds of media.
+    pub fn has_two_media(self) -> bool {
+        self.media >= MEDIA
+    }
+
+    /// Whether one copy is off-site.
+    pub fn has_off_site_copy(self) -> bool {
+        self.off_site >= OFF_SITE
+    }
+
+    /// Whether all three parts of the 3-2-1 rule hold.
+    pub fn holds(self) -> bool {
+        self.has_three_copies() && self.has_two_media() && self.has_off_site_copy()
+    }
+
+    /// Returns the minimum of each count.
+    #[must_use]
+    pub fn min_each(self, other: Self) -> Self {
+        Self {
+            copies: self.copies.min(other.copies),
+            media: self.media.min(other.media),
+            off_site: self.off_site.min(other.off_site),
+        }
+    }
+}
+
+/// Whether the 3-2-1 rule holds.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum ProofVerdict {
+    /// The rule holds, and there is no error.
+    Holds,
+    /// The rule holds only because nodes declare simulated media.
+    HoldsSimulated,
+    /// A copy or a medium is missing, or there is an error.
+    DoesNotHold,
+}
+
+impl ProofVerdict {
+    /// Derives the verdict from the counts for detected disks, the counts for declared disks, and the number of errors.
+    pub fn of(found: CopyCounts, declared: CopyCounts, errors: u64) -> Self {
+        if errors > 0 || !declared.holds() {
+            Self::DoesNotHold
+        } else if found.holds() {
+            Self::Holds
+        } else {
+            Self::HoldsSimulated
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn place(node: u64, disk: u8, medium: &str, off_site: bool) -> CopyLocation {
+        let disk = DiskId::from_bytes([disk; 32]);
+        CopyLocation { node: NodeId(node), disk, simulated: false, medium: medium.to_owned(), off_site }
+    }
+
+    fn of(places: &[CopyLocation]) -> (u32, u32, u32) {
+        let CopyCounts { copies, media, off_site } = CopyCounts::of(places, true);
+        (copies, media, off_site)
+    }
+
+    #[test]
+    fn copies_on_one_disk_are_one_copy() {
+        let has_three_copies = [place(1, 1, "ssd", false), place(2, 2, "ssd", false), place(3, 3, "hdd", true)];
+        assert_eq!(of(&has_three_copies), (3, 2, 1));
+        let shared = [place(1, 1, "ssd", false), place(2, 1, "hdd", false), place(3, 3, "hdd", true)];
+        assert_eq!(of(&shared), (2, 2, 1));
+        // A copy that is declared off-site but is on a unit's disk is not off-site.
+        let nearby = [place(1, 1, "ssd", false), place(2, 2, "hdd", false), place(3, 1, "tape", true)];
+        assert_eq!(of(&nearby), (2, 2, 0));
+        assert_eq!(of(&[has_three_copies[2].clone(), has_three_copies[2].clone()]), (1, 1, 1));
+        assert_eq!(of(&[]), (0, 0, 0));
+    }
+
+    #[test]
+    fn simulated_media_give_only_the_simulated_verdict() {
+        let mut places = vec![place(1, 1, "ssd", false), place(2, 1, "ssd", false), place(3, 1, "hdd", true)];
+        let verdict = |places: &[CopyLocation], errors| {
+            ProofVerdict::of(CopyCounts::of(places, false), CopyCounts::of(places, true), errors)
+        };
+        assert_eq!(verdict(&places, 0), ProofVerdict::DoesNotHold);
+        places.iter_mut().for_each(|place| place.simulated = true);
+        assert_eq!(verdict(&places, 0), ProofVerdict::HoldsSimulated);
+        assert_eq!(verdict(&places, 1), ProofVerdict::DoesNotHold);
+        // A node that does not declare a simulated disk still counts with the shared, detected disk.
+        places[1].simulated = false;
+        assert_eq!(CopyCounts::of(&places, true).copies, 3, "a declared disk and the one found below it are two");
+        let real = [place(1, 1, "ssd", false), place(2, 2, "ssd", false), place(3, 3, "hdd", true)];
+        assert_eq!(verdict(&real, 0), ProofVerdict::Holds);
+        assert_eq!(verdict(&real[..2], 0), ProofVerdict::DoesNotHold);
+        let alike: Vec<CopyLocation> =
+            real.iter().map(|place| CopyLocation { medium: "ssd".to_owned(), ..place.clone() }).collect();
+        assert_eq!(verdict(&alike, 0), ProofVerdict::DoesNotHold, "one kind of media");
+    }
+}

@@ -1,0 +1,148 @@
+//! The admin service with which operators and auditors prove and list copies. `proof` does the proving. This module
+//! limits the requests and streams the progress.
+
+use super::{ProofOptions, ProofProgress, ProveError, Prover, convert};
+use crate::health::about::NodeComponents;
+use futures_util::stream;
+use plantao_node_base::entropy::{SharedEntropy, random};
+use plantao_node_base::work;
+use plantao_node_clinic::grpc::convert::status as status_of;
+use plantao_node_clinic::pipeline::handle::{Consistency, Requests};
+use plantao_proto::admin::v1;
+use plantao_proto::refusal::localized_status;
+use plantao_proto::rpc;
+use plantao_text::{Phrase, text};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tonic::{Request, Response, Status};
+
+/// The number of chunks that each holder must prove, unless the request gives another number.
+const CHALLENGE_CHUNKS: usize = plantao_node_store::chunks::challenge::SAMPLE_CHUNKS;
+/// The largest sample of a proof. Checking more chunks is the job of a scrub.
+const CHALLENGE_CHUNKS_MAX: usize = 4_096;
+/// The default age limit for a copy's last check: one and a half times the default scrub period.
+const CHECK_AGE: Duration = Duration::from_secs(45 * 86_400);
+/// The limit on concurrent `ListCopies` calls.
+const LISTS_MAX: usize = 4;
+/// The interval between two progress messages.
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
+/// The number of progress messages queued for a slow client. Further messages are dropped.
+const PROGRESS_QUEUE_MAX: usize = 16;
+
+#[derive(Clone)]
+pub struct ProofServices {
+    requests: Requests,
+    about: NodeComponents,
+    entropy: SharedEntropy,
+    prover: Prover,
+    /// Allows one proof at a time, because each proof reads hundreds of chunks on every node.
+    proofs: Arc<Semaphore>,
+    lists: Arc<Semaphore>,
+}
+
+impl ProofServices {
+    pub fn new(requests: Requests, about: NodeComponents, entropy: SharedEntropy, prover: Prover) -> Self {
+        let (proofs, lists) = (Arc::new(Semaphore::new(1)), Arc::new(Semaphore::new(LISTS_MAX)));
+        Self { requests, about, entropy, prover, proofs, lists }
+    }
+
+    async fn prove(
+        self,
+        options: ProofOptions,
+        answers: mpsc::Sender<Result<v1::ProveResponse, Status>>,
+        _permit: OwnedSemaphorePermit,
+    ) {
+        let started = Instant::now();
+        // A proof also works without a quorum; it then states that it is not linearizable.
+        let linearizable = self.requests.wait_for_consistency(Consistency::Linearizable).await.is_ok();
+        let made_at = self.requests.clock().now();
+        let progress = answers.clone();
+        let progress_receiver = std::sync::Mutex::new(None::<Instant>);
+        let progress_receiver = Arc::new(move |now: ProofProgress| {
+            let mut last = progress_receiver.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+            if last.is_none_or(|last| last.elapsed() >= PROGRESS_INTERVAL) {
+                *last = Some(Instant::now());
+                let _ = progress.try_send(Ok(convert::progress(now)));
+            }
+        });
+        let proving =
+            self.prover.prove(options, random(&*self.entropy), linearizable, move |now| progress_receiver(now));
+        let report = tokio::select! {
+            report = proving => report,
+            // The client has disconnected.
+            () = answers.closed() => return,
+        };
+        let answer = match report {
+            Ok(report) => {
+                let took = started.elapsed();
+                tracing::info!(
+                    verdict = ?report.verdict(),
+                    findings = report.findings_total,
+                    took_ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX),
+                    "3-2-1 was looked at"
+                );
+                Ok(convert::proof(&report, &self.about.node, options, made_at, took))
+            }
+            Err(error) => Err(to_status(error)),
+        };
+        let _ = answers.send(answer).await;
+    }
+}
+
+fn to_status(error: ProveError) -> Status {
+    match error {
+        ProveError::State(fault) => status_of(&fault.into()),
+        ProveError::Interrupted => Status::unavailable("the node is shutting down; ask another"),
+    }
+}
+
+type ProofStream = Pin<Box<dyn stream::Stream<Item = Result<v1::ProveResponse, Status>> + Send>>;
+
+impl rpc::admin::ProofService for ProofServices {
+    type ProveStream = ProofStream;
+
+    async fn prove(&self, request: Request<v1::ProveRequest>) -> Result<Response<Self::ProveStream>, Status> {
+        let request = request.into_inner();
+        let challenge_chunks = match usize::try_from(request.challenge_chunks).unwrap_or(usize::MAX) {
+            0 => CHALLENGE_CHUNKS,
+            asked if asked <= CHALLENGE_CHUNKS_MAX => asked,
+            _ => {
+                return Err(Status::invalid_argument(format!("challenge_chunks: at most {CHALLENGE_CHUNKS_MAX}")));
+            }
+        };
+        let check_age_max = match request.check_age_ms_max {
+            0 => CHECK_AGE,
+            asked => Duration::from_millis(asked),
+        };
+        let permit = Arc::clone(&self.proofs).try_acquire_owned().map_err(|_| {
+            localized_status(tonic::Code::ResourceExhausted, Phrase("service-another-proof-being-made"))
+        })?;
+        let (sender, receiver) = mpsc::channel(PROGRESS_QUEUE_MAX);
+        let options = ProofOptions { challenge_chunks, check_age_max };
+        work::spawn(self.clone().prove(options, sender, permit));
+        let answers = stream::unfold(receiver, |mut receiver| async move {
+            let answer = receiver.recv().await?;
+            Some((answer, receiver))
+        });
+        Ok(Response::new(Box::pin(answers)))
+    }
+
+    async fn list_copies(
+        &self,
+        request: Request<v1::ListCopiesRequest>,
+    ) -> Result<Response<v1::ListCopiesResponse>, Status> {
+        let of = convert::parse_query(request.get_ref())?;
+        let _permit = self.lists.try_acquire().map_err(|_| {
+            localized_status(tonic::Code::ResourceExhausted, Phrase("service-too-many-lists-of-copies"))
+        })?;
+        let page = self.prover.copies(of).await.map_err(to_status)?;
+        if let super::CopiesQuery::Image(id) = of
+            && page.objects.is_empty()
+        {
+            return Err(localized_status(tonic::Code::NotFound, text!("service-there-no-image", id)));
+        }
+        Ok(Response::new(convert::copies(&page)))
+    }
+}

@@ -1,0 +1,216 @@
+//! The admin service for certificates. It shows a node's certificate and roots, renews the certificate with a key that
+//! stays on the node, installs roots and revocation lists, and supplies the certificate warnings in `status`.
+//! `transport` validates and installs certificates; this module reads no file.
+
+use super::{convert, web_app_service};
+use crate::certificates::leases::FOLLOW_EVERY;
+use crate::cluster::convert::propose_for_operator;
+use plantao_net::pki::KeyRequest;
+use plantao_net::transport::CertificateId;
+use plantao_node_clinic::grpc::convert::status as status_of;
+use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_raft::transport::{InstallError, TlsReloader, peer_identity};
+use plantao_proto::admin::v1;
+use plantao_proto::refusal::coded_status;
+use plantao_proto::rpc;
+use plantao_text::error_chain_text;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+use tonic::{Code, Request, Response, Status};
+
+/// A certificate request stays valid for this long. After that, the node generates a new key.
+const REQUEST_TTL: Duration = Duration::from_secs(3600);
+
+/// A pending certificate request and the time of its creation.
+type PendingRequest = (Instant, Arc<KeyRequest>);
+
+/// The certificate service of one node.
+#[derive(Clone)]
+pub struct CertificateServices {
+    pub(super) requests: Requests,
+    pub(super) tls: Arc<TlsReloader>,
+    /// The pending certificate request. Its private key is not written to disk until the certificate arrives.
+    pending: Arc<Mutex<Option<PendingRequest>>>,
+    pub(super) mailboxes: web_app_service::Mailboxes,
+}
+
+impl CertificateServices {
+    pub fn new(requests: Requests, tls: Arc<TlsReloader>) -> Self {
+        Self { requests, tls, pending: Arc::default(), mailboxes: web_app_service::Mailboxes::default() }
+    }
+
+    #[allow(clippy::result_large_err, reason = "as all of tonic's")]
+    fn authorize_operator<T>(&self, request: &Request<T>) -> Result<(), Status> {
+        self.requests.operator(&peer_identity(request)?.identity).map(|_| ()).map_err(|error| status_of(&error))
+    }
+
+    /// Runs `work` on a blocking thread, because it waits for the disk.
+    async fn install<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&TlsReloader) -> Result<T, InstallError> + Send + 'static,
+    ) -> Result<T, Status> {
+        let tls = Arc::clone(&self.tls);
+        let done = plantao_node_base::work::blocking(move || work(&tls)).await;
+        done.map_err(|_| Status::internal("the installation was interrupted; check the node's log"))?.map_err(to_status)
+    }
+
+    pub(super) fn request(&self) -> Result<Arc<KeyRequest>, InstallError> {
+        let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((made, request)) = pending.as_ref()
+            && made.elapsed() < REQUEST_TTL
+        {
+            return Ok(Arc::clone(request));
+        }
+        let request = Arc::new(self.tls.request()?);
+        *pending = Some((Instant::now(), Arc::clone(&request)));
+        Ok(request)
+    }
+
+    fn pending_request(&self) -> Option<Arc<KeyRequest>> {
+        let pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
+        pending.as_ref().map(|(_, request)| Arc::clone(request))
+    }
+
+    fn clear_pending_request(&self, answered: &Arc<KeyRequest>) {
+        let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
+        if pending.as_ref().is_some_and(|(_, request)| Arc::ptr_eq(request, answered)) {
+            *pending = None;
+        }
+    }
+}
+
+fn to_status(error: InstallError) -> Status {
+    let grpc = match &error {
+        InstallError::Key(_) | InstallError::Write { .. } | InstallError::Read { .. } | InstallError::Reload(_) => {
+            Code::Internal
+        }
+        _ => Code::FailedPrecondition,
+    };
+    // After a failed write, the files on disk may be half replaced, but the credentials in use are unchanged.
+    coded_status(grpc, error_chain_text(&error), error.code(), true)
+}
+
+impl rpc::admin::CertificateService for CertificateServices {
+    async fn get_certificate(
+        &self,
+        _: Request<v1::GetCertificateRequest>,
+    ) -> Result<Response<v1::GetCertificateResponse>, Status> {
+        let credentials = self.tls.client().credentials();
+        let (leaf, list) = (credentials.leaf(), self.tls.revocations().current());
+        let certified = credentials.certified_key();
+        let id = certified.cert.first().and_then(CertificateId::of);
+        let status = self.tls.status().borrow().clone();
+        let failures = [&status.failure, &status.list_failure].into_iter().flatten();
+        let ms = |seconds: i64| seconds.saturating_mul(1000);
+        let trusted = credentials.root_certificates().iter();
+        Ok(Response::new(v1::GetCertificateResponse {
+            node_id: leaf.identity.node_id().unwrap_or(0),
+            identity: leaf.identity.to_string(),
+            serial: id.map(|id| id.serial()).unwrap_or_default(),
+            not_before_ms: ms(leaf.not_before),
+            not_after_ms: ms(leaf.not_after),
+            renewal_due_ms: ms(leaf.renewal_due()),
+            root: credentials.issuing_root().map(|root| root.as_bytes().to_vec()).unwrap_or_default().into(),
+            trusted_roots: trusted
+                .map(|root| plantao_net::transport::Fingerprint::of(root).as_bytes().to_vec().into())
+                .collect(),
+            revocation_number: list.number(),
+            revoked_count: u32::try_from(list.len()).unwrap_or(u32::MAX),
+            revocation_next_update_ms: ms(list.next_update()),
+            revoked: status.revoked,
+            failures: failures.map(|error| error_chain_text(error.as_ref()).english()).collect(),
+        }))
+    }
+
+    async fn request_certificate(
+        &self,
+        request: Request<v1::RequestCertificateRequest>,
+    ) -> Result<Response<v1::RequestCertificateResponse>, Status> {
+        self.authorize_operator(&request)?;
+        let made = self.request().map_err(to_status)?;
+        Ok(Response::new(v1::RequestCertificateResponse { request_pem: made.request_pem().to_owned() }))
+    }
+
+    async fn install_certificate(
+        &self,
+        request: Request<v1::InstallCertificateRequest>,
+    ) -> Result<Response<v1::InstallCertificateResponse>, Status> {
+        self.authorize_operator(&request)?;
+        let pending = self.pending_request().ok_or_else(|| to_status(InstallError::NotRequested))?;
+        let (pem, key) = (request.into_inner().certificate_pem, Arc::clone(&pending));
+        let leaf = self.install(move |tls| tls.install_certificate(&key, pem.as_bytes())).await?;
+        self.clear_pending_request(&pending);
+        let credentials = self.tls.client().credentials();
+        let id = credentials.certified_key().cert.first().and_then(CertificateId::of);
+        let serial = id.map(|id| id.serial()).unwrap_or_default();
+        tracing::info!(serial, not_after = leaf.not_after, "a new certificate was installed");
+        let not_after_ms = leaf.not_after.saturating_mul(1000);
+        Ok(Response::new(v1::InstallCertificateResponse { serial, not_after_ms }))
+    }
+
+    async fn install_roots(
+        &self,
+        request: Request<v1::InstallRootsRequest>,
+    ) -> Result<Response<v1::InstallRootsResponse>, Status> {
+        self.authorize_operator(&request)?;
+        let pem = request.into_inner().roots_pem;
+        self.install(move |tls| tls.install_roots(pem.as_bytes())).await?;
+        tracing::info!("new roots were installed");
+        Ok(Response::new(v1::InstallRootsResponse {}))
+    }
+
+    async fn install_revocations(
+        &self,
+        request: Request<v1::InstallRevocationsRequest>,
+    ) -> Result<Response<v1::InstallRevocationsResponse>, Status> {
+        self.authorize_operator(&request)?;
+        let pem = request.into_inner().lists_pem;
+        let list = self.install(move |tls| tls.install_revocations(pem.as_bytes())).await?;
+        tracing::info!(number = list.number(), revoked = list.len(), "a revocation list was installed");
+        let revoked_count = u32::try_from(list.len()).unwrap_or(u32::MAX);
+        Ok(Response::new(v1::InstallRevocationsResponse { number: list.number(), revoked_count }))
+    }
+
+    async fn list_certificates(
+        &self,
+        _: Request<v1::ListCertificatesRequest>,
+    ) -> Result<Response<v1::ListCertificatesResponse>, Status> {
+        let certificates = convert::known_certificates(&**self.requests.state()).map_err(|error| status_of(&error))?;
+        Ok(Response::new(v1::ListCertificatesResponse { certificates }))
+    }
+
+    async fn admit_certificate(
+        &self,
+        request: Request<v1::AdmitCertificateRequest>,
+    ) -> Result<Response<v1::AdmitCertificateResponse>, Status> {
+        propose_for_operator(&self.requests, &request, convert::admit_command).await?;
+        // Wait until the TLS ports have the new lease, because the caller uses the certificate next.
+        tokio::time::sleep(2 * FOLLOW_EVERY).await;
+        Ok(Response::new(v1::AdmitCertificateResponse {}))
+    }
+
+    async fn revoke_certificates(
+        &self,
+        request: Request<v1::RevokeCertificatesRequest>,
+    ) -> Result<Response<v1::RevokeCertificatesResponse>, Status> {
+        propose_for_operator(&self.requests, &request, convert::revoke_command).await?;
+        Ok(Response::new(v1::RevokeCertificatesResponse {}))
+    }
+
+    async fn list_pages(
+        &self,
+        request: Request<v1::ListPagesRequest>,
+    ) -> Result<Response<v1::ListPagesResponse>, Status> {
+        self.authorize_operator(&request)?;
+        Ok(Response::new(v1::ListPagesResponse { pages: self.mailboxes.web_apps() }))
+    }
+
+    async fn install_page_certificate(
+        &self,
+        request: Request<v1::InstallPageCertificateRequest>,
+    ) -> Result<Response<v1::InstallPageCertificateResponse>, Status> {
+        self.authorize_operator(&request)?;
+        self.mailboxes.deliver(request.into_inner())?;
+        Ok(Response::new(v1::InstallPageCertificateResponse {}))
+    }
+}

@@ -1,0 +1,106 @@
+//! Checks the backups of the clinic's other computers.
+
+pub(crate) use super::time_left::time_left_ms;
+
+use crate::erasure::exposure_ended_at;
+use crate::signals::finding::{Finding, first_explains_rest, kinds};
+use plantao_messages::todo::renewal_id;
+use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_rules::clinic::images::ChunkHolders;
+use plantao_node_rules::ops::backup::restored_at;
+use plantao_node_rules::ops::todo::done_at;
+use plantao_node_rules::security::computers::{BackupStatus, ComputerBackupState, ComputerRow, rows};
+use plantao_node_rules::{View, ViewFault};
+
+/// A second writer that stays silent for this long, or for two periods of its backups, was turned off.
+const SECOND_WRITER_MS: u64 = 2 * 86_400_000;
+
+kinds! {
+    COMPUTER_DAMAGED(name): Fault(Today) => {
+        code: code::COMPUTER_DAMAGED, claim: Some(Restorable), scope: Leader,
+        checksum_of: "filesofthebackupsof{name}werelost,sononeofthemisprotected", mail: Sent, task: tasks::COMPUTER,
+    };
+    COMPUTER_EXPIRED(name): Fault(Today) => {
+        code: code::COMPUTER_EXPIRED, claim: Some(Restorable), scope: Leader,
+        checksum_of: "{name}cannotmakebackupssincethekeyrotation", mail: Sent, task: tasks::COMPUTER,
+    };
+    COMPUTER_FAILED(name): Fault(Today) => {
+        code: code::COMPUTER_FAILED, claim: Some(Restorable), scope: Leader,
+        checksum_of: "thelastbackupof{name}failed", mail: Sent, task: tasks::COMPUTER,
+    };
+    COMPUTER_LATE(name): Fault(Soon) => {
+        code: code::COMPUTER_LATE, claim: Some(Restorable), scope: Leader,
+        checksum_of: "theprotectedbackupof{name}islate", mail: Sent, task: tasks::COMPUTER,
+    };
+    COMPUTER_TWICE(name): Fault(Today) => {
+        code: code::COMPUTER_TWICE, scope: Leader, checksum_of: "twocomputersbackupas{name}", mail: Sent,
+        task: tasks::COMPUTER,
+    };
+    QUOTA_NEARLY_USED(name): Fault(Risk) => {
+        code: code::QUOTA_NEARLY_USED, scope: Leader, checksum_of: "thebackupsof{name}haveusedninetenthsoftheirquota",
+        mail: Sent, task: tasks::COMPUTER,
+    };
+    OLD_SCRIPT(name): Task(Today) => { scope: Leader, id: "computer-{name}", task: tasks::NO_COMPUTER_BACKUP };
+    NEVER_PROTECTED(name): Task(Soon) => { scope: Leader, id: "computer-{name}", task: tasks::NO_COMPUTER_BACKUP };
+}
+
+/// Judges each of these computers as of now.
+pub(crate) fn backup_statuses(
+    requests: &Requests,
+    rows: Vec<ComputerRow>,
+) -> Result<Vec<(ComputerRow, BackupStatus)>, ViewFault> {
+    // This is asked every second, and many clusters back up no computer.
+    if rows.is_empty() {
+        return Ok(Vec::new());
+    }
+    let (view, now) = (&**requests.state(), requests.consensus().cluster_time());
+    let holders = ChunkHolders::read(view)?;
+    rows.into_iter().map(|row| BackupStatus::compute(view, &holders, &row, now).map(|status| (row, status))).collect()
+}
+
+/// Whether a renewal, a key rotation or a restore has invalidated the computer's script. Only a new backup proves that it has a
+/// new one.
+pub(crate) fn needs_new_script(view: &dyn View, row: &ComputerRow, status: BackupStatus) -> Result<bool, ViewFault> {
+    let ended = exposure_ended_at(view)?.max(restored_at(view)?).max(done_at(view, &renewal_id(&row.name))?);
+    Ok(status.state != ComputerBackupState::Removed && status.last_backup.is_some() && status.last_backup < ended)
+}
+
+/// Returns the reasons why a restore of this computer could fail. The first finding explains the others.
+pub(crate) fn faults(requests: &Requests, row: &ComputerRow, status: BackupStatus) -> Result<Vec<Finding>, ViewFault> {
+    // restic's pruning may delete packs that no index names before it replaces the index.
+    let (name, is_pruning) = (&row.name, row.damage.is_none() && row.may_prune(requests.consensus().cluster_time()));
+    let faults = first_explains_rest([
+        (status.state == ComputerBackupState::NeedsRepair && !is_pruning).then(|| COMPUTER_DAMAGED.with([name])),
+        status.is_expired.then(|| COMPUTER_EXPIRED.with([name])),
+        row.failed_at.map(|_| COMPUTER_FAILED.with([name])),
+        status.is_late.then(|| COMPUTER_LATE.with([name])),
+        needs_new_script(requests.view(), row, status)?.then(|| OLD_SCRIPT.with([name])),
+    ]);
+    // The old script is the likely cause of a late backup, so that task stays visible beside the fault.
+    let shown =
+        |fault: Finding| Finding { is_hidden: fault.is_hidden && !(fault.is(&OLD_SCRIPT) && status.is_late), ..fault };
+    Ok(faults.into_iter().map(|fault| shown(fault).about(0, name)).collect())
+}
+
+pub(crate) fn check(requests: &Requests, found: &mut Vec<Finding>) -> Result<(), ViewFault> {
+    let (view, now) = (requests.view(), requests.consensus().cluster_time());
+    for (row, status) in backup_statuses(requests, rows::computers(view)?)? {
+        if status.state == ComputerBackupState::Removed {
+            continue;
+        }
+        let name = &row.name;
+        found.extend(faults(requests, &row, status)?);
+        // The account is renewed, and nothing shows yet that the computer has its new script.
+        if !status.is_expired && status.last_protected < exposure_ended_at(view)? {
+            found.push(COMPUTER_EXPIRED.with([name]).hidden());
+        }
+        let age_ms = row.second_writer_at.map(|at| at.millis().abs_diff(now.millis()));
+        if age_ms.is_some_and(|age_ms| age_ms < SECOND_WRITER_MS.max(2 * row.interval_ms)) {
+            found.push(COMPUTER_TWICE.with([name]));
+        }
+        if row.used_bytes > row.quota_bytes / 10 * 9 {
+            found.push(QUOTA_NEARLY_USED.with([name]));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,165 @@
+//! Decides which browsers the gateway admits. A known browser counts as inside the clinic only while its unit's server is out of
+//! service, so a laptop at home gains nothing on an ordinary day.
+
+use super::Gateway;
+use crate::signals::self_checks::Sign;
+use plantao_node_clinic::pipeline::handle::{Error, propose_as_node};
+use plantao_node_clinic::privacy::dpo::USE_NOTED_EVERY;
+use plantao_node_rules::command::Tag;
+use plantao_node_rules::ops::gateway::{Browser, BrowserStatus, NoteBrowser, NoteGatewayUse, rows};
+use plantao_node_rules::{ActorId, Command, NodeId};
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Browsers stay admitted for this long after their unit is back, so that they can finish a save and see that the unit stays up.
+const ADMISSION_GRACE: Duration = Duration::from_secs(5 * 60);
+/// A browser's sign-ins are recorded only this often, because each one costs a log entry.
+const SIGN_IN_NOTED_EVERY_MS: i64 = 3_600_000;
+/// Why a browser asks for admission.
+#[derive(Clone, Copy)]
+pub(crate) enum AdmissionReason<'a> {
+    /// The browser has given up on its unit's web app, or works through the gateway already.
+    Ordinary,
+    /// The web app's answer is only late. The browser comes from the public address of the nodes `co_located`.
+    AnswerLate { co_located: &'a [u64] },
+}
+
+pub(crate) enum Admission {
+    Granted(Browser),
+    /// The unit's web app has lost its address. That can last for weeks, so only the unit's own internet link counts as inside.
+    WebAppMoved(Browser),
+    NotNeeded,
+    Suspended,
+    Unknown,
+}
+
+/// The outages during which browsers have asked this node for admission, keyed by the browsers' home node.
+#[derive(Default)]
+pub(super) struct UnitOutages(BTreeMap<NodeId, UnitOutage>);
+
+struct UnitOutage {
+    last_seen: Instant,
+    /// When last seen, the unit's server worked, and only its web app's address was lost.
+    is_address_lost: bool,
+    /// When the use of each browser by each person was last written to the log.
+    logged_at: BTreeMap<(Tag, Option<ActorId>), Instant>,
+}
+
+impl UnitOutages {
+    /// Returns the outage of `node` that is ongoing, or that ended less than [`ADMISSION_GRACE`] ago.
+    fn current(&mut self, node: NodeId, is_down: bool) -> Option<&mut UnitOutage> {
+        self.0.retain(|_, outage| outage.last_seen.elapsed() <= ADMISSION_GRACE);
+        if is_down {
+            let now = Instant::now();
+            self.0
+                .entry(node)
+                .or_insert(UnitOutage { last_seen: now, is_address_lost: false, logged_at: BTreeMap::new() })
+                .last_seen = now;
+        }
+        self.0.get_mut(&node)
+    }
+}
+
+impl Gateway {
+    pub(crate) fn browser(&self, id: &Tag) -> Result<Option<(Browser, BrowserStatus)>, Error> {
+        let (view, now) = (&**self.requests().state(), self.requests().time_of_day()?);
+        let Some(browser) = rows::browser(view, id)? else { return Ok(None) };
+        let standing = browser.status(view, now)?;
+        Ok((standing != BrowserStatus::Lapsed).then_some((browser, standing)))
+    }
+
+    /// Lists all browsers that have not lapsed.
+    pub(crate) fn browsers(&self) -> Result<Vec<(Browser, BrowserStatus)>, Error> {
+        let (view, now) = (&**self.requests().state(), self.requests().time_of_day()?);
+        let judged = rows::browsers(view)?.into_iter().map(|browser| Ok((browser.status(view, now)?, browser)));
+        let judged: Vec<_> = judged.collect::<Result<_, Error>>()?;
+        Ok(judged
+            .into_iter()
+            .filter(|(standing, _)| *standing != BrowserStatus::Lapsed)
+            .map(|(standing, browser)| (browser, standing))
+            .collect())
+    }
+
+    /// Records that `person` has signed in with this browser at this node's web app.
+    pub(crate) async fn note_browser(&self, id: Tag, kind: String, person: ActorId) -> Result<(), Error> {
+        let (requests, now) = (self.requests(), self.requests().time_of_day()?);
+        let is_fresh = |known: &Browser| {
+            known.node == requests.node() && now.millis() - known.signed_in_at.millis() < SIGN_IN_NOTED_EVERY_MS
+        };
+        let view = requests.view();
+        if !self.browser(&id)?.is_some_and(|(known, _)| is_fresh(&known))
+            || !plantao_node_rules::ops::gateway::rows::has_signed_in_at_clinic(view, &id, person)?
+        {
+            self.propose_as_node(Command::NoteBrowser(NoteBrowser::new(view, id, kind, person)?)).await?;
+        }
+        Ok(())
+    }
+
+    /// Decides whether to admit a browser. Access is granted only after the use, which triggers the e-mail, is in the log.
+    pub(crate) async fn admit(
+        &self,
+        id: Tag,
+        person: Option<ActorId>,
+        reason: AdmissionReason<'_>,
+    ) -> Result<Admission, Error> {
+        let browser = match self.browser(&id)? {
+            None => return Ok(Admission::Unknown),
+            Some((_, BrowserStatus::Suspended)) => return Ok(Admission::Suspended),
+            Some((browser, _)) => browser,
+        };
+        let home = browser.node.0;
+        let offers = match reason {
+            AdmissionReason::Ordinary => self.capabilities_of(&self.requests().consensus().status(), home),
+            // The unit's link carries this request, and its server answers neither inside the clinic nor over that link.
+            AdmissionReason::AnswerLate { co_located } if co_located.contains(&home) && self.is_overdue(home) => None,
+            AdmissionReason::AnswerLate { .. } => return Ok(Admission::NotNeeded),
+        };
+        let has = |sign| offers.is_some_and(|offers| offers.has(sign));
+        let is_down = !has(Sign::ServesOwnStaff) || has(Sign::WebAppLostAddress);
+        let is_address_lost = self.observations().outages.current(browser.node, is_down).is_none_or(|outage| {
+            if is_down {
+                outage.is_address_lost = has(Sign::ServesOwnStaff);
+            }
+            outage.is_address_lost
+        });
+        // Returns `None` if there is no outage, and `Some(None)` if this use is already in the log.
+        let note = || {
+            let mut observations = self.observations();
+            let outage = observations.outages.current(browser.node, is_down)?;
+            let is_noted = outage.logged_at.get(&(id, person)).is_some_and(|at| at.elapsed() < USE_NOTED_EVERY);
+            Some((!is_noted).then_some(NoteGatewayUse { browser: id, is_first: outage.logged_at.is_empty(), person }))
+        };
+        let Some(needed) = note() else { return Ok(Admission::NotNeeded) };
+        if needed.is_some() {
+            let _turn = self.0.admission_lock.lock().await;
+            if let Some(note) = note().flatten() {
+                self.propose_as_node(Command::NoteGatewayUse(note)).await?;
+                if let Some(outage) = self.observations().outages.current(browser.node, is_down) {
+                    outage.logged_at.insert((id, person), Instant::now());
+                }
+            }
+        }
+        Ok(if is_address_lost { Admission::WebAppMoved(browser) } else { Admission::Granted(browser) })
+    }
+
+    pub(super) async fn propose_as_node(&self, command: Command) -> Result<(), Error> {
+        propose_as_node(self.requests(), &self.0.parts.identity, command).await?.confirmed().map(drop)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn outage_admits_browsers_of_one_unit_until_five_minutes_after_it_ends() {
+        let (mut outages, [centro, jardins]) = (UnitOutages::default(), [1, 2].map(NodeId));
+        assert!(outages.current(centro, false).is_none());
+        assert!(outages.current(centro, true).is_some() && outages.current(jardins, false).is_none());
+        tokio::time::advance(ADMISSION_GRACE).await;
+        assert!(outages.current(centro, false).is_some());
+        tokio::time::advance(Duration::from_secs(1)).await;
+        assert!(outages.current(centro, false).is_none());
+    }
+}

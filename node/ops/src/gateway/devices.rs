@@ -1,0 +1,69 @@
+//! Records the evidence that each browser in use could fail over to the gateway (`plantao_node_rules::door::devices`).
+
+use super::Gateway;
+use plantao_messages::{Lang, say};
+use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_rules::ops::gateway::devices::{ClinicDevice, NoteDevice, NoteWebAppFingerprint, device, devices};
+use plantao_node_rules::{Command, rows};
+use std::time::Duration;
+use tokio::time::sleep;
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+impl Gateway {
+    /// Hashes the gateway's name, any operator-supplied certificate, and the off-site nodes that serve the name. Never returns 0.
+    pub(crate) fn config_fingerprint(&self) -> u64 {
+        let name = self.open_state().map(|open| {
+            // Browsers may not trust an operator's new certificate, or it may lack its intermediate. ACME renewals have a full
+            // chain.
+            let own = open.row.validity.filter(|_| open.row.account.is_empty()).map_or(0, |(from, _)| from.millis());
+            format!("{}:{} {own}", open.row.name, open.row.ports.browsers)
+        });
+        let gates = self.requests().consensus().status().members.into_iter().filter(|one| !one.member.keyed);
+        let text = String::from_iter(
+            name.into_iter().chain(gates.map(|one| format!(" {} {}", one.id, one.member.peer_address))),
+        );
+        blake3::hash(text.as_bytes()).as_bytes().first_chunk().map_or(1, |bytes| u64::from_be_bytes(*bytes).max(1))
+    }
+
+    /// Records a browser's evidence, and returns whether a manager has excused that browser.
+    pub(crate) async fn note_device(&self, note: NoteDevice) -> Result<bool, Error> {
+        let known = device(self.requests().view(), &note.id)?;
+        // A browser's failure is not recorded while this unit cannot reach the open gateway either.
+        if note.evidence.is_none() && self.is_out_of_reach().await {
+            return Err(Error::Busy);
+        }
+        self.propose_as_node(Command::NoteDevice(note)).await?;
+        Ok(known.is_some_and(|known| known.is_excused))
+    }
+
+    /// Returns the name of the browser's last user, or "somebody" on a node without the root key, which cannot read names.
+    pub(crate) fn last_user(&self, device: &ClinicDevice, lang: Lang) -> String {
+        let row = rows::person(self.requests().view(), device.last_use.person).ok().flatten();
+        row.and_then(|row| self.requests().profile(&row).ok())
+            .map_or_else(|| say!(lang, "claim-somebody"), |profile| profile.name)
+    }
+
+    /// Voids older evidence when this node's web app gets a new address or root certificate. No other node learns of that change.
+    pub(super) async fn watch_web_app_fingerprint(&self) {
+        let mut followed = None;
+        loop {
+            sleep(POLL_INTERVAL).await;
+            let mark = self.0.parts.web_apps.own_fingerprint(self.requests().node().0);
+            if let Some(new) = mark.filter(|_| mark != followed)
+                && self.invalidate_evidence(new).await.is_ok()
+            {
+                followed = mark;
+            }
+        }
+    }
+
+    async fn invalidate_evidence(&self, web_app_mark: u64) -> Result<(), Error> {
+        // After a power cut, the rows may still lack the newest evidence.
+        self.requests().wait_for_consistency(plantao_node_clinic::pipeline::handle::Consistency::Linearizable).await?;
+        if devices(self.requests().view())?.iter().any(|device| device.predates(self.requests().node(), web_app_mark)) {
+            self.propose_as_node(Command::NoteWebAppFingerprint(NoteWebAppFingerprint(web_app_mark))).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,136 @@
+//! The public services for the gateway: the web app's calls, and a manager's list of browsers.
+
+mod convert;
+
+use crate::gateway::{AdmissionReason, Gateway, WebAppReport};
+use plantao_node_clinic::grpc::{caller, to_status};
+use plantao_node_clinic::people::convert::{may_see_protection, token};
+use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_raft::transport::peer_identity;
+use plantao_proto::public::v1;
+use plantao_proto::rpc;
+use prost::Message as _;
+use std::net::UdpSocket;
+use tonic::{Request, Response, Status};
+
+/// Refuses a web app on another server, which would not stop when this node does, and whose loopback port is unreachable.
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+fn check_is_own_web_app<T>(request: &Request<T>) -> Result<(), Status> {
+    caller(request)?.check_is_web_app().map_err(to_status)?;
+    let from = peer_identity(request)?.remote_addr.ip().to_canonical();
+    // Binding succeeds only for an address of this server.
+    if from.is_loopback() || UdpSocket::bind((from, 0)).is_ok() { Ok(()) } else { Err(to_status(Error::Denied)) }
+}
+
+impl rpc::public::DoorPageService for Gateway {
+    async fn report_page(
+        &self,
+        request: Request<v1::ReportPageRequest>,
+    ) -> Result<Response<v1::ReportPageResponse>, Status> {
+        check_is_own_web_app(&request)?;
+        let v1::ReportPageRequest { serves_staff, visitor_port, revision } = request.into_inner();
+        self.note_web_app(WebAppReport { serves_staff, visitor_port: visitor_port.try_into().unwrap_or(0) });
+        convert::web_app_response(self, revision).map(Response::new).map_err(to_status)
+    }
+
+    async fn note_browser(
+        &self,
+        request: Request<v1::NoteBrowserRequest>,
+    ) -> Result<Response<v1::NoteBrowserResponse>, Status> {
+        check_is_own_web_app(&request)?;
+        let message = request.into_inner();
+        let (person, _) = token(&message.token).and_then(|token| self.requests().session(&token)).map_err(to_status)?;
+        let browser = convert::browser_id(&message.browser).map_err(to_status)?;
+        Gateway::note_browser(self, browser, message.kind, person.id).await.map_err(to_status)?;
+        Ok(Response::new(v1::NoteBrowserResponse {}))
+    }
+
+    async fn note_device(
+        &self,
+        request: Request<v1::NoteDeviceRequest>,
+    ) -> Result<Response<v1::NoteDeviceResponse>, Status> {
+        check_is_own_web_app(&request)?;
+        let message = request.into_inner();
+        let (person, _) = token(&message.token).and_then(|token| self.requests().session(&token)).map_err(to_status)?;
+        let excused = Gateway::note_device(self, convert::device(message, person.id).map_err(to_status)?)
+            .await
+            .map_err(to_status)?;
+        Ok(Response::new(v1::NoteDeviceResponse { excused }))
+    }
+
+    async fn locate_visitor(
+        &self,
+        request: Request<v1::LocateVisitorRequest>,
+    ) -> Result<Response<v1::LocateVisitorResponse>, Status> {
+        check_is_own_web_app(&request)?;
+        let origin = self.origin(request.get_ref().port.try_into().unwrap_or(0));
+        Ok(Response::new(v1::LocateVisitorResponse { beside_node_ids: origin.co_located }))
+    }
+
+    async fn check_browser(
+        &self,
+        request: Request<v1::CheckBrowserRequest>,
+    ) -> Result<Response<v1::CheckBrowserResponse>, Status> {
+        check_is_own_web_app(&request)?;
+        convert::browser_check(self, &request.get_ref().browser).map(Response::new).map_err(to_status)
+    }
+
+    async fn admit_browser(
+        &self,
+        request: Request<v1::AdmitBrowserRequest>,
+    ) -> Result<Response<v1::AdmitBrowserResponse>, Status> {
+        check_is_own_web_app(&request)?;
+        let message = request.get_ref();
+        // The web app took the token from an encrypted gateway pass. Even an ended session's token still identifies the person.
+        let person = token(&message.token).ok().map(|token| token.person);
+        let reason = if message.early {
+            AdmissionReason::AnswerLate { co_located: &message.beside_node_ids }
+        } else {
+            AdmissionReason::Ordinary
+        };
+        let admission = self
+            .admit(convert::browser_id(&message.browser).map_err(to_status)?, person, reason)
+            .await
+            .map_err(to_status)?;
+        convert::admission(self, admission).map(Response::new).map_err(to_status)
+    }
+}
+
+impl rpc::public::BrowserService for Gateway {
+    async fn list_browsers(
+        &self,
+        request: Request<v1::ListBrowsersRequest>,
+    ) -> Result<Response<v1::ListBrowsersResponse>, Status> {
+        let actor = self.requests().caller(&caller(&request)?).await.map_err(to_status)?;
+        if !may_see_protection(self.requests().in_role(&actor, may_see_protection).map_err(to_status)?.role) {
+            return Err(to_status(Error::Denied));
+        }
+        convert::browser_list(self).map(Response::new).map_err(to_status)
+    }
+
+    async fn excuse_device(
+        &self,
+        request: Request<v1::ExcuseDeviceRequest>,
+    ) -> Result<Response<v1::ExcuseDeviceResponse>, Status> {
+        let (who, message, requests) = (caller(&request)?, request.get_ref(), self.requests());
+        let header = plantao_node_clinic::grpc::convert::header(message.header.as_ref(), requests.clock().now())
+            .map_err(to_status)?;
+        let draft = convert::excuse_draft(message).map_err(to_status)?;
+        let written =
+            requests.write(&who, header, "ExcuseDevice", &message.encode_to_vec(), draft).await.map_err(to_status)?;
+        Ok(Response::new(v1::ExcuseDeviceResponse { outcome: plantao_node_clinic::grpc::convert::outcome(written) }))
+    }
+
+    async fn judge_browsers(
+        &self,
+        request: Request<v1::JudgeBrowsersRequest>,
+    ) -> Result<Response<v1::JudgeBrowsersResponse>, Status> {
+        let (who, message, requests) = (caller(&request)?, request.get_ref(), self.requests());
+        let header = plantao_node_clinic::grpc::convert::header(message.header.as_ref(), requests.clock().now())
+            .map_err(to_status)?;
+        let draft = convert::judge_draft(message).map_err(to_status)?;
+        let written =
+            requests.write(&who, header, "JudgeBrowsers", &message.encode_to_vec(), draft).await.map_err(to_status)?;
+        Ok(Response::new(v1::JudgeBrowsersResponse { outcome: plantao_node_clinic::grpc::convert::outcome(written) }))
+    }
+}

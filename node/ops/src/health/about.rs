@@ -1,0 +1,31 @@
+//! The running node's identity and start time, and the components whose state several services report.
+
+use crate::backup::archive::Archiver;
+use crate::gateway::Gateway;
+use crate::health::claims::Claims;
+use crate::lock::Locks;
+use crate::signals::web_apps::WebApps;
+use crate::tasks::TaskReport;
+use plantao_node_raft::transport::ReloadStatus;
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
+use plantao_node_store::storage::snapshot::SnapshotStore;
+use std::sync::Arc;
+use std::time::Instant;
+use tokio::sync::watch;
+
+/// The facts about this node that `status` reports.
+#[derive(Clone)]
+pub struct NodeComponents {
+    pub node: Arc<NodeIdentity>,
+    /// `fjall` or `sled`.
+    pub engine: &'static str,
+    pub started: Instant,
+    pub certificate: watch::Receiver<ReloadStatus>,
+    pub tasks: TaskReport,
+    pub archiver: Archiver,
+    pub web_apps: WebApps,
+    pub gateway: Gateway,
+    pub locks: Locks,
+    pub claims: Claims,
+    pub snapshots: Arc<SnapshotStore>,
+}

@@ -1,0 +1,53 @@
+//! Judges the claim that something can be restored: each disk, bucket, backed-up computer and regular import.
+
+use super::state::ClaimState::{Fails, Unknown};
+use super::state::{ClaimState, JudgedClaim, duration};
+use crate::backup::copies;
+use crate::backup::copies::Backup;
+use crate::computers::status;
+use crate::signals::import_sources;
+use plantao_messages::claims::Claim;
+use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_rules::security::computers::{ComputerBackupState as Backups, rows as computer_rows};
+use plantao_node_rules::{ClusterTime, rows};
+
+pub(super) fn judge_restorability(requests: &Requests) -> Result<Vec<JudgedClaim>, Error> {
+    let (view, now) = (requests.view(), requests.consensus().cluster_time());
+    let whole_at = |at: ClusterTime| ClaimState::from_evidence(Claim::Restorable, duration(now.millis() - at.millis()));
+    let about = |name: &str, state| JudgedClaim::new(Claim::Restorable, 0, name, state);
+    let copies = Backup::all(view, now)?;
+    let mut judged = Vec::from_iter(copies.is_empty().then(|| about("", Fails(copies::NO_COPY.with([])))));
+    for copy in &copies {
+        let (name, left_ms) = (copy.display_name(&copies), copy.due_ms() - now.millis());
+        let since_backup = |state| JudgedClaim { lasting: duration(copy.age_ms()), ..about(&name, state) };
+        judged.push(match (copy.faults(&name).into_iter().next(), copy.recent_trial_age_ms()) {
+            (Some(fault), _) if copy.row.failure.is_some() => about(&name, Fails(fault)),
+            (Some(fault), _) if copy.is_overdue() => {
+                JudgedClaim { lasting: duration(-left_ms), ..about(&name, Fails(fault)) }
+            }
+            (Some(fault), _) => since_backup(Fails(fault)),
+            (None, None) => since_backup(Unknown(copy.untried_finding(&name))),
+            (None, Some(age_ms)) => JudgedClaim {
+                left: duration(left_ms),
+                read_age: copy.oldest_read_age_ms().map(duration),
+                ..about(&name, ClaimState::from_evidence(Claim::Restorable, duration(age_ms)))
+            },
+        });
+    }
+    for (row, standing) in status::backup_statuses(requests, computer_rows::computers(view)?)? {
+        if standing.state != Backups::Removed {
+            let state = match (status::faults(requests, &row, standing)?.into_iter().next(), standing.last_protected) {
+                (Some(fault), _) => Fails(fault),
+                (None, Some(at)) => whole_at(at),
+                (None, None) => Fails(status::NEVER_PROTECTED.with([&row.name])),
+            };
+            judged.push(about(&row.name, state));
+        }
+    }
+    let faults = import_sources::faults(requests)?;
+    for (name, row) in rows::regular_sources(view)? {
+        let fault = faults.iter().find(|fault| fault.subject == name).cloned();
+        judged.push(about(&name, fault.map_or_else(|| whole_at(row.last), Fails)));
+    }
+    Ok(judged)
+}

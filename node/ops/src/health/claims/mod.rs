@@ -1,0 +1,397 @@
+//! Judges the claims that `plantao_messages::claims` declares. Any node can do so at once, without a call and without a majority.
+//!
+//! ```text
+//! each node: witness ─► signs ═ Hello ═► this node: signs, links, steadiness ─► computer (pure) ─┐
+//!                                         rows ─► copies, files, locks, the gateway's readiness ─┴► state ─► every report
+//! ```
+
+pub(crate) mod causes;
+mod computer;
+mod copies;
+mod files;
+mod gauges;
+mod state;
+pub(crate) mod steadiness;
+mod witness;
+
+pub(crate) use state::{ClaimState, JudgedClaim, Wire};
+
+use crate::gateway::Gateway;
+use crate::signals::cached::Cached;
+use crate::signals::finding::Finding;
+use crate::signals::mail_check::MailCheck;
+use crate::signals::outages::Outages;
+use crate::signals::self_checks::{Sign, Signs};
+use crate::signals::web_apps::{Reachability, WebApps};
+use crate::signals::{links, mail_check};
+use computer::{ClusterEvidence, ServerEvidence};
+use plantao_client::topology::{Topology, majority_site};
+use plantao_messages::claims::Claim;
+use plantao_net::system::process::program::StartCheck;
+use plantao_node_clinic::board::is_done_since;
+use plantao_node_clinic::board::time_before;
+use plantao_node_clinic::images::LocalChunks;
+use plantao_node_clinic::outbox::OutboxState as Outbox;
+use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_raft::consensus::{Consensus, Link, MemberStatus, RaftStatus};
+use plantao_node_rules::ops::backup::active_mail;
+use plantao_node_rules::ops::lock;
+use plantao_node_rules::ops::notices::Notice;
+use plantao_node_rules::{NodeId, rows};
+use plantao_text::Text;
+use state::duration;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use steadiness::RecentOutages;
+use tokio::time::Instant;
+
+/// A node counts as silent after this time, which tolerates one late Hello.
+const SILENCE_MAX: Duration = Duration::from_secs(5);
+/// The last signs of a node that has stopped may still be on their way for this long.
+const LAST_SIGNS_WITHIN: Duration = Duration::from_secs(2);
+
+/// The components that supply the evidence.
+pub struct ClaimParts {
+    pub requests: Requests,
+    pub outages: Outages,
+    pub web_apps: WebApps,
+    pub mail: MailCheck,
+    pub gateway: Gateway,
+    pub chunks: LocalChunks,
+    /// The folder of the Raft log.
+    pub log: PathBuf,
+    pub start_check: Arc<StartCheck>,
+    /// The setting `notices.after`.
+    pub after: Duration,
+    /// Whether the settings keep this node's keys in the memory of a locked server.
+    pub has_keys_in_memory: Box<dyn Fn() -> Option<bool> + Send + Sync>,
+}
+
+/// For each claim that does not hold: its cause, and when this node first saw that cause.
+type FailureOnsets = BTreeMap<(Claim, u64, String), (&'static str, Instant)>;
+
+pub struct Shared {
+    parts: ClaimParts,
+    onsets: Mutex<FailureOnsets>,
+    files: Cached<files::AtRiskCount>,
+    /// Why each of these nodes cannot run, and when it reported that.
+    failures: Mutex<BTreeMap<u64, (Instant, Text)>>,
+}
+
+/// Judges the cluster's claims. Cheap to clone.
+#[derive(Clone)]
+pub struct Claims(Arc<Shared>);
+
+impl Claims {
+    pub fn new(parts: ClaimParts) -> Self {
+        Self(Arc::new(Shared { parts, onsets: Mutex::default(), files: Cached::default(), failures: Mutex::default() }))
+    }
+
+    /// Collects evidence and judges the claims in the background. Never returns.
+    pub async fn run(self) {
+        self.announce_unserved().await;
+        tokio::join!(self.collect_evidence(), self.judge_periodically(), self.count_files());
+    }
+
+    pub(crate) fn mail(&self) -> &MailCheck {
+        &self.0.parts.mail
+    }
+
+    /// Keeps a node's report of why it cannot run, until that node is heard again.
+    pub(crate) fn note_failure(&self, node: u64, why: Text) {
+        self.0.failures.lock().unwrap_or_else(PoisonError::into_inner).insert(node, (Instant::now(), why));
+    }
+
+    /// Judges all claims, in the order in which reports show them.
+    pub(crate) fn all(&self) -> Result<Vec<JudgedClaim>, Error> {
+        let (status, mut judged) = (self.consensus().status(), self.server_claims()?);
+        judged.push(JudgedClaim::new(Claim::Spare, 0, "", self.judge_spare(&status)?));
+        let units = self.0.parts.gateway.readiness()?.into_iter();
+        judged.extend(
+            units.map(|unit| JudgedClaim::new(Claim::GoesOn, unit.node, &unit.name, computer::judge_failover(&unit))),
+        );
+        judged.push(JudgedClaim::new(Claim::SameData, 0, "", self.judge_same_data(&status)));
+        judged.push(JudgedClaim::new(Claim::TwoSites, 0, "", self.judge_two_sites()?));
+        for unit in status.members.iter().filter(|member| member.member.keyed) {
+            judged.push(JudgedClaim::new(Claim::Locked, unit.id, &unit.member.name, self.judge_lock(&status, unit)?));
+        }
+        judged.extend(copies::judge_restorability(self.requests())?);
+        judged.sort_by_key(|one| one.claim);
+        Ok(self.add_durations(judged))
+    }
+
+    /// Returns the claims of [`Self::server_claims`] that are about this node.
+    pub(crate) fn own_claims(&self) -> Result<Vec<Wire>, Error> {
+        Ok(self
+            .server_claims()?
+            .iter()
+            .filter(|one| one.node == self.consensus().node())
+            .map(JudgedClaim::wire)
+            .collect())
+    }
+
+    /// Judges for each server whether it saves writes, is reachable, and can send e-mail.
+    pub(crate) fn server_claims(&self) -> Result<Vec<JudgedClaim>, Error> {
+        let (consensus, status) = (self.consensus(), self.consensus().status());
+        let links = links::known_links(consensus, &status);
+        let servers = self.servers(&status, &links)?;
+        let is_somebody_silent = servers.iter().any(|(_, computer)| computer.signs.is_none());
+        let cluster = ClusterEvidence {
+            has_majority: self.0.parts.outages.condition().is_confirmed
+                || (status.leader.is_some() && !consensus.are_writes_stalled()),
+            full_disks: self.full_disks(&status),
+            spare: if is_somebody_silent { self.topology(&status, &links)?.fault_tolerance().unwrap_or(0) } else { 0 },
+            level: consensus.levels().reached(),
+            has_mail: !active_mail(self.requests().view())?.server.is_empty(),
+            has_stuck_mail: self.has_stuck_mail()?,
+            now_ms: consensus.cluster_time().millis(),
+        };
+        let mut judged = Vec::new();
+        for (member, computer) in servers {
+            let states = [
+                Some((Claim::Saves, computer.judge_saving(&cluster))),
+                computer.is_unit.then(|| (Claim::Reached, computer.judge_reachability())),
+                Some((Claim::Mail, computer.judge_mail(&cluster))),
+            ];
+            for (claim, state) in states.into_iter().flatten() {
+                let one = JudgedClaim::new(claim, member.id, &member.member.name, state);
+                judged.push(if member.id == status.node { self.add_own_details(one)? } else { one });
+            }
+        }
+        Ok(self.add_durations(judged))
+    }
+
+    /// Whether the last contact of `node` with the mail server failed.
+    pub(crate) fn lacks_mail_server(&self, status: &RaftStatus, node: u64) -> bool {
+        self.signs(status, node).is_some_and(|signs| signs.has(Sign::MailRetried) || signs.has(Sign::MailFails))
+    }
+
+    /// Whether a majority has just confirmed a read of `node`.
+    pub(crate) fn is_confirmed(&self, node: u64) -> bool {
+        self.signs(&self.consensus().status(), node).is_some_and(|signs| signs.has(Sign::Confirmed))
+    }
+
+    /// Returns the first node that could send the queued notices.
+    pub(crate) fn first_sender(&self, status: &RaftStatus) -> Option<u64> {
+        let can_send = |signs: Signs| signs.has(Sign::MailAccepted) && signs.has(Sign::Confirmed);
+        status.members.iter().map(|one| one.id).find(|node| self.signs(status, *node).is_some_and(can_send))
+    }
+
+    /// Returns the members that do not count towards the cluster's fault tolerance.
+    pub(crate) fn unproved_members(&self, status: &RaftStatus) -> Result<BTreeSet<u64>, Error> {
+        let servers = self.servers(status, &links::known_links(self.consensus(), status))?;
+        Ok(servers.iter().filter(|(_, computer)| !computer.can_store()).map(|(member, _)| member.id).collect())
+    }
+
+    /// Returns the units that can write patient data.
+    pub(crate) fn serving_units(&self, status: &RaftStatus) -> Result<BTreeSet<u64>, Error> {
+        let servers = self.servers(status, &links::known_links(self.consensus(), status))?;
+        Ok(servers.iter().filter(|(_, computer)| computer.can_serve_patients()).map(|(member, _)| member.id).collect())
+    }
+
+    /// Whether some unit answers, and has not reported that it cannot decrypt patient data.
+    pub(crate) fn may_any_unit_decrypt(&self, status: &RaftStatus, links: &[Link]) -> Result<bool, Error> {
+        let may_open = |unit: &ServerEvidence| unit.signs.is_some() && !unit.is_sealed() && !unit.has(Sign::Unserved);
+        Ok(self.servers(status, links)?.iter().any(|(_, computer)| computer.is_unit && may_open(computer)))
+    }
+
+    /// Returns the topology in which only the voters with evidence count.
+    pub(crate) fn topology(&self, status: &RaftStatus, links: &[Link]) -> Result<Topology, Error> {
+        let sites = self.requests().nodes()?.into_iter().map(|(node, row)| (node.0, row.description.site));
+        Ok(links::topology(self.consensus(), status, links)
+            .with_sites(sites)
+            .with_unfit(self.unproved_members(status)?))
+    }
+
+    /// Returns how many more sites could fail if these were the voters.
+    pub(crate) fn spare_with(&self, voters: &BTreeSet<u64>) -> Result<usize, Error> {
+        let status = self.consensus().status();
+        let topology = self.topology(&status, &links::known_links(self.consensus(), &status))?;
+        Ok(topology.with_voters(voters.clone()).fault_tolerance().unwrap_or(0))
+    }
+
+    /// Returns a finding if full disks prevent all writes.
+    pub(crate) fn full_disks(&self, status: &RaftStatus) -> Option<Finding> {
+        let voters = status.members.iter().filter(|member| member.voter).count();
+        self.consensus()
+            .low_disks_that_block_writes()
+            .map(|full| causes::DISKS_STOP_WRITES.with([&full.len(), &voters]))
+    }
+
+    /// Returns the site that holds a majority of the voters, if there is one.
+    pub(crate) fn crowded_site(&self, status: &RaftStatus) -> Result<Option<String>, Error> {
+        let mut voters = self.requests().nodes()?;
+        voters.retain(|(node, _)| status.member(node.0).is_some_and(|member| member.voter));
+        Ok(majority_site(voters.iter().map(|(_, row)| row.description.site.as_str())).map(|(site, _)| site.to_owned()))
+    }
+
+    /// Returns the signs that a node has just reported, or `None` if it is silent.
+    pub(crate) fn signs(&self, status: &RaftStatus, node: u64) -> Option<Signs> {
+        let heard = Signs::reported_by(self.consensus(), status, node, SILENCE_MAX);
+        heard.or((node == status.node).then(Signs::default))
+    }
+
+    fn failure(&self, node: u64, signs: Option<Signs>) -> Option<Text> {
+        let mut failures = self.0.failures.lock().unwrap_or_else(PoisonError::into_inner);
+        let (reported_at, why) = failures.get(&node)?.clone();
+        if signs.is_some_and(|signs| signs.age + LAST_SIGNS_WITHIN < reported_at.elapsed()) {
+            failures.remove(&node);
+        }
+        Some(why)
+    }
+
+    fn servers<'a>(
+        &self,
+        status: &'a RaftStatus,
+        links: &[Link],
+    ) -> Result<Vec<(&'a MemberStatus, ServerEvidence)>, Error> {
+        let consensus = self.consensus();
+        let recent = RecentOutages::read(self.requests().view(), consensus.cluster_time(), self.0.parts.after)?;
+        let silent = BTreeSet::from_iter(
+            links.iter().filter(|link| links::leads_to_down_node(consensus, link)).map(|link| link.to),
+        );
+        let has_elections = status.members.iter().filter(|member| member.voter).count() > 1;
+        let of = |member: &MemberStatus| {
+            let signs = self.signs(status, member.id).filter(|_| !silent.contains(&member.id));
+            ServerEvidence {
+                is_unit: member.member.keyed,
+                name: member.member.name.clone(),
+                failure: self.failure(member.id, signs),
+                has_temporary_relay: consensus.is_temporary_relay(member.id),
+                verified_percent: consensus.verified_percent(member.id).map(|percent| percent.to_string()),
+                disk: consensus.disk_fault(member.id),
+                is_slow_voter: has_elections && member.voter && consensus.votes_too_slowly(member.id),
+                unsteady: recent.flapping_finding(member.id),
+                signs,
+            }
+        };
+        Ok(status.members.iter().map(|member| (member, of(member))).collect())
+    }
+
+    /// A mail server may accept every check, and refuse every message. A message from a time without a majority is only late.
+    fn has_stuck_mail(&self) -> Result<bool, Error> {
+        let (condition, due) = (
+            self.0.parts.outages.condition(),
+            time_before(self.consensus().cluster_time(), mail_check::OUTAGE_TOLERANCE),
+        );
+        let is_stuck =
+            |notice: &Notice| notice.at < due && notice.former_mail.is_none() && notice.done_recipients.is_none();
+        Ok(condition.is_confirmed
+            && condition.lasting > mail_check::OUTAGE_TOLERANCE
+            && rows::unsent_notices(self.requests().view())?.iter().any(is_stuck))
+    }
+
+    /// Adds the details about this node that its signs cannot carry.
+    fn add_own_details(&self, mut own: JudgedClaim) -> Result<JudgedClaim, Error> {
+        if own.state.is_due_to(&[&causes::NO_MAJORITY, &causes::NOT_CURRENT]) {
+            let outbox = self.requests().outbox_report()?;
+            own.lasting = self.0.parts.outages.condition().lasting;
+            if outbox.state == Outbox::Accepting {
+                own.state = ClaimState::Fails(causes::PROVISIONAL.with([]));
+                own.left =
+                    duration(outbox.until.map_or(0, |until| until.millis() - self.consensus().cluster_time().millis()));
+            }
+        } else if own.claim == Claim::Reached {
+            for (_, reach) in self.web_app_reachability() {
+                own.state = match (reach, own.state) {
+                    (Reachability::LostAddress(cause), _) => ClaimState::Fails(cause),
+                    (Reachability::Confirmed(age), ClaimState::Holds(_)) => {
+                        ClaimState::from_evidence(Claim::Reached, age)
+                    }
+                    (_, state) => state,
+                };
+            }
+        }
+        Ok(own)
+    }
+
+    fn judge_spare(&self, status: &RaftStatus) -> Result<ClaimState, Error> {
+        let (consensus, links) = (self.consensus(), links::known_links(self.consensus(), status));
+        let (servers, topology) = (self.servers(status, &links)?, self.topology(status, &links)?);
+        let voters = || servers.iter().filter(|(member, _)| member.voter).map(|(_, voter)| voter);
+        if voters().count() < 3 {
+            return Ok(ClaimState::Fails(causes::FEW_VOTERS.with([])));
+        } else if self.requests().leadership_policy()?.is_paused(consensus.cluster_time()) {
+            return Ok(ClaimState::Fails(causes::PAUSED.with([])));
+        } else if status.leader.is_none() {
+            return Ok(ClaimState::without_evidence());
+        }
+        let units = || servers.iter().map(|(_, computer)| computer).filter(|computer| computer.is_unit);
+        let lacks_unit = units().filter(|unit| unit.can_serve_patients()).count() < units().count().min(2);
+        let has_spare =
+            topology.fault_tolerance() > Some(0) && !lacks_unit && consensus.low_disks_that_block_writes().is_none();
+        let oldest = voters().filter(|voter| voter.can_store()).filter_map(|voter| Some(voter.signs?.age)).max();
+        if let Some(age) = oldest.filter(|_| has_spare) {
+            return Ok(ClaimState::from_evidence(Claim::Spare, age));
+        }
+        // While nothing is broken, the layout is the cause.
+        let is_whole = voters().all(ServerEvidence::can_store) && links.iter().all(|link| !link.is_cut);
+        let relay =
+            || topology.critical_relays().first().map(|relay| causes::ONE_HUB.with([&links::name(status, relay.node)]));
+        let layout = self.crowded_site(status)?.map(|site| causes::CROWDED_SITE.with([&site])).or_else(relay);
+        Ok(ClaimState::Fails(layout.filter(|_| is_whole).unwrap_or_else(|| causes::NO_SPARE.with([]))))
+    }
+
+    /// Each Hello compares the data of two nodes. Two learners exchange no Hello.
+    fn judge_same_data(&self, status: &RaftStatus) -> ClaimState {
+        let (chains, name) = (self.consensus().digest_comparer(), |node| links::name(status, node));
+        let is_suspended = self.consensus().rollback_detector().suspension().is_some();
+        if let Some(peer) = chains.undecided_peers().into_iter().find(|_| !is_suspended) {
+            return ClaimState::Fails(
+                causes::DATA_DIFFER.with([&name(status.node.min(peer)), &name(status.node.max(peer))]),
+            );
+        }
+        let votes = status.member(status.node).is_some_and(|member| member.voter);
+        let peers = status.members.iter().filter(|peer| peer.id != status.node && (votes || peer.voter));
+        let is_fresh = |age: &Duration| age.as_millis() <= Claim::SameData.fresh_ms().into();
+        let ages = Vec::from_iter(peers.map(|peer| (peer.id, chains.time_since_match(peer.id).filter(is_fresh))));
+        let uncompared = Vec::from_iter(ages.iter().filter(|(_, age)| age.is_none()).map(|(peer, _)| name(*peer)));
+        if !uncompared.is_empty() {
+            return ClaimState::Unknown(causes::UNCOMPARED.with([&uncompared.join(", ")]));
+        }
+        ClaimState::from_evidence(Claim::SameData, ages.iter().filter_map(|(_, age)| *age).max().unwrap_or_default())
+    }
+
+    /// The rows say whether a unit has a lock. The unit itself checks its key files, and reports any that are on a disk.
+    fn judge_lock(&self, status: &RaftStatus, unit: &MemberStatus) -> Result<ClaimState, Error> {
+        let (view, node) = (self.requests().view(), NodeId(unit.id));
+        if lock::rows::lock(view, node)?.is_none() {
+            let unlocked = causes::UNLOCKED.with([&unit.member.name]).about(unit.id, &unit.member.name);
+            let joined_at = rows::node(view, node)?.map(|row| row.joined_at).unwrap_or_default();
+            let is_encrypted = is_done_since(view, &unlocked.id(), joined_at)?;
+            return Ok(ClaimState::Fails(if is_encrypted { causes::DISK_ENCRYPTED.with([]) } else { unlocked }));
+        }
+        let is_in_memory = if unit.id == status.node { (self.0.parts.has_keys_in_memory)() } else { Some(true) };
+        Ok(match (is_in_memory, self.signs(status, unit.id)) {
+            (Some(false), _) => ClaimState::Fails(causes::KEYS_ON_DISK.with([])),
+            (Some(true), Some(signs)) => ClaimState::from_evidence(Claim::Locked, signs.age),
+            _ => ClaimState::without_evidence(),
+        })
+    }
+
+    /// Adds how long each claim has failed. `judged` must have all subjects of the kinds of claims in it.
+    fn add_durations(&self, mut judged: Vec<JudgedClaim>) -> Vec<JudgedClaim> {
+        let mut onsets = self.0.onsets.lock().unwrap_or_else(PoisonError::into_inner);
+        let before = onsets.clone();
+        onsets.retain(|(claim, ..), _| judged.iter().all(|one| one.claim != *claim));
+        for one in &mut judged {
+            let Some(cause) = one.state.cause().map(|cause| cause.kind.name) else { continue };
+            let key = (one.claim, one.node, one.subject.clone());
+            let since =
+                before.get(&key).filter(|(known, _)| *known == cause).map_or_else(Instant::now, |(_, since)| *since);
+            one.lasting = one.lasting.max(since.elapsed());
+            onsets.insert(key, (cause, since));
+        }
+        judged
+    }
+
+    fn requests(&self) -> &Requests {
+        &self.0.parts.requests
+    }
+
+    fn consensus(&self) -> &Consensus {
+        self.requests().consensus()
+    }
+}

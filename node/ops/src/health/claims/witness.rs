@@ -1,0 +1,190 @@
+//! Collects this node's evidence about itself, and announces it. The announcement reads only memory, because the disk may be what hangs.
+
+use super::Claims;
+use crate::signals::mail_check::MailStatus;
+use crate::signals::self_checks::{Sign, Signs};
+use crate::signals::web_apps::Reachability;
+use crate::upgrade::level::unserved_level_finding;
+use plantao_node_base::work::blocking;
+use plantao_node_clinic::images::LocalChunks;
+use rustix::fs::{Access, access};
+use rustix::io::Errno;
+use std::collections::BTreeSet;
+use std::io::ErrorKind;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+const ANNOUNCE_EVERY: Duration = Duration::from_millis(200);
+const LOOK_AT_FOLDERS_EVERY: Duration = Duration::from_secs(3);
+/// A node counts as up to date for this long, which covers an election and a slow voter's lag during an import.
+const UP_TO_DATE_FOR: Duration = Duration::from_secs(6);
+
+/// When this node last showed that it keeps up.
+#[derive(Default)]
+struct ReplicationProgress {
+    confirmed_at: Option<Instant>,
+    /// This node has applied all entries that the leader had at this time.
+    current_at: Option<Instant>,
+    /// The leader's log index that this node must reach, and when it was seen.
+    leader_index: Option<(u64, Instant)>,
+}
+
+/// The faults that the last check of the node's folders found.
+#[derive(Default)]
+struct FolderFaults {
+    is_log_deleted: AtomicBool,
+    are_chunks_unwritable: AtomicBool,
+}
+
+impl Claims {
+    /// Ends once the node serves its format level. Until then the other nodes must not take it for silent.
+    pub(super) async fn announce_unserved(&self) {
+        while !self.consensus().levels().is_served() {
+            if unserved_level_finding(self.consensus()).is_some() {
+                Signs::default().with([(Sign::Unserved, true)]).announce(self.consensus());
+            }
+            sleep(ANNOUNCE_EVERY).await;
+        }
+    }
+
+    pub(super) async fn collect_evidence(&self) {
+        let folders = FolderFaults::default();
+        tokio::join!(
+            self.announce(&folders),
+            watch_log(&self.0.parts.log, &folders.is_log_deleted),
+            watch_chunks(&self.0.parts.chunks, &folders.are_chunks_unwritable)
+        );
+    }
+
+    async fn announce(&self, folders: &FolderFaults) {
+        let mut progress = ReplicationProgress::default();
+        loop {
+            let signs =
+                self.0.parts.gateway.own_signs().with(self.storage_signs(&mut progress, folders)).with(self.web_apps());
+            let signs = match self.0.parts.mail.status(self.consensus().cluster_time().millis()) {
+                MailStatus::Accepted { at_ms } => signs.with_mail_accepted(at_ms),
+                other => signs.with([
+                    (Sign::MailRetried, other == MailStatus::Retried),
+                    (Sign::MailFails, other == MailStatus::Fails),
+                ]),
+            };
+            signs.announce(self.consensus());
+            sleep(ANNOUNCE_EVERY).await;
+        }
+    }
+
+    fn storage_signs(&self, progress: &mut ReplicationProgress, folders: &FolderFaults) -> [(Sign, bool); 7] {
+        let is_log_deleted = folders.is_log_deleted.load(Ordering::Relaxed);
+        let (consensus, leader) = (self.consensus(), self.consensus().status().leader);
+        if self.0.parts.outages.condition().is_confirmed {
+            progress.confirmed_at = Some(Instant::now());
+        }
+        let reached =
+            progress.leader_index.take_if(|(index, _)| consensus.progress().index >= *index).map(|(_, at)| at);
+        progress.current_at = progress.current_at.max(reached).max(progress.confirmed_at);
+        progress.leader_index =
+            progress.leader_index.or_else(|| consensus.applied_by(leader.filter(|_| !consensus.are_writes_stalled())?));
+        let is_fresh = |at: Option<Instant>| {
+            at.is_some_and(|at| at.elapsed() <= UP_TO_DATE_FOR + consensus.round_trips().longest() * 2)
+        };
+        [
+            (Sign::SelfChecked, true),
+            (
+                Sign::CanStore,
+                is_fresh(progress.current_at) && !is_log_deleted && consensus.disk_fault(consensus.node()).is_none(),
+            ),
+            (Sign::LogDeleted, is_log_deleted),
+            (Sign::WouldNotStart, self.0.parts.start_check.has_failed()),
+            (
+                Sign::RefusesImages,
+                folders.are_chunks_unwritable.load(Ordering::Relaxed) || self.0.parts.chunks.last_put_failed(),
+            ),
+            (Sign::Confirmed, is_fresh(progress.confirmed_at)),
+            (Sign::HasRootKey, !self.0.parts.requests.keyring().is_sealed()),
+        ]
+    }
+
+    fn web_apps(&self) -> [(Sign, bool); 5] {
+        let (web_apps, own) = (self.web_app_reachability(), self.0.parts.web_apps.own_address(self.consensus().node()));
+        let all =
+            |is: fn(&Reachability) -> bool| web_apps.iter().all(|(_, web_app_reachability)| is(web_app_reachability));
+        let is_lost = |(address, web_app_reachability): &(String, Reachability)| {
+            Some(address) == own.as_ref() && matches!(web_app_reachability, Reachability::LostAddress(_))
+        };
+        [
+            (Sign::ExpectsWebApp, !web_apps.is_empty()),
+            (
+                Sign::WebAppsReached,
+                all(|web_app_reachability| matches!(web_app_reachability, Reachability::Confirmed(_))),
+            ),
+            (
+                Sign::WebAppUnchecked,
+                all(|web_app_reachability| {
+                    matches!(web_app_reachability, Reachability::Confirmed(_) | Reachability::Unchecked)
+                }),
+            ),
+            (
+                Sign::WebAppFails,
+                !all(|web_app_reachability| {
+                    !matches!(web_app_reachability, Reachability::Silent(_) | Reachability::LostAddress(_))
+                }),
+            ),
+            (Sign::WebAppLostAddress, web_apps.iter().any(is_lost)),
+        ]
+    }
+
+    /// Lists this node's web apps by address. While its disk is bad, the node forwards their calls and does not count them.
+    pub(crate) fn web_app_reachability(&self) -> Vec<(String, Reachability)> {
+        let hears = self.consensus().disk_fault(self.consensus().node()).is_none();
+        self.0
+            .parts
+            .web_apps
+            .reachability()
+            .into_iter()
+            .map(|(address, web_app_reachability)| {
+                (address, if hears { web_app_reachability } else { Reachability::Awaited })
+            })
+            .collect()
+    }
+}
+
+/// Detects a read-only folder, and its repair, without waiting for the next image.
+async fn watch_chunks(chunks: &LocalChunks, is_unwritable: &AtomicBool) {
+    loop {
+        let folder = chunks.store().map(|store| store.directory().path().to_owned());
+        if let Ok(answer) = blocking(move || folder.map(|folder| access(folder, Access::WRITE_OK))).await {
+            // The node recreates a lost folder, or has no directory a moment later.
+            let is_open = matches!(answer, Some(Ok(()) | Err(Errno::NOENT)));
+            if is_unwritable.swap(!is_open, Ordering::Relaxed) && is_open {
+                chunks.clear_put_failure();
+            }
+        }
+        sleep(LOOK_AT_FOLDERS_EVERY).await;
+    }
+}
+
+/// Writes to an open file succeed after its deletion, and are lost at the next start. A later file does not bring them back.
+async fn watch_log(folder: &Path, is_deleted: &AtomicBool) {
+    let mut known = BTreeSet::new();
+    loop {
+        let folder = folder.to_owned();
+        let listing = blocking(move || {
+            std::fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<std::io::Result<BTreeSet<_>>>()
+        });
+        let listed = listing
+            .await
+            .ok()
+            .filter(|listed| listed.as_ref().err().is_none_or(|error| error.kind() == ErrorKind::NotFound));
+        if let Some(mut files) = listed.map(Result::unwrap_or_default) {
+            files.retain(|file| file.extension().is_some_and(|end| end == "wal"));
+            let is_gone = files.is_empty() || (is_deleted.load(Ordering::Relaxed) && files.is_disjoint(&known));
+            is_deleted.store(is_gone && !known.is_empty(), Ordering::Relaxed);
+            if !is_gone {
+                known = files;
+            }
+        }
+        sleep(LOOK_AT_FOLDERS_EVERY).await;
+    }
+}

@@ -1,0 +1,131 @@
+//! The public service that reports whether this node can work, and how well the data is protected.
+
+use crate::health::todo::{Todo, TodoReader};
+use crate::signals::links;
+use crate::signals::outages::Outages;
+use crate::signals::web_apps::WebApps;
+use plantao_node_clinic::grpc::{caller, to_status};
+use plantao_node_clinic::people::convert::may_see_protection;
+use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_raft::consensus::DiskFault;
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
+use plantao_proto::public::v1::{self, get_condition_response::OtherUnit};
+use plantao_proto::rpc;
+use std::sync::Arc;
+use tonic::{Request, Response, Status};
+
+#[derive(Clone)]
+pub struct ConditionServices {
+    pub requests: Requests,
+    pub node: Arc<NodeIdentity>,
+    pub outages: Outages,
+    pub todo: Todo,
+    /// `None` when serving calls that another node forwards, because the calling web app belongs to that node.
+    pub web_apps: Option<WebApps>,
+}
+
+impl rpc::public::ConditionService for ConditionServices {
+    async fn get_condition(
+        &self,
+        request: Request<v1::GetConditionRequest>,
+    ) -> Result<Response<v1::GetConditionResponse>, Status> {
+        if let Some(web_apps) = self.web_apps.as_ref().filter(|_| !request.get_ref().page_address.is_empty()) {
+            let web_app = caller(&request)?;
+            web_app.check_is_web_app().map_err(to_status)?;
+            web_apps.record_call(&request.get_ref().page_address, &web_app.leaf.identity.to_string());
+        }
+        let (condition, consensus) = (self.outages.condition(), self.requests.consensus());
+        let others =
+            consensus.status().members.into_iter().filter(|one| one.member.keyed && one.id != self.node.node.0);
+        let (after, index) = (request.get_ref().changes_after, consensus.progress().index);
+        let follows = (1..index).contains(&after) && caller(&request)?.check_is_web_app().is_ok();
+        let mut outdated = follows
+            .then(|| self.requests.changed_pages(after, index))
+            .transpose()
+            .map_err(to_status)?
+            .unwrap_or_default();
+        outdated.hours.retain(|unit, _| outdated.units.insert(Some(*unit)));
+        let changed_hours = outdated.hours.into_iter().map(|(unit, hours)| v1::ChangedHours {
+            unit_id: unit.as_bytes().to_vec().into(),
+            hours: hours.into_iter().collect(),
+        });
+        let (is_forwarded, own_disk) = (self.web_apps.is_none(), consensus.disk_fault(self.node.node.0));
+        let removed = !is_forwarded && self.todo.deadlines.locks.has_left();
+        let mut outbox = plantao_node_clinic::outbox::service::convert::condition(&self.requests).map_err(to_status)?;
+        // A forwarded call comes from another unit, whose provisional work this node does not accept.
+        outbox.iter_mut().for_each(|outbox| outbox.accepting &= !is_forwarded);
+        for outbox in outbox.iter_mut().filter(|outbox| outbox.cut_off_since_ms != 0) {
+            outbox.cause = links::cause_of_outage(consensus, self.todo.collector.about().claims.mail().has_internet());
+        }
+        let access = plantao_node_clinic::people::convert::condition(self.requests.view()).map_err(to_status)?;
+        Ok(Response::new(v1::GetConditionResponse {
+            router_is_outside: access.router_is_outside,
+            manager_waits: access.manager_waits,
+            staff_await_readmission: access.staff_await_readmission,
+            // A node without the root key cannot read the names of units.
+            gaps: plantao_node_clinic::grpc::convert::gaps(self.requests.gaps_of_cluster(None).unwrap_or_default()),
+            index,
+            outbox,
+            passed_on: is_forwarded,
+            own_disk_full: own_disk == Some(DiskFault::Full),
+            own_disk_fails: own_disk.is_some_and(|fault| fault != DiskFault::Full),
+            writes_stall: consensus.are_writes_stalled(),
+            slow_voter: consensus.slow_voter().unwrap_or_default(),
+            time_floor_ms: consensus.floor_ms().unwrap_or(0),
+            removed,
+            date_unchecked: self.requests.is_date_unchecked(),
+            watches_pages: self.web_apps.is_some(),
+            page_address: self
+                .web_apps
+                .as_ref()
+                .and_then(|web_apps| web_apps.own_address(self.node.node.0))
+                .unwrap_or_default(),
+            changed_hours: changed_hours.collect(),
+            changed_unit_ids: outdated
+                .units
+                .into_iter()
+                .map(|unit| unit.map(|id| id.as_bytes().to_vec()).unwrap_or_default().into())
+                .collect(),
+            changed_charts: outdated.charts.into_iter().collect(),
+            data_age_ms: u64::try_from(self.requests.data_age_ms()).unwrap_or(0),
+            node_id: self.node.node.0,
+            node_name: self.node.name.clone(),
+            network: self.node.cluster_name.clone(),
+            confirmed: condition.is_confirmed,
+            lasting_ms: u64::try_from(condition.lasting.as_millis()).unwrap_or(u64::MAX),
+            unsealed: !removed && !self.requests.keyring().is_sealed(),
+            disks_full: consensus.low_disks_that_block_writes().is_some(),
+            backup_disk: self.todo.protection.disk().get().into(),
+            backup_progress: self.todo.protection.disk().progress(),
+            contact: self.requests.support_contact().map_err(to_status)?,
+            other_units: others
+                .map(|one| OtherUnit { name: one.member.name, peer_address: one.member.peer_address })
+                .collect(),
+        }))
+    }
+
+    async fn report_address(
+        &self,
+        request: Request<v1::ReportAddressRequest>,
+    ) -> Result<Response<v1::ReportAddressResponse>, Status> {
+        caller(&request)?.check_is_web_app().map_err(to_status)?;
+        let Some(web_apps) = &self.web_apps else { return Ok(Response::new(v1::ReportAddressResponse::default())) };
+        web_apps.note_address(request.into_inner());
+        Ok(Response::new(v1::ReportAddressResponse {
+            claims: self.todo.collector.about().claims.own_claims().map_err(to_status)?,
+        }))
+    }
+
+    async fn get_protection(
+        &self,
+        request: Request<v1::GetProtectionRequest>,
+    ) -> Result<Response<v1::GetProtectionResponse>, Status> {
+        let actor = self.requests.caller(&caller(&request)?).await.map_err(to_status)?;
+        if !may_see_protection(self.requests.in_role(&actor, may_see_protection).map_err(to_status)?.role) {
+            return Err(to_status(Error::Denied));
+        }
+        let report =
+            self.todo.report(TodoReader::Owner, self.todo.protection.last_30_days()).await.map_err(to_status)?;
+        Ok(Response::new(super::convert_protection::protection(&self.todo, &report).map_err(to_status)?))
+    }
+}

@@ -1,0 +1,60 @@
+//! Converts events to protobuf messages.
+
+use super::events::StoredEvent;
+use super::observation::EventKind;
+use plantao_proto::admin::v1;
+
+pub(super) fn event(stored: &StoredEvent) -> v1::Event {
+    let event = &stored.event;
+    let role = match (event.kind, event.voter) {
+        (EventKind::MemberJoined | EventKind::MemberRole, true) => v1::NodeRole::Voter,
+        (EventKind::MemberJoined | EventKind::MemberRole, false) => v1::NodeRole::Learner,
+        _ => v1::NodeRole::Unspecified,
+    };
+    v1::Event {
+        sequence: stored.sequence,
+        at_ms: stored.at_ms,
+        kind: kind(event.kind).into(),
+        node_id: event.node.0,
+        node_name: event.node.1.clone(),
+        other_node_id: event.other.0,
+        other_node_name: event.other.1.clone(),
+        term: event.term,
+        role: role.into(),
+        code: event.code,
+        message: event.message.english(),
+        text: Some((&event.message).into()),
+        count: event.count,
+    }
+}
+
+fn kind(kind: EventKind) -> v1::EventKind {
+    match kind {
+        EventKind::Started => v1::EventKind::Started,
+        EventKind::LeaderChanged => v1::EventKind::LeaderChanged,
+        EventKind::LeaderLost => v1::EventKind::LeaderLost,
+        EventKind::MemberJoined => v1::EventKind::MemberJoined,
+        EventKind::MemberLeft => v1::EventKind::MemberLeft,
+        EventKind::MemberRole => v1::EventKind::MemberRole,
+        EventKind::NodeSilent => v1::EventKind::NodeSilent,
+        EventKind::NodeBack => v1::EventKind::NodeBack,
+        EventKind::LinkCut => v1::EventKind::LinkCut,
+        EventKind::LinkRestored => v1::EventKind::LinkMended,
+        EventKind::WarningRaised => v1::EventKind::WarningRaised,
+        EventKind::WarningCleared => v1::EventKind::WarningCleared,
+        EventKind::CertificateReloaded => v1::EventKind::CertificateReloaded,
+        EventKind::Sealed => v1::EventKind::Sealed,
+        EventKind::Unsealed => v1::EventKind::Unsealed,
+        EventKind::CopiesBad => v1::EventKind::CopiesBad,
+    }
+}
+
+/// Converts a member's role to its protobuf value.
+pub(crate) fn node_role(leads: bool, voter: bool, knows_leader: bool) -> v1::NodeRole {
+    match (leads, voter, knows_leader) {
+        (true, ..) => v1::NodeRole::Leader,
+        (false, false, _) => v1::NodeRole::Learner,
+        (false, true, true) => v1::NodeRole::Voter,
+        (false, true, false) => v1::NodeRole::Candidate,
+    }
+}

@@ -1,0 +1,235 @@
+//! Derives events from the difference between two observations of the cluster. The functions are pure; `events` makes
+//! the observations.
+
+use plantao_text::{Phrase, Text};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The kind of an event.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(super) enum EventKind {
+    /// The node began to watch.
+    #[default]
+    Started,
+    LeaderChanged,
+    LeaderLost,
+    MemberJoined,
+    MemberLeft,
+    MemberRole,
+    NodeSilent,
+    NodeBack,
+    LinkCut,
+    LinkRestored,
+    WarningRaised,
+    WarningCleared,
+    CertificateReloaded,
+    Sealed,
+    Unsealed,
+    CopiesBad,
+}
+
+/// One event. Fields that do not apply to its kind are empty.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(super) struct Event {
+    pub(super) kind: EventKind,
+    /// The id and name of the node that the event is about.
+    pub(super) node: (u64, String),
+    /// The other end of a link, or the previous leader.
+    pub(super) other: (u64, String),
+    /// The leader's term.
+    pub(super) term: u64,
+    /// Whether the member is a voter after the event.
+    pub(super) voter: bool,
+    /// A warning's error code.
+    pub(super) code: u32,
+    /// A warning's text.
+    pub(super) message: Text,
+    /// The number of copies that were found damaged.
+    pub(super) count: u64,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct ObservedMember {
+    pub(super) name: String,
+    pub(super) voter: bool,
+}
+
+/// This node's view of the cluster at one moment.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(super) struct Observation {
+    /// This node's id.
+    pub(super) own_node: u64,
+    pub(super) term: u64,
+    pub(super) leader: Option<u64>,
+    /// The current leader, or else the last known one.
+    pub(super) leader_last: Option<u64>,
+    pub(super) members: BTreeMap<u64, ObservedMember>,
+    /// Nodes that have not answered this one for some seconds.
+    pub(super) silent: BTreeSet<u64>,
+    /// The cut links, each as the ids of its source and destination.
+    pub(super) cut: BTreeSet<(u64, u64)>,
+    /// Whether this node lacks the root key. `None` on a node that never holds it.
+    pub(super) sealed: Option<bool>,
+    /// The number of certificate reloads.
+    pub(super) certificate_reloads: u64,
+    /// The number of damaged copies found since the node started.
+    pub(super) bad_copies: u64,
+    /// The warnings, keyed by code and by sentence without figures, because figures change every second.
+    pub(super) warnings: BTreeMap<(u32, String), Text>,
+    /// Code and sentence of the recent sensitive changes, by their number. Each is one event, and none has an end.
+    pub(super) sensitive: BTreeMap<u64, (u32, Phrase)>,
+}
+
+impl Observation {
+    fn named(&self, id: u64) -> (u64, String) {
+        (id, self.members.get(&id).map_or_else(|| id.to_string(), |seen| seen.name.clone()))
+    }
+
+    /// Returns the key that identifies a warning across observations.
+    pub(super) fn warning_key(code: u32, message: &str) -> (u32, String) {
+        (code, message.chars().filter(|c| !c.is_ascii_digit()).collect())
+    }
+}
+
+/// Returns the events between two observations, in a fixed order.
+pub(super) fn changes(before: &Observation, now: &Observation) -> Vec<Event> {
+    let mut events = Vec::new();
+    let about = |kind, node| Event { kind, node, ..Event::default() };
+    for (id, seen) in &now.members {
+        match before.members.get(id) {
+            None => events.push(Event { voter: seen.voter, ..about(EventKind::MemberJoined, now.named(*id)) }),
+            Some(known) if known.voter != seen.voter => {
+                events.push(Event { voter: seen.voter, ..about(EventKind::MemberRole, now.named(*id)) });
+            }
+            Some(_) => {}
+        }
+    }
+    for id in before.members.keys().filter(|id| !now.members.contains_key(id)) {
+        events.push(about(EventKind::MemberLeft, before.named(*id)));
+    }
+    match now.leader {
+        Some(leader) if now.leader != before.leader || now.term != before.term => {
+            let other = before.leader_last.map(|id| before.named(id)).unwrap_or_default();
+            events.push(Event { other, term: now.term, ..about(EventKind::LeaderChanged, now.named(leader)) });
+        }
+        None if before.leader.is_some() => {
+            let other = before.leader.map(|id| before.named(id)).unwrap_or_default();
+            events.push(Event { other, term: now.term, ..about(EventKind::LeaderLost, (0, String::new())) });
+        }
+        _ => {}
+    }
+    let stays = |id: &&u64| now.members.contains_key(*id);
+    events.extend(now.silent.difference(&before.silent).map(|id| about(EventKind::NodeSilent, now.named(*id))));
+    events.extend(
+        before.silent.difference(&now.silent).filter(stays).map(|id| about(EventKind::NodeBack, now.named(*id))),
+    );
+    let link = |kind, (from, to): &(u64, u64)| Event { other: now.named(*to), ..about(kind, now.named(*from)) };
+    events.extend(now.cut.difference(&before.cut).map(|ends| link(EventKind::LinkCut, ends)));
+    events.extend(before.cut.difference(&now.cut).map(|ends| link(EventKind::LinkRestored, ends)));
+    match (before.sealed, now.sealed) {
+        (Some(false), Some(true)) => events.push(about(EventKind::Sealed, now.named(now.own_node))),
+        (Some(true), Some(false)) => events.push(about(EventKind::Unsealed, now.named(now.own_node))),
+        _ => {}
+    }
+    if now.certificate_reloads > before.certificate_reloads {
+        events.push(about(EventKind::CertificateReloaded, now.named(now.own_node)));
+    }
+    if now.bad_copies > before.bad_copies {
+        events.push(Event {
+            count: now.bad_copies - before.bad_copies,
+            ..about(EventKind::CopiesBad, now.named(now.own_node))
+        });
+    }
+    let warning = |kind, code: u32, message: &Text| Event {
+        code,
+        message: message.clone(),
+        ..about(kind, now.named(now.own_node))
+    };
+    for (key, message) in now.warnings.iter().filter(|(key, _)| !before.warnings.contains_key(key)) {
+        events.push(warning(EventKind::WarningRaised, key.0, message));
+    }
+    for (key, message) in before.warnings.iter().filter(|(key, _)| !now.warnings.contains_key(key)) {
+        events.push(warning(EventKind::WarningCleared, key.0, message));
+    }
+    for (_, (code, message)) in now.sensitive.iter().filter(|(number, _)| !before.sensitive.contains_key(number)) {
+        events.push(warning(EventKind::WarningRaised, *code, &Text::from(*message)));
+    }
+    events
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn observe() -> Observation {
+        let seen = |name: &str| ObservedMember { name: name.to_owned(), voter: true };
+        Observation {
+            own_node: 1,
+            term: 4,
+            leader: Some(1),
+            leader_last: Some(1),
+            members: BTreeMap::from([(1, seen("centro")), (2, seen("jardins")), (3, seen("cofre"))]),
+            sealed: Some(false),
+            ..Observation::default()
+        }
+    }
+
+    fn events_between(before: &Observation, now: &Observation) -> Vec<(EventKind, String, String)> {
+        changes(before, now).into_iter().map(|event| (event.kind, event.node.1, event.other.1)).collect()
+    }
+
+    fn one(kind: EventKind, node: &str, other: &str) -> Vec<(EventKind, String, String)> {
+        vec![(kind, node.to_owned(), other.to_owned())]
+    }
+
+    #[test]
+    fn each_change_and_its_reversal_yield_one_event() {
+        assert_eq!(events_between(&observe(), &observe()), []);
+        let mut now = observe();
+        now.members.get_mut(&3).into_iter().for_each(|seen| seen.voter = false);
+        assert_eq!(events_between(&observe(), &now), one(EventKind::MemberRole, "cofre", ""));
+        let mut now = observe();
+        now.members.insert(4, ObservedMember { name: "moema".to_owned(), voter: false });
+        assert_eq!(events_between(&observe(), &now), one(EventKind::MemberJoined, "moema", ""));
+        assert_eq!(events_between(&now, &observe()), one(EventKind::MemberLeft, "moema", ""));
+        let mut now = observe();
+        now.silent.insert(2);
+        assert_eq!(events_between(&observe(), &now), one(EventKind::NodeSilent, "jardins", ""));
+        assert_eq!(events_between(&now, &observe()), one(EventKind::NodeBack, "jardins", ""));
+        let mut now = observe();
+        now.cut.insert((1, 2));
+        assert_eq!(events_between(&observe(), &now), one(EventKind::LinkCut, "centro", "jardins"));
+        assert_eq!(events_between(&now, &observe()), one(EventKind::LinkRestored, "centro", "jardins"));
+        let now = Observation { sealed: Some(true), ..observe() };
+        assert_eq!(events_between(&observe(), &now), one(EventKind::Sealed, "centro", ""));
+        assert_eq!(events_between(&now, &observe()), one(EventKind::Unsealed, "centro", ""));
+        let now = Observation { certificate_reloads: 1, ..observe() };
+        assert_eq!(events_between(&observe(), &now), one(EventKind::CertificateReloaded, "centro", ""));
+        let now = Observation { bad_copies: 3, ..observe() };
+        assert_eq!(events_between(&observe(), &now), one(EventKind::CopiesBad, "centro", ""));
+        assert_eq!(events_between(&now, &observe()), [], "a count that fell is a new process");
+    }
+
+    #[test]
+    fn leader_change_event_names_the_lost_leader() {
+        let lost = Observation { leader: None, term: 5, ..observe() };
+        assert_eq!(events_between(&observe(), &lost), one(EventKind::LeaderLost, "", "centro"));
+        let next = Observation { leader: Some(2), leader_last: Some(2), term: 6, ..observe() };
+        assert_eq!(events_between(&lost, &next), one(EventKind::LeaderChanged, "jardins", "centro"));
+        assert_eq!(events_between(&observe(), &next), one(EventKind::LeaderChanged, "jardins", "centro"));
+        // The same one, elected again.
+        let again = Observation { term: 6, ..observe() };
+        assert_eq!(events_between(&observe(), &again), one(EventKind::LeaderChanged, "centro", "centro"));
+    }
+
+    #[test]
+    fn changed_figures_in_a_warning_raise_no_new_event() {
+        let with = |message: &str| {
+            let key = Observation::warning_key(2304, message);
+            Observation { warnings: BTreeMap::from([(key, Text::Literal(message.to_owned()))]), ..observe() }
+        };
+        let (first, later) = (with("cofre is 1200 entries behind"), with("cofre is 900 entries behind"));
+        assert_eq!(events_between(&observe(), &first), one(EventKind::WarningRaised, "centro", ""));
+        assert_eq!(events_between(&first, &later), []);
+        assert_eq!(events_between(&later, &observe()), one(EventKind::WarningCleared, "centro", ""));
+    }
+}

@@ -1,0 +1,160 @@
+//! The services behind `plantao health`, `doctor` and `events`. Every caller that the admin plane admits may use them.
+
+use super::convert::{self, node_role};
+use super::events::EventRing;
+use crate::health::findings::Findings;
+use crate::signals::finding::Finding;
+use crate::telemetry::RequestCounts;
+use plantao_messages::claims::Claim;
+use plantao_node_base::work;
+use plantao_node_clinic::grpc::convert::status as status_of;
+use plantao_node_raft::consensus::RaftRole;
+use plantao_proto::admin::v1;
+use plantao_proto::rpc;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio_stream::wrappers::ReceiverStream;
+use tokio_util::sync::CancellationToken;
+use tonic::{Request, Response, Status};
+
+/// The number of clients that may watch events at once.
+const WATCHERS_MAX: usize = 16;
+/// The number of events queued for a slow client.
+const PAGE: usize = 64;
+/// An idle stream sends its client a message at this interval.
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
+
+/// The components that the health services use.
+pub struct HealthParts {
+    pub findings: Findings,
+    /// This node's events.
+    pub ring: EventRing,
+    /// The request counts of the public plane and of the admin plane.
+    pub request_counts: (Arc<RequestCounts>, Arc<RequestCounts>),
+    /// Ends the open event streams.
+    pub stopping: CancellationToken,
+}
+
+/// The services of one node. Cheap to clone.
+#[derive(Clone)]
+pub struct HealthServices {
+    parts: Arc<HealthParts>,
+    watchers: Arc<Semaphore>,
+}
+
+impl HealthServices {
+    pub fn new(parts: HealthParts) -> Self {
+        let watchers = Arc::new(Semaphore::new(WATCHERS_MAX));
+        Self { parts: Arc::new(parts), watchers }
+    }
+
+    fn now_ms(&self) -> i64 {
+        self.parts.findings.parts.requests.clock().now().millis()
+    }
+
+    fn event_source(&self) -> v1::EventsOf {
+        v1::EventsOf {
+            node_id: self.parts.findings.parts.about.node.node.0,
+            node_name: self.parts.findings.parts.about.node.name.clone(),
+            started_ms: self.parts.ring.started_ms(),
+            first_sequence: self.parts.ring.first(),
+        }
+    }
+
+    async fn stream_events(
+        self,
+        request: v1::WatchEventsRequest,
+        answers: mpsc::Sender<Result<v1::WatchEventsResponse, Status>>,
+        _permit: OwnedSemaphorePermit,
+    ) {
+        let ring = &self.parts.ring;
+        let mut last = ring.last();
+        let same = request.started_ms == 0 || request.started_ms == ring.started_ms();
+        let mut sent_until = if same { request.after_sequence } else { 0 };
+        let hello = || Ok(v1::WatchEventsResponse { of: Some(self.event_source()), event: None });
+        if answers.send(hello()).await.is_err() {
+            return;
+        }
+        loop {
+            last.mark_unchanged();
+            loop {
+                let page = ring.after(sent_until, PAGE);
+                let Some(newest) = page.last() else { break };
+                sent_until = newest.sequence;
+                for stored in &page {
+                    let event = v1::WatchEventsResponse { of: None, event: Some(convert::event(stored)) };
+                    if answers.send(Ok(event)).await.is_err() {
+                        return;
+                    }
+                }
+            }
+            if !request.follow {
+                return;
+            }
+            tokio::select! {
+                () = answers.closed() => return,
+                () = self.parts.stopping.cancelled() => return,
+                changed = last.changed() => if changed.is_err() { return },
+                () = tokio::time::sleep(KEEPALIVE_INTERVAL) => if answers.send(hello()).await.is_err() { return },
+            }
+        }
+    }
+}
+
+impl rpc::admin::HealthService for HealthServices {
+    type WatchEventsStream = ReceiverStream<Result<v1::WatchEventsResponse, Status>>;
+
+    async fn get_health(&self, _: Request<v1::GetHealthRequest>) -> Result<Response<v1::GetHealthResponse>, Status> {
+        let (findings, status) = (&self.parts.findings, self.parts.findings.parts.requests.consensus().status());
+        let voter = status.member(status.node).is_some_and(|member| member.voter);
+        let report = findings.report().map_err(|error| status_of(&error))?;
+        let mut faults = Vec::from_iter(findings.open_faults(&report).into_iter().map(Finding::wire));
+        faults.retain(|one| one.claim == Claim::Saves.name() && (one.node_id == status.node || one.stops_work()));
+        let faults = v1::Warning::without_symptoms(&faults);
+        let (public, admin) = &self.parts.request_counts;
+        Ok(Response::new(v1::GetHealthResponse {
+            node_id: status.node,
+            node_name: self.parts.findings.parts.about.node.name.clone(),
+            healthy: faults.is_empty(),
+            faults,
+            role: node_role(status.role == RaftRole::Leader, voter, status.leader.is_some()).into(),
+            term: status.term,
+            leader_id: status.leader.unwrap_or(0),
+            applied_index: status.applied_index,
+            now_ms: self.now_ms(),
+            public_requests_total: public.total(),
+            public_failures_total: public.failures(),
+            admin_requests_total: admin.total(),
+        }))
+    }
+
+    async fn diagnose(&self, _: Request<v1::DiagnoseRequest>) -> Result<Response<v1::DiagnoseResponse>, Status> {
+        let (parts, started_at) = (&self.parts.findings.parts, Instant::now());
+        parts.survey.refresh(false).await;
+        let report = self.parts.findings.report().map_err(|error| status_of(&error))?;
+        let staff = parts.about.gateway.check_failover().map_err(|error| status_of(&error))?;
+        Ok(Response::new(v1::DiagnoseResponse {
+            node_id: parts.about.node.node.0,
+            node_name: parts.about.node.name.clone(),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            now_ms: self.now_ms(),
+            checks: report.checks(parts.about.node.node.0, &staff),
+            took_ms: u64::try_from(started_at.elapsed().as_millis()).unwrap_or(u64::MAX),
+        }))
+    }
+
+    async fn watch_events(
+        &self,
+        request: Request<v1::WatchEventsRequest>,
+    ) -> Result<Response<Self::WatchEventsStream>, Status> {
+        let permit = Arc::clone(&self.watchers).try_acquire_owned().map_err(|_| {
+            Status::resource_exhausted(
+                "too many clients are following this node's events; stop one, or ask another node",
+            )
+        })?;
+        let (sender, answers) = mpsc::channel(PAGE);
+        work::spawn(self.clone().stream_events(request.into_inner(), sender, permit));
+        Ok(Response::new(ReceiverStream::new(answers)))
+    }
+}

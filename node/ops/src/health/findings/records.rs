@@ -1,0 +1,129 @@
+//! Finds the faults that the rows show: in backups, drills, keys, erasures, and work that waits for people.
+//! All nodes have the same rows, so only the leader looks.
+
+use crate::backup::copies::{Backup, HOUR_MS};
+use crate::backup::drill::{DRILLS_READ_MAX, ScenarioResults};
+use crate::computers::status;
+use crate::erasure::{exposed_people, is_list_unchecked};
+use crate::signals::finding::{Finding, kinds};
+use crate::signals::{import_sources, mail_check};
+use plantao_node_clinic::directory::units;
+use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_rules::ops::backup::{DrillScenario, active_mail};
+use plantao_node_rules::ops::purge;
+use plantao_node_rules::{ClusterTime, View, ViewFault, rows};
+
+/// A purge takes minutes, and is promised within a day.
+const PURGE_OVERDUE_MS: i64 = 6 * HOUR_MS;
+
+kinds! {
+    PURGE_OVERDUE(): Fault(Soon) => { code: code::PURGE_OVERDUE, mail: Sent };
+    ROTATION_RUNS(): Fault(Soon) => {
+        code: code::ROTATION_RUNS, scope: Leader, checksum_of: "akeyrotationisunderway", mail: NotSent,
+        task: tasks::ROTATION,
+    };
+    PAPER_UNCHECKED(): Fault(Soon) => {
+        code: code::RECOVERY_KEY_UNCHECKED, scope: Leader, checksum_of: "nobodyhastypedthepaperpassphraseforayear",
+        mail: Sent, task: tasks::RECOVERY_KEY,
+    };
+    ERASURES_UNCHECKED(): Fault(Today) => {
+        code: code::ERASURES_UNCHECKED, scope: Leader,
+        checksum_of: "thenetworkwasrestored,andmayhavepatientsagainwhowereerased", mail: Sent,
+        task: tasks::ERASURE_LIST,
+    };
+    OLD_AUTHENTICATORS(): Fault(Soon) => {
+        code: code::OLD_AUTHENTICATORS, scope: Leader,
+        checksum_of: "somepeoplehaveanauthenticatorfrombeforethekeyrotation", task: tasks::INVITATIONS,
+    };
+    IMAGES_AWAITED(): Fault(Today) => {
+        code: code::IMAGES_AWAITED, claim: Some(TwoSites), scope: Leader,
+        checksum_of: "therestorehaslefttheimagesandthecomputers'backupsonthebackupcopy", mail: Sent,
+        task: tasks::RESTORE_IMAGES,
+    };
+    DISK_STAYS_PLUGGED(place, hours): Fault(Today) => {
+        code: code::DISK_STAYS_PLUGGED, scope: Leader, checksum_of: "thebackupdisk{place}hasstayedpluggedinforhours",
+        mail: Sent, task: tasks::UNPLUG,
+    };
+    DRILL_FAILED(number, scenario): Fault(Today) => {
+        code: code::DRILL_FAILED, scope: Leader, checksum_of: "drill({scenario})didnotbringthedataback", mail: Sent,
+        task: tasks::DRILL,
+    };
+    NOTICES_WAIT(count): Fault(Today) => {
+        code: code::NOTICES_WAIT, scope: Leader, checksum_of: "themailserverhasnotacceptednotices", mail: NotSent,
+        task: tasks::MAIL,
+    };
+    PENDING_ITEMS(unit, count): Fault(Today) => {
+        code: code::PENDING_ITEMS, scope: Leader, checksum_of: "pendingitemsof{unit}waitforaperson:", mail: Sent,
+        topic: "network-pending-#", notice: Some(|it| ProblemNotice::pending_items(&it.value("unit"))), task: tasks::PENDING,
+    };
+    EMERGENCIES(count): Task(Today) => {
+        scope: Leader, mail: Sent, topic: "network-emergency", notice: Some(|_| ProblemNotice::emergency()),
+        task: tasks::EMERGENCIES,
+    };
+}
+
+pub(super) fn check(requests: &Requests, found: &mut Vec<Finding>) -> Result<(), Error> {
+    let (view, now) = (requests.view(), requests.consensus().cluster_time());
+    found.extend(is_purge_overdue(requests)?.then(|| PURGE_OVERDUE.with([])));
+    let emergencies = requests.unreviewed_emergencies()?.len();
+    found.extend((emergencies > 0).then(|| EMERGENCIES.with([&emergencies])));
+    if !requests.consensus().is_leader() {
+        return Ok(());
+    }
+    check_keys(view, now, found)?;
+    check_backups(view, now, found)?;
+    status::check(requests, found)?;
+    found.extend(import_sources::faults(requests)?);
+    found.extend(units::with_pending_items(view)?.iter().map(|(unit, count)| PENDING_ITEMS.with([unit, count])));
+    found.extend(overdue_notices(requests).map(|count| NOTICES_WAIT.with([&count])));
+    Ok(())
+}
+
+/// A node that joined after the keys changed counts its time to purge from when it joined.
+fn is_purge_overdue(requests: &Requests) -> Result<bool, ViewFault> {
+    let (view, now) = (requests.view(), requests.consensus().cluster_time());
+    let (wanted, joined_at) =
+        (purge::requested(view)?, rows::node(view, requests.node())?.map_or(now, |row| row.joined_at));
+    let is_overdue = now.millis().saturating_sub(wanted.keys_changed_at.max(joined_at).millis()) > PURGE_OVERDUE_MS;
+    Ok(is_overdue && purge::last_purge(view, requests.node())?.number < wanted.requested)
+}
+
+fn check_keys(view: &dyn View, now: ClusterTime, found: &mut Vec<Finding>) -> Result<(), ViewFault> {
+    let checks = [
+        (rows::rotation(view)?.is_some_and(|row| row.is_under_way()), ROTATION_RUNS),
+        (rows::is_recovery_key_check_due(view, now)?, PAPER_UNCHECKED),
+        (is_list_unchecked(view)?, ERASURES_UNCHECKED),
+        (!exposed_people(view)?.is_empty(), OLD_AUTHENTICATORS),
+    ];
+    found.extend(checks.into_iter().filter(|(is_so, _)| *is_so).map(|(_, kind)| kind.with([])));
+    Ok(())
+}
+
+fn check_backups(view: &dyn View, now: ClusterTime, found: &mut Vec<Finding>) -> Result<(), Error> {
+    found.extend(rows::awaits_images(view)?.then(|| IMAGES_AWAITED.with([])));
+    let copies = Backup::all(view, now)?;
+    for copy in &copies {
+        let name = copy.display_name(&copies);
+        found.extend(copy.faults(&name));
+        found.extend(copy.plugged_too_long_ms().map(|ms| DISK_STAYS_PLUGGED.with([&name, &(ms / HOUR_MS)])));
+    }
+    let drills = rows::drills(view, DRILLS_READ_MAX)?;
+    for scenario in DrillScenario::ALL {
+        found.extend(
+            ScenarioResults::from_drills(scenario, &drills)
+                .failed
+                .map(|number| DRILL_FAILED.with([&number, &scenario.name()])),
+        );
+    }
+    Ok(())
+}
+
+/// How many notices wait for the current mail server, if the oldest has waited too long.
+fn overdue_notices(requests: &Requests) -> Option<usize> {
+    let view = &**requests.state();
+    let mut outbox =
+        active_mail(view).ok().filter(|mail| !mail.server.is_empty()).and_then(|_| rows::unsent_notices(view).ok())?;
+    // The usual reason to replace a server is that it is gone.
+    outbox.retain(|notice| notice.former_mail.is_none());
+    mail_check::is_overdue(outbox.first()?, requests.consensus().cluster_time()).then_some(outbox.len())
+}

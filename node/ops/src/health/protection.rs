@@ -1,0 +1,187 @@
+//! Gathers the facts of the monthly report and of the page *Proteção*. `plantao_messages::protection` judges and words them.
+
+use crate::backup::archive::ArchiveState;
+use crate::backup::copies::Backup;
+use crate::backup::drill::DRILLS_READ_MAX;
+use crate::backup::plugged_disk::PluggedDisk;
+use crate::backup::proof;
+use crate::backup::proof::Prover;
+use crate::computers::status;
+use crate::health::about::NodeComponents;
+use crate::signals::cached::Cached;
+use crate::signals::import_sources;
+use plantao_messages::protection::{
+    CertificateFacts, ComputerFacts, CopyFacts, DrillFacts, PeopleFacts, ProtectionFacts,
+};
+use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_rules::ops::backup::{CopyKind, DrillVerdict};
+use plantao_node_rules::ops::certificates::Lease;
+use plantao_node_rules::ops::notices::stoppages;
+use plantao_node_rules::security::computers::{
+    BackupStatus, ComputerBackupState as BackupState, ComputerRow, rows as computer_rows,
+};
+use plantao_node_rules::{ClusterTime, Interval, NodeId, View, rows};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::timeout;
+
+const DAY_MS: i64 = 86_400_000;
+/// A proof asks every node, so readers share one for this long.
+const PROOF_AGE_MAX: Duration = Duration::from_secs(30);
+/// A failed proof expires sooner, because an operator who has fixed the cause checks again at once.
+const FAILED_PROOF_AGE_MAX: Duration = Duration::from_secs(2);
+/// A reader who comes every few seconds gets a proof that is up to this many times as old.
+const OLD_PROOF_FACTOR: u32 = 20;
+const PROOF_TIME_MAX: Duration = Duration::from_secs(20);
+const PROOF: proof::ProofOptions =
+    proof::ProofOptions { challenge_chunks: 8, check_age_max: Duration::from_secs(35 * 86_400) };
+
+#[derive(Clone)]
+pub struct Protection {
+    requests: Requests,
+    about: NodeComponents,
+    prover: Prover,
+    cached_proof: Cached<Option<Arc<proof::ProofReport>>>,
+    disk: PluggedDisk,
+}
+
+impl Protection {
+    pub fn new(requests: Requests, about: NodeComponents, prover: Prover) -> Self {
+        Self { requests, about, prover, cached_proof: Cached::default(), disk: PluggedDisk::default() }
+    }
+
+    /// The backup disk that is plugged into this server.
+    pub fn disk(&self) -> &PluggedDisk {
+        &self.disk
+    }
+
+    /// Today's facts, and the time without writes within `period`.
+    pub(crate) fn facts(&self, period: Interval, proof: Option<&proof::ProofReport>) -> Result<ProtectionFacts, Error> {
+        let (view, now) = (&**self.requests.state(), self.requests.consensus().cluster_time());
+        let archive = self.about.archiver.status();
+        let whole =
+            stoppages(&rows::outages(view, period.start)?).into_iter().filter(|stoppage| stoppage.node.is_none());
+        let within =
+            whole.map(|one| one.during.end.min(period.end).millis() - one.during.start.max(period.start).millis());
+        let (everybody, restored_at) = (rows::people(view)?, plantao_node_rules::ops::backup::restored_at(view)?);
+        let now_of_day = self.requests.time_of_day()?;
+        let people = PeopleFacts {
+            failed_sign_ins: rows::failed_sign_ins(view, period)?,
+            locked: everybody.iter().filter(|one| one.is_locked(now_of_day)).count(),
+            reviews_due: everybody.iter().filter(|one| one.needs_review(now, restored_at)).count(),
+            emergencies: self.requests.unreviewed_emergencies()?.len(),
+        };
+        let backups = Backup::all(view, now)?;
+        let offline =
+            backups.iter().filter(|one| one.is_offline()).min_by_key(|one| (!one.is_restorable(), one.age_ms()));
+        let mut computers = status::backup_statuses(&self.requests, computer_rows::computers(view)?)?;
+        computers.retain(|(_, status)| status.state != BackupState::Removed);
+        Ok(ProtectionFacts {
+            people: (!everybody.is_empty() || people.emergencies > 0).then_some(people),
+            copies: proof.map(copies),
+            archived_ms: archive
+                .periods
+                .last()
+                .filter(|_| archive.state == ArchiveState::Running)
+                .map(|last| now.millis() - last.from_ms),
+            backed_up_ms_ago: offline.map(Backup::age_ms),
+            trial_restore_ms_ago: offline.and_then(Backup::recent_trial_age_ms),
+            has_plugged_disk: backups.iter().any(Backup::is_plugged_in),
+            has_folder: backups.iter().any(|one| matches!(one.kind(), Some(CopyKind::Folder | CopyKind::Share))),
+            is_offline_overdue: offline.is_some_and(Backup::is_overdue),
+            drill: last_drill(view, now)?,
+            stoppages_ms: within.filter(|length| *length > 0).collect(),
+            is_restored: restored_at.is_some_and(|at| at > period.start),
+            certificates: self.certificates(view, now)?,
+            sources: import_sources::regular_sources(&self.requests)?,
+            left_out: import_sources::incomplete_sources(&self.requests)?,
+            computers: computers
+                .into_iter()
+                .map(|(row, status)| computer(&self.requests, row, status, now))
+                .collect::<Result<_, _>>()?,
+        })
+    }
+
+    /// Returns the period of the last 30 days.
+    pub(crate) fn last_30_days(&self) -> Interval {
+        let end = self.requests.consensus().cluster_time();
+        Interval { start: ClusterTime::saturating_from_millis(end.millis() - 30 * DAY_MS), end }
+    }
+
+    /// Proves the copies again if the last proof is too old. The proof goes on if the caller stops waiting.
+    pub(crate) async fn prove(&self, silent: BTreeSet<NodeId>, accepts_old: bool) {
+        let last = self.last_proof().flatten();
+        let holds = silent.is_empty() && last.as_ref().is_some_and(|last| copies(last).holds);
+        let accepts_old = accepts_old && last.is_some();
+        let age_max = if holds { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX };
+        let prover = self.prover.clone().without_nodes(silent);
+        let proving = async move {
+            let report = timeout(PROOF_TIME_MAX, prover.prove(PROOF, random(&SystemEntropy), false, |_| {})).await;
+            Some(report.ok().and_then(Result::ok).map(Arc::new))
+        };
+        self.cached_proof.refresh(age_max * if accepts_old { OLD_PROOF_FACTOR } else { 1 }, proving).await;
+    }
+
+    /// Returns `None` until a proof has ended, and `Some(None)` if the last one has ended without a result.
+    pub(crate) fn last_proof(&self) -> Option<Option<Arc<proof::ProofReport>>> {
+        self.cached_proof.last().map(|(_, report)| Option::clone(&report))
+    }
+
+    /// Counts identities by their longest-lasting certificate. One that ended a month ago is out of use. The list of findings
+    /// says how many are ending.
+    fn certificates(&self, view: &dyn View, now: ClusterTime) -> Result<CertificateFacts, Error> {
+        let own = format!("spiffe://{}/node/{}", self.about.node.cluster_name, self.about.node.node);
+        let mut days_left =
+            BTreeMap::from([(own, (self.about.certificate.borrow().not_after * 1_000 - now.millis()) / DAY_MS)]);
+        let (clock, mut leased) = (rows::lease_clock(view)?, 0);
+        for row in rows::certificates(view)?
+            .into_iter()
+            .filter(|row| row.revoked_at.is_none() && row.days_left(&clock) != Some(0))
+        {
+            let days = (row.certificate.not_after.millis() - now.millis()) / DAY_MS;
+            leased += usize::from(row.certificate.lease != Lease::None);
+            days_left.entry(row.certificate.identity).and_modify(|most| *most = days.max(*most)).or_insert(days);
+        }
+        days_left.retain(|_, days| *days > -30);
+        Ok(CertificateFacts { in_use: days_left.len(), leased, ending: 0 })
+    }
+}
+
+fn copies(report: &proof::ProofReport) -> CopyFacts {
+    CopyFacts {
+        holds: report.verdict() != proof::ProofVerdict::DoesNotHold,
+        is_simulated: report.verdict() == proof::ProofVerdict::HoldsSimulated,
+        nodes: report.holders.iter().map(|one| (one.name.clone(), one.answer != proof::NodeResponse::Silent)).collect(),
+    }
+}
+
+fn computer(
+    requests: &Requests,
+    row: ComputerRow,
+    status: BackupStatus,
+    now: ClusterTime,
+) -> Result<ComputerFacts, Error> {
+    let fault = status::faults(requests, &row, status)?.first().map(|fault| fault.sentences());
+    Ok(ComputerFacts {
+        name: row.name,
+        protected_ms_ago: status.last_protected.map(|at| now.millis() - at.millis()),
+        fault: fault.map(|[what, _]| plantao_messages::Lang::PtBr.say(what)),
+    })
+}
+
+fn last_drill(view: &dyn View, now: ClusterTime) -> Result<Option<DrillFacts>, Error> {
+    let mut ended = rows::drills(view, DRILLS_READ_MAX)?.into_iter().filter_map(|row| Some((row.scenario, row.end?)));
+    Ok(ended.find(|(_, (_, result))| result.verdict != DrillVerdict::Stopped).map(|(scenario, (at, result))| {
+        let worst =
+            |of: fn(&rows::DrillMeasurement) -> u64| result.measures.iter().map(of).max().unwrap_or(0).cast_signed();
+        DrillFacts {
+            ms_ago: now.millis() - at.millis(),
+            is_of_backup: scenario.reads_a_backup(),
+            has_restored: result.verdict != DrillVerdict::Failed,
+            rpo_ms: (worst(|one| one.rpo_ms), result.rpo_goal_ms.cast_signed()),
+            rto_ms: (worst(|one| one.rto_ms), result.rto_goal_ms.cast_signed()),
+        }
+    }))
+}

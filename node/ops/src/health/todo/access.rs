@@ -1,0 +1,71 @@
+//! The tasks that ensure that only the right people reach the data: logins that wait, and secrets that outlive their holder.
+
+use super::duties::add_step;
+use crate::signals::finding::{Finding, kinds};
+use plantao_net::identity::{Identity, Kind};
+use plantao_node_clinic::board::PostedFact;
+use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_rules::clinic::people::programs::programs;
+use plantao_node_rules::clinic::people::{trusts_router, waiting_managers};
+use plantao_node_rules::ops::backup::is_mail_held;
+use plantao_node_rules::rows::{CertificateRow, Validity};
+use plantao_node_rules::{View, ViewFault, layout, rows};
+use plantao_text::{Text, text};
+
+kinds! {
+    ORPHANED_KEY(key, maker, serial, id): Task(Today) => { scope: Leader, id: "key-{id}", task: tasks::ORPHANED_KEY };
+    PROGRAM_SECRETS(count): Task(Today) => { scope: Leader, id: "program-secrets", task: tasks::PROGRAM_SECRETS };
+    MANAGER_WAITS(): Task(Today) => { scope: Leader, id: "manager-waits", mail: NotSent, task: tasks::MANAGER_WAITS };
+    REAL_CLUSTER(): Task(Today) => {
+        scope: Leader, id: plantao_node_rules::ops::backup::REAL_CLUSTER, settle: Tick, task: tasks::MAIL_HELD,
+    };
+    READMISSION(count): Task(Today) => { scope: Leader, id: "readmission", task: tasks::READMISSION };
+    ROUTER_USER(name, address): Task(Soon) => {
+        scope: Leader, id: plantao_messages::todo::ROUTER_USERS, settle: Tick, mail: NotSent, task: tasks::LISTED,
+    };
+}
+
+pub(super) fn add_access_tasks(found: &mut Vec<Finding>, requests: &Requests) -> Result<(), Error> {
+    let (view, now) = (requests.view(), requests.time_of_day()?);
+    add_orphaned_keys(found, view)?;
+    let count = programs(view)?.iter().filter(|row| row.needs_new_secret(now)).count();
+    found.extend((count > 0).then(|| PROGRAM_SECRETS.with([&count])));
+    found.extend((!waiting_managers(view)?.is_empty()).then(|| MANAGER_WAITS.with([])));
+    found.extend(is_mail_held(view)?.then(|| REAL_CLUSTER.with([])));
+    let people = rows::people(view)?;
+    let count = people.iter().filter(|row| row.awaits_readmission()).count();
+    found.extend((count > 0).then(|| READMISSION.with([&count])));
+    let asks_nobody = !trusts_router(view)?;
+    for row in people.iter().filter(|row| !asks_nobody && row.ended_at.is_none()) {
+        let Some((address, at)) = PostedFact::RouterUser(row.id).read(view)? else { continue };
+        let name =
+            requests.profile(row).map_or_else(|_| text!("claim-somebody"), |profile| Text::Literal(profile.name));
+        add_step(found, view, ROUTER_USER.with([&name, &address]), at)?;
+    }
+    Ok(())
+}
+
+/// Adds the programs' keys that were made by an operator who no longer has a certificate. The operator's certificate on a server
+/// leaves with that server, whose own item covers a theft.
+fn add_orphaned_keys(found: &mut Vec<Finding>, view: &dyn View) -> Result<(), ViewFault> {
+    let (all, clock, staying) = (rows::certificates(view)?, rows::lease_clock(view)?, layout::staying_sites(view)?);
+    let (valid, ended): (Vec<_>, Vec<_>) = all.iter().partition(|row| row.validity(&clock) == Validity::Valid);
+    let mut gone = rows::every_node(view)?;
+    gone.retain(|(node, _)| !staying.contains_key(node));
+    let kind = |row: &CertificateRow| row.certificate.identity.parse::<Identity>().ok()?.kind();
+    let short = |row: &CertificateRow| row.certificate.identity.splitn(5, '/').last().unwrap_or_default().to_owned();
+    for maker in ended.into_iter().filter(|row| kind(row) == Some(Kind::Operator)) {
+        let (name, actor) = (maker.certificate.identity.rsplit('/').next(), maker.actor());
+        let is_of_server = gone.iter().any(|(_, node)| Some(node.description.name.as_str()) == name);
+        if is_of_server || valid.iter().any(|row| row.certificate.identity == maker.certificate.identity) {
+            continue;
+        }
+        // Nodes, web apps and operators make their own keys.
+        let is_portable = |row| kind(row).is_some_and(|kind| !matches!(kind, Kind::Web | Kind::Operator));
+        for key in valid.iter().filter(|row| row.admitted_by == Some(actor) && is_portable(row)) {
+            let serial = &key.certificate.serial;
+            found.push(ORPHANED_KEY.with([&short(key), &short(maker), serial, &format!("{serial:.8}")]));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,123 @@
+//! The tasks that remain after a unit has moved or closed, and the inventory that the printed runbooks must match.
+
+use super::duties::add_step;
+use crate::backup::copies::Backup;
+use crate::signals::finding::{Finding, kinds};
+use plantao_net::identity::{Identity, Kind};
+use plantao_node_clinic::board::PostedFact;
+use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_rules::clinic::people::programs::programs;
+use plantao_node_rules::ops::{gateway, lock};
+use plantao_node_rules::security::computers;
+use plantao_node_rules::{NodeId, rows};
+use std::collections::BTreeSet;
+
+kinds! {
+    RETIRED_PEOPLE(unit, count): Task(Today) => { scope: Leader, id: "retired-people-{unit}", task: tasks::LISTED };
+    RETIRED_THINGS(unit): Task(Soon) => { scope: Leader, id: "retired-{unit}", settle: Tick, task: tasks::LISTED };
+    RETIRED_SERVER(unit, name): Task(Soon) => {
+        scope: Leader, id: "retired-computer-{node}", settle: Accept, task: tasks::LISTED,
+    };
+    MOVED_BROWSERS(name, old, new): Task(Today) => {
+        scope: Leader, id: "moved-{node}", settle: Tick, task: tasks::LISTED,
+    };
+    MOVED_SCRIPT(name): Task(Today) => { scope: Leader, id: "moved-backup-{name}", task: tasks::LISTED };
+    REPRINT(): Task(Soon) => { scope: Leader, id: plantao_messages::todo::RUNBOOKS, task: tasks::LISTED };
+}
+
+pub(super) fn add_move_tasks(found: &mut Vec<Finding>, requests: &Requests) -> Result<(), Error> {
+    let view = requests.view();
+    let mut retired = rows::units(view, None, rows::PAGE_ROWS_MAX)?;
+    retired.retain(|(_, row)| row.retired_at.is_some());
+    let mut people = rows::people(view)?;
+    people
+        .retain(|row| row.ended_at.is_none() && row.units.iter().all(|unit| retired.iter().any(|(id, _)| id == unit)));
+    for (unit, row) in &retired {
+        let (slug, count) = (&row.slug, people.iter().filter(|person| person.units.contains(unit)).count());
+        found.extend((count > 0).then(|| RETIRED_PEOPLE.with([slug, &count])));
+        add_step(found, view, RETIRED_THINGS.with([slug]), row.retired_at.unwrap_or_default())?;
+    }
+    for one in requests.consensus().status().members {
+        let (node, name) = (NodeId(one.id), &one.member.name);
+        let home = rows::home_unit(view, node)?;
+        if let Some((_, unit)) = retired.iter().find(|(id, _)| Some(*id) == home) {
+            found.push(RETIRED_SERVER.with([&unit.slug, name]).about(one.id, name));
+        }
+        let (addresses, at) = PostedFact::WebAppAddress(node).read(view)?.unwrap_or_default();
+        let Some((new, old)) = addresses.split_once(' ') else { continue };
+        add_step(found, view, MOVED_BROWSERS.with([name, &old, &new]).about(one.id, name), at)?;
+        for row in
+            computers::rows::computers(view)?.iter().filter(|row| Some(row.unit) == home && row.removed_at.is_none())
+        {
+            if row.added_at < at && computers::snapshots(view, row, None)?.iter().all(|one| one.stored_at < at) {
+                found.push(MOVED_SCRIPT.with([&row.name]));
+            }
+        }
+    }
+    if let Some((printed, _)) = PostedFact::PrintedRunbooks.read(view)?
+        && printed != checksum(requests)?
+    {
+        found.push(REPRINT.with([]));
+    }
+    Ok(())
+}
+
+pub(crate) fn checksum(requests: &Requests) -> Result<String, Error> {
+    Ok(format!("{:08x}", crc32fast::hash(inventory(requests)?.concat().as_bytes())))
+}
+
+/// Lists everything that has a holder, for the runbooks. The text is in Portuguese, and has no secret.
+pub(crate) fn inventory(requests: &Requests) -> Result<Vec<String>, Error> {
+    let (view, now, mut all) = (requests.view(), requests.consensus().cluster_time(), BTreeSet::new());
+    all.extend(rows::cluster(view)?.map(|row| format!("Objeto: chave de recuperação nº {}", row.epoch)));
+    all.extend(["Objeto: pendrive da autoridade certificadora", "Objeto: pendrive de reserva"].map(str::to_owned));
+    for one in requests.consensus().status().members {
+        let (node, name, address) = (NodeId(one.id), &one.member.name, &one.member.peer_address);
+        let (web_app, _) = PostedFact::WebAppAddress(node).read(view)?.unwrap_or_default();
+        let web_app = web_app
+            .split_whitespace()
+            .next()
+            .map(|web_app| format!(", sistema web https://{web_app}"))
+            .unwrap_or_default();
+        all.insert(format!("Senha de root: {name}, nó {node}, em {address}{web_app}"));
+        all.insert(format!(
+            "Provedor: {} {name}",
+            if one.member.keyed { "internet e roteador de" } else { "servidor" }
+        ));
+        all.extend(
+            lock::rows::lock(view, node)?
+                .map(|_| format!("Objeto: código de desbloqueio de {name}, com todas as cópias")),
+        );
+    }
+    let copies = Backup::all(view, now)?;
+    all.extend(copies.iter().map(|copy| format!("Objeto: backup {}", copy.display_name(&copies))));
+    all.extend(
+        gateway::rows::gateway(view)?
+            .filter(|row| row.is_open)
+            .map(|row| format!("Provedor: domínio e DNS de {}", row.name)),
+    );
+    let mail = rows::mail(view)?;
+    all.extend(
+        (!mail.server.is_empty())
+            .then(|| format!("Provedor: e-mail {} em {}, para {}", mail.from, mail.server, mail.to.join(", "))),
+    );
+    all.extend(mail.monitor.map(|_| "Provedor: monitor externo (plantao notice show)".to_owned()));
+    for row in
+        rows::certificates(view)?.iter().filter(|row| row.revoked_at.is_none() && now < row.certificate.not_after)
+    {
+        let is_held = row
+            .certificate
+            .identity
+            .parse()
+            .is_ok_and(|who: Identity| who.kind().is_some_and(|kind| kind != Kind::Web));
+        all.extend(
+            row.certificate.identity.splitn(5, '/').last().filter(|_| is_held).map(|name| format!("Chave: {name}")),
+        );
+    }
+    let count = programs(view)?.iter().filter(|row| row.has_access(now)).count();
+    all.extend((count > 0).then(|| format!("Chave: segredos de programas ({count}), listados em Pessoas, Programas")));
+    all.extend(rows::source_states(view)?.iter().map(|(source, _)| format!("Tarefa: importação de {source}")));
+    let backed_up = computers::rows::computers(view)?.into_iter().filter(|row| row.removed_at.is_none());
+    all.extend(backed_up.map(|row| format!("Tarefa: backup do computador {}", row.name)));
+    Ok(all.into_iter().collect())
+}

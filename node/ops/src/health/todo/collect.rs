@@ -1,0 +1,268 @@
+//! Asks every member for its findings, and answers that question for this node.
+
+use crate::health::about::NodeComponents;
+use crate::health::claims::JudgedClaim;
+use crate::health::claims::causes::MEMBER_SILENT;
+use crate::health::findings::Findings;
+use crate::processes::control::Processes;
+use crate::signals::finding::{Finding, kinds};
+use crate::signals::links;
+use futures_util::future::join_all;
+use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_raft::consensus::{Consensus, DiskFault, Link, LocalIdentity, MemberStatus};
+use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
+use plantao_node_raft::transport::{Lane, PeerChannels};
+use plantao_proto::admin::v1::Warning;
+use plantao_proto::peer::v1::{GetFindingsRequest, GetFindingsResponse, ReportFailureRequest, ReportFailureResponse};
+use plantao_proto::rpc;
+use plantao_text::Text;
+use std::time::Duration;
+use tokio::time::timeout;
+use tonic::{Request, Response, Status};
+
+const ANSWER_TIME_MAX: Duration = Duration::from_secs(9);
+/// A web app that does not say which program it runs has a finding of its own.
+const PROCESSES_TIME_MAX: Duration = Duration::from_secs(5);
+/// The node that has failed waits for this before it exits.
+const FORWARD_TIME_MAX: Duration = Duration::from_secs(2);
+/// A unit behind NAT calls its relay again after at most 16 s.
+const RECONNECTS_WITHIN: Duration = Duration::from_secs(20);
+
+kinds! {
+    UNANSWERED(name): Task(Today) => { scope: Leader, id: "incomplete", mail: NotSent, task: tasks::INCOMPLETE };
+    AWAITED(name): Task(Today) => { scope: Leader, id: "incomplete", mail: NotSent, task: tasks::INCOMPLETE };
+    OUTDATED(): Task(Soon) => { id: "restart", task: tasks::UPGRADE };
+    UNFINISHED_UPGRADE(): Task(Soon) => { scope: Leader, id: "upgrade", task: tasks::UPGRADE };
+}
+
+#[derive(Clone)]
+pub struct FindingsCollector {
+    pub local_identity: LocalIdentity,
+    pub authorizer: PeerAuthorizer,
+    pub channels: PeerChannels,
+    pub findings: Findings,
+    pub processes: Processes,
+}
+
+/// One member, and its answer to the request for its findings.
+pub(crate) struct MemberFindings {
+    pub(crate) node: u64,
+    pub(crate) name: String,
+    pub(crate) is_unit: bool,
+    pub(crate) is_voter: bool,
+    pub(crate) has_hung_disk: bool,
+    pub(crate) answer: FindingsAnswer,
+}
+
+pub(crate) enum FindingsAnswer {
+    Given(GetFindingsResponse),
+    /// The member runs, but it is starting or behind a cut link.
+    Missing,
+    /// The member has had no time to find a relay that has just started.
+    Awaited,
+    Silent,
+}
+
+impl MemberFindings {
+    pub(super) const fn found(&self) -> Option<&GetFindingsResponse> {
+        if let FindingsAnswer::Given(found) = &self.answer { Some(found) } else { None }
+    }
+
+    pub(super) const fn has_answered(&self) -> bool {
+        self.found().is_some()
+    }
+
+    /// Returns the findings that follow from the member's answer or its absence. Silence is already the cause of a claim.
+    fn remarks(&self) -> Vec<Finding> {
+        let name = &self.name;
+        let remarks = match &self.answer {
+            FindingsAnswer::Given(found) => {
+                [found.unchecked.then(|| UNANSWERED.with([name])), found.outdated.then(|| OUTDATED.with([]))]
+            }
+            FindingsAnswer::Missing => [Some(UNANSWERED.with([name])), None],
+            FindingsAnswer::Awaited => [Some(AWAITED.with([name])), None],
+            FindingsAnswer::Silent => [None, None],
+        };
+        remarks.into_iter().flatten().map(|remark| remark.about(self.node, name)).collect()
+    }
+}
+
+/// Whether the silence reaches back to a recent start of this node, or to the recent return of another one. Either may be the
+/// relay that the silent node needs.
+fn is_reconnecting(silent: &Link, own: &[Link], uptime: Duration) -> bool {
+    /// A call takes this long to fail.
+    const NOTICED_WITHIN: Duration = Duration::from_secs(5);
+    let mut starts = own.iter().filter(|link| link.reachable).map(|link| link.state_age).chain([uptime]);
+    !silent.reachable && starts.any(|ago| ago < RECONNECTS_WITHIN && ago <= silent.state_age + NOTICED_WITHIN)
+}
+
+impl FindingsCollector {
+    pub(crate) fn about(&self) -> &NodeComponents {
+        &self.findings.parts.about
+    }
+
+    pub(super) async fn query_all(&self, accepts_old_trials: bool) -> Vec<MemberFindings> {
+        let members = self.consensus().status().members.into_iter();
+        join_all(members.map(|member| self.query_member(member, accepts_old_trials))).await
+    }
+
+    /// Joins the members' findings, and adds what is missing from them.
+    pub(super) fn join(&self, members_findings: &[MemberFindings]) -> Result<Vec<Warning>, Error> {
+        let answers = || members_findings.iter().filter_map(|one| Some((one, one.found()?)));
+        // A leader whose disk hangs does not learn of its successor, and finds that nothing is confirmed.
+        let has_stopped =
+            |found: &GetFindingsResponse| found.warnings.iter().chain(&found.others).any(Warning::stops_work);
+        let leaders = answers().filter(|(_, found)| found.leads);
+        let leader = leaders.min_by_key(|(_, found)| has_stopped(found)).map(|(one, _)| one.node);
+        let reports = answers().map(|(one, found)| {
+            // A node of version 0.4.0 hides a warning by sending it without a remedy.
+            let shown = found.warnings.iter().filter(|warning| !warning.help.is_empty());
+            (one.node, one.name.as_str(), Vec::from_iter(shown.chain(&found.others).cloned()))
+        });
+        let mut all = Warning::join(leader.unwrap_or_else(|| self.consensus().node()), reports);
+        let is_awaited =
+            |node| members_findings.iter().any(|one| one.node == node && matches!(one.answer, FindingsAnswer::Awaited));
+        all.retain(|one| one.code != MEMBER_SILENT.code || !is_awaited(one.node_id));
+        let mut more = Vec::from_iter(members_findings.iter().flat_map(MemberFindings::remarks));
+        // Only a leader looks at backups, drills and keys.
+        if leader.is_none() && self.findings.parts.outages.condition().is_confirmed {
+            more.push(UNANSWERED.with([&self.about().node.name]));
+        }
+        let level = self.findings.parts.requests.level()?;
+        if members_findings.iter().all(|one| one.found().is_some_and(|found| found.format_level_max > level)) {
+            more.push(UNFINISHED_UPGRADE.with([]));
+        }
+        all.extend(more.iter().map(Finding::wire));
+        Ok(all)
+    }
+
+    async fn query_member(
+        &self,
+        MemberStatus { id, member, voter, .. }: MemberStatus,
+        accepts_old_trials: bool,
+    ) -> MemberFindings {
+        let answer = match self.silence(id) {
+            _ if id == self.consensus().node() => {
+                self.own(accepts_old_trials).await.map_or(FindingsAnswer::Missing, FindingsAnswer::Given)
+            }
+            Some(silence) => silence,
+            None => {
+                let request = GetFindingsRequest { header: Some(self.local_identity.header(id)), accepts_old_trials };
+                let asking = async {
+                    let channel = self.channels.channel(id, &member.peer_address, Lane::Forward).ok()?;
+                    rpc::call(channel, Request::new(request)).await.ok()
+                };
+                match timeout(ANSWER_TIME_MAX, asking).await {
+                    Ok(Some(found)) => FindingsAnswer::Given(found),
+                    _ => self.silence(id).unwrap_or(FindingsAnswer::Missing),
+                }
+            }
+        };
+        let has_hung_disk = self.consensus().disk_fault(id) == Some(DiskFault::Hangs);
+        MemberFindings { node: id, name: member.name, is_unit: member.keyed, is_voter: voter, has_hung_disk, answer }
+    }
+
+    fn silence(&self, node: u64) -> Option<FindingsAnswer> {
+        let consensus = self.consensus();
+        let mut own = links::known_links(consensus, &consensus.status());
+        own.retain(|link| link.from == consensus.node());
+        let silent = own.iter().find(|link| link.to == node && links::leads_to_down_node(consensus, link))?;
+        let is_awaited = is_reconnecting(silent, &own, self.about().started.elapsed());
+        Some(if is_awaited { FindingsAnswer::Awaited } else { FindingsAnswer::Silent })
+    }
+
+    async fn own(&self, accepts_old_trials: bool) -> Result<GetFindingsResponse, Error> {
+        let (is_surveyed, processes) = tokio::join!(
+            self.findings.parts.survey.refresh(accepts_old_trials),
+            timeout(PROCESSES_TIME_MAX, self.processes.all(0))
+        );
+        let report = self.findings.report()?;
+        let (warnings, others) = report.todo_warnings().partition(|one| one.code != 0 && !one.is_task);
+        Ok(GetFindingsResponse {
+            leads: self.consensus().is_leader(),
+            warnings,
+            others,
+            claims: report
+                .claims
+                .iter()
+                .filter(|one| one.node == self.consensus().node())
+                .map(JudgedClaim::wire)
+                .collect(),
+            format_level_max: self.consensus().levels().newest(),
+            checks: Vec::new(),
+            unchecked: !is_surveyed || processes.is_err(),
+            outdated: processes.iter().flatten().any(|process| process.answers && process.outdated),
+        })
+    }
+
+    /// Forwards a failure report to the voters, one of which leads and sends the e-mail.
+    async fn forward_failure(&self, report: &ReportFailureRequest) {
+        let members = self.consensus().status().members.into_iter();
+        let voters = members.filter(|one| one.voter && ![self.local_identity.node, report.node_id].contains(&one.id));
+        let tell = async |voter: MemberStatus| {
+            let channel = self.channels.channel(voter.id, &voter.member.peer_address, Lane::Forward).ok()?;
+            let request = ReportFailureRequest { header: Some(self.local_identity.header(voter.id)), ..report.clone() };
+            rpc::call(channel, Request::new(request)).await.ok()
+        };
+        // A node that keeps failing reports again.
+        let _ = timeout(FORWARD_TIME_MAX, join_all(voters.map(tell))).await;
+    }
+
+    fn consensus(&self) -> &Consensus {
+        self.findings.parts.requests.consensus()
+    }
+}
+
+impl rpc::peer::FindingService for FindingsCollector {
+    async fn get_findings(
+        &self,
+        request: Request<GetFindingsRequest>,
+    ) -> Result<Response<GetFindingsResponse>, Status> {
+        self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        let own = self.own(request.get_ref().accepts_old_trials).await;
+        own.map(Response::new).map_err(|error| Status::unavailable(error.to_string()))
+    }
+
+    async fn report_failure(
+        &self,
+        request: Request<ReportFailureRequest>,
+    ) -> Result<Response<ReportFailureResponse>, Status> {
+        let caller = self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        let mut report = request.into_inner();
+        let is_first_hand = report.node_id == 0;
+        if is_first_hand {
+            report.node_id = caller;
+        }
+        if self.consensus().member(report.node_id).is_some() {
+            let text = Box::new(report.text.as_ref().map(Text::from).unwrap_or_default());
+            self.about().claims.note_failure(report.node_id, Text::Received { text, english: report.message.clone() });
+            if is_first_hand {
+                self.forward_failure(&report).await;
+            }
+        }
+        Ok(Response::new(ReportFailureResponse {}))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use plantao_node_raft::transport::RouteKind;
+
+    #[test]
+    fn a_unit_gets_time_to_find_a_relay_that_has_just_started() {
+        let link = |reachable, seconds| Link {
+            from: 1,
+            to: 2,
+            reachable,
+            route: RouteKind::Direct,
+            state_age: Duration::from_secs(seconds),
+            is_cut: false,
+        };
+        let waits = |silent, relay, uptime| {
+            is_reconnecting(&link(false, silent), &[link(true, relay)], Duration::from_secs(uptime))
+        };
+        assert!(waits(2, 1, 3) && waits(600, 4, 9_000));
+        assert!(!waits(600, 21, 9_000) && !waits(1, 15, 15) && !waits(1, 9_000, 9_000));
+    }
+}

@@ -1,0 +1,335 @@
+//! The tasks that follow from the rows: the routine, and what a rotation or an erasure has left to do.
+
+use super::convert::OPEN_QUESTIONS;
+use crate::backup::copies::Backup;
+use crate::backup::drill::DRILLS_READ_MAX;
+use crate::erasure::{ErasureReport, KeyLocationState, exposure_ended_at, left_at, rotated_at};
+use crate::gateway::{FailoverProblem, Gateway};
+use crate::health::claims::causes::FEW_VOTERS;
+use crate::health::deadlines::Deadlines;
+use crate::health::findings::cluster::ONE_MEDIUM;
+use crate::health::findings::node::MEDIA_SHARED;
+use crate::signals::finding::{Finding, Severity, Urgency, kinds};
+use plantao_messages::Lang;
+use plantao_messages::protection::ProtectionFacts;
+use plantao_messages::todo::CA_DRIVE as CA_DRIVE_ID;
+use plantao_net::archive::DAY_MS;
+use plantao_net::system::shell::shell_word;
+use plantao_node_clinic::board::is_done_since;
+use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_rules::clinic::people::programs::programs;
+use plantao_node_rules::ops::backup::{CopyKind, DrillVerdict, restored_at};
+use plantao_node_rules::ops::lock;
+use plantao_node_rules::ops::upgrade::{LEVEL_6, level_reached_at};
+use plantao_node_rules::security::privacy::{
+    CancellationCause, ErasureProgress as ErasureStage, FORMER_SERVER_SUFFIX, KeyHolder,
+};
+use plantao_node_rules::{ClusterTime, View, ViewFault, rows};
+use plantao_text::Phrase;
+use std::collections::BTreeSet;
+
+/// A month is also the time for which a copy keeps each file, and for which an expired certificate counts as still in use.
+const MONTH_MS: i64 = 31 * DAY_MS;
+const ERASURES_READ_MAX: usize = 100;
+
+kinds! {
+    UNPROVED_COPIES(): Task(Today) => { scope: Leader, id: "copies", task: tasks::COPIES };
+    NO_BACKUP(): Task(Today) => { scope: Leader, id: "backup", task: tasks::NO_BACKUP };
+    NO_BACKUP_SINCE_RESTORE(): Task(Today) => { scope: Leader, id: "backup", task: tasks::NO_BACKUP };
+    WORN_DISK(name, count, id): Task(Risk) => { scope: Leader, id: "worn-{id}", task: tasks::WORN_DISK };
+    NO_DRILL(): Task(Soon) => { scope: Leader, id: "drill", task: tasks::NO_DRILL };
+    SLOW_DRILL(): Task(Soon) => { scope: Leader, id: "drill", task: tasks::NO_DRILL };
+    NO_DRILL_SINCE_ROTATION(): Task(Soon) => { scope: Leader, id: "drill", task: tasks::NO_DRILL };
+    CERTIFICATES_EXPIRED(count): Task(Soon) => { scope: Leader, id: "certificates", task: tasks::CERTIFICATES };
+    DEADLINE(topic, what, remedy): Task(Soon) => { scope: Leader, id: "deadline-{topic}", task: tasks::LISTED };
+    REVIEWS(count): Task(Soon) => { scope: Leader, id: "reviews", task: tasks::REVIEWS };
+    NO_DIRECTORY(): Task(Soon) => { scope: Leader, id: "units", task: tasks::NO_UNITS };
+    NO_RECIPIENT(): Task(Risk) => { scope: Leader, id: "mail", task: tasks::NO_MAIL };
+    DOOR_CLOSED(key): Task(Risk) => { scope: Leader, id: "door-{key}", task: tasks::NO_GATEWAY };
+    NO_BROWSER(key): Task(Risk) => { id: "door-{key}", task: tasks::NO_GATEWAY };
+    UNREADY_BROWSER(id, person, kind): Task(Soon) => {
+        id: "browser-{id}", mail: NotSent, task: tasks::UNREADY_BROWSER,
+    };
+    PROGRAM_ALLERGIES(count): Task(Soon) => { scope: Leader, id: "program-allergies", task: tasks::LISTED };
+    IMPORT_QUESTIONS(source): Task(Soon) => { scope: Leader, id: "questions-{source}", task: tasks::LISTED };
+    REMOVED_UNIT(name, is_stolen, may_be_open, number): Task(Today) => {
+        scope: Leader, id: "removed-{number}", task: tasks::REMOVED,
+    };
+    REMOVED_LOCKED_UNIT(name, is_stolen, may_be_open, number): Task(Today) => {
+        scope: Leader, id: "removed-{number}", settle: Tick, task: tasks::REMOVED,
+    };
+    SERVER_BEFORE_RESTORE(name, copy, id): Task(Today) => { scope: Leader, id: "removed-{id}", task: tasks::REMOVED };
+    CA_DRIVE(): Task(Today) => { scope: Leader, id: CA_DRIVE_ID, settle: Tick, task: tasks::ROTATION_STEPS };
+    OTHER_SECRETS(): Task(Today) => { scope: Leader, id: "other-secrets", settle: Tick, task: tasks::ROTATION_STEPS };
+    FORMER_RECOVERY_KEY(copy, place, id): Task(Soon) => {
+        scope: Leader, id: "paper-{id}", task: tasks::ROTATION_STEPS,
+    };
+    UNKNOWN_RECOVERY_KEY(copy, place, id): Task(Soon) => {
+        scope: Leader, id: "paper-{id}", task: tasks::ROTATION_STEPS,
+    };
+    NEW_CERTIFICATES(): Task(Today) => {
+        scope: Leader, id: "new-certificates", settle: Tick, task: tasks::NEW_CERTIFICATES,
+    };
+    FORMER_KEYS(): Task(Today) => { scope: Leader, id: "former-keys", settle: Tick, task: tasks::FORMER_KEYS };
+    CANCELLED_ERASURE(cause, number): Task(Soon) => {
+        scope: Leader, id: "cancelled-{number}", settle: Tick, task: tasks::CANCELLED_ERASURE,
+    };
+    HIDDEN_PATIENTS(number): Task(Today) => { scope: Leader, id: "hidden-{number}", task: tasks::LISTED };
+    ERASED_ON_REMOVED(name, node): Task(Soon) => { scope: Leader, id: "erasure-{node}", task: tasks::ERASED_ON_COPY };
+    ERASED_ON_COPY(copy, place, short): Task(Soon) => {
+        scope: Leader, id: "erasure-{short}", task: tasks::ERASED_ON_COPY,
+    };
+    ERASED_ON_UNTRACKED(name, id, short): Task(Soon) => {
+        scope: Leader, id: "erasure-{short}", task: tasks::ERASED_ON_COPY,
+    };
+}
+
+/// Returns the finding about the proof of 3-2-1, given that all nodes answer. A proof that a node missed predates its return.
+pub(super) fn proof_finding<'a>(
+    facts: &ProtectionFacts,
+    mut found_kinds: impl Iterator<Item = &'a str>,
+) -> Option<Finding> {
+    let fails =
+        facts.copies.as_ref().is_none_or(|copies| !copies.holds && copies.nodes.iter().all(|(_, answered)| *answered));
+    let is_by_design = found_kinds.any(|kind| [FEW_VOTERS.name, MEDIA_SHARED.name, ONE_MEDIUM.name].contains(&kind));
+    let severity = if is_by_design { Severity::Task(Urgency::Risk) } else { UNPROVED_COPIES.severity };
+    fails.then(|| Finding { severity, ..UNPROVED_COPIES.with([]) })
+}
+
+pub(super) fn add_routine_tasks(
+    found: &mut Vec<Finding>,
+    view: &dyn View,
+    now: ClusterTime,
+    facts: &ProtectionFacts,
+) -> Result<(), Error> {
+    let copies = Backup::all(view, now)?;
+    add_backups(found, &copies, restored_at(view)?);
+    found.extend(drill(view, facts)?);
+    found
+        .extend(facts.people.filter(|people| people.reviews_due > 0).map(|people| REVIEWS.with([&people.reviews_due])));
+    found.extend(rows::units(view, None, 1)?.is_empty().then(|| NO_DIRECTORY.with([])));
+    found.extend(rows::mail(view)?.server.is_empty().then(|| NO_RECIPIENT.with([])));
+    if let Some(since) = level_reached_at(view, LEVEL_6)? {
+        add_manual_steps(found, view, since)?;
+        add_cancelled_erasures(found, view)?;
+    }
+    add_removed_units(found, view)?;
+    add_upgrade_decisions(found, view, now)?;
+    add_former_recovery_keys(found, view, &copies)?;
+    found.extend(rows::privacy_head(view)?.hiding.iter().map(|number| HIDDEN_PATIENTS.with([number])));
+    Ok(add_erasures(found, view, now, &copies)?)
+}
+
+/// Adds the deadlines of the next week. A silent unit's deadlines wait for their last day, because most outages are short.
+pub(super) fn add_deadlines(
+    found: &mut Vec<Finding>,
+    deadlines: &Deadlines,
+    lang: Lang,
+    now: ClusterTime,
+) -> Result<(), Error> {
+    let of_outage = deadlines.of_own_outbox(lang)?.into_iter().chain(deadlines.of_silent_units(lang)?);
+    let mut expired = 0;
+    for (one, days) in
+        of_outage.map(|one| (one, 1)).chain(deadlines.of_credentials(lang)?.into_iter().map(|one| (one, 7)))
+    {
+        let (topic, left_ms) = (one.id.split('.').next().unwrap_or_default(), one.at_ms - now.millis());
+        if (0..one.notice_ms * if one.notice_ms < DAY_MS { 1 } else { days }).contains(&left_ms) {
+            let (what, rest) =
+                plantao_messages::deadlines::split_with_time(lang, &one.text, &deadlines.format_time(lang, one.at_ms));
+            found.push(DEADLINE.with([&topic, &what, &rest.replace('\n', " ")]));
+        }
+        expired += usize::from(topic.starts_with("certificate-") && (-MONTH_MS..0).contains(&left_ms));
+    }
+    found.extend((expired > 0).then(|| CERTIFICATES_EXPIRED.with([&expired])));
+    Ok(())
+}
+
+/// Adds the gateway's setup tasks. Its other problems are faults, or end by themselves.
+pub(super) fn add_gateway(found: &mut Vec<Finding>, gateway: &Gateway, lang: Lang) -> Result<(), Error> {
+    for unit in gateway.readiness()?.iter().filter(|unit| unit.problem != Some(FailoverProblem::SecondUnit)) {
+        for (device, _) in unit.devices.iter().filter(|(device, is_ready)| !is_ready && !device.is_excused) {
+            let id = data_encoding::HEXLOWER.encode(&device.last_use.id.0[..3]);
+            let unready = UNREADY_BROWSER.with([&id, &gateway.last_user(device, lang), &device.last_use.kind]);
+            found.push(unready.about(unit.node, &unit.name));
+        }
+        match unit.problem {
+            Some(lack @ FailoverProblem::Gateway) => found.push(DOOR_CLOSED.with([&lack.check_case()])),
+            Some(lack @ FailoverProblem::Browser) => {
+                found.push(NO_BROWSER.with([&lack.check_case()]).about(unit.node, &unit.name))
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+/// Adds the decisions that an upgrade must leave to a person, about a program or a source that is in use.
+fn add_upgrade_decisions(found: &mut Vec<Finding>, view: &dyn View, now: ClusterTime) -> Result<(), ViewFault> {
+    let count = programs(view)?.iter().filter(|row| row.has_access(now) && row.grant.awaits_allergies()).count();
+    found.extend((count > 0).then(|| PROGRAM_ALLERGIES.with([&count])));
+    for (source, memory) in rows::source_states(view)? {
+        if memory.non_clinical_titles.iter().any(|title| title == OPEN_QUESTIONS) {
+            found.push(IMPORT_QUESTIONS.with([&source]));
+        }
+    }
+    Ok(())
+}
+
+fn add_backups(found: &mut Vec<Finding>, copies: &[Backup], restored_at: Option<ClusterTime>) {
+    // A bucket that fails is a fault, and so is a disk that stays in a unit's server.
+    let is_watched = |copy: &Backup| copy.kind() == Some(CopyKind::Bucket) || copy.plugged_into().is_some();
+    if !copies.iter().any(|copy| copy.is_offline() || is_watched(copy)) {
+        found.push(if restored_at.is_some() { NO_BACKUP_SINCE_RESTORE } else { NO_BACKUP }.with([]));
+    }
+    for copy in copies.iter().filter(|copy| matches!(copy.kind(), Some(CopyKind::Disk | CopyKind::Bucket))) {
+        let repairs = copy.row.checks.map(|checks| checks.repairs).filter(|repairs| *repairs > 1);
+        found.extend(repairs.map(|count| WORN_DISK.with([&copy.display_name(copies), &count, &copy.short_id()])));
+    }
+}
+
+/// A drill that has failed is a fault.
+fn drill(view: &dyn View, facts: &ProtectionFacts) -> Result<Option<Finding>, ViewFault> {
+    let kind = match (facts.drill, last_rotation(view)?) {
+        (None, _) => NO_DRILL,
+        (Some(drill), _) if drill.has_restored && !drill.is_recent_proof() => NO_DRILL,
+        (Some(drill), _) if drill.has_restored && drill.rto_ms.0 > drill.rto_ms.1 => SLOW_DRILL,
+        (_, Some(at)) if !has_drill_since(view, at)? => NO_DRILL_SINCE_ROTATION,
+        _ => return Ok(None),
+    };
+    Ok(Some(kind.with([])))
+}
+
+fn last_rotation(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
+    rotated_at(view, rows::cluster(view)?.map_or(0, |row| row.epoch))
+}
+
+/// A unit that has left takes the root key with it, until a rotation or the end of its disk.
+fn add_removed_units(found: &mut Vec<Finding>, view: &dyn View) -> Result<(), ViewFault> {
+    let since = exposure_ended_at(view)?.unwrap_or(ClusterTime::MIN);
+    for (node, row) in rows::every_node(view)?.into_iter().filter(|(_, row)| row.description.keyed) {
+        let Some(left_at) = left_at(view, node)?.filter(|at| *at > since) else { continue };
+        let is_stolen = rows::stolen_at(view, KeyHolder::Node(node))?.is_some();
+        let was_locked = lock::rows::lock(view, node)?.is_some_and(|row| !row.lock.may_hold_old_keys);
+        // The unlock servers' notes of its unlocks are in no backup.
+        let kind = if was_locked && restored_at(view)? < Some(left_at) { REMOVED_LOCKED_UNIT } else { REMOVED_UNIT };
+        let may_be_open = crate::lock::locked_at(view, node)?.is_none();
+        let removed = kind.with([&row.description.name, &is_stolen, &may_be_open, &node]);
+        let is_destroyed = !is_stolen && rows::destroyed_at(view, KeyHolder::Node(node))?.is_some();
+        if !is_destroyed && !(was_locked && is_done_since(view, &removed.id(), left_at)?) {
+            found.push(removed);
+        }
+    }
+    // A restore gives the number of a node to a new server, and tracks the former one as a copy.
+    for (copy, row) in rows::forgotten_copies(view)?.into_iter().filter(|(_, row)| row.backed_up_at > since) {
+        let holder = KeyHolder::Copy(copy);
+        if let Some(name) = row.content.location.strip_suffix(FORMER_SERVER_SUFFIX)
+            && (rows::stolen_at(view, holder)?.is_some() || rows::destroyed_at(view, holder)?.is_none())
+        {
+            found.push(SERVER_BEFORE_RESTORE.with([&name, &copy, &format!("{:.8}", copy.to_string())]));
+        }
+    }
+    Ok(())
+}
+
+/// Adds a step that has become due at `at`, unless an operator has ticked it off since.
+pub(super) fn add_step(
+    found: &mut Vec<Finding>,
+    view: &dyn View,
+    step: Finding,
+    at: ClusterTime,
+) -> Result<(), ViewFault> {
+    if !is_done_since(view, &step.id(), at)? {
+        found.push(step);
+    }
+    Ok(())
+}
+
+/// After a rotation or a restore, these steps happen on the operator's computer or at a provider. Nobody could tick them off
+/// before `since`.
+fn add_manual_steps(found: &mut Vec<Finding>, view: &dyn View, since: ClusterTime) -> Result<(), ViewFault> {
+    let (exposure_ended_at, restored_at) = (exposure_ended_at(view)?, restored_at(view)?);
+    let steps = [
+        (CA_DRIVE, last_rotation(view)?),
+        (OTHER_SECRETS, exposure_ended_at),
+        (NEW_CERTIFICATES, restored_at),
+        (FORMER_KEYS, restored_at.filter(|at| exposure_ended_at < Some(*at))),
+    ];
+    for (step, at) in steps {
+        if let Some(at) = at.filter(|at| *at >= since) {
+            add_step(found, view, step.with([]), at)?;
+        }
+    }
+    Ok(())
+}
+
+/// Nobody has decided against these erasures, so a patient's request is still open.
+fn add_cancelled_erasures(found: &mut Vec<Finding>, view: &dyn View) -> Result<(), ViewFault> {
+    let mut requested_later = BTreeSet::new();
+    for row in rows::erasures(view, None, ERASURES_READ_MAX)? {
+        let patients = row.patients.iter().map(|one| one.patient);
+        if let ErasureStage::Cancelled(at, cause @ (CancellationCause::Restore | CancellationCause::AccessChanged)) =
+            row.stage
+            && patients.clone().any(|patient| !requested_later.contains(&patient))
+        {
+            let cause = if cause == CancellationCause::Restore {
+                Phrase("todo-by-restore")
+            } else {
+                Phrase("todo-by-changed-access")
+            };
+            add_step(found, view, CANCELLED_ERASURE.with([&cause, &row.number]), at)?;
+        }
+        requested_later.extend(patients);
+    }
+    Ok(())
+}
+
+fn add_former_recovery_keys(found: &mut Vec<Finding>, view: &dyn View, copies: &[Backup]) -> Result<(), ViewFault> {
+    let rotated_at = last_rotation(view)?;
+    for copy in copies.iter().filter(|copy| Some(copy.row.content.period.end) < rotated_at) {
+        let kind = if copy.predates_restore { UNKNOWN_RECOVERY_KEY } else { FORMER_RECOVERY_KEY };
+        found.push(kind.with([&copy.display_name(copies), &shell_word(copy.place()), &copy.short_id()]));
+    }
+    Ok(())
+}
+
+/// A place that is clean of the latest erasure is clean of all.
+fn add_erasures(
+    found: &mut Vec<Finding>,
+    view: &dyn View,
+    now: ClusterTime,
+    copies: &[Backup],
+) -> Result<(), ViewFault> {
+    let erased = rows::erasures(view, None, ERASURES_READ_MAX)?.into_iter().filter_map(|row| match row.stage {
+        ErasureStage::Erased { at, .. } => Some((at, row)),
+        _ => None,
+    });
+    let erased = Vec::from_iter(erased);
+    let Some((at, latest)) = erased.iter().max_by_key(|(at, _)| *at).cloned() else { return Ok(()) };
+    let removable = erased.iter().map(|(at, _)| *at).filter(|at| now.millis() - at.millis() >= MONTH_MS).max();
+    // Nobody can do anything while the old files of a copy wait for their time.
+    let waits = |copy: &Backup| {
+        copy.row.backed_up_at > at && copy.row.medium.as_ref().and_then(|it| it.oldest_keys_at) >= removable
+    };
+    let places = ErasureReport::build(view, latest)?.into_iter().flat_map(|report| report.places);
+    for place in places.filter(|place| place.state == KeyLocationState::Waiting) {
+        found.push(match place.holder {
+            // A member cleans itself, or reports a fault.
+            KeyHolder::Node(_) if place.is_in_use => continue,
+            KeyHolder::Node(node) => ERASED_ON_REMOVED.with([&place.label, &node]),
+            KeyHolder::Copy(id) => match copies.iter().find(|copy| copy.id == id) {
+                Some(copy) if waits(copy) => continue,
+                Some(copy) => ERASED_ON_COPY.with([&place.label, &shell_word(copy.place()), &copy.short_id()]),
+                None => ERASED_ON_UNTRACKED.with([&place.label, &id, &format!("{:.8}", id.to_string())]),
+            },
+        });
+    }
+    Ok(())
+}
+
+/// Whether a drill that began since then has brought the data back.
+pub(crate) fn has_drill_since(view: &dyn View, at: ClusterTime) -> Result<bool, ViewFault> {
+    let later = rows::drills(view, DRILLS_READ_MAX)?.into_iter().filter(|drill| drill.started_at >= at);
+    Ok(later
+        .filter_map(|drill| drill.end)
+        .any(|(_, end)| matches!(end.verdict, DrillVerdict::Passed | DrillVerdict::GoalMissed)))
+}

@@ -1,0 +1,79 @@
+//! The claims and findings of the whole cluster as metrics, so that one scrape target is enough.
+//!
+//! Each scrape renders them anew, so a finding that has ended leaves no series behind. Only nodes are named in labels, because the
+//! name of a disk or a computer may be that of a person.
+
+use super::{Todo, TodoReader, TodoReport};
+use crate::backup::copies::Backup;
+use metrics::gauge;
+use metrics_exporter_prometheus::PrometheusBuilder;
+use plantao_node_clinic::metrics as names;
+use plantao_node_clinic::metrics::as_gauge;
+use plantao_node_clinic::pipeline::handle::Error;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// Several servers that scrape one node share a list up to this age.
+const AGE_MAX: Duration = Duration::from_secs(5);
+/// Prometheus's timeout is at most its interval, which may be five seconds. A list takes longer only until a node that has just
+/// failed is noticed, and the scrape then has the last list with its age.
+const WAIT_MAX: Duration = Duration::from_secs(4);
+
+impl Todo {
+    /// Returns the metrics in Prometheus's text format.
+    pub async fn scrape(self) -> String {
+        let todo = self.clone();
+        let rendering = async move {
+            let report = todo.report(TodoReader::Prometheus, todo.protection.last_30_days()).await.ok()?;
+            render(|| todo.record(&report))
+        };
+        let _ = timeout(WAIT_MAX, self.scraped.refresh(AGE_MAX, Box::pin(rendering))).await;
+        let Some((age, text)) = self.scraped.last() else { return String::new() };
+        let age = render(|| {
+            gauge!(names::FINDINGS_AGE).set(age);
+            Ok(())
+        });
+        format!("{text}{}", age.unwrap_or_default())
+    }
+
+    fn record(&self, report: &TodoReport) -> Result<(), Error> {
+        let open = || report.items.iter().filter(|item| item.is_open());
+        for item in open() {
+            let urgency = item.wire.urgency().as_str_name().trim_start_matches("URGENCY_").to_lowercase();
+            let class = if item.wire.is_fault { "fault" } else { "task" };
+            for node in item.about.iter().cloned().chain(item.about.is_empty().then(String::new)) {
+                let labels = [
+                    ("kind", item.wire.kind.clone()),
+                    ("class", class.to_owned()),
+                    ("urgency", urgency.clone()),
+                    ("node", node),
+                ];
+                gauge!(names::FINDINGS, &labels).increment(1);
+            }
+        }
+        gauge!(names::WORK_STOPPED).set(u8::from(report.has_stopped()));
+        for claim in report.claims.iter().filter(|claim| claim.node_id != 0) {
+            // Nothing is known about a node that does not answer.
+            let is_heard = report.members_findings.iter().any(|one| one.node == claim.node_id && one.has_answered());
+            let state = if is_heard { claim.status() } else { "unknown" };
+            let labels = [("node", claim.subject.clone()), ("claim", claim.kind.clone()), ("state", state.to_owned())];
+            gauge!(names::NODE_CLAIMS, &labels).set(1);
+        }
+        let now = self.requests.consensus().cluster_time();
+        let restorable = Backup::all(self.requests.view(), now)?.into_iter().filter(Backup::is_restorable);
+        let age_ms = restorable.map(|copy| copy.age_ms().unsigned_abs()).min();
+        gauge!(names::BACKUP_AGE).set(age_ms.map_or(f64::NAN, |ms| as_gauge(ms / 1_000)));
+        Ok(())
+    }
+}
+
+/// Renders only the metrics that `record` sets.
+fn render(record: impl FnOnce() -> Result<(), Error>) -> Option<String> {
+    let recorder = PrometheusBuilder::new().build_recorder();
+    metrics::with_local_recorder(&recorder, || {
+        names::describe();
+        record()
+    })
+    .ok()?;
+    Some(recorder.handle().render())
+}

@@ -1,0 +1,202 @@
+//! The one list of findings (docs/decisions/application.md). It is computed for each reader, so an item ends with its cause.
+//!
+//! ```text
+//! collect: every node's findings, joined      ─┐
+//! duties: this node's rows, the proof of 3-2-1 ─┴► convert ─► plantao todo, Proteção, reminders, the monthly report, metrics
+//! ```
+
+mod access;
+pub(crate) mod changes;
+mod collect;
+mod convert;
+mod duties;
+mod metrics;
+mod service;
+pub mod table;
+
+pub use collect::FindingsCollector;
+pub(crate) use collect::{FindingsAnswer, MemberFindings};
+pub(crate) use convert::TodoEntry;
+pub(crate) use duties::has_drill_since;
+pub use table::table;
+
+use crate::backup::proof;
+use crate::health::claims::{JudgedClaim, Wire};
+use crate::health::deadlines::Deadlines;
+use crate::health::findings::cluster::ELECTION_TIME_MAX;
+use crate::health::protection::Protection;
+use crate::signals::cached::Cached;
+use crate::signals::finding::{Finding, Urgency};
+use crate::signals::outages::Outages;
+use plantao_messages::claims::Claim;
+use plantao_messages::protection::{ProtectionFacts, ReportLine, UNKNOWN, todo_line};
+use plantao_messages::{Lang, claims};
+use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_rules::{Interval, NodeId};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// A manager who looks at a failure must not wait long for the node that has failed.
+const PARTIAL_PROOF_TIME_MAX: Duration = Duration::from_secs(4);
+/// A scrape takes the last proof if a new one needs longer.
+const SCRAPED_PROOF_TIME_MAX: Duration = Duration::from_secs(1);
+/// An e-mail holds 16 KiB.
+const MAILED_ITEMS_MAX: usize = 20;
+
+#[derive(Clone)]
+pub struct Todo {
+    pub(crate) requests: Requests,
+    pub protection: Protection,
+    pub(crate) outages: Outages,
+    pub collector: FindingsCollector,
+    pub(crate) deadlines: Deadlines,
+    /// The list as the last scrape has rendered it.
+    scraped: Cached<String>,
+}
+
+/// Who reads the list, which decides how long it may take.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TodoReader {
+    /// An operator must not wait for a proof that a silent node would fail anyway.
+    Operator(Lang),
+    /// The owner sees each node's copies too, in Portuguese.
+    Owner,
+    /// Prometheus asks every few seconds, so older trials and proofs will do.
+    Prometheus,
+}
+
+/// The list of findings, with its inputs.
+pub(crate) struct TodoReport {
+    pub(crate) facts: ProtectionFacts,
+    pub(crate) members_findings: Vec<MemberFindings>,
+    pub(crate) proof: Option<Arc<proof::ProofReport>>,
+    pub(crate) items: Vec<TodoEntry>,
+    pub(crate) claims: Vec<Wire>,
+}
+
+impl Todo {
+    pub fn new(protection: Protection, collector: FindingsCollector, deadlines: Deadlines) -> Self {
+        let (requests, outages) = (deadlines.requests.clone(), deadlines.outages.clone());
+        Self { requests, protection, outages, collector, deadlines, scraped: Cached::default() }
+    }
+
+    pub(crate) async fn items(&self, lang: Lang) -> Result<Vec<TodoEntry>, Error> {
+        Ok(self.report(TodoReader::Operator(lang), self.protection.last_30_days()).await?.items)
+    }
+
+    /// `period` is the time whose stoppages the report counts.
+    pub(crate) async fn report(&self, reader: TodoReader, period: Interval) -> Result<TodoReport, Error> {
+        self.await_election().await;
+        let members_findings = self.collector.query_all(reader == TodoReader::Prometheus).await;
+        let is_complete = members_findings.iter().all(|one| one.has_answered() && !one.has_hung_disk);
+        let outcome = self.proof(reader, &members_findings, is_complete).await;
+        let (has_proof_ended, proof) = (outcome.is_some(), outcome.flatten());
+        let lang = match reader {
+            TodoReader::Operator(lang) => lang,
+            TodoReader::Owner => Lang::PtBr,
+            TodoReader::Prometheus => Lang::En,
+        };
+        let mut facts = self.protection.facts(period, proof.as_deref())?;
+        let mut findings = self.collector.join(&members_findings)?;
+        let mut duties = Vec::from_iter(
+            (is_complete && has_proof_ended)
+                .then(|| duties::proof_finding(&facts, findings.iter().map(|one| &*one.case)))
+                .flatten(),
+        );
+        self.add_duties(lang, &facts, &mut duties)?;
+        findings.extend(duties.iter().map(Finding::wire));
+        let items = convert::items(lang, &findings, &self.requests)?;
+        facts.certificates.ending = items.iter().filter(|item| item.is_about_a_certificate()).count();
+        Ok(TodoReport { items, claims: self.claims(&members_findings)?, facts, members_findings, proof })
+    }
+
+    /// Returns the outcome of a proof of 3-2-1 that is fresh enough for `reader`, or `None` if that reader cannot wait for one.
+    async fn proof(
+        &self,
+        reader: TodoReader,
+        members_findings: &[MemberFindings],
+        is_complete: bool,
+    ) -> Option<Option<Arc<proof::ProofReport>>> {
+        let silent = members_findings
+            .iter()
+            .filter(|one| matches!(one.answer, FindingsAnswer::Silent))
+            .map(|one| NodeId(one.node));
+        let proving = self.protection.prove(silent.collect(), reader == TodoReader::Prometheus);
+        match reader {
+            TodoReader::Prometheus if is_complete => timeout(SCRAPED_PROOF_TIME_MAX, proving).await.unwrap_or_default(),
+            _ if is_complete => proving.await,
+            TodoReader::Owner => timeout(PARTIAL_PROOF_TIME_MAX, proving).await.ok()?,
+            _ => return None,
+        }
+        self.protection.last_proof()
+    }
+
+    fn add_duties(&self, lang: Lang, facts: &ProtectionFacts, found: &mut Vec<Finding>) -> Result<(), Error> {
+        let now = self.requests.consensus().cluster_time();
+        duties::add_routine_tasks(found, self.requests.view(), now, facts)?;
+        duties::add_deadlines(found, &self.deadlines, lang, now)?;
+        duties::add_gateway(found, &self.collector.about().gateway, lang)?;
+        access::add_access_tasks(found, &self.requests)?;
+        changes::add_move_tasks(found, &self.requests)
+    }
+
+    fn claims(&self, members_findings: &[MemberFindings]) -> Result<Vec<Wire>, Error> {
+        let mut all = Vec::from_iter(self.collector.findings.recent()?.claims.iter().map(JudgedClaim::wire));
+        for (node, found) in members_findings.iter().filter_map(|one| Some((one.node, one.found()?))) {
+            Wire::merge_own_claims(&mut all, node, &found.claims);
+        }
+        Ok(all)
+    }
+
+    /// Waits for a running election to end, so that an ordinary election raises no alarm.
+    async fn await_election(&self) {
+        let is_electing = || {
+            let condition = self.outages.condition();
+            !condition.is_confirmed && condition.lasting < ELECTION_TIME_MAX
+        };
+        let election = async {
+            while is_electing() {
+                sleep(POLL_INTERVAL).await;
+            }
+        };
+        let _ = timeout(ELECTION_TIME_MAX, election).await;
+    }
+}
+
+impl TodoReport {
+    /// Whether the clinic or one of its units cannot work as usual.
+    pub(crate) fn has_stopped(&self) -> bool {
+        self.items.iter().any(|item| matches!(item.wire.urgency(), Urgency::Stopped | Urgency::Unconfirmed))
+    }
+
+    pub(crate) fn monthly_lines(self) -> Vec<ReportLine> {
+        let open = self.items.iter().filter(|item| item.is_open()).count();
+        let told = self.items.iter().filter(|item| !item.names_a_person()).take(MAILED_ITEMS_MAX).map(|item| {
+            let (heading, what) = item.for_owner();
+            format!("{heading}: {what:.200}. {}", item.wire.accepted_because)
+        });
+        std::iter::once(todo_line(open, told.collect()))
+            .chain(Claim::ALL.iter().filter_map(|claim| self.line_of(*claim)))
+            .chain(self.facts.lines())
+            .collect()
+    }
+
+    /// Returns the report's line for a claim, which shows the subject in the worst state.
+    fn line_of(&self, claim: Claim) -> Option<ReportLine> {
+        let rank = |one: &&Wire| {
+            (["holds", "limit", "unknown", "fails"].iter().position(|state| *state == one.status()), one.age_ms)
+        };
+        let worst = self.claims.iter().filter(|one| one.kind == claim.name()).max_by_key(rank)?;
+        let why = Lang::PtBr.say(worst.why());
+        let said = claims::answer(Lang::PtBr, worst.status(), (worst.age_ms, worst.read_age_ms), 0, &why);
+        let detail = format!("{}{}{said}.", worst.subject, if worst.subject.is_empty() { "" } else { ": " });
+        let (answer, detail, advice) = match worst.status() {
+            "holds" => (said, String::new(), None),
+            "fails" => ("Não".to_owned(), detail, Some("A página Proteção mostra cada computador.")),
+            _ => (UNKNOWN.to_owned(), detail, None),
+        };
+        Some(ReportLine { topic: claim.title(Lang::PtBr), answer, detail, advice, items: Vec::new() })
+    }
+}

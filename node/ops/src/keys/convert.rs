@@ -1,0 +1,18 @@
+//! Converts the request for a key rotation.
+
+use plantao_node_rules::NodeId;
+use plantao_node_rules::security::rotation::RotationCause;
+use plantao_proto::admin::v1;
+
+pub(super) fn rotation_cause(request: &v1::ProposeRotationRequest) -> RotationCause {
+    match (request.paper.is_empty(), request.stick_lost) {
+        (true, _) => RotationCause::RecoveryKeyLost,
+        (false, true) => RotationCause::CaDriveLost,
+        (false, false) if request.not_exposed => RotationCause::NotExposed,
+        (false, false) => RotationCause::Exposed,
+    }
+}
+
+pub(super) fn units(request: &v1::ProposeRotationRequest) -> Vec<NodeId> {
+    request.units.iter().copied().map(NodeId).collect()
+}

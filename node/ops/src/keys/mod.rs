@@ -1,0 +1,15 @@
+//! A unit's part of a key rotation (docs/decisions/security.md). The rules are in `domain::rotation`.
+//!
+//! ```text
+//! slots    the root key in use, and the next one
+//! keeper   fetches and reports the next root key; switches, wraps keys anew, and signs the erasure list
+//! ```
+
+mod convert;
+mod rotation;
+pub(crate) mod service;
+mod slots;
+
+pub use rotation::{FetchRootKey, RotationFollower};
+pub(crate) use rotation::{WantedRoots, has_missed_rotation, has_root_key_source, may_fetch};
+pub use slots::RootSlots;

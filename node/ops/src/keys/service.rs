@@ -1,0 +1,91 @@
+//! The admin service for the calls that carry a recovery key.
+
+use super::convert;
+use crate::keys::RootSlots;
+use plantao_node_base::work::blocking;
+use plantao_node_clinic::grpc::convert::{actor_id, key_id, optional, status};
+use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_raft::transport::peer_identity;
+use plantao_proto::admin::v1;
+use plantao_proto::refusal::coded_status;
+use plantao_proto::rpc;
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+use tonic::{Code, Request, Response, Status};
+
+#[derive(Clone)]
+pub struct KeyServices {
+    requests: Requests,
+    /// The root key slots, or `None` on the off-site node.
+    slots: Option<Arc<RootSlots>>,
+    /// Limits passphrase stretching to one call at a time, because each takes 64 MiB or more.
+    stretching_permit: Arc<Semaphore>,
+}
+
+impl KeyServices {
+    pub fn new(requests: Requests, slots: Option<Arc<RootSlots>>) -> Self {
+        Self { requests, slots, stretching_permit: Arc::new(Semaphore::new(1)) }
+    }
+
+    fn slots(&self) -> Result<Arc<RootSlots>, Error> {
+        self.slots.clone().ok_or(Error::Sealed)
+    }
+}
+
+impl rpc::admin::KeyService for KeyServices {
+    async fn propose_rotation(
+        &self,
+        request: Request<v1::ProposeRotationRequest>,
+    ) -> Result<Response<v1::ProposeRotationResponse>, Status> {
+        let operator = self.requests.operator(&peer_identity(&request)?.identity).map_err(to_status)?;
+        let (message, cost) = (request.get_ref(), self.slots().map_err(to_status)?.cost());
+        let _turn = self.stretching_permit.acquire().await;
+        let proposing = self.requests.propose_rotation(
+            operator,
+            (&message.paper, convert::rotation_cause(message)),
+            convert::units(message),
+            cost,
+        );
+        let (root, recovery_key) = proposing.await.map_err(to_status)?;
+        Ok(Response::new(v1::ProposeRotationResponse {
+            rotation_id: root.as_bytes().to_vec().into(),
+            paper: recovery_key.to_string(),
+        }))
+    }
+
+    async fn check_paper(
+        &self,
+        request: Request<v1::CheckPaperRequest>,
+    ) -> Result<Response<v1::CheckPaperResponse>, Status> {
+        let operator = self.requests.operator(&peer_identity(&request)?.identity).map_err(to_status)?;
+        let (message, slots) = (request.get_ref(), self.slots().map_err(to_status)?);
+        let proposed = optional(&message.rotation_id, |id| key_id("rotation_id", id)).map_err(to_status)?;
+        let person = optional(&message.confirm_person_id, |id| actor_id("confirm_person_id", id)).map_err(to_status)?;
+        let _turn = self.stretching_permit.acquire().await;
+        let root = self.requests.decrypt_with_recovery_key(&message.paper, proposed).await.map_err(to_status)?;
+        if proposed.is_some() {
+            let state = Arc::clone(self.requests.state());
+            let stored = blocking(move || slots.store_next(root, &*state)).await.map_err(|_| to_status(Error::Busy))?;
+            stored.map_err(|error| {
+                Status::internal(format!("the new root key cannot be stored: {error:#}; check the disk"))
+            })?;
+        }
+        self.requests
+            .record_recovery_key_check(operator, proposed)
+            .await
+            .and_then(|noted| noted.confirmed())
+            .map_err(to_status)?;
+        if let Some(person) = person.filter(|_| proposed.is_none()) {
+            self.requests.vouch_for(operator, person).await.and_then(|done| done.confirmed()).map_err(to_status)?;
+        }
+        Ok(Response::new(v1::CheckPaperResponse {}))
+    }
+}
+
+/// Converts an error to a status. A rejection by the rules gets the same form as in the other admin services.
+fn to_status(error: Error) -> Status {
+    match error {
+        Error::Rejected(no, _) => coded_status(Code::FailedPrecondition, &no, no.code(), true),
+        other => status(&other),
+    }
+}

@@ -1,0 +1,221 @@
+//! Converts leadership requests and history between protobuf messages and domain types.
+
+use crate::leadership::Handover;
+use plantao_node_clinic::grpc::convert::upcoming_time;
+use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_rules::cluster::NodeRow;
+use plantao_node_rules::model::limits::REASON_BYTES_MAX;
+use plantao_node_rules::ops::leadership::{
+    LEADER_CHANGES_MAX, LeaderChangeCause, LeaderChangeKind, LeaderChangeRow, LeadershipPolicy, LeadershipPolicyChange,
+    PauseWindow,
+};
+use plantao_node_rules::recovery::RecoveryRow;
+use plantao_node_rules::rows::AuditPosition;
+use plantao_node_rules::{ClusterTime, NodeId, View, rows};
+use plantao_node_store::storage::state::StateStore;
+use plantao_proto::admin::v1;
+use plantao_text::Phrase;
+
+/// Parses an operator's request for a switchover.
+pub(crate) fn handover(request: &v1::TransferLeadershipRequest) -> Result<Handover, Error> {
+    if request.failback && request.to_node_id != 0 {
+        return Err(Error::Invalid { field: "to_node_id", why: Phrase("service-failback-always-goes-to-preferred") });
+    }
+    let node = |id: u64| (id != 0).then_some(NodeId(id));
+    Ok(Handover {
+        to: node(request.to_node_id),
+        expect_leader: node(request.expect_leader_id),
+        cause: if request.failback { LeaderChangeCause::Failback } else { LeaderChangeCause::Switchover },
+        reason: request.reason.clone(),
+    })
+}
+
+/// Lists the changes of leader since `since_ms`, newest first.
+pub(super) fn history(
+    state: &dyn StateStore,
+    nodes: &[(NodeId, NodeRow)],
+    limit: u32,
+    since_ms: i64,
+) -> Result<Vec<v1::LeadershipChange>, Error> {
+    let limit = usize::try_from(limit).unwrap_or(LEADER_CHANGES_MAX).min(LEADER_CHANGES_MAX);
+    let found = rows::leader_changes(state, limit)?;
+    let recent = found.iter().filter(|row| since_ms == 0 || row.at.millis() >= since_ms);
+    Ok(recent.map(|row| change(row, nodes)).collect())
+}
+
+/// Lists the quorum recoveries since `since_ms`, newest first.
+pub(super) fn recoveries(
+    state: &dyn StateStore,
+    nodes: &[(NodeId, NodeRow)],
+    since_ms: i64,
+) -> Result<Vec<v1::QuorumRecovery>, Error> {
+    let kept = rows::cluster(state)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
+    let recent = kept.iter().rev().filter(|row| since_ms == 0 || row.at.millis() >= since_ms);
+    recent.map(|row| recovery(state, nodes, row)).collect()
+}
+
+fn recovery(
+    state: &dyn StateStore,
+    nodes: &[(NodeId, NodeRow)],
+    row: &RecoveryRow,
+) -> Result<v1::QuorumRecovery, Error> {
+    let recorded = &row.recovery;
+    let after = AuditPosition { index: recorded.last_index.saturating_add(1), ordinal: 0 };
+    let last_write = rows::audit_newest(state, Some(after), 1)?;
+    Ok(v1::QuorumRecovery {
+        incarnation: recorded.incarnation,
+        at_ms: row.at.millis(),
+        kept_node_ids: recorded.kept.iter().map(|node| node.0).collect(),
+        kept_names: recorded.kept.iter().map(|node| name(*node, nodes)).collect(),
+        last_term: recorded.last_term,
+        last_index: recorded.last_index,
+        last_write_ms: last_write.first().map(|(_, entry)| entry.at.millis()),
+        dropped_voter_ids: recorded.dropped_voters.iter().map(|node| node.0).collect(),
+    })
+}
+
+fn name(node: NodeId, nodes: &[(NodeId, NodeRow)]) -> String {
+    let known = nodes.iter().find(|(id, _)| *id == node);
+    known.map(|(_, row)| row.description.name.clone()).unwrap_or_default()
+}
+
+fn change(row: &LeaderChangeRow, nodes: &[(NodeId, NodeRow)]) -> v1::LeadershipChange {
+    let name = |node| name(node, nodes);
+    let recorded = &row.report;
+    v1::LeadershipChange {
+        term: recorded.term,
+        at_ms: row.at.millis(),
+        kind: wire_kind(recorded.kind).into(),
+        cause: wire_cause(recorded.cause).into(),
+        reason: row.reason.clone(),
+        from_node_id: recorded.from.map_or(0, |node| node.0),
+        from_name: recorded.from.map(name).unwrap_or_default(),
+        to_node_id: recorded.to.0,
+        to_name: name(recorded.to),
+        detected_ms: recorded.detected_ms,
+        gap_ms: recorded.gap_ms,
+    }
+}
+
+fn wire_kind(kind: LeaderChangeKind) -> v1::LeadKind {
+    match kind {
+        LeaderChangeKind::Planned => v1::LeadKind::Planned,
+        LeaderChangeKind::Automatic => v1::LeadKind::Automatic,
+        LeaderChangeKind::Drill => v1::LeadKind::Drill,
+        LeaderChangeKind::Forced => v1::LeadKind::Forced,
+    }
+}
+
+fn wire_cause(cause: LeaderChangeCause) -> v1::LeadCause {
+    match cause {
+        LeaderChangeCause::Silence => v1::LeadCause::Silence,
+        LeaderChangeCause::Start => v1::LeadCause::Start,
+        LeaderChangeCause::HandedOver => v1::LeadCause::HandedOver,
+        LeaderChangeCause::Switchover => v1::LeadCause::Switchover,
+        LeaderChangeCause::Scheduled => v1::LeadCause::Scheduled,
+        LeaderChangeCause::Failback => v1::LeadCause::Failback,
+        LeaderChangeCause::Preferred => v1::LeadCause::Preferred,
+        LeaderChangeCause::Drain => v1::LeadCause::Drain,
+        LeaderChangeCause::Clock => v1::LeadCause::Clock,
+        LeaderChangeCause::Failover => v1::LeadCause::Failover,
+    }
+}
+
+/// Checks the reason in advance. It enters the log only once this node leads, and a rejection then would come too late.
+pub(super) fn check_reason(reason: &str) -> Result<(), Error> {
+    if reason.len() > REASON_BYTES_MAX || reason.chars().any(char::is_control) {
+        return Err(Error::Invalid { field: "reason", why: Phrase("service-at-most-200-bytes") });
+    }
+    Ok(())
+}
+
+/// Parses an operator's change of the leadership policy.
+pub(super) fn parse_policy_change(
+    change: Option<v1::set_lead_policy_request::Change>,
+    now: ClusterTime,
+) -> Result<LeadershipPolicyChange, Error> {
+    use v1::set_lead_policy_request::Change;
+    let node = |field, id: u64| if id == 0 { Err(missing_field(field)) } else { Ok(NodeId(id)) };
+    let time = |field, ms: i64| if ms == 0 { Err(missing_field(field)) } else { upcoming_time(field, ms, now) };
+    let some = |id: u64| (id != 0).then_some(NodeId(id));
+    Ok(match change.ok_or_else(|| missing_field("change"))? {
+        Change::PreferNodeId(id) => LeadershipPolicyChange::Prefer { node: some(id) },
+        Change::PauseUntilMs(ms) => LeadershipPolicyChange::Pause { until: time("pause_until_ms", ms)? },
+        Change::Resume(_) => LeadershipPolicyChange::Resume,
+        Change::MaintenanceUntilMs(ms) => {
+            LeadershipPolicyChange::StartMaintenance { until: time("maintenance_until_ms", ms)? }
+        }
+        Change::StopMaintenance(_) => LeadershipPolicyChange::StopMaintenance,
+        Change::NodeMaintenance(wanted) => LeadershipPolicyChange::StartNodeMaintenance {
+            node: node("node_maintenance.node_id", wanted.node_id)?,
+            until: time("node_maintenance.until_ms", wanted.until_ms)?,
+        },
+        Change::DrainNodeId(id) => LeadershipPolicyChange::Drain { node: node("drain_node_id", id)? },
+        Change::UndrainNodeId(id) => LeadershipPolicyChange::Undrain { node: node("undrain_node_id", id)? },
+        Change::Schedule(schedule) => LeadershipPolicyChange::Schedule {
+            at: time("schedule.at_ms", schedule.at_ms)?,
+            to: some(schedule.to_node_id),
+        },
+        Change::CancelSchedule(_) => LeadershipPolicyChange::CancelSchedule,
+    })
+}
+
+/// Returns the node that the others must be able to do without before this change is accepted.
+pub(super) fn absent_node(request: &v1::SetLeadPolicyRequest) -> Option<u64> {
+    match &request.change {
+        Some(v1::set_lead_policy_request::Change::NodeMaintenance(wanted)) if !wanted.force => Some(wanted.node_id),
+        _ => None,
+    }
+}
+
+fn missing_field(field: &'static str) -> Error {
+    Error::Invalid { field, why: Phrase("service-missing-or-out-of-range") }
+}
+
+/// The policy in force at `now`, without the parts that have expired.
+pub(crate) fn policy(policy: &LeadershipPolicy, now: ClusterTime, stands_for_election: bool) -> v1::LeadPolicy {
+    let pause = |pause: Option<&PauseWindow>| {
+        pause.filter(|pause| pause.is_active(now)).map(|pause| v1::LeadPause {
+            since_ms: pause.since.millis(),
+            until_ms: pause.until.millis(),
+            reason: pause.reason.clone(),
+        })
+    };
+    v1::LeadPolicy {
+        preferred_node_id: policy.preferred.map_or(0, |node| node.0),
+        pause: pause(policy.pause.as_ref()),
+        maintenance: pause(policy.maintenance.as_ref()),
+        maintained_node_id: policy.maintained_node(now).map_or(0, |node| node.0),
+        node_maintenance: pause(policy.node_maintenance.as_ref().map(|it| &it.window)),
+        schedule: policy.schedule.as_ref().map(|schedule| v1::LeadSchedule {
+            at_ms: schedule.at.millis(),
+            to_node_id: schedule.to.map_or(0, |node| node.0),
+            reason: schedule.reason.clone(),
+            missed: schedule.is_missed(now),
+        }),
+        stands_for_election,
+        drained_node_ids: policy.drained_nodes(now).iter().map(|node| node.0).collect(),
+    }
+}
+
+pub(super) fn stoppages(
+    view: &dyn View,
+    nodes: &[(NodeId, NodeRow)],
+    since_ms: i64,
+) -> Result<Vec<v1::Stoppage>, Error> {
+    let found = plantao_node_rules::ops::notices::stoppages(&rows::outages(
+        view,
+        ClusterTime::saturating_from_millis(since_ms),
+    )?);
+    let wire = found.into_iter().map(|stoppage| v1::Stoppage {
+        start_ms: stoppage.during.start.millis(),
+        end_ms: stoppage.during.end.millis(),
+        node_id: stoppage.node.map_or(0, |node| node.0),
+        node_name: nodes
+            .iter()
+            .find(|(id, _)| Some(*id) == stoppage.node)
+            .map(|(_, row)| row.description.name.clone())
+            .unwrap_or_default(),
+    });
+    Ok(wire.collect())
+}

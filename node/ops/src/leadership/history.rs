@@ -1,0 +1,142 @@
+//! Records each change of leader in the log. The new leader proposes the entry after the first entry of its term is
+//! committed, so no request waits for it.
+
+use plantao_net::identity::Identity;
+use plantao_node_clinic::pipeline::handle::{Requests, propose_as_node};
+use plantao_node_raft::consensus::{Tenure, TenureWatcher};
+use plantao_node_rules::ops::leadership::{LeaderChangeCause, LeaderChangeKind, LeaderChangeReport};
+use plantao_node_rules::{Actor, Command, NodeId, Outcome};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tokio::time::sleep;
+use tracing::{info, warn};
+
+/// The retry delay while no leader accepts the entry.
+const RETRY_AFTER: Duration = Duration::from_millis(500);
+/// The limit on attempts for one term. With the request layer's own timeouts, they last more than half an hour.
+const TRIES_MAX: u32 = 200;
+
+/// The operator and the reason behind a forced election, kept until this node leads. Clones share their state.
+#[derive(Clone, Default)]
+pub struct ForcedElection(Arc<Mutex<Option<(Actor, String)>>>);
+
+impl ForcedElection {
+    /// Attributes the next term in which this node leads to this operator.
+    pub(super) fn set(&self, actor: Actor, reason: &str) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((actor, reason.to_owned()));
+    }
+
+    /// Forgets the operator, because this node was not elected.
+    pub(super) fn clear(&self) {
+        self.take();
+    }
+
+    fn take(&self) -> Option<(Actor, String)> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
+    }
+}
+
+/// Records each term that this node leads, while the node runs. `tenures` must have been subscribed since Raft started.
+pub async fn record_leader_changes(
+    requests: Requests,
+    identity: Identity,
+    forced: ForcedElection,
+    mut tenures: TenureWatcher,
+) {
+    while let Some(tenure) = tenures.next().await {
+        let mut change = leadership(NodeId(requests.consensus().node()), &tenure);
+        if let Some((actor, reason)) = forced.take().filter(|_| !tenure.handed_over) {
+            (change.kind, change.cause) = (LeaderChangeKind::Forced, LeaderChangeCause::Failover);
+            audit_forced_election(&requests, actor, &change, reason).await;
+        }
+        info!(
+            term = change.term,
+            from = change.from.map_or(0, |node| node.0),
+            cause = ?change.cause,
+            detected_ms = change.detected_ms,
+            gap_ms = change.gap_ms,
+            "this node leads"
+        );
+        propose_change(&requests, &identity, change).await;
+    }
+}
+
+/// Records who forced the election in the audit trail. This comes afterwards, because nothing can be written without a leader.
+async fn audit_forced_election(requests: &Requests, actor: Actor, change: &LeaderChangeReport, reason: String) {
+    let command = Command::BeginHandover {
+        to: change.to,
+        term: change.term.saturating_sub(1),
+        cause: LeaderChangeCause::Failover,
+        reason,
+    };
+    match requests.propose_once(actor, command).await.map(|written| written.outcome) {
+        Ok(Outcome::Rejected(rejection)) => {
+            warn!(term = change.term, %rejection, "a failover has no reason in the trail")
+        }
+        Ok(_) => {}
+        Err(error) => warn!(term = change.term, %error, "a failover has no reason in the trail"),
+    }
+}
+
+/// Proposes the change of leader, with retries. The entry describes the past, so a later leader can accept it too.
+async fn propose_change(requests: &Requests, identity: &Identity, change: LeaderChangeReport) {
+    for _ in 0..TRIES_MAX {
+        match propose_as_node(requests, identity, Command::NoteLeadership(change)).await.map(|written| written.outcome)
+        {
+            Ok(Outcome::Rejected(rejection)) => {
+                warn!(term = change.term, %rejection, "the change of leader is not in the history");
+                return;
+            }
+            Ok(_) => return,
+            Err(_) => sleep(RETRY_AFTER).await,
+        }
+    }
+    warn!(term = change.term, "the change of leader is not in the history: no leader took it");
+}
+
+fn leadership(node: NodeId, tenure: &Tenure) -> LeaderChangeReport {
+    let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+    let (kind, cause) = match (tenure.handed_over, tenure.previous_leader) {
+        (true, _) => (LeaderChangeKind::Planned, LeaderChangeCause::HandedOver),
+        (false, Some(_)) => (LeaderChangeKind::Automatic, LeaderChangeCause::Silence),
+        (false, None) => (LeaderChangeKind::Automatic, LeaderChangeCause::Start),
+    };
+    LeaderChangeReport {
+        term: tenure.term,
+        from: tenure.previous_leader.map(NodeId),
+        to: node,
+        kind,
+        cause,
+        detected_ms: tenure.detection_time.map(millis),
+        gap_ms: tenure.write_gap.map(millis),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn kind_and_cause_of_a_leader_change_follow_from_the_previous_leadership() {
+        let tenure = Tenure {
+            term: 7,
+            previous_leader: Some(2),
+            handed_over: false,
+            detection_time: Some(Duration::from_millis(1_600)),
+            write_gap: Some(Duration::from_micros(2_900_900)),
+        };
+        let kinds = [
+            (tenure, (LeaderChangeKind::Automatic, LeaderChangeCause::Silence)),
+            (Tenure { handed_over: true, ..tenure }, (LeaderChangeKind::Planned, LeaderChangeCause::HandedOver)),
+            (Tenure { previous_leader: None, ..tenure }, (LeaderChangeKind::Automatic, LeaderChangeCause::Start)),
+        ];
+        for (tenure, expected) in kinds {
+            let change = leadership(NodeId(1), &tenure);
+            assert_eq!((change.kind, change.cause), expected);
+            assert_eq!(
+                (change.term, change.to, change.detected_ms, change.gap_ms),
+                (7, NodeId(1), Some(1_600), Some(2_900))
+            );
+        }
+    }
+}

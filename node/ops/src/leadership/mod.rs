@@ -1,0 +1,18 @@
+//! The node's part in leadership: it records changes of leader, and carries out or refuses operators' requests to move
+//! it. Raft (`consensus`) alone elects the leader, and `domain::lead` defines what the rows store.
+
+mod convert;
+mod election;
+mod error;
+mod handover;
+mod history;
+mod policy;
+mod policy_driver;
+pub(crate) mod service;
+
+pub use election::{ElectionOutcome, force_election};
+pub use error::Error;
+pub use handover::{Handover, HandoverOutcome, hand_over};
+pub use history::{ForcedElection, record_leader_changes};
+pub use policy::change_policy;
+pub use policy_driver::LeadershipPolicyDriver;

@@ -1,0 +1,124 @@
+//! The admin service for leadership: its history, its policy and forced elections. `lead` decides what is allowed.
+
+use super::convert;
+use crate::health::claims::Claims;
+use crate::leadership;
+use crate::leadership::ForcedElection;
+use crate::members::{Members, MembershipRefusal};
+use plantao_node_base::work;
+use plantao_node_clinic::grpc::convert::status as status_of;
+use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_raft::consensus::TransferError;
+use plantao_node_raft::transport::peer_identity;
+use plantao_proto::admin::v1;
+use plantao_proto::refusal::coded_status;
+use plantao_proto::rpc;
+use tokio::time::Instant;
+use tonic::{Code, Request, Response, Status};
+
+pub(crate) use super::convert::{handover, policy};
+
+/// The number of leader changes in a response, unless the request gives a limit.
+const HISTORY_DEFAULT: u32 = 100;
+/// A forced election times out after this number of maximum election timeouts.
+const ELECTIONS_MAX: u32 = 5;
+
+#[derive(Clone)]
+pub struct LeadershipServices {
+    requests: Requests,
+    forced_election: ForcedElection,
+    members: Members,
+    claims: Claims,
+}
+
+impl LeadershipServices {
+    /// `forced_election` is shared with the task that records changes of leader.
+    pub fn new(requests: Requests, forced_election: ForcedElection, members: Members, claims: Claims) -> Self {
+        Self { requests, forced_election, members, claims }
+    }
+
+    fn check_absence(&self, node: u64) -> Result<(), MembershipRefusal> {
+        let status = self.requests.consensus().status();
+        self.members.check_absence(node, self.claims.unproved_members(&status)?, &self.claims.serving_units(&status)?)
+    }
+}
+
+/// Converts an error to a status with its error code and remedy.
+pub(crate) fn to_status(error: &leadership::Error) -> Status {
+    match error {
+        leadership::Error::Request(error) => status_of(error),
+        error => {
+            // A transfer that timed out may still happen.
+            let is_not_done = !matches!(error, leadership::Error::Transfer(TransferError::TimedOut { .. }));
+            coded_status(Code::FailedPrecondition, error, error.code(), is_not_done)
+        }
+    }
+}
+
+impl rpc::admin::LeadService for LeadershipServices {
+    async fn get_history(
+        &self,
+        request: Request<v1::GetHistoryRequest>,
+    ) -> Result<Response<v1::GetHistoryResponse>, Status> {
+        let request = request.into_inner();
+        let limit = if request.limit == 0 { HISTORY_DEFAULT } else { request.limit };
+        let state = self.requests.state();
+        // Read the applied index before the rows, so that the rows are at least as new as the index.
+        let applied_index = state.meta().applied.map_or(0, |id| id.index);
+        let nodes = self.requests.nodes().map_err(|error| status_of(&error))?;
+        let changes = convert::history(&**state, &nodes, limit, request.since_ms).map_err(|error| status_of(&error))?;
+        let recoveries = convert::recoveries(&**state, &nodes, request.since_ms).map_err(|error| status_of(&error))?;
+        Ok(Response::new(v1::GetHistoryResponse {
+            node_id: self.requests.node().0,
+            applied_index,
+            leader_id: self.requests.consensus().status().leader.unwrap_or(0),
+            changes,
+            recoveries,
+            stoppages: convert::stoppages(&**state, &nodes, request.since_ms).map_err(|error| status_of(&error))?,
+        }))
+    }
+
+    async fn set_lead_policy(
+        &self,
+        request: Request<v1::SetLeadPolicyRequest>,
+    ) -> Result<Response<v1::SetLeadPolicyResponse>, Status> {
+        let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+        let request = request.into_inner();
+        let change = convert::parse_policy_change(request.change, self.requests.clock().now())
+            .map_err(|error| status_of(&error))?;
+        if let Some(node) = convert::absent_node(&request) {
+            self.check_absence(node).map_err(|refusal| crate::members::service::to_status(&refusal))?;
+        }
+        tracing::info!(?change, "an operator changes the leadership policy");
+        let changed = leadership::change_policy(&self.requests, actor, change, request.reason).await;
+        Ok(Response::new(v1::SetLeadPolicyResponse { changed: changed.map_err(|error| to_status(&error))? }))
+    }
+
+    async fn stand_for_election(
+        &self,
+        request: Request<v1::StandForElectionRequest>,
+    ) -> Result<Response<v1::StandForElectionResponse>, Status> {
+        let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+        let request = request.into_inner();
+        let node = self.requests.node().0;
+        if request.node_id != node {
+            return Err(to_status(&leadership::Error::OtherNode { node, wanted: request.node_id }));
+        }
+        convert::check_reason(&request.reason).map_err(|error| status_of(&error))?;
+        let deadline = Instant::now() + self.requests.consensus().timers().election_max() * ELECTIONS_MAX;
+        // The election runs in its own task, so that a disconnecting operator cannot leave it half recorded.
+        let (requests, forced_election) = (self.requests.clone(), self.forced_election.clone());
+        let election = work::spawn(async move {
+            leadership::force_election(&requests, &forced_election, actor, &request.reason, deadline).await
+        });
+        let outcome =
+            election.await.map_err(|_| Status::internal("it was interrupted; check with `plantao status`"))?;
+        let outcome = outcome.map_err(|error| to_status(&error))?;
+        Ok(Response::new(v1::StandForElectionResponse {
+            node_id: node,
+            term: outcome.term,
+            changed: outcome.changed,
+            leader_silent_ms: outcome.leader_silent.map(|silent| u64::try_from(silent.as_millis()).unwrap_or(u64::MAX)),
+        }))
+    }
+}

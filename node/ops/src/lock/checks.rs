@@ -1,0 +1,75 @@
+//! Checks the locks of this server and of the others.
+
+use super::Locks;
+use crate::signals::finding::{Finding, kinds};
+use plantao_messages::lock::LockReason;
+use plantao_net::identity::{Identity, Kind};
+use plantao_node_raft::consensus::RaftStatus;
+use plantao_node_rules::ops::lock::rows::lock;
+use plantao_node_rules::{NodeId, ViewFault, rows};
+
+/// The unlock code should be checked every six months, like the recovery key.
+const UNLOCK_CODE_CHECK_MS: i64 = 183 * 86_400_000;
+
+kinds! {
+    NO_KEEPER(): Fault(Risk) => { code: code::NO_UNLOCK_SERVER, mail: NotSent, task: tasks::LOCK };
+    CARD_UNCHECKED(): Fault(Soon) => { code: code::UNLOCK_CODE_UNCHECKED, mail: Sent, task: tasks::UNLOCK_CODE };
+    LOCK_FAULT(fault): Fault(Today) => { code: code::LOCK_FAULT, claim: Some(Locked), mail: Sent, task: tasks::LOCK };
+    OPENING_REFUSED(name): Fault(Today) => {
+        code: code::OPENING_REFUSED, claim: Some(Saves), scope: Anyone,
+        checksum_of: "thenetworkrefusestoopenthelockedcomputerof{name}", mail: Sent, task: tasks::LOCK_REFUSED,
+    };
+    OPERATORS_LOCKED_IN(): Fault(Risk) => {
+        code: code::OPERATORS_LOCKED_IN, scope: Leader, checksum_of: "everyoperator'saccessisonalockedcomputer",
+        mail: NotSent, task: tasks::LOCK,
+    };
+}
+
+impl Locks {
+    pub(crate) fn check(&self, status: &RaftStatus, found: &mut Vec<Finding>) -> Result<(), ViewFault> {
+        let own = self.0.own_lock.borrow().clone();
+        if own.lacks_unlock_server {
+            found.push(NO_KEEPER.with([]));
+        }
+        if own.unlock_code_checked_ms.is_some_and(|at| self.now_ms() - at > UNLOCK_CODE_CHECK_MS) {
+            found.push(CARD_UNCHECKED.with([]));
+        }
+        if let Some(fault) = own.fault {
+            found.push(LOCK_FAULT.with([&fault]));
+        }
+        self.check_other_locks(status, found)
+    }
+
+    fn check_other_locks(&self, status: &RaftStatus, found: &mut Vec<Finding>) -> Result<(), ViewFault> {
+        let mut stored_operators = Vec::new();
+        for member in &status.members {
+            let (unit, name) = (NodeId(member.id), &member.member.name);
+            let Some(row) = lock(self.view(), unit)? else { continue };
+            let orders = self.orders_of(unit)?;
+            let refusal =
+                self.0.state_file.with_state(|book| book.ledgers.get(&unit)?.refusal.as_deref().map(LockReason::named));
+            let is_refused = refusal.is_some_and(|why| {
+                why == LockReason::SilentTooLong || (why == LockReason::OtherRouter && orders.has_moved())
+            });
+            if is_refused || (orders.order.blocks && (status.is_leader() || status.leader.is_none())) {
+                found.push(OPENING_REFUSED.with([name]).about(member.id, name));
+            }
+            stored_operators.extend(row.lock.operators);
+        }
+        if status.is_leader()
+            && !stored_operators.is_empty()
+            && !self.has_operator_outside_key_store(&stored_operators)?
+        {
+            found.push(OPERATORS_LOCKED_IN.with([]));
+        }
+        Ok(())
+    }
+
+    fn has_operator_outside_key_store(&self, stored_operators: &[String]) -> Result<bool, ViewFault> {
+        let valid = rows::certificates(self.view())?.into_iter().filter(|row| row.revoked_at.is_none());
+        Ok(valid.map(|row| row.certificate).any(|one| {
+            let is_operator = one.identity.parse().is_ok_and(|who: Identity| who.kind() == Some(Kind::Operator));
+            is_operator && one.not_after.millis() > self.now_ms() && !stored_operators.contains(&one.identity)
+        }))
+    }
+}

@@ -1,0 +1,134 @@
+//! The client and server sides of the calls between units and unlock servers.
+
+use super::Locks;
+use super::UnlockServerAddress;
+use super::ledger::{Deposit, UnlockCall, UnlockOrders};
+use super::orders::Ledgers;
+use anyhow::Context as _;
+use plantao_messages::lock::LockReason;
+use plantao_net::transport::ClientTls;
+use plantao_node_raft::peer::CallerNode;
+use plantao_node_raft::transport::{Lane, peer_identity};
+use plantao_node_rules::NodeId;
+use plantao_proto::peer::v1;
+use plantao_proto::rpc;
+use std::collections::BTreeMap;
+use tonic::transport::Channel;
+use tonic::{Request, Response, Status};
+
+const FAREWELL_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(4);
+
+impl Locks {
+    /// The request size limit, which fits the orders about a thousand servers.
+    pub const REQUEST_BYTES_MAX: usize = 64 << 10;
+
+    pub(super) fn channel(&self, node: NodeId) -> anyhow::Result<Channel> {
+        let member = self.requests().consensus().member(node.0).context("that node is not a member")?;
+        Ok(self.0.parts.channels.channel(node.0, &member.peer_address, Lane::Forward)?)
+    }
+
+    pub(super) async fn send_orders(
+        &self,
+        channel: Channel,
+        to: NodeId,
+        orders: &BTreeMap<NodeId, UnlockOrders>,
+    ) -> anyhow::Result<Ledgers> {
+        let request = v1::ShareLedgersRequest {
+            header: Some(self.0.parts.local_identity.header(to.0)),
+            orders: minicbor::to_vec(orders)?.into(),
+        };
+        Ok(minicbor::decode(&rpc::call(channel, Request::new(request)).await?.ledgers)?)
+    }
+
+    /// Asks `member` whether this node was removed. Also returns the member's incarnation. Fails if it belongs to another
+    /// cluster.
+    pub(super) async fn ask_if_removed(
+        &self,
+        member: &UnlockServerAddress,
+        tls: &ClientTls,
+        has_locked: bool,
+    ) -> anyhow::Result<(bool, u32)> {
+        let calling = rpc::call(member.channel(tls)?, Request::new(v1::FarewellRequest { has_closed: has_locked }));
+        let (answer, local_identity) =
+            (tokio::time::timeout(FAREWELL_TIME_MAX, calling).await??, &self.0.parts.local_identity);
+        anyhow::ensure!(answer.cluster_id == local_identity.cluster.as_bytes()[..]);
+        Ok((answer.removed_node_id == local_identity.node, answer.incarnation))
+    }
+
+    pub(super) async fn send_deposit(&self, to: NodeId, deposit: &Deposit) -> anyhow::Result<()> {
+        let request = v1::DepositRequest {
+            header: Some(self.0.parts.local_identity.header(to.0)),
+            report: minicbor::to_vec(deposit)?.into(),
+        };
+        rpc::call(self.channel(to)?, Request::new(request)).await?;
+        Ok(())
+    }
+}
+
+fn internal_error(error: anyhow::Error) -> Status {
+    Status::unavailable(error.to_string())
+}
+
+fn malformed_error<E>(_: E) -> Status {
+    Status::invalid_argument("the message cannot be decoded")
+}
+
+impl rpc::peer::KeeperService for Locks {
+    async fn farewell(&self, request: Request<v1::FarewellRequest>) -> Result<Response<v1::FarewellResponse>, Status> {
+        let (key, local_identity) = (peer_identity(&request)?.leaf.key.as_bytes(), &self.0.parts.local_identity);
+        if !self.farewell_keys().unwrap_or_default().iter().any(|(_, posted)| posted == key) {
+            return Err(Status::permission_denied("this node holds no unlock secret for that key"));
+        }
+        let removed = self
+            .answer_removal_query(key, request.get_ref().has_closed)
+            .await
+            .map_err(|error| internal_error(error.into()))?;
+        let (removed_node_id, cluster_id) =
+            (removed.map_or(0, |node| node.0), local_identity.cluster.as_bytes().to_vec().into());
+        Ok(Response::new(v1::FarewellResponse { removed_node_id, cluster_id, incarnation: local_identity.incarnation }))
+    }
+
+    async fn unlock(&self, request: Request<v1::UnlockRequest>) -> Result<Response<v1::UnlockResponse>, Status> {
+        let peer = peer_identity(&request)?;
+        let (kept, address) =
+            (self.deposit_of(peer.leaf.key.as_bytes()), peer.remote_addr.ip().to_canonical().to_string());
+        let (unit, deposit) =
+            kept.ok_or_else(|| Status::permission_denied("this node holds no unlock secret for that key"))?;
+        let v1::UnlockRequest { routers, attempt, is_probe } = request.into_inner();
+        let answer = if is_probe {
+            deposit.secret.map(|_| Vec::new()).ok_or(LockReason::UnlockCodeOnly)
+        } else {
+            // Rate limit: a thief must not be able to make this node call its peers and sync its disk continuously.
+            if !self.allow_request(unit) {
+                return Err(Status::resource_exhausted("that server has just asked to be unlocked"));
+            }
+            self.answer(unit, &deposit, &UnlockCall { routers, attempt, address })
+                .await
+                .map_err(internal_error)?
+                .map(Vec::from)
+        };
+        let refusal = answer.as_ref().err().map(|closure| closure.word().to_owned()).unwrap_or_default();
+        Ok(Response::new(v1::UnlockResponse { secret: answer.unwrap_or_default().into(), refusal }))
+    }
+
+    async fn deposit(&self, request: Request<v1::DepositRequest>) -> Result<Response<v1::DepositResponse>, Status> {
+        let unit =
+            self.0.parts.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        let address = peer_identity(&request)?.remote_addr.ip().to_canonical().to_string();
+        let deposit = minicbor::decode(&request.get_ref().report).map_err(malformed_error)?;
+        self.store_deposit(NodeId(unit), deposit, &address).await.map_err(internal_error)?;
+        Ok(Response::new(v1::DepositResponse {}))
+    }
+
+    async fn share_ledgers(
+        &self,
+        request: Request<v1::ShareLedgersRequest>,
+    ) -> Result<Response<v1::ShareLedgersResponse>, Status> {
+        self.0.parts.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        let orders = minicbor::decode(&request.get_ref().orders).map_err(malformed_error)?;
+        let ledgers = self.accept_orders(&orders).await.map_err(internal_error)?;
+        Ok(Response::new(v1::ShareLedgersResponse {
+            ledgers: minicbor::to_vec(ledgers).map_err(|error| internal_error(error.into()))?.into(),
+        }))
+    }
+}

@@ -1,0 +1,257 @@
+//! An unlocked unit chooses its unlock servers, and deposits its secrets with them. A node becomes an unlock server in these
+//! steps:
+//!
+//! ```text
+//! it is reachable ─► the row names it ─► the key store has its slot ─► it has the secret ─► a test unlock request reaches it
+//! ```
+
+use super::ledger::Deposit;
+use super::{Locks, Secret, UnlockClient, UnlockServerAddress};
+use futures_util::future::join_all;
+use plantao_messages::lock::LockReason;
+use plantao_net::pki::locked_tls;
+use plantao_net::system::key_store::{KeyFolder, UnlockRequest};
+use plantao_node_base::work::{blocking, may_block};
+use plantao_node_clinic::board::PostedFact;
+use plantao_node_clinic::pipeline::handle::propose_as_node;
+use plantao_node_rules::command::Tag;
+use plantao_node_rules::ops::lock::rows::lock;
+use plantao_node_rules::ops::lock::{LockReport, NoteLock};
+use plantao_node_rules::{Command, NodeId, rows};
+use plantao_text::Text;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
+use tracing::debug;
+
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// Deposits repeat at this interval, because the unlock servers measure a unit's silence from its last deposit.
+const DEPOSIT_EVERY: Duration = Duration::from_secs(60);
+/// The longest pause between probes, and between calls to a candidate unlock server. Each needs its own connection.
+const CALL_EVERY_MAX: Duration = Duration::from_secs(3_600);
+const CALL_TIME_MAX: Duration = Duration::from_secs(5);
+/// A second unlock server covers for the first. Each further one is another node that an order to block must reach.
+const UNLOCK_SERVERS_WANTED: usize = 2;
+/// A unit gets extra unlock servers if an off-site node joins later, or if none of the current ones responds.
+const UNLOCK_SERVERS_MAX: usize = 4;
+
+/// The state of the unlocked key store, as `plantaod unlock` reports it to the node.
+#[derive(Serialize, Deserialize)]
+pub struct KeyStoreState {
+    /// The seed of the key with which the locked server calls unlock servers.
+    pub seed: [u8; 32],
+    #[serde(rename = "keepers")]
+    pub unlock_servers: Vec<(UnlockServerAddress, Secret)>,
+    pub routers: Vec<String>,
+    /// One of the routers is portable, so a thief could take it along.
+    #[serde(default)]
+    pub has_portable_router: bool,
+    /// A random value that changes each time the key store is unlocked.
+    #[serde(rename = "opening")]
+    pub unlock_id: u64,
+    #[serde(rename = "card_openings")]
+    pub unlock_code_uses: u64,
+    #[serde(rename = "card_checked_ms")]
+    pub unlock_code_checked_ms: i64,
+    pub may_hold_old_keys: bool,
+    /// The identities of the operators whose keys the key store holds.
+    pub operators: Vec<String>,
+    /// A sentence that says why the lock does not protect the server as promised.
+    pub fault: Option<String>,
+}
+
+/// The facts about this server's own lock from which `status` builds warnings.
+#[derive(Clone, Default)]
+pub(super) struct OwnLockStatus {
+    pub(super) lacks_unlock_server: bool,
+    pub(super) unlock_code_checked_ms: Option<i64>,
+    pub(super) fault: Option<Text>,
+}
+
+#[derive(Default)]
+struct DepositTracker {
+    /// The unlock servers that hold a working deposit.
+    confirmed: BTreeMap<u64, ConfirmedDeposit>,
+    /// For each unreachable member: when to retry, and the last retry delay.
+    unreachable: BTreeMap<(u64, String), (Instant, Duration)>,
+}
+
+struct ConfirmedDeposit {
+    target: (UnlockServerAddress, Deposit),
+    deposited: Instant,
+    probed: Instant,
+}
+
+impl Locks {
+    /// Maintains this server's own lock. Every unit runs this, because the row must also show when a lock was removed.
+    pub async fn maintain_own_lock(self) {
+        let mut tracker = DepositTracker::default();
+        loop {
+            if let Err(error) = self.maintain_once(&mut tracker).await {
+                debug!(error = format!("{error:#}"), "this server's unlock servers get their secrets later");
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    async fn maintain_once(&self, tracker: &mut DepositTracker) -> anyhow::Result<()> {
+        let Some(folder) = may_block(|| self.key_folder()) else {
+            self.0.own_lock.send_replace(OwnLockStatus::default());
+            return self.record_own_lock(None).await;
+        };
+        let (mut state, tls) = (self.query_key_store(&folder, None).await?, &self.0.parts.tls);
+        let cluster = tls.identity().cluster().to_string();
+        let client =
+            UnlockClient(may_block(|| locked_tls(&state.seed, &cluster, &self.0.parts.roots, tls.floor().clone()))?);
+        let key = *client.0.credentials().leaf().key.as_bytes();
+        // With `open_within` at 0, remove the slots at once, because an offline unlock server would not learn of the setting.
+        let is_code_only = self.0.parts.settings.open_within_ms() == Some(0);
+        if is_code_only && !state.unlock_servers.is_empty() {
+            state = self.query_key_store(&folder, Some("[]".to_owned())).await?;
+        }
+        let held = Vec::from_iter(state.unlock_servers.iter().map(|(unlock_server, _)| unlock_server.clone()));
+        self.deposit_with_all(&client, &state, tracker).await;
+        if self.is_current() {
+            let chosen = if is_code_only { Vec::new() } else { self.choose_unlock_servers(&held, tracker).await? };
+            let (unlock_servers, operators) =
+                (chosen.iter().map(|unlock_server| NodeId(unlock_server.node)).collect(), state.operators.clone());
+            self.record_own_lock(Some(LockReport {
+                key: Tag(key),
+                may_hold_old_keys: state.may_hold_old_keys,
+                unlock_servers,
+                operators,
+            }))
+            .await?;
+            let portable = if state.has_portable_router { "yes" } else { "" };
+            PostedFact::PortableRouter(self.requests().node())
+                .post(portable.to_owned(), self.requests(), &self.identity())
+                .await?;
+            if chosen != held {
+                state = self.query_key_store(&folder, Some(serde_json::to_string(&chosen)?)).await?;
+                self.deposit_with_all(&client, &state, tracker).await;
+            }
+        }
+        Ok(())
+    }
+
+    async fn query_key_store(
+        &self,
+        folder: &KeyFolder,
+        unlock_servers: Option<String>,
+    ) -> std::io::Result<KeyStoreState> {
+        let folder = folder.clone();
+        let state =
+            blocking(move || folder.call::<KeyStoreState>(&UnlockRequest::UnlockServers(unlock_servers))).await?;
+        self.0.own_lock.send_modify(|own| match &state {
+            Ok(state) => {
+                (own.fault, own.unlock_code_checked_ms) =
+                    (state.fault.clone().map(Text::Literal), Some(state.unlock_code_checked_ms))
+            }
+            Err(error) => own.fault = Some(Text::of(error)),
+        });
+        state
+    }
+
+    async fn record_own_lock(&self, own: Option<LockReport>) -> anyhow::Result<()> {
+        if lock(self.view(), self.requests().node())?.map(|row| row.lock) != own {
+            propose_as_node(self.requests(), &self.0.parts.tls.identity(), Command::NoteLock(NoteLock(own)))
+                .await?
+                .confirmed()?;
+        }
+        Ok(())
+    }
+
+    /// An unlock server is kept for as long as it is a member. Off-site nodes come first, because they are never locked
+    /// themselves.
+    async fn choose_unlock_servers(
+        &self,
+        held: &[UnlockServerAddress],
+        tracker: &mut DepositTracker,
+    ) -> anyhow::Result<Vec<UnlockServerAddress>> {
+        let site = |node| rows::node(self.view(), NodeId(node)).ok().flatten().map(|row| row.description.site);
+        let status = self.requests().consensus().status();
+        let (mut chosen, mut others) = (Vec::new(), Vec::new());
+        for one in status.members.into_iter().filter(|one| site(one.id) != site(status.node)) {
+            let list =
+                if held.iter().any(|unlock_server| unlock_server.node == one.id) { &mut chosen } else { &mut others };
+            list.push((
+                one.member.keyed,
+                UnlockServerAddress { node: one.id, name: one.member.name, address: one.member.peer_address },
+            ));
+        }
+        others.sort_by_key(|(is_unit, _)| *is_unit);
+        let is_wanted = |is_unit: bool| {
+            let is_first_off_site = !is_unit && chosen.iter().all(|(is_unit, _)| *is_unit);
+            chosen.len() < UNLOCK_SERVERS_MAX
+                && (chosen.len() < UNLOCK_SERVERS_WANTED || is_first_off_site || tracker.confirmed.is_empty())
+        };
+        let id = |unlock_server: &UnlockServerAddress| (unlock_server.node, unlock_server.address.clone());
+        let is_due = |unlock_server: &UnlockServerAddress| {
+            tracker.unreachable.get(&id(unlock_server)).is_none_or(|(at, _)| *at <= Instant::now())
+        };
+        if let Some((is_unit, unlock_server)) =
+            others.into_iter().find(|(is_unit, unlock_server)| is_wanted(*is_unit) && is_due(unlock_server))
+        {
+            let (channel, nothing) = (unlock_server.channel(&self.0.parts.tls.client())?, BTreeMap::new());
+            if let Ok(Ok(_)) =
+                timeout(CALL_TIME_MAX, self.send_orders(channel, NodeId(unlock_server.node), &nothing)).await
+            {
+                chosen.push((is_unit, unlock_server));
+            } else {
+                let pause = tracker.unreachable.get(&id(&unlock_server)).map_or(POLL_INTERVAL, |(_, pause)| *pause * 2);
+                let pause = pause.min(if is_unit { CALL_EVERY_MAX } else { DEPOSIT_EVERY });
+                tracker.unreachable.insert(id(&unlock_server), (Instant::now() + pause, pause));
+            }
+        }
+        chosen.sort_by_key(|(is_unit, unlock_server)| (*is_unit, unlock_server.node));
+        Ok(chosen.into_iter().map(|(_, unlock_server)| unlock_server).collect())
+    }
+
+    async fn deposit_with_all(&self, client: &UnlockClient, state: &KeyStoreState, tracker: &mut DepositTracker) {
+        let open_within_ms = self.0.parts.settings.open_within_ms();
+        let mut supplying = Vec::new();
+        for (unlock_server, secret) in &state.unlock_servers {
+            let deposit = Deposit {
+                key: *client.0.credentials().leaf().key.as_bytes(),
+                secret: Some(*secret),
+                routers: state.routers.clone(),
+                open_within_ms,
+                unlock_id: state.unlock_id,
+                unlock_code_uses: state.unlock_code_uses,
+            };
+            supplying.push(self.deposit_and_probe(
+                client,
+                (unlock_server.clone(), deposit),
+                tracker.confirmed.remove(&unlock_server.node),
+            ));
+        }
+        tracker.confirmed =
+            join_all(supplying).await.into_iter().flatten().map(|one| (one.target.0.node, one)).collect();
+        self.0
+            .own_lock
+            .send_modify(|own| own.lacks_unlock_server = tracker.confirmed.is_empty() && open_within_ms != Some(0));
+    }
+
+    /// Deposits the secret with one unlock server and probes it. Returns `None` if that server could not unlock the key store
+    /// now.
+    async fn deposit_and_probe(
+        &self,
+        client: &UnlockClient,
+        target: (UnlockServerAddress, Deposit),
+        last: Option<ConfirmedDeposit>,
+    ) -> Option<ConfirmedDeposit> {
+        let ((unlock_server, deposit), last) = (&target, last.filter(|last| last.target == target));
+        let is_heard = self.requests().consensus().reachability().silent_for(unlock_server.node).is_none();
+        if is_heard && last.as_ref().is_some_and(|last| last.deposited.elapsed() < DEPOSIT_EVERY) {
+            return last;
+        }
+        timeout(CALL_TIME_MAX, self.send_deposit(NodeId(unlock_server.node), deposit)).await.ok()?.ok()?;
+        let probed = match last.filter(|last| last.probed.elapsed() < CALL_EVERY_MAX) {
+            Some(last) => last.probed,
+            None if client.probe(unlock_server).await == Err(LockReason::NoAnswer) => return None,
+            None => Instant::now(),
+        };
+        Some(ConfirmedDeposit { target, deposited: Instant::now(), probed })
+    }
+}

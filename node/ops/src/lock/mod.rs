@@ -1,0 +1,147 @@
+//! A running node's part in locking and unlocking servers (docs/decisions/security.md). `plantaod unlock` owns the key store
+//! itself.
+//!
+//! ```text
+//! own      an unlocked unit ── Deposit: secret, routers ──► keeper   decides by the rules of `ledger`, and records it in `state_file`
+//! asking   a locked server  ── Unlock ────────────────────►    ▲
+//! orders   a person's node  ── ShareLedgers: blocks, notes ────┘
+//! ```
+
+pub(crate) mod checks;
+mod convert;
+mod deposits;
+mod ledger;
+mod ledger_file;
+mod orders;
+mod removal;
+mod service;
+mod settings;
+mod unlock_client;
+mod unlock_server;
+
+pub use deposits::KeyStoreState;
+pub(crate) use ledger::{TheftVerdict, UnlockEventKind};
+pub(crate) use orders::LockSummary;
+pub use removal::RemovalShutdown;
+pub(crate) use removal::locked_at;
+pub use settings::LockSettings;
+pub use unlock_client::{UnlockClient, UnlockServerAddress};
+
+use crate::signals::outages::Outages;
+use crate::signals::web_apps::WebApps;
+use plantao_net::identity::Identity;
+use plantao_net::system::key_store::KeyFolder;
+use plantao_net::time::unix_ms;
+use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_raft::consensus::LocalIdentity;
+use plantao_node_raft::peer::PeerAuthorizer;
+use plantao_node_raft::transport::{PeerChannels, TlsReloader, system_time};
+use plantao_node_rules::ops::lock;
+use plantao_node_rules::ops::notices::Notice;
+use plantao_node_rules::{NodeId, View, ViewFault, rows};
+use plantao_node_store::chunks::bandwidth::zone::Zone;
+use plantao_node_store::crypto::StorageCipher;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::{Arc, Mutex};
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+/// The secret that decrypts one unlock server's slot in a key store.
+pub type Secret = [u8; 32];
+
+pub struct LockParts {
+    pub requests: Requests,
+    pub outages: Outages,
+    pub local_identity: LocalIdentity,
+    pub authorizer: PeerAuthorizer,
+    pub web_apps: WebApps,
+    pub channels: PeerChannels,
+    pub tls: Arc<TlsReloader>,
+    pub roots: PathBuf,
+    pub tls_key: PathBuf,
+    pub settings: LockSettings,
+    pub zone: Zone,
+    /// The key files that may be in this server's own key store, if it has one.
+    pub key_files: Vec<PathBuf>,
+}
+
+/// This node's part in locking, both for its own server and as an unlock server for others. Cheap to clone.
+#[derive(Clone)]
+pub struct Locks(Arc<Shared>);
+
+pub struct Shared {
+    parts: LockParts,
+    state_file: ledger_file::LockStateFile,
+    /// The time of each locked server's last unlock request, for rate limiting.
+    last_request_at: Mutex<BTreeMap<NodeId, Instant>>,
+    own_lock: watch::Sender<deposits::OwnLockStatus>,
+    has_left: AtomicBool,
+    /// The generation of the credentials whose farewell key is posted.
+    posted_key_generation: AtomicU64,
+}
+
+impl Locks {
+    /// Loads from `file` the secrets and ledgers that this node holds for other units. Blocks the thread.
+    pub fn open(parts: LockParts, file: PathBuf, seal: Arc<StorageCipher>) -> Self {
+        let state_file = ledger_file::LockStateFile::load(file, seal);
+        state_file.with_state(|state_file| {
+            state_file.deposits.values().for_each(|one| parts.tls.server().admissions().pin_locked(one.key))
+        });
+        Self(Arc::new(Shared {
+            parts,
+            state_file,
+            last_request_at: Mutex::default(),
+            own_lock: watch::Sender::default(),
+            has_left: false.into(),
+            posted_key_generation: u64::MAX.into(),
+        }))
+    }
+
+    pub(crate) fn requests(&self) -> &Requests {
+        &self.0.parts.requests
+    }
+
+    /// Returns this unlock server's e-mails that have not reached all recipients yet.
+    pub(crate) fn unsent(&self) -> Vec<Notice> {
+        self.0.state_file.with_state(|state_file| state_file.unsent.clone())
+    }
+
+    pub(crate) async fn mark_sent(&self, id: &str) {
+        // A write error can be ignored here, because other tasks report a failing disk.
+        let _ = self.0.state_file.change(|state_file| state_file.unsent.retain(|notice| notice.id != id)).await;
+    }
+
+    /// Whether the server of `node` may still hold old keys. Returns `None` if that server has no lock.
+    pub(crate) fn may_hold_old_keys(&self, node: u64) -> Result<Option<bool>, ViewFault> {
+        Ok(lock::rows::lock(self.view(), NodeId(node))?.map(|row| row.lock.may_hold_old_keys))
+    }
+
+    pub(crate) fn identity(&self) -> Identity {
+        self.0.parts.tls.identity()
+    }
+
+    /// Returns the name of `node`, even if it was removed.
+    pub(crate) fn name_of(&self, node: NodeId) -> String {
+        rows::node(self.view(), node).ok().flatten().map_or_else(|| node.to_string(), |row| row.description.name)
+    }
+
+    fn view(&self) -> &dyn View {
+        &**self.requests().state()
+    }
+
+    fn key_folder(&self) -> Option<KeyFolder> {
+        self.0.parts.key_files.iter().find_map(|file| KeyFolder::of(file))
+    }
+
+    /// Whether a majority confirms that the rows are current.
+    fn is_current(&self) -> bool {
+        self.0.parts.outages.condition().is_confirmed
+    }
+
+    /// Returns the clock's time, but never a time before the last one that a majority agreed on.
+    fn now_ms(&self) -> i64 {
+        unix_ms(self.0.parts.tls.floor().raise(system_time(self.requests().clock().now())))
+    }
+}

@@ -1,0 +1,188 @@
+//! Delivers a person's block or allow order to the unlock servers, and collects their ledgers. Neither needs a majority.
+
+use super::Locks;
+use super::ledger::{TheftVerdict, UnlockEvent, UnlockLedger, UnlockOrders, may_be_unlocked_by_thief};
+use futures_util::future::join_all;
+use plantao_node_clinic::pipeline::handle::{Error, node_actor};
+use plantao_node_rules::ops::lock::OrderLock;
+use plantao_node_rules::ops::lock::rows::lock;
+use plantao_node_rules::{Actor, Command, NodeId, ViewFault};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// Timeout of each step that may meet a silent node, a hanging disk or a lost majority. A person waits for two such steps.
+const STEP_TIME_MAX: Duration = Duration::from_millis(2_500);
+
+/// Ledgers, keyed by the node id of the locked unit.
+pub(super) type Ledgers = BTreeMap<NodeId, UnlockLedger>;
+/// Each responding node's ledgers, keyed by its node id.
+type LedgersByNode = BTreeMap<NodeId, Ledgers>;
+
+/// A summary of what the unlock servers report about one locked unit.
+pub(crate) struct LockSummary {
+    pub(crate) orders: UnlockOrders,
+    pub(crate) is_running: bool,
+    pub(crate) has_router: bool,
+    /// No unlock server holds a secret, so only the unlock code works.
+    pub(crate) is_code_only: bool,
+    /// The unit's unlock servers, each with whether it responded.
+    pub(crate) unlock_servers: Vec<(NodeId, bool)>,
+    pub(crate) verdict: TheftVerdict,
+    pub(crate) last_unlocked_ms: i64,
+    /// The events, newest first.
+    pub(crate) events: Vec<UnlockEvent>,
+}
+
+impl Locks {
+    pub(crate) async fn summarize_locks(
+        &self,
+        units: &[NodeId],
+        stolen_ms: Option<i64>,
+    ) -> Result<BTreeMap<NodeId, LockSummary>, ViewFault> {
+        // Ask all members, because a thief who has unlocked a unit can remove its unlock servers from the row.
+        let members = self.requests().consensus().status().members;
+        let nodes = members.iter().map(|member| NodeId(member.id)).filter(|_| !units.is_empty()).collect();
+        let answers = self.exchange_orders(units, nodes).await?;
+        units.iter().map(|unit| Ok((*unit, self.summarize_unit(*unit, &answers, stolen_ms)?))).collect()
+    }
+
+    fn summarize_unit(
+        &self,
+        unit: NodeId,
+        answers: &LedgersByNode,
+        stolen_ms: Option<i64>,
+    ) -> Result<LockSummary, ViewFault> {
+        let notes = |unlock_server: &NodeId| {
+            answers.get(unlock_server)?.get(&unit).filter(|ledger| ledger.last_deposit_ms.is_some())
+        };
+        let unlock_servers = self.unlock_servers_of(unit)?;
+        let ledgers = Vec::from_iter(answers.keys().filter(|node| **node != unit).filter_map(notes));
+        let mut events = Vec::from_iter(ledgers.iter().flat_map(|ledger| ledger.events.iter().cloned()));
+        events.sort_by_key(|event| Reverse(event.at_ms));
+        let last_unlocked_ms = ledgers.iter().filter_map(|ledger| ledger.last_deposit_ms).max().unwrap_or(0);
+        let verdict = match unlock_servers.iter().filter_map(notes).count() {
+            _ if may_be_unlocked_by_thief(&events, last_unlocked_ms, stolen_ms) => TheftVerdict::Unlocked,
+            answered if answered < unlock_servers.len() => TheftVerdict::Unknown,
+            _ => TheftVerdict::NotUnlocked,
+        };
+        Ok(LockSummary {
+            orders: self.orders_of(unit)?,
+            is_running: answers.contains_key(&unit),
+            has_router: ledgers.iter().any(|ledger| ledger.has_router),
+            unlock_servers: unlock_servers
+                .iter()
+                .map(|unlock_server| (*unlock_server, notes(unlock_server).is_some()))
+                .collect(),
+            is_code_only: unlock_servers
+                .iter()
+                .all(|unlock_server| notes(unlock_server).is_some_and(|ledger| ledger.is_code_only)),
+            verdict,
+            last_unlocked_ms,
+            events,
+        })
+    }
+
+    /// Blocks or allows the unlocking of `unit`. Returns the unlock servers' state afterwards, and whether the order is in the
+    /// log.
+    pub(crate) async fn order(
+        &self,
+        actor: Actor,
+        unit: NodeId,
+        blocks: bool,
+    ) -> Result<(Option<LockSummary>, bool), ViewFault> {
+        // Collect the unlock servers' orders first, because the new order must supersede any that only they have.
+        let answers = self.exchange_orders(&[unit], self.unlock_servers_of(unit)?.into_iter().collect()).await?;
+        // Use the latest known clock. If this node's is behind, an unlock server would treat the one-hour allowance as expired.
+        let clocks = answers
+            .values()
+            .filter_map(|all| all.get(&unit))
+            .filter_map(|one| one.last_deposit_ms?.checked_add(one.silence_ms));
+        let orders = self.orders_of(unit)?.next(blocks, clocks.fold(self.now_ms(), i64::max));
+        self.merge([(unit, orders)]);
+        let units = [unit];
+        let (is_logged, surveys) =
+            tokio::join!(self.propose_order(actor, unit, orders), self.summarize_locks(&units, None));
+        Ok((surveys?.remove(&unit), is_logged))
+    }
+
+    /// Retries the orders that are not in the log yet.
+    pub(super) async fn retry_unlogged_orders(&self) -> Result<(), Error> {
+        for unit in self.0.state_file.with_state(|book| Vec::from_iter(book.ledgers.keys().copied())) {
+            let orders = self.orders_of(unit)?;
+            if lock(self.view(), unit)?.is_some_and(|row| row.order < orders.order) {
+                self.exchange_orders(&[unit], self.unlock_servers_of(unit)?.into_iter().collect()).await?;
+                self.propose_order(node_actor(&self.0.parts.tls.identity()), unit, orders).await;
+            }
+        }
+        Ok(())
+    }
+
+    async fn propose_order(&self, actor: Actor, node: NodeId, UnlockOrders { order, .. }: UnlockOrders) -> bool {
+        let proposing =
+            self.requests().propose_once(actor, Command::OrderLock(OrderLock { node, order, by: actor.role }));
+        timeout(STEP_TIME_MAX, proposing)
+            .await
+            .is_ok_and(|written| written.and_then(|written| written.confirmed()).is_ok())
+    }
+
+    /// Exchanges the orders about `units` with `nodes`. Every node that responds, including this one, has synced the orders to
+    /// disk.
+    pub(super) async fn exchange_orders(
+        &self,
+        units: &[NodeId],
+        mut nodes: BTreeSet<NodeId>,
+    ) -> Result<LedgersByNode, ViewFault> {
+        let own = self.requests().node();
+        nodes.extend(units.first().map(|_| own));
+        let orders = &units.iter().map(|unit| Ok((*unit, self.orders_of(*unit)?))).collect::<Result<_, ViewFault>>()?;
+        let ask = |node| async move {
+            let asking = async {
+                if node == own {
+                    self.accept_orders(orders).await
+                } else {
+                    self.send_orders(self.channel(node)?, node, orders).await
+                }
+            };
+            Some((node, timeout(STEP_TIME_MAX, asking).await.ok()?.ok()?))
+        };
+        let answers = LedgersByNode::from_iter(join_all(nodes.into_iter().map(ask)).await.into_iter().flatten());
+        let told = answers.values().flatten().filter(|(unit, _)| units.contains(unit));
+        self.merge(told.map(|(unit, ledger)| (*unit, ledger.orders)));
+        Ok(answers)
+    }
+
+    pub(super) async fn accept_orders(&self, orders: &BTreeMap<NodeId, UnlockOrders>) -> anyhow::Result<Ledgers> {
+        // An unlock server only wants to know whether this unit runs. Skip the disk, so that a hanging disk cannot hide that.
+        if orders.keys().all(|unit| *unit == self.requests().node()) {
+            return Ok(Ledgers::new());
+        }
+        orders.keys().try_for_each(|unit| self.orders_of(*unit).map(drop))?;
+        self.merge(orders.clone());
+        let mut ledgers = self.0.state_file.change(|book| book.ledgers.clone()).await?;
+        ledgers.retain(|unit, _| orders.contains_key(unit));
+        Ok(ledgers)
+    }
+
+    /// Returns the orders about `unit`, merged from this node's stored state and the replicated rows.
+    pub(crate) fn orders_of(&self, unit: NodeId) -> Result<UnlockOrders, ViewFault> {
+        if let Some(row) = lock(self.view(), unit)? {
+            self.0
+                .state_file
+                .with_state(|book| book.ledgers.entry(unit).or_default().adopt_logged_order(row.lock.key.0, row.order));
+        }
+        Ok(self.0.state_file.with_state(|book| book.ledgers.get(&unit).map(|ledger| ledger.orders).unwrap_or_default()))
+    }
+
+    fn merge(&self, all: impl IntoIterator<Item = (NodeId, UnlockOrders)>) {
+        let now_ms = self.now_ms();
+        self.0.state_file.with_state(|book| {
+            all.into_iter().for_each(|(unit, orders)| book.ledgers.entry(unit).or_default().merge(orders, now_ms))
+        });
+    }
+
+    pub(super) fn unlock_servers_of(&self, unit: NodeId) -> Result<Vec<NodeId>, ViewFault> {
+        Ok(lock(self.view(), unit)?.map(|row| row.lock.unlock_servers).unwrap_or_default())
+    }
+}

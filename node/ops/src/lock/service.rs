@@ -1,0 +1,130 @@
+//! The public service that lists locked servers, and blocks or allows their automatic unlocking.
+
+use crate::erasure::{exposure_ended_at, left_at};
+use crate::lock::{LockSummary, Locks, TheftVerdict, UnlockEventKind};
+use plantao_node_clinic::board::PostedFact;
+use plantao_node_clinic::grpc::{caller, to_status};
+use plantao_node_clinic::people::convert::may_see_protection;
+use plantao_node_clinic::pipeline::handle::{Caller, Error};
+use plantao_node_raft::consensus::is_removed;
+use plantao_node_rules::security::privacy::KeyHolder;
+use plantao_node_rules::{Actor, NodeId, Role, rows};
+use plantao_proto::public::v1;
+use plantao_proto::refusal::localized_status;
+use plantao_proto::rpc;
+use plantao_text::Phrase;
+use tonic::{Request, Response, Status};
+
+impl rpc::public::LockService for Locks {
+    async fn list_locks(
+        &self,
+        request: Request<v1::ListLocksRequest>,
+    ) -> Result<Response<v1::ListLocksResponse>, Status> {
+        authorize_role(self, &caller(&request)?, may_see_protection).await.map_err(to_status)?;
+        let stolen_ms = Some(request.get_ref().since_ms).filter(|since_ms| *since_ms > 0);
+        Ok(Response::new(v1::ListLocksResponse { computers: list_servers(self, stolen_ms).await.map_err(to_status)? }))
+    }
+
+    async fn order_lock(
+        &self,
+        request: Request<v1::OrderLockRequest>,
+    ) -> Result<Response<v1::OrderLockResponse>, Status> {
+        let may_order = |role| matches!(role, Role::Manager | Role::Operator);
+        let actor = authorize_role(self, &caller(&request)?, may_order).await.map_err(to_status)?;
+        let (unit, blocks) = (NodeId(request.get_ref().node_id), request.get_ref().block);
+        if lock_state(self, unit).map_err(to_status)? == v1::LockState::NotLocked {
+            return Err(localized_status(tonic::Code::InvalidArgument, Phrase("service-server-not-locked")));
+        }
+        let was_blocked = self.orders_of(unit).is_ok_and(|orders| orders.order.blocks);
+        let (survey, is_logged) = self.order(actor, unit, blocks).await.map_err(|fault| to_status(fault.into()))?;
+        if !blocks && !was_blocked && survey.as_ref().is_some_and(|survey| survey.is_code_only) {
+            return Err(localized_status(tonic::Code::InvalidArgument, Phrase("service-no-other-node-can-unlock")));
+        }
+        Ok(Response::new(v1::OrderLockResponse {
+            computer: Some(server_lock(self, unit, survey).map_err(to_status)?),
+            is_logged,
+        }))
+    }
+}
+
+async fn authorize_role(locks: &Locks, caller: &Caller, is_allowed: fn(Role) -> bool) -> Result<Actor, Error> {
+    let actor = locks.requests().in_role(&locks.requests().caller(caller).await?, is_allowed)?;
+    if is_allowed(actor.role) { Ok(actor) } else { Err(Error::Denied) }
+}
+
+async fn list_servers(locks: &Locks, stolen_ms: Option<i64>) -> Result<Vec<v1::ComputerLock>, Error> {
+    let units = Vec::from_iter(
+        locks.requests().nodes()?.into_iter().filter(|(_, row)| row.description.keyed).map(|(id, _)| id),
+    );
+    let locked = units.iter().copied().filter(|unit| !matches!(lock_state(locks, *unit), Ok(v1::LockState::NotLocked)));
+    let locked = Vec::from_iter(locked);
+    let mut surveys = locks.summarize_locks(&locked, stolen_ms).await?;
+    units.iter().map(|unit| server_lock(locks, *unit, surveys.remove(unit))).collect()
+}
+
+fn lock_state(locks: &Locks, unit: NodeId) -> Result<v1::LockState, Error> {
+    Ok(match locks.may_hold_old_keys(unit.0)? {
+        None => v1::LockState::NotLocked,
+        Some(true) => v1::LockState::OldKeysMayRemain,
+        Some(false) => v1::LockState::Locked,
+    })
+}
+
+fn server_lock(locks: &Locks, unit: NodeId, survey: Option<LockSummary>) -> Result<v1::ComputerLock, Error> {
+    let view = locks.requests().view();
+    let (left, rotated) = (left_at(view, unit)?, exposure_ended_at(view)?);
+    let plain = v1::ComputerLock {
+        node_id: unit.0,
+        name: locks.name_of(unit),
+        state: lock_state(locks, unit)?.into(),
+        is_removed: is_removed(view, unit.0),
+        closed_ms: crate::lock::locked_at(view, unit)?.map_or(0, |at| at.millis()),
+        has_portable_router: PostedFact::PortableRouter(unit).read(view)?.is_some(),
+        keys_replaced: left.is_some() && left <= rotated,
+        is_destroyed: rows::destroyed_at(view, KeyHolder::Node(unit))?.is_some()
+            && rows::stolen_at(view, KeyHolder::Node(unit))?.is_none(),
+        ..v1::ComputerLock::default()
+    };
+    let Some(LockSummary {
+        orders,
+        is_running,
+        has_router,
+        unlock_servers,
+        verdict,
+        last_unlocked_ms: last_open_ms,
+        events,
+        ..
+    }) = survey
+    else {
+        return Ok(plain);
+    };
+    let unlock_servers = unlock_servers.into_iter().map(|(node, answers)| v1::LockKeeper {
+        node_id: node.0,
+        name: locks.name_of(node),
+        answers,
+    });
+    let events = events.into_iter().map(|event| {
+        let kind = match event.kind {
+            UnlockEventKind::UnlockedByServer => v1::LockEventKind::OpenedByKeeper,
+            UnlockEventKind::UnlockedByCode => v1::LockEventKind::OpenedByCard,
+            UnlockEventKind::Refused => v1::LockEventKind::Refused,
+        };
+        v1::LockEvent { at_ms: event.at_ms, kind: kind.into(), address: event.address }
+    });
+    let verdict = match verdict {
+        TheftVerdict::NotUnlocked => v1::LockVerdict::NotOpened,
+        TheftVerdict::Unlocked => v1::LockVerdict::Opened,
+        TheftVerdict::Unknown => v1::LockVerdict::Unknown,
+    };
+    Ok(v1::ComputerLock {
+        is_running,
+        is_blocked: orders.order.blocks,
+        has_moved: orders.has_moved(),
+        has_router,
+        keepers: unlock_servers.collect(),
+        verdict: verdict.into(),
+        last_open_ms,
+        events: events.collect(),
+        ..plain
+    })
+}

@@ -1,0 +1,188 @@
+//! An unlock server. It stores the deposits of unlocked units, answers locked ones, and tracks how long each has been silent.
+
+use super::ledger::{Deposit, ROUTERS_MAX, UNLOCK_WITHIN_MS, UnlockCall, UnlockContext};
+use super::ledger_file::LockState;
+use super::{Locks, Secret};
+use anyhow::ensure;
+use plantao_messages::lock::{LockReason, mail};
+use plantao_node_raft::consensus::is_removed;
+use plantao_node_rules::ops::lock::rows::lock;
+use plantao_node_rules::ops::notices::Notice;
+use plantao_node_rules::{ClusterTime, NodeId, ViewFault};
+use std::sync::PoisonError;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tracing::{debug, info};
+
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+const ASK_PAUSE_MIN: Duration = Duration::from_secs(1);
+/// An unlock after a shorter silence sends no e-mail. It is a restart, because no thief could be that fast.
+const SILENCE_NOTIFY_AFTER_MS: i64 = 10 * 60_000;
+/// An unlock server's notes are stale if they lag another's by more than three deposit intervals.
+const STALE_MS: i64 = 3 * 60_000;
+/// The queue fits one e-mail per unit after a shared power cut. Beyond that the oldest is dropped; the ledgers keep the events.
+const UNSENT_MAX: usize = 64;
+/// A restart forgets at most this much running time.
+const SAVE_EVERY: Duration = Duration::from_secs(60);
+
+impl Locks {
+    /// Runs the unlock server. Every node runs it, because any node may hold a person's order that is not in the log yet.
+    pub async fn run_unlock_server(self) {
+        let (mut counted, mut saved) = (Instant::now(), None::<Instant>);
+        loop {
+            let ran = std::mem::replace(&mut counted, Instant::now()).elapsed();
+            let (ran_ms, now_ms) = (i64::try_from(ran.as_millis()).unwrap_or(i64::MAX), self.now_ms());
+            self.0
+                .state_file
+                .with_state(|book| book.ledgers.values_mut().for_each(|ledger| ledger.advance_silence(ran_ms, now_ms)));
+            if self.destroy_stale_secrets() || saved.is_none_or(|at| at.elapsed() >= SAVE_EVERY) {
+                saved = self.0.state_file.save().await.ok().map(|()| Instant::now());
+            }
+            // A read error can be ignored here, because unreadable rows stop the node.
+            for (_, key) in self.farewell_keys().unwrap_or_default() {
+                self.0.parts.tls.server().admissions().pin_locked(key);
+            }
+            if let Err(error) = self.retry_unlogged_orders().await {
+                debug!(%error, "the orders about locked servers are logged later");
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Returns for how long after its last contact `unit` is unlocked automatically, by the settings that this node knows.
+    pub(crate) fn open_within_ms(&self, unit: NodeId) -> Result<Option<i64>, ViewFault> {
+        let of_unit = self.0.state_file.with_state(|book| book.deposits.get(&unit)?.open_within_ms);
+        let within_ms =
+            of_unit.into_iter().chain(self.0.parts.settings.open_within_ms()).min().unwrap_or(UNLOCK_WITHIN_MS);
+        Ok(lock(self.view(), unit)?.filter(|row| !row.lock.unlock_servers.is_empty()).map(|_| within_ms))
+    }
+
+    /// Destroys the secrets of units that were removed or no longer use this unlock server. Returns whether there were any.
+    fn destroy_stale_secrets(&self) -> bool {
+        let mut unwanted = self.0.state_file.with_state(|book| book.deposits.clone());
+        unwanted.retain(|unit, deposit| {
+            let is_over = || self.is_current() && self.is_unlock_server_of(*unit, deposit).is_ok_and(|keeps| !keeps);
+            deposit.secret.is_some() && (is_removed(self.view(), unit.0) || is_over())
+        });
+        self.0.state_file.with_state(|book| {
+            let same = book.deposits.iter_mut().filter(|(unit, deposit)| unwanted.get(unit) == Some(deposit));
+            same.for_each(|(_, deposit)| deposit.secret = None);
+        });
+        !unwanted.is_empty()
+    }
+
+    fn is_unlock_server_of(&self, unit: NodeId, deposit: &Deposit) -> anyhow::Result<bool> {
+        let row = lock(self.view(), unit)?;
+        Ok(row.is_some_and(|row| {
+            row.lock.key.0 == deposit.key && row.lock.unlock_servers.contains(&self.requests().node())
+        }))
+    }
+
+    pub(super) async fn store_deposit(&self, unit: NodeId, mut deposit: Deposit, address: &str) -> anyhow::Result<()> {
+        ensure!(self.is_unlock_server_of(unit, &deposit)?, "this node is not registered as an unlock server yet");
+        deposit.routers.truncate(ROUTERS_MAX);
+        deposit.secret.take_if(|_| self.0.parts.settings.open_within_ms() == Some(0));
+        let (key, name, now_ms) = (deposit.key, self.name_of(unit), self.now_ms());
+        let taking = self.0.state_file.change(|book| {
+            let former = book.deposits.remove(&unit).filter(|former| former.key == key);
+            // Keep the former routers if the deposit only lacks some, because a missing router may just be restarting.
+            if let Some(former) =
+                former.as_ref().filter(|former| deposit.routers.iter().all(|one| former.routers.contains(one)))
+            {
+                deposit.routers.clone_from(&former.routers);
+            }
+            if book.ledgers.entry(unit).or_default().record_deposit(former.as_ref(), &deposit, address, now_ms) {
+                self.queue_notice(book, unit, mail::unlocked_by_code(&name, &self.format_time(now_ms), address));
+            }
+            book.deposits.insert(unit, deposit);
+        });
+        taking.await?;
+        self.0.parts.tls.server().admissions().pin_locked(key);
+        Ok(())
+    }
+
+    /// Finds the deposit for `key`. A server that has rejoined has its key under two node ids, and the later id counts.
+    pub(super) fn deposit_of(&self, key: &[u8; 32]) -> Option<(NodeId, Deposit)> {
+        self.0.state_file.with_state(|book| {
+            book.deposits.iter().rfind(|(_, one)| one.key == *key).map(|(unit, one)| (*unit, one.clone()))
+        })
+    }
+
+    /// Rate-limits unlock requests. Returns whether `unit` may make one now.
+    pub(super) fn allow_request(&self, unit: NodeId) -> bool {
+        let mut asked = self.0.last_request_at.lock().unwrap_or_else(PoisonError::into_inner);
+        asked.retain(|_, at| at.elapsed() < ASK_PAUSE_MIN);
+        !asked.contains_key(&unit) && asked.insert(unit, Instant::now()).is_none()
+    }
+
+    /// Decides an unlock request. The decision is synced to disk before it is returned.
+    pub(super) async fn answer(
+        &self,
+        unit: NodeId,
+        deposit: &Deposit,
+        call: &UnlockCall,
+    ) -> anyhow::Result<Result<Secret, LockReason>> {
+        // Ask the others first: this node may have missed an order to block the unit. If the unit itself responds, the caller is
+        // a clone.
+        let (unlock_servers, leader) =
+            (self.unlock_servers_of(unit)?, self.requests().consensus().leader().map(NodeId));
+        let answers =
+            self.exchange_orders(&[unit], unlock_servers.iter().copied().chain([unit]).chain(leader).collect()).await?;
+        // An unlock server that has missed deposits may know an outdated router, so it leaves the decision to an up-to-date one.
+        let silence = |unlock_server: &NodeId| {
+            answers.get(unlock_server)?.get(&unit).filter(|one| one.last_deposit_ms.is_some()).map(|one| one.silence_ms)
+        };
+        let (own, least) = (silence(&self.requests().node()), unlock_servers.iter().filter_map(silence).min());
+        if own.zip(least).is_some_and(|(own, least)| own - least > STALE_MS) {
+            return Ok(Err(LockReason::NoAnswer));
+        }
+        let now = UnlockContext {
+            now_ms: self.now_ms(),
+            is_member: !is_removed(self.view(), unit.0) && self.requests().consensus().member(unit.0).is_some(),
+            is_running: answers.contains_key(&unit),
+            open_within_ms: self.0.parts.settings.open_within_ms(),
+        };
+        let (name, at) = (self.name_of(unit), self.format_time(now.now_ms));
+        let deciding = self.0.state_file.change(|book| {
+            let ledger = book.ledgers.entry(unit).or_default();
+            let (answer, is_new_event) = ledger.answer(deposit, call, now);
+            let since = ledger
+                .last_deposit_ms
+                .filter(|_| ledger.silence_ms > SILENCE_NOTIFY_AFTER_MS)
+                .map(|heard| self.format_time(heard));
+            match (answer, since) {
+                (Err(closure), _) if is_new_event => {
+                    self.queue_notice(book, unit, mail::refused(&name, &at, &call.address, closure))
+                }
+                (Ok(_), Some(since)) if is_new_event => {
+                    self.queue_notice(book, unit, mail::unlocked(&name, &at, &call.address, &since))
+                }
+                _ => {}
+            }
+            (answer, is_new_event)
+        });
+        let (answer, is_new_event) = deciding.await?;
+        if is_new_event {
+            info!(unit = unit.0, refusal = answer.err().map(LockReason::word), "a locked server asked to be unlocked");
+            self.exchange_orders(
+                &[unit],
+                unlock_servers.into_iter().filter(|unlock_server| answers.contains_key(unlock_server)).collect(),
+            )
+            .await?;
+        }
+        Ok(answer)
+    }
+
+    fn queue_notice(&self, book: &mut LockState, unit: NodeId, (subject, body): (String, String)) {
+        let at = ClusterTime::saturating_from_millis(self.now_ms());
+        if book.unsent.len() >= UNSENT_MAX {
+            book.unsent.remove(0);
+        }
+        let id = format!("lock-{unit}-{}.{}", self.requests().node(), at.millis());
+        book.unsent.push(Notice { id, at, subject, body, ..Notice::default() });
+    }
+
+    fn format_time(&self, at_ms: i64) -> String {
+        self.0.parts.zone.local(ClusterTime::saturating_from_millis(at_ms)).strftime("%d/%m/%Y às %H:%M").to_string()
+    }
+}

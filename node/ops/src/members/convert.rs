@@ -1,0 +1,188 @@
+//! Converts membership requests and plans between protobuf messages and domain types.
+
+use crate::cluster::convert::{NewJoinToken, join_token};
+use crate::members::{
+    ChangeForecast, Members, MembershipOrder, MembershipRefusal, PendingChange, RemovalUrgency, WaitReason,
+    peer_address,
+};
+use plantao_node_base::entropy::Entropy;
+use plantao_node_clinic::grpc::convert::status;
+use plantao_node_clinic::pipeline::handle::{Error, WriteResult};
+use plantao_node_raft::consensus::RaftStatus as Seen;
+use plantao_node_rules::layout::{DesiredRole, MemberChange};
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::{ClusterTime, Command, NodeId, Outcome, View, layout, rows};
+use plantao_proto::admin::v1;
+use plantao_proto::refusal::coded_status;
+use plantao_text::Phrase;
+use std::time::Duration;
+use tonic::{Code, Status};
+
+pub(super) fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
+pub(super) fn layout_version(view: &dyn View) -> Result<u32, Error> {
+    Ok(rows::layout(view)?.version)
+}
+
+/// Counts the files that rely on `node`. Returns `None` if `node` is 0, which names no node.
+pub(super) async fn reliance(members: &Members, node: u64) -> Result<Option<v1::Reliance>, Error> {
+    if node == 0 {
+        return Ok(None);
+    }
+    let counted = members.reliance([NodeId(node)].into()).await?;
+    Ok(Some(v1::Reliance { single_files: counted.single_files, lost_files: counted.lost_files }))
+}
+
+/// Whether `node` holds the root key, in which case its replacement will too.
+pub(super) fn has_root_key(view: &dyn View, node: u64) -> Result<bool, Error> {
+    Ok(rows::node(view, NodeId(node))?.ok_or(Error::NotFound(ObjectKind::Node))?.description.keyed)
+}
+
+fn wire_role(value: DesiredRole) -> i32 {
+    match value {
+        DesiredRole::Voter => v1::Standing::Voter,
+        DesiredRole::Learner => v1::Standing::Learner,
+        DesiredRole::Leaving => v1::Standing::Leaving,
+        DesiredRole::Removed => v1::Standing::Removed,
+    }
+    .into()
+}
+
+/// Parses an operator's request to change the membership.
+pub(super) fn order(value: v1::ChangeMembersRequest) -> Result<MembershipOrder, Error> {
+    let change = |change: &v1::MemberChange| {
+        let to = match change.to() {
+            v1::Standing::Voter => DesiredRole::Voter,
+            v1::Standing::Learner => DesiredRole::Learner,
+            v1::Standing::Removed | v1::Standing::Leaving => DesiredRole::Removed,
+            v1::Standing::Unspecified => {
+                return Err(Error::Invalid { field: "changes.to", why: Phrase("request-missing") });
+            }
+        };
+        Ok(MemberChange { node: NodeId(change.node_id), to })
+    };
+    if value.changes.is_empty() {
+        return Err(Error::Invalid { field: "changes", why: Phrase("request-missing") });
+    }
+    let urgency = match (value.accept_loss, value.at_once) {
+        (true, _) => RemovalUrgency::AcceptingLoss,
+        (false, true) => RemovalUrgency::AtOnce,
+        (false, false) => RemovalUrgency::AfterCopying,
+    };
+    let changes = value.changes.iter().map(change).collect::<Result<_, _>>()?;
+    Ok(MembershipOrder {
+        changes,
+        version: value.layout_version,
+        reason: value.reason,
+        allow_fewer_voters: value.allow_fewer_voters,
+        urgency,
+    })
+}
+
+/// Generates a join token, and the command that reserves it for the replacement of one node.
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+pub(super) fn replacement(
+    value: &v1::PlanReplacementRequest,
+    now: ClusterTime,
+    entropy: &dyn Entropy,
+) -> Result<NewJoinToken, Status> {
+    let any = v1::CreateJoinTokenRequest { keyed: false, voter: false, lifetime_ms: value.lifetime_ms };
+    let new = join_token(&any, now, entropy)?;
+    let Command::CreateJoinToken { token, not_after, .. } = new.command else {
+        return Err(status(&Error::Damaged));
+    };
+    let command =
+        Command::PlanReplacement { token, not_after, node: NodeId(value.node_id), reason: value.reason.clone() };
+    Ok(NewJoinToken { command, ..new })
+}
+
+/// Returns the layout's version after a membership command, and whether the command changed anything.
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+pub(super) fn layout_outcome(written: &WriteResult) -> Result<(u32, bool), Status> {
+    match &written.outcome {
+        Outcome::Confirmed { version, changed, .. } => Ok((*version, *changed)),
+        Outcome::Rejected(rejection) => Err(to_status(&MembershipRefusal::Rules(rejection.clone()))),
+        Outcome::ConfirmedWithConflict { .. } | Outcome::Batch(_) => Err(status(&Error::Unknown)),
+    }
+}
+
+/// Converts a refusal to a status with its error code and remedy.
+pub(crate) fn to_status(refusal: &MembershipRefusal) -> Status {
+    match refusal {
+        MembershipRefusal::Request(error) => status(error),
+        other => coded_status(Code::FailedPrecondition, other, other.code(), true),
+    }
+}
+
+/// Converts the effect of a membership change, whether only planned or already made.
+pub(super) fn forecast(
+    value: &ChangeForecast,
+    may_lose: usize,
+    (layout_version, changed): (u32, bool),
+) -> v1::ChangeMembersResponse {
+    let count = |value: usize| u32::try_from(value).unwrap_or(u32::MAX);
+    v1::ChangeMembersResponse {
+        layout_version,
+        changed,
+        voters: count(value.verdict.voters.len()),
+        may_lose: count(may_lose),
+        answering: count(value.answering),
+        crowded_site: value.verdict.crowded_site.as_ref().map(|(site, _)| site.clone()).unwrap_or_default(),
+    }
+}
+
+/// Converts a membership step that is still pending.
+pub(super) fn wire_step(value: &PendingChange) -> v1::MemberStep {
+    let (state, lag_entries, files) = match value.wait {
+        WaitReason::Next => (v1::StepState::Next, 0, 0),
+        WaitReason::CatchingUp { lag } => (v1::StepState::CatchingUp, lag, 0),
+        WaitReason::Silent => (v1::StepState::Silent, 0, 0),
+        WaitReason::Unsafe => (v1::StepState::Unsafe, 0, 0),
+        WaitReason::Later => (v1::StepState::Later, 0, 0),
+        WaitReason::NoSuccessor => (v1::StepState::NoSuccessor, 0, 0),
+        WaitReason::Copying { files } => (v1::StepState::Copying, 0, files),
+        WaitReason::OnlyCopy { files } => (v1::StepState::OnlyCopy, 0, files),
+    };
+    // A client that asked for a removal sees `Removed` as the goal, not the intermediate `Leaving`.
+    let to = if value.to == DesiredRole::Leaving { DesiredRole::Removed } else { value.to };
+    v1::MemberStep { node_id: value.node, to: wire_role(to), state: state.into(), lag_entries, files }
+}
+
+/// Lists every node that ever joined.
+pub(super) fn nodes(view: &dyn View, seen: &Seen, members: &Members) -> Result<Vec<v1::NodeStanding>, Error> {
+    let standings = layout::effective_roles(view)?;
+    let mut nodes = Vec::new();
+    for (id, row) in rows::every_node(view)? {
+        let decided = rows::desired_role(view, id)?;
+        let store = rows::store(view, id)?.filter(|store| store.retired_at.is_none());
+        let member = seen.member(id.0);
+        let address = peer_address(seen, id, &row.description);
+        let about = row.description;
+        nodes.push(v1::NodeStanding {
+            closed_ms: crate::lock::locked_at(view, id)?.map_or(0, |at| at.millis()),
+            node_id: id.0,
+            name: about.name,
+            site: about.site,
+            country: about.country,
+            medium: crate::members::medium(view, id.0)?,
+            peer_address: address,
+            keyed: about.keyed,
+            standing: wire_role(standings.get(&id).copied().unwrap_or(DesiredRole::Learner)),
+            member: member.is_some(),
+            voter: member.is_some_and(|member| member.voter),
+            lag_entries: seen.lag(id.0),
+            lag_ms: member.and_then(|member| members.lag_time(member.matched?)).map(millis),
+            last_contact_ms: member.and_then(|member| member.silent_for).map(millis),
+            joined_ms: row.joined_at.millis(),
+            decided_ms: decided.as_ref().map_or(0, |row| row.changed_at.millis()),
+            decided_by: decided.as_ref().map(|row| row.by.as_bytes().to_vec().into()).unwrap_or_default(),
+            replaces_node_id: decided.as_ref().and_then(|row| row.replaces).map_or(0, |node| node.0),
+            reason: decided.map(|row| row.reason).unwrap_or_default(),
+            expected_chunks: store.as_ref().map_or(0, |store| store.expected.chunks),
+            received_chunks: store.as_ref().map_or(0, |store| store.received.chunks),
+        });
+    }
+    Ok(nodes)
+}

@@ -1,0 +1,103 @@
+//! Counts the files that rely on leaving nodes. A count reads a row for each file of the cluster, so the leader does it here,
+//! separately from the task that changes the membership.
+
+use super::judge::{ReliantFiles, RemovalUrgency};
+use super::plan::responding_members;
+use plantao_node_clinic::images::maintenance::ChunkMaintenance;
+use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_rules::layout::ReleaseMember;
+use plantao_node_rules::{NodeId, UploadId, layout};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tracing::warn;
+
+/// The minimum pause between two counts. After a long count, the leader pauses for as long as the count took.
+const PAUSE: Duration = Duration::from_millis(300);
+/// The verification of copies is interrupted after this time, to show the progress.
+const VERIFY_TIME_MAX: Duration = Duration::from_secs(5);
+/// A leaving node counts as lost only after this much silence. A shorter silence may be a restart or a busy link.
+const LOST_AFTER: Duration = Duration::from_secs(5);
+
+/// The last count for a node that is leaving.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Departure {
+    pub(super) files: ReliantFiles,
+    /// The command that removes the node, unless the members or its files have changed since the count began.
+    pub(super) release: ReleaseMember,
+}
+
+/// The latest file count for each leaving node. Cheap to clone.
+#[derive(Clone)]
+pub(super) struct Departures {
+    requests: Requests,
+    pub(super) chunk_maintenance: ChunkMaintenance,
+    counted: Arc<Mutex<BTreeMap<NodeId, Departure>>>,
+}
+
+impl Departures {
+    pub(super) fn new(requests: Requests, chunk_maintenance: ChunkMaintenance) -> Self {
+        Self { requests, chunk_maintenance, counted: Arc::default() }
+    }
+
+    pub(super) fn departure_of(&self, node: NodeId) -> Option<Departure> {
+        self.counted().get(&node).copied()
+    }
+
+    /// Runs for as long as the node does. `silence` returns for how long this leader has not heard from a node.
+    pub(super) async fn run(&self, silence: impl Fn(u64) -> Duration) {
+        let mut verified = BTreeSet::new();
+        loop {
+            let started_at = Instant::now();
+            let counted = self.count(&silence, &mut verified).await;
+            *self.counted() = counted
+                .inspect_err(|error| warn!(%error, "the files of leaving nodes cannot be counted"))
+                .unwrap_or_default();
+            sleep(PAUSE.max(started_at.elapsed())).await;
+        }
+    }
+
+    async fn count(
+        &self,
+        silence: impl Fn(u64) -> Duration,
+        verified: &mut BTreeSet<(UploadId, NodeId)>,
+    ) -> Result<BTreeMap<NodeId, Departure>, Error> {
+        let (view, consensus, mut counted) = (self.requests.view(), self.requests.consensus(), BTreeMap::new());
+        let leaving = if consensus.is_leader() { layout::leaving_members(view)? } else { BTreeMap::new() };
+        if leaving.is_empty() {
+            verified.clear();
+        }
+        for (node, since) in leaving {
+            let release = ReleaseMember::for_current_count(view, node)?;
+            let (mut reliance, unverified) =
+                self.chunk_maintenance.files_at_risk([node].into(), responding_members(&consensus.status())).await?;
+            let until = Instant::now() + VERIFY_TIME_MAX;
+            for (upload, holders) in unverified {
+                for holder in holders {
+                    let copy = (upload, holder);
+                    if verified.contains(&copy)
+                        || Instant::now() < until && self.chunk_maintenance.verify_copy(holder, upload).await
+                    {
+                        verified.insert(copy);
+                        reliance.unsafe_files -= 1;
+                        break;
+                    }
+                }
+            }
+            // A node that has been silent since it began to leave cannot supply files, so the cluster does not wait for it.
+            let leaving_for = u64::try_from(consensus.cluster_time().millis() - since.millis()).unwrap_or(0);
+            let is_lost = silence(node.0) >= LOST_AFTER.max(Duration::from_millis(leaving_for));
+            let files = ReliantFiles {
+                reliance,
+                urgency: if is_lost { RemovalUrgency::AtOnce } else { RemovalUrgency::AfterCopying },
+            };
+            counted.insert(node, Departure { files, release });
+        }
+        Ok(counted)
+    }
+
+    fn counted(&self) -> MutexGuard<'_, BTreeMap<NodeId, Departure>> {
+        self.counted.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

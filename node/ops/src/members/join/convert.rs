@@ -1,0 +1,205 @@
+//! Converts join messages to and from domain types, for the new node and for the member that admits it.
+
+use crate::members::peer_address;
+use plantao_node_base::config::{NodeSettings, address};
+use plantao_node_clinic::grpc::convert::{key_id, refusal, status};
+use plantao_node_clinic::pipeline::handle::{Requests, WriteResult};
+use plantao_node_raft::consensus::RaftStatus as Seen;
+use plantao_node_rules::cluster::{NODES_MAX, NodeDescription, NodeRow};
+use plantao_node_rules::command::{Sealed, Tag};
+use plantao_node_rules::{ClusterId, Command, NodeId, Outcome, Rejection, View, ViewFault, rows};
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
+use plantao_node_store::storage::metadata::level::PROGRAM_VERSION;
+use plantao_proto::peer::v1;
+use plantao_proto::refusal::{coded_status, localized_status};
+use plantao_text::code;
+use tonic::{Code, Status};
+
+/// Returns the digest of a join token. The replicated state stores only this digest.
+pub(crate) fn token_digest(token: &str) -> Tag {
+    Tag(blake3::derive_key("plantao 2026-11 join token", token.trim().as_bytes()))
+}
+
+/// Builds the request in which a new node describes itself and spends its token.
+pub fn request(node: &NodeSettings, level_max: u32, token: &str) -> v1::JoinRequest {
+    v1::JoinRequest {
+        token: token.to_owned(),
+        name: node.name.clone(),
+        site: node.site.clone(),
+        country: node.country.clone(),
+        medium: node.medium.clone(),
+        peer_address: node.peer_address.clone(),
+        format_max: level_max,
+    }
+}
+
+/// Refuses a new node whose program cannot read the cluster's format level, before it uses up a node id.
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+pub(crate) fn check_level(request: &v1::JoinRequest, level: u32) -> Result<(), Status> {
+    if request.format_max >= level {
+        return Ok(());
+    }
+    let refused = Rejection::ProgramTooOld { needs: level };
+    let text = format!("{}; the nodes run plantaod {PROGRAM_VERSION}", refusal(&refused));
+    Err(coded_status(Code::FailedPrecondition, text, refused.code(), true))
+}
+
+/// Refuses a new node if the cluster has no node id left, before it spends its token.
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+pub(crate) fn check_node_id_available(nodes: &[(NodeId, NodeRow)]) -> Result<(), Status> {
+    if nodes.len() < NODES_MAX {
+        return Ok(());
+    }
+    Err(Status::resource_exhausted(format!(
+        "this cluster has had {NODES_MAX} nodes, and numbers are not used again: no other can join with this version of \
+         Plantão; keep the nodes that are members, and ask for a version that knows more"
+    )))
+}
+
+fn slug(field: &str, text: &str) -> Result<String, Status> {
+    let fits = (1..=32).contains(&text.len())
+        && text.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-');
+    if fits {
+        Ok(text.to_string())
+    } else {
+        Err(Status::invalid_argument(format!("{field}: lowercase letters, digits and hyphens, 1 to 32")))
+    }
+}
+
+/// Checks that `text` looks like an address at which other nodes can call a node.
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+pub(super) fn check_address(text: &str) -> Result<(), Status> {
+    address::check(text)
+        .map_err(|fault| localized_status(Code::InvalidArgument, format_args!("node.peer_address: {fault}")))
+}
+
+/// Whether a node may still join with this token, according to this node's rows.
+///
+/// # Errors
+/// The rows cannot be read.
+pub(super) fn is_unspent(rows_now: &dyn View, token: &str) -> Result<bool, ViewFault> {
+    Ok(rows::join_token(rows_now, &token_digest(token))?.is_some())
+}
+
+/// Returns the node that this token replaces, if the token was issued for a replacement.
+///
+/// # Errors
+/// The rows cannot be read.
+pub(super) fn replaced_node(rows_now: &dyn View, request: &v1::JoinRequest) -> Result<Option<u64>, ViewFault> {
+    let row = rows::join_token(rows_now, &token_digest(&request.token))?;
+    Ok(row.and_then(|row| row.replaces).map(|replaces| replaces.node.0))
+}
+
+/// Builds the error for a name that a running node already has.
+pub(super) fn name_in_use(name: &str, node: u64) -> Status {
+    let help = code::fix(code::NAME_IN_USE);
+    let text = format!(
+        "node {node} already has the name {name} (PLT-{}), and the token is still valid: {help}",
+        code::NAME_IN_USE
+    );
+    coded_status(Code::FailedPrecondition, text, code::NAME_IN_USE, true)
+}
+
+/// Builds the command that spends a token. The token decides the node's role, whatever the node claims.
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+pub(crate) fn redeem_command(request: &v1::JoinRequest) -> Result<Command, Status> {
+    let country = request.country.as_str();
+    if country.len() != 2 || !country.bytes().all(|byte| byte.is_ascii_uppercase()) {
+        return Err(Status::invalid_argument("country: two capital letters, as BR"));
+    }
+    check_address(&request.peer_address)?;
+    let node = NodeDescription {
+        name: slug("name", &request.name)?,
+        site: slug("site", &request.site)?,
+        country: country.to_string(),
+        medium: slug("medium", &request.medium)?,
+        peer_address: request.peer_address.clone(),
+        keyed: true,
+        voter: true,
+    };
+    Ok(Command::RedeemJoinToken { token: token_digest(&request.token), node, level: Some(request.format_max) })
+}
+
+/// Returns the node id that spending the token assigned.
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+pub fn node_id(written: &WriteResult) -> Result<NodeId, Status> {
+    match &written.outcome {
+        Outcome::Confirmed { node: Some(number), .. } => Ok(*number),
+        Outcome::Rejected(rejection) => Err(localized_status(Code::PermissionDenied, refusal(rejection))),
+        _ => Err(Status::internal("the join has no number")),
+    }
+}
+
+/// Returns the root key wrapped by the recovery key. Every node has this slot.
+///
+/// # Errors
+/// The rows cannot be read.
+pub(crate) fn recovery_slot(view: &dyn View) -> Result<Option<Sealed>, ViewFault> {
+    rows::recovery_slot(view)
+}
+
+/// Builds the response of the cluster `us` to a new node, from the rows of all nodes.
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+pub(crate) fn join_response(
+    local_identity: &NodeIdentity,
+    node_id: u64,
+    nodes: &[(NodeId, NodeRow)],
+    seen: &Seen,
+    recovery_slot: Option<Sealed>,
+) -> Result<v1::JoinResponse, Status> {
+    let node_id = NodeId(node_id);
+    let row = nodes.iter().find(|(id, _)| *id == node_id).map(|(_, row)| row);
+    let row = row.ok_or_else(|| Status::unavailable("this node has not applied the join yet"))?;
+    let others = nodes.iter().filter(|(id, _)| *id != node_id);
+    Ok(v1::JoinResponse {
+        cluster_id: local_identity.cluster.as_bytes().to_vec().into(),
+        cluster_name: local_identity.cluster_name.clone(),
+        incarnation: local_identity.incarnation,
+        node_id: node_id.0,
+        keyed: row.description.keyed,
+        voter: row.description.voter,
+        members: others
+            .map(|(id, row)| v1::join_response::Seed {
+                node_id: id.0,
+                peer_address: peer_address(seen, *id, &row.description),
+            })
+            .collect(),
+        recovery_slot: recovery_slot.filter(|_| row.description.keyed).unwrap_or_default().0.into(),
+    })
+}
+
+/// Returns the identity of the new node `name`, or `None` if the response names no cluster.
+pub fn identity(answer: v1::JoinResponse, name: &str) -> Option<NodeIdentity> {
+    Some(NodeIdentity {
+        cluster: ClusterId::from_bytes(answer.cluster_id.as_ref().try_into().ok()?),
+        cluster_name: answer.cluster_name,
+        node: NodeId(answer.node_id),
+        name: name.to_owned(),
+        incarnation: answer.incarnation,
+        keyed: answer.keyed,
+        level_mark: None,
+    })
+}
+
+/// Returns the root key of a rotation, if `node` may fetch it.
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+pub(crate) fn rotated_root(requests: &Requests, node: u64, root_id: &[u8]) -> Result<bytes::Bytes, Status> {
+    let root = key_id("root_id", root_id).map_err(|error| status(&error))?;
+    if !crate::keys::may_fetch(&**requests.state(), NodeId(node), root).map_err(|fault| status(&fault.into()))? {
+        return Err(Status::permission_denied(
+            "this unit does not need that root key, or has reported that it holds it",
+        ));
+    }
+    let key = requests.keyring().root_bytes(root).map_err(|_| Status::unavailable("this node lacks that root key"))?;
+    Ok(key.to_vec().into())
+}
+
+/// Builds the command that records the handover of the root key to `node`.
+pub(crate) fn note_root_handed(node: u64) -> Command {
+    Command::NoteRootHanded { node: NodeId(node) }
+}
+
+/// Whether the write changed anything. Only the first record of a root key's handover does.
+pub fn changed(written: &WriteResult) -> bool {
+    matches!(written.outcome, Outcome::Confirmed { changed: true, .. })
+}

@@ -1,0 +1,243 @@
+//! The join service on the peer port, and the operator's side of invitations.
+
+use super::Invitations;
+use super::{call_back, convert};
+use plantao_net::identity::{Identity, Slug};
+use plantao_node_clinic::grpc::convert::status;
+use plantao_node_clinic::pipeline::handle::{Consistency, Requests, propose_as_node};
+use plantao_node_raft::consensus::Forwarder;
+use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
+use plantao_node_raft::transport::peer_identity;
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
+use plantao_proto::admin::v1 as admin;
+use plantao_proto::peer::v1;
+use plantao_proto::refusal::localized_status;
+use plantao_proto::rpc;
+use plantao_text::Phrase;
+use prost::Message as _;
+use std::sync::Arc;
+use tokio::sync::Semaphore;
+use tonic::{Request, Response, Status};
+
+#[derive(Clone)]
+pub struct JoinServer {
+    authorizer: PeerAuthorizer,
+    requests: Requests,
+    forwarder: Forwarder,
+    node: Arc<NodeIdentity>,
+    /// The identity under which this node proposes commands.
+    identity: Identity,
+    /// Allows one call-back to a new node at a time.
+    call_back_permit: Arc<Semaphore>,
+    invitations: Invitations,
+}
+
+impl JoinServer {
+    /// Refuses a name that a responding member has, because operators select nodes by name, as in `switchover --to`. The name of
+    /// a node that is gone or being replaced may be reused.
+    async fn check_name(&self, message: &v1::JoinRequest) -> Result<(), Status> {
+        let rows = &**self.requests.state();
+        let replaced = convert::replaced_node(rows, message).map_err(|fault| status(&fault.into()))?;
+        let seen = self.requests.consensus().status();
+        let namesakes = seen.members.iter().filter(|member| member.member.name == message.name);
+        for member in namesakes.filter(|member| Some(member.id) != replaced) {
+            if self.forwarder.is_responding(member.id).await {
+                return Err(convert::name_in_use(&message.name, member.id));
+            }
+        }
+        Ok(())
+    }
+
+    pub fn new(
+        authorizer: PeerAuthorizer,
+        requests: Requests,
+        forwarder: Forwarder,
+        node: Arc<NodeIdentity>,
+        invitations: Invitations,
+    ) -> Self {
+        Self {
+            authorizer,
+            requests,
+            forwarder,
+            node,
+            identity: invitations.host(),
+            invitations,
+            call_back_permit: Arc::new(Semaphore::new(1)),
+        }
+    }
+
+    /// Spends the token, and assigns the node its id.
+    async fn redeem(&self, message: v1::JoinRequest) -> Result<v1::JoinResponse, Status> {
+        self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| status(&e))?;
+        let level = self.requests.level().map_err(|e| status(&e))?;
+        convert::check_level(&message, level)?;
+        convert::check_node_id_available(&self.requests.nodes().map_err(|e| status(&e))?)?;
+        let command = convert::redeem_command(&message)?;
+        self.check_name(&message).await?;
+        let written = propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| status(&e))?;
+        let number = convert::node_id(&written)?.0;
+        tracing::info!(node = number, "a node joins");
+        self.join_response(number).await
+    }
+
+    /// Describes the cluster to the node that has got this id.
+    async fn join_response(&self, number: u64) -> Result<v1::JoinResponse, Status> {
+        self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| status(&e))?;
+        let nodes = self.requests.nodes().map_err(|e| status(&e))?;
+        let slot = convert::recovery_slot(&**self.requests.state()).map_err(|fault| status(&fault.into()))?;
+        convert::join_response(&self.node, number, &nodes, &self.requests.consensus().status(), slot)
+    }
+
+    /// Whether no member can hand over the root key, as after the loss of all units that had it.
+    fn lacks_root_key(&self) -> bool {
+        self.requests.keyring().is_sealed() && !crate::keys::has_root_key_source(&self.requests).unwrap_or(false)
+    }
+}
+
+/// Returns the caller's name, and refuses any caller that is not a new node.
+#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
+fn new_node_name<T>(request: &Request<T>) -> Result<Slug, Status> {
+    match &peer_identity(request)?.identity {
+        Identity::NewNode { name, .. } => Ok(name.clone()),
+        _ => Err(Status::permission_denied(
+            "only a certificate spiffe://<cluster>/node/new/<name> of the same name may join; \
+             issue one with `plantao pki issue --new-node <name>`",
+        )),
+    }
+}
+
+impl rpc::peer::JoinService for JoinServer {
+    async fn call_back(&self, request: Request<v1::CallBackRequest>) -> Result<Response<v1::CallBackResponse>, Status> {
+        new_node_name(&request)?;
+        let caller = peer_identity(&request)?.remote_addr.ip();
+        let is_invited = self.invitations.is_open(peer_identity(&request)?.leaf.key.as_bytes());
+        let v1::CallBackRequest { peer_address, word, token } = request.into_inner();
+        if word.len() != call_back::NONCE_BYTES {
+            return Err(Status::invalid_argument("word: 32 bytes"));
+        }
+        convert::check_address(&peer_address)?;
+        self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| status(&e))?;
+        if !is_invited
+            && !convert::is_unspent(&**self.requests.state(), &token).map_err(|fault| status(&fault.into()))?
+        {
+            return Err(localized_status(tonic::Code::FailedPrecondition, Phrase("service-token-unknown")));
+        }
+        let _one = self
+            .call_back_permit
+            .try_acquire()
+            .map_err(|_| Status::unavailable("a connection test to another node is running"))?;
+        Ok(Response::new(call_back::call_new_node(&peer_address, &word, caller).await))
+    }
+
+    async fn join(&self, request: Request<v1::JoinRequest>) -> Result<Response<v1::JoinResponse>, Status> {
+        let name = new_node_name(&request)?;
+        let message = request.into_inner();
+        if name.as_str() != message.name {
+            return Err(Status::permission_denied(format!(
+                "the certificate is that of {name}, and the configuration says {}: issue one with \
+                 `plantao pki issue --new-node {}`",
+                message.name, message.name
+            )));
+        }
+        self.redeem(message).await.map(Response::new)
+    }
+
+    async fn apply(&self, request: Request<v1::ApplyRequest>) -> Result<Response<v1::ApplyResponse>, Status> {
+        let key = peer_identity(&request)?.leaf.key;
+        if let Some(node) = &request.get_ref().node {
+            let level = self.requests.level().map_err(|e| status(&e))?;
+            convert::check_level(node, level)?;
+            convert::redeem_command(node)?;
+        }
+        let answer = self.invitations.apply(key.as_bytes(), request.into_inner())?;
+        let (needs_recovery_key, now_ms) =
+            (answer.keyed && self.lacks_root_key(), self.requests.clock().now().millis());
+        let format_level = self.requests.level().unwrap_or_default();
+        Ok(Response::new(v1::ApplyResponse {
+            needs_paper: needs_recovery_key,
+            now_ms,
+            format_level,
+            has_tunnels: true,
+            ..answer
+        }))
+    }
+
+    async fn fetch_root_key(
+        &self,
+        request: Request<v1::FetchRootKeyRequest>,
+    ) -> Result<Response<v1::FetchRootKeyResponse>, Status> {
+        let refused = |why: &'static str| Err(Status::permission_denied(why));
+        let caller = self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        if self.requests.keyring().is_sealed() {
+            return Err(Status::unavailable("this node has no root key itself: ask another unit's node"));
+        }
+        self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| status(&e))?;
+        let nodes = self.requests.nodes().map_err(|e| status(&e))?;
+        let Some((_, row)) = nodes.into_iter().find(|(id, _)| id.0 == caller) else {
+            return refused("this node is not known to the cluster");
+        };
+        if self.requests.consensus().member(caller).is_none() {
+            return Err(Status::unavailable("this node is not a member yet: ask again in a moment"));
+        }
+        if !row.description.keyed {
+            return refused("an off-site node never gets the root key");
+        }
+        if !request.get_ref().root_id.is_empty() {
+            let key = convert::rotated_root(&self.requests, caller, &request.get_ref().root_id)?;
+            tracing::info!(node = caller, "the root key of a rotation was handed over");
+            return Ok(Response::new(v1::FetchRootKeyResponse { root_key: key }));
+        }
+        if row.root_handed {
+            return refused(
+                "this node has already received the root key, which is sent only once: restore it with the recovery key \
+                 (`plantaod unseal`)",
+            );
+        }
+        // Log the handover before sending the key. An unrecorded handover would be worse than having to type in the recovery key.
+        let command = convert::note_root_handed(caller);
+        let written = propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| status(&e))?;
+        if !convert::changed(&written) {
+            return refused("this node has already received the root key, which is sent only once");
+        }
+        self.requests.follow_rotations().map_err(|fault| status(&fault.into()))?;
+        let key = self
+            .requests
+            .keyring()
+            .export_root_key()
+            .map_err(|_| localized_status(tonic::Code::Unavailable, Phrase("store-key-sealed")))?;
+        tracing::info!(node = caller, "the root key was handed over");
+        Ok(Response::new(v1::FetchRootKeyResponse { root_key: key.to_vec().into() }))
+    }
+}
+
+impl rpc::admin::InvitationService for JoinServer {
+    async fn invite(&self, request: Request<admin::InviteRequest>) -> Result<Response<admin::InviteResponse>, Status> {
+        self.requests.operator(&peer_identity(&request)?.identity).map_err(|e| status(&e))?;
+        self.invitations.invite(request.into_inner()).map(Response::new)
+    }
+
+    async fn accept_applicant(
+        &self,
+        request: Request<admin::AcceptApplicantRequest>,
+    ) -> Result<Response<admin::AcceptApplicantResponse>, Status> {
+        self.requests.operator(&peer_identity(&request)?.identity).map_err(|e| status(&e))?;
+        let admin::AcceptApplicantRequest { key, applicant, token, node, node_id } = request.into_inner();
+        let joined = if node_id != 0 {
+            self.join_response(node_id).await?
+        } else if node.is_empty() {
+            let joined =
+                self.redeem(v1::JoinRequest { token, ..self.invitations.confirmed_request(&key, applicant)? }).await?;
+            self.invitations.note_joined(&key, joined.clone())?;
+            joined
+        } else {
+            let node =
+                v1::JoinRequest::decode(node).map_err(|_| Status::invalid_argument("node: not as it was sent"))?;
+            self.redeem(v1::JoinRequest { token, ..node }).await?
+        };
+        let (node_id, needs_recovery_key) = (joined.node_id, joined.keyed && self.lacks_root_key());
+        let now_ms = self.requests.clock().now().millis();
+        let answer =
+            v1::ApplyResponse { joined: Some(joined), needs_paper: needs_recovery_key, now_ms, ..Default::default() };
+        Ok(Response::new(admin::AcceptApplicantResponse { node_id, answer: answer.encode_to_vec().into() }))
+    }
+}

@@ -1,0 +1,166 @@
+//! Decides whether a node may leave, lose its vote or be switched off, whether an operator or the leader asks. The rules know how
+//! many nodes will vote. Only the leader knows which of them respond, and which files rely on a node.
+
+use super::plan::{DesiredMembership, WaitReason, has_quorum, is_responding, readiness};
+use plantao_client::topology::{OutageObstacle, Topology, majority_site};
+use plantao_node_clinic::images::maintenance::FilesAtRisk;
+use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_raft::consensus::RaftStatus;
+use plantao_node_rules::base::planted::{Bug, planted};
+use plantao_node_rules::layout::{DesiredRole, MemberChange};
+use plantao_node_rules::{Rejection, ViewFault};
+use plantao_text::{Phrase, Text, code, text};
+use std::collections::BTreeSet;
+
+/// How soon a membership change removes its nodes.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub enum RemovalUrgency {
+    /// Remove the nodes once other nodes have copied their files.
+    #[default]
+    AfterCopying,
+    /// Remove the nodes now, unless that loses a file.
+    AtOnce,
+    /// Remove the nodes now, even if that loses files.
+    AcceptingLoss,
+}
+
+/// The files that rely on the nodes that a change removes.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub(super) struct ReliantFiles {
+    pub(super) reliance: FilesAtRisk,
+    pub(super) urgency: RemovalUrgency,
+}
+
+/// The effect of a change that is not refused.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ChangeEffect {
+    /// The nodes that vote afterwards.
+    pub voters: BTreeSet<u64>,
+    /// The site that will have a majority of the votes, if any, and its number of votes.
+    pub crowded_site: Option<(String, usize)>,
+    /// The number of files that must be copied before the change can proceed.
+    pub(super) awaited_files: u64,
+}
+
+/// Why a change is not accepted.
+#[derive(Debug, thiserror::Error)]
+pub enum MembershipRefusal {
+    /// The domain rules reject the change.
+    #[error("{0}")]
+    Rules(Rejection),
+    /// Too few of the remaining voters respond to form a majority.
+    #[error("{}", text!("code-NO_QUORUM.detail", voters, answering))]
+    NoQuorum {
+        /// The number of voters that would remain.
+        voters: usize,
+        answering: usize,
+    },
+    /// Another membership change is still in progress.
+    #[error("{}", Phrase("code-MEMBER_CHANGE_UNDER_WAY"))]
+    ChangeInProgress,
+    /// A node that would become a voter is silent, so its vote would only make a majority harder to reach.
+    #[error("{}", text!("code-NEW_VOTER_SILENT.detail", node))]
+    Silent { node: u64 },
+    /// The leader would lose its vote, and no other voter could take over.
+    #[error("{}", text!("code-NO_SUCCESSOR.detail", node))]
+    NoSuccessor {
+        /// The current leader.
+        node: u64,
+    },
+    /// The change would lose files, which only a person may accept.
+    #[error("{}", text!("code-LOSES_FILES.detail", files))]
+    LosesFiles { files: u64 },
+    /// The others could not carry on while this node is off, for this reason.
+    #[error("{0}")]
+    NodeNeeded(Text),
+    /// The request layer failed before the change was checked.
+    #[error(transparent)]
+    Request(#[from] Error),
+}
+
+impl From<ViewFault> for MembershipRefusal {
+    fn from(fault: ViewFault) -> Self {
+        Self::Request(fault.into())
+    }
+}
+
+impl MembershipRefusal {
+    /// Returns the number in the error code `PLT-nnnn`.
+    pub const fn code(&self) -> u32 {
+        match self {
+            Self::Rules(rejection) => rejection.code(),
+            Self::NoQuorum { .. } => code::NO_QUORUM,
+            Self::ChangeInProgress => code::MEMBER_CHANGE_UNDER_WAY,
+            Self::Silent { .. } => code::NEW_VOTER_SILENT,
+            Self::NoSuccessor { .. } => code::NO_SUCCESSOR,
+            Self::LosesFiles { .. } => code::LOSES_FILES,
+            Self::NodeNeeded(_) => code::NODE_NEEDED,
+            Self::Request(error) => error.code(),
+        }
+    }
+}
+
+/// Checks the votes, files and sites that would result from `changes`. `status` must be the leader's.
+pub(super) fn check_change(
+    wanted: &DesiredMembership,
+    status: &RaftStatus,
+    changes: &[MemberChange],
+    ReliantFiles { reliance, urgency }: ReliantFiles,
+) -> Result<ChangeEffect, MembershipRefusal> {
+    let change_of = |id: u64| changes.iter().rfind(|change| change.node.0 == id).map(|change| change.to);
+    let (mut had, mut voters) = (BTreeSet::new(), BTreeSet::new());
+    for (id, want) in wanted {
+        had.extend((want.role == DesiredRole::Voter).then_some(*id));
+        voters.extend((change_of(*id).unwrap_or(want.role) == DesiredRole::Voter).then_some(*id));
+    }
+    if had != voters && !has_quorum(status, &voters) {
+        let answering = voters.iter().filter(|id| is_responding(status, **id)).count();
+        return Err(MembershipRefusal::NoQuorum { voters: voters.len(), answering });
+    }
+    if let Some(node) = voters.difference(&had).find(|id| !is_responding(status, **id)) {
+        return Err(MembershipRefusal::Silent { node: *node });
+    }
+    // A sole voter promotes its successor first, so the successor need not be a voter yet.
+    let can_lead = |id: &u64| {
+        (had.len() == 1 || status.member(*id).is_some_and(|member| member.voter))
+            && readiness(status, *id) == WaitReason::Next
+    };
+    if had.contains(&status.node) && !voters.contains(&status.node) && !voters.iter().any(can_lead) {
+        return Err(MembershipRefusal::NoSuccessor { node: status.node });
+    }
+
+    let removes = changes.iter().any(|change| change.to == DesiredRole::Removed) && !planted(Bug::FilesNotAsked);
+    let awaited_files = match urgency {
+        RemovalUrgency::AfterCopying if removes => reliance.unsafe_files,
+        RemovalUrgency::AtOnce if removes && reliance.lost_files > 0 => {
+            return Err(MembershipRefusal::LosesFiles { files: reliance.lost_files });
+        }
+        _ => 0,
+    };
+
+    let sites = voters.iter().filter_map(|id| Some(wanted.get(id)?.site.as_str()));
+    let crowded = majority_site(sites).filter(|_| !planted(Bug::SitesNotAsked));
+    Ok(ChangeEffect { crowded_site: crowded.map(|(site, votes)| (site.to_owned(), votes)), voters, awaited_files })
+}
+
+/// Refuses if the others cannot carry on while `node` is off. Only nodes that have caught up count. `status` must be the leader's.
+pub(super) fn check_absence(
+    status: &RaftStatus,
+    topology: Topology,
+    units: &BTreeSet<u64>,
+    node: u64,
+) -> Result<(), MembershipRefusal> {
+    let name = |id: u64| status.member(id).map_or_else(|| id.to_string(), |member| member.member.name.clone());
+    let is_ready = |id: &u64| readiness(status, *id) == WaitReason::Next;
+    let topology = topology.with_unfit(status.members.iter().map(|member| member.id).filter(|id| !is_ready(id)));
+    let why = match topology.outage_obstacle(node, &units.iter().copied().filter(is_ready).collect()) {
+        None => return Ok(()),
+        Some(OutageObstacle::Majority) => text!("code-NODE_NEEDED.majority", node = name(node)),
+        Some(OutageObstacle::Relay(others)) => {
+            let others = Vec::from_iter(others.into_iter().map(name)).join(", ");
+            text!("code-NODE_NEEDED.relay", node = name(node), others)
+        }
+        Some(OutageObstacle::Unit) => text!("code-NODE_NEEDED.unit", node = name(node)),
+    };
+    Err(MembershipRefusal::NodeNeeded(why))
+}

@@ -1,0 +1,398 @@
+//! Computes the next step from the current membership towards the desired one, as a pure function of the rows and the
+//! leader's status. Steps are taken one at a time, in this order:
+//!
+//! ```text
+//! 1 add a node that joined as a learner
+//! 2 log that a replacement has caught up
+//! 3 change votes: a promotion and a demotion in one joint change if both are due, else the one that is due
+//! 4 remove a node that was removed in the rows and has no vote
+//! 5 log that a node that is leaving has no file that relies on it
+//! 6 move the vote of a silent voter, or a vote of a site that has a majority
+//! ```
+//! The leader removes a vote only if a majority of the remaining voters answers now, and never leaves fewer voters than
+//! the operators decided. A leader that has to go hands over first, and the next leader continues.
+
+use super::departures::Departure;
+use super::judge::{MembershipRefusal, ReliantFiles, check_change};
+use plantao_node_raft::consensus::membership::LAG_MAX;
+use plantao_node_raft::consensus::types::Member;
+use plantao_node_raft::consensus::{MemberStatus, RaftStatus};
+use plantao_node_rules::layout::{DesiredRole, MemberChange, ReleaseMember};
+use plantao_node_rules::ops::leadership::LeadershipPolicy;
+use plantao_node_rules::{ActorId, ClusterTime, NodeId, View, ViewFault, layout, rows};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// A node counts as responding if it answered a heartbeat within this time, which is eight heartbeats with the slow timers.
+const RESPONSIVE_WITHIN: Duration = Duration::from_secs(2);
+
+/// The desired state of one node.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct DesiredMember {
+    pub(super) role: DesiredRole,
+    pub(super) replaces: Option<u64>,
+    pub(super) member: Member,
+    pub(super) site: String,
+    /// An operator chose this node's role, so the leader promotes it only to replace a silent voter.
+    pub(super) is_by_operator: bool,
+    /// The role that this node gets once its replacement has caught up.
+    pub(super) role_after_replacement: DesiredRole,
+    /// The latest count of the node's files, if the node is leaving.
+    pub(super) departure: Option<Departure>,
+}
+
+/// The desired state of every node that ever joined.
+pub(super) type DesiredMembership = BTreeMap<u64, DesiredMember>;
+
+/// Reads the desired membership from the rows. `actor_of` returns the actor id under which a node proposes.
+pub(super) fn wanted(
+    view: &dyn View,
+    actor_of: impl Fn(NodeId) -> ActorId,
+    departure_of: impl Fn(NodeId) -> Option<Departure>,
+) -> Result<DesiredMembership, ViewFault> {
+    let (standings, role_after_replacement) = (layout::effective_roles(view)?, layout::departure_role(view)?);
+    let mut wanted = DesiredMembership::new();
+    for (id, row) in rows::every_node(view)? {
+        let Some(&role) = standings.get(&id) else { continue };
+        let (decided, about) = (rows::desired_role(view, id)?, row.description);
+        let is_by_node = |by: ActorId| standings.keys().any(|node| actor_of(*node) == by);
+        let desired = DesiredMember {
+            role,
+            replaces: decided.as_ref().and_then(|row| row.replaces).map(|node| node.0),
+            member: Member { name: about.name, peer_address: about.peer_address, keyed: about.keyed },
+            site: about.site,
+            is_by_operator: role == DesiredRole::Learner && decided.is_some_and(|row| !is_by_node(row.by)),
+            role_after_replacement,
+            departure: departure_of(id),
+        };
+        wanted.insert(id.0, desired);
+    }
+    Ok(wanted)
+}
+
+/// One change of Raft's membership, or of the rows.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum MembershipStep {
+    /// Add a node that has joined as a learner.
+    Add { node: u64, member: Member },
+    /// Promote a learner to a voter.
+    Promote { node: u64 },
+    /// Demote a voter to a learner.
+    Demote { node: u64 },
+    /// Promote a learner and demote a voter in one joint change.
+    Swap {
+        /// The learner to promote.
+        promoted: u64,
+        /// The voter to demote.
+        demoted: u64,
+    },
+    /// Remove a learner from Raft's membership.
+    Remove { node: u64 },
+    /// Transfer leadership, because this leader is to lose its vote.
+    HandOver {
+        /// The voters that stay and could lead now.
+        to: BTreeSet<u64>,
+    },
+    /// Record in the log that a caught-up node takes the place of another. Raft's membership changes afterwards.
+    RecordReplacement {
+        /// The node being replaced.
+        old: u64,
+        /// The replacement.
+        new: u64,
+        /// Whether the old node stays as a learner.
+        keep_old: bool,
+    },
+    /// Mark a leaving node as removed in the rows.
+    Release(ReleaseMember),
+}
+
+/// The condition that a pending change waits for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum WaitReason {
+    /// The change waits for nothing, and is the next step.
+    Next,
+    /// The node is `lag` entries behind the leader.
+    CatchingUp { lag: u64 },
+    /// The node does not answer.
+    Silent,
+    /// Too few of the future voters respond.
+    Unsafe,
+    /// Another step comes first.
+    Later,
+    /// This leader is to lose its vote, and no other node could lead.
+    NoSuccessor,
+    /// Other nodes still have to copy this number of files.
+    Copying { files: u64 },
+    /// The node is lost, and has the only copy of this number of files.
+    OnlyCopy { files: u64 },
+}
+
+/// A decided change that Raft's membership does not show yet.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct PendingChange {
+    pub node: u64,
+    /// The role that the node is to get.
+    pub to: DesiredRole,
+    pub wait: WaitReason,
+}
+
+/// The next step and all pending changes.
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub struct MembershipPlan {
+    /// The step to take now, or `None` if there is none or none is safe.
+    pub next: Option<MembershipStep>,
+    /// Every decided change that is not complete yet.
+    pub pending: Vec<PendingChange>,
+}
+
+impl MembershipPlan {
+    fn add(&mut self, node: u64, to: DesiredRole, wait: WaitReason, step: Option<MembershipStep>) {
+        let wait = if wait == WaitReason::Next && self.next.is_some() { WaitReason::Later } else { wait };
+        if wait == WaitReason::Next {
+            self.next = step;
+        }
+        self.pending.push(PendingChange { node, to, wait });
+    }
+}
+
+/// When a learner replaces a silent voter.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct SilentVoterPolicy {
+    /// A voter is replaced after this much silence. `None` turns replacement off.
+    pub(super) after: Option<Duration>,
+    /// How long this node has been the leader. A member that it never heard from has been silent for at least that long.
+    pub(super) leading_for: Duration,
+    /// The node under maintenance, which neither loses nor gets a vote automatically.
+    pub(super) maintained: Option<NodeId>,
+}
+
+impl SilentVoterPolicy {
+    /// Turns replacement off while automation is paused or the cluster is under maintenance, because silence then proves nothing.
+    pub(super) fn from_policy(
+        policy: &LeadershipPolicy,
+        now: ClusterTime,
+        after: Option<Duration>,
+        leading_for: Duration,
+    ) -> Self {
+        let after = after.filter(|_| !policy.is_paused(now) && !policy.is_maintained(now));
+        Self { after, leading_for, maintained: policy.maintained_node(now) }
+    }
+}
+
+/// Whether a member responds to this leader. The leader itself always counts.
+pub(super) fn is_responding(status: &RaftStatus, id: u64) -> bool {
+    id == status.node
+        || status.member(id).and_then(|member| member.silent_for).is_some_and(|silent| silent <= RESPONSIVE_WITHIN)
+}
+
+/// The members that answer this leader.
+pub(super) fn responding_members(status: &RaftStatus) -> BTreeSet<NodeId> {
+    status.members.iter().filter(|member| is_responding(status, member.id)).map(|member| NodeId(member.id)).collect()
+}
+
+/// Returns `WaitReason::Next` if a member responds and has nearly caught up, or else the reason to wait for it.
+pub(super) fn readiness(status: &RaftStatus, id: u64) -> WaitReason {
+    if !is_responding(status, id) {
+        return WaitReason::Silent;
+    }
+    match status.lag(id) {
+        Some(lag) if lag <= LAG_MAX => WaitReason::Next,
+        lag => WaitReason::CatchingUp { lag: lag.unwrap_or(status.last_index) },
+    }
+}
+
+/// Whether a majority of `voters` responds.
+pub(super) fn has_quorum(status: &RaftStatus, voters: &BTreeSet<u64>) -> bool {
+    voters.iter().filter(|id| is_responding(status, **id)).count() > voters.len() / 2
+}
+
+/// Computes the next step and the pending changes for a leader with this status.
+pub(super) fn plan(
+    wanted: &DesiredMembership,
+    status: &RaftStatus,
+    replacement_policy: SilentVoterPolicy,
+) -> MembershipPlan {
+    let mut plan = MembershipPlan::default();
+    plan_non_voter_handover(wanted, status, &mut plan);
+    for (id, want) in wanted {
+        if want.role != DesiredRole::Removed && status.member(*id).is_none() {
+            let step = MembershipStep::Add { node: *id, member: want.member.clone() };
+            plan.add(*id, want.role, WaitReason::Next, Some(step));
+        }
+    }
+    plan_replacements(wanted, status, &mut plan);
+    plan_vote_changes(wanted, status, &mut plan);
+    for member in status.members.iter().filter(|member| !member.voter && member.id != status.node) {
+        if wanted.get(&member.id).is_some_and(|want| want.role == DesiredRole::Removed) {
+            plan.add(
+                member.id,
+                DesiredRole::Removed,
+                WaitReason::Next,
+                Some(MembershipStep::Remove { node: member.id }),
+            );
+        }
+    }
+    plan_departures(wanted, status, &mut plan);
+    // Changes that wait for files do not hold up moving a vote, because copying may take days.
+    if plan
+        .pending
+        .iter()
+        .all(|pending| matches!(pending.wait, WaitReason::Copying { .. } | WaitReason::OnlyCopy { .. }))
+        && let Some((old, new)) = find_vote_to_move(wanted, status, replacement_policy)
+    {
+        let step = MembershipStep::RecordReplacement { old, new, keep_old: true };
+        plan.add(new, DesiredRole::Voter, WaitReason::Next, Some(step));
+    }
+    if status.is_membership_changing {
+        plan.next = None;
+    }
+    plan
+}
+
+/// Plans a handover if the leader is no voter. A node can be elected before its demotion commits, and then leads forever.
+fn plan_non_voter_handover(wanted: &DesiredMembership, status: &RaftStatus, plan: &mut MembershipPlan) {
+    let Some(want) = wanted.get(&status.node).filter(|want| want.role != DesiredRole::Voter) else { return };
+    if status.member(status.node).is_some_and(|member| !member.voter) {
+        let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
+        let (wait, step) = hand_over(status, voters);
+        plan.add(status.node, want.role, wait, step);
+    }
+}
+
+fn hand_over(status: &RaftStatus, voters: impl Iterator<Item = u64>) -> (WaitReason, Option<MembershipStep>) {
+    let to = BTreeSet::from_iter(voters.filter(|id| readiness(status, *id) == WaitReason::Next));
+    if to.is_empty() {
+        (WaitReason::NoSuccessor, None)
+    } else {
+        (WaitReason::Next, Some(MembershipStep::HandOver { to }))
+    }
+}
+
+/// Plans the steps for nodes that joined to replace others.
+fn plan_replacements(wanted: &DesiredMembership, status: &RaftStatus, plan: &mut MembershipPlan) {
+    for (new, want) in wanted {
+        let Some(old) = want.replaces.filter(|_| want.role == DesiredRole::Learner) else { continue };
+        let stays = |old: &&DesiredMember| matches!(old.role, DesiredRole::Voter | DesiredRole::Learner);
+        let Some(of_old) = wanted.get(&old).filter(stays).filter(|_| status.member(*new).is_some()) else { continue };
+        let wait = match readiness(status, *new) {
+            WaitReason::Next => {
+                wait_for(wanted, status, &[change(*new, of_old.role), change(old, of_old.role_after_replacement)])
+            }
+            wait => wait,
+        };
+        plan.add(*new, of_old.role, wait, Some(MembershipStep::RecordReplacement { old, new: *new, keep_old: false }));
+    }
+}
+
+/// Plans the removal of leaving nodes that have already given up their votes.
+fn plan_departures(wanted: &DesiredMembership, status: &RaftStatus, plan: &mut MembershipPlan) {
+    for (id, want) in wanted {
+        if want.role == DesiredRole::Leaving && status.member(*id).is_some_and(|member| !member.voter) {
+            let step = want.departure.map(|departure| MembershipStep::Release(departure.release));
+            plan.add(*id, DesiredRole::Removed, wait_for(wanted, status, &[change(*id, DesiredRole::Removed)]), step);
+        }
+    }
+}
+
+const fn change(node: u64, to: DesiredRole) -> MemberChange {
+    MemberChange { node: NodeId(node), to }
+}
+
+/// Returns what a change that the leader itself starts must wait for.
+fn wait_for(wanted: &DesiredMembership, status: &RaftStatus, changes: &[MemberChange]) -> WaitReason {
+    let removed = changes.iter().find(|change| change.to == DesiredRole::Removed);
+    let files =
+        removed.map_or(Some(ReliantFiles::default()), |change| Some(wanted.get(&change.node.0)?.departure?.files));
+    match files.map(|files| check_change(wanted, status, changes, files)) {
+        Some(Ok(verdict)) if verdict.awaited_files == 0 => WaitReason::Next,
+        Some(Ok(verdict)) => WaitReason::Copying { files: verdict.awaited_files },
+        Some(Err(MembershipRefusal::LosesFiles { files })) => WaitReason::OnlyCopy { files },
+        Some(Err(MembershipRefusal::NoSuccessor { .. })) => WaitReason::NoSuccessor,
+        Some(Err(_)) => WaitReason::Unsafe,
+        // The files are not counted yet.
+        None => WaitReason::Later,
+    }
+}
+
+fn plan_vote_changes(wanted: &DesiredMembership, status: &RaftStatus, plan: &mut MembershipPlan) {
+    // A member without a row keeps its role, because this node's rows may be a moment behind.
+    let to_vote = |member: &&MemberStatus| wanted.get(&member.id).map(|want| want.role == DesiredRole::Voter);
+    let voters: BTreeSet<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
+    let come = status.members.iter().filter(|member| !member.voter && to_vote(member) == Some(true));
+    let come: Vec<u64> = come.map(|member| member.id).collect();
+    let go = status.members.iter().filter(|member| member.voter && to_vote(member) == Some(false));
+    let mut go: Vec<u64> = go.map(|member| member.id).collect();
+    // Demote the leader last, and silent voters first.
+    go.sort_by_key(|id| (*id == status.node, is_responding(status, *id), *id));
+    let role = |id: &u64| wanted.get(id).map_or(DesiredRole::Learner, |want| want.role);
+    let promoted = come.iter().find(|id| readiness(status, **id) == WaitReason::Next).copied();
+    let demoted = go.first().copied();
+    let after: BTreeSet<u64> = voters.iter().copied().filter(|id| Some(*id) != demoted).chain(promoted).collect();
+    let decided = wanted.values().filter(|want| want.role == DesiredRole::Voter).count();
+    let (wait, step) = match (promoted, demoted) {
+        (None, None) => (WaitReason::Later, None),
+        _ if !has_quorum(status, &after) => (WaitReason::Unsafe, None),
+        (None, Some(_)) if after.len() < decided => (WaitReason::Later, None),
+        (Some(node), Some(_)) if voters.len() == 1 => (WaitReason::Next, Some(MembershipStep::Promote { node })),
+        (_, Some(demoted)) if demoted == status.node => hand_over(status, after.intersection(&voters).copied()),
+        (Some(promoted), Some(demoted)) => (WaitReason::Next, Some(MembershipStep::Swap { promoted, demoted })),
+        (Some(node), None) => (WaitReason::Next, Some(MembershipStep::Promote { node })),
+        (None, Some(node)) => (WaitReason::Next, Some(MembershipStep::Demote { node })),
+    };
+    let (wait, mut step) =
+        if plan.next.is_some() && wait == WaitReason::Next { (WaitReason::Later, None) } else { (wait, step) };
+    for id in &come {
+        match (promoted == Some(*id), readiness(status, *id)) {
+            (true, _) if wait == WaitReason::Next && demoted.is_some() => {
+                // The step itself is added with the demoted voter, which is the other half of the same swap.
+                plan.pending.push(PendingChange { node: *id, to: DesiredRole::Voter, wait });
+            }
+            (true, _) => plan.add(*id, DesiredRole::Voter, wait, step.take()),
+            (false, WaitReason::Next) => plan.add(*id, DesiredRole::Voter, WaitReason::Later, None),
+            (false, waits) => plan.add(*id, DesiredRole::Voter, waits, None),
+        }
+    }
+    for id in &go {
+        let wait = if demoted == Some(*id) { wait } else { WaitReason::Later };
+        plan.add(*id, role(id), wait, if demoted == Some(*id) { step.take() } else { None });
+    }
+}
+
+/// The voter that should give its vote to a learner, and that learner. The voter has been silent for too long, or is in a site
+/// that has a majority of the votes.
+fn find_vote_to_move(
+    wanted: &DesiredMembership,
+    status: &RaftStatus,
+    replacement_policy: SilentVoterPolicy,
+) -> Option<(u64, u64)> {
+    let after = replacement_policy.after?;
+    let crowding = |changes: &[MemberChange]| {
+        let verdict = check_change(wanted, status, changes, ReliantFiles::default()).ok()?;
+        Some(verdict.crowded_site.map_or(0, |(_, votes)| votes))
+    };
+    let (crowding_now, voters) = (crowding(&[])?, || status.members.iter().filter(|member| member.voter));
+    let mut moves = Vec::new();
+    for old in voters() {
+        let is_silent = old.id != status.node && old.silent_for.unwrap_or(replacement_policy.leading_for) >= after;
+        // One off-site vote is enough. More would let the cluster commit without the units.
+        let may_be_off_site = !old.member.keyed || voters().all(|voter| voter.member.keyed);
+        for (new, want) in wanted.iter().filter(|_| is_silent || crowding_now > 0) {
+            let is_free = want.role == DesiredRole::Learner && readiness(status, *new) == WaitReason::Next;
+            if is_free
+                && replacement_policy.maintained.is_none_or(|node| ![old.id, *new].contains(&node.0))
+                && (want.member.keyed || may_be_off_site)
+                && let Some(votes) = crowding(&[change(*new, DesiredRole::Voter), change(old.id, DesiredRole::Learner)])
+                && (is_silent || votes < crowding_now && !want.is_by_operator)
+            {
+                let is_other_kind = want.member.keyed != old.member.keyed;
+                moves.push((!is_silent, votes, is_other_kind, want.is_by_operator, Reverse(old.id), *new));
+            }
+        }
+    }
+    moves.into_iter().min().map(|(.., Reverse(old), new)| (old, new))
+}
+
+#[cfg(test)]
+#[path = "plan_tests.rs"]
+mod tests;

@@ -1,0 +1,61 @@
+//! The admin service for quorum recovery. `survivor` decides whether this node may continue alone.
+
+use crate::members::quorum::recovery::{
+    QuorumRecoverer, RecoveryPreview, RecoveryRefusal, RecoveryRequest, VoterProgress,
+};
+use plantao_node_clinic::grpc::convert::status as status_of;
+use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_raft::transport::peer_identity;
+use plantao_proto::admin::v1;
+use plantao_proto::refusal::coded_status;
+use plantao_proto::rpc;
+use tonic::{Code, Request, Response, Status};
+
+#[derive(Clone)]
+pub struct QuorumServices {
+    requests: Requests,
+    recoverer: QuorumRecoverer,
+}
+
+impl QuorumServices {
+    pub fn new(requests: Requests, recoverer: QuorumRecoverer) -> Self {
+        Self { requests, recoverer }
+    }
+}
+
+/// Converts a refusal to a status with its error code and remedy.
+fn to_status(refusal: &RecoveryRefusal) -> Status {
+    match refusal {
+        RecoveryRefusal::Request(error) => status_of(error),
+        other => coded_status(Code::FailedPrecondition, other, other.code(), true),
+    }
+}
+
+fn wire_voter(of: VoterProgress) -> v1::recover_quorum_response::Voice {
+    v1::recover_quorum_response::Voice {
+        node_id: of.node,
+        name: of.name,
+        answers: of.applied.is_some(),
+        applied_index: of.applied.unwrap_or_default(),
+    }
+}
+
+impl rpc::admin::QuorumService for QuorumServices {
+    async fn recover_quorum(
+        &self,
+        request: Request<v1::RecoverQuorumRequest>,
+    ) -> Result<Response<v1::RecoverQuorumResponse>, Status> {
+        let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+        let v1::RecoverQuorumRequest { node_id, cluster_name, reason, dry_run } = request.into_inner();
+        let wanted =
+            RecoveryRequest { node: node_id, cluster: cluster_name, by: actor.id, reason, is_dry_run: dry_run };
+        let RecoveryPreview { incarnation, last_index, last_write_ms, voters } =
+            self.recoverer.recover(wanted).await.map_err(|refusal| to_status(&refusal))?;
+        Ok(Response::new(v1::RecoverQuorumResponse {
+            incarnation,
+            last_log_index: last_index,
+            last_write_ms,
+            voters: voters.into_iter().map(wire_voter).collect(),
+        }))
+    }
+}

@@ -1,0 +1,68 @@
+//! Converts e-mail settings between protobuf messages and domain types.
+
+use crate::notices::monitor_origin;
+use crate::notices::wording::with_wording;
+use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_rules::ops::notices::{MailSettings, MailTlsMode, Password};
+use plantao_node_rules::{Command, View, rows};
+use plantao_node_store::chunks::bandwidth::zone::Zone;
+use plantao_proto::admin::v1::{self, MailSecurity};
+
+/// Returns the e-mail settings that result from applying `request` to the stored settings.
+pub(super) fn merged_settings(view: &dyn View, request: &v1::SetMailRequest) -> Result<MailSettings, Error> {
+    let (old, new) = (rows::mail(view)?, mail(request.mail.clone().unwrap_or_default()));
+    let pick = |keep| if keep { &old } else { &new };
+    let mut mail = MailSettings {
+        from: pick(request.keep_from).from.clone(),
+        to: pick(request.keep_to).to.clone(),
+        contact: pick(request.keep_contact).contact.clone(),
+        monitor: request
+            .monitor
+            .clone()
+            .map_or_else(|| old.monitor.clone(), |url| (!url.is_empty()).then_some(Password(url))),
+        // A stored password is never sent to a different mail server.
+        ..pick(request.keep_server).clone()
+    };
+    if request.new_login {
+        mail.password = new.password;
+        if !new.user.is_empty() {
+            mail.user = new.user;
+        }
+    }
+    Ok(mail)
+}
+
+fn mail(wire: v1::Mail) -> MailSettings {
+    let security = match wire.security() {
+        MailSecurity::Unspecified if wire.server.ends_with(":465") => MailTlsMode::Tls,
+        MailSecurity::Unspecified | MailSecurity::Starttls => MailTlsMode::StartTls,
+        MailSecurity::Tls => MailTlsMode::Tls,
+        MailSecurity::None => MailTlsMode::Plain,
+    };
+    let v1::Mail { server, roots_pem: roots, user, password, from, to, contact, .. } = wire;
+    MailSettings { server, security, roots, user, password: Password(password), from, to, contact, monitor: None }
+}
+
+pub(super) fn is_stored(view: &dyn View, mail: &MailSettings) -> Result<bool, Error> {
+    Ok(rows::mail(view)? == *mail)
+}
+
+pub(super) fn set_mail_command(mail: MailSettings) -> Command {
+    Command::SetMail(mail)
+}
+
+pub(super) fn settings(view: &dyn View, zone: &Zone) -> Result<v1::GetMailResponse, Error> {
+    let MailSettings { server, security, roots: roots_pem, user, from, to, contact, monitor, .. } = rows::mail(view)?;
+    let security = match security {
+        MailTlsMode::StartTls => MailSecurity::Starttls,
+        MailTlsMode::Tls => MailSecurity::Tls,
+        MailTlsMode::Plain => MailSecurity::None,
+    };
+    let mail =
+        v1::Mail { server, security: security.into(), roots_pem, user, password: String::new(), from, to, contact };
+    Ok(v1::GetMailResponse {
+        mail: Some(mail),
+        monitor: monitor.and_then(|url| monitor_origin(&url.0)).unwrap_or_default(),
+        waiting: rows::unsent_notices(view)?.into_iter().map(|notice| with_wording(notice, zone).subject).collect(),
+    })
+}

@@ -1,0 +1,295 @@
+//! E-mail about trouble, and the monthly report.
+//!
+//! ```text
+//! with a majority   troubles ─► downtime ─► Incident::next ─► outbox (rows) ─► the leader sends ─► NoteServed, NoteSent
+//! without           the off-site node sends by itself; what it could not send enters the outbox later
+//! ```
+//! A crash between sending and recording that repeats one message, with the same Message-ID.
+
+mod attempts;
+mod convert;
+mod courier;
+mod deadlines;
+mod downtime;
+mod outbox;
+mod own_path;
+mod reminder;
+mod service;
+mod settings;
+pub(crate) mod smtp;
+mod stalled;
+mod troubles;
+mod unlock_server;
+mod without_majority;
+pub(crate) mod wording;
+
+pub(crate) use own_path::monitor_origin;
+pub use settings::NoticeSettings;
+
+use crate::health::claims::Claims;
+use crate::health::todo::{Todo, TodoReader};
+use crate::lock::Locks;
+use crate::signals::links;
+use crate::signals::outages::Outages;
+use crate::signals::web_apps::WebApps;
+use downtime::{Downtime, Observation};
+use plantao_messages::notices as say;
+use plantao_messages::notices::ProblemNotice;
+use plantao_net::identity::Identity;
+use plantao_node_clinic::board::PostedFact;
+use plantao_node_clinic::board::time_before;
+use plantao_node_clinic::pipeline::handle::{Error, Requests, propose_as_node};
+use plantao_node_rules::ops::backup::active_mail;
+use plantao_node_rules::ops::notices::{Notice, NoticeIncident, QueueNotice, TopicState};
+use plantao_node_rules::{ClusterTime, Command, Interval, rows};
+use plantao_node_store::chunks::bandwidth::zone::Zone;
+use stalled::DeliveryWatch;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tracing::debug;
+use troubles::TroubleScan;
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const RETRY_EVERY_MAX: Duration = Duration::from_secs(30);
+/// The row of this topic holds the start of the month that the next report covers.
+const MONTHLY_REPORT_TOPIC: &str = "report";
+
+#[derive(Clone)]
+pub struct Notices {
+    pub requests: Requests,
+    pub identity: Identity,
+    pub outages: Outages,
+    pub web_apps: WebApps,
+    pub locks: Locks,
+    pub claims: Claims,
+    pub todo: Todo,
+    pub zone: Zone,
+    pub after: Duration,
+    /// Holds an incident that began without a majority.
+    pub file: PathBuf,
+}
+
+impl Notices {
+    pub async fn run(self) {
+        let watch = async {
+            let (mut seen, mut minority) = (BTreeMap::new(), without_majority::MinorityNotifier::load(&self.file));
+            let mut delivery = DeliveryWatch::default();
+            loop {
+                sleep(POLL_INTERVAL).await;
+                if let Err(error) =
+                    self.run_once(&mut seen, &mut minority, &mut delivery).await.and(self.post_facts().await)
+                {
+                    debug!(%error, "notices are queued later");
+                }
+            }
+        };
+        tokio::join!(
+            watch,
+            self.deliver(),
+            self.deliver_unlock_notices(),
+            self.web_apps.run(),
+            self.check_mail_server(),
+            self.check_internet(),
+            self.announce_deadlines(),
+            self.call_monitor()
+        );
+    }
+
+    async fn run_once(
+        &self,
+        seen: &mut BTreeMap<String, Downtime>,
+        minority: &mut without_majority::MinorityNotifier,
+        delivery: &mut DeliveryWatch,
+    ) -> Result<(), Error> {
+        let view = &**self.requests.state();
+        if active_mail(view)?.server.is_empty() {
+            seen.clear();
+            return Ok(());
+        }
+        minority.run_once(self).await?;
+        let condition = self.outages.condition();
+        if !condition.is_confirmed {
+            *delivery = DeliveryWatch::default();
+            seen.retain(|_, _| condition.lasting < self.after);
+            seen.values_mut().for_each(|downtime| downtime.record(Observation::Muted, Instant::now()));
+            return Ok(());
+        }
+        let scan = TroubleScan::collect(self, delivery)?;
+        let leads = self.requests.consensus().is_leader();
+        // A node that has left cannot end its own incidents.
+        let is_ours = |topic: &str| scan.covers(topic) || (leads && self.has_left(topic));
+        let open = rows::incidents(view)?.into_iter().filter(|one| one.ended.is_none() && is_ours(&one.topic));
+        let current: BTreeSet<String> = open.map(|one| one.topic).chain(scan.troubles.keys().cloned()).collect();
+        seen.retain(|topic, downtime| current.contains(topic) || !downtime.is_empty());
+        current.into_iter().for_each(|topic| _ = seen.entry(topic).or_default());
+        let mut due = Vec::new();
+        for (topic, downtime) in seen {
+            let (found, last, now) = (scan.troubles.get(topic), rows::incident(view, topic)?, Instant::now());
+            let quiet = if scan.muted.contains(topic) { Observation::Muted } else { Observation::Healthy };
+            // After a lost majority the others get their time to come back: that silence was another incident.
+            downtime
+                .record(found.map_or(quiet, |found| Observation::Trouble(found.lasting.min(condition.lasting))), now);
+            if let Some(ended) = last.as_ref().and_then(|last| last.ended) {
+                downtime.close(Duration::from_millis(self.now().millis().abs_diff(ended.millis())), now);
+            }
+            let ago = found.map_or_else(
+                || downtime.all_clear_due(self.after, now),
+                |found| downtime.alarm_due(found.threshold, now),
+            );
+            let Some(since) = ago.filter(|_| is_ours(topic)).map(|ago| time_before(self.now(), ago)) else { continue };
+            if let Some((incident, mut notice)) =
+                self.next_incident(topic, last.as_ref(), found.map(|found| &found.trouble), since)
+            {
+                if found.is_some() && !incident.is_relapse && downtime.is_intermittent(self.after) {
+                    notice.body += say::INTERMITTENT;
+                }
+                due.push((last, incident, notice));
+            }
+        }
+        for (last, incident, notice) in due {
+            self.queue(last, incident, Some(notice)).await?;
+        }
+        // After a start, the first majority would report the slowest node as missing.
+        let is_settled = leads && condition.lasting >= self.after;
+        if is_settled { self.queue_reminder().await.and(self.queue_report().await) } else { Ok(()) }
+    }
+
+    /// Posts the facts that other nodes need to announce this unit's deadline, and to list the tasks after its move.
+    async fn post_facts(&self) -> Result<(), Error> {
+        let (requests, node) = (&self.requests, self.requests.node());
+        if !self.outages.condition().is_confirmed {
+            return Ok(());
+        }
+        let term = requests.accept_for_ms().map(|ms| ms.to_string()).unwrap_or_default();
+        PostedFact::OutboxTimeLimit(node).post(term, requests, &self.identity).await?;
+        let (posted, _) = PostedFact::WebAppAddress(node).read(requests.view())?.unwrap_or_default();
+        let former = posted.split(' ').next().unwrap_or_default();
+        let Some(address) = self.web_apps.own_address(node.0).filter(|address| address != former) else {
+            return Ok(());
+        };
+        PostedFact::WebAppAddress(node)
+            .post(format!("{address} {former}").trim().to_owned(), requests, &self.identity)
+            .await
+    }
+
+    /// The next row of a topic and its message, for trouble or calm that has lasted long enough. `None` if the row says so already.
+    fn next_incident(
+        &self,
+        topic: &str,
+        last: Option<&NoticeIncident>,
+        trouble: Option<&ProblemNotice>,
+        since: ClusterTime,
+    ) -> Option<(NoticeIncident, Notice)> {
+        let turn = trouble
+            .map_or(TopicState::Healthy { since }, |trouble| TopicState::Failing { title: &trouble.title, since });
+        // A node that has left cannot fail again, so the last message does not wait for an hour of calm.
+        let last =
+            last.map(|last| NoticeIncident { is_relapse: last.is_relapse && !self.has_left(topic), ..last.clone() });
+        let incident = NoticeIncident::next(topic, last.as_ref(), turn, self.now(), 0)?;
+        let moment = wording::format_time(&self.zone, since);
+        let (subject, body) = match trouble {
+            Some(trouble) => {
+                let deadlines = self.deadlines_of(topic, since).unwrap_or_default();
+                (
+                    trouble.title.clone(),
+                    trouble.first_body(&moment) + &deadlines + if incident.is_relapse { say::UNSTABLE } else { "" },
+                )
+            }
+            None if self.has_left(topic) => say::node_left(&incident.title),
+            None => match self.still_silent(&incident) {
+                names if names.is_empty() => {
+                    say::ended_mail(&incident.title, &moment, since.millis() - incident.since.millis())
+                }
+                names => say::majority_back_mail(&incident.title, &moment, &names.join(", ")),
+            },
+        };
+        let id = format!("{topic}.{}.{}", incident.since.millis(), if trouble.is_some() { "began" } else { "ended" });
+        Some((incident, Notice { id, at: self.now(), subject, body, ..Notice::default() }))
+    }
+
+    /// Whether this topic is about a node that is no member any more.
+    fn has_left(&self, topic: &str) -> bool {
+        nodes_of(topic).any(|node| self.requests.consensus().member(node).is_none())
+    }
+
+    /// Lists the nodes whose loss cost this node its majority, and that have not come back.
+    fn still_silent(&self, incident: &NoticeIncident) -> Vec<String> {
+        let (consensus, status) = (self.requests.consensus(), self.requests.consensus().status());
+        let silent = links::known_links(consensus, &status)
+            .into_iter()
+            .filter(|link| links::leads_to_down_node(consensus, link));
+        let is_named = |name: &String| {
+            incident.topic.starts_with("alone-") && incident.title.split([' ', ',']).any(|word| word == name)
+        };
+        silent.map(|link| links::name(&status, link.to)).filter(is_named).collect()
+    }
+
+    async fn queue_report(&self) -> Result<(), Error> {
+        let (last, month) =
+            (rows::incident(&**self.requests.state(), MONTHLY_REPORT_TOPIC)?, self.month_start(self.now()));
+        let notice = match &last {
+            Some(last) if !self.is_report_due(last) => return Ok(()),
+            Some(_) => {
+                let start = self.month_start(time_before(month, Duration::from_secs(1)));
+                let (subject, body) = self.report(Interval { start, end: month }).await?;
+                let id = format!("{MONTHLY_REPORT_TOPIC}.{}", month.millis());
+                Some(Notice { id, at: self.now(), subject, body, ..Notice::default() })
+            }
+            None => None,
+        };
+        let row = NoticeIncident {
+            topic: MONTHLY_REPORT_TOPIC.to_owned(),
+            title: String::new(),
+            since: month,
+            ended: Some(month),
+            is_relapse: false,
+        };
+        self.queue(last, row, notice).await
+    }
+
+    /// Leaders in other time zones start the same month some hours apart.
+    fn is_report_due(&self, last: &NoticeIncident) -> bool {
+        last.since <= time_before(self.month_start(self.now()), Duration::from_secs(86_400))
+    }
+
+    async fn report(&self, period: Interval) -> Result<(String, String), Error> {
+        let month = self.zone.local(period.start).strftime("%m/%Y").to_string();
+        Ok(say::report(&month, &self.todo.report(TodoReader::Owner, period).await?.monthly_lines()))
+    }
+
+    async fn queue(
+        &self,
+        seen: Option<NoticeIncident>,
+        incident: NoticeIncident,
+        notice: Option<Notice>,
+    ) -> Result<(), Error> {
+        let command = Command::QueueNotice(QueueNotice { seen, incident, notice });
+        propose_as_node(&self.requests, &self.identity, command).await?.confirmed().map(drop)
+    }
+
+    fn retry_pause(&self) -> Duration {
+        self.after.min(RETRY_EVERY_MAX)
+    }
+
+    fn month_start(&self, time: ClusterTime) -> ClusterTime {
+        let start = self.zone.local(time).first_of_month().and_then(|first| first.start_of_day());
+        start.map_or(time, |start| ClusterTime::saturating_from_millis(start.timestamp().as_millisecond()))
+    }
+
+    fn now(&self) -> ClusterTime {
+        self.requests.consensus().cluster_time()
+    }
+}
+
+/// The nodes that a topic is about.
+fn nodes_of(topic: &str) -> impl Iterator<Item = u64> {
+    let mut parts = topic.split('-');
+    let count = match parts.next() {
+        Some("link") => 2,
+        Some("silent" | "failed" | "alone" | "node" | "page" | "mail") => 1,
+        _ => 0,
+    };
+    parts.take(count).filter_map(|number| number.parse().ok())
+}

@@ -1,0 +1,178 @@
+//! Chooses the findings that get an e-mail now, by their kinds' rules. The leader reports the cluster, and each node reports itself.
+
+use super::stalled::{DeliveryWatch, OutboxBacklog};
+use super::{Notices, nodes_of};
+use crate::gateway::readiness::DOOR_UNREACHED;
+use crate::health::claims::causes::MAIL_FAILS;
+use crate::health::claims::{ClaimState, JudgedClaim};
+use crate::health::findings::node::UNDELIVERED_WORK;
+use crate::signals::finding::{Finding, MailRule};
+use crate::signals::self_checks::Sign;
+use crate::signals::web_apps::{PAGE_SILENT, Reachability};
+use crate::signals::{links, mail_check};
+use plantao_messages::claims::Claim;
+use plantao_messages::notices::ProblemNotice;
+use plantao_node_clinic::board::time_before;
+use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_raft::consensus::{MemberStatus, RaftStatus};
+use plantao_node_rules::{NodeId, rows};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// An operator starts a node some time after it has joined.
+const FIRST_START_WITHIN: Duration = Duration::from_secs(3_600);
+
+pub(super) struct ActiveTrouble {
+    pub(super) trouble: ProblemNotice,
+    /// How long the trouble is known to have lasted.
+    pub(super) lasting: Duration,
+    /// Trouble that lasts less than this gets no e-mail.
+    pub(super) threshold: Duration,
+}
+
+pub(super) struct TroubleScan<'a> {
+    notices: &'a Notices,
+    status: RaftStatus,
+    /// The current troubles, keyed by topic.
+    pub(super) troubles: BTreeMap<String, ActiveTrouble>,
+    /// The prefixes of the topics that this node reports now.
+    watched: Vec<String>,
+    /// Topics that neither begin nor end an incident now.
+    pub(super) muted: BTreeSet<String>,
+}
+
+impl<'a> TroubleScan<'a> {
+    pub(super) fn collect(notices: &'a Notices, delivery: &mut DeliveryWatch) -> Result<Self, Error> {
+        let (requests, status) = (&notices.requests, notices.requests.consensus().status());
+        let (report, policy) = (notices.todo.collector.findings.recent()?, requests.leadership_policy()?);
+        let watched = vec![format!("node-{}-", status.node)];
+        let mut scan = Self { notices, status, troubles: BTreeMap::new(), watched, muted: BTreeSet::new() };
+        if !policy.is_maintained(notices.now()) {
+            scan.add_web_apps();
+            scan.add_claims(&report.claims);
+            if scan.status.is_leader() {
+                scan.watched.extend(["network-", "silent-", "failed-", "link-", "mail-"].map(str::to_owned));
+            }
+        }
+        for finding in &report.all {
+            // Every node keeps count of the others' absence, so that a new leader does not begin at zero.
+            let is_counted = !policy.is_maintained(notices.now()) && !finding.topic().starts_with("node-");
+            if finding.urgency().is_some() && (is_counted || scan.covers(&finding.topic())) {
+                scan.add_finding(finding, &report.all)?;
+            }
+        }
+        let undelivered = scan.own(UNDELIVERED_WORK.with([&0, &0]));
+        match delivery.overdue_for(waiting(requests)?, Instant::now()) {
+            Some(overdue) if overdue >= notices.after => scan.add(undelivered.topic(), &undelivered).lasting = overdue,
+            Some(_) => scan.mute(undelivered.topic()),
+            None => {}
+        }
+        if let Some(node) = policy.maintained_node(notices.now()) {
+            scan.mute_absence(node.0);
+        }
+        Ok(scan)
+    }
+
+    /// Mutes what follows from switching this node's server off: its silence, its links, its web app and its gateway.
+    fn mute_absence(&mut self, node: u64) {
+        let has_gateway = self.status.member(node).is_some_and(|member| !member.member.keyed);
+        let follows = |topic: &String, _: &mut ActiveTrouble| match topic.split('-').next() {
+            Some("silent" | "failed" | "link" | "page") => nodes_of(topic).any(|named| named == node),
+            Some("node") => has_gateway && topic.ends_with(&format!("-{}", DOOR_UNREACHED.code)),
+            _ => false,
+        };
+        self.muted.extend(self.troubles.extract_if(.., follows).map(|(topic, _)| topic));
+    }
+
+    pub(super) fn covers(&self, topic: &str) -> bool {
+        self.watched.iter().any(|start| topic.starts_with(start))
+    }
+
+    fn own(&self, finding: Finding) -> Finding {
+        finding.about(self.status.node, &links::name(&self.status, self.status.node))
+    }
+
+    fn add(&mut self, topic: String, finding: &Finding) -> &mut ActiveTrouble {
+        let found =
+            || ActiveTrouble { trouble: finding.notice(), lasting: finding.lasting, threshold: self.notices.after };
+        self.troubles.entry(topic).or_insert_with(found)
+    }
+
+    fn mute(&mut self, topic: String) {
+        self.muted.insert(topic);
+    }
+
+    fn add_finding(&mut self, finding: &Finding, all: &[Finding]) -> Result<(), Error> {
+        let is_cause = |other: &Finding| {
+            let is_about = (other.kind.claim, &other.subject) == (finding.kind.claim, &finding.subject);
+            is_about && !other.kind.is_symptom && other.kind.mail == MailRule::Sent
+        };
+        let is_muted = finding.is_hidden
+            || (finding.kind.is_symptom && all.iter().any(is_cause))
+            || self.notices.todo.collector.findings.is_accepted(finding)
+            || (finding.topic().starts_with("silent-") && self.awaits_first_start(finding.node)?);
+        match finding.kind.mail {
+            MailRule::Separately | MailRule::Reminded | MailRule::NotSent => {}
+            _ if is_muted => self.mute(finding.topic()),
+            MailRule::After(seconds) if finding.lasting < Duration::from_secs(seconds) => self.mute(finding.topic()),
+            MailRule::Sent | MailRule::After(_) => _ = self.add(finding.topic(), finding),
+            MailRule::AtOnce => self.add(finding.topic(), finding).threshold = Duration::ZERO,
+        }
+        Ok(())
+    }
+
+    fn add_web_apps(&mut self) {
+        let (topics, notices) = (format!("page-{}-", self.status.node), self.notices);
+        for (address, reach) in notices.claims.web_app_reachability() {
+            let topic = format!("{topics}{:08x}", crc32fast::hash(address.as_bytes()));
+            match reach {
+                Reachability::Confirmed(_) | Reachability::Unchecked => {}
+                Reachability::Awaited => self.mute(topic),
+                Reachability::LostAddress(cause) => _ = self.add(topic, &self.own(cause)),
+                Reachability::Late(lasting) | Reachability::Silent(lasting) => {
+                    let found = self.add(topic, &self.own(PAGE_SILENT.with([&address])));
+                    (found.lasting, found.threshold) = (lasting, notices.after.max(notices.web_apps.silence_max()));
+                }
+            }
+        }
+        self.watched.push(topics);
+    }
+
+    /// A node's incidents end only when its claims hold again, and not when one cause gives way to another.
+    fn add_claims(&mut self, claims: &[JudgedClaim]) {
+        let can_report = claims.iter().any(|one| one.claim == Claim::Mail && one.state.cause().is_none());
+        for one in claims {
+            let Some(cause) = one.finding().filter(|_| one.wire().status() != "limit") else { continue };
+            match (one.claim, &one.state) {
+                (Claim::Mail, ClaimState::Fails(_)) if can_report => {
+                    self.add(cause.topic(), &cause).threshold = mail_check::OUTAGE_TOLERANCE;
+                }
+                (Claim::Mail, _) => self.mute(MAIL_FAILS.with([]).about(one.node, &one.subject).topic()),
+                // A unit is back only when its staff reach it too.
+                (Claim::Saves | Claim::Reached, _) => {
+                    self.muted.extend(["silent", "failed"].map(|it| format!("{it}-{}", one.node)))
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// A replacement has the name of the lost server, so the end of its wait would read as the return of that one.
+    fn awaits_first_start(&self, node: u64) -> Result<bool, Error> {
+        let requests = &self.notices.requests;
+        let joined_at = rows::node(requests.view(), NodeId(node))?.map(|row| row.joined_at);
+        let offers = requests.consensus().reachability().offers(node, std::time::Instant::now());
+        let has_stored = offers.is_some_and(|(signs, _)| signs & Sign::CanStore as u32 != 0);
+        let has_never_run =
+            |one: &MemberStatus| !has_stored && !one.voter && one.matched.is_none_or(|index| index == 0);
+        Ok(joined_at > Some(time_before(self.notices.now(), FIRST_START_WITHIN))
+            && self.status.member(node).is_some_and(has_never_run))
+    }
+}
+
+fn waiting(requests: &Requests) -> Result<OutboxBacklog, Error> {
+    let report = requests.outbox_report()?;
+    let delivered = report.round.confirmed + report.round.held;
+    Ok(OutboxBacklog { requests: report.requests, files: report.files, file_bytes: report.file_bytes, delivered })
+}

@@ -1,0 +1,147 @@
+//! Sends notices while there is no majority, or none that can store entries, when no row can record what was sent.
+//!
+//! One of the nodes that reach each other sends: the off-site node, or else the one with the lowest number. A unit that
+//! is cut off cannot tell whether a leader already reports it, so it leaves the first 15 minutes to the off-site node.
+//! A unit that has lost its relay does not wait, because without that relay there is probably no leader at all.
+//! Nor does a unit wait for an off-site node that is known to be down or is under maintenance.
+
+use super::Notices;
+use super::courier::MailSender;
+use crate::health::claims::causes::CANNOT_RUN;
+use crate::health::claims::steadiness::RecentOutages;
+use plantao_messages::notices::ProblemNotice;
+use plantao_node_clinic::board::time_before;
+use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_raft::consensus::MemberStatus;
+use plantao_node_rules::base::codec;
+use plantao_node_rules::ops::backup::active_mail;
+use plantao_node_rules::ops::notices::{Notice, NoticeIncident};
+use plantao_node_rules::rows;
+use plantao_node_store::storage::fs::{read_bounded, write_durably};
+use std::path::Path;
+use std::time::Duration;
+use tokio::time::Instant;
+
+const UNIT_DELAY: Duration = Duration::from_secs(15 * 60);
+const ELECTION_TIME_MAX: Duration = Duration::from_secs(3);
+const FILE_BYTES_MAX: u64 = 64 << 10;
+
+pub(super) struct MinorityNotifier {
+    /// An incident that the rows lack, with its message until that is sent.
+    unlogged: Option<(NoticeIncident, Option<Notice>)>,
+    sender: MailSender,
+}
+
+impl MinorityNotifier {
+    pub(super) fn load(file: &Path) -> Self {
+        let saved = read_bounded(file, FILE_BYTES_MAX).ok().and_then(|bytes| codec::decode_row(&bytes).ok());
+        Self { unlogged: saved.flatten(), sender: MailSender::default() }
+    }
+
+    pub(super) async fn run_once(&mut self, notices: &Notices) -> Result<(), Error> {
+        let (before, result) = (self.unlogged.clone(), self.advance(notices).await);
+        if self.unlogged != before {
+            let (file, bytes) = (notices.file.clone(), codec::encode_row(&self.unlogged));
+            // Other tasks report a failing disk, and the incident stays in memory.
+            let _ = plantao_node_base::work::blocking(move || write_durably(&file, &bytes)).await;
+        }
+        result
+    }
+
+    async fn advance(&mut self, notices: &Notices) -> Result<(), Error> {
+        let (view, condition) = (&**notices.requests.state(), notices.outages.condition());
+        let topic = format!("alone-{}", notices.requests.node());
+        let logged = rows::incident(view, &topic)?;
+        self.unlogged.take_if(|(incident, _)| {
+            incident.topic != topic || logged.as_ref().is_some_and(|row| row.since >= incident.since)
+        });
+        self.note_progress(notices).await?;
+        let recent = RecentOutages::read(view, notices.now(), notices.after)?;
+        if condition.is_confirmed {
+            // The leader would send a second copy of a message that is under way.
+            if self.sender.is_busy() {
+                return Ok(());
+            }
+            let ended = || {
+                let calm = Some(condition.lasting)
+                    .filter(|calm| *calm >= notices.after.max(recent.flapping_interval() * 2))?;
+                notices.next_incident(&topic, logged.as_ref(), None, time_before(notices.now(), calm))
+            };
+            let next = self.unlogged.clone().or_else(|| ended().map(|(incident, notice)| (incident, Some(notice))));
+            if let Some((incident, notice)) = next {
+                notices.queue(logged, incident, notice).await?;
+            }
+            return Ok(());
+        }
+        // A majority that comes and goes has used some of the patience up.
+        let patience =
+            notices.after.saturating_sub(recent.earlier_stoppage_time()).max(ELECTION_TIME_MAX.min(notices.after));
+        // The time of the last confirmation survives a restart, and with it the Message-ID.
+        if let Some(since) = condition.confirmed_at.filter(|_| self.unlogged.is_none() && condition.lasting >= patience)
+            && let Some(trouble) = trouble(notices, condition.lasting)?
+        {
+            self.unlogged = notices
+                .next_incident(&topic, logged.as_ref(), Some(&trouble), since)
+                .map(|(incident, notice)| (incident, Some(notice)));
+        }
+        if let Some((_, Some(notice))) = &self.unlogged {
+            self.sender.start(notices, &[notice], &active_mail(view)?);
+        }
+        Ok(())
+    }
+
+    /// Notes in the unsent message who has received it, and drops it when all have.
+    async fn note_progress(&mut self, notices: &Notices) -> Result<(), Error> {
+        self.sender.collect(Duration::ZERO, notices.retry_pause()).await;
+        let Some((_, unsent)) = &mut self.unlogged else { return Ok(()) };
+        self.sender.attempts.sync_with_outbox(unsent.as_slice(), Instant::now());
+        let Some(notice) = unsent else { return Ok(()) };
+        let progress = self.sender.attempts.progress(notice, &active_mail(&**notices.requests.state())?, notices.now());
+        if progress.is_done {
+            *unsent = None;
+        } else if !progress.served.is_empty() {
+            notice.done_recipients = Some(progress.served);
+        }
+        Ok(())
+    }
+}
+
+/// Returns the trouble to report, or `None` if another node sends the e-mail.
+fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<ProblemNotice>, Error> {
+    let (consensus, status) = (notices.requests.consensus(), notices.requests.consensus().status());
+    let (silent, reached): (Vec<_>, Vec<_>) =
+        status.members.iter().partition(|one| consensus.reachability().silent_for(one.id).is_some());
+    let maintained = notices.requests.leadership_policy()?.maintained_node(notices.now()).map(|node| node.0);
+    // A unit under maintenance expects to be cut off, for example while its router is replaced.
+    if matches!(reached[..], [own] if own.member.keyed && maintained == Some(own.id)) {
+        return Ok(None);
+    }
+    // Learners exchange no Hello, so a learner of a unit never knows enough.
+    let able = reached.into_iter().filter(|one| one.voter || !one.member.keyed);
+    let is_blocked = |node| notices.claims.lacks_mail_server(&status, node);
+    let rank = |one: &&MemberStatus| (is_blocked(one.id), consensus.cannot_store(one.id), one.member.keyed, one.id);
+    let Some(own) = able.min_by_key(rank).filter(|one| one.id == status.node) else {
+        return Ok(None);
+    };
+    let names: Vec<String> = silent.iter().map(|one| one.member.name.clone()).collect();
+    let bad_disks = status.members.iter().filter(|one| consensus.disk_fault(one.id).is_some());
+    let bad_disks = Vec::from_iter(bad_disks.map(|one| one.member.name.clone()));
+    if consensus.are_writes_stalled() || (status.leader.is_none() && !bad_disks.is_empty()) {
+        return Ok(Some(ProblemNotice::writes_stall(&bad_disks, &names)));
+    }
+    if let Some(relay) = consensus.reachability().lost_relay().filter(|_| status.leader.is_none()) {
+        return Ok(Some(ProblemNotice::lost_relay(&own.member.name, &crate::signals::links::name(&status, relay))));
+    }
+    if own.member.keyed && lasting < UNIT_DELAY {
+        for off_site in silent.iter().filter(|one| !one.member.keyed && maintained != Some(one.id)) {
+            let incident = rows::incident(&**notices.requests.state(), &format!("silent-{}", off_site.id))?;
+            if incident.is_none_or(|incident| incident.ended.is_some()) {
+                return Ok(None);
+            }
+        }
+    }
+    // A node that has a leader and only catches up needs no e-mail.
+    let report = notices.todo.collector.findings.recent()?;
+    let failures = report.all.iter().filter(|one| one.is(&CANNOT_RUN)).map(|one| one.notice().title);
+    Ok(status.leader.is_none().then(|| ProblemNotice::no_majority(&own.member.name, &names, &Vec::from_iter(failures))))
+}

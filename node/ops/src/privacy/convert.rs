@@ -1,0 +1,305 @@
+//! Converts retention periods, legal holds and erasures.
+
+use super::convert_keys::{keys, node_name};
+use crate::erasure::{ErasureReport, KeyLocation, KeyLocationState, erasure_list_complete_until, is_list_unchecked};
+use bytes::Bytes;
+use plantao_node_clinic::grpc::convert::{
+    Checked, as_of, copy_id, invalid, next_page_token_of, optional, page, patient_id, wire,
+};
+use plantao_node_clinic::grpc::validate::line;
+use plantao_node_clinic::pipeline::handle::{Draft, Error, ReadContext, Requests};
+use plantao_node_clinic::privacy::LegalHold;
+use plantao_node_rules::clinic::audit::Action;
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::model::wait_clock;
+use plantao_node_rules::security::privacy;
+use plantao_node_rules::security::privacy::{
+    CancellationCause, ErasureProgress, ErasureReason, ErasureRow, KeyHolder, Retention,
+};
+use plantao_node_rules::{Actor, Command, NodeId, PatientId, View, rows};
+use plantao_proto::public::v1;
+use plantao_text::Phrase;
+
+/// A reason must fit the number of a lawsuit and a few sentences.
+const REASON_CHARS_MAX: usize = 500;
+/// Pages are small, because one erasure may name 800 patient registrations.
+const ERASURES_PER_PAGE_MAX: usize = 100;
+
+pub(super) fn retention_draft(request: &v1::SetRetentionRequest) -> Checked<Draft> {
+    let years = u16::try_from(request.chart_years).unwrap_or(u16::MAX);
+    Ok(Draft::Plain(Command::SetRetention(privacy::SetRetention(years))))
+}
+
+pub(super) fn hold_draft(request: &v1::SetHoldRequest) -> Checked<Draft> {
+    Ok(Draft::Hold(
+        patient_id("patient_id", &request.patient_id)?,
+        line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
+    ))
+}
+
+pub(super) fn lift_draft(request: &v1::LiftHoldRequest) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::LiftHold(privacy::LiftHold(patient_id("patient_id", &request.patient_id)?))))
+}
+
+pub(super) fn request_draft(request: &v1::RequestErasureRequest) -> Checked<Draft> {
+    let basis = match request.basis() {
+        v1::ErasureBasis::Expired => ErasureReason::Expired,
+        v1::ErasureBasis::Request => ErasureReason::Request,
+        _ => return invalid("basis", Phrase("service-must-expired-or-request")),
+    };
+    if !(1..=privacy::PATIENTS_MAX).contains(&request.patient_ids.len()) {
+        return invalid("patient_ids", Phrase("service-must-name-1-to-100"));
+    }
+    let patients = request.patient_ids.iter().map(|id| patient_id("patient_ids", id)).collect::<Checked<_>>()?;
+    Ok(Draft::Plain(Command::RequestErasure(privacy::RequestErasure { patients, basis })))
+}
+
+pub(super) fn confirm_draft(request: &v1::ConfirmErasureRequest) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::ConfirmErasure(privacy::ConfirmErasure(request.number))))
+}
+
+pub(super) fn cancel_draft(request: &v1::CancelErasureRequest) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::CancelErasure(privacy::CancelErasure(request.number))))
+}
+
+pub(super) fn release_draft(request: &v1::ReleasePatientRequest) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::ReleasePatient(privacy::ReleasePatient(patient_id("patient_id", &request.patient_id)?))))
+}
+
+pub(super) fn destroyed_draft(request: &v1::DeclareDestroyedRequest) -> Checked<Draft> {
+    use v1::declare_destroyed_request::Place;
+    let holder = match &request.place {
+        Some(Place::NodeId(node)) => KeyHolder::Node(NodeId(*node)),
+        Some(Place::CopyId(copy)) => KeyHolder::Copy(copy_id("copy_id", copy)?),
+        None => return invalid("place", Phrase("service-name-node-or-copy")),
+    };
+    Ok(Draft::Plain(match request.stolen {
+        true => Command::DeclareStolen(privacy::DeclareStolen(holder)),
+        false => Command::DeclareDestroyed(privacy::DeclareDestroyed(holder)),
+    }))
+}
+
+pub(super) async fn privacy(requests: &Requests, (actor, reading): ReadContext) -> Checked<v1::GetPrivacyResponse> {
+    requests.authorize_privacy(&actor, Action::Read).await?;
+    let view = &**requests.state();
+    let head = rows::privacy_head(view)?;
+    Ok(v1::GetPrivacyResponse {
+        as_of: as_of(&reading, requests.node()),
+        chart_years: head.chart_years().into(),
+        erased_keys: head.list_length,
+        list_unchecked: is_list_unchecked(view)?,
+        keys: Some(keys(requests)?),
+    })
+}
+
+pub(super) async fn erasures(
+    requests: &Requests,
+    (actor, reading): ReadContext,
+    request: &v1::ListErasuresRequest,
+) -> Checked<v1::ListErasuresResponse> {
+    requests.authorize_privacy(&actor, Action::Read).await?;
+    let (size, token) = page(request.page.as_ref())?;
+    let number = |token: &[u8]| {
+        token.try_into().map(u32::from_be_bytes).or(invalid("page.token", Phrase("service-not-valid-token-of-list")))
+    };
+    let size = size.min(ERASURES_PER_PAGE_MAX);
+    let found = rows::erasures(&**requests.state(), optional(&token, number)?, size)?;
+    Ok(v1::ListErasuresResponse {
+        as_of: as_of(&reading, requests.node()),
+        next_page_token: next_page_token_of(&found, size, |row| row.number.to_be_bytes().to_vec().into()),
+        erasures: found.iter().map(|row| erasure(requests, row)).collect::<Checked<_>>()?,
+    })
+}
+
+pub(super) async fn report(
+    requests: &Requests,
+    (actor, reading): ReadContext,
+    number: u32,
+) -> Checked<v1::GetErasureReportResponse> {
+    requests.authorize_privacy(&actor, Action::Read).await?;
+    let view = &**requests.state();
+    let row = rows::erasure(view, number)?.ok_or(Error::NotFound(ObjectKind::Erasure))?;
+    let Some(report) = ErasureReport::build(view, row)? else {
+        return invalid("number", Phrase("service-erasure-not-carried-out"));
+    };
+    let (json, signature, key) = report.sign(requests)?;
+    Ok(v1::GetErasureReportResponse {
+        as_of: as_of(&reading, requests.node()),
+        erasure: Some(erasure(requests, &report.erasure)?),
+        places: report.places.iter().map(place).collect(),
+        pending_items: report.pending_items,
+        complete: report.is_complete(),
+        restored_ms: report.restored_at.map_or(0, |at| at.millis()),
+        report: json,
+        signature: signature.into(),
+        public_key_pem: key.pem(),
+    })
+}
+
+pub(super) async fn erasure_list(
+    requests: &Requests,
+    (actor, reading): ReadContext,
+) -> Checked<v1::GetErasureListResponse> {
+    requests.authorize_privacy(&actor, Action::Read).await?;
+    let view = &**requests.state();
+    if is_list_unchecked(view)? {
+        return invalid("list", Phrase("service-after-restore"));
+    }
+    let list = requests.sign_erasure_list(erasure_list_complete_until(view, requests.consensus().progress().time)?)?;
+    Ok(v1::GetErasureListResponse { as_of: as_of(&reading, requests.node()), list: list.text() })
+}
+
+pub(super) async fn retention(
+    requests: &Requests,
+    (actor, reading): ReadContext,
+    request: &v1::GetRetentionRequest,
+) -> Checked<v1::GetRetentionResponse> {
+    let mut answer = v1::GetRetentionResponse { as_of: as_of(&reading, requests.node()), ..Default::default() };
+    match requests.retention(&actor, patient_id("patient_id", &request.patient_id)?).await? {
+        Ok((found, holds)) => {
+            answer.retention = Some(wire_retention(&**requests.state(), &found)?);
+            answer.holds = holds.into_iter().map(hold).collect();
+        }
+        Err(erased_at) => answer.erased_ms = erased_at.millis(),
+    }
+    Ok(answer)
+}
+
+pub(super) async fn expired(
+    requests: &Requests,
+    (actor, reading): ReadContext,
+    request: &v1::ListExpiredRequest,
+) -> Checked<v1::ListExpiredResponse> {
+    let (size, after) = page_of_patients(request.page.as_ref())?;
+    let (found, last) = requests.expired(&actor, after, size).await?;
+    Ok(v1::ListExpiredResponse {
+        as_of: as_of(&reading, requests.node()),
+        expired: found.iter().map(|one| wire_retention(&**requests.state(), one)).collect::<Checked<_>>()?,
+        next_page_token: last.map(|id| wire(id.as_bytes())).unwrap_or_default(),
+    })
+}
+
+pub(super) async fn holds(
+    requests: &Requests,
+    (actor, reading): ReadContext,
+    request: &v1::ListHoldsRequest,
+) -> Checked<v1::ListHoldsResponse> {
+    let (size, after) = page_of_patients(request.page.as_ref())?;
+    let found = requests.holds(&actor, after, size).await?;
+    Ok(v1::ListHoldsResponse {
+        as_of: as_of(&reading, requests.node()),
+        next_page_token: next_page_token_of(&found, size, |one| wire(one.patient.as_bytes())),
+        holds: found.into_iter().map(hold).collect(),
+    })
+}
+
+fn page_of_patients(asked: Option<&v1::Page>) -> Checked<(usize, Option<PatientId>)> {
+    let (size, token) = page(asked)?;
+    Ok((size, optional(&token, |token| patient_id("page.token", token))?))
+}
+
+fn wire_retention(view: &dyn View, found: &Retention) -> Checked<v1::Retention> {
+    let (mut on_hold, mut erasure) = (false, None);
+    for id in &found.registrations {
+        on_hold |= rows::hold(view, *id)?.is_some();
+        erasure = erasure.or(rows::undecided_erasure_of(view, *id)?);
+    }
+    Ok(v1::Retention {
+        patient_ids: found.registrations.iter().map(|id| wire(id.as_bytes())).collect(),
+        has_chart: found.has_chart,
+        last_entry_ms: found.last_entry.millis(),
+        until_ms: found.until.millis(),
+        on_hold,
+        erasure: erasure.unwrap_or(0),
+    })
+}
+
+fn hold(LegalHold { patient, row, reason }: LegalHold) -> v1::Hold {
+    let (set_by, lifted_by) = (person(Some(row.by)), person(row.lifted_by));
+    v1::Hold { patient_id: wire(patient.as_bytes()), set_ms: row.at.millis(), set_by, reason, lifted_by }
+}
+
+fn erasure(requests: &Requests, row: &ErasureRow) -> Checked<v1::Erasure> {
+    let view = &**requests.state();
+    let basis = match row.basis {
+        ErasureReason::Expired => v1::ErasureBasis::Expired,
+        ErasureReason::Request => v1::ErasureBasis::Request,
+        ErasureReason::Listed => v1::ErasureBasis::Listed,
+        ErasureReason::Doubted => v1::ErasureBasis::Doubted,
+    };
+    let patients = row.patients.iter().map(|one| v1::ErasurePatient {
+        patient_id: wire(one.patient.as_bytes()),
+        has_chart: one.has_chart,
+        last_entry_ms: one.last_entry.millis(),
+    });
+    let mut shown = v1::Erasure {
+        number: row.number,
+        basis: basis.into(),
+        patients: patients.collect(),
+        opened_ms: row.opened_at.millis(),
+        requested_by: person(row.requested_by),
+        confirmed_by: person(row.confirmed.map(|(manager, _)| manager)),
+        confirmed_ms: row.confirmed.map_or(0, |(_, at)| at.millis()),
+        cancelled_by: person(row.cancelled_by),
+        sources: row.sources.clone(),
+        ..v1::Erasure::default()
+    };
+    let stage = match row.stage {
+        ErasureProgress::Requested if row.requested_by.is_none() => v1::ErasureStage::AwaitsOfficer,
+        ErasureProgress::Requested => v1::ErasureStage::AwaitsManager,
+        ErasureProgress::Waiting(due) => {
+            shown.minutes_left = due.saturating_sub(wait_clock::current_minute(view)?);
+            if shown.minutes_left == 0 {
+                let units = privacy::undrained_units(view, due, requests.consensus().cluster_time())?;
+                shown.awaited_units = units.into_iter().map(|node| node_name(view, node)).collect::<Checked<_>>()?;
+            }
+            v1::ErasureStage::Waiting
+        }
+        ErasureProgress::Cancelled(at, cause) => {
+            shown.ended_ms = at.millis();
+            shown.set_interruption(match cause {
+                CancellationCause::Person => v1::ErasureInterruption::Person,
+                CancellationCause::Hold => v1::ErasureInterruption::Hold,
+                CancellationCause::PatientChanged => v1::ErasureInterruption::PatientChanged,
+                CancellationCause::AccessChanged => v1::ErasureInterruption::AccessChanged,
+                CancellationCause::Restore => v1::ErasureInterruption::Restore,
+            });
+            v1::ErasureStage::Cancelled
+        }
+        ErasureProgress::Erased { at, .. } => {
+            shown.ended_ms = at.millis();
+            v1::ErasureStage::Erased
+        }
+    };
+    Ok(v1::Erasure { stage: stage.into(), ..shown })
+}
+
+fn place(place: &KeyLocation) -> v1::ErasurePlace {
+    let (kind, node_id, copy_id) = match place.holder {
+        KeyHolder::Node(node) => (v1::PlaceKind::Node, node.0, Bytes::new()),
+        KeyHolder::Copy(copy) if place.is_bucket => (v1::PlaceKind::Bucket, 0, wire(copy.as_bytes())),
+        KeyHolder::Copy(copy) => (v1::PlaceKind::Disk, 0, wire(copy.as_bytes())),
+    };
+    let (state, since_ms) = match place.state {
+        KeyLocationState::Waiting => (v1::PlaceState::Waiting, 0),
+        KeyLocationState::Clean(since) => (v1::PlaceState::Clean, since.millis()),
+        KeyLocationState::Destroyed(since) => (v1::PlaceState::Destroyed, since.millis()),
+        KeyLocationState::Stolen(since) => (v1::PlaceState::Stolen, since.millis()),
+    };
+    v1::ErasurePlace {
+        kind: kind.into(),
+        updated_ms: place.updated_at.map_or(0, |at| at.millis()),
+        node_id,
+        copy_id,
+        name: place.name.clone(),
+        label: place.label.clone(),
+        state: state.into(),
+        since_ms,
+        in_use: place.is_in_use,
+        chunks_left: place.chunks_left,
+    }
+}
+
+fn person(actor: Option<Actor>) -> Bytes {
+    actor.map(|actor| wire(actor.id.as_bytes())).unwrap_or_default()
+}

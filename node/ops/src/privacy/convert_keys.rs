@@ -1,0 +1,113 @@
+//! Converts the state of the cluster's keys, and the steps of a key rotation that the public port accepts.
+
+use crate::erasure::exposed_people;
+use crate::health::todo::has_drill_since;
+use crate::keys::WantedRoots;
+use crate::signals::links;
+use plantao_messages::todo::CA_DRIVE;
+use plantao_node_clinic::board::is_done_since;
+use plantao_node_clinic::grpc::convert::{Checked, key_id, wire};
+use plantao_node_clinic::pipeline::handle::{Draft, Requests};
+use plantao_node_rules::ops::purge;
+use plantao_node_rules::security::rotation::{
+    CancelRotation, ConfirmRotation, RotationCause, RotationRow, RotationStage,
+};
+use plantao_node_rules::{Command, NodeId, View, layout, rows};
+use plantao_proto::public::v1;
+
+pub(super) fn confirm_draft(request: &v1::ConfirmRotationRequest) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::ConfirmRotation(ConfirmRotation(key_id("rotation_id", &request.rotation_id)?))))
+}
+
+pub(super) fn cancel_draft(request: &v1::CancelRotationRequest) -> Checked<Draft> {
+    Ok(Draft::Plain(Command::CancelRotation(CancelRotation(key_id("rotation_id", &request.rotation_id)?))))
+}
+
+pub(super) fn keys(requests: &Requests) -> Checked<v1::Keys> {
+    let (view, consensus) = (&**requests.state(), requests.consensus());
+    let (latest, wanted) = (rows::rotation(view)?, WantedRoots::read(view)?);
+    let newest =
+        latest.as_ref().filter(|row| row.stage == RotationStage::Proposed).map(|row| row.root).or(wanted.current);
+    let mut units = Vec::new();
+    for node in layout::keyed_members(view)? {
+        units.push(v1::KeyHolder {
+            node_id: node.0,
+            name: node_name(view, node)?,
+            answers: links::is_reachable(consensus, node.0),
+            has_new_root: newest.is_some() && rows::root_held(view, node)? == newest,
+        });
+    }
+    let epoch = rows::cluster(view)?.map_or(0, |row| row.epoch);
+    Ok(v1::Keys {
+        epoch,
+        paper_made_ms: recovery_key_made_ms(view, epoch)?,
+        paper_checked_ms: rows::recovery_key_checked_at(view)?.unwrap_or_default().millis(),
+        paper_check_due: rows::is_recovery_key_check_due(view, consensus.cluster_time())?,
+        units,
+        rotation: latest.map(|row| rotation(view, &row)).transpose()?,
+        exposed_person_ids: exposed_people(view)?.iter().map(|id| wire(id.as_bytes())).collect(),
+    })
+}
+
+fn rotation(view: &dyn View, row: &RotationRow) -> Checked<v1::Rotation> {
+    use v1::RotationStage as Shown;
+    let (stage, ended) = match row.stage {
+        RotationStage::Proposed if !row.is_recovery_key_typed => (Shown::AwaitsPaper, None),
+        RotationStage::Proposed if row.confirmed_by.is_none() => (Shown::AwaitsManager, None),
+        RotationStage::Proposed => (Shown::Waiting, None),
+        RotationStage::Cancelled(at) => (Shown::Cancelled, Some(at)),
+        RotationStage::Switched { at, purge: None } => (Shown::Rewrapping, Some(at)),
+        RotationStage::Switched { at, .. } => (Shown::Done, Some(at)),
+    };
+    let cause = match row.cause {
+        RotationCause::Exposed => v1::RotationCause::Exposed,
+        RotationCause::NotExposed => v1::RotationCause::NotExposed,
+        RotationCause::RecoveryKeyLost => v1::RotationCause::PaperLost,
+        RotationCause::CaDriveLost => v1::RotationCause::StickLost,
+    };
+    let mut shown = v1::Rotation {
+        id: wire(row.root.as_bytes()),
+        epoch: row.epoch,
+        cause: cause.into(),
+        stage: stage.into(),
+        proposed_ms: row.proposed_at.millis(),
+        proposed_by: wire(row.proposed_by.id.as_bytes()),
+        confirmed_by: row.confirmed_by.map(|manager| wire(manager.id.as_bytes())).unwrap_or_default(),
+        minutes_left: row.minutes_left(view)?.unwrap_or(0),
+        ended_ms: ended.map_or(0, |at| at.millis()),
+        ..v1::Rotation::default()
+    };
+    let RotationStage::Switched { at, purge: number } = row.stage else { return Ok(shown) };
+    for (node, _) in
+        layout::effective_roles(view)?.into_iter().filter(|(_, standing)| *standing != layout::DesiredRole::Removed)
+    {
+        if purge::last_purge(view, node)?.number < number.unwrap_or(u64::MAX) {
+            shown.unpurged_nodes.push(node_name(view, node)?);
+        }
+    }
+    for (id, copy) in rows::archive_copies(view)? {
+        if copy.content.period.end >= at {
+            shown.has_new_copy = true;
+            continue;
+        }
+        // If the copy does not name its recovery key: after the first rotation, there is only one former key that it can be.
+        let recovery_key =
+            copy.medium.as_ref().and_then(|medium| medium.recovery_key_number).unwrap_or(u32::from(row.epoch == 2));
+        shown.outdated.push(v1::OutdatedCopy {
+            label: copy.label(id),
+            paper: recovery_key,
+            paper_made_ms: recovery_key_made_ms(view, recovery_key)?,
+        });
+        shown.outdated_copies.push(copy.content.location);
+    }
+    (shown.has_passed_drill, shown.stick_checked) = (has_drill_since(view, at)?, is_done_since(view, CA_DRIVE, at)?);
+    Ok(shown)
+}
+
+fn recovery_key_made_ms(view: &dyn View, number: u32) -> Checked<i64> {
+    Ok(rows::recovery_key_made_at(view, number)?.map_or(0, |at| at.millis()))
+}
+
+pub(super) fn node_name(view: &dyn View, node: NodeId) -> Checked<String> {
+    Ok(rows::node(view, node)?.map_or_else(|| node.to_string(), |row| row.description.name))
+}

@@ -1,0 +1,214 @@
+//! Measures when this node cannot work with the cluster, and reports each such time to the log afterwards.
+//! It can work if a read is or would be confirmed, the leader gets writes done, and its own disk answers.
+//!
+//! The file `confirmed` carries the measurement over a restart. It is not synced, so after a power cut an outage may look up to
+//! half a minute longer than it was. The file `confirmed.waited` has that time plus the running time since, which no clock
+//! can set back.
+
+use plantao_net::identity::Identity;
+use plantao_node_base::work::{TaskHandle, blocking};
+use plantao_node_clinic::board::time_before;
+use plantao_node_clinic::pipeline::handle::{Requests, propose_as_node};
+use plantao_node_raft::consensus::DiskFault;
+use plantao_node_rules::ops::notices::Outage;
+use plantao_node_rules::{ClusterTime, Command, Interval};
+use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep, timeout};
+
+/// Shorter pauses are elections that nobody notices.
+const OUTAGE_MIN: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// A read is tried this often, and sooner if the leader misses a heartbeat.
+const TRY_EVERY: Duration = Duration::from_secs(1);
+const HEARTBEAT_LATE: Duration = Duration::from_millis(400);
+const TRY_TIME_MAX: Duration = Duration::from_secs(2);
+const UNREPORTED_MAX: usize = 256;
+
+#[derive(Clone)]
+pub struct Outages {
+    requests: Requests,
+    identity: Identity,
+    file: PathBuf,
+    state: Arc<Mutex<OutageState>>,
+    /// The last confirmation before this start.
+    pub(crate) off_since: Option<ClusterTime>,
+}
+
+struct OutageState {
+    /// The end of the last outage; `None` before the first confirmed read.
+    working_since: Option<Instant>,
+    /// Set while a read waits for its confirmation.
+    waiting_since: Option<Instant>,
+    /// The time that the file `confirmed` holds.
+    confirmed_at: Option<ClusterTime>,
+}
+
+/// Whether reads are confirmed, and for how long that has been so.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Availability {
+    pub(crate) is_confirmed: bool,
+    pub(crate) lasting: Duration,
+    /// The last confirmation, also before a restart.
+    pub(crate) confirmed_at: Option<ClusterTime>,
+}
+
+impl Outages {
+    pub fn new(requests: Requests, identity: Identity, file: PathBuf) -> Self {
+        let confirmed_at = read_number(&file).map(ClusterTime::saturating_from_millis);
+        if let Some(at) = confirmed_at {
+            let waited_ms = read_number(&waited_file(&file)).map_or(0, |until| until.saturating_sub(at.millis()));
+            requests.restore_contact(at, Duration::from_millis(waited_ms.try_into().unwrap_or(0)));
+        }
+        let state = OutageState { working_since: None, waiting_since: Some(Instant::now()), confirmed_at };
+        Self { requests, identity, file, state: Arc::new(Mutex::new(state)), off_since: confirmed_at }
+    }
+
+    pub(crate) fn condition(&self) -> Availability {
+        let state = self.state();
+        let waited = state.waiting_since.map_or(Duration::ZERO, |since| since.elapsed());
+        let working = state.working_since.filter(|_| waited <= self.pause_max()).map(|since| since.elapsed());
+        Availability {
+            is_confirmed: working.is_some(),
+            lasting: working.unwrap_or(waited),
+            confirmed_at: state.confirmed_at,
+        }
+    }
+
+    pub async fn run(self) {
+        let (measured, mut unreported) = mpsc::channel(UNREPORTED_MAX);
+        let report = async {
+            while let Some(outage) = unreported.recv().await {
+                while propose_as_node(&self.requests, &self.identity, Command::NoteOutage(outage)).await.is_err() {
+                    sleep(TRY_EVERY).await;
+                }
+            }
+        };
+        tokio::join!(self.measure(measured), report);
+    }
+
+    /// On high-latency links every read takes some round trips.
+    fn pause_max(&self) -> Duration {
+        OUTAGE_MIN + self.requests.consensus().round_trips().longest() * 3
+    }
+
+    async fn is_available(&self) -> bool {
+        let consensus = self.requests.consensus();
+        // Only a read ends an outage.
+        let is_confirmed = (self.condition().is_confirmed && consensus.is_current_with_quorum())
+            || matches!(
+                timeout(TRY_TIME_MAX - OUTAGE_MIN + self.pause_max(), self.requests.catch_up_committed()).await,
+                Ok(Ok(_))
+            );
+        // A full disk still serves reads, and the web app names it as the reason.
+        let disk_works = consensus.disk_fault(consensus.node()).is_none_or(|fault| fault == DiskFault::Full);
+        is_confirmed && !consensus.are_writes_stalled() && disk_works
+    }
+
+    async fn measure(&self, measured: mpsc::Sender<Outage>) {
+        let (consensus, mut files) = (self.requests.consensus(), BackgroundWriter::default());
+        loop {
+            let (mut saved, mut has_waited) = (Instant::now(), self.state().working_since.is_none());
+            while !self.is_available().await {
+                sleep(POLL_INTERVAL).await;
+                let confirmed_at = self.state().confirmed_at.filter(|_| saved.elapsed() >= TRY_EVERY);
+                if let Some(at) = confirmed_at {
+                    let waited_ms =
+                        i64::try_from(self.requests.uptime_since_confirmation().as_millis()).unwrap_or(i64::MAX);
+                    let file = waited_file(&self.file);
+                    files.change(move || write_number(&file, at.millis().saturating_add(waited_ms))).await;
+                    (saved, has_waited) = (Instant::now(), true);
+                }
+            }
+            let (confirmed, now) = (Instant::now(), consensus.cluster_time());
+            if let Some(outage) = self.end_wait(now) {
+                let _ = measured.try_send(outage);
+            }
+            self.requests.record_read_confirmed(now);
+            let file = self.file.clone();
+            let save = move || {
+                write_number(&file, now.millis());
+                if has_waited {
+                    let _ = std::fs::remove_file(waited_file(&file));
+                }
+            };
+            files.change(save).await;
+            let silence = loop {
+                sleep(POLL_INTERVAL).await;
+                let silence = consensus.time_since_leader_contact().unwrap_or(Duration::MAX).min(confirmed.elapsed());
+                if silence > HEARTBEAT_LATE + consensus.round_trips().longest() * 2 || confirmed.elapsed() >= TRY_EVERY
+                {
+                    break silence;
+                }
+            };
+            let since = Instant::now() - silence;
+            self.state().waiting_since = Some(since);
+            self.requests.record_read_waiting(since);
+        }
+    }
+
+    fn end_wait(&self, end: ClusterTime) -> Option<Outage> {
+        let mut state = self.state();
+        let (waited, was_stopped) = (state.waiting_since.take()?.elapsed(), state.working_since.is_none());
+        let before = state.confirmed_at.replace(end);
+        if waited <= self.pause_max() && !was_stopped {
+            return None;
+        }
+        state.working_since = Some(Instant::now());
+        let start = if was_stopped { before? } else { time_before(end, waited) };
+        let (node, status) = (self.requests.node(), self.requests.consensus().status());
+        let voters = status.members.iter().filter(|member| member.voter).count();
+        let majority =
+            u32::try_from(voters / 2 + 1).ok().filter(|_| status.member(node.0).is_some_and(|own| own.voter));
+        (start < time_before(end, OUTAGE_MIN)).then_some(Outage {
+            node,
+            during: Interval { start, end },
+            majority,
+            was_stopped,
+        })
+    }
+
+    fn state(&self) -> MutexGuard<'_, OutageState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Changes the two files in order. The measurement waits only briefly for that, because the disk may be what hangs.
+#[derive(Default)]
+struct BackgroundWriter(Option<TaskHandle<()>>);
+
+impl BackgroundWriter {
+    /// Runs `change` in the background, or skips it if an earlier change has not finished.
+    async fn change(&mut self, change: impl FnOnce() + Send + 'static) {
+        if self.is_idle().await {
+            self.0 = Some(blocking(change));
+        }
+    }
+
+    async fn is_idle(&mut self) -> bool {
+        let Some(under_way) = &mut self.0 else { return true };
+        timeout(POLL_INTERVAL, under_way).await.is_ok()
+    }
+}
+
+fn waited_file(confirmed: &Path) -> PathBuf {
+    confirmed.with_extension("waited")
+}
+
+/// Reads a number that is stored twice, the second time inverted, so that a torn or zeroed file gives `None`.
+pub(crate) fn read_number(file: &Path) -> Option<i64> {
+    match plantao_node_store::storage::fs::read_bounded(file, 16).ok()?.as_chunks().0 {
+        [number, check] => Some(i64::from_be_bytes(*number)).filter(|number| *number == !i64::from_be_bytes(*check)),
+        _ => None,
+    }
+}
+
+/// Blocks the thread. Ignores a failure, which costs one measurement at most; other tasks report a failing disk.
+pub(crate) fn write_number(file: &Path, number: i64) {
+    let bytes = [number, !number].map(i64::to_be_bytes).concat();
+    let opened = std::fs::File::options().create(true).truncate(false).write(true).mode(0o600).open(file);
+    let _ = opened.and_then(|file| file.write_all_at(&bytes, 0));
+}

@@ -1,0 +1,26 @@
+//! Settings of log lines.
+
+use plantao_node_base::config::parsers::{text, word};
+use plantao_node_base::config::settings;
+use tracing_subscriber::EnvFilter;
+
+/// The format of log lines.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum LogFormat {
+    /// One JSON object a line.
+    Json,
+    /// For a person at a terminal.
+    Text,
+}
+
+settings! {
+    /// What is logged, and how.
+    pub struct LogSettings in "log" {
+        /// Log filter, such as "info" or "plantao_node=debug".
+        level: String = "level", default("\"info\""), text("a filter, as \"info\"", |text| {
+            (!text.is_empty() && text.parse::<EnvFilter>().is_ok()).then(|| text.to_owned())
+        });
+        /// Log format: "json" or "text".
+        format: LogFormat = "format", default("\"json\""), word(&[("json", LogFormat::Json), ("text", LogFormat::Text)]);
+    }
+}

@@ -1,0 +1,5 @@
+//! Raises the cluster's format level after an upgrade.
+
+mod convert;
+pub mod level;
+pub(crate) mod service;

@@ -1,0 +1,58 @@
+//! Spares learners the heartbeats that only confirm a read.
+//!
+//! For each round of reads, openraft sends a heartbeat to every member, although only the answers of voters count. Every
+//! unit reads, so the leader's uplink would grow with the square of the members.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+/// Knows when each learner may get its next heartbeat. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub(in crate::consensus) struct LearnerHeartbeats(Arc<Mutex<BTreeMap<u64, Instant>>>);
+
+impl LearnerHeartbeats {
+    /// Replaces the set of learners. A promoted learner misses some heartbeats until the next call of this method. That may delay
+    /// a read, but never confirms a read wrongly.
+    pub(in crate::consensus) fn set_learners(&self, learners: impl Iterator<Item = u64>, now: Instant) {
+        let mut due = self.due();
+        *due = learners.map(|learner| (learner, due.get(&learner).copied().unwrap_or(now))).collect();
+    }
+
+    /// Whether to send this heartbeat to `target`. `interval` is the time between regular heartbeats.
+    pub(in crate::consensus) fn should_send(&self, target: u64, interval: Duration, now: Instant) -> bool {
+        match self.due().get_mut(&target) {
+            Some(due) if now < *due => false,
+            Some(due) => {
+                // Less than the interval, so that no regular heartbeat of an idle leader is left out.
+                *due = now + interval * 3 / 5;
+                true
+            }
+            None => true,
+        }
+    }
+
+    fn due(&self) -> MutexGuard<'_, BTreeMap<u64, Instant>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_voter_gets_every_heartbeat_and_a_learner_every_regular_one() {
+        let (heartbeats, start, interval) = (LearnerHeartbeats::default(), Instant::now(), Duration::from_millis(250));
+        let sent = |target, second: u64, every_ms| {
+            let times = (0..1_000).step_by(every_ms).map(|ms| start + Duration::from_millis(second * 1_000 + ms));
+            times.filter(|now| heartbeats.should_send(target, interval, *now)).count()
+        };
+        heartbeats.set_learners([6, 7].into_iter(), start);
+        assert_eq!([sent(2, 0, 10), sent(6, 0, 10), sent(7, 0, 250)], [100, 7, 4]);
+        heartbeats.set_learners([7].into_iter(), start);
+        assert_eq!(sent(6, 1, 10), 100, "it votes now");
+    }
+}

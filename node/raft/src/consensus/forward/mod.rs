@@ -1,0 +1,586 @@
+//! Routes proposals and ReadIndex requests to the leader: locally, directly, or through another voter if the direct
+//! link is cut. `handle` processes them on the leader, and the peer plane authorises the callers.
+//!
+//! ```text
+//! hops 0: this node ─► leader                  hops 1: this node ─► another voter ─► leader         never further
+//! ```
+//! A node may send a proposal several times and over several routes, because the request id makes duplicates harmless.
+//! It must remember whether the leader may have accepted any copy. In that case the outcome is *unknown*, never "not
+//! done".
+
+pub mod proposal_batch;
+
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use super::forward::proposal_batch::{BatchResult, NoResponse, ProposalBatcher};
+use crate::consensus::hello::versions::fetch_versions;
+use crate::consensus::links::call_pool::{CallPool, StreamingMethod};
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use plantao_net::transport::{ConnectError, MESSAGE_BYTES_MAX};
+use plantao_node_rules::RequestId;
+use plantao_node_rules::base::codec;
+use plantao_node_rules::base::planted::{Bug, planted};
+use plantao_proto::peer::v1 as wire;
+use plantao_proto::peer::v1::forward_service_client::ForwardServiceClient;
+use tokio::time::{Instant, sleep_until, timeout, timeout_at};
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::transport::Channel;
+use tonic::{Code, Request, Response, Status, Streaming};
+
+use super::convert::{self, LocalIdentity};
+use super::handle::{Consensus, NotApplied, ProposeError, decode_proposal};
+use super::read_index::{ReadIndexBatcher, ReadIndexError};
+use super::state_machine::AppliedProgress;
+use super::types::ApplyResponse;
+use crate::transport::{Lane, PeerChannels};
+use plantao_node_base::entropy::{SharedEntropy, random};
+
+/// Maximum number of intermediate nodes that may forward a request.
+pub const HOPS_MAX: u32 = 1;
+/// First pause between two rounds of attempts. The pause doubles after each round.
+const PAUSE_MIN: Duration = Duration::from_millis(20);
+const PAUSE_MAX: Duration = Duration::from_millis(250);
+/// How long a failed direct link is skipped while another route works.
+const CUT_LINK_TTL: Duration = Duration::from_secs(5);
+/// Timeout of one shared ReadIndex round. Each reader also has its own deadline.
+const READ_ROUND_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Why a forwarded proposal has no outcome.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum ForwardError {
+    /// Certainly not proposed: no leader was found before the deadline. Retry later.
+    #[error("no leader can be reached")]
+    NoLeader,
+    /// Certainly not proposed: too many proposals are in flight. Retry later.
+    #[error("too many proposals are under way")]
+    Busy,
+    /// Certainly not proposed: the bytes are not a valid envelope. A retry cannot succeed.
+    #[error("the proposal is not a whole envelope")]
+    Malformed(#[source] codec::DecodeError),
+    /// The envelope may have been proposed. Retry with the same request id, and never assume that it had no effect.
+    #[error("it is not known whether the proposal takes effect")]
+    Unknown,
+}
+
+/// Why this node cannot serve a linearizable read now. A read changes nothing, so a retry is safe.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum LinearizeError {
+    /// No leader confirmed an index.
+    #[error("the leader did not confirm the read")]
+    NoIndex(#[source] ReadIndexError),
+    /// This node is too far behind.
+    #[error("this node has not caught up in time")]
+    Behind(#[source] NotApplied),
+}
+
+/// Routes this node's requests, and those that other nodes send through it, to the leader. Cheap to clone.
+#[derive(Clone)]
+pub struct Forwarder {
+    router: LeaderRouter,
+    rounds: Arc<ReadIndexBatcher>,
+    entropy: SharedEntropy,
+}
+
+/// Tries each route to the leader once.
+#[derive(Clone)]
+struct LeaderRouter {
+    caller: PeerCaller,
+    /// One batcher for each called node.
+    batchers: Arc<Mutex<BTreeMap<u64, Arc<ProposalBatcher>>>>,
+    /// The leader that this node cannot reach directly, and until when requests go through other voters instead.
+    cut_link: Arc<Mutex<Option<(u64, Instant)>>>,
+}
+
+/// The open calls that carry this node's own requests to one peer.
+#[derive(Default)]
+struct ForwardCalls {
+    proposals: CallPool<ProposalStream>,
+    reads: CallPool<ReadIndexStream>,
+}
+
+/// Makes one call to one peer, without retries.
+#[derive(Clone)]
+struct PeerCaller {
+    consensus: Consensus,
+    identity: LocalIdentity,
+    channels: PeerChannels,
+}
+
+type Client = ForwardServiceClient<Channel>;
+
+/// The streaming call that carries batches of proposals.
+#[derive(Clone)]
+struct ProposalStream(Client);
+
+impl StreamingMethod for ProposalStream {
+    type Request = wire::ProposeManyRequest;
+    type Response = wire::ProposeManyResponse;
+    type CallState = ();
+
+    async fn open_stream(
+        mut self,
+        requests: ReceiverStream<wire::ProposeManyRequest>,
+    ) -> Result<Response<Streaming<wire::ProposeManyResponse>>, Status> {
+        self.0.proposals(requests).await
+    }
+}
+
+/// The streaming call that carries ReadIndex requests.
+#[derive(Clone)]
+struct ReadIndexStream(Client);
+
+impl StreamingMethod for ReadIndexStream {
+    type Request = wire::ReadIndexRequest;
+    type Response = wire::ReadIndexResponse;
+    type CallState = ();
+
+    async fn open_stream(
+        mut self,
+        requests: ReceiverStream<wire::ReadIndexRequest>,
+    ) -> Result<Response<Streaming<wire::ReadIndexResponse>>, Status> {
+        self.0.read_indexes(requests).await
+    }
+}
+
+#[derive(Clone)]
+enum LeaderRequest {
+    Propose(Bytes),
+    Read,
+}
+
+enum LeaderResponse {
+    Applied(ApplyResponse),
+    Index(u64),
+}
+
+/// Why one route gave no answer.
+enum RouteError {
+    /// The called node responded with an error, and another route would do no better.
+    Proposal(ProposeError),
+    Read(ReadIndexError),
+    /// The called node was unreachable or did not respond. `may_have_arrived` is true if it may have received the request.
+    Unanswered {
+        may_have_arrived: bool,
+    },
+}
+
+impl Forwarder {
+    /// `identity` identifies this node, and `entropy` adds jitter to retries.
+    pub fn new(consensus: Consensus, identity: LocalIdentity, channels: PeerChannels, entropy: SharedEntropy) -> Self {
+        let caller = PeerCaller { consensus, identity, channels };
+        let router = LeaderRouter { caller, batchers: Arc::default(), cut_link: Arc::default() };
+        let rounds = ReadIndexBatcher::start({
+            let router = router.clone();
+            move || {
+                let router = router.clone();
+                Box::pin(async move { router.read(Instant::now() + READ_ROUND_TIMEOUT).await })
+            }
+        });
+        Self { router, rounds: Arc::new(rounds), entropy }
+    }
+
+    /// The node's own Raft handle.
+    pub fn consensus(&self) -> &Consensus {
+        &self.router.caller.consensus
+    }
+
+    /// Whether the member `node` responds now. This node itself always counts as responding.
+    pub async fn is_responding(&self, node: u64) -> bool {
+        let PeerCaller { consensus, identity, channels } = &self.router.caller;
+        let Some(member) = consensus.member(node) else { return false };
+        let targets = vec![(node, member.peer_address)];
+        node == identity.node
+            || !fetch_versions(targets, *identity, consensus.levels().newest(), channels).await.is_empty()
+    }
+
+    /// Proposes an encoded envelope on the leader, wherever that is, and waits for the outcome. Retries through elections until
+    /// the deadline. Dropping the future leaves the outcome unknown.
+    ///
+    /// # Errors
+    /// See [`ForwardError`].
+    pub fn propose(&self, envelope: Bytes, deadline: Instant) -> BoxFuture<'_, Result<ApplyResponse, ForwardError>> {
+        Box::pin(async move {
+            // Validate locally, because a remote node's refusal could not be told apart from other failures.
+            decode_proposal(&envelope).map_err(ForwardError::Malformed)?;
+            let mut leader_request = LeaderRequest::Propose(envelope);
+            let mut may_be_proposed = false;
+            let mut pause = PAUSE_MIN;
+            loop {
+                match self.router.send(&leader_request, deadline).await {
+                    Ok(LeaderResponse::Applied(applied)) => {
+                        self.consensus().note_own_write(&applied);
+                        return Ok(applied);
+                    }
+                    Err(RouteError::Proposal(ProposeError::Malformed(error))) => {
+                        return Err(ForwardError::Malformed(error));
+                    }
+                    Err(RouteError::Proposal(ProposeError::Busy)) if !may_be_proposed => {
+                        return Err(ForwardError::Busy);
+                    }
+                    Err(
+                        RouteError::Proposal(ProposeError::Unknown) | RouteError::Unanswered { may_have_arrived: true },
+                    )
+                    | Ok(LeaderResponse::Index(_)) => {
+                        may_be_proposed = true;
+                        if planted(Bug::LostIsNotDone) {
+                            return Err(ForwardError::NoLeader);
+                        }
+                        if planted(Bug::RetryUnderNewId) {
+                            leader_request = self.with_new_request_id(leader_request);
+                        }
+                    }
+                    Err(
+                        RouteError::Proposal(ProposeError::NotLeader { .. } | ProposeError::Busy)
+                        | RouteError::Read(_)
+                        | RouteError::Unanswered { may_have_arrived: false },
+                    ) => {}
+                }
+                if !self.back_off(&mut pause, deadline).await {
+                    return Err(if may_be_proposed { ForwardError::Unknown } else { ForwardError::NoLeader });
+                }
+            }
+        })
+    }
+
+    /// Plants [`Bug::RetryUnderNewId`]: gives the proposal a new request id.
+    fn with_new_request_id(&self, leader_request: LeaderRequest) -> LeaderRequest {
+        let LeaderRequest::Propose(envelope) = &leader_request else { return leader_request };
+        let Ok(mut decoded) = codec::decode_envelope(envelope) else { return leader_request };
+        decoded.request_id = RequestId::from_bytes(random(&*self.entropy));
+        LeaderRequest::Propose(codec::encode_envelope(&decoded).into())
+    }
+
+    /// Asks the leader for the index that a linearizable read on this node must wait for. Concurrent readers share one request.
+    /// Retries through elections until the deadline. Cancel safe.
+    ///
+    /// # Errors
+    /// The [`ReadIndexError`] of the last attempt.
+    pub fn read_index(&self, deadline: Instant) -> BoxFuture<'_, Result<u64, ReadIndexError>> {
+        Box::pin(async move {
+            let mut pause = PAUSE_MIN;
+            loop {
+                let error = match timeout_at(deadline, self.rounds.index()).await {
+                    Ok(Ok(index)) => return Ok(index),
+                    Ok(Err(error @ (ReadIndexError::Busy | ReadIndexError::Stopped))) => return Err(error),
+                    Ok(Err(error)) => error,
+                    Err(_) => return Err(ReadIndexError::Unreachable),
+                };
+                if !self.back_off(&mut pause, deadline).await {
+                    return Err(error);
+                }
+            }
+        })
+    }
+
+    /// Waits until a read of this node's rows is linearizable, and returns the applied index and cluster time at that point.
+    ///
+    /// # Errors
+    /// See [`LinearizeError`].
+    pub async fn linearize(&self, deadline: Instant) -> Result<AppliedProgress, LinearizeError> {
+        let index = self.read_index(deadline).await.map_err(LinearizeError::NoIndex)?;
+        let reached = self.router.caller.consensus.wait_applied(index, deadline).await;
+        reached.map_err(LinearizeError::Behind)
+    }
+
+    /// Sleeps with exponential backoff, or returns `false` if the pause would reach the deadline. Half of each pause is random,
+    /// so that callers do not all retry together.
+    async fn back_off(&self, pause: &mut Duration, deadline: Instant) -> bool {
+        let [chance] = random::<1>(&*self.entropy);
+        let until = Instant::now() + *pause / 2 + *pause / 2 * u32::from(chance) / 256;
+        if until >= deadline {
+            return false;
+        }
+        sleep_until(until).await;
+        *pause = (*pause * 2).min(PAUSE_MAX);
+        true
+    }
+
+    /// Serves a proposal from node `from` that has already passed `hops` intermediate nodes.
+    pub async fn serve_propose(
+        &self,
+        from: u64,
+        envelope: Bytes,
+        hops: u32,
+        deadline: Instant,
+    ) -> Result<ApplyResponse, ProposeError> {
+        match self.router.serve_or_forward(from, &LeaderRequest::Propose(envelope), hops, deadline).await {
+            Ok(LeaderResponse::Applied(applied)) => Ok(applied),
+            Err(RouteError::Proposal(error)) => Err(error),
+            Err(RouteError::Unanswered { may_have_arrived: false }) => Err(ProposeError::NotLeader { leader: None }),
+            Ok(LeaderResponse::Index(_))
+            | Err(RouteError::Read(_) | RouteError::Unanswered { may_have_arrived: true }) => {
+                Err(ProposeError::Unknown)
+            }
+        }
+    }
+
+    /// Serves a ReadIndex request from node `from` that has already passed `hops` intermediate nodes.
+    pub async fn serve_read(&self, from: u64, hops: u32, deadline: Instant) -> Result<u64, ReadIndexError> {
+        match self.router.serve_or_forward(from, &LeaderRequest::Read, hops, deadline).await {
+            Ok(LeaderResponse::Index(index)) => {
+                // The caller will wait for this index, so send the commit index without delay.
+                self.consensus().0.pacer.release_commit_index();
+                Ok(index)
+            }
+            Err(RouteError::Read(error)) => Err(error),
+            Ok(LeaderResponse::Applied(_)) | Err(RouteError::Proposal(_) | RouteError::Unanswered { .. }) => {
+                Err(ReadIndexError::Unreachable)
+            }
+        }
+    }
+}
+
+impl LeaderRouter {
+    async fn read(&self, deadline: Instant) -> Result<u64, ReadIndexError> {
+        match self.send(&LeaderRequest::Read, deadline).await {
+            Ok(LeaderResponse::Index(index)) => Ok(index),
+            Err(RouteError::Read(error)) => Err(error),
+            Ok(LeaderResponse::Applied(_)) | Err(RouteError::Proposal(_) | RouteError::Unanswered { .. }) => {
+                Err(ReadIndexError::Unreachable)
+            }
+        }
+    }
+
+    async fn serve_locally(
+        &self,
+        leader_request: &LeaderRequest,
+        deadline: Instant,
+    ) -> Result<LeaderResponse, RouteError> {
+        match leader_request {
+            LeaderRequest::Propose(envelope) => {
+                let applied = self.caller.consensus.propose(envelope.clone(), deadline).await;
+                applied.map(LeaderResponse::Applied).map_err(RouteError::Proposal)
+            }
+            LeaderRequest::Read => match timeout_at(deadline, self.caller.consensus.read_index()).await {
+                Ok(index) => index.map(LeaderResponse::Index).map_err(RouteError::Read),
+                Err(_) => Err(RouteError::Read(ReadIndexError::NoQuorum)),
+            },
+        }
+    }
+
+    /// Sends the request to the current leader, and stops waiting as soon as the leader changes.
+    async fn send(&self, leader_request: &LeaderRequest, deadline: Instant) -> Result<LeaderResponse, RouteError> {
+        let leader = match self.caller.consensus.leader() {
+            Some(leader) => leader,
+            None => {
+                let route_limit = deadline.min(Instant::now() + PAUSE_MAX);
+                let found = self.caller.consensus.wait_for_leader(route_limit).await;
+                found.ok_or(RouteError::Unanswered { may_have_arrived: false })?
+            }
+        };
+        if leader == self.caller.identity.node {
+            return self.serve_locally(leader_request, deadline).await;
+        }
+        tokio::select! {
+            biased;
+            answer = self.send_to_remote_leader(leader, leader_request, deadline) => answer,
+            Some(_) = self.caller.consensus.wait_for_other_leader(Some(leader)) => Err(RouteError::Unanswered { may_have_arrived: true }),
+        }
+    }
+
+    /// Tries the direct link to the leader, then each other voter as an intermediate node.
+    async fn send_to_remote_leader(
+        &self,
+        leader: u64,
+        leader_request: &LeaderRequest,
+        deadline: Instant,
+    ) -> Result<LeaderResponse, RouteError> {
+        // After this timeout, a leader that is only slow receives a duplicate, which is harmless.
+        let route_limit = self.caller.route_timeout();
+        let mut may_have_arrived = false;
+        if !self.is_direct_link_cut(leader) {
+            match self.call(leader, leader_request, 0, deadline.min(Instant::now() + route_limit)).await {
+                Err(RouteError::Unanswered { may_have_arrived: lost }) => may_have_arrived = lost,
+                answer => {
+                    self.note_cut_link(None);
+                    return answer;
+                }
+            }
+            self.note_cut_link(Some(leader));
+        }
+        for via in self.intermediate_voters(leader) {
+            match self.call(via, leader_request, 0, deadline.min(Instant::now() + route_limit)).await {
+                Err(RouteError::Unanswered { may_have_arrived: lost }) => may_have_arrived |= lost,
+                // This voter cannot reach the leader either, or the leader changed. Keep `may_have_arrived`: a copy may have arrived.
+                Err(RouteError::Proposal(ProposeError::NotLeader { .. })) => {}
+                Err(RouteError::Read(ReadIndexError::NotLeader { .. } | ReadIndexError::Unreachable)) => {}
+                answer => return answer,
+            }
+        }
+        // No other route works either, so the next attempt tries the direct link again.
+        self.note_cut_link(None);
+        Err(RouteError::Unanswered { may_have_arrived })
+    }
+
+    /// Serves another node's request here, or forwards it to the leader at most once.
+    async fn serve_or_forward(
+        &self,
+        from: u64,
+        leader_request: &LeaderRequest,
+        hops: u32,
+        deadline: Instant,
+    ) -> Result<LeaderResponse, RouteError> {
+        let answer = self.serve_locally(leader_request, deadline).await;
+        let leader = match &answer {
+            Err(RouteError::Proposal(ProposeError::NotLeader { leader }))
+            | Err(RouteError::Read(ReadIndexError::NotLeader { leader })) => *leader,
+            _ => None,
+        };
+        match leader {
+            Some(leader) if hops < HOPS_MAX && leader != from && leader != self.caller.identity.node => {
+                match self.call(leader, leader_request, hops + 1, deadline).await {
+                    // Return `NotLeader` with the leader that this node knows. The caller's next attempt finds out whether that
+                    // leader is reachable.
+                    Err(RouteError::Unanswered { may_have_arrived: false }) => answer,
+                    passed => passed,
+                }
+            }
+            _ => answer,
+        }
+    }
+
+    fn is_direct_link_cut(&self, leader: u64) -> bool {
+        let cut_link = self.cut_link.lock().unwrap_or_else(PoisonError::into_inner);
+        cut_link.is_some_and(|(node, until)| node == leader && Instant::now() < until)
+    }
+
+    fn note_cut_link(&self, leader: Option<u64>) {
+        let cut_link = leader.map(|leader| (leader, Instant::now() + CUT_LINK_TTL));
+        *self.cut_link.lock().unwrap_or_else(PoisonError::into_inner) = cut_link;
+    }
+
+    fn intermediate_voters(&self, leader: u64) -> Vec<u64> {
+        let status = self.caller.consensus.status();
+        let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
+        voters.filter(|voter| *voter != leader && *voter != self.caller.identity.node).collect()
+    }
+
+    async fn call(
+        &self,
+        node: u64,
+        leader_request: &LeaderRequest,
+        hops: u32,
+        deadline: Instant,
+    ) -> Result<LeaderResponse, RouteError> {
+        match leader_request {
+            // Only this node's own proposals are batched. Forwarded proposals are rare, and each has its own deadline.
+            LeaderRequest::Propose(envelope) if hops == 0 => {
+                let proposed = timeout_at(deadline, self.batcher(node).propose(envelope.clone())).await;
+                match proposed.unwrap_or(Err(NoResponse { may_have_arrived: true })) {
+                    Ok(answer) => answer.map(LeaderResponse::Applied).map_err(RouteError::Proposal),
+                    Err(NoResponse { may_have_arrived }) => Err(RouteError::Unanswered { may_have_arrived }),
+                }
+            }
+            LeaderRequest::Read if hops == 0 => {
+                let request_result = timeout_at(deadline, self.caller.read_index(node)).await;
+                request_result.unwrap_or(Err(RouteError::Unanswered { may_have_arrived: true }))
+            }
+            leader_request => self.caller.call(node, leader_request, hops, deadline).await,
+        }
+    }
+
+    /// Returns the batcher for `node`. Batchers are never removed, but only members are called, so there are few.
+    fn batcher(&self, node: u64) -> Arc<ProposalBatcher> {
+        let mut batchers = self.batchers.lock().unwrap_or_else(PoisonError::into_inner);
+        let batcher = batchers.entry(node).or_insert_with(|| {
+            let caller = self.caller.clone();
+            Arc::new(ProposalBatcher::start(move |envelopes| {
+                let caller = caller.clone();
+                Box::pin(async move { caller.propose_many(node, envelopes).await })
+            }))
+        });
+        Arc::clone(batcher)
+    }
+}
+
+impl PeerCaller {
+    /// Timeout of one route. The request and its response take one round trip, and the leader may need two more.
+    fn route_timeout(&self) -> Duration {
+        self.consensus.timers().election_max() * 2 + self.consensus.round_trips().longest() * 3
+    }
+
+    fn client(&self, node: u64) -> Option<(Client, Arc<ForwardCalls>)> {
+        let member = self.consensus.member(node)?;
+        let (channel, calls) = self.channels.channel_with_state(node, &member.peer_address, Lane::Forward).ok()?;
+        Some((Client::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX), calls))
+    }
+
+    async fn propose_many(&self, node: u64, envelopes: Vec<Bytes>) -> BatchResult {
+        let (client, calls) = self.client(node).ok_or(NoResponse { may_have_arrived: false })?;
+        let request = wire::ProposeManyRequest { header: Some(self.identity.header(node)), envelopes };
+        match timeout(self.route_timeout(), calls.proposals.send_request(ProposalStream(client), request)).await {
+            Ok(Ok(response)) => Ok(response.answers.into_iter().map(convert::propose_result).collect()),
+            Ok(Err(status)) => Err(NoResponse { may_have_arrived: !was_never_proposed(&status) }),
+            Err(_) => Err(NoResponse { may_have_arrived: true }),
+        }
+    }
+
+    async fn read_index(&self, node: u64) -> Result<LeaderResponse, RouteError> {
+        let (client, calls) = self.client(node).ok_or(RouteError::Unanswered { may_have_arrived: false })?;
+        let request = wire::ReadIndexRequest { header: Some(self.identity.header(node)), hops: 0 };
+        let response = calls.reads.send_request(ReadIndexStream(client), request).await.map_err(route_error)?;
+        convert::read_index_result(response).map(LeaderResponse::Index).map_err(RouteError::Read)
+    }
+
+    async fn call(
+        &self,
+        node: u64,
+        leader_request: &LeaderRequest,
+        hops: u32,
+        deadline: Instant,
+    ) -> Result<LeaderResponse, RouteError> {
+        let (mut client, _) = self.client(node).ok_or(RouteError::Unanswered { may_have_arrived: false })?;
+        let header = Some(self.identity.header(node));
+        let left = deadline.saturating_duration_since(Instant::now());
+        match leader_request {
+            LeaderRequest::Propose(envelope) => {
+                let envelope = envelope.clone();
+                let mut request = Request::new(wire::ProposeRequest { header, envelope, hops });
+                request.set_timeout(left);
+                let response = timeout_at(deadline, client.propose(request)).await;
+                let response =
+                    response.map_err(|_| RouteError::Unanswered { may_have_arrived: true })?.map_err(route_error)?;
+                let answer = convert::propose_result(response.into_inner());
+                answer.map(LeaderResponse::Applied).map_err(RouteError::Proposal)
+            }
+            LeaderRequest::Read => {
+                let mut request = Request::new(wire::ReadIndexRequest { header, hops });
+                request.set_timeout(left);
+                let response = timeout_at(deadline, client.read_index(request)).await;
+                let response =
+                    response.map_err(|_| RouteError::Unanswered { may_have_arrived: true })?.map_err(route_error)?;
+                let answer = convert::read_index_result(response.into_inner());
+                answer.map(LeaderResponse::Index).map_err(RouteError::Read)
+            }
+        }
+    }
+}
+
+#[allow(clippy::needless_pass_by_value)]
+fn route_error(status: Status) -> RouteError {
+    RouteError::Unanswered { may_have_arrived: !was_never_proposed(&status) }
+}
+
+/// Whether a call that failed with `status` certainly proposed nothing, because it was refused on arrival or never sent.
+fn was_never_proposed(status: &Status) -> bool {
+    let refused = matches!(
+        status.code(),
+        Code::FailedPrecondition
+            | Code::PermissionDenied
+            | Code::Unauthenticated
+            | Code::InvalidArgument
+            | Code::Unimplemented
+    );
+    let mut cause: Option<&(dyn Error + 'static)> = status.source();
+    while let Some(error) = cause {
+        if error.is::<ConnectError>() {
+            return true;
+        }
+        cause = error.source();
+    }
+    refused
+}

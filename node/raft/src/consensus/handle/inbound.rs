@@ -1,0 +1,297 @@
+//! Passes the Raft calls that the peer plane has admitted to openraft, and returns its responses. It first checks that the caller
+//! speaks only for itself, that the caller was not rolled back, and that its entries do not conflict with those committed here.
+
+use crate::consensus::adapter::log_store::entry_id;
+use crate::consensus::adapter::state_machine::{ApplyError, snapshot_meta};
+use crate::consensus::adapter::types::{LogId, Snapshot, TypeConfig, Vote};
+use crate::consensus::convert::ConvertError;
+use crate::consensus::disk::space::DiskSpace;
+use crate::consensus::handle::quorum_tracker::QuorumTracker;
+use crate::consensus::identity::rollback_detector::NodeSuspended;
+use crate::consensus::{Bug, convert, planted};
+use plantao_text::Phrase;
+use std::sync::Arc;
+
+use openraft::async_runtime::WatchReceiver;
+use openraft::errors::{Infallible, RaftError};
+use openraft::raft::{AppendEntriesRequest, AppendError};
+use plantao_proto::peer::v1 as wire;
+
+use crate::consensus::handle::Consensus;
+use crate::consensus::identity::peer_memory::Objection;
+use plantao_node_store::storage::snapshot::VerifiedSnapshot;
+use plantao_node_store::storage::wal::EntryId;
+
+/// openraft stops responding when 1,024 batches wait for the state machine. Each batch has at least one entry, so this limit on
+/// unapplied entries keeps the queue shorter than that.
+const UNAPPLIED_MAX: u64 = 512;
+
+/// Why this node refuses an incoming Raft call.
+#[derive(Debug, thiserror::Error)]
+pub enum InboundError {
+    /// The message is malformed.
+    #[error("the message is malformed")]
+    Malformed(#[from] ConvertError),
+    /// The message carries the vote of another node than the caller.
+    #[error("node {from} claims to be node {claimed}")]
+    Impostor {
+        from: u64,
+        /// The node whose vote the message carries.
+        claimed: u64,
+    },
+    /// The caller is a rolled-back node or a clone.
+    #[error("this node ignores messages from node {from}")]
+    SenderRefused {
+        from: u64,
+        #[source]
+        objection: Objection,
+    },
+    /// This node is suspended.
+    #[error(transparent)]
+    Suspended(#[from] NodeSuspended),
+    /// The caller's log conflicts with entries that are committed here.
+    #[error("node {from} has other entries than those that are committed here")]
+    LogConflict { from: u64 },
+    /// The membership in the snapshot does not parse.
+    #[error("the snapshot cannot be used")]
+    Snapshot(#[source] ApplyError),
+    /// The disk has no space for the entries. The leader can send them again.
+    #[error("{}", Phrase("raft-inbound-disk-full"))]
+    DiskFull,
+    /// This node is still verifying its rows after a start, so it can neither lead nor install a snapshot.
+    #[error("this node is still verifying its data after a start")]
+    Verifying,
+    /// Raft has stopped.
+    #[error("{}", Phrase("raft-inbound-stopped"))]
+    Stopped,
+}
+
+fn check_sender(from: u64, vote: &Vote) -> Result<(), InboundError> {
+    let claimed = vote.leader_id.node_id;
+    if claimed == from { Ok(()) } else { Err(InboundError::Impostor { from, claimed }) }
+}
+
+fn map_stopped<T>(result: Result<T, RaftError<TypeConfig, Infallible>>) -> Result<T, InboundError> {
+    result.map_err(|_| InboundError::Stopped)
+}
+
+/// Returns the progress that the caller reports in its header.
+fn caller_progress(header: Option<&wire::PeerHeader>) -> Option<wire::Standing> {
+    header.and_then(|header| header.standing.clone())
+}
+
+impl Consensus {
+    fn voted_for(&self) -> u64 {
+        self.0.raft.metrics().borrow_watched().vote.leader_id.node_id
+    }
+
+    async fn admit(&self, from: u64, progress: Option<wire::Standing>) -> Result<(), InboundError> {
+        let rollback_detector = &self.0.rollback_detector;
+        rollback_detector
+            .admit_call(from, progress)
+            .map_err(|objection| InboundError::SenderRefused { from, objection })?;
+        rollback_detector.save_start(from).await;
+        Ok(())
+    }
+
+    /// Refuses a candidate whose committed entries conflict with this node's. Electing it would discard entries committed here.
+    async fn admit_candidate(&self, from: u64, progress: Option<wire::Standing>) -> Result<(), InboundError> {
+        self.0.rollback_detector.check_not_suspended()?;
+        let held = progress.as_ref().and_then(|progress| progress.held).map(convert::stored_id);
+        if self
+            .0
+            .rollback_detector
+            .conflicts_with_committed(self.0.rollback_detector.committed(), held.into_iter())
+            .await
+        {
+            return Err(InboundError::LogConflict { from });
+        }
+        self.admit(from, progress).await
+    }
+
+    /// Suspends this node if a current leader's entries, `entry_ids`, conflict with those committed here. A majority elected that
+    /// leader, so the majority has lost this node's entries.
+    async fn check_leader(
+        &self,
+        from: u64,
+        vote: &Vote,
+        entry_ids: impl Iterator<Item = EntryId>,
+    ) -> Result<(), InboundError> {
+        let (own_vote, committed) = {
+            let metrics = self.0.raft.metrics();
+            let metrics = metrics.borrow_watched();
+            (metrics.vote, metrics.local_committed.as_ref().map(entry_id))
+        };
+        // While rows are verified, openraft does not know yet what this node had committed.
+        let committed =
+            std::cmp::max_by_key(committed, self.0.rollback_detector.committed(), |id| id.map(|id| id.index));
+        // A deposed leader's entries may have been overwritten legitimately. openraft refuses that leader itself.
+        if *vote < own_vote || !self.0.rollback_detector.conflicts_with_committed(committed, entry_ids).await {
+            return Ok(());
+        }
+        self.0.rollback_detector.suspend_as_outvoted().await;
+        Err(InboundError::LogConflict { from })
+    }
+
+    /// Withholds the commit index from openraft while the storage engine is far behind, so that this node keeps storing entries
+    /// and voting. Returns the entry that is committed here if the request succeeds.
+    pub(super) fn withhold_commit(&self, request: &mut AppendEntriesRequest<TypeConfig>) -> Option<LogId> {
+        let committed = self.0.raft.metrics().borrow_watched().local_committed.map_or(0, |id| id.index);
+        if committed.saturating_sub(self.progress().index) <= UNAPPLIED_MAX {
+            return None;
+        }
+        let matched = request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id);
+        Some(std::cmp::min_by_key(request.leader_commit.take()?, matched?, |id| id.index))
+    }
+
+    /// Handles entries or a heartbeat from node `from`.
+    ///
+    /// # Errors
+    /// See [`InboundError`].
+    pub async fn on_append(
+        &self,
+        from: u64,
+        request: wire::AppendRequest,
+    ) -> Result<wire::AppendResponse, InboundError> {
+        self.0.rollback_detector.check_not_suspended()?;
+        self.0.clocks.note_request(from, request.now_ms);
+        let steady = self.0.clocks.steady();
+        let leader_ms = request.network_ms;
+        let received_at = tokio::time::Instant::now();
+        let progress = caller_progress(request.header.as_ref());
+        let confirmed_commit = QuorumTracker::confirmed_commit_index(&request);
+        let mut request = convert::append_request(request)?;
+        if planted(Bug::CommitOnArrival) {
+            request.leader_commit = request.entries.last().map(|entry| entry.log_id).or(request.leader_commit);
+        }
+        if !self.is_verified() {
+            // openraft would queue every advance of the commit index, and stop responding once that queue is full. Later
+            // heartbeats repeat the index.
+            request.leader_commit = None;
+        }
+        let withheld = self.withhold_commit(&mut request);
+        check_sender(from, &request.vote)?;
+        let leader = request.vote.leader_id;
+        let previous = request.prev_log_id.as_ref().into_iter();
+        let entry_ids = previous.chain(request.entries.iter().map(|entry| &entry.log_id)).map(entry_id);
+        self.check_leader(from, &request.vote, entry_ids).await?;
+        self.admit(from, progress).await?;
+        // Heartbeats carry no entries, so they still pass on a full disk, and this node and the leader stay in contact.
+        if !request.entries.is_empty() && self.disk_space().own() == DiskSpace::Full {
+            self.0.heartbeat_delays.note_heartbeat(leader, tokio::time::Instant::now());
+            return Err(InboundError::DiskFull);
+        }
+        let response = map_stopped(self.0.raft.append_entries(request).await)?;
+        if let (Ok(_), Some(committed)) = (&response, withheld) {
+            self.0.rollback_detector.note_committed(entry_id(&committed));
+        }
+        if !matches!(response, Err(AppendError::HigherVote(_))) {
+            self.0.heartbeat_delays.note_heartbeat(leader, tokio::time::Instant::now());
+            steady.adopt_from_leader(received_at, leader_ms);
+            confirmed_commit.inspect(|committed| self.0.quorum_tracker.note_heartbeat(*committed));
+        }
+        let times = (self.0.clocks.now_ms(), steady.to_wire(tokio::time::Instant::now()));
+        let answer = convert::wire_append_response(&response, times);
+        Ok(wire::AppendResponse { standing: self.0.rollback_detector.progress_report(), ..answer })
+    }
+
+    /// Handles a vote request from node `from`.
+    ///
+    /// # Errors
+    /// See [`InboundError`].
+    pub async fn on_vote(&self, from: u64, request: wire::VoteRequest) -> Result<wire::VoteResponse, InboundError> {
+        let progress = caller_progress(request.header.as_ref());
+        let mut request = convert::vote_request(request, self.voted_for())?;
+        if planted(Bug::VoteForShorterLog) {
+            request.last_log_id = Some(LogId { leader_id: request.vote.leader_id, index: u64::MAX });
+        }
+        check_sender(from, &request.vote)?;
+        self.admit_candidate(from, progress).await?;
+        let answer = convert::wire_vote_response(&map_stopped(self.0.raft.vote(request).await)?);
+        Ok(wire::VoteResponse { standing: self.0.rollback_detector.progress_report(), ..answer })
+    }
+
+    /// Handles a pre-vote request from node `from`.
+    ///
+    /// # Errors
+    /// See [`InboundError`].
+    pub async fn on_pre_vote(&self, from: u64, request: wire::VoteRequest) -> Result<wire::VoteResponse, InboundError> {
+        let progress = caller_progress(request.header.as_ref());
+        let mut request = convert::vote_request(request, self.voted_for())?;
+        if planted(Bug::VoteForShorterLog) {
+            request.last_log_id = Some(LogId { leader_id: request.vote.leader_id, index: u64::MAX });
+        }
+        check_sender(from, &request.vote)?;
+        self.admit_candidate(from, progress).await?;
+        let candidate_last = request.last_log_id;
+        let mut answer = map_stopped(self.0.raft.pre_vote(request).await)?;
+        answer.vote_granted &= !self.outranks_off_site_candidate(from, candidate_last);
+        self.note_pre_vote(candidate_last, &answer);
+        Ok(wire::VoteResponse {
+            standing: self.0.rollback_detector.progress_report(),
+            ..convert::wire_vote_response(&answer)
+        })
+    }
+
+    /// Handles a leadership transfer request from the leader `from`.
+    ///
+    /// # Errors
+    /// See [`InboundError`].
+    pub async fn on_transfer(
+        &self,
+        from: u64,
+        request: wire::TransferLeaderRequest,
+    ) -> Result<wire::TransferLeaderResponse, InboundError> {
+        let progress = caller_progress(request.header.as_ref());
+        let request = convert::transfer_request(request)?;
+        check_sender(from, request.from_leader())?;
+        self.admit_candidate(from, progress).await?;
+        let term = request.from_leader().leader_id.term;
+        let to = *request.to_node_id();
+        if to == self.node() && !self.is_verified() {
+            // This node refuses, but the leader has already given up its leadership.
+            self.note_handover(term);
+            return Err(InboundError::Verifying);
+        }
+        // Record the request first, because the new term may begin before openraft returns.
+        self.note_transfer(term, to);
+        let response = self.0.raft.handle_transfer_leader(request).await;
+        if !matches!(response, Ok(Ok(()))) {
+            self.forget_transfer();
+        }
+        Ok(convert::wire_transfer_response(response.map_err(|_| InboundError::Stopped)?))
+    }
+
+    /// Checks a snapshot's sender and last entry, before this node accepts any part of the snapshot.
+    ///
+    /// # Errors
+    /// See [`InboundError`].
+    pub async fn check_snapshot(&self, from: u64, header: &wire::SnapshotHeader) -> Result<(), InboundError> {
+        self.0.rollback_detector.check_not_suspended()?;
+        let vote = convert::vote(header.vote, "vote")?;
+        check_sender(from, &vote)?;
+        self.check_leader(from, &vote, header.last.map(convert::stored_id).into_iter()).await?;
+        self.admit(from, caller_progress(header.header.as_ref())).await?;
+        if !self.is_verified() {
+            return Err(InboundError::Verifying);
+        }
+        if self.disk_space().own() == DiskSpace::Full { Err(InboundError::DiskFull) } else { Ok(()) }
+    }
+
+    /// Installs a complete and verified snapshot from node `from`.
+    ///
+    /// # Errors
+    /// See [`InboundError`].
+    pub async fn on_snapshot(
+        &self,
+        from: u64,
+        vote: Option<wire::VoteState>,
+        snapshot: Arc<VerifiedSnapshot>,
+    ) -> Result<wire::InstallSnapshotResponse, InboundError> {
+        let vote = convert::vote(vote, "vote")?;
+        check_sender(from, &vote)?;
+        let meta = snapshot_meta(snapshot.meta()).map_err(InboundError::Snapshot)?;
+        let installed = self.0.raft.install_full_snapshot(vote, Snapshot { meta, snapshot }).await;
+        Ok(convert::wire_install_response(&installed.map_err(|_| InboundError::Stopped)?))
+    }
+}

@@ -1,0 +1,69 @@
+//! Waits for an applied index, and lets a follower apply its own write as soon as the leader has responded to it.
+//!
+//! The leader sends its commit index only after the follower has acknowledged the entry. For a follower that is far from the
+//! majority, that is one round trip after the response to the write, which already names the committed entry.
+
+use std::sync::PoisonError;
+
+use openraft::async_runtime::WatchReceiver;
+use openraft::raft::AppendEntriesRequest;
+use tokio::time::{Instant, timeout_at};
+
+use crate::consensus::adapter::state_machine::AppliedProgress;
+use crate::consensus::adapter::types::{ApplyResponse, LogId, Vote};
+use crate::consensus::handle::{Consensus, NotApplied};
+
+impl Consensus {
+    pub(in crate::consensus) fn note_own_write(&self, applied: &ApplyResponse) {
+        let mut latest = self.0.own_write.lock().unwrap_or_else(PoisonError::into_inner);
+        *latest = applied.committed.max(*latest);
+    }
+
+    /// Waits until this node has applied the log up to `index`.
+    ///
+    /// # Errors
+    /// This node has not applied `index` by the `deadline`, or it has stopped.
+    pub async fn wait_applied(&self, index: u64, deadline: Instant) -> Result<AppliedProgress, NotApplied> {
+        let latest = *self.0.own_write.lock().unwrap_or_else(PoisonError::into_inner);
+        let commit_early = async {
+            if let Some(entry) = latest.filter(|entry| entry.index >= index) {
+                self.commit_on_arrival(entry).await;
+            }
+            std::future::pending().await
+        };
+        let mut progress = self.watch_progress();
+        let applied =
+            async { progress.wait_for(|progress| progress.index >= index).await.ok().map(|reached| *reached) };
+        let reached = tokio::select! {
+            biased;
+            reached = timeout_at(deadline, applied) => reached.ok().flatten(),
+            never = commit_early => never,
+        };
+        reached.ok_or_else(|| NotApplied { applied: self.progress().index, wanted: index })
+    }
+
+    /// Waits until `entry` is in the log, then passes openraft the heartbeat that the entry's leader is about to send. openraft
+    /// refuses that heartbeat if there is a newer leader.
+    async fn commit_on_arrival(&self, entry: LogId) -> Option<()> {
+        let mut metrics = self.0.raft.data_metrics();
+        while metrics.borrow_watched().last_log < Some(entry) {
+            metrics.changed().await.ok()?;
+        }
+        // A log that ends with a later entry of the same leader holds this one too.
+        let is_in_log = metrics.borrow_watched().last_log?.leader_id == entry.leader_id;
+        let may_apply = self.is_verified() && self.0.rollback_detector.check_not_suspended().is_ok();
+        if is_in_log && may_apply && entry.leader_id.node_id != self.node() {
+            let vote = Vote { leader_id: entry.leader_id, committed: true };
+            let mut heartbeat = AppendEntriesRequest {
+                vote,
+                prev_log_id: Some(entry),
+                entries: Vec::new(),
+                leader_commit: Some(entry),
+            };
+            if self.withhold_commit(&mut heartbeat).is_none() {
+                self.0.raft.append_entries(heartbeat).await.ok()?.ok()?;
+            }
+        }
+        Some(())
+    }
+}

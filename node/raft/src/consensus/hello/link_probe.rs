@@ -1,0 +1,290 @@
+//! Sends Hello to the other nodes every second, to learn which links work. Request and response both carry link
+//! reports, which `reachability` stores. `addresses` decides where to look for a silent node, and `detours` how to reach
+//! one that cannot be called.
+//!
+//! A new node also calls the members in its file `seeds`, because it may first start at another address than it joined with.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use plantao_proto::peer::v1::HelloResponse;
+use tokio::task::JoinSet;
+use tokio::time::sleep;
+use tonic::Code;
+
+use super::call;
+use super::call::HelloPayload;
+use crate::consensus::convert;
+use crate::consensus::convert::LocalIdentity;
+use crate::consensus::handle::Consensus;
+use crate::consensus::links::addresses::AddressBook;
+use crate::consensus::links::detours::{DetourPlanner, keep_improving_routes};
+use crate::consensus::links::reachability::CALL_TIME_MAX;
+use crate::consensus::status::{MemberStatus, RaftStatus};
+use crate::transport::{Lane, PeerChannels, RouteKind, TunnelMap};
+
+/// Interval between two Hellos to one peer.
+const HELLO_INTERVAL: Duration = Duration::from_secs(1);
+/// The pause until the clocks of a majority are known. It is short because a new leader needs those clocks.
+const INITIAL_HELLO_INTERVAL: Duration = Duration::from_millis(150);
+/// A slower response is too imprecise to measure the peer's clock.
+const CLOCK_TIME_MAX: Duration = Duration::from_millis(500);
+
+/// Returns the peers that get this node's Hellos. A voter calls every member, because it may become leader. A learner calls only
+/// the voters.
+pub(in crate::consensus) fn hello_targets(status: &RaftStatus) -> Vec<u64> {
+    let votes = status.member(status.node).is_some_and(|member| member.voter);
+    let others = status.members.iter().filter(|member| member.id != status.node && (votes || member.voter));
+    others.map(|member| member.id).collect()
+}
+
+/// The addresses that this node has from its configuration and from joining.
+#[derive(Clone, Default, Debug)]
+pub struct PeerAddresses {
+    /// This node's advertised address.
+    pub address: String,
+    /// The members at the time of joining.
+    pub seeds: BTreeMap<u64, String>,
+    /// Further addresses at which to search for a silent member.
+    pub hints: Vec<String>,
+}
+
+impl PeerAddresses {
+    /// Returns the peers that `node` stays in touch with, and further addresses at which to search for them.
+    ///
+    /// A new node replays the memberships from before it joined. Those may lack the relay, or have a former address of it, and
+    /// behind NAT the rest of the log arrives only through that relay. So the seeds count until a membership names this node.
+    fn peers_and_hints(&self, node: u64, members: BTreeMap<u64, String>) -> (BTreeMap<u64, String>, Vec<String>) {
+        let seeds = if members.contains_key(&node) { BTreeMap::new() } else { self.seeds.clone() };
+        let hints = self.hints.iter().chain(seeds.values()).cloned().collect();
+        (seeds.into_iter().chain(members).collect(), hints)
+    }
+}
+
+/// Sends Hellos to the peers and searches for silent peers, for as long as the node runs. The future may be dropped at any time.
+pub async fn watch_links(
+    consensus: Consensus,
+    identity: LocalIdentity,
+    channels: PeerChannels,
+    addresses: PeerAddresses,
+) {
+    tokio::join!(
+        keep_sending_hellos(consensus, identity, channels.clone(), addresses),
+        keep_improving_routes(&channels)
+    );
+}
+
+async fn keep_sending_hellos(
+    consensus: Consensus,
+    identity: LocalIdentity,
+    channels: PeerChannels,
+    addresses: PeerAddresses,
+) {
+    let mut planner = DetourPlanner::new(identity.node);
+    let mut calls: JoinSet<HelloOutcome> = JoinSet::new();
+    let mut in_flight = BTreeSet::new();
+    let mut routes = AddressBook::default();
+    loop {
+        while let Some(ended) = calls.try_join_next() {
+            match ended {
+                Ok(HelloOutcome { peer, answered, found }) => {
+                    in_flight.remove(&peer);
+                    routes.note_response(peer, answered, Instant::now());
+                    if let Some(found) = found {
+                        routes.note_found_at(peer, found);
+                    }
+                }
+                // A Hello task panicked, and the error does not say which peer it was calling.
+                Err(_) => in_flight.clear(),
+            }
+        }
+        let status = consensus.status();
+        let now = Instant::now();
+        let learners = status.members.iter().filter(|member| !member.voter).map(|member| member.id);
+        consensus.0.pacer.learners.set_learners(learners, tokio::time::Instant::now());
+        let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
+        consensus.digest_comparer().set_voters(voters.collect(), |node| status.member(node).is_some());
+        let member = |member: &MemberStatus| (member.id, member.member.peer_address.clone());
+        let (members, hints) = addresses.peers_and_hints(status.node, status.members.iter().map(member).collect());
+        let is_new = status.member(status.node).is_none();
+        routes.hints.clone_from(&hints);
+        routes.set_members(&members);
+        let links = consensus.reachability();
+        links.retain(&members.keys().copied().chain([status.node]).collect());
+        links.note_addresses(&addresses.address, routes.moved_addresses(), now);
+        let called_at: BTreeMap<u64, String> =
+            members.keys().filter_map(|peer| Some((*peer, routes.address_in_use(*peer)?.to_owned()))).collect();
+        for (peer, at) in called_at.iter().filter(|(peer, _)| **peer != status.node) {
+            channels.set_address(*peer, at);
+        }
+        let known = links.links(&[], now);
+        let mut map = planner.plan(&called_at, &known, tokio::time::Instant::now());
+        if !known.iter().any(|link| link.from == status.node && link.is_direct()) {
+            map.hints = hints;
+        }
+        // A node serves as a relay only over links that are reported, so both ends of a control connection greet each other.
+        let mut targets = &channels.tunnels().control_connected_nodes() | &map.control_targets;
+        channels
+            .tunnels()
+            .set_map(TunnelMap { is_suspended: consensus.rollback_detector().suspension().is_some(), ..map });
+        targets.extend(if is_new { members.into_keys().collect() } else { hello_targets(&status) });
+        links.retain_own(&targets);
+        for peer in targets {
+            let Some(at) = routes.address_in_use(peer).map(str::to_owned) else { continue };
+            // Each peer has at most one Hello in flight, so a slow peer delays no other peer.
+            if in_flight.insert(peer) {
+                let other = routes.next_address_to_try(peer, links.advertised_address(peer, now), now);
+                calls.spawn(probe_peer(consensus.clone(), identity, channels.clone(), (peer, at), other));
+            }
+        }
+        sleep(if consensus.knows_majority_of_clocks() { HELLO_INTERVAL } else { INITIAL_HELLO_INTERVAL }).await;
+    }
+}
+
+/// The result of one Hello to one peer.
+struct HelloOutcome {
+    peer: u64,
+    answered: bool,
+    /// A new address at which the peer was found, and is called from then on.
+    found: Option<String>,
+}
+
+/// Sends a Hello to a peer's current address and, concurrently, to the `other` address where the peer may be.
+async fn probe_peer(
+    consensus: Consensus,
+    identity: LocalIdentity,
+    channels: PeerChannels,
+    (peer, at): (u64, String),
+    other: Option<String>,
+) -> HelloOutcome {
+    let links = consensus.reachability();
+    let hears_leader = || consensus.status().leader.is_some();
+    let exchange = consensus
+        .rollback_detector()
+        .prepare_hello_with_digest(consensus.digest_comparer(), peer, hears_leader())
+        .await;
+    let sent = Instant::now();
+    let newest = consensus.levels().newest();
+    let payload =
+        || HelloPayload::from_exchange(&exchange, convert::wire_link_reports(links.reports_for_peer(peer, sent)));
+    let deadline = tokio::time::Instant::now() + CALL_TIME_MAX;
+    let direct_channels = channels.direct_only();
+    let elsewhere = async {
+        let other = other?;
+        let answer =
+            call::send_hello((peer, &other), identity, newest, payload(), &direct_channels, deadline).await?.ok()?;
+        Some((other, answer))
+    };
+    let here = async {
+        links.response_times().note_request(peer, sent.into());
+        let answer = call::send_hello_on_stream((peer, &at), identity, newest, payload(), &channels, deadline).await;
+        if let Some(Ok(answer)) = &answer {
+            links.response_times().note_response(peer, Instant::now().into());
+            consensus.round_trips().note(peer, sent.elapsed());
+            consensus.round_trips().note_reported(peer, answer.round_trip_ms);
+        }
+        answer
+    };
+    let (answer, elsewhere) = tokio::join!(here, elsewhere);
+    if let Some(Err(refusal)) = &answer {
+        consensus.incarnations().note_refusal(refusal);
+    }
+    let (mut answer, found) = match elsewhere {
+        Some((found, there)) if is_not_suspended(&there) && should_switch_address(peer, answer.as_ref(), &found) => {
+            tracing::info!(node = peer, address = found, before = at, "a node is called at another address");
+            (Some(there), Some(found))
+        }
+        _ => (answer.and_then(Result::ok), None),
+    };
+    let mut is_trusted = false;
+    if let Some(answer) = &mut answer {
+        is_trusted = is_not_suspended(answer);
+        consensus.rollback_detector().check_digest_verdict(consensus.digest_comparer(), &exchange, answer).await;
+        consensus.rollback_detector().on_hello_response(exchange, answer, hears_leader()).await;
+    }
+    let now = Instant::now();
+    let answered = answer.is_some();
+    let route = if found.is_some() { RouteKind::Direct } else { channels.route(peer, Lane::Forward) };
+    links.note_route(peer, answered.then_some(route), now);
+    if let Some(answer) = answer {
+        consensus.0.quorum_tracker.note_hello_response(peer, &answer);
+        consensus.note_fitness(peer, &answer);
+        if is_trusted {
+            links.merge_reports(convert::link_reports(answer.links), consensus.round_trips().sent_at(peer, now));
+        }
+        consensus.disk_space().note_peer_report(peer, answer.low_on_room, now);
+        consensus.row_verification().note_peer_progress(peer, answer.verified_percent, now);
+        if sent.elapsed() <= CLOCK_TIME_MAX {
+            consensus.clocks().note_response(peer, answer.now_ms, sent);
+        }
+    }
+    HelloOutcome { peer, answered, found }
+}
+
+/// Whether the responder is not suspended. A rolled-back copy responds with the node's certificate too, perhaps at the node's
+/// former address.
+fn is_not_suspended(answer: &HelloResponse) -> bool {
+    !answer.standing.as_ref().is_some_and(|report| report.suspended)
+}
+
+/// Whether to switch to the address `found`, where the peer also responds. `answer` is the response from its current address.
+/// While the peer responds there, even with a refusal, the server at `found` may be a clone. The two are the same server only if
+/// the peer itself advertises `found`.
+fn should_switch_address(peer: u64, answer: Option<&Result<HelloResponse, tonic::Status>>, found: &str) -> bool {
+    match answer {
+        None => true,
+        Some(Ok(here)) if !is_not_suspended(here) => true,
+        Some(Ok(here)) => here.links.iter().any(|report| report.node_id == peer && report.address == found),
+        // `Unavailable` means that nothing listens there, or that the certificate is another node's. Any other refusal comes from
+        // the peer.
+        Some(Err(refusal)) => refusal.code() == Code::Unavailable,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_node_keeps_its_relay_while_it_replays_earlier_memberships() {
+        let members = |all: &[&str]| (1..).zip(all.iter().map(ToString::to_string)).collect::<BTreeMap<u64, _>>();
+        let addresses = PeerAddresses { seeds: members(&["unit:1", "relay:1"]), ..PeerAddresses::default() };
+        assert_eq!(addresses.peers_and_hints(3, members(&[])).0, addresses.seeds);
+        assert_eq!(addresses.peers_and_hints(3, members(&["unit:1"])).0, addresses.seeds, "the founder was alone");
+        assert!(addresses.peers_and_hints(3, members(&["unit:1", "former:1"])).1.contains(&"relay:1".to_owned()));
+        let joined = members(&["unit:1", "later:1", "own:1"]);
+        assert_eq!(addresses.peers_and_hints(3, joined.clone()), (joined, Vec::new()));
+    }
+
+    // A clone runs at address x and advertises x. The original at address a does not advertise x.
+    #[test]
+    fn peer_that_responds_at_its_old_address_is_moved_only_if_it_advertises_the_new_one() {
+        let says = |address: &str| {
+            let report = |node_id, address: &str| plantao_proto::peer::v1::LinkReport {
+                node_id,
+                address: address.to_owned(),
+                ..Default::default()
+            };
+            let links = vec![report(1, "x:1"), report(2, address)];
+            Ok(HelloResponse { links, ..HelloResponse::default() })
+        };
+        assert!(should_switch_address(2, None, "x:1"), "it is silent where it was");
+        assert!(!should_switch_address(2, Some(&says("a:1")), "x:1"));
+        assert!(!should_switch_address(2, Some(&says("")), "x:1"), "an older program");
+        assert!(
+            should_switch_address(2, Some(&says("x:1")), "x:1"),
+            "both are one machine, and the new name works already"
+        );
+        let rolled_back = plantao_proto::peer::v1::Standing { suspended: true, ..Default::default() };
+        let rolled_back =
+            says("a:1").map(|answer: HelloResponse| HelloResponse { standing: Some(rolled_back), ..answer });
+        assert!(should_switch_address(2, Some(&rolled_back), "x:1"), "the machine there takes no part");
+        assert!(!rolled_back.is_ok_and(|answer| is_not_suspended(&answer)));
+        let refusal = |code| Err(tonic::Status::new(code, "no"));
+        assert!(!should_switch_address(2, Some(&refusal(Code::FailedPrecondition)), "x:1"));
+        assert!(
+            should_switch_address(2, Some(&refusal(Code::Unavailable)), "x:1"),
+            "another machine has the address now"
+        );
+    }
+}

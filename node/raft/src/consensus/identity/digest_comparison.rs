@@ -1,0 +1,215 @@
+//! Compares this node's data with that of its peers, in every Hello. Equal terms and indexes prove nothing after a majority was
+//! rolled back, so the nodes compare the digest of their audit trails at one applied index. That digest depends on every earlier
+//! command and its outcome, and the rows keep it for every index (docs/decisions/replication.md).
+//!
+//! ```text
+//! caller: index, digest ─► peer: same │ differs │ differs, and a majority of the voters has the peer's digest │ not there yet
+//!                                                 └► the caller is suspended, unless a majority has its digest too
+//! ```
+//! A node of version 0.4.0 does not compare digests, so it is never suspended by this check.
+//!
+//! A node compares nothing while it verifies its rows. It takes a gap in its audit trail for damage, not for another timeline.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use plantao_node_store::storage::state::StateStore;
+use plantao_proto::peer::v1::{ChainLink, ChainVerdict, HelloResponse};
+use tokio::time::Instant;
+
+use super::local_digests::LocalDigests;
+
+/// A voter that has fallen silent may be rolled back meanwhile, so its agreement counts only this long.
+const AGREEMENT_TTL: Duration = Duration::from_secs(6);
+/// A majority needs a few Hellos to confirm its chain, so a difference raises an alarm only after this long.
+const ALARM_AFTER: Duration = Duration::from_secs(5);
+
+/// Compares this node's chain of audit digests with those of its peers.
+pub struct DigestComparer {
+    own: LocalDigests,
+    peers: Mutex<PeerComparisons>,
+}
+
+/// The results of the comparisons so far.
+#[derive(Default)]
+struct PeerComparisons {
+    node: u64,
+    voters: BTreeSet<u64>,
+    results: BTreeMap<u64, DigestComparison>,
+}
+
+#[derive(Clone, Copy, Default)]
+struct DigestComparison {
+    /// The index at which the peer's digest last matched this node's, and when.
+    last_match: Option<(u64, Instant)>,
+    /// The peer's applied index, if the peer had not yet applied the index of the last request.
+    behind_at: Option<u64>,
+    difference: Option<DigestDifference>,
+}
+
+#[derive(Clone, Copy)]
+struct DigestDifference {
+    /// The lowest index at which the chains were seen to differ. Both nodes keep comparing at this index.
+    index: u64,
+    since: Instant,
+    /// A majority of the peer's voters has the peer's digest at that index.
+    has_majority: bool,
+}
+
+impl DigestComparer {
+    pub fn new(node: u64, rows: &Arc<dyn StateStore>) -> Self {
+        Self { own: LocalDigests::new(rows), peers: Mutex::new(PeerComparisons { node, ..PeerComparisons::default() }) }
+    }
+
+    /// Sets the voters, and forgets the nodes that are no longer members.
+    pub(in crate::consensus) fn set_voters(&self, voters: BTreeSet<u64>, is_member: impl Fn(u64) -> bool) {
+        let mut peers = self.peers();
+        peers.voters = voters;
+        peers.results.retain(|peer, _| is_member(*peer));
+    }
+
+    /// Returns the index and digest to send in the next Hello to `peer`.
+    pub(in crate::consensus) async fn next_digest_to_send(&self, peer: u64) -> Option<ChainLink> {
+        let known = self.peers().results.get(&peer).copied().unwrap_or_default();
+        let applied = self.own.applied_index();
+        let index = known.difference.map(|it| it.index).or(known.behind_at).unwrap_or(applied).min(applied);
+        Some(ChainLink { index, digest: self.own.digest(index).await?.to_vec().into() })
+    }
+
+    /// Compares the digest in a Hello from `peer` with this node's digest at the same index.
+    pub(crate) async fn compare_peer_digest(&self, peer: u64, theirs: Option<ChainLink>) -> ChainVerdict {
+        let Some(ChainLink { index, digest }) = theirs else { return ChainVerdict::Unspecified };
+        if index > self.own.applied_index() {
+            return ChainVerdict::Behind;
+        }
+        let Some(is_same) = self.own.matches_digest(index, &digest).await else { return ChainVerdict::Unspecified };
+        let mut peers = self.peers();
+        peers.note_comparison(peer, index, is_same);
+        match is_same {
+            true => ChainVerdict::Same,
+            false if peers.has_majority(index) => ChainVerdict::Outvoted,
+            false => ChainVerdict::Differs,
+        }
+    }
+
+    /// Records the verdict of `peer` on the digest at `index`. Returns whether this node must be suspended. A suspended peer
+    /// serves no clients, so its verdict is ignored and its differences are forgotten.
+    pub(in crate::consensus) fn is_outvoted(&self, peer: u64, index: u64, response: &HelloResponse) -> bool {
+        let mut peers = self.peers();
+        if response.standing.as_ref().is_some_and(|report| report.suspended) {
+            peers.results.remove(&peer);
+            return false;
+        }
+        peers.note_verdict(peer, index, response.chain(), response.applied_index)
+    }
+
+    /// Whether a peer could not compare the last digest, because it was behind.
+    pub(in crate::consensus) fn has_pending_comparison(&self) -> bool {
+        self.peers().results.values().any(|result| result.behind_at.is_some())
+    }
+
+    /// The peers whose data differ from this node's while no majority decides between the two.
+    pub fn undecided_peers(&self) -> Vec<u64> {
+        self.peers().undecided_peers()
+    }
+
+    /// Returns how long ago the data of `peer` last matched this node's.
+    pub fn time_since_match(&self, peer: u64) -> Option<Duration> {
+        Some(self.peers().results.get(&peer)?.last_match?.1.elapsed())
+    }
+
+    fn peers(&self) -> MutexGuard<'_, PeerComparisons> {
+        self.peers.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl PeerComparisons {
+    fn note_comparison(&mut self, peer: u64, index: u64, is_same: bool) -> &mut DigestComparison {
+        let result = self.results.entry(peer).or_default();
+        if is_same {
+            result.last_match = Some((index, Instant::now()));
+            // The chains match at or after the old difference, so a snapshot has replaced the rows of one of the two nodes.
+            result.difference.take_if(|difference| difference.index <= index);
+        } else if result.difference.is_none_or(|difference| index < difference.index) {
+            result.last_match = None;
+            result.difference = Some(DigestDifference { index, since: Instant::now(), has_majority: false });
+        }
+        result
+    }
+
+    fn note_verdict(&mut self, peer: u64, index: u64, verdict: ChainVerdict, applied: u64) -> bool {
+        let result = match verdict {
+            ChainVerdict::Unspecified => return false,
+            ChainVerdict::Behind => self.results.entry(peer).or_default(),
+            _ => self.note_comparison(peer, index, verdict == ChainVerdict::Same),
+        };
+        result.behind_at = (verdict == ChainVerdict::Behind).then_some(applied);
+        if let Some(difference) = &mut result.difference {
+            difference.has_majority = verdict == ChainVerdict::Outvoted;
+        }
+        verdict == ChainVerdict::Outvoted && !self.has_majority(index)
+    }
+
+    /// Whether a majority of the voters has this node's chain up to `index`. A voter that is behind that index supports no side.
+    fn has_majority(&self, index: u64) -> bool {
+        let is_support = |(last_match, at): (u64, Instant)| last_match >= index && at.elapsed() <= AGREEMENT_TTL;
+        let agrees = |voter: &&u64| {
+            **voter == self.node
+                || self.results.get(voter).is_some_and(|result| result.last_match.is_some_and(is_support))
+        };
+        2 * self.voters.iter().filter(agrees).count() > self.voters.len()
+    }
+
+    /// Returns the peers with a lasting difference where neither side has a majority, or both do. Both can, if they have changed
+    /// their voters since they diverged.
+    fn undecided_peers(&self) -> Vec<u64> {
+        let is_undecided =
+            |it: DigestDifference| it.since.elapsed() >= ALARM_AFTER && it.has_majority == self.has_majority(it.index);
+        self.results.iter().filter(|(_, it)| it.difference.is_some_and(is_undecided)).map(|(peer, _)| *peer).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use ChainVerdict::{Behind, Differs, Outvoted, Same, Unspecified};
+
+    fn comparisons_of_three_voters() -> PeerComparisons {
+        PeerComparisons { node: 1, voters: BTreeSet::from([1, 2, 3]), ..PeerComparisons::default() }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_difference_without_a_majority_suspends_nobody_and_raises_the_alarm() {
+        let mut peers = comparisons_of_three_voters();
+        assert!(!peers.note_verdict(2, 50, Differs, 50));
+        assert!(!peers.note_verdict(3, 40, Same, 40));
+        assert!(!peers.has_majority(50), "node 3 is behind the difference");
+        assert!(peers.undecided_peers().is_empty(), "a majority may still form");
+        tokio::time::advance(ALARM_AFTER).await;
+        assert_eq!(peers.undecided_peers(), [2]);
+        peers.note_verdict(3, 60, Same, 60);
+        assert!(peers.has_majority(50) && peers.undecided_peers().is_empty());
+        tokio::time::advance(AGREEMENT_TTL * 2).await;
+        assert!(!peers.has_majority(50), "node 3 may have been rolled back since");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn node_is_outvoted_when_only_the_other_digest_has_a_majority() {
+        let mut peers = comparisons_of_three_voters();
+        assert!(peers.note_verdict(2, 50, Outvoted, 70));
+        peers.note_verdict(3, 50, Same, 50);
+        assert!(!peers.note_verdict(2, 50, Outvoted, 70), "each side has a majority of its own voters");
+        tokio::time::advance(ALARM_AFTER).await;
+        assert_eq!(peers.undecided_peers(), [2]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn lagging_or_non_comparing_peer_is_not_reported_as_different() {
+        let mut peers = comparisons_of_three_voters();
+        assert!(!peers.note_verdict(2, 50, Behind, 20) && !peers.note_verdict(3, 50, Unspecified, 50));
+        tokio::time::advance(ALARM_AFTER).await;
+        assert!(peers.undecided_peers().is_empty());
+        assert_eq!(peers.results[&2].behind_at, Some(20));
+    }
+}

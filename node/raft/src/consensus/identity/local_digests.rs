@@ -1,0 +1,62 @@
+//! Reads this node's audit digests from its rows, for the comparison in `digest_comparison`.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Duration;
+
+use plantao_node_base::work::blocking;
+use plantao_node_rules::base::planted::{Bug, planted};
+use plantao_node_rules::chain_at;
+use plantao_node_store::storage::state::StateStore;
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
+
+/// A Hello waits this long for the rows. A longer wait would make a slow disk look like a cut link.
+const READ_TIME_MAX: Duration = Duration::from_millis(200);
+/// Number of cached digests. The cache spares an idle cluster from reading rows.
+const DIGESTS_KEPT: usize = 64;
+
+pub(super) struct LocalDigests {
+    /// Weak, because a node that has stopped must release its files while handles of it still exist.
+    rows: Weak<dyn StateStore>,
+    /// Allows one read at a time, so that a hanging disk blocks only one thread.
+    reading: Arc<Semaphore>,
+    digests: Mutex<BTreeMap<u64, [u8; 32]>>,
+}
+
+impl LocalDigests {
+    pub(crate) fn new(rows: &Arc<dyn StateStore>) -> Self {
+        Self { rows: Arc::downgrade(rows), reading: Arc::new(Semaphore::new(1)), digests: Mutex::default() }
+    }
+
+    /// The last applied index, which is also the last index with a digest.
+    pub(super) fn applied_index(&self) -> u64 {
+        self.rows.upgrade().and_then(|rows| rows.meta().applied).map_or(0, |entry| entry.index)
+    }
+
+    /// Whether this node's digest at the applied `index` equals `digest`. `None` as for [`Self::digest`].
+    pub(super) async fn matches_digest(&self, index: u64, digest: &[u8]) -> Option<bool> {
+        Some(self.digest(index).await? == digest || planted(Bug::ChainNotCompared))
+    }
+
+    /// The digest at an applied index. `None` while the rows are not verified, or if the read times out.
+    pub(super) async fn digest(&self, index: u64) -> Option<[u8; 32]> {
+        let digests = || self.digests.lock().unwrap_or_else(PoisonError::into_inner);
+        let read = async {
+            let permit = Arc::clone(&self.reading).acquire_owned().await.ok()?;
+            let rows = self.rows.upgrade().filter(|rows| rows.verification().is_verified())?;
+            blocking(move || (chain_at(&*rows, index), permit).0).await.ok()?.ok()?
+        };
+        let known = digests().get(&index).copied();
+        if known.is_some() {
+            return known;
+        }
+        let digest = timeout(READ_TIME_MAX, read).await.ok()??;
+        let mut digests = digests();
+        if digests.len() == DIGESTS_KEPT {
+            digests.pop_first();
+        }
+        digests.insert(index, digest);
+        Some(digest)
+    }
+}

@@ -1,0 +1,574 @@
+//! Detects rolled-back nodes and clones, among the callers and in this node itself. A rolled-back node runs on an old copy of its
+//! data directory. It has the node's identity, keys and certificate, but lacks the entries and votes that the node has promised
+//! since (docs/decisions/replication.md).
+//!
+//! ```text
+//! outgoing messages carry this node's progress               incoming messages ─► `peer_memory` ─► accepted or ignored
+//! start ─► `announcement` to every member ─► an objection? ─► `suspension`: no votes, no acknowledgements, no leadership
+//! ```
+//! If two servers run under one node id, each peer accepts the server that it hears first, so peers may disagree. The leader
+//! decides: its Hello says which start of each node it accepts.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use plantao_proto::peer::v1 as wire;
+use tokio::time::{Instant, timeout};
+
+use super::digest_comparison::DigestComparer;
+use super::log_conflict::{conflicts_with_committed, entry_at};
+use super::peer_memory::{CallerConnection, Objection, PeerHistory, PeerMemory, PeersFile, RefusedServer};
+use super::peer_progress::{DiskProgress, NodeStart, OwnProgress, PeerProgress};
+use super::suspension::{PeerVerdict, Suspension, SuspensionTracker};
+use crate::consensus::adapter::state_machine::StateMachine;
+use crate::consensus::adapter::types::Raft;
+use crate::consensus::convert;
+use crate::consensus::convert::LocalIdentity;
+use plantao_node_base::entropy::{Entropy, random};
+use plantao_node_store::storage::fs::{DataDir, FsError};
+use plantao_node_store::storage::log::RaftLog;
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
+use plantao_node_store::storage::metadata::starts::{LostData, StartsFile};
+use plantao_node_store::storage::state;
+use plantao_node_store::storage::wal::{EntryId, StoredVote};
+
+/// What this node knows about its own progress and that of its peers. Cheap to clone.
+#[derive(Clone)]
+pub struct RollbackDetector(Arc<DetectorState>);
+
+pub struct DetectorState {
+    /// This node's start count and start ids. With `None`, the node reports no progress, like a version without this check.
+    starts: Option<(u64, Vec<u32>)>,
+    /// This node's advertised address.
+    address: String,
+    progress: OwnProgress,
+    peers: PeerMemory,
+    /// The file that persists `peers`. A node without a data directory has none.
+    file: Option<PeersFile>,
+    suspensions: SuspensionTracker,
+    /// The last entry that each follower acknowledged, with this leader's vote. A correct follower never denies that entry.
+    acknowledged: Mutex<BTreeMap<u64, (StoredVote, EntryId)>>,
+    /// The peers whose logs conflict with entries that are committed here.
+    forked_peers: Mutex<BTreeSet<u64>>,
+    /// When another node last said that it hears a leader.
+    peer_heard_leader_at: Mutex<Option<Instant>>,
+}
+
+/// One recorded start of this node, and what the node has heard since. Raft may restart within it to rebuild the rows;
+/// peers do not see that as a new start.
+pub struct StartState {
+    starts: Option<(u64, Vec<u32>)>,
+    address: String,
+    peers: PeerMemory,
+    file: Option<PeersFile>,
+    suspensions: SuspensionTracker,
+}
+
+/// A peer's report of a live leader is trusted for this long.
+const LEADER_REPORT_TTL: Duration = Duration::from_secs(5);
+/// How long the response to a Hello waits for the disk. A longer wait would make a slow disk look like a cut link.
+const CONFIRM_TIME_MAX: Duration = Duration::from_millis(500);
+
+/// What this node knew of a peer before it sent a request. The response must show at least this much progress.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::consensus) struct RequestBaseline {
+    node: u64,
+    known: PeerHistory,
+    /// The last entry that the peer had acknowledged to this leader.
+    acknowledged: Option<EntryId>,
+}
+
+/// One Hello to one peer: what this node sends, and the baseline for the response.
+pub(in crate::consensus) struct HelloExchange {
+    baseline: RequestBaseline,
+    sent: Instant,
+    held: Option<EntryId>,
+    pub(in crate::consensus) progress_report: Option<wire::Standing>,
+    pub(in crate::consensus) objection: Option<wire::Objection>,
+    pub(in crate::consensus) chain: Option<wire::ChainLink>,
+}
+
+/// This node is suspended, so it neither sends nor answers Raft calls.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("this node is excluded from the cluster: `plantao status` says why")]
+pub struct NodeSuspended;
+
+/// A follower denies an entry that it had acknowledged.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("node {node} no longer has entry {index}, which it had acknowledged: its data directory was rolled back")]
+pub struct AcknowledgedEntryLost {
+    node: u64,
+    index: u64,
+}
+
+impl RollbackDetector {
+    /// Records this start of the node, and loads each peer's last known progress. `address` is this node's advertised address,
+    /// and `applied` is the last entry applied to its rows.
+    ///
+    /// # Errors
+    /// A file of the directory cannot be read or written.
+    pub fn open(
+        data: &DataDir,
+        identity: &NodeIdentity,
+        address: &str,
+        log: &RaftLog,
+        applied: Option<state::EntryId>,
+        entropy: &dyn Entropy,
+    ) -> Result<Self, FsError> {
+        let starts = StartsFile::record_start(&data.starts(), identity, u32::from_be_bytes(random(entropy)))?;
+        let local_identity =
+            LocalIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
+        let peers = PeerMemory::new(local_identity);
+        let file = peers.load(&data.peers())?;
+        let report = (starts.count(), starts.ids().to_vec());
+        let start_state = StartState {
+            starts: Some(report),
+            address: address.to_owned(),
+            peers,
+            file: Some(file),
+            suspensions: SuspensionTracker::new(Some(starts)),
+        };
+        Ok(Self::resume(start_state, log, applied))
+    }
+
+    /// Resumes after Raft restarts inside the same process. Peers do not see a new start.
+    pub fn resume(start_state: StartState, log: &RaftLog, applied: Option<state::EntryId>) -> Self {
+        let StartState { starts, address, peers, file, suspensions } = start_state;
+        let progress = OwnProgress::new(
+            log.clone(),
+            DiskProgress::at_start(log, applied.map(|id| EntryId { term: id.term, node: id.node, index: id.index })),
+        );
+        Self(Arc::new(DetectorState {
+            starts,
+            address,
+            progress,
+            peers,
+            file,
+            suspensions,
+            acknowledged: Mutex::default(),
+            forked_peers: Mutex::default(),
+            peer_heard_leader_at: Mutex::default(),
+        }))
+    }
+
+    /// Returns the state of this start, for [`Self::resume`]. The value keeps neither Raft nor the log alive.
+    pub fn start_state(&self) -> StartState {
+        let DetectorState { starts, address, peers, file, suspensions, .. } = &*self.0;
+        StartState {
+            starts: starts.clone(),
+            address: address.clone(),
+            peers: peers.clone(),
+            file: file.clone(),
+            suspensions: suspensions.clone(),
+        }
+    }
+
+    /// Creates a detector that reports no progress to peers and saves nothing, for tests.
+    #[cfg(test)]
+    pub fn disabled(identity: LocalIdentity, log: impl Into<RaftLog>) -> Self {
+        Self(Arc::new(DetectorState {
+            starts: None,
+            address: String::new(),
+            progress: OwnProgress::new(log.into(), DiskProgress::default()),
+            peers: PeerMemory::new(identity),
+            file: None,
+            suspensions: SuspensionTracker::new(None),
+            acknowledged: Mutex::default(),
+            forked_peers: Mutex::default(),
+            peer_heard_leader_at: Mutex::default(),
+        }))
+    }
+
+    /// Keeps saving the peers' progress to disk, for as long as the node runs.
+    pub async fn keep_saving_peers(self) {
+        match self.0.file.clone() {
+            Some(file) => self.0.peers.clone().keep_saving(file).await,
+            None => std::future::pending().await,
+        }
+    }
+
+    /// Saves the peers' progress to disk now.
+    pub(in crate::consensus) async fn save_peers(&self) {
+        if let Some(file) = &self.0.file {
+            self.0.peers.save(file).await;
+        }
+    }
+
+    /// Waits until the accepted start of `node` is on disk, or the write has failed. No message of that start may take effect
+    /// earlier. Only the first messages of a start have to wait.
+    pub(in crate::consensus) async fn save_start(&self, node: u64) {
+        if let Some(file) = &self.0.file {
+            self.0.peers.save_start(node, file).await;
+        }
+    }
+
+    /// Waits briefly for this start of `node` to be saved, and returns whether it is, for the response to the node's Hello.
+    pub(crate) async fn confirm_start(&self, node: u64, start_id: Option<u32>) -> bool {
+        let Some(start_id) = start_id.filter(|_| self.0.file.is_some()) else { return true };
+        let _ = timeout(CONFIRM_TIME_MAX, self.save_start(node)).await;
+        self.0.peers.saved_start(node) == Some(start_id)
+    }
+
+    /// Makes `raft` the source of this node's progress.
+    pub(in crate::consensus) fn observe_raft(&self, raft: &Raft<StateMachine>) {
+        self.0.progress.observe_raft(raft);
+    }
+
+    /// Returns why this node is suspended, if it is.
+    pub fn suspension(&self) -> Option<Suspension> {
+        self.0.suspensions.now(Instant::now())
+    }
+
+    /// Whether this node is suspended only because a peer may not have noticed its restart yet.
+    pub fn may_be_taken_for_a_clone(&self) -> bool {
+        self.0.suspensions.is_disputed(Instant::now()) && matches!(self.suspension(), Some(Suspension::Twice { .. }))
+    }
+
+    /// Returns the running servers that claim a node id of this cluster and that this node refuses.
+    pub fn refused_servers(&self) -> Vec<RefusedServer> {
+        self.0.peers.refused(Instant::now())
+    }
+
+    /// # Errors
+    /// This node is suspended.
+    pub(in crate::consensus) fn check_not_suspended(&self) -> Result<(), NodeSuspended> {
+        if self.suspension().is_some() { Err(NodeSuspended) } else { Ok(()) }
+    }
+
+    /// Returns the progress report that this node attaches to every Raft request and response.
+    pub(in crate::consensus) fn progress_report(&self) -> Option<wire::Standing> {
+        self.encode_progress(false, "")
+    }
+
+    /// Returns the progress report for a Hello, which adds this node's address and whether it hears a leader.
+    pub(crate) fn hello_report(&self, hears_leader: bool) -> Option<wire::Standing> {
+        self.encode_progress(hears_leader, &self.0.address)
+    }
+
+    /// Returns the start of each node that this node accepts, its own included. A leader sends this list in its Hello responses.
+    pub(crate) fn accepted_starts(&self) -> Vec<wire::NodeStart> {
+        let peers = &self.0.peers;
+        let own = self.current_start().map(|(starts, start_id)| NodeStart { node: peers.node(), starts, start_id });
+        peers.connected_starts(Instant::now()).into_iter().chain(own).map(convert::wire_node_start).collect()
+    }
+
+    /// Returns this node's start count and the id of its current start.
+    fn current_start(&self) -> Option<(u64, u32)> {
+        let (starts, ids) = self.0.starts.as_ref()?;
+        Some((*starts, *ids.first()?))
+    }
+
+    fn encode_progress(&self, hears_leader: bool, address: &str) -> Option<wire::Standing> {
+        let (starts, start_ids) = self.0.starts.clone()?;
+        let suspended = self.suspension().is_some();
+        let disputed = self.0.suspensions.is_disputed(Instant::now());
+        let progress = self.0.progress.current();
+        let peer_address = address.to_owned();
+        Some(convert::wire_peer_progress(PeerProgress {
+            starts,
+            start_ids,
+            progress,
+            suspended,
+            disputed,
+            hears_leader,
+            peer_address,
+        }))
+    }
+
+    /// Checks the progress report in a request from node `from`. A request without a report always passes.
+    ///
+    /// # Errors
+    /// The caller is a rolled-back node or a clone.
+    pub(in crate::consensus) fn admit_call(&self, from: u64, report: Option<wire::Standing>) -> Result<(), Objection> {
+        let Some(report) = report.map(convert::decode_peer_progress) else { return Ok(()) };
+        self.0.peers.check_and_remember(from, &report, None, None, Instant::now())
+    }
+
+    /// Captures what this node knows of `node`, before it sends a request under `vote`.
+    pub(in crate::consensus) fn request_baseline(&self, node: u64, vote: Option<StoredVote>) -> RequestBaseline {
+        RequestBaseline { node, known: self.0.peers.known(node), acknowledged: self.acknowledged(node, vote) }
+    }
+
+    /// Checks the progress report in a response against the baseline from before the request.
+    ///
+    /// # Errors
+    /// The responder is a rolled-back node or a clone.
+    pub(in crate::consensus) fn admit_response(
+        &self,
+        baseline: &RequestBaseline,
+        report: Option<wire::Standing>,
+    ) -> Result<(), Objection> {
+        let Some(report) = report.map(convert::decode_peer_progress) else { return Ok(()) };
+        self.0.peers.check_and_remember(baseline.node, &report, Some(&baseline.known), None, Instant::now())
+    }
+
+    /// Prepares a Hello to `node`. `hears_leader` says whether this node hears a leader.
+    pub(in crate::consensus) fn prepare_hello(&self, node: u64, hears_leader: bool) -> HelloExchange {
+        let progress_report = self.hello_report(hears_leader);
+        let held = progress_report.as_ref().and_then(|progress_report| progress_report.held).map(convert::stored_id);
+        let objection = self.0.peers.objection(node, Instant::now()).filter(|_| {
+            let is_diverged = self.0.forked_peers.lock().unwrap_or_else(PoisonError::into_inner).contains(&node);
+            self.check_not_suspended().is_ok() && (hears_leader || !is_diverged)
+        });
+        let objection = objection.map(|(start_id, objection)| convert::wire_objection(start_id, objection));
+        HelloExchange {
+            baseline: self.request_baseline(node, None),
+            sent: Instant::now(),
+            held,
+            progress_report,
+            objection,
+            chain: None,
+        }
+    }
+
+    /// As [`Self::prepare_hello`], and adds an audit digest to compare. A permanently suspended node sends none, since no verdict could
+    /// change its state.
+    pub(in crate::consensus) async fn prepare_hello_with_digest(
+        &self,
+        digest_comparer: &DigestComparer,
+        node: u64,
+        hears_leader: bool,
+    ) -> HelloExchange {
+        let chain =
+            if self.0.suspensions.is_permanent() { None } else { digest_comparer.next_digest_to_send(node).await };
+        HelloExchange { chain, ..self.prepare_hello(node, hears_leader) }
+    }
+
+    /// Suspends this node if the answer says that a majority has another chain.
+    pub(in crate::consensus) async fn check_digest_verdict(
+        &self,
+        digest_comparer: &DigestComparer,
+        exchange: &HelloExchange,
+        answer: &wire::HelloResponse,
+    ) {
+        if exchange
+            .chain
+            .as_ref()
+            .is_some_and(|link| digest_comparer.is_outvoted(exchange.baseline.node, link.index, answer))
+        {
+            self.suspend_as_outvoted().await;
+        }
+    }
+
+    /// Handles a Hello from node `from`, and returns this node's objection to the caller, if any.
+    pub(crate) async fn on_hello(
+        &self,
+        from: u64,
+        report: Option<wire::Standing>,
+        peer_objection: Option<wire::Objection>,
+        connection: &CallerConnection,
+        hears_leader: bool,
+    ) -> Option<wire::Objection> {
+        let report = self.decode_report(report?, hears_leader);
+        self.note_leader_report(&report);
+        if peer_objection.is_some() {
+            self.on_objection(from, peer_objection, &report, hears_leader).await;
+        }
+        // A suspended node objects to no peer. A node without a leader does not object to a peer with conflicting commits either:
+        // a majority may have continued without this node, and this node's memory must not stop that majority.
+        if self.check_not_suspended().is_err() || (!hears_leader && self.is_forked(from, &report, None).await) {
+            return None;
+        }
+        let objection = self.0.peers.check_and_remember(from, &report, None, Some(connection), Instant::now()).err()?;
+        Some(convert::wire_objection(report.start_id(), objection))
+    }
+
+    /// Decodes a peer's report in a Hello. The leader decides disputes, so it does not treat a merely disputed peer as suspended.
+    fn decode_report(&self, report: wire::Standing, hears_leader: bool) -> PeerProgress {
+        let report = convert::decode_peer_progress(report);
+        let leads = hears_leader && self.0.progress.current().vote.is_some_and(|vote| vote.node == self.0.peers.node());
+        PeerProgress { suspended: report.suspended && !(report.disputed && leads), ..report }
+    }
+
+    fn note_leader_report(&self, report: &PeerProgress) {
+        if report.hears_leader && !report.suspended {
+            *self.0.peer_heard_leader_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+        }
+    }
+
+    /// Whether a peer has recently reported a live leader, which means that the cluster accepts commands.
+    pub fn peer_reports_leader(&self) -> bool {
+        let reported_at = *self.0.peer_heard_leader_at.lock().unwrap_or_else(PoisonError::into_inner);
+        reported_at.is_some_and(|reported_at| reported_at.elapsed() <= LEADER_REPORT_TTL)
+    }
+
+    /// Returns the entry that is committed here at the index of the caller's last committed entry.
+    pub(crate) async fn committed_entry_at_caller_index(
+        &self,
+        caller: Option<&wire::Standing>,
+    ) -> Option<wire::EntryId> {
+        let held = caller?.held.as_ref()?;
+        // An uncommitted entry may still be replaced, so it proves no conflict.
+        let ours = self.0.progress.current().committed_entry.filter(|ours| held.index <= ours.index)?;
+        entry_at(self.0.progress.log(), ours, held.index).await.map(convert::wire_stored_id)
+    }
+
+    /// Handles the response to a Hello, which has the peer's progress and any objection to this node.
+    pub(in crate::consensus) async fn on_hello_response(
+        &self,
+        exchange: HelloExchange,
+        answer: &mut wire::HelloResponse,
+        hears_leader: bool,
+    ) {
+        let peer = exchange.baseline.node;
+        let now = Instant::now();
+        let Some(report) = answer.standing.take().map(|report| self.decode_report(report, hears_leader)) else {
+            return;
+        };
+        self.note_leader_report(&report);
+        let accepted_starts =
+            self.starts_accepted_by_leader(peer, &report, std::mem::take(&mut answer.works_with), now);
+        self.on_objection(peer, answer.objection.take(), &report, hears_leader).await;
+        if self.0.suspensions.is_permanent() {
+            return;
+        }
+        let peer_entry = answer.in_place.take().map(convert::stored_id);
+        let committed_pair = exchange.held.zip(peer_entry).filter(|(held, theirs)| held.index == theirs.index);
+        // Check for a conflict even if this node is refused as a clone, because it may hold the only copy of some entries.
+        if self.is_forked(peer, &report, committed_pair).await {
+            if report.hears_leader && !hears_leader {
+                self.suspend_as_outvoted().await;
+            }
+            return;
+        }
+        if self.check_not_suspended().is_err() {
+            return;
+        }
+        self.0.peers.adopt_leader_choice(&accepted_starts, exchange.sent, now);
+        let heard = self.0.peers.check_and_remember(peer, &report, Some(&exchange.baseline.known), None, now);
+        let has_all = committed_pair.is_some_and(|(held, theirs)| held == theirs);
+        if heard.is_err() && report.hears_leader && !hears_leader && has_all && !report.suspended {
+            self.0.peers.accept(peer, &report, now);
+        }
+    }
+
+    /// Returns the starts that the leader accepts, if the responder `by` is the leader and this node has not voted in a later
+    /// term. If the list has this node's own start, the objections of the leader's followers no longer count.
+    fn starts_accepted_by_leader(
+        &self,
+        peer: u64,
+        report: &PeerProgress,
+        starts: Vec<wire::NodeStart>,
+        now: Instant,
+    ) -> Vec<NodeStart> {
+        let leader = report.progress.vote.filter(|vote| vote.node == peer && !report.suspended && !starts.is_empty());
+        let Some(leader) = leader.filter(|leader| Some(*leader) >= self.0.progress.current().vote) else {
+            return Vec::new();
+        };
+        let starts: Vec<NodeStart> = starts.iter().map(convert::node_start).collect();
+        let is_ours = |start: &NodeStart| {
+            start.node == self.0.peers.node() && Some((start.starts, start.start_id)) == self.current_start()
+        };
+        self.0.suspensions.note_leader_verdict(leader, starts.iter().any(is_ours), now);
+        starts
+    }
+
+    /// Whether the log of `node` has diverged from this node's. `here` has both nodes' committed entries at one index.
+    async fn is_forked(&self, node: u64, report: &PeerProgress, committed_pair: Option<(EntryId, EntryId)>) -> bool {
+        let is_diverged = committed_pair.is_some_and(|(ours, theirs)| ours != theirs)
+            || self.conflicts_with_committed(self.committed(), report.progress.committed_entry.into_iter()).await;
+        let mut known = self.0.forked_peers.lock().unwrap_or_else(PoisonError::into_inner);
+        match (is_diverged, committed_pair) {
+            (true, _) => drop(known.insert(node)),
+            // Only equal entries at the same index prove that a known conflict has ended.
+            (false, Some(_)) => drop(known.remove(&node)),
+            (false, None) => return known.contains(&node),
+        }
+        is_diverged
+    }
+
+    /// Records the objection of node `by` to this node, or its absence. While this node hears a leader, it ignores objections
+    /// from peers that hear none.
+    async fn on_objection(
+        &self,
+        peer: u64,
+        objection: Option<wire::Objection>,
+        report: &PeerProgress,
+        hears_leader: bool,
+    ) {
+        let ours = self.current_start().map(|(_, start_id)| start_id);
+        // An objection to an earlier start of this node is out of date.
+        let objection =
+            objection.filter(|objection| Some(objection.start_id) == ours && (report.hears_leader || !hears_leader));
+        let objection = objection.and_then(convert::objection);
+        let is_certain = objection.as_ref().is_some_and(Objection::is_certain);
+        let suspensions = self.0.suspensions.clone();
+        let verdict = PeerVerdict { peer, objection, vote: report.progress.vote, hears_leader: report.hears_leader };
+        let note = move || suspensions.note_peer_verdict(verdict, Instant::now());
+        // Only a certain objection is written to disk, so only that case can block.
+        let noted = if is_certain { plantao_node_base::work::blocking(note).await.unwrap_or(Ok(())) } else { note() };
+        if let Err(error) = noted {
+            tracing::error!(%error, "the data directory cannot be marked as rolled back; the other nodes still refuse it");
+        }
+    }
+
+    /// Records a committed entry whose commit is withheld from openraft.
+    pub(in crate::consensus) fn note_committed(&self, committed: EntryId) {
+        self.0.progress.note_committed(committed);
+    }
+
+    /// The last entry that is committed here.
+    pub(in crate::consensus) fn committed(&self) -> Option<EntryId> {
+        self.0.progress.committed()
+    }
+
+    /// Whether one of these entries contradicts what is committed here up to `committed`.
+    pub(in crate::consensus) async fn conflicts_with_committed(
+        &self,
+        committed: Option<EntryId>,
+        ids: impl Iterator<Item = EntryId>,
+    ) -> bool {
+        conflicts_with_committed(self.0.progress.log(), committed, ids).await
+    }
+
+    /// Suspends this node permanently, because a majority has other entries than those committed here.
+    pub(in crate::consensus) async fn suspend_as_outvoted(&self) {
+        let suspensions = self.0.suspensions.clone();
+        let noted =
+            plantao_node_base::work::blocking(move || suspensions.suspend_as_outvoted()).await.unwrap_or(Ok(()));
+        if let Err(error) = noted {
+            tracing::error!(%error, "it cannot be written down that this disk is to be kept; the next start finds it out again");
+        }
+    }
+
+    fn acknowledged(&self, node: u64, vote: Option<StoredVote>) -> Option<EntryId> {
+        let acknowledged = self.0.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
+        acknowledged.get(&node).filter(|(under, _)| Some(*under) == vote).map(|(_, last)| *last)
+    }
+
+    /// Records that follower `node` has acknowledged this leader's entries up to `last`.
+    pub(in crate::consensus) fn note_acknowledged(&self, node: u64, vote: StoredVote, last: Option<EntryId>) {
+        let Some(last) = last else { return };
+        let mut acknowledged = self.0.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = acknowledged.entry(node).or_insert((vote, last));
+        *known = if known.0 == vote { (vote, known.1.max(last)) } else { (vote, last) };
+    }
+
+    /// Checks a follower's claim that it lacks the entry `previous`. openraft panics if the follower had acknowledged it.
+    ///
+    /// # Errors
+    /// The follower has acknowledged the entry to this leader.
+    pub(in crate::consensus) fn check_log_conflict(
+        &self,
+        baseline: &RequestBaseline,
+        vote: StoredVote,
+        previous: Option<EntryId>,
+    ) -> Result<(), AcknowledgedEntryLost> {
+        let index = previous.map_or(0, |previous| previous.index);
+        let Some(last) = self.acknowledged(baseline.node, Some(vote)).filter(|last| index <= last.index) else {
+            return Ok(());
+        };
+        // Only an acknowledgement from before the request proves a rollback. A later one may have overtaken this response.
+        if let Some(had) = baseline.acknowledged.filter(|had| index <= had.index) {
+            let lost_data = LostData::Entries { had: had.index, has: index.saturating_sub(1) };
+            self.0.peers.note_reverted(baseline.node, lost_data);
+        }
+        Err(AcknowledgedEntryLost { node: baseline.node, index: last.index })
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+#[path = "rollback_detector_tests.rs"]
+mod tests;

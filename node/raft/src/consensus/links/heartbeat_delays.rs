@@ -1,0 +1,135 @@
+//! Remembers when a leader was last heard, and learns how late its heartbeats usually are on each link.
+//!
+//! ```text
+//! last message ── heartbeat interval ──► due ── usual delay ──► late: probe ── usual delay + 100 ms ──► suspected
+//! ```
+//! After a false suspicion, this node waits about twice as long as that silence lasted (`links::delays`). On a bad link, the
+//! election timers fire first.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::consensus::adapter::raft_config::Timers;
+use crate::consensus::adapter::types::LeaderId;
+use crate::consensus::links::delays::UsualDelay;
+
+/// A probe's timeout on a low-latency link is this time plus the usual delay.
+const PROBE_TIME_MIN: Duration = Duration::from_millis(100);
+/// How long a link is watched before its delays count as known.
+const LEARNING_TIME: Duration = Duration::from_secs(2);
+
+#[derive(Clone, Copy, Debug)]
+struct LeaderLink {
+    first_heard: Instant,
+    delay: UsualDelay,
+}
+
+#[derive(Default, Debug)]
+struct HeartbeatHistory {
+    last: Option<(LeaderId, Instant)>,
+    links: BTreeMap<u64, LeaderLink>,
+}
+
+/// How long to wait for the current leader.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct HeartbeatDeadline {
+    pub(crate) heard_at: Instant,
+    pub(crate) late_at: Instant,
+    /// The probe's timeout, before the link's round trips are added.
+    pub(crate) probe_time: Duration,
+}
+
+/// Records when this node last heard a leader, and the heartbeat delays on its link to each leader.
+#[derive(Debug)]
+pub(in crate::consensus) struct HeartbeatDelays {
+    timers: Timers,
+    history: Mutex<HeartbeatHistory>,
+}
+
+impl HeartbeatDelays {
+    pub(in crate::consensus) fn new(timers: Timers) -> Self {
+        Self { timers, history: Mutex::default() }
+    }
+
+    /// Records that a message from `leader` has arrived.
+    pub(in crate::consensus) fn note_heartbeat(&self, leader: LeaderId, now: Instant) {
+        let mut history = self.history();
+        let before = history.last.replace((leader, now)).filter(|(former, _)| *former == leader);
+        // A silence that outlasts the election timers is an outage, and says nothing about the link while it works.
+        let silence = before.map(|(_, at)| now - at).filter(|silence| *silence < self.timers.leader_silence_max());
+        let link =
+            history.links.entry(leader.node_id).or_insert(LeaderLink { first_heard: now, delay: UsualDelay::new(now) });
+        link.delay.note(silence.unwrap_or_default().saturating_sub(self.timers.heartbeat()), now);
+    }
+
+    /// When any leader was last heard; `None` if none was since this node started.
+    pub(in crate::consensus) fn heard_at(&self) -> Option<Instant> {
+        self.history().last.map(|(_, at)| at)
+    }
+
+    /// Returns how long to wait for `leader`. `None` unless it was the last leader heard, over a link whose delays are known.
+    pub(crate) fn heartbeat_deadline(&self, leader: LeaderId) -> Option<HeartbeatDeadline> {
+        let history = self.history();
+        let (_, heard_at) = history.last.filter(|(last, _)| *last == leader)?;
+        let link = history.links.get(&leader.node_id).filter(|link| heard_at - link.first_heard >= LEARNING_TIME)?;
+        let delay = link.delay.get();
+        let late_at = heard_at + self.timers.heartbeat() + delay;
+        Some(HeartbeatDeadline { heard_at, late_at, probe_time: PROBE_TIME_MIN + delay })
+    }
+
+    fn history(&self) -> MutexGuard<'_, HeartbeatHistory> {
+        self.history.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const FIRST: LeaderId = LeaderId { term: 1, node_id: 1 };
+
+    struct Follower {
+        heartbeat_delays: HeartbeatDelays,
+        now: Instant,
+    }
+
+    impl Follower {
+        fn new() -> Self {
+            Self { heartbeat_delays: HeartbeatDelays::new(Timers::Wan), now: Instant::now() }
+        }
+
+        /// Hears `count` messages, and returns after how many milliseconds of silence it would suspect their sender.
+        fn hear(&mut self, leader: LeaderId, count: u32, every_ms: u64) -> Option<u128> {
+            for _ in 0..count {
+                self.now += Duration::from_millis(every_ms);
+                self.heartbeat_delays.note_heartbeat(leader, self.now);
+            }
+            self.heartbeat_delays
+                .heartbeat_deadline(leader)
+                .map(|patience| (patience.late_at + patience.probe_time - self.now).as_millis())
+        }
+    }
+
+    #[test]
+    fn late_heartbeat_delays_suspicion_for_at_most_half_an_hour() {
+        let mut follower = Follower::new();
+        assert_eq!(follower.hear(FIRST, 8, 250), None, "the link is not known yet");
+        assert_eq!(follower.hear(FIRST, 1, 250), Some(450));
+        assert_eq!(follower.hear(FIRST, 1, 850), Some(1_550));
+        assert_eq!(follower.hear(FIRST, 4 * 60 * 20, 250), Some(1_550));
+        assert_eq!(follower.hear(FIRST, 4 * 60 * 11, 250), Some(450));
+    }
+
+    #[test]
+    fn outages_elections_and_other_links_do_not_change_a_links_usual_delay() {
+        let mut follower = Follower::new();
+        follower.hear(FIRST, 10, 250);
+        assert_eq!(follower.hear(FIRST, 1, 60_000), Some(450));
+        assert_eq!(follower.hear(LeaderId { term: 2, node_id: 3 }, 10, 700), Some(1_250));
+        assert_eq!(follower.heartbeat_delays.heartbeat_deadline(FIRST), None);
+        assert_eq!(follower.hear(LeaderId { term: 3, ..FIRST }, 1, 900), Some(450));
+    }
+}

@@ -1,0 +1,97 @@
+//! Encodes single values of any type as a version byte followed by CBOR. Damaged or hostile bytes yield a [`DecodeError`], never
+//! a panic or an allocation larger than the input.
+
+use minicbor::{Decode, Encode};
+use plantao_text::text;
+
+/// Limits a row's value. It leaves room for one encrypted content and the fields around it.
+pub const ROW_BYTES_MAX: usize = 128 * 1024;
+
+const ROW_VERSION: u8 = 1;
+
+/// The initial capacity of a row's buffer. A vector that starts with one byte would grow six times for a typical row, and every
+/// node encodes every row of a write.
+const ROW_BYTES_USUAL: usize = 256;
+
+/// The reason why bytes could not be decoded. The error never reveals their content.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum DecodeError {
+    /// The input ends too early.
+    #[error("the bytes end too early")]
+    Truncated,
+    /// The input has another format version.
+    #[error("{}", text!("rule-decode-version", value = _0))]
+    Version(u8),
+    /// The input exceeds its size limit.
+    #[error("{bytes} bytes are more than the bound allows")]
+    TooLong {
+        /// The actual length.
+        bytes: usize,
+    },
+    /// A time outside the years 1900 to 9999.
+    #[error("a time lies outside the years 1900 to 9999")]
+    Time,
+    /// The CBOR does not have the expected structure.
+    #[error("the bytes are malformed")]
+    Malformed,
+    /// Extra bytes follow the value.
+    #[error("bytes follow the end")]
+    Trailing,
+}
+
+/// A faster writer for vectors. Most CBOR writes are a single byte, and minicbor's own writer calls `memcpy` for each.
+struct VecWriter(Vec<u8>);
+
+impl minicbor::encode::Write for VecWriter {
+    type Error = std::convert::Infallible;
+
+    #[inline]
+    fn write_all(&mut self, bytes: &[u8]) -> Result<(), Self::Error> {
+        match bytes {
+            [byte] => self.0.push(*byte),
+            _ => self.0.extend_from_slice(bytes),
+        }
+        Ok(())
+    }
+}
+
+pub(crate) fn append<T: Encode<()>>(bytes: Vec<u8>, value: &T) -> Vec<u8> {
+    let mut encoder = minicbor::Encoder::new(VecWriter(bytes));
+    encoder.encode(value).expect("writing to a vector cannot fail");
+    encoder.into_writer().0
+}
+
+pub(crate) fn parse<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, DecodeError> {
+    let mut decoder = minicbor::Decoder::new(bytes);
+    let value = decoder.decode().map_err(|fault: minicbor::decode::Error| {
+        if fault.is_end_of_input() { DecodeError::Truncated } else { DecodeError::Malformed }
+    })?;
+    if decoder.position() == bytes.len() { Ok(value) } else { Err(DecodeError::Trailing) }
+}
+
+/// Checks the length and the version byte, and returns the bytes after the version.
+pub(crate) fn strip_version(bytes: &[u8], version: u8, bytes_max: usize) -> Result<&[u8], DecodeError> {
+    if bytes.len() > bytes_max {
+        return Err(DecodeError::TooLong { bytes: bytes.len() });
+    }
+    match bytes.split_first() {
+        None => Err(DecodeError::Truncated),
+        Some((found, rest)) if *found == version => Ok(rest),
+        Some((found, _)) => Err(DecodeError::Version(*found)),
+    }
+}
+
+/// Encodes the value of a row.
+pub fn encode_row<T: Encode<()>>(value: &T) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(ROW_BYTES_USUAL);
+    bytes.push(ROW_VERSION);
+    append(bytes, value)
+}
+
+/// Decodes the value of a row.
+///
+/// # Errors
+/// The input is not exactly one complete value of at most [`ROW_BYTES_MAX`].
+pub fn decode_row<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, DecodeError> {
+    parse(strip_version(bytes, ROW_VERSION, ROW_BYTES_MAX)?)
+}

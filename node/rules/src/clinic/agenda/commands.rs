@@ -1,0 +1,227 @@
+//! Rules that create a booking, move it and change its state.
+
+use super::rows::{self, AppointmentRow, Occupancy};
+use super::slot::{self, Overlap, Slot};
+use super::vacancy::{check_directory_entries, check_vacancy};
+use crate::base::id::{AppointmentId, PatientId};
+use crate::base::planted::{Bug, planted};
+use crate::base::view::{View, ViewFault};
+use crate::clinic::identifiers::IdentifierTokens;
+use crate::clinic::{identifiers, patients};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::{LEVEL_4, LEVEL_7, LEVEL_8, level};
+use crate::model::limits::{check_contents, check_ids};
+use crate::model::outcome::{ObjectKind, Rejection};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::values::{AppointmentState, Sealed};
+
+/// Creates a booking. Repeating the command with the same patient, slot and overlap kind changes nothing while the booking holds
+/// its slot. Contents are not compared, because their ciphertext differs each time.
+pub(crate) struct Book<'a> {
+    pub(crate) appointment: &'a AppointmentId,
+    pub(crate) patient: &'a PatientId,
+    pub(crate) slot: &'a Slot,
+    pub(crate) overlap: &'a Overlap,
+    pub(crate) content: &'a Sealed,
+    pub(crate) tokens: &'a IdentifierTokens,
+}
+
+impl Rule for Book<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right {
+            unit: Some(self.slot.unit),
+            patient: Some(*self.patient),
+            ..booking_right(action_for_overlap(self.overlap, Action::Create), *self.appointment)
+        })
+    }
+
+    fn level(&self) -> u32 {
+        identifiers::level(self.tokens)
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_ids(&[self.appointment.is_nil()])?;
+        check_contents(&[self.content])?;
+        slot::check_slot(self.slot, self.overlap)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let (id, patient) = (*self.appointment, *self.patient);
+        if let Some(row) = rows::appointment(context.view, id)? {
+            let same = row.patient == patient
+                && row.slot == *self.slot
+                && row.encaixe.is_some() == self.overlap.reason().is_some()
+                && Occupancy::of(row.state) == Occupancy::Held;
+            let exists = Rejection::Exists { what: ObjectKind::Appointment };
+            return if same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
+        }
+        check_directory_entries(context.view, self.slot)?;
+        patients::check_active(context.view, patient)?;
+        check_vacancy(context.view, self.slot, patient, self.overlap, None)?;
+        let row = AppointmentRow {
+            patient,
+            slot: *self.slot,
+            encaixe: self.overlap.reason().cloned(),
+            state: AppointmentState::Booked,
+            version: 1,
+            booked_at: context.at,
+            booked_by: context.actor.id,
+            changed_at: context.at,
+            changed_by: context.actor.id,
+            content: self.content.clone(),
+            state_reason: None,
+            service: None,
+            confirmed_at: None,
+            document: None,
+        };
+        let mut changes = rows::write_booking(context, id, None, &row)?;
+        identifiers::add(&mut changes, patient, id.as_bytes(), self.tokens)?;
+        Ok(Effects::changed(row.version, changes))
+    }
+}
+
+/// Moves an unfinished booking to another place or time. The booking never conflicts with its own former slot.
+pub(crate) struct MoveAppointment<'a> {
+    pub(crate) appointment: &'a AppointmentId,
+    pub(crate) seen_version: &'a u32,
+    pub(crate) slot: &'a Slot,
+    pub(crate) overlap: &'a Overlap,
+}
+
+impl Rule for MoveAppointment<'_> {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        let row = rows::appointment(view, *self.appointment)?;
+        Ok(Right {
+            unit: Some(row.as_ref().map_or(self.slot.unit, |row| row.slot.unit)),
+            second_unit: Some(self.slot.unit),
+            patient: row.map(|row| row.patient),
+            ..booking_right(action_for_overlap(self.overlap, Action::Move), *self.appointment)
+        })
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        slot::check_slot(self.slot, self.overlap)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let id = *self.appointment;
+        let before = load_at_version(context.view, id, *self.seen_version)?;
+        if !matches!(before.state, AppointmentState::Booked | AppointmentState::Arrived) {
+            return Err(Rejection::InvalidTransition { from: before.state, to: AppointmentState::Booked }.into());
+        }
+        if before.slot == *self.slot && before.encaixe.is_some() == self.overlap.reason().is_some() {
+            return Ok(Effects::unchanged(before.version));
+        }
+        check_directory_entries(context.view, self.slot)?;
+        check_vacancy(context.view, self.slot, before.patient, self.overlap, Some(id))?;
+        // A move to another visit undoes the check-in.
+        let is_other_visit = level(context.view)? >= LEVEL_8
+            && !super::is_same_visit(before.slot.interval.start, self.slot.interval.start);
+        // The patient confirmed a time, so a move to another time drops the confirmation.
+        let keeps_time = before.slot.interval.start == self.slot.interval.start;
+        let after = AppointmentRow {
+            slot: *self.slot,
+            state: if is_other_visit { AppointmentState::Booked } else { before.state },
+            encaixe: self.overlap.reason().cloned(),
+            confirmed_at: if keeps_time { before.confirmed_at } else { None },
+            version: before.version.saturating_add(1),
+            changed_at: context.at,
+            changed_by: context.actor.id,
+            ..before.clone()
+        };
+        Ok(Effects::changed(after.version, rows::write_booking(context, id, Some(&before), &after)?))
+    }
+}
+
+pub(crate) struct ChangeAppointmentState<'a> {
+    pub(crate) appointment: &'a AppointmentId,
+    pub(crate) seen_version: &'a u32,
+    pub(crate) state: &'a AppointmentState,
+    pub(crate) reason: &'a Sealed,
+}
+
+impl Rule for ChangeAppointmentState<'_> {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        let row = rows::appointment(view, *self.appointment)?;
+        Ok(Right {
+            unit: row.as_ref().map(|row| row.slot.unit),
+            patient: row.map(|row| row.patient),
+            ..booking_right(Action::ChangeState, *self.appointment)
+        })
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_contents(&[self.reason])
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let (id, state) = (*self.appointment, *self.state);
+        let before = load_at_version(context.view, id, *self.seen_version)?;
+        if before.state == state {
+            return Ok(Effects::unchanged(before.version));
+        }
+        let takes_slot_again = match (before.state, state) {
+            (AppointmentState::NoShow, AppointmentState::Booked) => level(context.view)? >= LEVEL_4,
+            (AppointmentState::Cancelled, AppointmentState::Booked) if level(context.view)? >= LEVEL_7 => {
+                patients::check_active(context.view, before.patient)?;
+                true
+            }
+            _ => false,
+        };
+        // A cancelled encaixe loses its reason, which justified an overlap only with the bookings of that time.
+        let encaixe = before.encaixe.clone().filter(|_| before.state != AppointmentState::Cancelled);
+        if takes_slot_again {
+            check_directory_entries(context.view, &before.slot)?;
+            check_vacancy(
+                context.view,
+                &before.slot,
+                before.patient,
+                &Overlap::from_reason(encaixe.clone()),
+                Some(id),
+            )?;
+        } else if !is_allowed_transition(before.state, state) {
+            return Err(Rejection::InvalidTransition { from: before.state, to: state }.into());
+        }
+        let after = AppointmentRow {
+            state,
+            encaixe,
+            state_reason: (!self.reason.0.is_empty()).then(|| self.reason.clone()),
+            version: before.version.saturating_add(1),
+            changed_at: context.at,
+            changed_by: context.actor.id,
+            ..before.clone()
+        };
+        Ok(Effects::changed(after.version, rows::write_booking(context, id, Some(&before), &after)?))
+    }
+}
+
+/// Whether one state may follow another.
+pub const fn is_allowed_transition(from: AppointmentState, to: AppointmentState) -> bool {
+    use AppointmentState::{Arrived, Booked, Cancelled, Closed, NoShow};
+    matches!((from, to), (Booked, Arrived) | (Arrived, Closed) | (Booked | Arrived, Cancelled | NoShow))
+}
+
+fn booking_right(action: Action, id: AppointmentId) -> Right {
+    Right::new(Module::Agenda, action, Object::Appointment(id))
+}
+
+fn action_for_overlap(overlap: &Overlap, action: Action) -> Action {
+    match overlap {
+        Overlap::Refuse => action,
+        Overlap::Encaixe { .. } => Action::Encaixe,
+    }
+}
+
+/// Loads the booking, and rejects the command if the version differs from the one that the caller saw.
+pub(super) fn load_at_version(
+    view: &dyn View,
+    id: AppointmentId,
+    seen_version: u32,
+) -> Result<AppointmentRow, RuleError> {
+    let row = rows::appointment(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Appointment })?;
+    if row.version == seen_version || planted(Bug::StaleBooking) {
+        Ok(row)
+    } else {
+        Err(Rejection::StaleVersion { current: row.version }.into())
+    }
+}

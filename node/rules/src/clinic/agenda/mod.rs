@@ -1,0 +1,40 @@
+//! Bookings: the overlap rule and the life cycle. The rules accept a booking in the past; refusing one is up to the caller.
+//!
+//! ```text
+//! booked ─► arrived ─► closed        closed is final; cancelled and no-show can be booked again if the slot is free
+//!    │         │
+//!    └────┬────┘
+//!         ├─► cancelled              booked, arrived, closed hold the slot;
+//!         └─► no-show                cancelled and no-show free it
+//! ```
+//! Two held bookings of the same professional, room or patient never overlap, even across units. An *encaixe* (deliberate
+//! overbooking) may overlap for the professional and the room, but never for the patient. It holds its slot like any booking, so
+//! a later booking that overlaps it must be an encaixe too. A restore may leave a final state, and may bring back an earlier
+//! overlap.
+
+mod amend;
+mod arrival;
+pub mod blocks;
+mod commands;
+mod put;
+mod restore;
+mod rights;
+pub(crate) mod rows;
+mod slot;
+mod unit_blocks;
+mod vacancy;
+
+pub(crate) use blocks::block;
+pub(crate) use commands::{Book, ChangeAppointmentState, MoveAppointment};
+pub(crate) use restore::ReturnAppointments;
+pub(crate) use rights::scope;
+pub(crate) use unit_blocks::{RegisterRoomWithBlocks, copy_unit_blocks};
+
+pub use amend::{AmendAppointment, BookingAmendment};
+pub use arrival::{check_in, is_same_visit};
+pub use blocks::{Block, BlockTime, blocks};
+pub use commands::is_allowed_transition;
+pub use put::{PutAppointment, takes_slot};
+pub use restore::{ArchivedBookingVersion, BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget};
+pub use slot::{LENGTH_MS_MAX, Overlap, Slot};
+pub use vacancy::{SlotConflict, first_conflict, first_overlap, free_starts, is_retired, restore_conflicts};

@@ -1,0 +1,170 @@
+//! Sets a booking to match the source of an import: slot, state, confirmation, service and document, all in one version. The life
+//! cycle is not enforced, because the source system already went through its steps.
+
+use super::amend::SERVICE_BYTES_MAX;
+use super::rows::{self, AppointmentRow, Correction, Occupancy};
+use super::slot::{self, Overlap, Slot};
+use super::vacancy::{check_directory_entries, check_vacancy};
+use crate::base::id::{AppointmentId, PatientId};
+use crate::base::view::{View, ViewFault};
+use crate::clinic::identifiers::IdentifierTokens;
+use crate::clinic::{identifiers, patients};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::{LEVEL_5, LEVEL_7};
+use crate::model::limits::{check_contents, check_ids, require};
+use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::values::{AppointmentState, Sealed};
+use minicbor::{Decode, Encode};
+
+/// Creates a booking or adds a version to it. Only imports send this command.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PutAppointment {
+    #[n(0)]
+    pub appointment: AppointmentId,
+    /// The version that the caller saw; 0 for a new booking.
+    #[n(1)]
+    pub seen_version: u32,
+    /// The patient of a booking never changes.
+    #[n(2)]
+    pub patient: PatientId,
+    #[n(3)]
+    pub slot: Slot,
+    #[n(4)]
+    pub state: AppointmentState,
+    /// The patient has confirmed the booking.
+    #[n(5)]
+    pub is_confirmed: bool,
+    /// Encrypted for the new version. `None` keeps the service of the booking or of its document.
+    #[n(6)]
+    pub service: Option<Sealed>,
+    /// Whether the booking may overlap others. An *encaixe* that keeps its slot remains an *encaixe*.
+    #[n(7)]
+    pub overlap: Overlap,
+    /// The document of a new booking.
+    #[n(8)]
+    pub content: Sealed,
+    /// Search tokens of the identifiers in `content` or `document`.
+    #[n(9)]
+    pub tokens: IdentifierTokens,
+    /// Encrypted for the new version. `None` keeps the booking's current document.
+    #[n(10)]
+    pub document: Option<Sealed>,
+}
+
+/// Whether the change makes the booking hold a slot that it does not hold yet. Only then must the slot be free.
+pub fn takes_slot(before: Option<&AppointmentRow>, slot: &Slot, state: AppointmentState) -> bool {
+    let holds_it =
+        before.is_some_and(|next_row| next_row.slot == *slot && Occupancy::of(next_row.state) == Occupancy::Held);
+    Occupancy::of(state) == Occupancy::Held && !holds_it
+}
+
+impl Rule for PutAppointment {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        let next_row = rows::appointment(view, self.appointment)?;
+        let action = match &next_row {
+            _ if self.overlap != Overlap::Refuse && self.kept_encaixe(next_row.as_ref()).is_none() => Action::Encaixe,
+            Some(_) => Action::Restore,
+            None => Action::Create,
+        };
+        Ok(Right {
+            unit: Some(next_row.as_ref().map_or(self.slot.unit, |next_row| next_row.slot.unit)),
+            second_unit: Some(self.slot.unit),
+            patient: Some(next_row.map_or(self.patient, |next_row| next_row.patient)),
+            ..Right::new(Module::Agenda, action, Object::Appointment(self.appointment))
+        })
+    }
+
+    fn level(&self) -> u32 {
+        let own = if self.document.is_some() { LEVEL_7 } else { LEVEL_5 };
+        own.max(identifiers::level(&self.tokens))
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_ids(&[self.appointment.is_nil()])?;
+        check_contents(&Vec::from_iter([&self.content].into_iter().chain(&self.document)))?;
+        require(self.service.as_ref().is_none_or(|text| text.0.len() <= SERVICE_BYTES_MAX), Field::Content)?;
+        slot::check_slot(&self.slot, &self.overlap)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        require(context.import.is_some(), Field::Kind)?;
+        let id = self.appointment;
+        let before = rows::appointment(context.view, id)?;
+        let after = self.next_row(context, before.as_ref());
+        match &before {
+            None if self.seen_version != 0 => return Err(Rejection::Unknown { what: ObjectKind::Appointment }.into()),
+            None => {}
+            Some(next_row) if self.changes_nothing(next_row, &after) => {
+                return Ok(Effects::unchanged(next_row.version));
+            }
+            Some(next_row) if self.seen_version == 0 || next_row.patient != self.patient => {
+                return Err(Rejection::Exists { what: ObjectKind::Appointment }.into());
+            }
+            Some(next_row) if next_row.version != self.seen_version => {
+                return Err(Rejection::StaleVersion { current: next_row.version }.into());
+            }
+            Some(_) => {}
+        }
+        let takes_slot = takes_slot(before.as_ref(), &self.slot, self.state);
+        if takes_slot || before.as_ref().is_none_or(|next_row| next_row.slot != self.slot) {
+            check_directory_entries(context.view, &self.slot)?;
+        }
+        patients::check_active(context.view, self.patient)?;
+        if takes_slot {
+            check_vacancy(
+                context.view,
+                &self.slot,
+                self.patient,
+                &Overlap::from_reason(after.encaixe.clone()),
+                Some(id),
+            )?;
+        }
+        let mut changes = rows::write_booking(context, id, before.as_ref(), &after)?;
+        identifiers::add(&mut changes, self.patient, id.as_bytes(), &self.tokens)?;
+        Ok(Effects::changed(after.version, changes))
+    }
+}
+
+impl PutAppointment {
+    fn kept_encaixe<'a>(&self, before: Option<&'a AppointmentRow>) -> Option<&'a Sealed> {
+        before.filter(|next_row| next_row.slot == self.slot)?.encaixe.as_ref()
+    }
+
+    /// Ciphertexts cannot be compared, so a repeated creation counts as unchanged whatever its service is.
+    fn changes_nothing(&self, before: &AppointmentRow, after: &AppointmentRow) -> bool {
+        let shape = |next_row: &AppointmentRow| {
+            (next_row.patient, next_row.slot, next_row.state, next_row.confirmed_at, next_row.encaixe.is_some())
+        };
+        let has_no_text = self.service.is_none() && self.document.is_none();
+        let keeps_texts = self.seen_version == 0 || (self.seen_version == before.version && has_no_text);
+        keeps_texts && shape(before) == shape(after)
+    }
+
+    fn next_row(&self, context: &RuleContext<'_>, before: Option<&AppointmentRow>) -> AppointmentRow {
+        let version = before.map_or(0, |next_row| next_row.version).saturating_add(1);
+        let [service, document] =
+            [&self.service, &self.document].map(|text| text.clone().map(|text| Correction { version, text }));
+        let same_start_row = before.filter(|next_row| next_row.slot.interval.start == self.slot.interval.start);
+        AppointmentRow {
+            patient: self.patient,
+            slot: self.slot,
+            encaixe: self.kept_encaixe(before).or(self.overlap.reason()).cloned(),
+            state: self.state,
+            version,
+            booked_at: before.map_or(context.at, |next_row| next_row.booked_at),
+            booked_by: before.map_or(context.actor.id, |next_row| next_row.booked_by),
+            changed_at: context.at,
+            changed_by: context.actor.id,
+            content: before.map_or(&self.content, |next_row| &next_row.content).clone(),
+            document: document.or_else(|| before.and_then(|next_row| next_row.document.clone())),
+            state_reason: before
+                .filter(|next_row| next_row.state == self.state)
+                .and_then(|next_row| next_row.state_reason.clone()),
+            service: service.or_else(|| before.and_then(|next_row| next_row.service.clone())),
+            confirmed_at: self
+                .is_confirmed
+                .then(|| same_start_row.and_then(|next_row| next_row.confirmed_at).unwrap_or(context.at)),
+        }
+    }
+}

@@ -1,0 +1,233 @@
+//! Restores bookings to earlier versions (docs/decisions/storage.md).
+//!
+//! ```text
+//! A: 9 h, was 10 h      both present slots are freed first, then the old ones are taken in the order of the list:
+//! B: 10 h, was 9 h      one after the other, neither could go first
+//! ```
+//!
+//! A booking's original document is never rewritten, so the bytes that a client stored stay intact. Corrections are stored beside
+//! it. Each version holds those corrections and the patient's confirmation, and a restore brings both back.
+
+use super::commands::load_at_version;
+use super::rights::scope;
+use super::rows::{self, AppointmentRow, AppointmentVersionRow, Occupancy, RestoreRow};
+use super::slot::{self, Overlap, Slot};
+use super::vacancy::{check_directory_entries, restore_conflicts};
+use crate::base::id::{AppointmentId, RestoreId, UnitId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, Overlay, View, ViewFault};
+use crate::clinic::{directory, patients};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::LEVEL_3;
+use crate::model::limits::{check_contents, check_ids, check_times, require};
+use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::row::put;
+use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::values::{AppointmentState, Sealed};
+use minicbor::{Decode, Encode};
+use std::collections::BTreeSet;
+
+/// The most bookings that one command can restore.
+pub const RESTORE_BOOKINGS_MAX: usize = 512;
+
+/// One booking to restore.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct BookingToRestore {
+    #[n(0)]
+    pub appointment: AppointmentId,
+    /// The version that the caller saw.
+    #[n(1)]
+    pub seen_version: u32,
+    #[n(2)]
+    pub to: RestoreTarget,
+}
+
+/// The earlier state to which a booking is restored.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum RestoreTarget {
+    /// A version that is stored as a row.
+    #[n(0)]
+    Version(#[n(0)] u32),
+    /// As in a version that has no row, because it was replaced below format level 3.
+    #[n(1)]
+    Archived(#[n(0)] Box<ArchivedBookingVersion>),
+    /// The booking did not exist yet, so the restore cancels it.
+    #[n(2)]
+    Cancelled,
+}
+
+/// The content of a booking version that has no row. A node reads it from its archive.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ArchivedBookingVersion {
+    #[n(0)]
+    pub version: u32,
+    #[n(1)]
+    pub slot: Slot,
+    #[n(2)]
+    pub state: AppointmentState,
+    /// The overbooking reason, if the booking was an *encaixe*.
+    #[n(3)]
+    pub encaixe: Option<Sealed>,
+    /// The reason for the last state change up to this version.
+    #[n(4)]
+    pub reason: Option<Sealed>,
+}
+
+/// Restores a list of bookings to earlier versions, all or none.
+pub(crate) struct ReturnAppointments<'a> {
+    pub(crate) restore: &'a RestoreId,
+    pub(crate) unit: &'a UnitId,
+    pub(crate) reason: &'a Sealed,
+    pub(crate) at: &'a ClusterTime,
+    pub(crate) items: &'a [BookingToRestore],
+}
+
+/// A booking whose current slot has been freed, with the version that it will be restored to.
+struct FreedBooking {
+    id: AppointmentId,
+    before: AppointmentRow,
+    target: AppointmentVersionRow,
+}
+
+impl Rule for ReturnAppointments<'_> {
+    /// Checks only the command's unit. [`Self::decide`] checks the right in each booking's units.
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right { unit: Some(*self.unit), ..Right::new(Module::Agenda, Action::Restore, Object::Many) })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_3
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        let distinct: BTreeSet<_> = self.items.iter().map(|item| item.appointment).collect();
+        check_ids(&[self.restore.is_nil(), distinct.len() != self.items.len()])?;
+        require((1..=RESTORE_BOOKINGS_MAX).contains(&self.items.len()), Field::Size)?;
+        check_times(&[*self.at])?;
+        check_contents(&[self.reason])?;
+        if self.reason.0.is_empty() {
+            return Err(Rejection::ReasonMissing);
+        }
+        self.items.iter().try_for_each(|item| match &item.to {
+            RestoreTarget::Archived(archived) => {
+                slot::check_slot(&archived.slot, &Overlap::from_reason(archived.encaixe.clone()))
+            }
+            RestoreTarget::Version(_) | RestoreTarget::Cancelled => Ok(()),
+        })
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let restore = self.check_restore(context)?;
+        let mut after = Overlay::new(context.view);
+        let mut freed = Vec::new();
+        for item in self.items {
+            let id = item.appointment;
+            let before = load_at_version(context.view, id, item.seen_version)?;
+            let target = target_version(context.view, id, &before, &item.to)?;
+            let scope_of_role = scope(context.actor.role, Action::Restore);
+            if [before.slot.unit, target.slot.unit]
+                .iter()
+                .any(|unit| !scope_of_role.covers(&context.actor, Some(*unit)))
+            {
+                return Err(Rejection::Denied.into());
+            }
+            let is_unchanged = (before.slot, before.state, &before.encaixe, &before.state_reason)
+                == (target.slot, target.state, &target.encaixe, &target.reason)
+                && (&before.service, &before.document, before.confirmed_at)
+                    == (&target.service, &target.document, target.confirmed_at);
+            if !is_unchanged {
+                after.write(rows::free_slot(&after, id, &before)?);
+                freed.push(FreedBooking { id, before, target });
+            }
+        }
+        if freed.is_empty() {
+            return Ok(Effects::unchanged(0));
+        }
+        let mut about = Vec::new();
+        for FreedBooking { id, before, target } in freed {
+            let row = AppointmentRow {
+                slot: target.slot,
+                encaixe: target.encaixe.clone(),
+                state: target.state,
+                state_reason: target.reason.clone(),
+                service: target.service.clone(),
+                document: target.document.clone(),
+                confirmed_at: target.confirmed_at,
+                version: before.version.saturating_add(1),
+                changed_at: context.at,
+                changed_by: context.actor.id,
+                ..before.clone()
+            };
+            if Occupancy::of(row.state) == Occupancy::Held {
+                check_directory_entries(&after, &row.slot)?;
+                patients::check_active(context.view, row.patient)?;
+                if let Some((resource, holder)) = restore_conflicts(&after, id, row.patient, &target)?.first().copied()
+                {
+                    return Err(Rejection::SlotTaken { resource, holder }.into());
+                }
+            }
+            after.write(rows::take_slot(&after, id, &row)?);
+            let mut versions = Changes::new();
+            rows::ensure_version_row(context.view, &mut versions, id, &before)?;
+            let version =
+                AppointmentVersionRow { at: context.at, by: context.actor.id, restore: Some(*self.restore), ..target };
+            put(&mut versions, rows::appointment_version_key(id, row.version), &version);
+            after.write(versions);
+            // When a booking moves between units, the screens of both units must be notified.
+            for unit in BTreeSet::from([before.slot.unit, row.slot.unit]) {
+                let object = Object::Appointment(id);
+                let patient = Some(row.patient);
+                about.push(AffectedObject { object, patient, unit: Some(unit), version: Some(row.version) });
+            }
+        }
+        let mut changes = after.into_changes();
+        if let Some(restore) = restore {
+            put(&mut changes, rows::restore_key(*self.restore), &restore);
+        }
+        Ok(Effects { affected: about, ..Effects::changed(0, changes) })
+    }
+}
+
+impl ReturnAppointments<'_> {
+    /// Returns the row to store for a new restore, or `None` if this command continues one. Only the actor who began a restore
+    /// can continue it.
+    fn check_restore(&self, context: &RuleContext<'_>) -> Result<Option<RestoreRow>, RuleError> {
+        let by = context.actor.id;
+        let to = *self.at;
+        let unit = *self.unit;
+        match rows::restore(context.view, *self.restore)? {
+            Some(row) if row.by == by && row.to == to => Ok(None),
+            Some(_) => Err(Rejection::Invalid { field: Field::Id }.into()),
+            None if directory::rows::unit(context.view, unit)?.is_none() => {
+                Err(Rejection::Unknown { what: ObjectKind::Unit }.into())
+            }
+            None => Ok(Some(RestoreRow { at: context.at, by, to, unit, reason: self.reason.clone() })),
+        }
+    }
+}
+
+/// Builds the version to restore, and records in `from_version` which version it copies.
+fn target_version(
+    view: &dyn View,
+    id: AppointmentId,
+    now: &AppointmentRow,
+    to: &RestoreTarget,
+) -> Result<AppointmentVersionRow, RuleError> {
+    let (row, from_version) = match to {
+        RestoreTarget::Version(version) => {
+            let row = rows::appointment_version(view, id, *version)?;
+            (row.ok_or(Rejection::Unknown { what: ObjectKind::Appointment })?, Some(*version))
+        }
+        RestoreTarget::Archived(archived) => {
+            let ArchivedBookingVersion { version, slot, state, encaixe, reason } = (**archived).clone();
+            let unamended = AppointmentRow { service: None, document: None, confirmed_at: None, ..now.clone() };
+            let row = AppointmentRow { version, slot, state, encaixe, state_reason: reason, ..unamended };
+            (AppointmentVersionRow::from_booking(&row), Some(version))
+        }
+        RestoreTarget::Cancelled => {
+            let row = AppointmentRow { state: AppointmentState::Cancelled, state_reason: None, ..now.clone() };
+            (AppointmentVersionRow::from_booking(&row), None)
+        }
+    };
+    Ok(AppointmentVersionRow { from_version, ..row })
+}

@@ -1,0 +1,66 @@
+//! A block of the whole unit, such as a holiday, is the same block in every room that is in use. A room that comes into use
+//! gets those blocks too, because otherwise it would open the unit on that day.
+
+use super::blocks::{BLOCKS_MAX, Block, blocks, room_blocks_key};
+use crate::base::id::{RoomId, UnitId};
+use crate::base::time::{ClusterTime, Interval};
+use crate::base::view::{Changes, View, ViewFault};
+use crate::clinic::directory;
+use crate::clinic::directory::rows::rooms;
+use crate::model::level::{LEVEL_5, level};
+use crate::model::outcome::{Rejection, Resource};
+use crate::model::row::{PAGE_ROWS_MAX, put, read};
+use crate::model::rule::{Right, Rule, RuleContext, RuleResult};
+
+/// Registers a room with the directory's rule, and copies the unit-wide blocks to the new room.
+pub(crate) struct RegisterRoomWithBlocks<'a>(pub(crate) directory::RegisterRoom<'a>);
+
+impl Rule for RegisterRoomWithBlocks<'_> {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        self.0.right(view)
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        self.0.check_limits()
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut effects = self.0.decide(context)?;
+        if effects.changed && level(context.view)? >= LEVEL_5 {
+            copy_unit_blocks(context, *self.0.unit, *self.0.room, &mut effects.changes)?;
+        }
+        Ok(effects)
+    }
+}
+
+/// Copies to `room`, which is not in use yet, the current and future blocks that all other rooms share.
+pub(crate) fn copy_unit_blocks(
+    context: &RuleContext<'_>,
+    unit: UnitId,
+    room: RoomId,
+    changes: &mut Changes,
+) -> Result<(), ViewFault> {
+    let shared = unit_wide_blocks(context.view, unit, Interval { start: context.at, end: ClusterTime::MAX })?;
+    if !shared.is_empty() {
+        let mut own: Vec<Block> = read(context.view, &room_blocks_key(room))?.unwrap_or_default();
+        own.retain(|block| shared.iter().all(|other| other.id != block.id));
+        let all: Vec<Block> = shared.into_iter().chain(own).take(BLOCKS_MAX).collect();
+        put(changes, room_blocks_key(room), &all);
+    }
+    Ok(())
+}
+
+fn unit_wide_blocks(view: &dyn View, unit: UnitId, during: Interval) -> Result<Vec<Block>, ViewFault> {
+    let mut in_use =
+        rooms(view, Some(unit), None, PAGE_ROWS_MAX)?.into_iter().filter(|(_, row)| row.retired_at.is_none());
+    let Some((first, _)) = in_use.next() else { return Ok(Vec::new()) };
+    let mut shared = blocks(view, Resource::Room(first), during)?;
+    for (room, _) in in_use {
+        if shared.is_empty() {
+            break;
+        }
+        let here = blocks(view, Resource::Room(room), during)?;
+        shared.retain(|block| here.iter().any(|other| other.id == block.id));
+    }
+    Ok(shared)
+}

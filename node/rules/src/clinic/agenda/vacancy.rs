@@ -1,0 +1,210 @@
+//! Checks that a slot's unit, professional and room exist and are free.
+
+use super::rows::{self, AgendaCursor, AgendaEntry, AppointmentVersionRow, Occupancy};
+use super::slot::{Overlap, Slot};
+use crate::base::id::{AppointmentId, PatientId};
+use crate::base::planted::{Bug, planted};
+use crate::base::time::{ClusterTime, Interval};
+use crate::base::view::{View, ViewFault};
+use crate::clinic::directory::{DirectoryEntry, DirectoryEntryId};
+use crate::clinic::patients;
+use crate::model::level::{LEVEL_8, level};
+use crate::model::outcome::{Rejection, Resource};
+use crate::model::rule::RuleError;
+
+/// Free times are offered on the half hour, and wherever a gap begins.
+const STEP_MS: i64 = 30 * MINUTE_MS;
+const MINUTE_MS: i64 = 60_000;
+
+/// The booking or block that conflicts with a slot.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct SlotConflict {
+    /// The professional, room or patient that is busy.
+    pub resource: Resource,
+    /// The id of the booking or block.
+    pub holder: AppointmentId,
+    pub until: ClusterTime,
+}
+
+/// Returns the resource's earliest held booking that overlaps `interval`, ignoring `except`. Ties go to the smaller id.
+pub fn first_overlap(
+    view: &dyn View,
+    resource: Resource,
+    interval: Interval,
+    except: Option<AppointmentId>,
+) -> Result<Option<AgendaEntry>, ViewFault> {
+    let interval = match planted(Bug::ClosedInterval) {
+        true => Interval { end: ClusterTime::saturating_from_millis(interval.end.millis() + 1), ..interval },
+        false => interval,
+    };
+    // Two entries are fetched, because the first may be `except`.
+    let first = rows::agenda_entries(view, resource.into(), Occupancy::Held, interval, None, 2)?;
+    Ok(first.into_iter().find(|entry| Some(entry.appointment) != except))
+}
+
+/// Whether the unit, the professional or the room of a slot was retired before the slot's end.
+pub fn is_retired(view: &dyn View, slot: &Slot) -> Result<bool, ViewFault> {
+    let entries = directory_entries(view, slot)?.map(|(_, entry)| entry);
+    Ok(entries.iter().flatten().any(|entry| is_retired_during(entry, slot)))
+}
+
+/// Rejects an unknown or retired unit, professional or room, and a room of another unit.
+pub(super) fn check_directory_entries(view: &dyn View, slot: &Slot) -> Result<(), RuleError> {
+    for (place, entry) in directory_entries(view, slot)? {
+        let entry = entry.ok_or(Rejection::Unknown { what: place.kind() })?;
+        if matches!(place, DirectoryEntryId::Room(_)) && entry.unit != slot.unit {
+            return Err(Rejection::WrongUnit.into());
+        }
+        if is_retired_during(&entry, slot) {
+            return Err(Rejection::Retired { what: place.kind() }.into());
+        }
+    }
+    Ok(())
+}
+
+/// Slots that end before the retirement stay valid, so that the past can still be imported and corrected.
+fn is_retired_during(entry: &DirectoryEntry, slot: &Slot) -> bool {
+    entry.retired_at.is_some_and(|at| at < slot.interval.end)
+}
+
+fn directory_entries(
+    view: &dyn View,
+    slot: &Slot,
+) -> Result<[(DirectoryEntryId, Option<DirectoryEntry>); 3], ViewFault> {
+    let read = |place: DirectoryEntryId| place.read(view).map(|entry| (place, entry));
+    Ok([
+        read(DirectoryEntryId::Unit(slot.unit))?,
+        read(DirectoryEntryId::Practitioner(slot.practitioner))?,
+        read(DirectoryEntryId::Room(slot.room))?,
+    ])
+}
+
+pub(super) fn check_vacancy(
+    view: &dyn View,
+    slot: &Slot,
+    patient: PatientId,
+    overlap: &Overlap,
+    except: Option<AppointmentId>,
+) -> Result<(), RuleError> {
+    match first_conflict(view, slot, Some(patient), overlap, except)? {
+        Some(SlotConflict { resource, holder, .. }) => Err(Rejection::SlotTaken { resource, holder }.into()),
+        None => Ok(()),
+    }
+}
+
+/// Finds the first conflict with `slot`. The order is fixed (professional, room, patient), so every replica reports the same
+/// holder.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn first_conflict(
+    view: &dyn View,
+    slot: &Slot,
+    patient: Option<PatientId>,
+    overlap: &Overlap,
+    except: Option<AppointmentId>,
+) -> Result<Option<SlotConflict>, ViewFault> {
+    let shared = [Resource::Practitioner(slot.practitioner), Resource::Room(slot.room)];
+    let shared = shared.into_iter().filter(|_| *overlap == Overlap::Refuse);
+    let registrations = patient.map(|patient| patients::rows::merged_registrations(view, patient)).transpose()?;
+    for resource in shared.chain(registrations.into_iter().flatten().map(Resource::Patient)) {
+        let is_skipped = match resource {
+            Resource::Room(_) => planted(Bug::OverlapRoom),
+            Resource::Practitioner(_) => planted(Bug::OverlapProfessional),
+            Resource::Patient(_) => planted(Bug::OverlapPatient),
+        };
+        if is_skipped {
+            continue;
+        }
+        let block = super::blocks(view, resource, slot.interval)?.first().map(|block| (block.id, block.during.end));
+        let booking = first_overlap(view, resource, slot.interval, except)?.map(|entry| (entry.appointment, entry.end));
+        if let Some((holder, until)) = booking.or(block) {
+            return Ok(Some(SlotConflict { resource, holder, until }));
+        }
+    }
+    Ok(None)
+}
+
+/// Lists the free start times within `hours` for a booking with the professional, room and length of `slot`.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn free_starts(
+    view: &dyn View,
+    slot: &Slot,
+    hours: Interval,
+    patient: Option<PatientId>,
+    except: Option<AppointmentId>,
+) -> Result<Vec<ClusterTime>, ViewFault> {
+    let multiple_from = |ms: i64, step: i64| (ms + step - 1).div_euclid(step) * step;
+    let length_ms = slot.interval.length_ms();
+    let mut start_ms = hours.start.millis();
+    let mut free = Vec::new();
+    while start_ms + length_ms <= hours.end.millis() {
+        let [start, end] = [start_ms, start_ms + length_ms].map(ClusterTime::saturating_from_millis);
+        let tried = Slot { interval: Interval { start, end }, ..*slot };
+        if is_retired(view, &tried)? {
+            break;
+        }
+        start_ms = match first_conflict(view, &tried, patient, &Overlap::Refuse, except)? {
+            Some(SlotConflict { until, .. }) => multiple_from(until.millis().max(start_ms + 1), MINUTE_MS),
+            None => {
+                free.push(start);
+                multiple_from(start_ms + 1, STEP_MS)
+            }
+        };
+    }
+    Ok(free)
+}
+
+/// Bookings read per page while searching for conflicts.
+const CONFLICTS_PAGE: usize = 64;
+
+/// Lists the bookings that prevent restoring booking `id` to the version `then`. The order is professional, room, patient, and by
+/// start time within each.
+///
+/// An *encaixe* conflicts only for its patient: it was allowed to overlap, perhaps with this very booking. From format level 8
+/// on, blocks and the patient's other registrations count too, unless the booking already holds that slot.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn restore_conflicts(
+    view: &dyn View,
+    id: AppointmentId,
+    patient: PatientId,
+    target: &AppointmentVersionRow,
+) -> Result<Vec<(Resource, AppointmentId)>, ViewFault> {
+    let Slot { practitioner, room, interval, .. } = target.slot;
+    let mut found = Vec::new();
+    let is_new_slot =
+        level(view)? >= LEVEL_8 && super::takes_slot(rows::appointment(view, id)?.as_ref(), &target.slot, target.state);
+    let registrations = if is_new_slot { patients::rows::merged_registrations(view, patient)? } else { vec![patient] };
+    let shared = [Resource::Practitioner(practitioner), Resource::Room(room)];
+    for resource in shared.into_iter().chain(registrations.into_iter().map(Resource::Patient)) {
+        let is_shared = !matches!(resource, Resource::Patient(_));
+        if is_shared && target.encaixe.is_some() {
+            continue;
+        }
+        if is_new_slot {
+            found.extend(super::blocks(view, resource, interval)?.iter().map(|block| (resource, block.id)));
+        }
+        let mut after = None;
+        loop {
+            let page = rows::agenda_entries(view, resource.into(), Occupancy::Held, interval, after, CONFLICTS_PAGE)?;
+            for entry in page.iter().filter(|entry| entry.appointment != id) {
+                let is_encaixe =
+                    || Ok(rows::appointment(view, entry.appointment)?.is_some_and(|row| row.encaixe.is_some()));
+                if !(is_shared && is_encaixe()?) {
+                    found.push((resource, entry.appointment));
+                }
+            }
+            match page.last() {
+                Some(last) if page.len() == CONFLICTS_PAGE => {
+                    after = Some(AgendaCursor { start: last.start, appointment: last.appointment });
+                }
+                _ => break,
+            }
+        }
+    }
+    Ok(found)
+}

@@ -1,0 +1,156 @@
+//! Rules that grant and revoke a consent.
+
+use super::rows::{self, ConsentRow, ConsentVersionRow, Purpose};
+use crate::base::id::{ConsentId, PatientId, UnitId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::clinic::{directory, patients};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::{LEVEL_6, LEVEL_7, LEVEL_FIRST, level};
+use crate::model::limits::{check_contents, check_ids, check_times, require};
+use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::row::{mark, put};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::time_of_day::time_of_day;
+use crate::model::values::Sealed;
+
+/// The most purposes in one consent, not counting the purposes that later format levels added.
+pub const PURPOSES_MAX: usize = 5;
+
+/// Whether a consent covers a purpose at an instant. The instants `valid_until` and `revoked_at` are not covered.
+pub fn covers(row: &ConsentRow, purpose: Purpose, at: ClusterTime) -> bool {
+    row.purposes.contains(&purpose)
+        && row.valid_from <= at
+        && row.valid_until.is_none_or(|until| at < until)
+        && row.revoked_at.is_none_or(|revoked| at < revoked)
+}
+
+/// Whether a consent covers a purpose at cluster time `at`. Its end is a calendar date, so it is compared with the time of day.
+/// Its start may have been written while the clocks were ahead, so it is compared with cluster time.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn covers_now(view: &dyn View, row: &ConsentRow, purpose: Purpose, at: ClusterTime) -> Result<bool, ViewFault> {
+    Ok(row.revoked_at.is_none_or(|revoked| at < revoked)
+        && covers(row, purpose, time_of_day(view, at)?.max(row.valid_from.min(at))))
+}
+
+/// Creates a consent. A repeat that differs only in the encrypted document changes nothing, and is rejected if the consent was
+/// revoked.
+pub(crate) struct GrantConsent<'a> {
+    pub(crate) consent: &'a ConsentId,
+    pub(crate) patient: &'a PatientId,
+    pub(crate) unit: &'a UnitId,
+    pub(crate) purposes: &'a [Purpose],
+    pub(crate) valid_from: &'a ClusterTime,
+    pub(crate) valid_until: &'a Option<ClusterTime>,
+    pub(crate) content: &'a Sealed,
+}
+
+impl Rule for GrantConsent<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right {
+            unit: Some(*self.unit),
+            patient: Some(*self.patient),
+            ..Right::new(Module::Consents, Action::Create, Object::Consent(*self.consent))
+        })
+    }
+
+    fn level(&self) -> u32 {
+        if self.purposes.contains(&Purpose::Privacy) {
+            LEVEL_7
+        } else if self.purposes.contains(&Purpose::Publication) {
+            LEVEL_6
+        } else {
+            LEVEL_FIRST
+        }
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_ids(&[self.consent.is_nil()])?;
+        let most = PURPOSES_MAX
+            + [Purpose::Publication, Purpose::Privacy].iter().filter(|it| self.purposes.contains(it)).count();
+        require((1..=most).contains(&self.purposes.len()), Field::Purposes)?;
+        check_times(&[*self.valid_from, self.valid_until.unwrap_or_default()])?;
+        require(self.valid_until.is_none_or(|until| until > *self.valid_from), Field::ValidUntil)?;
+        check_contents(&[self.content])
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let id = *self.consent;
+        let patient = *self.patient;
+        let unit = *self.unit;
+        let valid_from = *self.valid_from;
+        let valid_until = *self.valid_until;
+        if let Some(row) = rows::consent(context.view, id)? {
+            let same = row.patient == patient
+                && row.unit == unit
+                && row.purposes == self.purposes
+                && row.valid_from == valid_from
+                && row.valid_until == valid_until;
+            return match (same, row.revoked_at) {
+                (true, None) => Ok(Effects::unchanged(row.version)),
+                (true, Some(_)) => Err(Rejection::Revoked.into()),
+                (false, _) => Err(Rejection::Exists { what: ObjectKind::Consent }.into()),
+            };
+        }
+        if directory::rows::unit(context.view, unit)?.is_none() {
+            return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
+        }
+        patients::check_active(context.view, patient)?;
+        let purposes = self.purposes.to_vec();
+        let row = ConsentRow { patient, unit, purposes, valid_from, valid_until, revoked_at: None, version: 1 };
+        let step =
+            ConsentVersionRow { at: context.at, by: context.actor.id, revokes: false, content: self.content.clone() };
+        let mut changes = Changes::new();
+        put(&mut changes, rows::consent_key(id), &row);
+        put(&mut changes, rows::consent_version_key(id, 1), &step);
+        mark(&mut changes, rows::consent_by_patient_key(patient, id));
+        Ok(Effects::changed(1, changes))
+    }
+}
+
+/// Revokes a consent, in any unit that the patient asks. A revocation is final: to consent again, the patient gives a new
+/// consent.
+pub(crate) struct RevokeConsent<'a> {
+    pub(crate) consent: &'a ConsentId,
+    pub(crate) seen_version: &'a u32,
+    pub(crate) reason: &'a Sealed,
+}
+
+impl Rule for RevokeConsent<'_> {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        let row = rows::consent(view, *self.consent)?;
+        Ok(Right {
+            unit: row.as_ref().map(|row| row.unit),
+            patient: row.map(|row| row.patient),
+            is_for_any_unit: level(view)? >= LEVEL_6,
+            ..Right::new(Module::Consents, Action::Revoke, Object::Consent(*self.consent))
+        })
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_contents(&[self.reason])
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let id = *self.consent;
+        let row = rows::consent(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Consent })?;
+        if !context.actor.may_see_chart_of(row.unit) {
+            return Err(Rejection::Denied.into());
+        }
+        if row.revoked_at.is_some() {
+            return Err(Rejection::Revoked.into());
+        }
+        if row.version != *self.seen_version {
+            return Err(Rejection::StaleVersion { current: row.version }.into());
+        }
+        let next = row.version.saturating_add(1);
+        let step =
+            ConsentVersionRow { at: context.at, by: context.actor.id, revokes: true, content: self.reason.clone() };
+        let mut changes = Changes::new();
+        put(&mut changes, rows::consent_version_key(id, next), &step);
+        put(&mut changes, rows::consent_key(id), &ConsentRow { revoked_at: Some(context.at), version: next, ..row });
+        Ok(Effects::changed(next, changes))
+    }
+}

@@ -1,0 +1,13 @@
+//! Consents. Each is granted once and revoked at most once. A revocation is final, and stored versions never change.
+
+mod commands;
+mod objection;
+mod rights;
+pub(crate) mod rows;
+
+pub(crate) use commands::{GrantConsent, RevokeConsent};
+pub use rights::may_record_revocation;
+pub(crate) use rights::scope;
+
+pub use commands::{PURPOSES_MAX, covers, covers_now};
+pub use objection::NoteObjection;

@@ -1,0 +1,50 @@
+//! An *objection* records that another system has a consent of the patient that is refused, withdrawn, limited or not understood.
+//! No command removes an objection.
+
+use super::rows::{self, ObjectionRow};
+use crate::base::id::{PatientId, UnitId};
+use crate::base::view::{View, ViewFault};
+use crate::clinic::{directory, patients};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::LEVEL_5;
+use crate::model::outcome::{ObjectKind, Rejection};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use minicbor::{Decode, Encode};
+
+/// Records an objection. From then on, no photograph of the patient is stored without a consent.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteObjection {
+    #[n(0)]
+    pub patient: PatientId,
+    /// The unit that learnt of the objection.
+    #[n(1)]
+    pub unit: UnitId,
+}
+
+impl Rule for NoteObjection {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right {
+            unit: Some(self.unit),
+            patient: Some(self.patient),
+            ..Right::new(Module::Consents, Action::Revoke, Object::Many)
+        })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        directory::rows::unit(context.view, self.unit)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
+        patients::check_active(context.view, self.patient)?;
+        let key = rows::objection_key(self.patient);
+        if context.view.get(&key)?.is_some() {
+            return Ok(Effects::unchanged(1));
+        }
+        Ok(Effects::row(key, &ObjectionRow { at: context.at, by: context.actor.id, unit: self.unit }))
+    }
+}

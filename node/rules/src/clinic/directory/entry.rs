@@ -1,0 +1,135 @@
+//! A directory *entry* is a unit, a professional or a room. This module has their common fields and the command that renames
+//! them.
+
+use super::rows::{self, PractitionerRow, RoomRow, UnitRow};
+use crate::base::id::{PractitionerId, RoomId, UnitId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::LEVEL_5;
+use crate::model::limits::check_contents;
+use crate::model::outcome::{ObjectKind, Rejection};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::values::Sealed;
+use minicbor::{Decode, Encode};
+
+/// A unit, a professional or a room.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum DirectoryEntryId {
+    #[n(0)]
+    Unit(#[n(0)] UnitId),
+    #[n(1)]
+    Practitioner(#[n(0)] PractitionerId),
+    #[n(2)]
+    Room(#[n(0)] RoomId),
+}
+
+/// The fields that units, professionals and rooms have in common.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct DirectoryEntry {
+    /// The unit whose key encrypts the content. For a unit, it is the unit itself.
+    pub unit: UnitId,
+    /// The name and other details.
+    pub content: Sealed,
+    /// The entry takes no bookings after this time.
+    pub retired_at: Option<ClusterTime>,
+}
+
+impl DirectoryEntryId {
+    /// Returns the id's bytes, to which the encrypted content is bound.
+    #[must_use]
+    pub fn as_bytes(&self) -> &[u8; 16] {
+        match self {
+            Self::Unit(id) => id.as_bytes(),
+            Self::Practitioner(id) => id.as_bytes(),
+            Self::Room(id) => id.as_bytes(),
+        }
+    }
+
+    /// Returns the entry's kind, for use in a rejection.
+    #[must_use]
+    pub const fn kind(self) -> ObjectKind {
+        match self {
+            Self::Unit(_) => ObjectKind::Unit,
+            Self::Practitioner(_) => ObjectKind::Practitioner,
+            Self::Room(_) => ObjectKind::Room,
+        }
+    }
+
+    /// Loads the entry, if it is registered.
+    pub fn read(self, view: &dyn View) -> Result<Option<DirectoryEntry>, ViewFault> {
+        let entry = |unit, content, retired_at| DirectoryEntry { unit, content, retired_at };
+        Ok(match self {
+            Self::Unit(id) => rows::unit(view, id)?.map(|row| entry(id, row.content, row.retired_at)),
+            Self::Practitioner(id) => {
+                rows::practitioner(view, id)?.map(|row| entry(row.unit, row.content, row.retired_at))
+            }
+            Self::Room(id) => rows::room(view, id)?.map(|row| entry(row.unit, row.content, row.retired_at)),
+        })
+    }
+
+    /// Replaces the content and the retirement time. An entry never changes its unit.
+    pub(crate) fn write(
+        self,
+        view: &dyn View,
+        DirectoryEntry { content, retired_at, .. }: DirectoryEntry,
+    ) -> RuleResult {
+        let unknown = Rejection::Unknown { what: self.kind() };
+        Ok(match self {
+            Self::Unit(id) => {
+                let row = rows::unit(view, id)?.ok_or(unknown)?;
+                Effects::row(rows::unit_key(id), &UnitRow { content, retired_at, ..row })
+            }
+            Self::Practitioner(id) => {
+                let row = rows::practitioner(view, id)?.ok_or(unknown)?;
+                Effects::row(rows::practitioner_key(id), &PractitionerRow { content, retired_at, ..row })
+            }
+            Self::Room(id) => {
+                let row = rows::room(view, id)?.ok_or(unknown)?;
+                Effects::row(rows::room_key(id), &RoomRow { content, retired_at, ..row })
+            }
+        })
+    }
+
+    pub(crate) fn right(self, view: &dyn View, action: Action) -> Result<Right, ViewFault> {
+        let object = match self {
+            Self::Unit(id) => Object::Unit(id),
+            Self::Practitioner(id) => Object::Practitioner(id),
+            Self::Room(id) => Object::Room(id),
+        };
+        Ok(Right { unit: self.read(view)?.map(|entry| entry.unit), ..Right::new(Module::Directory, action, object) })
+    }
+}
+
+/// Renames an entry. Its id and its slug stay.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Rename {
+    #[n(0)]
+    pub entry: DirectoryEntryId,
+    /// The complete new content. The node has copied the former names and the sender's document into it.
+    #[n(1)]
+    pub content: Sealed,
+}
+
+impl Rule for Rename {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        self.entry.right(view, Action::Amend)
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_contents(&[&self.content])
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let entry = self.entry.read(context.view)?.ok_or(Rejection::Unknown { what: self.entry.kind() })?;
+        // If the name is already the requested one, the node sends the stored ciphertext unchanged.
+        if entry.content == self.content {
+            return Ok(Effects::unchanged(1));
+        }
+        self.entry.write(context.view, DirectoryEntry { content: self.content.clone(), ..entry })
+    }
+}

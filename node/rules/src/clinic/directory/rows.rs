@@ -1,0 +1,190 @@
+//! Rows of the directory: units, professionals, rooms.
+//!
+//! ```text
+//! 20 unit[16]                         UnitRow
+//! 21 slug                             UnitId
+//! 22 practitioner[16]                 PractitionerRow
+//! 23 unit[16] | practitioner[16]      mark
+//! 24 room[16]                         RoomRow
+//! 25 unit[16] | room[16]              mark
+//! 26 unit[16]                         name of its time zone
+//! ```
+//! A unit's slug is public (it appears in certificates), and is the only text in these keys.
+
+use crate::base::id::{ActorId, PractitionerId, RoomId, UnitId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Order, View, ViewFault};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, Prefix, RowsWithIds, decode, key, last_id, page_by_id, prefix, read};
+use crate::model::values::Sealed;
+use minicbor::{Decode, Encode};
+
+/// A unit: one site of the clinic.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct UnitRow {
+    /// The unit's unique short name.
+    #[n(0)]
+    pub slug: String,
+    #[n(1)]
+    pub registered_at: ClusterTime,
+    #[n(2)]
+    pub registered_by: ActorId,
+    /// The name and address, encrypted under the unit's key.
+    #[n(3)]
+    pub content: Sealed,
+    /// The unit takes no bookings after this time. Set from format level 5 on.
+    #[n(4)]
+    pub retired_at: Option<ClusterTime>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PractitionerRow {
+    /// The unit in which the professional mainly works. They may be booked in any unit.
+    #[n(0)]
+    pub unit: UnitId,
+    #[n(1)]
+    pub registered_at: ClusterTime,
+    #[n(2)]
+    pub registered_by: ActorId,
+    /// The name and council number, encrypted under the unit's key.
+    #[n(3)]
+    pub content: Sealed,
+    /// The professional takes no bookings after this time. Set from format level 5 on.
+    #[n(4)]
+    pub retired_at: Option<ClusterTime>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RoomRow {
+    /// Only bookings of this unit may use the room.
+    #[n(0)]
+    pub unit: UnitId,
+    #[n(1)]
+    pub registered_at: ClusterTime,
+    #[n(2)]
+    pub registered_by: ActorId,
+    /// The room's name, encrypted under the unit's key.
+    #[n(3)]
+    pub content: Sealed,
+    /// The room takes no bookings after this time. Set from format level 5 on.
+    #[n(4)]
+    pub retired_at: Option<ClusterTime>,
+}
+
+pub fn unit_key(id: UnitId) -> Vec<u8> {
+    key(prefix::UNIT, &[id.as_bytes()])
+}
+
+pub fn unit(view: &dyn View, id: UnitId) -> Result<Option<UnitRow>, ViewFault> {
+    read(view, &unit_key(id))
+}
+
+pub(super) fn unit_zone_key(id: UnitId) -> Vec<u8> {
+    key(prefix::UNIT_ZONE, &[id.as_bytes()])
+}
+
+/// The name of a unit's time zone, if one was set. No rule reads it.
+pub fn unit_zone(view: &dyn View, id: UnitId) -> Result<Option<String>, ViewFault> {
+    read(view, &unit_zone_key(id))
+}
+
+/// Key of the row that maps a slug to its unit.
+pub fn unit_slug_key(slug: &str) -> Vec<u8> {
+    key(prefix::UNIT_SLUG, &[slug.as_bytes()])
+}
+
+pub fn unit_by_slug(view: &dyn View, slug: &str) -> Result<Option<UnitId>, ViewFault> {
+    read(view, &unit_slug_key(slug))
+}
+
+/// Units in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn units(view: &dyn View, after: Option<UnitId>, limit: usize) -> Result<Vec<(UnitId, UnitRow)>, ViewFault> {
+    let found = page_by_id(view, prefix::UNIT, after.map(|id| *id.as_bytes()), limit)?;
+    found.into_iter().map(|(id, key, value)| Ok((UnitId::from_bytes(id), decode(&key, &value)?))).collect()
+}
+
+pub fn practitioner_key(id: PractitionerId) -> Vec<u8> {
+    key(prefix::PRACTITIONER, &[id.as_bytes()])
+}
+
+pub fn practitioner(view: &dyn View, id: PractitionerId) -> Result<Option<PractitionerRow>, ViewFault> {
+    read(view, &practitioner_key(id))
+}
+
+/// Key of a professional's row in the index by unit.
+pub fn practitioner_by_unit_key(unit: UnitId, id: PractitionerId) -> Vec<u8> {
+    key(prefix::PRACTITIONER_BY_UNIT, &[unit.as_bytes(), id.as_bytes()])
+}
+
+/// Professionals in order of their id, of one unit or of all, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn practitioners(
+    view: &dyn View,
+    unit_filter: Option<UnitId>,
+    after: Option<PractitionerId>,
+    limit: usize,
+) -> Result<Vec<(PractitionerId, PractitionerRow)>, ViewFault> {
+    let after = after.map(|id| *id.as_bytes());
+    let found = PRACTITIONERS.page(view, unit_filter, after, limit)?;
+    found.into_iter().map(|(id, key, value)| Ok((PractitionerId::from_bytes(id), decode(&key, &value)?))).collect()
+}
+
+pub fn room_key(id: RoomId) -> Vec<u8> {
+    key(prefix::ROOM, &[id.as_bytes()])
+}
+
+pub fn room(view: &dyn View, id: RoomId) -> Result<Option<RoomRow>, ViewFault> {
+    read(view, &room_key(id))
+}
+
+/// Key of a room's row in the index by unit.
+pub fn room_by_unit_key(unit: UnitId, id: RoomId) -> Vec<u8> {
+    key(prefix::ROOM_BY_UNIT, &[unit.as_bytes(), id.as_bytes()])
+}
+
+/// Rooms in order of their id, of one unit or of all, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn rooms(
+    view: &dyn View,
+    unit_filter: Option<UnitId>,
+    after: Option<RoomId>,
+    limit: usize,
+) -> Result<Vec<(RoomId, RoomRow)>, ViewFault> {
+    let after = after.map(|id| *id.as_bytes());
+    let found = ROOMS.page(view, unit_filter, after, limit)?;
+    found.into_iter().map(|(id, key, value)| Ok((RoomId::from_bytes(id), decode(&key, &value)?))).collect()
+}
+
+/// A table with keys `rows | id[16]`, and its index by unit with keys `marks | unit[16] | id[16]`.
+struct UnitIndexedTable {
+    rows: Prefix,
+    marks: Prefix,
+}
+
+const PRACTITIONERS: UnitIndexedTable =
+    UnitIndexedTable { rows: prefix::PRACTITIONER, marks: prefix::PRACTITIONER_BY_UNIT };
+const ROOMS: UnitIndexedTable = UnitIndexedTable { rows: prefix::ROOM, marks: prefix::ROOM_BY_UNIT };
+
+impl UnitIndexedTable {
+    /// Returns a page of rows in id order after `after`, for one unit or for all units.
+    fn page(
+        &self,
+        view: &dyn View,
+        unit_filter: Option<UnitId>,
+        after: Option<[u8; 16]>,
+        limit: usize,
+    ) -> Result<RowsWithIds, ViewFault> {
+        let Some(unit) = unit_filter else { return page_by_id(view, self.rows, after, limit) };
+        let mut range = KeyRange::with_prefix(key(self.marks, &[unit.as_bytes()]));
+        if let Some(after) = after {
+            range = range.after(&key(self.marks, &[unit.as_bytes(), &after]));
+        }
+        let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+        found
+            .into_iter()
+            .map(|(mark, _)| {
+                let id = last_id(&mark)?;
+                let row = key(self.rows, &[&id]);
+                let value = view.get(&row)?.ok_or(ViewFault::Row { prefix: self.marks.byte() })?;
+                Ok((id, row, value))
+            })
+            .collect()
+    }
+}

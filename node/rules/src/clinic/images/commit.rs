@@ -1,0 +1,136 @@
+//! The commit: the one place where an image becomes visible.
+
+use super::category::FileCategory;
+use super::consent::check_consent;
+use super::limits::{PARTS_MAX, RECEIPTS_MAX, SITES_MIN, check_content};
+use super::manifest::{ManifestPart, PART_CHUNKS_MAX, PART_OF_THUMBNAIL, part_count};
+use super::placement::StoreAccounting;
+use super::receipts::{Receipt, put_receipts};
+use super::rights::right_on_upload;
+use super::rows::{self, ImageRow, PartId, PartRow, UploadRow, UploadState};
+use super::status;
+use super::upload::{check_patient, put_part};
+use crate::base::id::{ImageId, UploadId};
+use crate::base::planted::{Bug, planted};
+use crate::base::view::{Changes, Overlay, View, ViewFault};
+use crate::model::audit_entry::Action;
+use crate::model::limits::require;
+use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::row::{delete, mark, put};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::values::Sealed;
+
+/// Applies the parts and receipts in the command, then commits the upload. Either all of it takes effect or none.
+pub(crate) struct CommitUpload<'a> {
+    pub(crate) upload: &'a UploadId,
+    pub(crate) extracted: &'a Option<Sealed>,
+    pub(crate) parts: &'a [ManifestPart],
+    pub(crate) receipts: &'a [Receipt],
+}
+
+impl Rule for CommitUpload<'_> {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        right_on_upload(view, *self.upload, Action::Commit)
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        let chunks: usize = self.parts.iter().map(|part| part.chunks.len()).sum();
+        require(self.parts.len() <= PARTS_MAX && chunks <= PART_CHUNKS_MAX, Field::Chunks)?;
+        require(self.receipts.len() <= RECEIPTS_MAX, Field::Receipts)?;
+        self.extracted.as_ref().map_or(Ok(()), check_content)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let id = *self.upload;
+        let receipts = self.receipts;
+        if receipts.iter().any(|receipt| receipt.upload != id) {
+            return Err(Rejection::Invalid { field: Field::Receipts }.into());
+        }
+        let row = rows::upload(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
+        if matches!(row.state, UploadState::Committed(_)) {
+            return Ok(Effects::unchanged(1));
+        }
+        let mut before = Overlay::new(context.view);
+        for ManifestPart { part, chunks } in self.parts {
+            let effects = put_part(&RuleContext { view: &before, ..*context }, id, *part, chunks)?;
+            before.write(effects.changes);
+        }
+        if !receipts.is_empty() {
+            let effects = put_receipts(&RuleContext { view: &before, ..*context }, receipts)?;
+            before.write(effects.changes);
+        }
+        let effects = commit(&RuleContext { view: &before, ..*context }, id, row, self.extracted.as_ref())?;
+        let mut changes = before.into_changes();
+        changes.extend(effects.changes);
+        Ok(Effects { changes, ..effects })
+    }
+}
+
+/// Checks, in this order: the upload is open, its lease has not expired, the patient's consent still allows the image, and each
+/// part exists and has receipts from current stores on [`SITES_MIN`] sites.
+fn commit(context: &RuleContext<'_>, id: UploadId, row: UploadRow, extracted: Option<&Sealed>) -> RuleResult {
+    let view = context.view;
+    if row.state != UploadState::Open {
+        return Err(Rejection::UploadClosed.into());
+    }
+    if context.at >= row.lease_until {
+        return Err(Rejection::LeaseOver.into());
+    }
+    check_patient(view, row.patient)?;
+    check_consent(view, context.at, row.category(), (row.patient, row.consent))?;
+
+    let mut changes = Changes::new();
+    let mut accounting = StoreAccounting::new(view);
+    let mut expect_part = |part: u32, part_row: &PartRow| -> Result<(), RuleError> {
+        let part_id = PartId { upload: id, part };
+        let copies = status::copies_of_part(view, part_id, part_row)?;
+        if copies.sites < SITES_MIN && !planted(Bug::OneSiteEnough) {
+            return Err(Rejection::TooFewSites { part, sites: copies.sites }.into());
+        }
+        for node in &row.placement {
+            accounting.expect_part(&mut changes, *node, context.at, part_id, part_row)?;
+        }
+        Ok(())
+    };
+    for part in 0..part_count(row.bytes) {
+        let part_row = rows::part(view, PartId { upload: id, part })?.ok_or(Rejection::ManifestIncomplete { part })?;
+        expect_part(part, &part_row)?;
+    }
+    let thumbnail = rows::part(view, PartId { upload: id, part: PART_OF_THUMBNAIL })?;
+    if let Some(part_row) = &thumbnail {
+        expect_part(PART_OF_THUMBNAIL, part_row)?;
+    }
+    accounting.write(&mut changes);
+
+    let mut head = rows::images_head(view)?;
+    head.open_uploads = head.open_uploads.saturating_sub(1);
+    head.images = head.images.saturating_add(1);
+    head.image_bytes = head.image_bytes.saturating_add(row.bytes);
+    let image = ImageRow {
+        thumbnail: thumbnail.is_some(),
+        extracted: extracted.cloned(),
+        ..ImageRow::of(id, &row, context.at)
+    };
+    put(&mut changes, rows::images_head_key(), &head);
+    put(&mut changes, rows::image_key(row.image), &image);
+    add_to_indexes(&mut changes, row.image, &image);
+    delete(&mut changes, rows::upload_lease_key(row.lease_until, id));
+    if let Some(patient) = row.patient {
+        delete(&mut changes, rows::upload_by_patient_key(patient, id));
+    }
+    let state = UploadState::Committed(context.at);
+    put(&mut changes, rows::upload_key(id), &UploadRow { state, content: Sealed::default(), ..row });
+    Ok(Effects::changed(1, changes))
+}
+
+/// Adds a file to the indexes of its patient or unit.
+pub(super) fn add_to_indexes(changes: &mut Changes, id: ImageId, row: &ImageRow) {
+    match row.patient {
+        Some(patient) if row.category() == FileCategory::Images => {
+            mark(changes, rows::image_by_patient_key(patient, row.taken_at, id));
+            mark(changes, rows::image_by_unit_key(row.unit, row.committed_at, id));
+        }
+        Some(patient) => mark(changes, rows::document_by_patient_key(patient, row.taken_at, id)),
+        None => mark(changes, rows::document_by_unit_key(row.unit, row.taken_at, id)),
+    }
+}

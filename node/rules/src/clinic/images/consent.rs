@@ -1,0 +1,106 @@
+//! Decides which consent an image needs in order to be stored and read.
+//!
+//! | the image | is stored if | closes, unless a valid consent covers clinical images, if |
+//! |---|---|---|
+//! | names a consent | that consent covers clinical images now | that consent is revoked |
+//! | names none | an import brings it, and the patient has no objection and no revoked consent | an objection is noted, or a consent to clinical images is revoked |
+//!
+//! Every check spans all registrations of the person.
+//!
+//! An *objection* is a consent in an import's source that is refused, limited or not understood. A consent that the undo of an
+//! import revoked blocks no imported image, because the patient did not revoke it.
+
+use super::category::FileCategory;
+use super::rows::ImageRow;
+use crate::base::id::{ConsentId, PatientId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{View, ViewFault};
+use crate::clinic::consents::covers_now;
+use crate::clinic::consents::rows::{ConsentRow, Purpose, consent, consents_of_patient, has_objection, is_undone};
+use crate::clinic::patients::rows::merged_registrations;
+use crate::model::outcome::{ObjectKind, Rejection};
+use crate::model::row::PAGE_ROWS_MAX;
+use crate::model::rule::RuleError;
+
+/// Rejects another patient's consent. For an image, also rejects what the table in the module comment does not allow.
+pub(super) fn check_consent(
+    view: &dyn View,
+    at: ClusterTime,
+    category: FileCategory,
+    (patient, named): (Option<PatientId>, Option<ConsentId>),
+) -> Result<(), RuleError> {
+    let Some(patient) = patient else { return Ok(()) };
+    let Some(id) = named else {
+        let is_refused = category == FileCategory::Images && needs_consent(view, patient)?;
+        return if is_refused { Err(Rejection::NoImageConsent.into()) } else { Ok(()) };
+    };
+    let row = consent(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Consent })?;
+    if !merged_registrations(view, patient)?.contains(&row.patient) {
+        return Err(Rejection::NoImageConsent.into());
+    }
+    if category != FileCategory::Images {
+        // A consent form proves what was signed, even after the consent has ended.
+        return Ok(());
+    }
+    if row.revoked_at.is_some() {
+        return Err(Rejection::Revoked.into());
+    }
+    if covers_now(view, &row, Purpose::ClinicalImages, at)? { Ok(()) } else { Err(Rejection::NoImageConsent.into()) }
+}
+
+/// Whether even an import needs a consent for this patient's images. Any revocation counts, because another system may have
+/// recorded the wrong purpose for a consent.
+pub fn needs_consent(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
+    Ok(has_objection(view, patient)? || has_revoked(view, patient, &|row| row.revoked_at.is_some())?)
+}
+
+/// Returns the rejection if the file is withdrawn, or if a revocation or objection blocks reading it at `at`. An expired consent
+/// blocks only new images: images taken under it remain part of the chart.
+pub fn read_rejection(view: &dyn View, image: &ImageRow, at: ClusterTime) -> Result<Option<Rejection>, ViewFault> {
+    if image.withdrawal.is_some() {
+        return Ok(Some(Rejection::FileWithdrawn));
+    }
+    let (FileCategory::Images, Some(patient)) = (image.category(), image.patient) else { return Ok(None) };
+    let is_revoked = |row: &ConsentRow| row.revoked_at.is_some_and(|revoked| revoked <= at);
+    let is_blocked = match image.consent {
+        Some(linked) => consent(view, linked)?.is_none_or(|row| is_revoked(&row)),
+        None => {
+            let is_about_images = |row: &ConsentRow| is_revoked(row) && row.purposes.contains(&Purpose::ClinicalImages);
+            has_objection(view, patient)? || has_revoked(view, patient, &is_about_images)?
+        }
+    };
+    if !is_blocked || any_consent(view, patient, &|_, row| covers_now(view, row, Purpose::ClinicalImages, at))? {
+        return Ok(None);
+    }
+    Ok(Some(Rejection::Revoked))
+}
+
+/// A revocation by the undo of an import is not the patient's, and does not count.
+fn has_revoked(
+    view: &dyn View,
+    patient: PatientId,
+    predicate: &dyn Fn(&ConsentRow) -> bool,
+) -> Result<bool, ViewFault> {
+    any_consent(view, patient, &|id, row| Ok(predicate(row) && !is_undone(view, id)?))
+}
+
+type ConsentPredicate<'a> = &'a dyn Fn(ConsentId, &ConsentRow) -> Result<bool, ViewFault>;
+
+fn any_consent(view: &dyn View, patient: PatientId, test: ConsentPredicate<'_>) -> Result<bool, ViewFault> {
+    for registration in merged_registrations(view, patient)? {
+        let mut after = None;
+        loop {
+            let page = consents_of_patient(view, registration, after, PAGE_ROWS_MAX)?;
+            for (id, row) in &page {
+                if test(*id, row)? {
+                    return Ok(true);
+                }
+            }
+            match page.last() {
+                Some((last, _)) if page.len() == PAGE_ROWS_MAX => after = Some(*last),
+                _ => break,
+            }
+        }
+    }
+    Ok(false)
+}

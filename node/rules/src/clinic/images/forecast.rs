@@ -1,0 +1,83 @@
+//! Forecast rows for a file that waits in one node's outbox. Only that node's forecast has them; no log entry writes them.
+
+use super::category::FileCategory;
+use super::commit::add_to_indexes;
+use super::rights::{document_scope, scope, unit_document_scope};
+use super::rows::{self, ImageRow};
+use super::upload::{NewImage, check_new_file};
+use crate::base::id::{ActorId, ImageId, UploadId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::model::audit_entry::Action;
+use crate::model::limits::require;
+use crate::model::outcome::{Field, Rejection};
+use crate::model::row::put;
+use crate::model::rule::RuleError;
+use crate::model::values::{Actor, Sealed};
+
+impl NewImage {
+    /// Returns the reason why an upload of this file would be rejected. The placement and id conflicts are not checked.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn refusal(&self, view: &dyn View, at: ClusterTime, actor: &Actor) -> Result<Option<Rejection>, ViewFault> {
+        let reach = match self.category() {
+            FileCategory::Images => scope(actor.role, Action::Create),
+            FileCategory::Documents => document_scope(actor.role, Action::Create),
+            FileCategory::UnitDocuments => unit_document_scope(actor.role, Action::Create),
+        };
+        if !reach.covers(actor, Some(self.unit)) {
+            return Ok(Some(Rejection::Denied));
+        }
+        // Only an import may omit the consent, and imports never write to an outbox.
+        let limits = require(!self.lacks_consent(), Field::Id).and_then(|()| self.check_limits());
+        match limits.map_err(RuleError::from).and_then(|()| check_new_file(view, at, self)) {
+            Ok(()) => Ok(None),
+            Err(RuleError::Rejected(rejection)) => Ok(Some(rejection)),
+            Err(RuleError::Fault(fault)) => Err(fault),
+        }
+    }
+
+    /// Builds the file's row for the time that it waits in the outbox. The row has a nil upload id.
+    pub fn forecast_row(self, sent_by: ActorId, at: ClusterTime, extracted: Sealed) -> ImageRow {
+        let Self { image: _, patient, unit, visit, consent, kind, media_type, bytes, taken_at, content, .. } = self;
+        ImageRow {
+            upload: UploadId::default(),
+            patient,
+            unit,
+            visit,
+            consent,
+            kind,
+            media_type,
+            bytes,
+            taken_at,
+            committed_at: at,
+            sent_by,
+            thumbnail: false,
+            content,
+            extracted: Some(extracted),
+            withdrawal: None,
+        }
+    }
+}
+
+impl ImageRow {
+    /// Whether the file still waits in an outbox, and so exists only in that node's forecast.
+    pub fn is_in_outbox(&self) -> bool {
+        self.upload.is_nil()
+    }
+
+    /// Returns the row that lets a reader open the file by its id, without listing the file.
+    pub fn unlisted_rows(&self, id: ImageId) -> Changes {
+        let mut changes = Changes::new();
+        put(&mut changes, rows::image_key(id), self);
+        changes
+    }
+
+    /// Returns the file's row together with its index rows, so that lists show it.
+    pub fn listed_rows(&self, id: ImageId) -> Changes {
+        let mut changes = self.unlisted_rows(id);
+        add_to_indexes(&mut changes, id, self);
+        changes
+    }
+}

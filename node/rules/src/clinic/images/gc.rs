@@ -1,0 +1,223 @@
+//! Garbage collection of chunks that no manifest part references. They come from uncommitted uploads and from erased patients.
+//!
+//! A tombstone stays until every store that existed at its creation has deleted the chunk, or until a part references the chunk
+//! again. In both cases the epoch floor rises to the tombstone's epoch, so that no older receipt counts for a later part.
+
+use super::manifest::PART_CHUNKS_MAX;
+use super::rights::right_on_upload;
+use super::rows::{self, ImagesHead, PartId, StoreRef, TombstoneRow, UploadState};
+use crate::base::id::{ChunkId, NodeId, PatientId, UploadId};
+use crate::base::planted::{Bug, planted};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::limits::require;
+use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::row::{PAGE_ROWS_MAX, delete, put};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::ops::members::rows::{store, stores};
+use minicbor::{Decode, Encode};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A chunk and the epoch of its tombstone. Epoch 0 means that it has no tombstone.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
+pub struct ChunkEpoch {
+    #[n(0)]
+    pub chunk: ChunkId,
+    #[n(1)]
+    pub epoch: u64,
+}
+
+/// Returns the latest deletion epoch. A node reads it from its own state *before* it verifies the bytes for a receipt.
+pub fn gc_epoch(view: &dyn View) -> Result<u64, ViewFault> {
+    Ok(rows::images_head(view)?.epoch)
+}
+
+/// Whether a chunk may be unlinked: the tombstone of this epoch still exists, no part references the chunk, and its patient has
+/// no open upload. A node calls this under the chunk's lock, just before unlinking. The node itself must check that the tombstone
+/// is days old, and that it has issued no receipt for the chunk in this epoch or a later one.
+///
+/// # Errors
+/// The rows cannot be read: nothing is unlinked then.
+pub fn may_unlink(view: &dyn View, target: ChunkEpoch) -> Result<bool, ViewFault> {
+    let Some(tombstone) = rows::tombstone(view, target.chunk)?.filter(|row| row.epoch == target.epoch) else {
+        return Ok(false);
+    };
+    let uploading = !planted(Bug::EpochIgnored) && rows::is_uploading(view, tombstone.patient)?;
+    Ok(planted(Bug::NamedUnlinked) || !uploading && !rows::is_referenced(view, target.chunk)?)
+}
+
+/// Collects the tombstones that one command creates. They all share one epoch.
+struct TombstoneBatch {
+    at: ClusterTime,
+    patient: Option<PatientId>,
+    waiting: Vec<StoreRef>,
+    head: ImagesHead,
+    changes: Changes,
+}
+
+impl TombstoneBatch {
+    fn new(context: &RuleContext<'_>, patient: Option<PatientId>) -> Result<Self, ViewFault> {
+        let mut head = rows::images_head(context.view)?;
+        head.epoch = head.epoch.saturating_add(1);
+        let stores = stores(context.view, None, PAGE_ROWS_MAX)?;
+        let live = stores.into_iter().filter(|(_, row)| row.retired_at.is_none());
+        let waiting = live.map(|(node, row)| StoreRef { node, incarnation: row.incarnation }).collect();
+        Ok(Self { at: context.at, patient, waiting, head, changes: Changes::new() })
+    }
+
+    fn put_tombstone(&mut self, chunk: ChunkId, before: Option<&TombstoneRow>) {
+        if before.is_none() {
+            self.head.tombstones = self.head.tombstones.saturating_add(1);
+        }
+        let patient = self.patient.or(before.and_then(|row| row.patient));
+        let row = TombstoneRow { epoch: self.head.epoch, at: self.at, patient, waiting: self.waiting.clone() };
+        put(&mut self.changes, rows::tombstone_key(chunk), &row);
+    }
+
+    fn into_effects(mut self) -> Effects {
+        put(&mut self.changes, rows::images_head_key(), &self.head);
+        Effects::changed(0, self.changes)
+    }
+}
+
+/// Deletes a closed upload's part and its receipts. The upload's row is deleted with its last part.
+pub(crate) struct DropPart<'a> {
+    pub(crate) upload: &'a UploadId,
+    pub(crate) part: &'a u32,
+}
+
+impl Rule for DropPart<'_> {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        right_on_upload(view, *self.upload, Action::Expire)
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let id = *self.upload;
+        let view = context.view;
+        let row = rows::upload(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
+        if row.state != UploadState::Closed || rows::is_uploading(view, row.patient)? {
+            return Err(Rejection::StillInUse.into());
+        }
+        let item = PartId { upload: id, part: *self.part };
+        let part_row = rows::part(view, item)?.ok_or(Rejection::Unknown { what: ObjectKind::Part })?;
+        let mut batch = TombstoneBatch::new(context, row.patient)?;
+        let chunks: BTreeSet<ChunkId> = part_row.chunks.iter().map(|entry| entry.chunk).collect();
+        for chunk in chunks {
+            delete(&mut batch.changes, rows::chunk_key(chunk, item));
+            // Two references are fetched, because one may be this part itself.
+            let named_by = rows::parts_of_chunk(view, chunk, None, 2)?;
+            if named_by.iter().all(|(other, _)| *other == item) {
+                // This part still referenced the chunk, so the chunk has no earlier tombstone.
+                batch.put_tombstone(chunk, None);
+            }
+        }
+        for (node, _) in rows::receipts(view, item)? {
+            delete(&mut batch.changes, rows::receipt_key(item, node));
+        }
+        delete(&mut batch.changes, rows::part_key(item));
+        if rows::parts(view, id, None, 2)?.iter().all(|(other, _)| other == self.part) {
+            delete(&mut batch.changes, rows::upload_key(id));
+            delete(&mut batch.changes, rows::upload_closed_key(id));
+        }
+        Ok(batch.into_effects())
+    }
+}
+
+/// Creates tombstones for unreferenced chunks that a node found. `epoch` identifies the tombstone that the node saw, so that two
+/// nodes that find the same chunk do not keep restarting its grace period.
+pub(crate) struct PutTombstones<'a> {
+    pub(crate) node: &'a NodeId,
+    pub(crate) chunks: &'a [ChunkEpoch],
+}
+
+impl Rule for PutTombstones<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(right_of_node(*self.node))
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_count(self.chunks)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        check_sender(context, *self.node)?;
+        let mut batch = TombstoneBatch::new(context, None)?;
+        let distinct: BTreeMap<ChunkId, u64> = self.chunks.iter().map(|item| (item.chunk, item.epoch)).collect();
+        for (chunk, seen) in distinct {
+            let before = rows::tombstone(context.view, chunk)?;
+            if before.as_ref().map_or(0, |row| row.epoch) == seen && !rows::is_referenced(context.view, chunk)? {
+                batch.put_tombstone(chunk, before.as_ref());
+            }
+        }
+        Ok(if batch.changes.is_empty() { Effects::unchanged(0) } else { batch.into_effects() })
+    }
+}
+
+/// Records that a node does not have these chunks any more. A tombstone is deleted once no live store remains to wait for.
+pub(crate) struct FinishGc<'a> {
+    pub(crate) node: &'a NodeId,
+    pub(crate) chunks: &'a [ChunkEpoch],
+}
+
+impl Rule for FinishGc<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(right_of_node(*self.node))
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_count(self.chunks)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let node = *self.node;
+        check_sender(context, node)?;
+        let stores: BTreeMap<NodeId, _> = stores(context.view, None, PAGE_ROWS_MAX)?.into_iter().collect();
+        let waits = |item: &StoreRef| {
+            let current = stores.get(&item.node).filter(|row| row.retired_at.is_none());
+            item.node != node && current.is_some_and(|row| row.incarnation == item.incarnation)
+        };
+        let mut head = rows::images_head(context.view)?;
+        let mut changes = Changes::new();
+        let distinct: BTreeSet<ChunkEpoch> = self.chunks.iter().copied().collect();
+        for ChunkEpoch { chunk, epoch } in distinct {
+            let Some(mut row) = rows::tombstone(context.view, chunk)?.filter(|row| row.epoch == epoch) else {
+                continue;
+            };
+            let before = row.waiting.len();
+            row.waiting.retain(waits);
+            if row.waiting.is_empty() {
+                delete(&mut changes, rows::tombstone_key(chunk));
+                head.epoch_floor = head.epoch_floor.max(epoch);
+                head.tombstones = head.tombstones.saturating_sub(1);
+            } else if row.waiting.len() != before {
+                put(&mut changes, rows::tombstone_key(chunk), &row);
+            }
+        }
+        if changes.is_empty() {
+            return Ok(Effects::unchanged(0));
+        }
+        put(&mut changes, rows::images_head_key(), &head);
+        Ok(Effects::changed(0, changes))
+    }
+}
+
+fn right_of_node(node: NodeId) -> Right {
+    Right::new(Module::Images, Action::NoteCopies, Object::Node(node))
+}
+
+fn check_count(chunks: &[ChunkEpoch]) -> Result<(), Rejection> {
+    require((1..=PART_CHUNKS_MAX).contains(&chunks.len()), Field::Chunks)
+}
+
+fn check_sender(context: &RuleContext<'_>, node: NodeId) -> Result<(), RuleError> {
+    if node != context.via {
+        return Err(Rejection::Invalid { field: Field::Node }.into());
+    }
+    store(context.view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
+    Ok(())
+}

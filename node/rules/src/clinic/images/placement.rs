@@ -1,0 +1,174 @@
+//! Tracks which nodes should hold an image, and how much each node should hold and does hold. The proposer chooses the nodes;
+//! this module only checks the minimum that every placement must meet.
+
+use super::limits::{SITES_MIN, check_placement};
+use super::rights::right_on_upload;
+use super::rows::{self, ExpectedPartRow, PartId, PartRow, UploadRow, UploadState};
+use crate::base::id::{NodeId, UploadId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::model::audit_entry::Action;
+use crate::model::level::{LEVEL_8, level};
+use crate::model::outcome::{ObjectKind, Rejection};
+use crate::model::row::{PAGE_ROWS_MAX, delete, put};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::ops::members;
+use crate::ops::members::rows::{ChunkTotals, StoreRow};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Checks that the nodes have registered stores on at least two sites, and returns them sorted. `check_limits` has checked the
+/// length.
+pub(super) fn check_two_sites(view: &dyn View, placement: &[NodeId]) -> Result<Vec<NodeId>, RuleError> {
+    check_sites(view, placement, SITES_MIN)
+}
+
+fn check_sites(view: &dyn View, placement: &[NodeId], sites_min: u32) -> Result<Vec<NodeId>, RuleError> {
+    let nodes: BTreeSet<NodeId> = placement.iter().copied().collect();
+    let mut sites = BTreeSet::new();
+    for node in &nodes {
+        let row = members::rows::node(view, *node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
+        members::rows::live_store(view, *node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
+        sites.insert(row.description.site);
+    }
+    if sites.len() < sites_min as usize {
+        return Err(Rejection::NoSecondSite.into());
+    }
+    Ok(nodes.into_iter().collect())
+}
+
+/// Changes the placement of an open or committed upload. It does not delete copies on nodes that leave the placement.
+pub(crate) struct RePlace<'a> {
+    pub(crate) upload: &'a UploadId,
+    pub(crate) placement: &'a [NodeId],
+}
+
+impl Rule for RePlace<'_> {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        right_on_upload(view, *self.upload, Action::Amend)
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_placement(self.placement)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let id = *self.upload;
+        let row = rows::upload(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
+        if row.state == UploadState::Closed {
+            return Err(Rejection::UploadClosed.into());
+        }
+        // A cluster with one site must be able to move its files to a new server.
+        let sites_min = if row.is_committed() && level(context.view)? >= LEVEL_8 { 1 } else { SITES_MIN };
+        let placement = check_sites(context.view, self.placement, sites_min)?;
+        if row.placement == placement {
+            return Ok(Effects::unchanged(0));
+        }
+        let mut changes = Changes::new();
+        if let UploadState::Committed(at) = row.state {
+            let mut accounting = StoreAccounting::new(context.view);
+            for (part, part_row) in rows::parts(context.view, id, None, PAGE_ROWS_MAX)? {
+                let part_id = PartId { upload: id, part };
+                for node in row.placement.iter().filter(|node| !placement.contains(node)) {
+                    accounting.forget_part(&mut changes, *node, at, part_id)?;
+                }
+                for node in placement.iter().filter(|node| !row.placement.contains(node)) {
+                    accounting.expect_part(&mut changes, *node, at, part_id, &part_row)?;
+                }
+            }
+            accounting.write(&mut changes);
+        }
+        put(&mut changes, rows::upload_key(id), &UploadRow { placement, ..row });
+        Ok(Effects::changed(0, changes))
+    }
+}
+
+/// Updates the parts that nodes should hold, and each store's totals, while one command is decided.
+pub(super) struct StoreAccounting<'a> {
+    view: &'a dyn View,
+    stores: BTreeMap<NodeId, StoreRow>,
+}
+
+impl<'a> StoreAccounting<'a> {
+    pub(super) fn new(view: &'a dyn View) -> Self {
+        Self { view, stores: BTreeMap::new() }
+    }
+
+    fn store(&mut self, node: NodeId) -> Result<Option<&mut StoreRow>, ViewFault> {
+        if !self.stores.contains_key(&node)
+            && let Some(row) = members::rows::store(self.view, node)?
+        {
+            self.stores.insert(node, row);
+        }
+        Ok(self.stores.get_mut(&node))
+    }
+
+    /// Records that a node should hold a part, which the node may have already.
+    pub(super) fn expect_part(
+        &mut self,
+        changes: &mut Changes,
+        node: NodeId,
+        committed_at: ClusterTime,
+        part_id: PartId,
+        part: &PartRow,
+    ) -> Result<(), ViewFault> {
+        let received = rows::receipt(self.view, part_id, node)?.map(|receipt| receipt.incarnation);
+        // The count fits, because a part has at most 512 chunks.
+        let chunks = u32::try_from(part.chunks.len()).unwrap_or(u32::MAX);
+        let row = ExpectedPartRow { chunks, bytes: part.stored_bytes(), received };
+        put(changes, rows::expected_key(node, committed_at, part_id), &row);
+        self.tally(node, &row, ChunkTotals::plus)
+    }
+
+    /// Adds a row to, or subtracts it from, the store's expected and received totals.
+    fn tally(
+        &mut self,
+        node: NodeId,
+        row: &ExpectedPartRow,
+        change: fn(ChunkTotals, ChunkTotals) -> ChunkTotals,
+    ) -> Result<(), ViewFault> {
+        let Some(store) = self.store(node)? else { return Ok(()) };
+        store.expected = change(store.expected, row.amount());
+        if row.received == Some(store.incarnation) {
+            store.received = change(store.received, row.amount());
+        }
+        Ok(())
+    }
+
+    /// Records that a node no longer needs to hold a part.
+    pub(super) fn forget_part(
+        &mut self,
+        changes: &mut Changes,
+        node: NodeId,
+        committed_at: ClusterTime,
+        part_id: PartId,
+    ) -> Result<(), ViewFault> {
+        let Some(row) = rows::expected_row(self.view, node, committed_at, part_id)? else { return Ok(()) };
+        delete(changes, rows::expected_key(node, committed_at, part_id));
+        self.tally(node, &row, ChunkTotals::minus)
+    }
+
+    /// Records that a node's registered store has a part. Ignored if the part is not placed on that node.
+    pub(super) fn record_receipt(
+        &mut self,
+        changes: &mut Changes,
+        node: NodeId,
+        committed_at: ClusterTime,
+        part_id: PartId,
+    ) -> Result<(), ViewFault> {
+        let Some(mut row) = rows::expected_row(self.view, node, committed_at, part_id)? else { return Ok(()) };
+        let Some(store) = self.store(node)? else { return Ok(()) };
+        if row.received != Some(store.incarnation) {
+            row.received = Some(store.incarnation);
+            store.received = store.received.plus(row.amount());
+            put(changes, rows::expected_key(node, committed_at, part_id), &row);
+        }
+        Ok(())
+    }
+
+    /// Writes the stores' updated totals.
+    pub(super) fn write(self, changes: &mut Changes) {
+        for (node, row) in self.stores {
+            put(changes, members::rows::store_key(node), &row);
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! A receipt attests that a part's chunks are durable in one directory of one node. Receipts come first from the node that
+//! accepts an upload, and later from every node that repairs or fetches a copy.
+
+use super::limits::RECEIPTS_MAX;
+use super::placement::StoreAccounting;
+use super::rights::right_on_upload;
+use super::rows::{self, ImagesHead, PartId, ReceiptRow, UploadState};
+use crate::base::id::{NodeId, PartDigest, StoreIncarnation, UploadId};
+use crate::base::view::{Changes, View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::limits::require;
+use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::row::put;
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::ops::members;
+use minicbor::{Decode, Encode};
+use std::collections::BTreeSet;
+
+/// A node issues a receipt once each chunk of the part is on its disk, verified against its id, and synced with its directory.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Receipt {
+    #[n(0)]
+    pub upload: UploadId,
+    #[n(1)]
+    pub part: u32,
+    /// The node that holds the chunks.
+    #[n(2)]
+    pub node: NodeId,
+    /// The chunk directory that holds the chunks.
+    #[n(3)]
+    pub incarnation: StoreIncarnation,
+    /// Identifies the part's chunks (`images::part_digest`).
+    #[n(4)]
+    pub digest: PartDigest,
+    /// `images::gc_epoch` of the node's own state, read *before* the node verified the first of these chunks. From then on, the
+    /// node unlinks none of them under a tombstone of this epoch or an earlier one.
+    #[n(5)]
+    pub gc_epoch: u64,
+}
+
+/// Records that parts are durable on nodes: before a commit, and later for repaired and additional copies.
+pub(crate) struct PutReceipts<'a> {
+    pub(crate) receipts: &'a [Receipt],
+}
+
+impl Rule for PutReceipts<'_> {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        match self.receipts.first() {
+            Some(first) if self.receipts.iter().all(|receipt| receipt.upload == first.upload) => {
+                right_on_upload(view, first.upload, Action::NoteCopies)
+            }
+            _ => Ok(Right::new(Module::Images, Action::NoteCopies, Object::Many)),
+        }
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        require((1..=RECEIPTS_MAX).contains(&self.receipts.len()), Field::Receipts)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        put_receipts(context, self.receipts)
+    }
+}
+
+/// Stores the valid receipts. Receipts may arrive in any order and repeatedly, and a newer one replaces the stored one.
+pub(super) fn put_receipts(context: &RuleContext<'_>, receipts: &[Receipt]) -> RuleResult {
+    let head = rows::images_head(context.view)?;
+    let mut changes = Changes::new();
+    let mut accounting = StoreAccounting::new(context.view);
+    let mut seen = BTreeSet::new();
+    let (mut first_refusal, mut counted) = (None, false);
+    for receipt in receipts {
+        let part_id = PartId { upload: receipt.upload, part: receipt.part };
+        if !seen.insert((part_id, receipt.node)) {
+            continue;
+        }
+        match check_receipt(context.view, &head, part_id, receipt) {
+            Err(RuleError::Rejected(rejection)) => {
+                first_refusal.get_or_insert(rejection);
+                continue;
+            }
+            Err(fault) => return Err(fault),
+            Ok(UploadState::Committed(at)) => accounting.record_receipt(&mut changes, receipt.node, at, part_id)?,
+            Ok(UploadState::Open | UploadState::Closed) => {}
+        }
+        counted = true;
+        let row = ReceiptRow { incarnation: receipt.incarnation, gc_epoch: receipt.gc_epoch, at: context.at };
+        let before = rows::receipt(context.view, part_id, receipt.node)?;
+        let newer = before.is_none_or(|b| b.incarnation != row.incarnation || b.gc_epoch < row.gc_epoch);
+        if newer {
+            put(&mut changes, rows::receipt_key(part_id, receipt.node), &row);
+        }
+    }
+    match first_refusal {
+        Some(rejection) if !counted => Err(rejection.into()),
+        _ if changes.is_empty() => Ok(Effects::unchanged(0)),
+        _ => {
+            accounting.write(&mut changes);
+            Ok(Effects::changed(0, changes))
+        }
+    }
+}
+
+/// Checks that a receipt is valid, and returns the state of its upload.
+fn check_receipt(
+    view: &dyn View,
+    head: &ImagesHead,
+    part_id: PartId,
+    receipt: &Receipt,
+) -> Result<UploadState, RuleError> {
+    let upload = rows::upload(view, part_id.upload)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
+    if upload.state == UploadState::Closed {
+        return Err(Rejection::UploadClosed.into());
+    }
+    let store = members::rows::live_store(view, receipt.node)?.ok_or(Rejection::StoreRefused)?;
+    if store.incarnation != receipt.incarnation {
+        return Err(Rejection::StoreRefused.into());
+    }
+    let part = rows::part(view, part_id)?.ok_or(Rejection::Unknown { what: ObjectKind::Part })?;
+    // No node can have applied an epoch that this state has not reached yet.
+    if part.digest != receipt.digest || !(part.epoch..=head.epoch).contains(&receipt.gc_epoch) {
+        return Err(Rejection::ReceiptRefused.into());
+    }
+    Ok(upload.state)
+}

@@ -1,0 +1,297 @@
+//! Rows of chunk references, of tombstones, and of the parts that each node should hold.
+//!
+//! ```text
+//! 8d chunk[32] | upload[16] | part u32                           ChunkRow
+//! 8e chunk[32]                                                   TombstoneRow
+//! 8f node u64 | committed[8] | upload[16] | part u32             ExpectedRow
+//! ```
+
+use super::{PartId, UploadState, upload};
+use crate::base::id::{ChunkId, NodeId, PatientId, StoreIncarnation, UploadId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Order, View, ViewFault};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, prefix_of, read, successor};
+use crate::ops::members::rows::ChunkTotals;
+use minicbor::{Decode, Encode};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// A chunk that may be deleted.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct TombstoneRow {
+    /// The deletion epoch in which the tombstone was created.
+    #[n(0)]
+    pub epoch: u64,
+    /// When the tombstone was created. A node unlinks the chunk only days later.
+    #[n(1)]
+    pub at: ClusterTime,
+    /// The patient whose chunk it was, if known.
+    #[n(2)]
+    pub patient: Option<PatientId>,
+    /// The stores that have not yet reported the chunk as deleted.
+    #[n(3)]
+    pub waiting: Vec<StoreRef>,
+}
+
+/// One chunk directory of one node.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
+pub struct StoreRef {
+    #[n(0)]
+    pub node: NodeId,
+    #[n(1)]
+    pub incarnation: StoreIncarnation,
+}
+
+/// The value of a reference from a part to a chunk.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ChunkRow {
+    /// The size of the encrypted chunk file.
+    #[n(0)]
+    pub stored_bytes: u32,
+}
+
+/// A part that a node should hold.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ExpectedPartRow {
+    /// The number of chunks in the part.
+    #[n(0)]
+    pub chunks: u32,
+    /// The total size of the part's encrypted chunks.
+    #[n(1)]
+    pub bytes: u64,
+    /// The directory that issued a receipt for the part. The receipt counts only while that is the node's registered directory.
+    #[n(2)]
+    pub received: Option<StoreIncarnation>,
+}
+
+impl ExpectedPartRow {
+    /// Returns this part's contribution to a store's totals.
+    pub fn amount(&self) -> ChunkTotals {
+        ChunkTotals { parts: 1, chunks: u64::from(self.chunks), bytes: self.bytes }
+    }
+}
+
+/// Key of the index row from a chunk to a part that references it.
+pub fn chunk_key(chunk: ChunkId, part_id: PartId) -> Vec<u8> {
+    key(prefix::CHUNK, &[chunk.as_bytes(), part_id.upload.as_bytes(), &part_id.part.to_be_bytes()])
+}
+
+/// Lists the parts that reference a chunk, whatever their upload's state, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn parts_of_chunk(
+    view: &dyn View,
+    chunk: ChunkId,
+    after: Option<PartId>,
+    limit: usize,
+) -> Result<Vec<(PartId, ChunkRow)>, ViewFault> {
+    let mut range = KeyRange::with_prefix(key(prefix::CHUNK, &[chunk.as_bytes()]));
+    if let Some(after) = after {
+        range = range.after(&chunk_key(chunk, after));
+    }
+    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    found.iter().map(|(key, value)| Ok((PartId::from_key_suffix(key)?, decode(key, value)?))).collect()
+}
+
+pub fn tombstone_key(chunk: ChunkId) -> Vec<u8> {
+    key(prefix::TOMBSTONE, &[chunk.as_bytes()])
+}
+
+/// Returns a chunk's tombstone, which exists only while it waits for nodes.
+pub fn tombstone(view: &dyn View, chunk: ChunkId) -> Result<Option<TombstoneRow>, ViewFault> {
+    read(view, &tombstone_key(chunk))
+}
+
+/// Tombstones in order of their chunks, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn tombstones(
+    view: &dyn View,
+    after: Option<ChunkId>,
+    limit: usize,
+) -> Result<Vec<(ChunkId, TombstoneRow)>, ViewFault> {
+    let mut range = KeyRange::with_prefix(key(prefix::TOMBSTONE, &[]));
+    if let Some(after) = after {
+        range = range.after(&tombstone_key(after));
+    }
+    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    found
+        .iter()
+        .map(|(key, value)| {
+            let chunk = key.last_chunk::<32>().ok_or(ViewFault::Row { prefix: prefix_of(key) })?;
+            Ok((ChunkId::from_bytes(*chunk), decode(key, value)?))
+        })
+        .collect()
+}
+
+/// Key of the row that says that a node should hold a part.
+pub fn expected_key(node: NodeId, committed_at: ClusterTime, part_id: PartId) -> Vec<u8> {
+    let parts: [&[u8]; 4] =
+        [&node.0.to_be_bytes(), &committed_at.to_key(), part_id.upload.as_bytes(), &part_id.part.to_be_bytes()];
+    key(prefix::EXPECTED, &parts)
+}
+
+/// Returns the row of a part that a node should hold, or `None` if the node need not hold the part.
+pub fn expected_row(
+    view: &dyn View,
+    node: NodeId,
+    committed_at: ClusterTime,
+    part_id: PartId,
+) -> Result<Option<ExpectedPartRow>, ViewFault> {
+    read(view, &expected_key(node, committed_at, part_id))
+}
+
+/// A pagination cursor for the parts that a node should hold: the last part of the previous page.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct ExpectedPartCursor {
+    /// When the image was committed.
+    pub committed_at: ClusterTime,
+    pub part_id: PartId,
+}
+
+/// Lists the committed parts placed on a node, by commit time in `order`, beyond `after`, at most `limit` (and
+/// [`PAGE_ROWS_MAX`]). The node lacks a part whose `received` is not the node's registered directory.
+pub fn expected_parts(
+    view: &dyn View,
+    node: NodeId,
+    order: Order,
+    after: Option<ExpectedPartCursor>,
+    limit: usize,
+) -> Result<Vec<(ExpectedPartCursor, ExpectedPartRow)>, ViewFault> {
+    let mut range = KeyRange::with_prefix(key(prefix::EXPECTED, &[&node.0.to_be_bytes()]));
+    if let Some(ExpectedPartCursor { committed_at, part_id }) = after {
+        let place = expected_key(node, committed_at, part_id);
+        range = range.beyond(place, order);
+    }
+    let found = view.range(&range.from, &range.to, order, limit.min(PAGE_ROWS_MAX))?;
+    found
+        .iter()
+        .map(|(key, value)| {
+            let fault = || ViewFault::Row { prefix: prefix_of(key) };
+            let part_id = PartId::from_key_suffix(key)?;
+            let place = key.len().checked_sub(28).ok_or_else(fault)?;
+            let at = key.get(place..).and_then(<[u8]>::first_chunk::<8>).ok_or_else(fault)?;
+            Ok((ExpectedPartCursor { committed_at: ClusterTime::from_key(*at), part_id }, decode(key, value)?))
+        })
+        .collect()
+}
+
+/// The most upload placements that a scan caches, which takes about 4 MiB.
+const PLACEMENTS_MAX: usize = 65_536;
+
+/// A chunk that committed images reference, and the nodes that should hold it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct PlacedChunk {
+    pub id: ChunkId,
+    /// The size of the encrypted chunk file.
+    pub stored_bytes: u32,
+    /// The union of the placements of all images that reference the chunk, in ascending order.
+    pub nodes: Arc<[NodeId]>,
+}
+
+/// A paged scan of the chunks of committed images in id order, each once, with the nodes that should hold it. The list is
+/// computed from the chunk references and is not stored (docs/decisions/storage.md). A change between two pages shows only in
+/// later pages.
+#[derive(Clone, Debug)]
+pub struct PlacedChunks {
+    range: KeyRange,
+    done: bool,
+    /// The previous page's last chunk. It is held back, because the next page may have more references to it.
+    last: Option<PlacedChunk>,
+    placed: BTreeMap<UploadId, Arc<[NodeId]>>,
+}
+
+impl PlacedChunks {
+    /// Scans all chunks.
+    pub fn all() -> Self {
+        Self::within(KeyRange::with_prefix(key(prefix::CHUNK, &[])))
+    }
+
+    /// Scans the chunks whose id begins with this byte.
+    pub fn of_partition(first_byte: u8) -> Self {
+        Self::within(KeyRange::with_prefix(key(prefix::CHUNK, &[&[first_byte]])))
+    }
+
+    fn within(range: KeyRange) -> Self {
+        Self { range, done: false, last: None, placed: BTreeMap::new() }
+    }
+
+    /// Returns the next chunks, read from at most `rows_max` rows (and [`PAGE_ROWS_MAX`]), or `None` at the end. A page may be
+    /// empty before the end.
+    pub fn next_page(&mut self, view: &dyn View, rows_max: usize) -> Result<Option<Vec<PlacedChunk>>, ViewFault> {
+        if self.done {
+            return Ok(self.last.take().map(|last| vec![last]));
+        }
+        let limit = rows_max.clamp(1, PAGE_ROWS_MAX);
+        let found = view.range(&self.range.from, &self.range.to, Order::Ascending, limit)?;
+        self.done = found.len() < limit;
+        let mut page = Vec::new();
+        for (key, value) in &found {
+            let fault = || ViewFault::Row { prefix: prefix_of(key) };
+            let chunk = key.get(1..).and_then(<[u8]>::first_chunk::<32>).ok_or_else(fault)?;
+            let id = ChunkId::from_bytes(*chunk);
+            let nodes = self.placement(view, PartId::from_key_suffix(key)?.upload)?;
+            if nodes.is_empty() {
+                continue;
+            }
+            match &mut self.last {
+                Some(last) if last.id == id => {
+                    if last.nodes != nodes {
+                        let both: BTreeSet<NodeId> = last.nodes.iter().chain(nodes.iter()).copied().collect();
+                        last.nodes = both.into_iter().collect();
+                    }
+                }
+                last => {
+                    let row: ChunkRow = decode(key, value)?;
+                    page.extend(last.replace(PlacedChunk { id, stored_bytes: row.stored_bytes, nodes }));
+                }
+            }
+        }
+        if let Some((key, _)) = found.last() {
+            self.range.from = successor(key);
+        }
+        Ok(Some(page))
+    }
+
+    /// Returns an upload's placement, or no nodes if the upload is not committed.
+    fn placement(&mut self, view: &dyn View, id: UploadId) -> Result<Arc<[NodeId]>, ViewFault> {
+        if let Some(known) = self.placed.get(&id) {
+            return Ok(Arc::clone(known));
+        }
+        let row = upload(view, id)?.ok_or(ViewFault::Row { prefix: prefix::CHUNK.byte() })?;
+        let nodes = if matches!(row.state, UploadState::Committed(_)) { row.placement } else { Vec::new() };
+        let nodes: Arc<[NodeId]> = nodes.into();
+        if self.placed.len() >= PLACEMENTS_MAX {
+            self.placed.clear();
+        }
+        self.placed.insert(id, Arc::clone(&nodes));
+        Ok(nodes)
+    }
+}
+
+/// A paged scan of the chunks that one node should hold, to compare with the chunks that the node has.
+#[derive(Clone, Debug)]
+pub struct ExpectedChunks {
+    node: NodeId,
+    placed: PlacedChunks,
+}
+
+impl ExpectedChunks {
+    /// Scans all of the node's chunks.
+    pub fn of_node(node: NodeId) -> Self {
+        Self { node, placed: PlacedChunks::all() }
+    }
+
+    /// Scans the node's chunks whose id begins with this byte.
+    pub fn of_partition(node: NodeId, first_byte: u8) -> Self {
+        Self { node, placed: PlacedChunks::of_partition(first_byte) }
+    }
+
+    /// Returns the next chunks with their stored sizes. See [`PlacedChunks::next_page`].
+    pub fn next_page(&mut self, view: &dyn View, rows_max: usize) -> Result<Option<Vec<(ChunkId, u32)>>, ViewFault> {
+        let page = self.placed.next_page(view, rows_max)?;
+        let mine = |chunk: &PlacedChunk| chunk.nodes.contains(&self.node);
+        Ok(page.map(|page| page.iter().filter(|chunk| mine(chunk)).map(|c| (c.id, c.stored_bytes)).collect()))
+    }
+}
+
+/// Whether any part references the chunk.
+pub fn is_referenced(view: &dyn View, chunk: ChunkId) -> Result<bool, ViewFault> {
+    Ok(!parts_of_chunk(view, chunk, None, 1)?.is_empty())
+}

@@ -1,0 +1,528 @@
+//! Rows of images: uploads and their manifests, receipts, images, what each node should hold.
+//!
+//! A manifest stays under its upload's id permanently, and the image's row points to it. The indexes by lease and by patient have
+//! a row only while the upload is open.
+//!
+//! ```text
+//! 80                                  ImagesHead           88 upload[16] | part u32 | node u64   ReceiptRow
+//! 83 upload[16]                       UploadRow            89 image[16]                          ImageRow
+//! 84 lease until[8] | upload[16]      mark                 8a image[16]                          UploadId
+//! 85 patient[16] | upload[16]         mark                 8b patient[16] | taken[8] | image[16] mark
+//! 86 upload[16]                       mark                 8c unit[16] | committed[8] | image[16]    mark
+//! 87 upload[16] | part u32            PartRow              8d to 8f                              see `chunks`
+//! b0 patient[16] | taken[8] | document[16]    mark         b1 unit[16] | taken[8] | document[16] mark
+//! ```
+
+mod chunks;
+
+use super::manifest::{ChunkEntry, MediaType};
+use crate::base::id::*;
+use crate::base::time::{ClusterTime, Interval};
+use crate::base::view::{Order, View, ViewFault};
+use crate::model::row::{
+    KeyRange, PAGE_ROWS_MAX, decode, key, last_id, last_node, page_by_id, prefix, prefix_of, read, successor,
+};
+use crate::model::values::Sealed;
+use minicbor::{Decode, Encode};
+
+pub use chunks::*;
+
+/// Cluster-wide counters for images. All are zero before the first command.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ImagesHead {
+    /// The latest deletion epoch. Each command that creates tombstones increments it.
+    #[n(0)]
+    pub epoch: u64,
+    /// The highest epoch of any tombstone that has been removed. A part that is added now needs receipts of at least this epoch.
+    #[n(1)]
+    pub epoch_floor: u64,
+    #[n(2)]
+    pub open_uploads: u32,
+    /// The number of committed images and documents.
+    #[n(3)]
+    pub images: u64,
+    /// The total size of the committed files, without encryption overhead and extra copies.
+    #[n(4)]
+    pub image_bytes: u64,
+    /// The number of tombstones that still wait for nodes.
+    #[n(5)]
+    pub tombstones: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum UploadState {
+    /// The upload accepts parts and receipts.
+    #[n(0)]
+    Open,
+    /// The image has been visible since this time. Receipts for additional copies are still accepted.
+    #[n(1)]
+    Committed(#[n(0)] ClusterTime),
+    /// The upload was abandoned, expired or discarded, and its parts wait to be dropped.
+    #[n(2)]
+    Closed,
+}
+
+/// An upload. Its row stays after the commit, because the manifest, the placement and the receipts belong to it.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct UploadRow {
+    /// The image that the upload creates.
+    #[n(0)]
+    pub image: ImageId,
+    /// `None` for a unit's document.
+    #[n(1)]
+    pub patient: Option<PatientId>,
+    /// The unit that owns the file.
+    #[n(2)]
+    pub unit: UnitId,
+    /// The booking at which the image was taken.
+    #[n(3)]
+    pub visit: Option<AppointmentId>,
+    /// The consent that covers an image, or that a consent form was signed for.
+    #[n(4)]
+    pub consent: Option<ConsentId>,
+    #[n(5)]
+    pub kind: String,
+    #[n(6)]
+    pub media_type: MediaType,
+    /// The file's exact size.
+    #[n(7)]
+    pub bytes: u64,
+    #[n(8)]
+    pub taken_at: ClusterTime,
+    /// Metadata, encrypted under the owner's key. It is emptied when the upload is committed or closed.
+    #[n(9)]
+    pub content: Sealed,
+    /// The nodes that should hold the chunks, in ascending order.
+    #[n(10)]
+    pub placement: Vec<NodeId>,
+    #[n(11)]
+    pub opened_at: ClusterTime,
+    #[n(12)]
+    pub opened_by: ActorId,
+    /// From this instant on, the upload cannot be committed unless its lease is renewed.
+    #[n(13)]
+    pub lease_until: ClusterTime,
+    #[n(14)]
+    pub state: UploadState,
+}
+
+impl UploadRow {
+    /// Whether the upload holds a file of a restic repository.
+    pub fn is_backup(&self) -> bool {
+        self.media_type == MediaType::Backup
+    }
+
+    /// Whether the upload is committed, so that nodes must hold its chunks.
+    pub const fn is_committed(&self) -> bool {
+        matches!(self.state, UploadState::Committed(_))
+    }
+}
+
+/// A committed image or document. Only its withdrawal ever changes.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ImageRow {
+    /// The upload under whose id the image's manifest is stored.
+    #[n(0)]
+    pub upload: UploadId,
+    /// `None` for a unit's document.
+    #[n(1)]
+    pub patient: Option<PatientId>,
+    /// The unit that owns the file.
+    #[n(2)]
+    pub unit: UnitId,
+    /// The booking at which the image was taken.
+    #[n(3)]
+    pub visit: Option<AppointmentId>,
+    /// The consent that covers an image, or that a consent form was signed for.
+    #[n(4)]
+    pub consent: Option<ConsentId>,
+    #[n(5)]
+    pub kind: String,
+    #[n(6)]
+    pub media_type: MediaType,
+    /// The file's exact size.
+    #[n(7)]
+    pub bytes: u64,
+    #[n(8)]
+    pub taken_at: ClusterTime,
+    #[n(9)]
+    pub committed_at: ClusterTime,
+    #[n(10)]
+    pub sent_by: ActorId,
+    /// Whether the manifest has a thumbnail part.
+    #[n(11)]
+    pub thumbnail: bool,
+    /// The file's SHA-256, name and remarks, encrypted under the owner's key.
+    #[n(12)]
+    pub content: Sealed,
+    /// Metadata that the node extracted from the bytes, encrypted under the owner's key.
+    #[n(13)]
+    pub extracted: Option<Sealed>,
+    /// Set while the file is withdrawn.
+    #[n(14)]
+    pub withdrawal: Option<Withdrawal>,
+}
+
+/// Who took a file out of use, when and why.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Withdrawal {
+    #[n(0)]
+    pub at: ClusterTime,
+    #[n(1)]
+    pub by: ActorId,
+    /// Encrypted under the key of the file's owner. Removing a unit's document needs no reason.
+    #[n(2)]
+    pub reason: Option<Sealed>,
+}
+
+impl ImageRow {
+    /// Builds the image row for an upload, without a thumbnail or extracted metadata.
+    pub fn of(upload: UploadId, row: &UploadRow, committed_at: ClusterTime) -> Self {
+        Self {
+            upload,
+            patient: row.patient,
+            unit: row.unit,
+            visit: row.visit,
+            consent: row.consent,
+            kind: row.kind.clone(),
+            media_type: row.media_type,
+            bytes: row.bytes,
+            taken_at: row.taken_at,
+            committed_at,
+            sent_by: row.opened_by,
+            thumbnail: false,
+            content: row.content.clone(),
+            extracted: None,
+            withdrawal: None,
+        }
+    }
+}
+
+/// A part of a manifest. The row is immutable.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PartRow {
+    /// The part's chunks in order.
+    #[n(0)]
+    pub chunks: Vec<ChunkEntry>,
+    /// The digest by which receipts identify the part (`images::part_digest`).
+    #[n(1)]
+    pub digest: PartDigest,
+    /// Receipts of an earlier epoch do not count, because one of the part's chunks may have been deleted since.
+    #[n(2)]
+    pub epoch: u64,
+}
+
+impl PartRow {
+    /// Returns the total size of the part's encrypted chunks.
+    pub fn stored_bytes(&self) -> u64 {
+        self.chunks.iter().map(|entry| u64::from(entry.stored_bytes)).sum()
+    }
+}
+
+/// Records that a part was durable on a node.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ReceiptRow {
+    /// The chunk directory that held the part. The receipt counts only while this is the node's registered directory.
+    #[n(0)]
+    pub incarnation: StoreIncarnation,
+    /// The deletion epoch that the node had applied before it verified the bytes.
+    #[n(1)]
+    pub gc_epoch: u64,
+    /// When the receipt was recorded.
+    #[n(2)]
+    pub at: ClusterTime,
+}
+
+/// One part of one upload.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct PartId {
+    pub upload: UploadId,
+    pub part: u32,
+}
+
+impl PartId {
+    /// Parses the upload id and part number from the last 20 bytes of a key.
+    fn from_key_suffix(key: &[u8]) -> Result<Self, ViewFault> {
+        let fault = || ViewFault::Row { prefix: prefix_of(key) };
+        let (rest, part) = key.split_last_chunk::<4>().ok_or_else(fault)?;
+        Ok(Self { upload: UploadId::from_bytes(last_id(rest)?), part: u32::from_be_bytes(*part) })
+    }
+}
+
+pub fn images_head_key() -> Vec<u8> {
+    key(prefix::IMAGES_HEAD, &[])
+}
+
+pub fn images_head(view: &dyn View) -> Result<ImagesHead, ViewFault> {
+    Ok(read(view, &images_head_key())?.unwrap_or_default())
+}
+
+pub fn upload_key(id: UploadId) -> Vec<u8> {
+    key(prefix::UPLOAD, &[id.as_bytes()])
+}
+
+/// An upload that is open, committed, or closed and not yet dropped.
+pub fn upload(view: &dyn View, id: UploadId) -> Result<Option<UploadRow>, ViewFault> {
+    read(view, &upload_key(id))
+}
+
+/// Lists uploads of every state in id order after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]). The committed uploads are
+/// everything that nodes must hold: images, documents and backups.
+pub fn uploads(
+    view: &dyn View,
+    after: Option<UploadId>,
+    limit: usize,
+) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
+    let extracted = page_by_id(view, prefix::UPLOAD, after.map(|id| *id.as_bytes()), limit)?;
+    extracted.into_iter().map(|(id, key, value)| Ok((UploadId::from_bytes(id), decode(&key, &value)?))).collect()
+}
+
+/// Key of an open upload's row in the index by lease expiry.
+pub fn upload_lease_key(until: ClusterTime, id: UploadId) -> Vec<u8> {
+    key(prefix::UPLOAD_LEASE, &[&until.to_key(), id.as_bytes()])
+}
+
+/// Open uploads by the end of their leases, the earliest first, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn open_uploads(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
+    let range = KeyRange::with_prefix(key(prefix::UPLOAD_LEASE, &[]));
+    rows_by_index(view, &range, Order::Ascending, limit, upload)
+}
+
+/// Lists open uploads whose lease has expired at `at`, earliest expiry first, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn expired_uploads(
+    view: &dyn View,
+    at: ClusterTime,
+    limit: usize,
+) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
+    let next = ClusterTime::saturating_from_millis(at.millis().saturating_add(1));
+    let range =
+        KeyRange::with_prefix(key(prefix::UPLOAD_LEASE, &[])).before(upload_lease_key(next, UploadId::default()));
+    rows_by_index(view, &range, Order::Ascending, limit, upload)
+}
+
+/// Key of an open upload's row in the index by patient.
+pub fn upload_by_patient_key(patient: PatientId, id: UploadId) -> Vec<u8> {
+    key(prefix::UPLOAD_BY_PATIENT, &[patient.as_bytes(), id.as_bytes()])
+}
+
+/// Open uploads of a patient in order of their id, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn open_uploads_of_patient(
+    view: &dyn View,
+    patient: PatientId,
+    limit: usize,
+) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
+    let range = KeyRange::with_prefix(key(prefix::UPLOAD_BY_PATIENT, &[patient.as_bytes()]));
+    rows_by_index(view, &range, Order::Ascending, limit, upload)
+}
+
+/// Whether the patient has an open upload, which may reuse chunks of the patient's other uploads. Deletion of a unit's chunks
+/// does not wait like this: a unit's uploads may never pause, and receipt epochs alone keep a deletion safe.
+pub fn is_uploading(view: &dyn View, patient: Option<PatientId>) -> Result<bool, ViewFault> {
+    patient.map_or(Ok(false), |patient| Ok(!open_uploads_of_patient(view, patient, 1)?.is_empty()))
+}
+
+/// Key of a closed upload's row in the index of uploads whose parts wait to be dropped.
+pub fn upload_closed_key(id: UploadId) -> Vec<u8> {
+    key(prefix::UPLOAD_CLOSED, &[id.as_bytes()])
+}
+
+/// Closed uploads whose parts wait to be dropped, in order of their id, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn closed_uploads(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
+    rows_by_index(view, &KeyRange::with_prefix(key(prefix::UPLOAD_CLOSED, &[])), Order::Ascending, limit, upload)
+}
+
+pub fn part_key(part_id: PartId) -> Vec<u8> {
+    key(prefix::PART, &[part_id.upload.as_bytes(), &part_id.part.to_be_bytes()])
+}
+
+pub fn part(view: &dyn View, part_id: PartId) -> Result<Option<PartRow>, ViewFault> {
+    read(view, &part_key(part_id))
+}
+
+/// Lists an upload's stored parts in order after `after`, with the thumbnail last, at most `limit` (and [`PAGE_ROWS_MAX`]). An
+/// image of an allowed size has at most five parts.
+pub fn parts(
+    view: &dyn View,
+    upload: UploadId,
+    after: Option<u32>,
+    limit: usize,
+) -> Result<Vec<(u32, PartRow)>, ViewFault> {
+    let mut range = KeyRange::with_prefix(key(prefix::PART, &[upload.as_bytes()]));
+    if let Some(part) = after {
+        range = range.after(&part_key(PartId { upload, part }));
+    }
+    let extracted = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    extracted.iter().map(|(key, value)| Ok((PartId::from_key_suffix(key)?.part, decode(key, value)?))).collect()
+}
+
+pub fn receipt_key(part_id: PartId, node: NodeId) -> Vec<u8> {
+    key(prefix::RECEIPT, &[part_id.upload.as_bytes(), &part_id.part.to_be_bytes(), &node.0.to_be_bytes()])
+}
+
+/// Returns a node's latest receipt for a part. The receipt may be from a directory that has since been lost.
+pub fn receipt(view: &dyn View, part_id: PartId, node: NodeId) -> Result<Option<ReceiptRow>, ViewFault> {
+    read(view, &receipt_key(part_id, node))
+}
+
+/// Receipts for a part in order of the nodes' numbers, at most [`PAGE_ROWS_MAX`].
+pub fn receipts(view: &dyn View, part_id: PartId) -> Result<Vec<(NodeId, ReceiptRow)>, ViewFault> {
+    let range = KeyRange::with_prefix(key(prefix::RECEIPT, &[part_id.upload.as_bytes(), &part_id.part.to_be_bytes()]));
+    let extracted = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
+    extracted.iter().map(|(key, value)| Ok((last_node(key)?, decode(key, value)?))).collect()
+}
+
+pub fn image_key(id: ImageId) -> Vec<u8> {
+    key(prefix::IMAGE, &[id.as_bytes()])
+}
+
+/// Returns a committed image. An image has no row while its upload is open.
+pub fn image(view: &dyn View, id: ImageId) -> Result<Option<ImageRow>, ViewFault> {
+    read(view, &image_key(id))
+}
+
+/// Images in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn images(view: &dyn View, after: Option<ImageId>, limit: usize) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+    let extracted = page_by_id(view, prefix::IMAGE, after.map(|id| *id.as_bytes()), limit)?;
+    extracted.into_iter().map(|(id, key, value)| Ok((ImageId::from_bytes(id), decode(&key, &value)?))).collect()
+}
+
+/// Key of the row that reserves an image's id from the moment its upload is opened.
+pub fn image_claim_key(id: ImageId) -> Vec<u8> {
+    key(prefix::IMAGE_CLAIM, &[id.as_bytes()])
+}
+
+/// The upload that became this image or may become it.
+pub fn image_claim(view: &dyn View, id: ImageId) -> Result<Option<UploadId>, ViewFault> {
+    read(view, &image_claim_key(id))
+}
+
+/// Key of an image's row in the index by patient.
+pub fn image_by_patient_key(patient: PatientId, taken_at: ClusterTime, id: ImageId) -> Vec<u8> {
+    key(prefix::IMAGE_BY_PATIENT, &[patient.as_bytes(), &taken_at.to_key(), id.as_bytes()])
+}
+
+/// Key of an image's row in the index by unit.
+pub fn image_by_unit_key(unit: UnitId, committed_at: ClusterTime, id: ImageId) -> Vec<u8> {
+    key(prefix::IMAGE_BY_UNIT, &[unit.as_bytes(), &committed_at.to_key(), id.as_bytes()])
+}
+
+/// Key of a document's row in the index by patient.
+pub fn document_by_patient_key(patient: PatientId, taken_at: ClusterTime, id: ImageId) -> Vec<u8> {
+    key(prefix::DOCUMENT_BY_PATIENT, &[patient.as_bytes(), &taken_at.to_key(), id.as_bytes()])
+}
+
+/// Key of a unit document's row in the index by unit.
+pub fn document_by_unit_key(unit: UnitId, taken_at: ClusterTime, id: ImageId) -> Vec<u8> {
+    key(prefix::DOCUMENT_BY_UNIT, &[unit.as_bytes(), &taken_at.to_key(), id.as_bytes()])
+}
+
+/// A pagination cursor for a list of images by time: the last image of the previous page.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct ImageCursor {
+    /// The time that the list is ordered by.
+    pub at: ClusterTime,
+    pub image: ImageId,
+}
+
+/// Images of a patient by the time they were taken, oldest first or newest first, within `taken` if given, beyond
+/// `after` in that order, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn images_of_patient(
+    view: &dyn View,
+    patient: PatientId,
+    taken: Option<Interval>,
+    order: Order,
+    after: Option<ImageCursor>,
+    limit: usize,
+) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+    images_by_time(view, |at, id| image_by_patient_key(patient, at, id), taken, order, after, limit)
+}
+
+/// Like `images_of_patient`, but lists a unit's images by the time they were committed.
+pub fn images_of_unit(
+    view: &dyn View,
+    unit: UnitId,
+    committed: Option<Interval>,
+    order: Order,
+    after: Option<ImageCursor>,
+    limit: usize,
+) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+    images_by_time(view, |at, id| image_by_unit_key(unit, at, id), committed, order, after, limit)
+}
+
+/// Documents of a patient by their date, withdrawn ones too, beyond `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn documents_of_patient(
+    view: &dyn View,
+    patient: PatientId,
+    order: Order,
+    after: Option<ImageCursor>,
+    limit: usize,
+) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+    images_by_time(view, |at, id| document_by_patient_key(patient, at, id), None, order, after, limit)
+}
+
+/// Like `documents_of_patient`, but lists a unit's own documents.
+pub fn documents_of_unit(
+    view: &dyn View,
+    unit: UnitId,
+    order: Order,
+    after: Option<ImageCursor>,
+    limit: usize,
+) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+    images_by_time(view, |at, id| document_by_unit_key(unit, at, id), None, order, after, limit)
+}
+
+fn images_by_time(
+    view: &dyn View,
+    mark_of: impl Fn(ClusterTime, ImageId) -> Vec<u8>,
+    within: Option<Interval>,
+    order: Order,
+    after: Option<ImageCursor>,
+    limit: usize,
+) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+    let nil = ImageId::default();
+    let last = mark_of(ClusterTime::MAX, ImageId::from_bytes([0xff; 16]));
+    let mut range = KeyRange { from: mark_of(ClusterTime::MIN, nil), to: successor(&last) };
+    if let Some(Interval { start, end }) = within {
+        range = KeyRange { from: mark_of(start, nil), to: mark_of(end, nil) };
+    }
+    if let Some(ImageCursor { at, image }) = after {
+        let place = mark_of(at, image);
+        range = range.beyond(place, order);
+    }
+    rows_by_index(view, &range, order, limit, image)
+}
+
+/// Scans an index whose keys end with a 16-byte id, and loads the row of each id.
+fn rows_by_index<I: IdFromBytes, T>(
+    view: &dyn View,
+    range: &KeyRange,
+    order: Order,
+    limit: usize,
+    read: impl Fn(&dyn View, I) -> Result<Option<T>, ViewFault>,
+) -> Result<Vec<(I, T)>, ViewFault> {
+    let extracted = view.range(&range.from, &range.to, order, limit.min(PAGE_ROWS_MAX))?;
+    extracted
+        .iter()
+        .map(|(mark, _)| {
+            let id = I::from_16(last_id(mark)?);
+            Ok((id, read(view, id)?.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?))
+        })
+        .collect()
+}
+
+/// An id type that can be read from the last 16 bytes of an index key.
+trait IdFromBytes: Copy {
+    fn from_16(bytes: [u8; 16]) -> Self;
+}
+
+impl IdFromBytes for UploadId {
+    fn from_16(bytes: [u8; 16]) -> Self {
+        Self::from_bytes(bytes)
+    }
+}
+
+impl IdFromBytes for ImageId {
+    fn from_16(bytes: [u8; 16]) -> Self {
+        Self::from_bytes(bytes)
+    }
+}

@@ -1,0 +1,158 @@
+//! Computes an image's replication status from the receipts of current stores. A receipt says only that the bytes were durable
+//! when it was issued. Each node's scrub checks whether they still are.
+
+use super::limits::{COPIES_WANTED, SITES_MIN};
+use super::rows::{self, PartId, PartRow, ReceiptRow};
+use crate::base::id::{DiskId, NodeId, StoreIncarnation, UploadId};
+use crate::base::view::{View, ViewFault};
+use crate::model::row::PAGE_ROWS_MAX;
+use crate::ops::members;
+use crate::ops::members::rows::StoreRow;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A node with a live chunk store.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ChunkHolder {
+    /// The node's chunk directory.
+    pub incarnation: StoreIncarnation,
+    /// The disk that holds the directory.
+    pub disk: DiskId,
+    /// The kind of disk, such as `ssd`.
+    pub medium: String,
+    pub site: String,
+    pub country: String,
+    /// Whether the node is off-site. An off-site node never holds the root key.
+    pub off_site: bool,
+}
+
+impl ChunkHolder {
+    fn read_for(view: &dyn View, node: NodeId) -> Result<Option<Self>, ViewFault> {
+        let Some((store, row)) = members::rows::live_store(view, node)?.zip(members::rows::node(view, node)?) else {
+            return Ok(None);
+        };
+        let StoreRow { incarnation, disk, medium, .. } = store;
+        let description = row.description;
+        let site = description.site;
+        let country = description.country;
+        let off_site = !description.keyed;
+        Ok(Some(Self { incarnation, disk, medium, site, country, off_site }))
+    }
+}
+
+/// All nodes with a live chunk store, read once to evaluate many images.
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+pub struct ChunkHolders(pub BTreeMap<NodeId, ChunkHolder>);
+
+impl ChunkHolders {
+    /// Reads the current holders, at most [`PAGE_ROWS_MAX`].
+    pub fn read(view: &dyn View) -> Result<Self, ViewFault> {
+        let mut holders = BTreeMap::new();
+        for (node, _) in members::rows::stores(view, None, PAGE_ROWS_MAX)? {
+            if let Some(holder) = ChunkHolder::read_for(view, node)? {
+                holders.insert(node, holder);
+            }
+        }
+        Ok(Self(holders))
+    }
+
+    /// The holders that may take further files, because they are not leaving the cluster.
+    pub fn read_staying(view: &dyn View) -> Result<Self, ViewFault> {
+        let leaving = members::layout::leaving_members(view)?;
+        Ok(Self::read(view)?.filtered(|node| !leaving.contains_key(node)))
+    }
+
+    /// The holders that `is_wanted` selects.
+    #[must_use]
+    pub fn filtered(&self, is_wanted: impl Fn(&NodeId) -> bool) -> Self {
+        Self(self.0.iter().filter(|(node, _)| is_wanted(node)).map(|(node, holder)| (*node, holder.clone())).collect())
+    }
+}
+
+/// Counts copies by their receipts. For an image, each field describes the part that is weakest in that respect.
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+pub struct CopyCounts {
+    /// The nodes that have every part.
+    pub nodes: BTreeSet<NodeId>,
+    /// The lowest number of nodes that hold any one part.
+    pub copies: u32,
+    /// The lowest number of sites that hold any one part.
+    pub sites: u32,
+    /// Whether each part is on an off-site node.
+    pub off_site: bool,
+}
+
+/// Counts the copies of one part. Receipts of lost stores, and receipts older than the part's deletion epoch, are ignored.
+pub(super) fn copies_of_part(view: &dyn View, part_id: PartId, part: &PartRow) -> Result<CopyCounts, ViewFault> {
+    let receipts = rows::receipts(view, part_id)?;
+    let mut holders = BTreeMap::new();
+    for (node, _) in &receipts {
+        if let Some(holder) = ChunkHolder::read_for(view, *node)? {
+            holders.insert(*node, holder);
+        }
+    }
+    Ok(count_copies(&ChunkHolders(holders), part, &receipts))
+}
+
+fn count_copies(holders: &ChunkHolders, part: &PartRow, receipts: &[(NodeId, ReceiptRow)]) -> CopyCounts {
+    let counting = receipts.iter().filter_map(|(node, receipt)| {
+        let holder = holders.0.get(node)?;
+        let counts = holder.incarnation == receipt.incarnation && receipt.gc_epoch >= part.epoch;
+        counts.then_some((*node, holder))
+    });
+    let found: BTreeMap<NodeId, &ChunkHolder> = counting.collect();
+    // The count fits, because at most one page of receipts is read.
+    let number = |count_copies: usize| u32::try_from(count_copies).unwrap_or(u32::MAX);
+    CopyCounts {
+        copies: number(found.len()),
+        sites: number(found.values().map(|holder| &holder.site).collect::<BTreeSet<_>>().len()),
+        off_site: found.values().any(|holder| holder.off_site),
+        nodes: found.into_keys().collect(),
+    }
+}
+
+impl CopyCounts {
+    /// Counts the copies of an upload's stored parts. An upload without parts has no copies.
+    pub fn read_for(view: &dyn View, holders: &ChunkHolders, upload: UploadId) -> Result<Self, ViewFault> {
+        let mut weakest: Option<Self> = None;
+        for (part, part_row) in rows::parts(view, upload, None, PAGE_ROWS_MAX)? {
+            let found = count_copies(holders, &part_row, &rows::receipts(view, PartId { upload, part })?);
+            weakest = Some(match weakest {
+                None => found,
+                Some(before) => Self {
+                    nodes: before.nodes.intersection(&found.nodes).copied().collect(),
+                    copies: before.copies.min(found.copies),
+                    sites: before.sites.min(found.sites),
+                    off_site: before.off_site && found.off_site,
+                },
+            });
+        }
+        Ok(weakest.unwrap_or_default())
+    }
+
+    /// Derives a committed image's status from these counts.
+    pub fn status(&self, holders: &ChunkHolders) -> ImageStatus {
+        let all = u32::try_from(holders.0.len()).unwrap_or(u32::MAX);
+        if self.sites < SITES_MIN {
+            ImageStatus::AtRisk
+        } else if self.copies < COPIES_WANTED.min(all) {
+            ImageStatus::Committed
+        } else if !self.off_site {
+            ImageStatus::Replicated
+        } else {
+            ImageStatus::Protected
+        }
+    }
+}
+
+/// How safe a committed image is.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum ImageStatus {
+    /// A store was lost after the commit, so fewer than two sites have the image until it is repaired.
+    AtRisk,
+    /// The image is on two sites.
+    Committed,
+    /// The image has three copies, or as many as there are nodes.
+    Replicated,
+    /// The image is replicated, and one copy is off-site.
+    Protected,
+}

@@ -1,0 +1,407 @@
+//! The life cycle of an upload before its commit: intent, lease, manifest parts, abandonment and expiry.
+//!
+//! A lease is given as a duration, so the sender's clock does not matter. Progress renews it, for seven days at most.
+
+use super::category::FileCategory;
+use super::consent::check_consent;
+use super::limits::{
+    EXPIRED_MAX, IMAGE_CONTENT_BYTES_MAX, OPEN_UPLOADS_MAX, UPLOAD_MS_MAX, check_lease, check_placement,
+};
+use super::manifest::{ChunkEntry, IMAGE_BYTES_MAX, MediaType, PART_CHUNKS_MAX, is_valid_part, part_digest};
+use super::placement;
+use super::rights::{right_on_file, right_on_upload};
+use super::rows::{self, ChunkRow, ImagesHead, PartId, PartRow, UploadRow, UploadState};
+use crate::base::id::*;
+use crate::base::planted::{Bug, planted};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::clinic::identifiers::IdentifierTokens;
+use crate::clinic::{agenda, directory, identifiers, patients};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::{LEVEL_5, LEVEL_7, LEVEL_FIRST};
+use crate::model::limits::{check_contents, check_ids, check_times, is_kind, require};
+use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::row::{delete, mark, put};
+use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::values::Sealed;
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+
+/// Describes an image or a document to upload.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NewImage {
+    #[n(0)]
+    pub image: ImageId,
+    /// `None` for a unit's document.
+    #[n(1)]
+    pub patient: Option<PatientId>,
+    /// The unit that owns the file.
+    #[n(2)]
+    pub unit: UnitId,
+    /// The booking at which the image was taken. It must belong to the same patient.
+    #[n(3)]
+    pub visit: Option<AppointmentId>,
+    /// The consent that covers this patient's clinical images. Only an import may omit it. Among documents, only a signed consent
+    /// form may name a consent.
+    #[n(4)]
+    pub consent: Option<ConsentId>,
+    /// The kind of image, such as `before`: 1 to 64 letters and digits.
+    #[n(5)]
+    pub kind: String,
+    /// The format that the sender declared.
+    #[n(6)]
+    pub media_type: MediaType,
+    /// The file's exact size: 1 byte to 2 GiB.
+    #[n(7)]
+    pub bytes: u64,
+    /// When the image was taken, according to its author.
+    #[n(8)]
+    pub taken_at: ClusterTime,
+    /// The file's SHA-256, name and remarks, encrypted under the owner's key; at most 4 KiB below format level 7. The digest is
+    /// not in plaintext, because anybody who has the photograph could use it to find the patient.
+    #[n(9)]
+    pub content: Sealed,
+    /// Search tokens of the file's identifiers, and of the files that it replaces.
+    #[n(10)]
+    pub tokens: IdentifierTokens,
+}
+
+impl NewImage {
+    /// Whether this is an image that names no consent.
+    pub const fn lacks_consent(&self) -> bool {
+        matches!(self.category(), FileCategory::Images) && self.consent.is_none()
+    }
+
+    pub(super) fn check_limits(&self) -> Result<(), Rejection> {
+        check_ids(&[self.image.is_nil()])?;
+        require(is_kind(&self.kind), Field::Kind)?;
+        require(self.media_type != MediaType::Backup, Field::Kind)?;
+        match self.category() {
+            FileCategory::Images => require(self.patient.is_some(), Field::Id)?,
+            FileCategory::Documents | FileCategory::UnitDocuments => {
+                require(self.consent.is_none() || self.is_consent_form(), Field::Kind)?
+            }
+        }
+        require(self.visit.is_none() || self.patient.is_some(), Field::Visit)?;
+        require((1..=IMAGE_BYTES_MAX).contains(&self.bytes), Field::Size)?;
+        check_times(&[self.taken_at])?;
+        check_contents(&[&self.content])
+    }
+}
+
+/// Whether a stored upload matches `new`, ignoring the encrypted content, the placement and the lease.
+fn is_same_upload(row: &UploadRow, new: &NewImage) -> bool {
+    row.image == new.image
+        && row.patient == new.patient
+        && row.unit == new.unit
+        && row.visit == new.visit
+        && row.consent == new.consent
+        && row.kind == new.kind
+        && row.media_type == new.media_type
+        && row.bytes == new.bytes
+        && row.taken_at == new.taken_at
+}
+
+fn lease_end(at: ClusterTime, lease_ms: u32, opened_at: ClusterTime) -> ClusterTime {
+    let end = at.millis().saturating_add(i64::from(lease_ms));
+    ClusterTime::saturating_from_millis(end.min(opened_at.millis().saturating_add(UPLOAD_MS_MAX)))
+}
+
+/// Opens an upload. A repeat that differs only in content, placement or lease changes nothing while the upload is open or
+/// committed.
+pub(crate) struct OpenUpload<'a> {
+    pub(crate) upload: &'a UploadId,
+    pub(crate) image: &'a NewImage,
+    pub(crate) placement: &'a [NodeId],
+    pub(crate) lease_ms: &'a u32,
+}
+
+impl Rule for OpenUpload<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        let new = self.image;
+        Ok(right_on_file(new.category(), new.image, new.patient, new.unit, Action::Create))
+    }
+
+    fn level(&self) -> u32 {
+        match self.image.media_type {
+            _ if self.image.tokens.is_some() || self.image.content.0.len() > IMAGE_CONTENT_BYTES_MAX => LEVEL_7,
+            _ if self.image.lacks_consent() => LEVEL_5,
+            MediaType::Jpeg | MediaType::Png | MediaType::Dicom | MediaType::Webp | MediaType::Heic => LEVEL_FIRST,
+            MediaType::Document | MediaType::Tiff | MediaType::Bmp | MediaType::Backup => LEVEL_5,
+        }
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_ids(&[self.upload.is_nil()])?;
+        self.image.check_limits()?;
+        check_placement(self.placement)?;
+        check_lease(*self.lease_ms)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let id = *self.upload;
+        let new = self.image;
+        let view = context.view;
+        require(!new.lacks_consent() || context.import.is_some(), Field::Id)?;
+        if let Some(row) = rows::upload(view, id)? {
+            return match (is_same_upload(&row, new), row.state) {
+                (false, _) => Err(Rejection::Exists { what: ObjectKind::Upload }.into()),
+                (true, UploadState::Closed) => Err(Rejection::UploadClosed.into()),
+                (true, UploadState::Open) => Ok(Effects::unchanged(0)),
+                // Reporting success would mislead the sender if the file is withdrawn, because no list shows it.
+                (true, UploadState::Committed(_)) => match rows::image(view, row.image)? {
+                    Some(image) if image.withdrawal.is_some() => Err(Rejection::FileWithdrawn.into()),
+                    _ => Ok(Effects::unchanged(0)),
+                },
+            };
+        }
+        if rows::image_claim(view, new.image)?.is_some() {
+            return Err(Rejection::Exists { what: ObjectKind::Image }.into());
+        }
+        check_new_file(view, context.at, new)?;
+        let placement = placement::check_two_sites(view, self.placement)?;
+        let mut head = rows::images_head(view)?;
+        if head.open_uploads >= OPEN_UPLOADS_MAX {
+            return Err(Rejection::TooManyUploads.into());
+        }
+        head.open_uploads = head.open_uploads.saturating_add(1);
+        let row = UploadRow {
+            image: new.image,
+            patient: new.patient,
+            unit: new.unit,
+            visit: new.visit,
+            consent: new.consent,
+            kind: new.kind.clone(),
+            media_type: new.media_type,
+            bytes: new.bytes,
+            taken_at: new.taken_at,
+            content: new.content.clone(),
+            placement,
+            opened_at: context.at,
+            opened_by: context.actor.id,
+            lease_until: lease_end(context.at, *self.lease_ms, context.at),
+            state: UploadState::Open,
+        };
+        let mut changes = Changes::new();
+        put(&mut changes, rows::images_head_key(), &head);
+        put(&mut changes, rows::upload_key(id), &row);
+        put(&mut changes, rows::image_claim_key(new.image), &id);
+        mark(&mut changes, rows::upload_lease_key(row.lease_until, id));
+        if let Some(patient) = new.patient {
+            mark(&mut changes, rows::upload_by_patient_key(patient, id));
+            identifiers::add(&mut changes, patient, new.image.as_bytes(), &new.tokens)?;
+        }
+        Ok(Effects::changed(0, changes))
+    }
+}
+
+/// Extends an upload's lease, and never shortens it. An expired lease can be renewed until the upload is closed.
+pub(crate) struct RenewIntent<'a> {
+    pub(crate) upload: &'a UploadId,
+    pub(crate) lease_ms: &'a u32,
+}
+
+impl Rule for RenewIntent<'_> {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        right_on_upload(view, *self.upload, Action::Amend)
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_lease(*self.lease_ms)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let id = *self.upload;
+        let row = load_open_upload(context.view, id)?;
+        let lease_until = lease_end(context.at, *self.lease_ms, row.opened_at).max(row.lease_until);
+        if lease_until == row.lease_until {
+            return Ok(Effects::unchanged(0));
+        }
+        let mut changes = Changes::new();
+        delete(&mut changes, rows::upload_lease_key(row.lease_until, id));
+        mark(&mut changes, rows::upload_lease_key(lease_until, id));
+        put(&mut changes, rows::upload_key(id), &UploadRow { lease_until, ..row });
+        Ok(Effects::changed(0, changes))
+    }
+}
+
+/// Adds a part to an open upload's manifest. Repeating the command changes nothing.
+pub(crate) struct PutManifestPart<'a> {
+    pub(crate) upload: &'a UploadId,
+    pub(crate) part: &'a u32,
+    pub(crate) chunks: &'a [ChunkEntry],
+}
+
+impl Rule for PutManifestPart<'_> {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        right_on_upload(view, *self.upload, Action::Amend)
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        require((1..=PART_CHUNKS_MAX).contains(&self.chunks.len()), Field::Chunks)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        put_part(context, *self.upload, *self.part, self.chunks)
+    }
+}
+
+/// Closes an upload that its sender gave up.
+pub(crate) struct AbandonUpload<'a> {
+    pub(crate) upload: &'a UploadId,
+}
+
+impl Rule for AbandonUpload<'_> {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        right_on_upload(view, *self.upload, Action::Discard)
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let id = *self.upload;
+        let row = rows::upload(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
+        match row.state {
+            UploadState::Closed => Ok(Effects::unchanged(0)),
+            UploadState::Committed(_) => Err(Rejection::UploadClosed.into()),
+            UploadState::Open => {
+                let mut changes = Changes::new();
+                let mut head = rows::images_head(context.view)?;
+                close_upload(context.view, id, row, &mut head, &mut changes)?;
+                put(&mut changes, rows::images_head_key(), &head);
+                Ok(Effects::changed(0, changes))
+            }
+        }
+    }
+}
+
+/// Closes uploads whose lease has expired, earliest expiry first. Each gets an audit entry.
+pub(crate) struct ExpireIntents;
+
+impl Rule for ExpireIntents {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Images, Action::Expire, Object::Many))
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let expired = rows::expired_uploads(context.view, context.at, EXPIRED_MAX)?;
+        if expired.is_empty() {
+            return Ok(Effects::unchanged(0));
+        }
+        let mut changes = Changes::new();
+        let mut head = rows::images_head(context.view)?;
+        let mut about = Vec::new();
+        for (id, row) in expired {
+            about.push(AffectedObject {
+                object: row.category().object(row.image),
+                patient: row.patient,
+                unit: Some(row.unit),
+                version: None,
+            });
+            close_upload(context.view, id, row, &mut head, &mut changes)?;
+        }
+        put(&mut changes, rows::images_head_key(), &head);
+        Ok(Effects { affected: about, ..Effects::changed(0, changes) })
+    }
+}
+
+/// Rejects a file whose unit, patient, booking or consent is not valid for it.
+pub(super) fn check_new_file(view: &dyn View, at: ClusterTime, new: &NewImage) -> Result<(), RuleError> {
+    if directory::rows::unit(view, new.unit)?.is_none() {
+        return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
+    }
+    check_patient(view, new.patient)?;
+    if let Some((visit, patient)) = new.visit.zip(new.patient) {
+        let row =
+            agenda::rows::appointment(view, visit)?.ok_or(Rejection::Unknown { what: ObjectKind::Appointment })?;
+        if !patients::rows::merged_registrations(view, patient)?.contains(&row.patient) {
+            return Err(Rejection::Invalid { field: Field::Visit }.into());
+        }
+    }
+    check_consent(view, at, new.category(), (new.patient, new.consent))
+}
+
+pub(super) fn check_patient(view: &dyn View, patient: Option<PatientId>) -> Result<(), RuleError> {
+    patient.map_or(Ok(()), |id| patients::check_active(view, id).map(drop))
+}
+
+/// Loads an upload, and rejects the command unless the upload is open.
+pub(super) fn load_open_upload(view: &dyn View, id: UploadId) -> Result<UploadRow, RuleError> {
+    let row = rows::upload(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
+    if row.state == UploadState::Open { Ok(row) } else { Err(Rejection::UploadClosed.into()) }
+}
+
+/// Stores a manifest part, and removes the tombstones of its chunks. Receipts older than those tombstones do not count for the
+/// part.
+pub(super) fn put_part(context: &RuleContext<'_>, id: UploadId, part: u32, chunks: &[ChunkEntry]) -> RuleResult {
+    let row = load_open_upload(context.view, id)?;
+    let part_id = PartId { upload: id, part };
+    if let Some(stored_part) = rows::part(context.view, part_id)? {
+        let exists = Rejection::Exists { what: ObjectKind::Part };
+        return if stored_part.chunks == chunks { Ok(Effects::unchanged(0)) } else { Err(exists.into()) };
+    }
+    if !is_valid_part(row.bytes, part, chunks) {
+        return Err(Rejection::Invalid { field: Field::Chunks }.into());
+    }
+    let distinct: BTreeMap<ChunkId, u32> = chunks.iter().map(|entry| (entry.chunk, entry.stored_bytes)).collect();
+    let mut changes = Changes::new();
+    let head = end_tombstones(context.view, distinct.keys(), &mut changes)?;
+    for (chunk, stored_bytes) in distinct {
+        put(&mut changes, rows::chunk_key(chunk, part_id), &ChunkRow { stored_bytes });
+    }
+    let part_row = PartRow { chunks: chunks.to_vec(), digest: part_digest(id, part, chunks), epoch: head.epoch_floor };
+    put(&mut changes, rows::part_key(part_id), &part_row);
+    Ok(Effects::changed(0, changes))
+}
+
+fn end_tombstones<'a>(
+    view: &dyn View,
+    chunks: impl Iterator<Item = &'a ChunkId>,
+    changes: &mut Changes,
+) -> Result<ImagesHead, RuleError> {
+    let before = rows::images_head(view)?;
+    let mut head = before;
+    if head.tombstones > 0 && !planted(Bug::NamedUnlinked) {
+        for chunk in chunks {
+            if let Some(tombstone) = rows::tombstone(view, *chunk)? {
+                delete(changes, rows::tombstone_key(*chunk));
+                head.epoch_floor = head.epoch_floor.max(tombstone.epoch);
+                head.tombstones = head.tombstones.saturating_sub(1);
+            }
+        }
+    }
+    if head != before {
+        put(changes, rows::images_head_key(), &head);
+    }
+    Ok(head)
+}
+
+/// Closes an upload without an image. The image's id becomes free again, and the upload's parts wait to be dropped.
+pub(super) fn close_upload(
+    view: &dyn View,
+    id: UploadId,
+    row: UploadRow,
+    head: &mut ImagesHead,
+    changes: &mut Changes,
+) -> Result<(), ViewFault> {
+    head.open_uploads = head.open_uploads.saturating_sub((row.state == UploadState::Open).into());
+    delete(changes, rows::upload_lease_key(row.lease_until, id));
+    if let Some(patient) = row.patient {
+        delete(changes, rows::upload_by_patient_key(patient, id));
+    }
+    delete(changes, rows::image_claim_key(row.image));
+    if rows::parts(view, id, None, 1)?.is_empty() {
+        delete(changes, rows::upload_key(id));
+    } else {
+        mark(changes, rows::upload_closed_key(id));
+        let closed = UploadRow { state: UploadState::Closed, content: Sealed::default(), ..row };
+        put(changes, rows::upload_key(id), &closed);
+    }
+    Ok(())
+}

@@ -1,0 +1,152 @@
+//! A *label* is a source's identifier for a patient, and determines a patient id. A *note* maps a label to a different
+//! registration.
+//!
+//! An importer finds such a registration from the source's patient row: by CPF, or by a person's decision. An erasure destroys
+//! the data for that search, and an import without the patient table never has it. So the importer stores a note, which holds
+//! only ids.
+
+use super::rows::{self, HeldKey, HeldReason, ImportSubject};
+use crate::base::id::{ImportId, PatientId, RecordId};
+use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::clinic::{erasure_rows, patients};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::LEVEL_5;
+use crate::model::limits::{check_ids, require};
+use crate::model::outcome::{Field, Rejection};
+use crate::model::row::{Edit, KeyRange, decode, for_each_row, key, last_id, prefix, put};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use minicbor::{Decode, Encode};
+
+/// The most notes for one label. Far fewer people ever share a patient number.
+const NOTES_MAX: usize = 64;
+
+/// Records that an import assigns a label's data to a registration other than the label's own. Undoing the import voids the note,
+/// unless that patient is erased by then.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteLabel {
+    #[n(0)]
+    pub import: ImportId,
+    /// The patient id derived from the label, which need not be registered.
+    #[n(1)]
+    pub label: PatientId,
+    /// The registration that gets the data.
+    #[n(2)]
+    pub patient: PatientId,
+}
+
+impl Rule for NoteLabel {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Patients, Action::Create, Object::Many))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_ids(&[self.import.is_nil(), self.label.is_nil(), self.patient.is_nil()])?;
+        require(self.label != self.patient, Field::Patients)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = rows::import(context.view, self.import)?.filter(|row| row.undone_at.is_none());
+        if row.ok_or(Rejection::ImportClosed)?.author.id != context.actor.id {
+            return Err(Rejection::Denied.into());
+        }
+        patients::check_active(context.view, self.patient)?;
+        let mut changes = Changes::new();
+        if !live_label_notes(context.view, self.label)?.contains(&self.patient) {
+            let others = stored_label_notes(context.view, self.label)?
+                .into_iter()
+                .filter(|(patient, _)| *patient != self.patient);
+            require(others.count() < NOTES_MAX, Field::Patients)?;
+            put(&mut changes, label_note_key(self.label, self.patient), &self.import);
+        }
+        Ok(Effects::unaudited(changes))
+    }
+}
+
+/// The registrations that a source's label has referred to.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct LabelTargets {
+    /// The registrations besides the label's own.
+    pub others: Vec<PatientId>,
+    /// The label's own registration is erased or hidden. Without an own registration: one of `others` is, or another cluster has
+    /// erased the label's patient.
+    pub is_erased: bool,
+    /// The registrations belong to several people, and not all of them are erased or hidden.
+    pub is_shared: bool,
+    /// An import has held back another person with this label, and nobody has decided yet.
+    pub is_in_doubt: bool,
+}
+
+/// Looks up the registrations that the label with this id has referred to.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn label_targets(view: &dyn View, label: PatientId) -> Result<LabelTargets, ViewFault> {
+    let others = live_label_notes(view, label)?;
+    let own = patients::rows::patient(view, label)?.map(|_| label);
+    let all: Vec<PatientId> = own.into_iter().chain(others.iter().copied()).collect();
+    let mut visible = Vec::new();
+    for id in &all {
+        visible.extend((!is_erased_or_hidden(view, *id)?).then_some(*id));
+    }
+    let is_shared = match visible.first() {
+        Some(one) if all.len() > 1 => {
+            let person = patients::rows::merged_registrations(view, *one)?;
+            all.iter().any(|id| !person.contains(id))
+        }
+        _ => false,
+    };
+    let is_erased_elsewhere = own.is_none() && view.get(&label_note_key(label, label))?.is_some();
+    let is_erased = own.map_or(visible.len() < all.len() || is_erased_elsewhere, |own| !visible.contains(&own));
+    let is_in_doubt = rows::held(view, HeldKey { patient: label, item: RecordId::from_bytes(*label.as_bytes()) })?
+        .is_some_and(|row| row.reason == HeldReason::Number);
+    Ok(LabelTargets { others, is_erased, is_shared, is_in_doubt })
+}
+
+/// Whether an erasure has destroyed the patient's key, or a doubted erasure forbids its use.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn is_erased_or_hidden(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
+    Ok(patients::rows::is_erased(view, patient)? || erasure_rows::is_hidden(view, patient)?)
+}
+
+/// Lists the registrations that a label's notes lead to. Skips notes of undone imports, and undone or released registrations.
+pub(super) fn live_label_notes(view: &dyn View, label: PatientId) -> Result<Vec<PatientId>, ViewFault> {
+    let mut live_label_notes = Vec::new();
+    for (patient, import) in stored_label_notes(view, label)?.into_iter().filter(|(patient, _)| *patient != label) {
+        let erased_at = patients::rows::patient(view, patient)?.and_then(|row| row.erased_at);
+        // An undo after the erasure must not void the note, or a later import could bring the patient back.
+        let is_undone = rows::import(view, import)?
+            .and_then(|row| row.undone_at)
+            .is_some_and(|undone_at| erased_at.is_none_or(|erased_at| undone_at < erased_at));
+        let is_void = (is_undone && !erasure_rows::is_hidden(view, patient)?)
+            || rows::import_mark(view, ImportSubject::Patient(patient))?.is_some_and(|mark| mark.is_superseded);
+        live_label_notes.extend((!is_void).then_some(patient));
+    }
+    Ok(live_label_notes)
+}
+
+/// Lists all of a label's notes, each with the import that stored it.
+pub(super) fn stored_label_notes(view: &dyn View, label: PatientId) -> Result<Vec<(PatientId, ImportId)>, ViewFault> {
+    let range = KeyRange::with_prefix(key(prefix::IMPORT_LABEL, &[label.as_bytes()]));
+    let found = view.range(&range.from, &range.to, Order::Ascending, NOTES_MAX)?;
+    found.iter().map(|(key, value)| Ok((PatientId::from_bytes(last_id(key)?), decode(key, value)?))).collect()
+}
+
+pub(super) fn label_note_key(label: PatientId, patient: PatientId) -> Vec<u8> {
+    key(prefix::IMPORT_LABEL, &[label.as_bytes(), patient.as_bytes()])
+}
+
+/// Copies the notes that lead to erased patients from `newest` into rows that were restored to an earlier time.
+pub(crate) fn carry_label_notes(edit: &mut Edit<'_>, newest: &dyn View) -> Result<(), ViewFault> {
+    for_each_row(newest, KeyRange::with_prefix(vec![prefix::IMPORT_LABEL.byte()]), &mut |key, value| {
+        if patients::rows::is_erased(newest, PatientId::from_bytes(last_id(key)?))? {
+            edit.put(key.to_vec(), &decode::<ImportId>(key, value)?);
+        }
+        Ok(())
+    })
+}

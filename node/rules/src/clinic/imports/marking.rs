@@ -1,0 +1,227 @@
+//! Applies a command inside an import. The command's own rule decides, and the same log entry updates the import's marks and
+//! items.
+
+use super::held::{self, HeldKey};
+use super::rows::{self, ImportItem, ImportMark, ImportRow, ImportSubject, ItemCursor, MarkDetail};
+use super::versions::{VersionAndMark, block_version_and_mark, version_and_mark};
+use crate::base::id::ImportId;
+use crate::base::view::{Overlay, View, ViewFault};
+use crate::clinic::agenda::BlockTime;
+use crate::clinic::{agenda, consents};
+use crate::model::level::LEVEL_5;
+use crate::model::limits::require;
+use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::row::{delete, mark, put};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use minicbor::{Decode, Encode};
+
+/// The role of a command within an import.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
+pub enum ImportAction {
+    /// The import writes data from its source.
+    #[n(0)]
+    Write,
+    /// The import takes an object out of use, so that later imports write to the id's successor.
+    #[n(1)]
+    Retract,
+    /// The import's undo reverts items.
+    #[n(2)]
+    Undo,
+}
+
+/// An object that an imported command writes.
+pub(crate) struct ImportTarget {
+    pub(crate) subject: ImportSubject,
+    /// Set for a block or a merge.
+    pub(crate) detail: Option<MarkDetail>,
+    /// The command replaces the whole content, so nothing of the staff's work is left in the new version.
+    pub(crate) replaces_content: bool,
+}
+
+pub(crate) struct ImportedCommand<'a> {
+    pub(crate) import: ImportId,
+    pub(crate) action: ImportAction,
+    pub(crate) rule: &'a dyn Rule,
+    /// Empty if an import may not wrap the command in this role. Only an undo has several targets.
+    pub(crate) targets: Vec<ImportTarget>,
+}
+
+impl Rule for ImportedCommand<'_> {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        self.rule.right(view)
+    }
+
+    // For the same reason as in `provisional::Deliver`.
+    #[inline(never)]
+    fn level(&self) -> u32 {
+        self.rule.level().max(LEVEL_5)
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        require(!self.targets.is_empty(), Field::Kind)?;
+        self.rule.check_limits()
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let context = &RuleContext { import: Some(self.import), ..*context };
+        let row = rows::import(context.view, self.import)?.ok_or(Rejection::ImportClosed)?;
+        if row.undone_at.is_some() != (self.action == ImportAction::Undo) {
+            return Err(Rejection::ImportClosed.into());
+        }
+        match (self.action, self.targets.as_slice()) {
+            (ImportAction::Undo, _) => self.undo(context),
+            (_, [target]) if row.author.id == context.actor.id => self.write(context, row, target),
+            _ => Err(Rejection::Denied.into()),
+        }
+    }
+}
+
+impl ImportedCommand<'_> {
+    fn write(&self, context: &RuleContext<'_>, mut row: ImportRow, target: &ImportTarget) -> RuleResult {
+        let subject = target.subject;
+        let is_retraction = self.action == ImportAction::Retract;
+        let before = target.version_and_mark(context.view)?;
+        if before.mark.is_superseded {
+            return if is_retraction {
+                Ok(Effects::unchanged(before.version))
+            } else {
+                Err(Rejection::Superseded.into())
+            };
+        }
+        let mut effects = self.rule.decide(context)?;
+        // An import that continues another import's upload takes the file over.
+        let is_open_upload = matches!(subject, ImportSubject::File(_)) && before.version == 0;
+        if !(effects.changed || is_retraction || is_open_upload) {
+            return Ok(effects);
+        }
+        let (version, detail) = match subject {
+            ImportSubject::File(_) => (1, Some(MarkDetail::Intent(context.at))),
+            ImportSubject::Merge(_) => (1, target.detail.clone()),
+            ImportSubject::Block(_) => (before.version.saturating_add(1), target.detail.clone()),
+            _ => (effects.version, None),
+        };
+        let continues_item =
+            before.mark.import == Some(self.import) && (before.version == before.mark.version || is_open_upload);
+        let at = ItemCursor { stage: subject.stage(), number: before.mark.item };
+        let earlier = if continues_item { rows::import_item(context.view, self.import, at)? } else { None };
+        let item = match earlier {
+            Some(earlier) => ImportItem { after: version, ..earlier },
+            None => self.new_item(context.view, &mut row, (subject, version), &before)?,
+        };
+        let mark = ImportMark {
+            import: Some(self.import),
+            item: item.number,
+            version,
+            overridden_version: before.as_mark().overridden_version.filter(|_| !target.replaces_content),
+            is_superseded: is_retraction,
+            detail,
+            // The source's label must still lead to the patient.
+            origin: before.mark.origin.as_ref().filter(|origin| origin.label.is_some()).map(|origin| {
+                rows::ImportOrigin { source: Some(row.source.clone()), label: origin.label, ..Default::default() }
+            }),
+        };
+        let right = self.rule.right(context.view)?;
+        row.units.extend(right.unit.filter(|unit| !row.units.contains(unit)));
+        if let (ImportSubject::Record(item), Some(patient)) = (subject, right.patient) {
+            effects.changes.extend(held::delete_held_item(context.view, HeldKey { patient, item })?);
+        }
+        put(&mut effects.changes, rows::mark_key(subject), &mark);
+        put(&mut effects.changes, rows::item_key(self.import, item.cursor()), &item);
+        put(&mut effects.changes, rows::import_key(self.import), &row);
+        effects.changed |= is_retraction;
+        Ok(effects)
+    }
+
+    /// Creates the next item of the import, and counts it in the import's row.
+    fn new_item(
+        &self,
+        view: &dyn View,
+        row: &mut ImportRow,
+        (subject, after): (ImportSubject, u32),
+        current: &VersionAndMark,
+    ) -> Result<ImportItem, ViewFault> {
+        let (before, is_counted) = match subject {
+            ImportSubject::Merge(id) => {
+                let patient = rows::import_mark(view, ImportSubject::Patient(id))?;
+                (None, patient.is_none_or(|mark| mark.import != Some(self.import)))
+            }
+            _ if current.version == 0 => (None, true),
+            _ => (Some(mark_before_write(view, current)?), true),
+        };
+        let is_new = before.is_none() && !matches!(subject, ImportSubject::Merge(_));
+        let count = if is_new { &mut row.created } else { &mut row.changed };
+        *count = count.saturating_add(is_counted.into());
+        row.items = row.items.saturating_add(1);
+        Ok(ImportItem { number: row.items, subject, before, after, is_counted })
+    }
+
+    fn undo(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut items = Vec::new();
+        for target in &self.targets {
+            let now = version_and_mark(context.view, target.subject)?;
+            let item = now.undoable_item(context.view, self.import, target.subject)?;
+            items.push((target, item.ok_or(Rejection::StaleVersion { current: now.version })?, now));
+        }
+        let effects = match self.rule.decide(context) {
+            // The import has already revoked the consent that it brought, so nothing is left to undo.
+            Err(RuleError::Rejected(Rejection::Revoked)) => Effects::unchanged(0),
+            result => result?,
+        };
+        let mut after = Overlay::new(context.view);
+        after.write(effects.changes);
+        for (target, item, before_undo) in items {
+            let subject = item.subject;
+            let version = version_and_mark(&after, subject)?.version;
+            let detail = target.detail.clone().or(before_undo.mark.detail.clone());
+            let mut changes = match (subject, &item.before) {
+                (ImportSubject::Booking(id), None) => agenda::rows::unlist_cancelled(&after, id)?,
+                _ => Default::default(),
+            };
+            if let (ImportSubject::Consent(id), true) = (subject, effects.changed) {
+                mark(&mut changes, consents::rows::undone_key(id));
+            }
+            delete(&mut changes, rows::item_key(self.import, item.cursor()));
+            match (subject, item.before) {
+                (ImportSubject::Merge(_), _) => delete(&mut changes, rows::mark_key(subject)),
+                (_, Some(before)) => {
+                    put(&mut changes, rows::mark_key(subject), &ImportMark { version, detail, ..before })
+                }
+                (_, None) => {
+                    let mark = ImportMark { version, detail, is_superseded: true, ..before_undo.mark };
+                    put(&mut changes, rows::mark_key(subject), &mark);
+                }
+            }
+            after.write(changes);
+        }
+        Ok(Effects { changed: true, changes: after.into_changes(), ..effects })
+    }
+}
+
+impl ImportTarget {
+    /// Reads the target's version and mark. Rejects a block whose id an import has used for another professional or room, and the
+    /// removal of an unknown block.
+    fn version_and_mark(&self, view: &dyn View) -> Result<VersionAndMark, RuleError> {
+        let Some(MarkDetail::Block(asked)) = &self.detail else { return Ok(version_and_mark(view, self.subject)?) };
+        let found = block_version_and_mark(view, asked.block.id, asked.resource)?;
+        match &found.mark.detail {
+            Some(MarkDetail::Block(known)) if known.resource != asked.resource && !found.mark.is_superseded => {
+                Err(Rejection::Exists { what: ObjectKind::Appointment }.into())
+            }
+            None if asked.remove => Err(Rejection::Unknown { what: ObjectKind::Appointment }.into()),
+            _ => Ok(found),
+        }
+    }
+}
+
+/// Builds the mark that an undo will restore. A block has no versions, so the mark stores the block's current content.
+fn mark_before_write(view: &dyn View, current: &VersionAndMark) -> Result<ImportMark, ViewFault> {
+    let mut mark = current.as_mark();
+    if let Some(MarkDetail::Block(written)) = &mut mark.detail {
+        *written = match agenda::block(view, written.resource, written.block.id)? {
+            Some(block) => BlockTime { block, remove: false, ..*written },
+            None => BlockTime { remove: true, ..written.clone() },
+        };
+    }
+    Ok(mark)
+}

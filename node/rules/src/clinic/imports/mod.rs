@@ -1,0 +1,40 @@
+//! Imports from other software: which objects an import wrote, and how it is undone (docs/decisions/application.md).
+//!
+//! ```text
+//! NoteImport ─► Import { Write | Retract, command } … ─► NoteImport, finished
+//!                   └ the command's own rule, and in the same entry: the object's mark, an item of the import
+//! BeginUndo ─► for each item, newest first: `UndoPlanner::plan` ─► Import { Undo, command } ─► the mark goes back, the item goes
+//! ```
+//! A *mark* says which import last wrote an object, and which version it wrote. Any later version is the staff's work, so no
+//! other rule needs to know about imports. An id is *superseded* when its object was retracted, or created and then undone. The
+//! next import then writes to the id's *successor*, a new id derived from the old one.
+
+mod erasure;
+mod held;
+mod labels;
+mod lifecycle;
+mod marking;
+mod origins;
+pub(crate) mod rows;
+mod source_state;
+mod sources;
+mod undo;
+mod versions;
+mod withdrawal;
+
+pub(crate) use erasure::{erase_import_items, release_label};
+pub(crate) use held::erase_held;
+pub(crate) use labels::carry_label_notes;
+pub(crate) use marking::{ImportTarget, ImportedCommand};
+pub(crate) use origins::load_own_import;
+
+pub use held::{HeldVerdict, HoldItem, SettleHeld};
+pub use labels::{LabelTargets, NoteLabel, is_erased_or_hidden, label_targets};
+pub use lifecycle::{BeginUndo, EVERY_MS_MAX, NoteImport, is_source_name};
+pub use marking::ImportAction;
+pub use origins::{NoteErasedLabel, NoteOrigin, all_label_notes, patient_of_label};
+pub use rows::{ImportOrigin, ImportSubject, MarkDetail};
+pub use source_state::NoteSource;
+pub use undo::{KeepReason, UndoAction, UndoPlanner};
+pub use versions::{VersionAndMark, block_version_and_mark, current_subject, version_and_mark};
+pub use withdrawal::WithdrawPatient;

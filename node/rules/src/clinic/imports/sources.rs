@@ -1,0 +1,138 @@
+//! Named import sources, and when each source's next export is expected.
+
+use super::rows::ImportRow;
+use super::source_state::source_state_key;
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::model::limits::require;
+use crate::model::outcome::Field;
+use crate::model::row::{KeyRange, decode, delete, key, prefix, put, read};
+use crate::model::rule::{RuleContext, RuleError};
+use minicbor::{Decode, Encode};
+
+/// The most sources that the cluster remembers. A new source evicts the oldest one that is not expected again.
+pub const SOURCES_MAX: usize = 256;
+
+const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
+/// Days are counted in Brasília time, because the rules have no time zone data.
+const ZONE_OFFSET_MS: i64 = -3 * 60 * 60 * 1_000;
+/// A source with updates on this many consecutive days is expected daily from then on.
+const DAYS_TO_REGULAR: u32 = 3;
+
+/// A source whose exports are expected regularly.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct RegularSource {
+    /// The expected interval between exports.
+    pub every_ms: i64,
+    /// The time of the newest completely imported export, or else when the source was first seen.
+    pub last: ClusterTime,
+}
+
+impl RegularSource {
+    /// Allows half an interval of grace, because a nightly export does not end at the same minute each night.
+    pub const fn is_late(&self, now: ClusterTime) -> bool {
+        now.millis().saturating_sub(self.last.millis()) > self.every_ms.saturating_add(self.every_ms / 2)
+    }
+}
+
+/// The stored row of any named source.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct StoredSource {
+    /// `None` until an interval is known. 0 means that somebody ended the expectation, so daily updates do not restart it.
+    #[n(0)]
+    every_ms: Option<i64>,
+    #[n(1)]
+    first_seen_at: ClusterTime,
+    /// The time of the newest export that was imported completely.
+    #[n(2)]
+    exported_at: Option<ClusterTime>,
+    /// The last day on which an update finished.
+    #[n(3)]
+    day: i64,
+    #[n(4)]
+    days_in_a_row: u32,
+}
+
+impl StoredSource {
+    fn last(&self) -> ClusterTime {
+        self.exported_at.unwrap_or(self.first_seen_at)
+    }
+
+    fn regular(&self) -> Option<RegularSource> {
+        self.every_ms.filter(|every_ms| *every_ms > 0).map(|every_ms| RegularSource { every_ms, last: self.last() })
+    }
+
+    fn count_update(&mut self, at: ClusterTime) {
+        let day = at.millis().saturating_add(ZONE_OFFSET_MS).div_euclid(DAY_MS);
+        self.days_in_a_row = match day.saturating_sub(self.day) {
+            0 => self.days_in_a_row.max(1),
+            1 => self.days_in_a_row.saturating_add(1),
+            _ => 1,
+        };
+        self.day = day;
+        if self.days_in_a_row >= DAYS_TO_REGULAR {
+            self.every_ms.get_or_insert(DAY_MS);
+        }
+    }
+}
+
+/// The sources that are expected again, by name.
+pub fn regular_sources(view: &dyn View) -> Result<Vec<(String, RegularSource)>, ViewFault> {
+    Ok(stored_sources(view)?.into_iter().filter_map(|(name, source)| Some((name, source.regular()?))).collect())
+}
+
+/// Updates the row of an import's source. An `every_ms` of `None` leaves the expected interval unchanged.
+pub(super) fn update_source(
+    context: &RuleContext<'_>,
+    import: &ImportRow,
+    every_ms: Option<i64>,
+    changes: &mut Changes,
+) -> Result<(), RuleError> {
+    if import.source.is_empty() {
+        return Ok(());
+    }
+    let mut source = match read(context.view, &source_key(&import.source))? {
+        Some(source) => source,
+        None if evict_if_full(context.view, changes)? => {
+            StoredSource { first_seen_at: context.at, ..StoredSource::default() }
+        }
+        // The table of sources is full. The import may continue, but an interval is rejected, because nothing would watch the
+        // source.
+        None => return Ok(require(every_ms.unwrap_or(0) == 0, Field::Source)?),
+    };
+    source.every_ms = every_ms.or(source.every_ms);
+    if import.is_finished {
+        source.exported_at = source.exported_at.max(Some(import.exported_at.unwrap_or(context.at)));
+        if import.is_update {
+            source.count_update(context.at);
+        }
+    }
+    put(changes, source_key(&import.source), &source);
+    Ok(())
+}
+
+fn evict_if_full(view: &dyn View, changes: &mut Changes) -> Result<bool, ViewFault> {
+    let known = stored_sources(view)?;
+    if known.len() < SOURCES_MAX {
+        return Ok(true);
+    }
+    let oldest = known.iter().filter(|(_, source)| source.regular().is_none()).min_by_key(|(_, source)| source.last());
+    if let Some((name, _)) = oldest {
+        delete(changes, source_key(name));
+        if view.get(&source_state_key(name))?.is_some() {
+            delete(changes, source_state_key(name));
+        }
+    }
+    Ok(oldest.is_some())
+}
+
+fn source_key(name: &str) -> Vec<u8> {
+    key(prefix::IMPORT_SOURCE, &[name.as_bytes()])
+}
+
+fn stored_sources(view: &dyn View) -> Result<Vec<(String, StoredSource)>, ViewFault> {
+    let range = KeyRange::with_prefix(source_key(""));
+    let found = view.range(&range.from, &range.to, Order::Ascending, SOURCES_MAX)?;
+    let name = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();
+    found.iter().map(|(key, value)| Ok((name(key), decode(key, value)?))).collect()
+}

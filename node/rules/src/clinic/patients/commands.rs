@@ -1,0 +1,179 @@
+//! Registering and amending a patient.
+
+use super::rows::{self, PatientRow, PatientTokenRow, PatientVersionRow};
+use crate::base::id::{PatientId, UnitId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::clinic::directory;
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::{LEVEL_4, LEVEL_5, LEVEL_FIRST, level};
+use crate::model::limits::{NO_TOKEN, check_contents, check_ids, require};
+use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::row::{delete, put};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::values::{Sealed, Tag};
+use crate::ops::keys;
+use crate::ops::keys::rows::{KeyOwner, WrappedKey};
+
+/// The limit on search tokens for one patient.
+pub const TOKENS_MAX: usize = 16;
+
+const SCAN_ROWS: usize = 64;
+
+/// Registers a patient. Repeating the registration with the unit and tokens of version 1 changes nothing, even if the
+/// demographics were amended since, so that an import can be repeated.
+pub(crate) struct RegisterPatient<'a> {
+    pub(crate) patient: &'a PatientId,
+    pub(crate) unit: &'a UnitId,
+    pub(crate) key: &'a WrappedKey,
+    pub(crate) tokens: &'a [Tag],
+    pub(crate) content: &'a Sealed,
+}
+
+impl Rule for RegisterPatient<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right { unit: Some(*self.unit), ..right(Action::Create, *self.patient) })
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_ids(&[self.patient.is_nil(), self.key.key_id.is_nil()])?;
+        require(self.tokens.len() <= TOKENS_MAX, Field::Tokens)?;
+        check_contents(&[&self.key.frame, self.content])
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let (id, unit) = (*self.patient, *self.unit);
+        if let Some(row) = rows::patient(context.view, id)? {
+            check_in_use(&row)?;
+            let first = rows::patient_version(context.view, id, 1)?;
+            let same = row.unit == unit && first.is_some_and(|first| first.tokens == self.tokens);
+            let exists = Rejection::Exists { what: ObjectKind::Patient };
+            return if same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
+        }
+        if directory::rows::unit(context.view, unit)?.is_none() {
+            return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
+        }
+        keys::check_wrapped(context.view, self.key)?;
+        check_unique(context.view, id, self.tokens)?;
+        let row = PatientRow { unit, version: 1, registered_at: context.at, withdrawn_at: None, erased_at: None };
+        let mut changes = Changes::new();
+        put(&mut changes, rows::patient_key(id), &row);
+        put(&mut changes, rows::patient_version_key(id, 1), &version(context, self.tokens, self.content));
+        keys::store_data_key(context.view, &mut changes, KeyOwner::Patient(id), self.key)?;
+        write_tokens(&mut changes, id, &[], self.tokens);
+        Ok(Effects::changed(1, changes))
+    }
+}
+
+/// Writes a new version of a patient's demographics. The old version stays.
+pub(crate) struct AmendPatient<'a> {
+    pub(crate) patient: &'a PatientId,
+    pub(crate) seen_version: &'a u32,
+    pub(crate) tokens: &'a [Tag],
+    pub(crate) content: &'a Sealed,
+    pub(crate) reason: &'a Option<Sealed>,
+}
+
+impl Rule for AmendPatient<'_> {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        let unit = rows::patient(view, *self.patient)?.map(|row| row.unit);
+        Ok(Right { unit, is_for_any_unit: level(view)? >= LEVEL_4, ..right(Action::Amend, *self.patient) })
+    }
+
+    fn level(&self) -> u32 {
+        if self.reason.is_some() { 3 } else { LEVEL_FIRST }
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        require(self.tokens.len() <= TOKENS_MAX, Field::Tokens)?;
+        check_contents(&[self.content])?;
+        self.reason.as_ref().map_or(Ok(()), |reason| check_contents(&[reason]))
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let id = *self.patient;
+        let row = check_active(context.view, id)?;
+        if row.version != *self.seen_version {
+            return Err(Rejection::StaleVersion { current: row.version }.into());
+        }
+        check_unique(context.view, id, self.tokens)?;
+        let before = rows::patient_version(context.view, id, row.version)?;
+        let next = row.version.saturating_add(1);
+        let mut changes = Changes::new();
+        put(&mut changes, rows::patient_key(id), &PatientRow { version: next, ..row });
+        let version = PatientVersionRow { reason: self.reason.clone(), ..version(context, self.tokens, self.content) };
+        put(&mut changes, rows::patient_version_key(id, next), &version);
+        write_tokens(&mut changes, id, before.as_ref().map_or(&[], |row| &row.tokens), self.tokens);
+        Ok(Effects::changed(next, changes))
+    }
+}
+
+/// Returns the patient's row, and rejects a patient who is unknown, withdrawn or erased.
+pub(crate) fn check_active(view: &dyn View, id: PatientId) -> Result<PatientRow, RuleError> {
+    let row = rows::patient(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?;
+    check_in_use(&row)?;
+    Ok(row)
+}
+
+fn check_in_use(row: &PatientRow) -> Result<(), Rejection> {
+    match (row.erased_at, row.withdrawn_at) {
+        (Some(_), _) => Err(Rejection::PatientErased),
+        (None, Some(_)) => Err(Rejection::PatientWithdrawn),
+        (None, None) => Ok(()),
+    }
+}
+
+/// Returns the changes that take a registration out of use. Its search tokens are deleted, which frees its CPF.
+pub(crate) fn withdraw(view: &dyn View, at: ClusterTime, id: PatientId, row: PatientRow) -> Result<Changes, ViewFault> {
+    let current = rows::patient_version(view, id, row.version)?;
+    let mut changes = Changes::new();
+    write_tokens(&mut changes, id, current.as_ref().map_or(&[], |version| &version.tokens), &[]);
+    put(&mut changes, rows::patient_key(id), &PatientRow { withdrawn_at: Some(at), ..row });
+    Ok(changes)
+}
+
+fn right(action: Action, id: PatientId) -> Right {
+    Right { patient: Some(id), ..Right::new(Module::Patients, action, Object::Patient(id)) }
+}
+
+fn version(context: &RuleContext<'_>, tokens: &[Tag], content: &Sealed) -> PatientVersionRow {
+    PatientVersionRow {
+        at: context.at,
+        by: context.actor.id,
+        tokens: tokens.to_vec(),
+        content: content.clone(),
+        reason: None,
+    }
+}
+
+fn check_unique(view: &dyn View, patient: PatientId, tokens: &[Tag]) -> Result<(), RuleError> {
+    let Some(token) = tokens.first().filter(|token| **token != NO_TOKEN) else { return Ok(()) };
+    // From level 5 on, each of a person's merged registrations may hold the same CPF.
+    let own = if level(view)? >= LEVEL_5 { rows::merged_registrations(view, patient)? } else { vec![patient] };
+    let mut after = None;
+    loop {
+        let found = rows::patients_by_token(view, token, after, SCAN_ROWS)?;
+        for (holder, row) in &found {
+            if row.unique && !own.contains(holder) {
+                return Err(Rejection::Duplicate { patient: *holder, token: *token }.into());
+            }
+        }
+        match found.last() {
+            Some((last, _)) if found.len() == SCAN_ROWS => after = Some(*last),
+            _ => return Ok(()),
+        }
+    }
+}
+
+fn write_tokens(changes: &mut Changes, patient: PatientId, before: &[Tag], after: &[Tag]) {
+    for token in before {
+        delete(changes, rows::patient_token_key(token, patient));
+    }
+    // Iterate backwards, so that the first token stays marked as unique even if it appears again later.
+    for (place, token) in after.iter().enumerate().rev() {
+        if *token != NO_TOKEN {
+            let row = PatientTokenRow { unique: place == 0 };
+            put(changes, rows::patient_token_key(token, patient), &row);
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! Merges two registrations of one person. A merge links them and rewrites nothing, so it can be undone.
+
+use super::commands::check_active;
+use super::rows;
+use crate::base::id::PatientId;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::LEVEL_4;
+use crate::model::limits::{NO_TOKEN, require};
+use crate::model::outcome::{Field, Rejection};
+use crate::model::row::put;
+use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::values::Tag;
+use minicbor::{Decode, Encode};
+
+/// The limit on merged registrations of one person, because each list of a patient reads all of them.
+const REGISTRATIONS_MAX: usize = 8;
+
+/// Links `duplicate` to `main`, or separates it again.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct MergePatients {
+    /// The registration that searches stop showing.
+    #[n(0)]
+    pub duplicate: PatientId,
+    /// The registration that searches show.
+    #[n(1)]
+    pub main: PatientId,
+    /// Separates the registrations again, because they are two people after all.
+    #[n(2)]
+    pub undo: bool,
+}
+
+impl Rule for MergePatients {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        let unit = |id| Ok(rows::patient(view, id)?.map(|row| row.unit));
+        let right = Right::new(
+            Module::Patients,
+            if self.undo { Action::Separate } else { Action::Merge },
+            Object::Patient(self.duplicate),
+        );
+        Ok(Right { unit: unit(self.duplicate)?, second_unit: unit(self.main)?, patient: Some(self.duplicate), ..right })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_4
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        require(self.duplicate != self.main, Field::Id)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut group = rows::merged_registrations(context.view, self.main)?;
+        let mut changes = Changes::new();
+        let mut about = Vec::new();
+        for (id, other) in [(self.duplicate, self.main), (self.main, self.duplicate)] {
+            let row = check_active(context.view, id)?;
+            about.push(AffectedObject {
+                object: Object::Patient(other),
+                patient: Some(id),
+                unit: Some(row.unit),
+                version: None,
+            });
+        }
+        if group.contains(&self.duplicate) != self.undo {
+            return Ok(Effects::unchanged(0));
+        }
+        if self.undo {
+            group.retain(|id| *id != self.duplicate);
+            check_separable(context.view, self.duplicate, &group)?;
+            put(&mut changes, rows::merged_registrations_key(self.duplicate), &[self.duplicate]);
+        } else {
+            // An undo separates only one registration. So the duplicate may not bring others along, which would stay in a
+            // stranger's chart.
+            if rows::merged_registrations(context.view, self.duplicate)?.len() > 1 {
+                return Err(Rejection::NotOnePerson.into());
+            }
+            group.push(self.duplicate);
+            check_one_person(context.view, &group)?;
+        }
+        group.iter().for_each(|id| put(&mut changes, rows::merged_registrations_key(*id), &group));
+        Ok(Effects { affected: about, ..Effects::changed(0, changes) })
+    }
+}
+
+/// Rejects a group that is too large or has two different CPFs, which mean two people.
+fn check_one_person(view: &dyn View, group: &[PatientId]) -> Result<(), RuleError> {
+    let mut cpfs = Vec::new();
+    for id in group {
+        cpfs.extend(cpf_token(view, *id)?);
+    }
+    cpfs.dedup();
+    if cpfs.len() > 1 || group.len() > REGISTRATIONS_MAX { Err(Rejection::NotOnePerson.into()) } else { Ok(()) }
+}
+
+/// Rejects a separation that would leave two patients with one CPF. Only merged registrations may share a CPF.
+pub(crate) fn check_separable(view: &dyn View, leaving: PatientId, staying: &[PatientId]) -> Result<(), RuleError> {
+    let Some(token) = cpf_token(view, leaving)? else { return Ok(()) };
+    for id in staying {
+        if cpf_token(view, *id)? == Some(token) {
+            return Err(Rejection::Duplicate { patient: *id, token }.into());
+        }
+    }
+    Ok(())
+}
+
+fn cpf_token(view: &dyn View, id: PatientId) -> Result<Option<Tag>, ViewFault> {
+    let version = rows::patient(view, id)?.map_or(0, |row| row.version);
+    let first = rows::patient_version(view, id, version)?.and_then(|row| row.tokens.first().copied());
+    Ok(first.filter(|token| *token != NO_TOKEN))
+}

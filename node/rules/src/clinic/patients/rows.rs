@@ -1,0 +1,145 @@
+//! Rows of patients: structure, demographics by version, search tokens.
+//!
+//! ```text
+//! 30 patient[16]                      PatientRow
+//! 31 patient[16] | version u32        PatientVersionRow
+//! 32 token[32] | patient[16]          PatientTokenRow
+//! 33 patient[16]                      all registrations of that person, the main one first
+//! ```
+
+use crate::base::id::{ActorId, PatientId, UnitId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Order, View, ViewFault};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_id, page_by_id, prefix, read};
+use crate::model::values::{Sealed, Tag};
+use minicbor::{Decode, Encode};
+
+/// A patient: structure only. Demographics are in the row of each version.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PatientRow {
+    /// The unit that registered the patient.
+    #[n(0)]
+    pub unit: UnitId,
+    /// The current version, from 1.
+    #[n(1)]
+    pub version: u32,
+    #[n(2)]
+    pub registered_at: ClusterTime,
+    /// When an erasure, or the undo of an import, took the registration out of use; final.
+    #[n(3)]
+    pub withdrawn_at: Option<ClusterTime>,
+    /// When the patient was erased. Only this row and the audit trail stay.
+    #[n(4)]
+    pub erased_at: Option<ClusterTime>,
+}
+
+/// One immutable version of a patient's demographics.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PatientVersionRow {
+    #[n(0)]
+    pub at: ClusterTime,
+    #[n(1)]
+    pub by: ActorId,
+    /// Search tokens that this version held.
+    #[n(2)]
+    pub tokens: Vec<Tag>,
+    /// Demographics, encrypted with the patient's key.
+    #[n(3)]
+    pub content: Sealed,
+    /// The reason for the amendment, encrypted with the patient's key. `None` if none was given, and always below level 3.
+    #[n(4)]
+    pub reason: Option<Sealed>,
+}
+
+/// The index row by which a search token finds a patient.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PatientTokenRow {
+    /// The token is the patient's first, which stands for the CPF. No other patient may have it as their first token.
+    #[n(0)]
+    pub unique: bool,
+}
+
+pub fn patient_key(id: PatientId) -> Vec<u8> {
+    key(prefix::PATIENT, &[id.as_bytes()])
+}
+
+pub fn patient(view: &dyn View, id: PatientId) -> Result<Option<PatientRow>, ViewFault> {
+    read(view, &patient_key(id))
+}
+
+/// Whether an erasure, or the undo of an import, took this registration out of use.
+pub fn is_withdrawn(view: &dyn View, id: PatientId) -> Result<bool, ViewFault> {
+    Ok(patient(view, id)?.is_some_and(|row| row.withdrawn_at.is_some()))
+}
+
+/// Whether this patient was erased.
+pub fn is_erased(view: &dyn View, id: PatientId) -> Result<bool, ViewFault> {
+    Ok(patient(view, id)?.is_some_and(|row| row.erased_at.is_some()))
+}
+
+pub fn patient_version_key(id: PatientId, version: u32) -> Vec<u8> {
+    key(prefix::PATIENT_VERSION, &[id.as_bytes(), &version.to_be_bytes()])
+}
+
+/// Returns one version of a patient's demographics. Versions count from 1.
+pub fn patient_version(view: &dyn View, id: PatientId, version: u32) -> Result<Option<PatientVersionRow>, ViewFault> {
+    read(view, &patient_version_key(id, version))
+}
+
+/// Patients who are not withdrawn, in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn patients(
+    view: &dyn View,
+    mut after: Option<PatientId>,
+    limit: usize,
+) -> Result<Vec<(PatientId, PatientRow)>, ViewFault> {
+    let limit = limit.min(PAGE_ROWS_MAX);
+    let mut page = Vec::new();
+    while page.len() < limit {
+        let found = page_by_id(view, prefix::PATIENT, after.map(|id| *id.as_bytes()), limit)?;
+        for (id, key, value) in &found {
+            let id = PatientId::from_bytes(*id);
+            let row = decode::<PatientRow>(key, value)?;
+            page.extend(row.withdrawn_at.is_none().then_some((id, row)));
+            after = Some(id);
+        }
+        if found.len() < limit {
+            break;
+        }
+    }
+    page.truncate(limit);
+    Ok(page)
+}
+
+/// The ids of all registrations, withdrawn and erased ones too, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn all_patient_ids(view: &dyn View, after: Option<PatientId>, limit: usize) -> Result<Vec<PatientId>, ViewFault> {
+    let found = page_by_id(view, prefix::PATIENT, after.map(|id| *id.as_bytes()), limit)?;
+    Ok(found.into_iter().map(|(id, ..)| PatientId::from_bytes(id)).collect())
+}
+
+pub fn patient_token_key(token: &Tag, id: PatientId) -> Vec<u8> {
+    key(prefix::PATIENT_TOKEN, &[&token.0, id.as_bytes()])
+}
+
+/// Patients who hold a token now, in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn patients_by_token(
+    view: &dyn View,
+    token: &Tag,
+    after: Option<PatientId>,
+    limit: usize,
+) -> Result<Vec<(PatientId, PatientTokenRow)>, ViewFault> {
+    let mut range = KeyRange::with_prefix(key(prefix::PATIENT_TOKEN, &[&token.0]));
+    if let Some(after) = after {
+        range = range.after(&patient_token_key(token, after));
+    }
+    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    found.iter().map(|(key, value)| Ok((PatientId::from_bytes(last_id(key)?), decode(key, value)?))).collect()
+}
+
+pub(crate) fn merged_registrations_key(id: PatientId) -> Vec<u8> {
+    key(prefix::SAME_PERSON, &[id.as_bytes()])
+}
+
+/// All registrations that were merged with this one, itself included, the main one first.
+pub fn merged_registrations(view: &dyn View, id: PatientId) -> Result<Vec<PatientId>, ViewFault> {
+    Ok(read(view, &merged_registrations_key(id))?.unwrap_or_else(|| vec![id]))
+}

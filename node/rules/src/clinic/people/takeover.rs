@@ -1,0 +1,145 @@
+//! A manager can admit a clinician, so the holder of a manager's link can read charts. From format level 8 on, once the clinic has
+//! had a manager, such a link works only after one of these:
+//!
+//! ```text
+//! a manager has invited or confirmed in their own session │ the recovery key has confirmed │ three days have passed
+//!
+//! ee person[16]     u64: the minute of the wait clock at which the link begins to work
+//! ```
+//! The waiting period applies only if no manager could confirm. After a restore, every login also waits for a manager or the
+//! recovery key. A restore reuses the mark of an unconfirmed invitation for that, so that a cluster at level 7 can store it. At
+//! that level an operator can confirm too.
+
+use super::approval::is_signed_in;
+use super::manage::invitation_ticket;
+use super::rows::{self, Credentials, PersonRow};
+use crate::base::id::ActorId;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::model::level::{LEVEL_8, level};
+use crate::model::outcome::Rejection;
+use crate::model::row::{Edit, KeyRange, decode, for_each_row, key, last_id, prefix};
+use crate::model::rule::{RuleContext, RuleError};
+use crate::model::values::{Actor, Role, ViaProgram};
+use crate::model::wait_clock;
+
+/// The placeholder for the first approver of the logins that await confirmation after a restore. It looks like a person whom a
+/// program asserts, because the rules below level 8 then let the operator confirm, who has the recovery key on that day.
+pub(super) const RESTORE_APPROVER: Actor = {
+    let nobody = ActorId::from_bytes([0; 16]);
+    Actor {
+        id: nobody,
+        role: Role::Node,
+        unit: None,
+        via_program: Some(ViaProgram { program: nobody, is_asserted: true }),
+    }
+};
+
+/// Whether an invitation link for this role needs more than an operator's approval.
+pub(super) fn needs_more_than_operator(view: &dyn View, role: Role) -> Result<bool, ViewFault> {
+    Ok(role == Role::Manager && level(view)? >= LEVEL_8 && rows::people(view)?.iter().any(has_been_manager))
+}
+
+fn has_been_manager(row: &PersonRow) -> bool {
+    row.was_manager.is_some() || row.role == Role::Manager && (row.access.is_enrolled() || row.signed_in_at.is_some())
+}
+
+/// Records that the person was a manager. Otherwise an operator could end the only manager's access, and invite a "first" one.
+pub(crate) fn remember_manager(edit: &mut Edit<'_>, before: &PersonRow, after: &PersonRow) {
+    if has_been_manager(before) {
+        edit.put(rows::person_key(after.id), &PersonRow { was_manager: Some(true), ..after.clone() });
+    }
+}
+
+/// Refuses the confirmation of a login of this role, if it needs a manager and neither of the two people is one.
+pub(super) fn check_manager_agrees(context: &RuleContext<'_>, first: Actor, role: Role) -> Result<(), RuleError> {
+    let is_needed =
+        needs_more_than_operator(context.view, role)? || first == RESTORE_APPROVER && level(context.view)? >= LEVEL_8;
+    if is_needed && !is_manager(&first) && !is_manager(&context.actor) {
+        return Err(Rejection::NeedsManager.into());
+    }
+    Ok(())
+}
+
+fn is_manager(actor: &Actor) -> bool {
+    actor.role == Role::Manager && is_signed_in(actor)
+}
+
+/// Starts the waiting period of a new link if it needs one, and returns whether it does.
+pub(super) fn begin_wait(context: &RuleContext<'_>, edit: &mut Edit<'_>, row: &PersonRow) -> Result<bool, ViewFault> {
+    let could_confirm = |other: &PersonRow| other.id != row.id && other.role == Role::Manager && other.is_admitted();
+    let waits =
+        needs_more_than_operator(context.view, row.role)? && !rows::people(context.view)?.iter().any(could_confirm);
+    if waits {
+        edit.put(wait_key(row.id), &wait_clock::due_after(context.view, wait_clock::ANNOUNCED_DAYS)?);
+    }
+    Ok(waits)
+}
+
+pub(super) fn cancel_wait(edit: &mut Edit<'_>, person: ActorId) -> Result<(), ViewFault> {
+    if edit.get(&wait_key(person))?.is_some() {
+        edit.delete(wait_key(person));
+    }
+    Ok(())
+}
+
+/// Activates the links whose waiting period is over at this minute.
+pub(crate) fn finish_waits(context: &RuleContext<'_>, edit: &mut Edit<'_>, minute: u64) -> Result<(), ViewFault> {
+    for (person, _) in waiting_managers(context.view)?.into_iter().filter(|(_, due)| *due <= minute) {
+        edit.delete(wait_key(person));
+        let Some(row) = rows::person(context.view, person)?.filter(|row| row.role == Role::Manager) else { continue };
+        let invitation = row.access.invitation.map(|waiting| invitation_ticket(waiting.digest, context.at));
+        let access = Credentials { invitation, ..row.access.clone() };
+        edit.put(rows::person_key(person), &PersonRow { first_approver: None, access, ..row });
+    }
+    Ok(())
+}
+
+/// Returns the managers whose links are in their waiting period, each with the minute at which it ends.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn waiting_managers(view: &dyn View) -> Result<Vec<(ActorId, u64)>, ViewFault> {
+    let mut found = Vec::new();
+    for_each_row(
+        view,
+        KeyRange::with_prefix(wait_clock::wait_clock_key()).after(&wait_clock::wait_clock_key()),
+        &mut |key, due| {
+            found.push((ActorId::from_bytes(last_id(key)?), decode(key, due)?));
+            Ok(())
+        },
+    )?;
+    Ok(found)
+}
+
+fn wait_key(person: ActorId) -> Vec<u8> {
+    key(prefix::WAIT_CLOCK, &[person.as_bytes()])
+}
+
+/// Returns the changes that make everybody but `manager` await a confirmation after a restore. A backup cannot know who left
+/// after it was made.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn await_readmission(restored: &dyn View, manager: Option<ActorId>) -> Result<Changes, ViewFault> {
+    let mut edit = Edit::new(restored);
+    for row in rows::people(restored)? {
+        cancel_wait(&mut edit, row.id)?;
+        let first = row.first_approver.filter(|first| *first != RESTORE_APPROVER);
+        let has_way_in = row.access.is_enrolled() || row.access.invitation.is_some();
+        let awaits_second_to = first.or((has_way_in && Some(row.id) != manager).then_some(RESTORE_APPROVER));
+        edit.put(rows::person_key(row.id), &PersonRow { first_approver: awaits_second_to, ..row });
+    }
+    Ok(edit.into_changes())
+}
+
+impl PersonRow {
+    /// Whether nobody has confirmed since the last restore that this person still works at the clinic.
+    #[must_use]
+    pub fn awaits_readmission(&self) -> bool {
+        self.ended_at.is_none() && self.first_approver == Some(RESTORE_APPROVER)
+    }
+
+    fn is_admitted(&self) -> bool {
+        self.access.is_enrolled() && self.first_approver.is_none()
+    }
+}

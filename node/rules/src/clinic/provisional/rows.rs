@@ -1,0 +1,256 @@
+//! Rows of provisional work.
+//!
+//! ```text
+//! d0 request[16]                 ResultRow          d3 item[16] | step u32      StepRow
+//! d1 item[16]                    PendingRow         d4 node u64                 the unit that the node serves
+//! d2 unit[16] | item[16]         mark
+//! ```
+//! A pending item has the id of its first request. Its rows are deleted when a person resolves it.
+
+use crate::base::id::{NodeId, PatientId, RequestId, UnitId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::clinic::directory;
+use crate::model::audit_entry::Object;
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, key, last_id, mark, prefix, put, read, read_range};
+use crate::model::values::{Actor, Sealed, Tag};
+use crate::ops::keys::rows::KeyOwner;
+use crate::ops::members;
+use minicbor::{Decode, Encode};
+
+/// The result of a provisional request.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct DeliveryResultRow {
+    /// Identifies the request's content.
+    #[n(0)]
+    pub tag: Tag,
+    /// When the unit accepted the request.
+    #[n(1)]
+    pub made_at: ClusterTime,
+    /// When `state` was last written.
+    #[n(2)]
+    pub decided_at: ClusterTime,
+    #[n(3)]
+    pub state: DeliveryState,
+}
+
+/// The state of a delivered request.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum DeliveryState {
+    /// The request took effect, or the state was already as it asked.
+    #[n(0)]
+    Confirmed {
+        /// Replaces the request's provisional version in the requests that built on it.
+        #[n(0)]
+        version: u32,
+    },
+    /// The request waits for a person's decision.
+    #[n(1)]
+    Held {
+        /// The pending item that holds the request.
+        #[n(0)]
+        pending: RequestId,
+        /// The error code of the rejection.
+        #[n(1)]
+        code: u32,
+    },
+    /// A person applied the request.
+    #[n(2)]
+    Resolved,
+    /// A person discarded the request.
+    #[n(3)]
+    Discarded,
+    /// The request was rejected, and a person has nothing to decide, as with a sign-in.
+    #[n(4)]
+    Refused {
+        /// The error code of the rejection.
+        #[n(0)]
+        code: u32,
+    },
+}
+
+/// The subject of a pending item, which decides who may resolve the item.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
+pub enum PendingItemTopic {
+    /// A booking, or a change of one.
+    #[n(0)]
+    Booking,
+    /// A registration, or a correction of one.
+    #[n(1)]
+    Patient,
+    /// The patient was registered, but another patient has the same CPF.
+    #[n(2)]
+    SameCpf,
+    /// A record or a consent.
+    #[n(3)]
+    Chart,
+    /// An image or a document. Its bytes are still in the outbox.
+    #[n(4)]
+    File,
+    /// The end of a person's access.
+    #[n(5)]
+    Access,
+    /// New objects were stored although their author had lost their access.
+    #[n(6)]
+    Review,
+    /// Work may have been lost with a node or a damaged file.
+    #[n(7)]
+    Lost,
+}
+
+impl PendingItemTopic {
+    /// Returns the name that operators and scripts see.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Booking => "booking",
+            Self::Patient => "patient",
+            Self::SameCpf => "same_cpf",
+            Self::Chart => "chart",
+            Self::File => "file",
+            Self::Access => "access",
+            Self::Review => "review",
+            Self::Lost => "lost",
+        }
+    }
+}
+
+/// A pending item (*Pendência*): provisional work that waits for a person's decision.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PendingRow {
+    #[n(0)]
+    pub id: RequestId,
+    /// The unit in which the work was done.
+    #[n(1)]
+    pub unit: UnitId,
+    #[n(2)]
+    pub topic: PendingItemTopic,
+    /// The error code of the rejection, or 0.
+    #[n(3)]
+    pub code: u32,
+    /// When the item's first request was made.
+    #[n(4)]
+    pub made_at: ClusterTime,
+    /// When the item's last request was made.
+    #[n(5)]
+    pub last_made_at: ClusterTime,
+    /// When the item entered the Raft log.
+    #[n(6)]
+    pub opened_at: ClusterTime,
+    /// The node that delivered the request.
+    #[n(7)]
+    pub node: NodeId,
+    /// The author of the item's first request.
+    #[n(8)]
+    pub author: Actor,
+    #[n(9)]
+    pub patient: Option<PatientId>,
+    /// The object that the item's requests concern.
+    #[n(10)]
+    pub object: Object,
+    /// The patient with the same CPF.
+    #[n(11)]
+    pub other_patient: Option<PatientId>,
+    /// The number of requests that the item stands for.
+    #[n(12)]
+    pub count: u32,
+}
+
+/// One request that a pending item holds.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PendingRequestRow {
+    #[n(0)]
+    pub request: RequestId,
+    /// The owner of the key that encrypts `content`: the patient, or the unit if the cluster does not know the patient.
+    #[n(1)]
+    pub owner: KeyOwner,
+    /// The request as the outbox had it.
+    #[n(2)]
+    pub content: Sealed,
+}
+
+pub(super) fn result_key(request: RequestId) -> Vec<u8> {
+    key(prefix::REQUEST_RESULT, &[request.as_bytes()])
+}
+
+/// Returns the result of a provisional request; `None` until the request is delivered.
+pub fn request_result(view: &dyn View, request: RequestId) -> Result<Option<DeliveryResultRow>, ViewFault> {
+    read(view, &result_key(request))
+}
+
+pub(super) fn pending_key(id: RequestId) -> Vec<u8> {
+    key(prefix::PENDING, &[id.as_bytes()])
+}
+
+pub(super) fn pending_by_unit_key(unit: UnitId, id: RequestId) -> Vec<u8> {
+    key(prefix::PENDING_BY_UNIT, &[unit.as_bytes(), id.as_bytes()])
+}
+
+pub fn pending_item(view: &dyn View, id: RequestId) -> Result<Option<PendingRow>, ViewFault> {
+    read(view, &pending_key(id))
+}
+
+/// The open items of one unit or of all, in the order of their ids, at most `limit` (and [`PAGE_ROWS_MAX`]).
+pub fn pending_items(
+    view: &dyn View,
+    unit: Option<UnitId>,
+    after: Option<RequestId>,
+    limit: usize,
+) -> Result<Vec<PendingRow>, ViewFault> {
+    let start = match unit {
+        Some(unit) => key(prefix::PENDING_BY_UNIT, &[unit.as_bytes()]),
+        None => key(prefix::PENDING, &[]),
+    };
+    let mut range = KeyRange::with_prefix(start.clone());
+    if let Some(after) = after {
+        range = range.after(&[start.as_slice(), after.as_bytes()].concat());
+    }
+    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    // An item may be resolved between the two reads.
+    found.iter().filter_map(|(key, _)| item_at(view, key).transpose()).collect()
+}
+
+fn item_at(view: &dyn View, key: &[u8]) -> Result<Option<PendingRow>, ViewFault> {
+    pending_item(view, RequestId::from_bytes(last_id(key)?))
+}
+
+pub(super) fn put_pending(changes: &mut Changes, row: &PendingRow) {
+    put(changes, pending_key(row.id), row);
+    mark(changes, pending_by_unit_key(row.unit, row.id));
+}
+
+pub(super) fn pending_request_key(id: RequestId, step: u32) -> Vec<u8> {
+    key(prefix::PENDING_STEP, &[id.as_bytes(), &step.to_be_bytes()])
+}
+
+/// The requests that an item holds, in the order in which they were made.
+pub fn pending_requests(view: &dyn View, id: RequestId) -> Result<Vec<PendingRequestRow>, ViewFault> {
+    read_range(
+        view,
+        KeyRange::with_prefix(key(prefix::PENDING_STEP, &[id.as_bytes()])),
+        Order::Ascending,
+        PAGE_ROWS_MAX,
+    )
+}
+
+pub(super) fn served_unit_key(node: NodeId) -> Vec<u8> {
+    key(prefix::SERVED_UNIT, &[&node.0.to_be_bytes()])
+}
+
+/// Returns the unit that a node has declared that it serves.
+pub fn served_unit(view: &dyn View, node: NodeId) -> Result<Option<UnitId>, ViewFault> {
+    read(view, &served_unit_key(node))
+}
+
+/// Returns the unit whose provisional work a node accepts: the declared unit, or else the one named like the node's site, or else
+/// the one named like the node. An off-site node has none.
+pub fn home_unit(view: &dyn View, node: NodeId) -> Result<Option<UnitId>, ViewFault> {
+    let Some(row) = members::rows::node(view, node)?.filter(|row| row.description.keyed) else { return Ok(None) };
+    if let Some(unit) = served_unit(view, node)? {
+        return Ok(Some(unit));
+    }
+    match directory::rows::unit_by_slug(view, &row.description.site)? {
+        Some(unit) => Ok(Some(unit)),
+        None => directory::rows::unit_by_slug(view, &row.description.name),
+    }
+}

@@ -1,0 +1,45 @@
+//! A node declares which unit it serves, if neither its site nor its name identifies the unit.
+//!
+//! The setting `outbox.unit` becomes a row, because other nodes need it to warn their staff when this node is silent.
+
+use super::rows;
+use crate::base::id::UnitId;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::clinic::directory;
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::LEVEL_5;
+use crate::model::outcome::{ObjectKind, Rejection};
+use crate::model::row::{delete, put};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use minicbor::{Decode, Encode};
+
+/// The proposing node accepts the provisional work of this unit. With `None`, the node's site or name identifies the unit again.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ServeUnit(#[n(0)] pub Option<UnitId>);
+
+impl Rule for ServeUnit {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let key = rows::served_unit_key(context.via);
+        let mut changes = Changes::new();
+        match self.0 {
+            None => delete(&mut changes, key),
+            Some(unit) => {
+                directory::rows::unit(context.view, unit)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
+                put(&mut changes, key, &unit);
+            }
+        }
+        Ok(Effects::changed(0, changes))
+    }
+}

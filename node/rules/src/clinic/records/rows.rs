@@ -1,0 +1,142 @@
+//! Rows of records.
+//!
+//! ```text
+//! 50 record[16]                                  RecordRow
+//! 51 record[16] | version u32                    RecordVersionRow
+//! 52 patient[16] | authored[8] | record[16]      mark
+//! ```
+
+use crate::base::id::{ActorId, PatientId, RecordId, UnitId};
+use crate::base::time::{ClusterTime, Interval};
+use crate::base::view::{Order, View, ViewFault};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, for_each_patient_key, key, last_id, prefix, prefix_of, read};
+use crate::model::values::Sealed;
+use minicbor::{Decode, Encode};
+use std::ops::RangeInclusive;
+
+/// A record: structure only. The document is in the row of each version.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RecordRow {
+    #[n(0)]
+    pub patient: PatientId,
+    /// The unit that keeps the record.
+    #[n(1)]
+    pub unit: UnitId,
+    /// Kind of document, e.g. `Observation`.
+    #[n(2)]
+    pub kind: String,
+    /// When the document was written or observed, according to its author.
+    #[n(3)]
+    pub authored_at: ClusterTime,
+    /// The current version, from 1.
+    #[n(4)]
+    pub version: u32,
+    /// The version that took the record out of the chart. `None` while the record is in the chart, and always below level 5.
+    #[n(5)]
+    pub withdrawn_in: Option<u32>,
+}
+
+/// One immutable version of a record.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RecordVersionRow {
+    #[n(0)]
+    pub at: ClusterTime,
+    #[n(1)]
+    pub by: ActorId,
+    /// Why the previous version was corrected; `None` for the first version.
+    #[n(2)]
+    pub reason: Option<Sealed>,
+    /// The sender's bytes, encrypted with the patient's key.
+    #[n(3)]
+    pub content: Sealed,
+    /// The value of [`RecordRow::withdrawn_in`] at this version.
+    #[n(4)]
+    pub withdrawn_in: Option<u32>,
+    /// When a cut-off unit accepted this version. `at` is then the time of its delivery.
+    #[n(5)]
+    pub made_at: Option<ClusterTime>,
+    /// The previous value of [`RecordRow::authored_at`], if this version changed it.
+    #[n(6)]
+    pub former_date: Option<ClusterTime>,
+}
+
+pub fn record_key(id: RecordId) -> Vec<u8> {
+    key(prefix::RECORD, &[id.as_bytes()])
+}
+
+pub fn record(view: &dyn View, id: RecordId) -> Result<Option<RecordRow>, ViewFault> {
+    read(view, &record_key(id))
+}
+
+pub fn record_version_key(id: RecordId, version: u32) -> Vec<u8> {
+    key(prefix::RECORD_VERSION, &[id.as_bytes(), &version.to_be_bytes()])
+}
+
+/// Returns one version of a record. Versions count from 1.
+pub fn record_version(view: &dyn View, id: RecordId, version: u32) -> Result<Option<RecordVersionRow>, ViewFault> {
+    read(view, &record_version_key(id, version))
+}
+
+/// The date that a record had at `version`, if a later version has changed it.
+pub fn former_date(view: &dyn View, id: RecordId, version: u32) -> Result<Option<ClusterTime>, ViewFault> {
+    for later in version.saturating_add(1)..=record(view, id)?.map_or(0, |row| row.version) {
+        if let Some(date) = record_version(view, id, later)?.and_then(|row| row.former_date) {
+            return Ok(Some(date));
+        }
+    }
+    Ok(None)
+}
+
+/// The key of the index row that orders a patient's records by time.
+pub fn record_by_patient_key(patient: PatientId, authored_at: ClusterTime, id: RecordId) -> Vec<u8> {
+    key(prefix::RECORD_BY_PATIENT, &[patient.as_bytes(), &authored_at.to_key(), id.as_bytes()])
+}
+
+/// A cursor into a patient's records: the last record of a page.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct RecordCursor {
+    pub authored_at: ClusterTime,
+    pub record: RecordId,
+}
+
+/// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) of a patient's records, sorted in `order` by the time they were authored.
+/// Starts beyond `after`, and stays within `authored` if given.
+pub fn records_of_patient(
+    view: &dyn View,
+    patient: PatientId,
+    authored: Option<Interval>,
+    order: Order,
+    after: Option<RecordCursor>,
+    limit: usize,
+) -> Result<Vec<(RecordId, RecordRow)>, ViewFault> {
+    let nil = RecordId::default();
+    let mut range = KeyRange::with_prefix(key(prefix::RECORD_BY_PATIENT, &[patient.as_bytes()]));
+    if let Some(Interval { start, end }) = authored {
+        range.from = record_by_patient_key(patient, start, nil);
+        range.to = record_by_patient_key(patient, end, nil);
+    }
+    if let Some(RecordCursor { authored_at, record }) = after {
+        let place = record_by_patient_key(patient, authored_at, record);
+        range = range.beyond(place, order);
+    }
+    let found = view.range(&range.from, &range.to, order, limit.min(PAGE_ROWS_MAX))?;
+    let with_row = |mark: &[u8]| {
+        let id = RecordId::from_bytes(last_id(mark)?);
+        Ok((id, record(view, id)?.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?))
+    };
+    found.iter().map(|(mark, _)| with_row(mark)).collect()
+}
+
+/// Calls `visit` for every record of these patients. One pass costs far less than a search for each patient.
+pub fn each_record_of(
+    view: &dyn View,
+    patients: &RangeInclusive<PatientId>,
+    visit: &mut dyn FnMut(PatientId, RecordCursor),
+) -> Result<(), ViewFault> {
+    for_each_patient_key(view, &[prefix::RECORD_BY_PATIENT.byte()], patients, |patient, mark| {
+        let time = mark.split_last_chunk::<16>().and_then(|(start, _)| start.last_chunk());
+        let authored_at = ClusterTime::from_key(*time.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?);
+        visit(patient, RecordCursor { authored_at, record: RecordId::from_bytes(last_id(mark)?) });
+        Ok(())
+    })
+}

@@ -1,0 +1,81 @@
+//! Takes a unit, a professional or a room out of use, or puts it back. This is an area of its own because the rule reads the
+//! agenda, which itself depends on the directory.
+//!
+//! A retired entry keeps its history. Only bookings that end after the retirement are refused (`agenda::is_retired`).
+
+use crate::base::id::AppointmentId;
+use crate::base::time::{ClusterTime, Interval};
+use crate::base::view::{View, ViewFault};
+use crate::clinic::agenda::rows::{AgendaFilter, AgendaOwner};
+use crate::clinic::agenda::{copy_unit_blocks, rows as agenda};
+use crate::clinic::directory::{DirectoryEntry, DirectoryEntryId};
+use crate::model::audit_entry::Action;
+use crate::model::level::LEVEL_5;
+use crate::model::outcome::Rejection;
+use crate::model::row::PAGE_ROWS_MAX;
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::values::AppointmentState;
+use minicbor::{Decode, Encode};
+
+/// Retires an entry of the directory. The entry must have no open bookings.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Retire {
+    #[n(0)]
+    pub entry: DirectoryEntryId,
+    /// Puts the entry back into use.
+    #[n(1)]
+    pub undo: bool,
+}
+
+impl Rule for Retire {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        self.entry.right(view, Action::ChangeState)
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let entry = self.entry.read(context.view)?.ok_or(Rejection::Unknown { what: self.entry.kind() })?;
+        let retired_at = (!self.undo).then_some(context.at);
+        if entry.retired_at.is_some() == retired_at.is_some() {
+            return Ok(Effects::unchanged(1));
+        }
+        if !self.undo
+            && let Some(first) = first_open_booking(context.view, self.entry, context.at)?
+        {
+            return Err(Rejection::StillBooked { first }.into());
+        }
+        let unit = entry.unit;
+        let mut effects = self.entry.write(context.view, DirectoryEntry { retired_at, ..entry })?;
+        if self.undo
+            && let DirectoryEntryId::Room(room) = self.entry
+        {
+            copy_unit_blocks(context, unit, room, &mut effects.changes)?;
+        }
+        Ok(effects)
+    }
+}
+
+/// Returns the earliest booking that has neither ended nor been closed.
+fn first_open_booking(
+    view: &dyn View,
+    entry: DirectoryEntryId,
+    now: ClusterTime,
+) -> Result<Option<AppointmentId>, ViewFault> {
+    let owner = match entry {
+        DirectoryEntryId::Unit(id) => AgendaOwner::Unit(id),
+        DirectoryEntryId::Practitioner(id) => AgendaOwner::Practitioner(id),
+        DirectoryEntryId::Room(id) => AgendaOwner::Room(id),
+    };
+    let coming = Interval { start: now, end: ClusterTime::MAX };
+    let held = agenda::agenda(view, owner, coming, AgendaFilter::Held, None, PAGE_ROWS_MAX)?;
+    let open = held.iter().find(|(_, row)| row.state != AppointmentState::Closed);
+    // A full page of closed bookings may hide an open one behind it.
+    Ok(open.or(held.get(PAGE_ROWS_MAX - 1)).map(|(id, _)| *id))
+}

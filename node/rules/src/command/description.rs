@@ -1,0 +1,374 @@
+//! Describes each command in one place: what it writes, and whether batches, imports and outboxes accept it.
+//!
+//! The match has no default arm, so a new command does not compile until it is described. The rules read these descriptions, so a
+//! released command's description may change only with a new format level.
+
+use super::Command;
+use crate::base::id::PatientId;
+use crate::clinic::agenda::{AmendAppointment, BookingAmendment};
+use crate::clinic::imports::{ImportAction, ImportSubject, ImportTarget, MarkDetail};
+use crate::clinic::people::{AccessChange, AuthStep, Authenticate, ManagePerson};
+use crate::clinic::provisional::OutboxAction;
+use crate::model::audit_entry::Object;
+
+/// The facts about a write that batches, imports and outboxes need without reading a row.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct CommandDescription {
+    /// The object that the audit entry names. Batches and outboxes use it to order writes to the same object, so it is set for
+    /// every write that an outbox accepts.
+    pub object: Option<Object>,
+    /// The patient, if the command names one. Otherwise the patient is found in the object's row.
+    pub patient: Option<PatientId>,
+    /// Whether the write creates version 1 of its object.
+    pub is_creation: bool,
+    /// The object's version that the write's author saw.
+    pub seen_version: Option<u32>,
+    /// Only the clinic's everyday writes fit a batch, because nodes do not look inside batches for changes of members, keys or
+    /// levels.
+    pub fits_a_batch: bool,
+    /// The roles in which an import may wrap the command.
+    pub import_actions: &'static [ImportAction],
+    /// The command's action in an outbox. `None` if the command always needs a majority.
+    pub outbox: Option<OutboxAction>,
+}
+
+impl CommandDescription {
+    /// A write that needs a majority and a log entry of its own. Only its rule knows its object.
+    pub const STANDALONE: Self = Self {
+        object: None,
+        patient: None,
+        is_creation: false,
+        seen_version: None,
+        fits_a_batch: false,
+        import_actions: &[],
+        outbox: None,
+    };
+
+    /// Describes a write that creates a patient's object. Batches and outboxes accept it.
+    pub fn creation(action: OutboxAction, object: Object, patient: PatientId) -> Self {
+        Self { patient: Some(patient), is_creation: true, fits_a_batch: true, ..Self::provisional(action, object) }
+    }
+
+    /// Describes a write that adds a version to a patient's object. Batches and outboxes accept it.
+    pub fn change(action: OutboxAction, object: Object, seen_version: u32) -> Self {
+        Self { seen_version: Some(seen_version), fits_a_batch: true, ..Self::provisional(action, object) }
+    }
+
+    /// Describes an unversioned write that outboxes accept.
+    pub fn provisional(action: OutboxAction, object: Object) -> Self {
+        Self { outbox: Some(action), ..Self::for_object(object) }
+    }
+
+    /// Lets imports wrap the command in these roles.
+    #[must_use]
+    pub fn imported(self, import_actions: &'static [ImportAction]) -> Self {
+        Self { import_actions, ..self }
+    }
+
+    fn for_object(object: Object) -> Self {
+        let patient = if let Object::Patient(id) = object { Some(id) } else { None };
+        Self { object: Some(object), patient, ..Self::STANDALONE }
+    }
+}
+
+impl Command {
+    /// Describes this command itself, not a command that it wraps.
+    pub fn description(&self) -> CommandDescription {
+        self.describe().0
+    }
+
+    /// Returns the description, and the objects that an import marks when it wraps the command.
+    #[deny(clippy::wildcard_enum_match_arm)]
+    pub(super) fn describe(&self) -> (CommandDescription, Vec<ImportTarget>) {
+        use ImportAction::{Retract, Undo, Write};
+        let whole = |subject| vec![ImportTarget { subject, detail: None, replaces_content: true }];
+        let partly = |subject| vec![ImportTarget { subject, detail: None, replaces_content: false }];
+        let unmarked = |description| (description, Vec::new());
+        match self {
+            Self::RegisterPatient { patient, .. } => (
+                CommandDescription::creation(OutboxAction::RegisterPatient, Object::Patient(*patient), *patient)
+                    .imported(&[Write]),
+                whole(ImportSubject::Patient(*patient)),
+            ),
+            Self::AmendPatient { patient, seen_version, .. } => (
+                CommandDescription::change(OutboxAction::AmendPatient, Object::Patient(*patient), *seen_version)
+                    .imported(&[Write, Undo]),
+                whole(ImportSubject::Patient(*patient)),
+            ),
+            Self::MergePatients(merge) => {
+                let subject = ImportSubject::Merge(merge.duplicate);
+                if merge.undo {
+                    (CommandDescription::STANDALONE.imported(&[Undo]), partly(subject))
+                } else {
+                    (
+                        CommandDescription::STANDALONE.imported(&[Write]),
+                        vec![ImportTarget {
+                            subject,
+                            detail: Some(MarkDetail::Main(merge.main)),
+                            replaces_content: true,
+                        }],
+                    )
+                }
+            }
+            Self::WithdrawPatient(withdraw) => (
+                CommandDescription::for_object(Object::Patient(withdraw.0)).imported(&[Undo]),
+                partly(ImportSubject::Patient(withdraw.0)),
+            ),
+
+            Self::Book { appointment, patient, .. } => {
+                unmarked(CommandDescription::creation(OutboxAction::Book, Object::Appointment(*appointment), *patient))
+            }
+            Self::MoveAppointment { appointment, seen_version, .. } => unmarked(CommandDescription::change(
+                OutboxAction::Move,
+                Object::Appointment(*appointment),
+                *seen_version,
+            )),
+            Self::ChangeAppointmentState { appointment, seen_version, .. } => unmarked(CommandDescription::change(
+                OutboxAction::ChangeState,
+                Object::Appointment(*appointment),
+                *seen_version,
+            )),
+            Self::AmendAppointment(AmendAppointment {
+                appointment,
+                seen_version,
+                amendment: BookingAmendment::Document(..),
+            }) => {
+                let change = CommandDescription::change(
+                    OutboxAction::AmendBooking,
+                    Object::Appointment(*appointment),
+                    *seen_version,
+                );
+                unmarked(CommandDescription { outbox: None, ..change })
+            }
+            Self::AmendAppointment(AmendAppointment { appointment, seen_version, .. }) => {
+                unmarked(CommandDescription::change(
+                    OutboxAction::AmendBooking,
+                    Object::Appointment(*appointment),
+                    *seen_version,
+                ))
+            }
+            Self::PutAppointment(put) => (
+                CommandDescription {
+                    patient: Some(put.patient),
+                    is_creation: put.seen_version == 0,
+                    seen_version: (put.seen_version > 0).then_some(put.seen_version),
+                    ..CommandDescription::for_object(Object::Appointment(put.appointment)).imported(&[Write])
+                },
+                whole(ImportSubject::Booking(put.appointment)),
+            ),
+            Self::ReturnAppointments { items, .. } => (
+                CommandDescription::STANDALONE.imported(&[Undo]),
+                items.iter().flat_map(|item| partly(ImportSubject::Booking(item.appointment))).collect(),
+            ),
+            Self::BlockTime(blocking) => {
+                let (subject, detail) =
+                    (ImportSubject::Block(blocking.block.id), Some(MarkDetail::Block(blocking.clone())));
+                (
+                    CommandDescription::STANDALONE.imported(if blocking.remove {
+                        &[Write, Retract, Undo]
+                    } else {
+                        &[Write, Undo]
+                    }),
+                    vec![ImportTarget { subject, detail, replaces_content: !blocking.remove }],
+                )
+            }
+
+            Self::AddRecord { record, patient, .. } => (
+                CommandDescription::creation(OutboxAction::AddRecord, Object::Record(*record), *patient)
+                    .imported(&[Write]),
+                whole(ImportSubject::Record(*record)),
+            ),
+            Self::AmendRecord { record, seen_version, .. } => (
+                CommandDescription::change(OutboxAction::AmendRecord, Object::Record(*record), *seen_version)
+                    .imported(&[Write, Undo]),
+                whole(ImportSubject::Record(*record)),
+            ),
+            Self::WithdrawRecord(withdraw) => (
+                CommandDescription::change(
+                    OutboxAction::WithdrawRecord,
+                    Object::Record(withdraw.record),
+                    withdraw.seen_version,
+                )
+                .imported(if withdraw.undo { &[Write, Undo] } else { &[Write, Retract, Undo] }),
+                partly(ImportSubject::Record(withdraw.record)),
+            ),
+            Self::GrantConsent { consent, patient, .. } => (
+                CommandDescription::creation(OutboxAction::GrantConsent, Object::Consent(*consent), *patient)
+                    .imported(&[Write]),
+                whole(ImportSubject::Consent(*consent)),
+            ),
+            Self::RevokeConsent { consent, seen_version, .. } => (
+                CommandDescription::change(OutboxAction::RevokeConsent, Object::Consent(*consent), *seen_version)
+                    .imported(&[Write, Retract, Undo]),
+                partly(ImportSubject::Consent(*consent)),
+            ),
+
+            Self::OpenUpload { image, .. } => (
+                CommandDescription { patient: image.patient, ..CommandDescription::STANDALONE.imported(&[Write]) },
+                whole(ImportSubject::File(image.image)),
+            ),
+            Self::WithdrawFile(withdraw) => {
+                (CommandDescription::STANDALONE.imported(&[Undo]), partly(ImportSubject::File(withdraw.image)))
+            }
+            Self::AbandonUpload { .. }
+            | Self::Import { .. }
+            | Self::Deliver { .. }
+            | Self::NoteOrigin(_)
+            | Self::NoteErasedLabel(_)
+            | Self::NoteForeignTokens(_)
+            | Self::HoldItem(_)
+            | Self::SettleHeld(_) => {
+                unmarked(CommandDescription { fits_a_batch: true, ..CommandDescription::STANDALONE })
+            }
+
+            Self::BreakGlass(glass) => {
+                unmarked(CommandDescription::provisional(OutboxAction::Emergency, Object::Patient(glass.0)))
+            }
+            Self::NoteName(name) => {
+                unmarked(CommandDescription::provisional(OutboxAction::NoteName, Object::Person(name.0)))
+            }
+            Self::ManagePerson(ManagePerson(person, change)) => unmarked(match change {
+                AccessChange::End => CommandDescription::provisional(OutboxAction::EndAccess, Object::Person(*person)),
+                AccessChange::Confirm | AccessChange::Reset(_) | AccessChange::Keep | AccessChange::Vouch => {
+                    CommandDescription::STANDALONE
+                }
+            }),
+            Self::Authenticate(Authenticate(person, step, _)) => unmarked(match step {
+                AuthStep::SignIn { .. } | AuthStep::Extend { .. } | AuthStep::Fail | AuthStep::SignOut(_) => {
+                    CommandDescription::provisional(OutboxAction::SignIn, Object::Person(*person))
+                }
+                AuthStep::Enrol { .. } | AuthStep::ChangePassword { .. } => CommandDescription::STANDALONE,
+            }),
+
+            Self::CreateCluster { .. }
+            | Self::CreateJoinToken { .. }
+            | Self::RedeemJoinToken { .. }
+            | Self::NoteRootHanded { .. }
+            | Self::RegisterUnit { .. }
+            | Self::RegisterPractitioner { .. }
+            | Self::RegisterRoom { .. }
+            | Self::NoteReads { .. }
+            | Self::RegisterStore { .. }
+            | Self::RetireStore { .. }
+            | Self::RenewIntent { .. }
+            | Self::RePlace { .. }
+            | Self::PutManifestPart { .. }
+            | Self::PutReceipts { .. }
+            | Self::CommitUpload { .. }
+            | Self::ExpireIntents
+            | Self::DropPart { .. }
+            | Self::PutTombstones { .. }
+            | Self::FinishGc { .. }
+            | Self::ReinstateFile(_)
+            | Self::NoteLeadership(_)
+            | Self::BeginHandover { .. }
+            | Self::SetLeadershipPolicy { .. }
+            | Self::ChangeMembers { .. }
+            | Self::StageLayout { .. }
+            | Self::PlanReplacement { .. }
+            | Self::SucceedMember { .. }
+            | Self::ReleaseMember(_)
+            | Self::NoteRecovery { .. }
+            | Self::RaiseLevel { .. }
+            | Self::NoteCopy(_)
+            | Self::BeginDrill(_)
+            | Self::EndDrill(_)
+            | Self::AdmitCertificate(_)
+            | Self::RevokeCertificates(_)
+            | Self::NoteCertificateUse(_)
+            | Self::NoteOutage(_)
+            | Self::SetMail(_)
+            | Self::QueueNotice(_)
+            | Self::NoteSent(_)
+            | Self::NoteServed(_)
+            | Self::SetUnitZone(_)
+            | Self::Rename(_)
+            | Self::Retire(_)
+            | Self::AmendPerson(_)
+            | Self::SettleDuties(_)
+            | Self::InvitePerson(_)
+            | Self::ReviewEmergency(_)
+            | Self::ReportCopy(_)
+            | Self::NoteDelivery(_)
+            | Self::ResolvePending(_)
+            | Self::ServeUnit(_)
+            | Self::NoteImport(_)
+            | Self::NoteObjection(_)
+            | Self::BeginUndo(_)
+            | Self::NoteLabel(_)
+            | Self::NoteSource(_)
+            | Self::ReportBackupComplete(_)
+            | Self::NoteInstallation(_)
+            | Self::GiveUpChunks(_)
+            | Self::DeclareStolen(_)
+            | Self::ProposeRotation(_)
+            | Self::NoteRecoveryKeyCheck(_)
+            | Self::ConfirmRotation(_)
+            | Self::CancelRotation(_)
+            | Self::NoteRoot(_)
+            | Self::SwitchKeys(_)
+            | Self::RewrapKeys(_)
+            | Self::NotePurged(_)
+            | Self::NoteTimeOfDay(_)
+            | Self::SetGateway(_)
+            | Self::RenewGateway(_)
+            | Self::NoteBrowser(_)
+            | Self::NoteGatewayUse(_)
+            | Self::JudgeBrowsers(_)
+            | Self::NoteDevice(_)
+            | Self::NoteWebAppFingerprint(_)
+            | Self::ExcuseDevice(_)
+            | Self::TellApart(_)
+            | Self::NoteLock(_)
+            | Self::OrderLock(_)
+            | Self::SettleTodo(_)
+            | Self::ManageProgram(_)
+            | Self::IssueToken(_)
+            | Self::CountMinutes(_)
+            | Self::SetRetention(_)
+            | Self::SetHold(_)
+            | Self::LiftHold(_)
+            | Self::RequestErasure(_)
+            | Self::ConfirmErasure(_)
+            | Self::CancelErasure(_)
+            | Self::NoteDrained(_)
+            | Self::NoteErasureTokens(_)
+            | Self::Erase(_)
+            | Self::Sweep(_)
+            | Self::SignErasureList(_)
+            | Self::LoadErasureList(_)
+            | Self::ReleasePatient(_)
+            | Self::DeclareDestroyed(_)
+            | Self::AddComputer(_)
+            | Self::ChangeComputer(_)
+            | Self::RenewAccount(_)
+            | Self::RemoveComputer(_)
+            | Self::AskHandover(_)
+            | Self::DecideHandover(_)
+            | Self::CollectSecrets(_)
+            | Self::StoreBackupFile(_)
+            | Self::DeleteBackupFile(_)
+            | Self::ReportBackupFailure(_)
+            | Self::AllowPruning(_)
+            | Self::RestoreDeleted(_)
+            | Self::ExpireBackupFiles(_)
+            | Self::NoteBackupCopied(_)
+            | Self::NoteBackupLost(_)
+            | Self::NoteBackupServer(_)
+            | Self::Batch(_)
+            | Self::EndImageWait(_)
+            | Self::SetPrivacySettings(_)
+            | Self::SetStatement(_)
+            | Self::OpenCopy(_)
+            | Self::NoteExported(_)
+            | Self::EndCopy(_)
+            | Self::NoteUse(_)
+            | Self::ReviewAlert(_)
+            | Self::OpenIncident(_)
+            | Self::AddIncidentEntry(_)
+            | Self::SignReview(_)
+            | Self::SetTransferBasis(_)
+            | Self::DeclareCountry(_) => unmarked(CommandDescription::STANDALONE),
+        }
+    }
+}

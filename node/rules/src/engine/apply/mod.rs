@@ -1,0 +1,331 @@
+//! The state machine's transition function. It runs these checks in order, and the first rejection is the outcome:
+//!
+//! ```text
+//! 1 cluster    nothing but CreateCluster before there is one      not audited, not kept
+//! 2 request    no id, or a time that cannot be                    audited, not kept
+//! 3 expiry     applied after not_after                            audited, not kept
+//! 4 lifetime   not_after more than ten minutes (+1) ahead         audited, not kept
+//! 5 repeat     same id and tag: the answer that was given         neither
+//!              same id, another tag                               audited; the kept answer stays
+//! 6 access     role × area × action × unit                          audited, kept
+//! 7 level, bounds, rule                                           audited, kept
+//! ```
+//! A stored ("kept") outcome is deleted once no retry of its request can be applied any more.
+
+mod batch;
+
+use crate::base::id::{LogId, UnitId};
+use crate::base::planted::{Bug, planted};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, Overlay, View, ViewFault, merge};
+use crate::clinic::audit::AuditAppender;
+use crate::clinic::audit::rows::audit_head;
+use crate::command::{Command, Envelope};
+use crate::engine::access::{AccessDecision, check_access};
+use crate::engine::stored_outcomes;
+use crate::engine::stored_outcomes::StoredOutcome;
+use crate::model::audit_entry::{Action, AuditEntry, Object};
+use crate::model::level;
+use crate::model::outcome::{Field, Outcome, Rejection};
+use crate::model::row::{delete, mark, put};
+use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::values::Actor;
+use crate::ops::members;
+
+/// The most stored outcomes that one purge deletes: twice as many as are added between two purges.
+const PURGED_MAX: usize = 64;
+/// Outcomes are purged once per this many log entries, because the search costs as much as several row reads.
+const PURGE_EVERY: u64 = 32;
+
+/// The result of applying one envelope.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Applied {
+    pub outcome: Outcome,
+    /// The rows to write, including the audit entry, the stored outcome and the audit trail's head.
+    pub changes: Changes,
+    /// The new audit entries in order, for watchers.
+    pub audit: Vec<AuditEntry>,
+}
+
+/// Computes the outcome and the row changes of one log entry, without writing anything. `log_id.index` must grow from call to
+/// call, and `view` must include the changes of all earlier calls.
+///
+/// # Errors
+/// The rows cannot be read or trusted. There is no outcome then, and the node must stop applying.
+pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<Applied, ViewFault> {
+    let has_cluster = view.get(&members::rows::cluster_key())?.is_some();
+    if !has_cluster && !matches!(envelope.command, Command::CreateCluster { .. }) {
+        return Ok(Applied::without_changes(Outcome::Rejected(Rejection::WrongClusterState)));
+    }
+    let head = audit_head(view)?;
+    let at = head.last_time.map_or(envelope.proposed_at, |last| last.max(envelope.proposed_at));
+    let mut trail = AuditAppender::new(head, log_id.index);
+    let mut changes = Changes::new();
+
+    let final_outcome = match admit_request(view, at, envelope)? {
+        RequestAdmission::Repeated(stored) => return Ok(answer_retry(envelope, stored)),
+        RequestAdmission::Refused(rejection) => {
+            let right = envelope.command.right(view)?;
+            trail.add(&mut changes, audit_entry(&right, envelope, at, Err(&rejection)));
+            Outcome::Rejected(rejection)
+        }
+        RequestAdmission::New => {
+            let outcome = match &envelope.command {
+                Command::Batch(batch) => batch::decide(view, at, (envelope, batch), &mut trail, &mut changes)?,
+                _ => decide_and_audit(view, at, envelope, &mut trail, &mut changes)?,
+            };
+            store_outcome(&mut changes, envelope, &outcome);
+            outcome
+        }
+    };
+    if !has_cluster && matches!(final_outcome, Outcome::Rejected(_)) {
+        return Ok(Applied::without_changes(final_outcome));
+    }
+    let requests = if let Command::Batch(batch) = &envelope.command { batch.request_count() } else { 0 };
+    if log_id.index.is_multiple_of(PURGE_EVERY) || requests > 0 {
+        // The purge must see this entry's changes: a part of a batch may just have extended an expired outcome.
+        let mut rows = Overlay::new(view);
+        rows.write(changes);
+        rows.write(purge_outcomes(&rows, at, &mut trail, PURGED_MAX + 2 * requests)?);
+        changes = rows.into_changes();
+    }
+    trail.head().last_time = Some(at);
+    let audit = trail.finish(view, &mut changes)?;
+    Ok(Applied { outcome: final_outcome, changes, audit })
+}
+
+impl Applied {
+    fn without_changes(outcome: Outcome) -> Self {
+        Self { outcome, changes: Changes::new(), audit: Vec::new() }
+    }
+}
+
+enum RequestAdmission {
+    New,
+    Repeated(StoredOutcome),
+    Refused(Rejection),
+}
+
+/// Runs steps 2 to 5 of the module comment: request validity, expiry, lifetime and retry detection.
+fn admit_request(view: &dyn View, at: ClusterTime, envelope: &Envelope) -> Result<RequestAdmission, ViewFault> {
+    let Envelope { request_id, content_tag, not_after, .. } = envelope;
+    let ahead = not_after.millis().saturating_sub(at.millis());
+    Ok(if request_id.is_nil() {
+        RequestAdmission::Refused(Rejection::Invalid { field: Field::Id })
+    } else if !not_after.is_valid() || !at.is_valid() {
+        RequestAdmission::Refused(Rejection::TimeOutOfRange)
+    } else if at > *not_after && !planted(Bug::ExpiredApplied) {
+        RequestAdmission::Refused(Rejection::Expired)
+    } else if ahead > Envelope::AHEAD_MS_MAX {
+        RequestAdmission::Refused(Rejection::LifetimeTooLong)
+    } else {
+        match stored_outcomes::outcome(view, *request_id)? {
+            None => RequestAdmission::New,
+            Some(_) if planted(Bug::RepeatRefused) => RequestAdmission::Refused(Rejection::RequestIdReused),
+            Some(stored) if stored.content_tag == *content_tag => RequestAdmission::Repeated(stored),
+            Some(_) => RequestAdmission::Refused(Rejection::RequestIdReused),
+        }
+    })
+}
+
+/// Returns the stored outcome to a retry. A retry with a later `not_after` extends the outcome's life. Otherwise that retry, sent
+/// again after the original expiry, would be applied a second time.
+fn answer_retry(envelope: &Envelope, stored: StoredOutcome) -> Applied {
+    let outcome = stored.outcome.clone();
+    let mut changes = Changes::new();
+    if envelope.not_after > stored.not_after {
+        delete(&mut changes, stored_outcomes::outcome_expiry_key(stored.not_after, envelope.request_id));
+        store_outcome(&mut changes, envelope, &outcome);
+    }
+    Applied { outcome, changes, audit: Vec::new() }
+}
+
+fn store_outcome(changes: &mut Changes, envelope: &Envelope, outcome: &Outcome) {
+    if planted(Bug::OutcomeNotKept) {
+        return;
+    }
+    let Envelope { request_id, content_tag, not_after, .. } = envelope;
+    let row = StoredOutcome { content_tag: *content_tag, not_after: *not_after, outcome: outcome.clone() };
+    put(changes, stored_outcomes::outcome_key(*request_id), &row);
+    mark(changes, stored_outcomes::outcome_expiry_key(*not_after, *request_id));
+}
+
+/// Deletes the outcomes of requests that have expired. The audit trail's head stores how far the purge got, because a search from
+/// the start would have to skip everything deleted so far.
+fn purge_outcomes(
+    view: &dyn View,
+    at: ClusterTime,
+    trail: &mut AuditAppender,
+    limit: usize,
+) -> Result<Changes, ViewFault> {
+    let head = trail.head();
+    let mut changes = Changes::new();
+    let (at, beyond) = match planted(Bug::OutcomePurgedEarly) {
+        // The planted bug purges too early, and always searches from the start so that it also finds outcomes behind the cursor.
+        true => (ClusterTime::saturating_from_millis(at.millis().saturating_add(Envelope::LIFETIME_MS)), None),
+        false => (at, head.purged_time.zip(head.purged_request)),
+    };
+    for (not_after, request) in stored_outcomes::expired_outcomes(view, beyond, at, limit)? {
+        delete(&mut changes, stored_outcomes::outcome_expiry_key(not_after, request));
+        delete(&mut changes, stored_outcomes::outcome_key(request));
+        head.purged_time = Some(not_after);
+        head.purged_request = Some(request);
+    }
+    Ok(changes)
+}
+
+/// Runs steps 6 and 7 (access, format level, limits and the command's rule), and adds the audit entries.
+fn decide_and_audit(
+    view: &dyn View,
+    at: ClusterTime,
+    envelope: &Envelope,
+    trail: &mut AuditAppender,
+    changes: &mut Changes,
+) -> Result<Outcome, ViewFault> {
+    let mut right = envelope.command.right(view)?;
+    let result = check_and_decide(view, at, envelope, &right)?;
+    match result {
+        Err(RuleError::Fault(fault)) => Err(fault),
+        Err(RuleError::Rejected(rejection)) => {
+            trail.add(changes, audit_entry(&right, envelope, at, Err(&rejection)));
+            Ok(Outcome::Rejected(rejection))
+        }
+        Ok(Effects { refusal: Some(rejection), changes: written, .. }) => {
+            merge(changes, written);
+            trail.add(changes, audit_entry(&right, envelope, at, Err(&rejection)));
+            Ok(Outcome::Rejected(rejection))
+        }
+        Ok(Effects { version, changed, node, affected: about, reads, changes: written, refusal: None }) => {
+            merge(changes, written);
+            if let Some(node) = node {
+                right.object = Object::Node(node);
+            }
+            let accepted = audit_entry(&right, envelope, at, Ok(version));
+            match reads {
+                Some(reads) => reads.into_iter().for_each(|entry| trail.add(changes, entry)),
+                None if about.is_empty() => {
+                    trail.add(changes, accepted.clone());
+                    // When a booking moves between units, the screens of both units must be notified.
+                    if right.second_unit.is_some() && right.second_unit != right.unit {
+                        trail.add(changes, AuditEntry { unit: right.second_unit, ..accepted });
+                    }
+                }
+                None => {
+                    for AffectedObject { object, patient, unit, version } in about {
+                        let version = version.unwrap_or(accepted.version);
+                        trail.add(changes, AuditEntry { object, patient, unit, version, ..accepted.clone() });
+                    }
+                }
+            }
+            Ok(Outcome::Confirmed { version, changed, node })
+        }
+    }
+}
+
+fn check_and_decide(
+    view: &dyn View,
+    at: ClusterTime,
+    envelope: &Envelope,
+    right: &Right,
+) -> Result<RuleResult, ViewFault> {
+    let Envelope { actor, via, ref command, .. } = *envelope;
+    Ok(if !has_right(view, &actor, right)? {
+        Err(Rejection::Denied.into())
+    } else if let Err(rejection) = level::check_level(view, command)? {
+        Err(rejection.into())
+    } else if let Err(rejection) = command.check_limits() {
+        Err(rejection.into())
+    } else {
+        let context = RuleContext { view, at, actor, via, made_at: made_at(envelope, at), import: None };
+        let mut result = command.decide(&context);
+        if let Ok(effects @ Effects { refusal: None, .. }) = &mut result {
+            crate::security::privacy::cancel_overtaken_erasures(&context, right, effects)?;
+            crate::engine::lost_rights::cancel_pending_actions(&context, right, effects)?;
+        }
+        result
+    })
+}
+
+fn made_at(envelope: &Envelope, at: ClusterTime) -> Option<ClusterTime> {
+    envelope.command.made_at().map(|made_at| made_at.min(at))
+}
+
+/// Runs steps 2 to 5 at the envelope's own time. Returns the outcome if the request is a retry or is rejected before its rule.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn outcome_before_rule(view: &dyn View, envelope: &Envelope) -> Result<Option<Outcome>, ViewFault> {
+    Ok(match admit_request(view, envelope.proposed_at, envelope)? {
+        RequestAdmission::New => None,
+        RequestAdmission::Repeated(stored) => Some(stored.outcome),
+        RequestAdmission::Refused(rejection) => Some(Outcome::Rejected(rejection)),
+    })
+}
+
+/// Predicts steps 6 and 7 at the envelope's own time. Returns the outcome and the row changes, without audit entries.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn predict(view: &dyn View, envelope: &Envelope) -> Result<(Outcome, Changes), ViewFault> {
+    match check_and_decide(view, envelope.proposed_at, envelope, &envelope.command.right(view)?)? {
+        Err(RuleError::Fault(fault)) => Err(fault),
+        Err(RuleError::Rejected(rejection)) => Ok((Outcome::Rejected(rejection), Changes::new())),
+        Ok(Effects { refusal: Some(rejection), changes, .. }) => Ok((Outcome::Rejected(rejection), changes)),
+        Ok(Effects { version, changed, node, changes, .. }) => {
+            Ok((Outcome::Confirmed { version, changed, node }, changes))
+        }
+    }
+}
+
+/// Whether a command touches no data that belongs to another unit. Patients belong to all units.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn stays_in_unit(view: &dyn View, command: &Command, unit: UnitId) -> Result<bool, ViewFault> {
+    let right = command.right(view)?;
+    let is_shared = right.is_for_any_unit || right.action == Action::Emergency;
+    Ok(is_shared || [right.unit, right.second_unit].into_iter().flatten().all(|touched| touched == unit))
+}
+
+/// Whether the table of rights lets the envelope's actor send its command. The rule may still refuse it.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn has_permission(view: &dyn View, envelope: &Envelope) -> Result<bool, ViewFault> {
+    has_right(view, &envelope.actor, &envelope.command.right(view)?)
+}
+
+/// Checks the actor's right. An unknown object has no unit and is checked against the actor's own, so only an actor who has the
+/// right learns from the rule that the object does not exist.
+fn has_right(view: &dyn View, actor: &Actor, right: &Right) -> Result<bool, ViewFault> {
+    let allowed =
+        |unit: Option<UnitId>| check_access(actor, right.module, right.action, unit) == AccessDecision::Allowed;
+    // A patient may walk into any unit, so for an `is_for_any_unit` right, the actor's own unit is enough.
+    let unit = if right.is_for_any_unit { actor.unit } else { right.unit.or(actor.unit) };
+    if allowed(unit) && (right.second_unit.is_none() || allowed(right.second_unit)) {
+        return Ok(true);
+    }
+    let is_revocation = right.module == crate::model::audit_entry::Module::Consents && right.action == Action::Revoke;
+    Ok(is_revocation && crate::clinic::consents::may_record_revocation(view, actor)?)
+}
+
+/// Builds the audit entry of a command. `AuditAppender::add` fills in its position in the chain.
+fn audit_entry(right: &Right, envelope: &Envelope, at: ClusterTime, result: Result<u32, &Rejection>) -> AuditEntry {
+    AuditEntry {
+        sequence: 0,
+        index: 0,
+        at,
+        actor: envelope.actor,
+        via: envelope.via,
+        module: right.module,
+        action: right.action,
+        object: right.object,
+        version: result.unwrap_or(0),
+        patient: right.patient,
+        unit: right.unit,
+        request_id: Some(envelope.request_id),
+        refusal: result.err().map_or(0, Rejection::code),
+        previous: [0; 32],
+        made_at: made_at(envelope, at),
+    }
+}

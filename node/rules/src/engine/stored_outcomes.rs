@@ -1,0 +1,65 @@
+//! Stored outcomes, which let a retried request get the same response as the first attempt. `apply` decides when they are stored
+//! and deleted.
+//!
+//! ```text
+//! 60 request[16]                      StoredOutcome
+//! 61 not_after[8] | request[16]       mark
+//! ```
+
+use crate::base::id::RequestId;
+use crate::base::time::ClusterTime;
+use crate::base::view::{Order, View, ViewFault};
+use crate::model::outcome::Outcome;
+use crate::model::row::{KeyRange, key, last_id, prefix, prefix_of, read};
+use crate::model::values::Tag;
+use minicbor::{Decode, Encode};
+
+/// The outcome of a request, stored for retries.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct StoredOutcome {
+    /// Identifies the request's content, to tell a retry from a reused request id.
+    #[n(0)]
+    pub content_tag: Tag,
+    /// The outcome is kept at least until this time.
+    #[n(1)]
+    pub not_after: ClusterTime,
+    #[n(2)]
+    pub outcome: Outcome,
+}
+
+pub fn outcome_key(request: RequestId) -> Vec<u8> {
+    key(prefix::OUTCOME, &[request.as_bytes()])
+}
+
+/// Returns the stored outcome of a request, unless it has been purged.
+pub fn outcome(view: &dyn View, request: RequestId) -> Result<Option<StoredOutcome>, ViewFault> {
+    read(view, &outcome_key(request))
+}
+
+/// Key of the index row that orders stored outcomes by expiry.
+pub fn outcome_expiry_key(not_after: ClusterTime, request: RequestId) -> Vec<u8> {
+    key(prefix::OUTCOME_EXPIRY, &[&not_after.to_key(), request.as_bytes()])
+}
+
+/// Lists up to `limit` stored outcomes with `not_after < now`, in expiry order, after the position `beyond`.
+pub(crate) fn expired_outcomes(
+    view: &dyn View,
+    beyond: Option<(ClusterTime, RequestId)>,
+    now: ClusterTime,
+    limit: usize,
+) -> Result<Vec<(ClusterTime, RequestId)>, ViewFault> {
+    let mut range = KeyRange::with_prefix(key(prefix::OUTCOME_EXPIRY, &[]));
+    if let Some((time, request)) = beyond {
+        range = range.after(&outcome_expiry_key(time, request));
+    }
+    range = range.before(outcome_expiry_key(now, RequestId::default()));
+    let found = view.range(&range.from, &range.to, Order::Ascending, limit)?;
+    found
+        .iter()
+        .map(|(mark, _)| {
+            let time = mark.get(1..).and_then(<[u8]>::first_chunk::<8>);
+            let time = time.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?;
+            Ok((ClusterTime::from_key(*time), RequestId::from_bytes(last_id(mark)?)))
+        })
+        .collect()
+}

@@ -1,0 +1,35 @@
+//! The time of day, for the periods in which cluster time is ahead of it and stands still (`docs/decisions/replication.md`).
+//!
+//! ```text
+//! df      TimeOfDayRow
+//! ```
+//! Cluster time orders the log. A rule that checks whether something has expired uses [`time_of_day`] instead.
+
+use crate::base::time::ClusterTime;
+use crate::base::view::{View, ViewFault};
+use crate::model::row::{key, prefix, read};
+use minicbor::{Decode, Encode};
+
+/// The time that a majority's clocks showed when the leader last checked.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct TimeOfDayRow {
+    /// The cluster time that stands still. The row is obsolete once cluster time has moved on.
+    #[n(0)]
+    pub cluster_time: ClusterTime,
+    /// The time of day, which is earlier than the cluster time.
+    #[n(1)]
+    pub time_of_day: ClusterTime,
+}
+
+pub(crate) fn time_of_day_key() -> Vec<u8> {
+    key(prefix::TIME_OF_DAY, &[])
+}
+
+/// Returns the time of day at the cluster time `at`. The two are equal unless the clocks of a majority were once ahead.
+///
+/// # Errors
+/// The row cannot be read.
+pub fn time_of_day(view: &dyn View, at: ClusterTime) -> Result<ClusterTime, ViewFault> {
+    let row: Option<TimeOfDayRow> = read(view, &time_of_day_key())?;
+    Ok(row.filter(|row| row.cluster_time == at).map_or(at, |row| row.time_of_day))
+}

@@ -1,0 +1,106 @@
+//! Adjusts rows restored from an archive, so that one new server can run the whole cluster. This is not a command: no other node
+//! exists yet, and nodes that join get the rows in a snapshot. A `Recovery` follows, which drops all other members.
+
+use crate::base::id::NodeId;
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::model::row::{PAGE_ROWS_MAX, delete, put};
+use crate::ops::leadership::rows::{handover_key, leadership_policy_key};
+use crate::ops::members::rows;
+use crate::ops::members::rows::{ClusterRow, LayoutRow, NodeDescription, NodeRow};
+use crate::ops::notices::rows::{MailSettings, mail, mail_key, notice_key, unsent_notices};
+use crate::ops::todo::{TodoDecision, TodoDecisionRow, done_at, todo_decision_key};
+
+/// The node with which a restored cluster starts.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct FirstNode {
+    /// The id in the node's certificate. The node takes over that id, whatever became of its previous owner.
+    pub node: NodeId,
+    /// Taken from the node's configuration.
+    pub description: NodeDescription,
+    /// The lowest node id that the cluster never assigned, even after the restored point in time.
+    pub next_node: NodeId,
+    /// The time of the restore.
+    pub at: ClusterTime,
+}
+
+/// Makes `first` a voter with the root key, and drops pending state for the lost servers: join tokens, staged changes and pauses.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn prepare_restore(view: &dyn View, mut cluster: ClusterRow, first: FirstNode) -> Result<Changes, ViewFault> {
+    let FirstNode { node, description, next_node, at } = first;
+    if cluster.dropped_by_recovery(node)
+        && let Some(newest) = cluster.recoveries.as_mut().and_then(|recoveries| recoveries.last_mut())
+    {
+        newest.recovery.kept.push(node);
+    }
+    cluster.next_node = cluster.next_node.max(next_node).max(NodeId(node.0.saturating_add(1)));
+    let mut changes = Changes::new();
+    put(&mut changes, rows::cluster_key(), &cluster);
+    put(&mut changes, rows::node_key(node), &NodeRow { description, joined_at: at, root_handed: true });
+    let version = rows::layout(view)?.version.saturating_add(1);
+    put(&mut changes, rows::layout_key(), &LayoutRow { version, ..LayoutRow::default() });
+    let tokens = rows::join_tokens(view, PAGE_ROWS_MAX)?.into_iter().map(|row| rows::join_token_key(&row.token));
+    for key in tokens.chain([rows::desired_role_key(node), handover_key(), leadership_policy_key()]) {
+        delete(&mut changes, key);
+    }
+    Ok(changes)
+}
+
+/// The item of `plantao todo` with which the operator says that a restored cluster is the real one.
+pub const REAL_CLUSTER: &str = "real-cluster";
+/// The restore records this checklist item. Clusters restored by 0.4.0 lack it, and keep sending e-mail.
+const MAIL_HELD: &str = "mail-held";
+
+/// Keeps restored rows from sending e-mail, because the restore may be a rehearsal.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn hold_mail(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
+    let (mut changes, MailSettings { server, monitor, .. }) = (Changes::new(), mail(view)?);
+    if !server.is_empty() || monitor.is_some() {
+        put(
+            &mut changes,
+            todo_decision_key(MAIL_HELD),
+            &TodoDecisionRow { id: MAIL_HELD.to_owned(), decision: TodoDecision::Done, at },
+        );
+        delete(&mut changes, todo_decision_key(REAL_CLUSTER));
+    }
+    Ok(changes)
+}
+
+/// Whether the cluster was restored, and the operator has not said that it is the real one.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn is_mail_held(view: &dyn View) -> Result<bool, ViewFault> {
+    Ok(done_at(view, MAIL_HELD)?.is_some() && done_at(view, REAL_CLUSTER)?.is_none())
+}
+
+/// Returns the mail settings that nodes use. While mail is held, they name no mail server and no monitor.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn active_mail(view: &dyn View) -> Result<MailSettings, ViewFault> {
+    let stored = mail(view)?;
+    Ok(if is_mail_held(view)? { MailSettings { contact: stored.contact, ..MailSettings::default() } } else { stored })
+}
+
+/// Turns e-mail off in restored rows and drops the queued messages. `SetMail` would announce the change to the real recipients,
+/// who must not hear from a rehearsal.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn without_mail(view: &dyn View) -> Result<Changes, ViewFault> {
+    let mut changes = Changes::new();
+    let MailSettings { server, contact, monitor, .. } = mail(view)?;
+    // A cluster below format level 4 must not get this row.
+    if !server.is_empty() || monitor.is_some() {
+        put(&mut changes, mail_key(), &MailSettings { contact, ..MailSettings::default() });
+    }
+    for notice in unsent_notices(view)? {
+        delete(&mut changes, notice_key(notice.at, &notice.id));
+    }
+    Ok(changes)
+}

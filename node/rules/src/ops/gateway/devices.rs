@@ -1,0 +1,235 @@
+//! Tracks the browsers in use inside the clinic, and whether each has shown that it could fail over to the gateway.
+//!
+//! A [`super::Browser`] exists only once its service worker has reached the gateway. A *device* is identified by a cookie, so the
+//! cluster also knows the browsers that never get that far. A device grants no access.
+
+use super::commands::{browser_to_evict, check_is_manager, node_report_right};
+use super::rows::{self, BROWSERS_MAX, BrowserStatus, DAY_MS};
+use crate::base::id::{ActorId, NodeId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::LEVEL_7;
+use crate::model::limits::check_reason;
+use crate::model::outcome::Rejection;
+use crate::model::row::{KeyRange, delete, key, prefix, put, read, read_range};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::time_of_day::time_of_day;
+use crate::model::values::Tag;
+use minicbor::{Decode, Encode};
+
+const WATCHED_DAYS: u32 = 14;
+const REGULAR_DAYS_MIN: u32 = 3;
+/// A device counts as in use for this long after any use. So a new computer at reception counts from its first shift, and a
+/// visitor's phone soon stops counting.
+const SHIFT_MS: i64 = DAY_MS / 2;
+/// Safari deletes the service worker of a site that nobody has opened for this long.
+const SAFARI_KEEPS_MS: i64 = 7 * DAY_MS;
+/// An idle device's row is kept this long, so that its `is_excused` flag outlasts a holiday.
+const IDLE_RETENTION_MS: i64 = 60 * DAY_MS;
+/// Days begin at 06:00 UTC, which is night in all of Brazil.
+const DAY_BEGINS_MS: i64 = DAY_MS / 4;
+
+/// A `gateway_fingerprint` that matches no gateway, and so voids a device's evidence.
+const VOID_FINGERPRINT: u64 = 0;
+
+/// One browser that uses one unit's web app.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ClinicDevice {
+    /// The last recorded use.
+    #[n(0)]
+    pub last_use: NoteDevice,
+    /// The node whose server runs the web app that the device uses.
+    #[n(1)]
+    pub node: NodeId,
+    /// The time of the last recorded use.
+    #[n(2)]
+    pub used_at: ClusterTime,
+    /// Bit `n` is set if the device was used `n` days before `used_at`.
+    #[n(3)]
+    pub days: u16,
+    /// A manager has declared that the device is not needed during an outage.
+    #[n(4)]
+    pub is_excused: bool,
+}
+
+/// Records that a person uses a device at the proposing node's web app.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteDevice {
+    /// The digest of the device's cookie.
+    #[n(0)]
+    pub id: Tag,
+    /// The families of the browser and of its operating system.
+    #[n(1)]
+    pub kind: String,
+    /// The person who is signed in.
+    #[n(2)]
+    pub person: ActorId,
+    /// `None` if the device has no service worker, or the worker cannot reach the gateway.
+    #[n(3)]
+    pub evidence: Option<GatewayEvidence>,
+}
+
+/// Evidence that a device's service worker has reached the gateway.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct GatewayEvidence {
+    /// The id of the `Browser` row that belongs to the service worker.
+    #[n(0)]
+    pub browser: Tag,
+    /// A fingerprint of the gateway's name and the off-site nodes at that time.
+    #[n(1)]
+    pub gateway_fingerprint: u64,
+    /// A fingerprint of the web app's address and root certificate at that time.
+    #[n(2)]
+    pub web_app_fingerprint: u64,
+}
+
+impl ClinicDevice {
+    /// Whether the device was used on three of the last 14 days, or in the current shift.
+    #[must_use]
+    pub fn is_in_use(&self, now: ClusterTime) -> bool {
+        self.days_at(now).count_ones() >= REGULAR_DAYS_MIN || self.idle_ms(now) < SHIFT_MS
+    }
+
+    /// Whether the device could fail over: its evidence is recent and about this gateway, and the gateway would admit its
+    /// browser.
+    pub fn is_ready(&self, view: &dyn View, gateway_fingerprint: u64, now: ClusterTime) -> Result<bool, ViewFault> {
+        // Every browser on Apple's phones and tablets is Safari inside.
+        let is_safari = ["Safari", "iPhone", "iPad"].iter().any(|word| self.last_use.kind.contains(word));
+        let fresh_ms = if is_safari { SAFARI_KEEPS_MS } else { i64::from(WATCHED_DAYS) * DAY_MS };
+        let evidence = self
+            .last_use
+            .evidence
+            .filter(|evidence| evidence.gateway_fingerprint == gateway_fingerprint && self.idle_ms(now) <= fresh_ms);
+        let browser = evidence.map(|evidence| rows::browser(view, &evidence.browser)).transpose()?.flatten();
+        Ok(browser.map(|browser| browser.status(view, now)).transpose()? == Some(BrowserStatus::Allowed))
+    }
+
+    /// Whether the device's evidence dates from when the web app of `node` had another address or root certificate.
+    #[must_use]
+    pub fn predates(&self, node: NodeId, web_app_fingerprint: u64) -> bool {
+        self.node == node
+            && self.last_use.evidence.is_some_and(|evidence| evidence.web_app_fingerprint != web_app_fingerprint)
+    }
+
+    fn idle_ms(&self, now: ClusterTime) -> i64 {
+        now.millis().saturating_sub(self.used_at.millis())
+    }
+
+    fn days_at(&self, now: ClusterTime) -> u16 {
+        let day = |time: ClusterTime| time.millis().saturating_sub(DAY_BEGINS_MS).div_euclid(DAY_MS);
+        let passed = u32::try_from(day(now) - day(self.used_at)).unwrap_or(0);
+        self.days.unbounded_shl(passed) & ((1 << WATCHED_DAYS) - 1)
+    }
+}
+
+impl Rule for NoteDevice {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(node_report_right())
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_7
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_reason(&self.kind)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let now = time_of_day(context.view, context.at)?;
+        let mut changes = Changes::new();
+        let known = device(context.view, &self.id)?;
+        if known.is_none() {
+            let (old, kept): (Vec<_>, Vec<_>) =
+                devices(context.view)?.into_iter().partition(|other| other.idle_ms(now) > IDLE_RETENTION_MS);
+            // After the web app's address changes, the same browser gets a new cookie, so its old row is deleted.
+            let former = kept.iter().find(|other| {
+                (other.node, other.last_use.person, &other.last_use.kind) == (context.via, self.person, &self.kind)
+                    && other.last_use.evidence.is_some_and(|evidence| evidence.gateway_fingerprint == VOID_FINGERPRINT)
+            });
+            for gone in old.iter().chain(former).chain(browser_to_evict(&kept, |other| (other.node, other.used_at))) {
+                delete(&mut changes, device_key(&gone.last_use.id));
+            }
+        }
+        let (days, is_excused) = known.map_or((0, false), |known| (known.days_at(now), known.is_excused));
+        let row = ClinicDevice { last_use: self.clone(), node: context.via, used_at: now, days: days | 1, is_excused };
+        put(&mut changes, device_key(&self.id), &row);
+        Ok(Effects::unaudited(changes))
+    }
+}
+
+/// Records the current `web_app_fingerprint` of the proposing node's web app, and voids devices' evidence that has another.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteWebAppFingerprint(#[n(0)] pub u64);
+
+impl Rule for NoteWebAppFingerprint {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(node_report_right())
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_7
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut changes = Changes::new();
+        for mut device in devices(context.view)?.into_iter().filter(|device| device.predates(context.via, self.0)) {
+            device.last_use.evidence = device.last_use.evidence.map(|evidence| GatewayEvidence {
+                gateway_fingerprint: VOID_FINGERPRINT,
+                web_app_fingerprint: self.0,
+                ..evidence
+            });
+            put(&mut changes, device_key(&device.last_use.id), &device);
+        }
+        Ok(Effects::unaudited(changes))
+    }
+}
+
+/// A manager declares whether a device is needed during an outage.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ExcuseDevice {
+    /// An unknown device is ignored.
+    #[n(0)]
+    pub id: Tag,
+    /// See [`ClinicDevice`].
+    #[n(1)]
+    pub is_excused: bool,
+}
+
+impl Rule for ExcuseDevice {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::People, Action::Confirm, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_7
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        check_is_manager(context)?;
+        let row = device(context.view, &self.id)?.map(|known| ClinicDevice { is_excused: self.is_excused, ..known });
+        Ok(row.map_or(Effects::unchanged(0), |row| Effects::row(device_key(&self.id), &row)))
+    }
+}
+
+fn device_key(id: &Tag) -> Vec<u8> {
+    key(prefix::DEVICE, &[&id.0])
+}
+
+pub fn device(view: &dyn View, id: &Tag) -> Result<Option<ClinicDevice>, ViewFault> {
+    read(view, &device_key(id))
+}
+
+/// Returns all devices, including idle ones.
+pub fn devices(view: &dyn View) -> Result<Vec<ClinicDevice>, ViewFault> {
+    read_range(view, KeyRange::with_prefix(key(prefix::DEVICE, &[])), Order::Ascending, BROWSERS_MAX)
+}

@@ -1,0 +1,195 @@
+//! Wrapped keys in the replicated state.
+//!
+//! ```text
+//! 11                                  Sealed: the root key, wrapped by the recovery key
+//! 12 epoch u32                        Sealed: the epoch's key, wrapped by the root key
+//! 13 owner u8 | id[16]                WrappedKey
+//! e8                                  while keys are wrapped anew: the row from which some may still be under the former epoch
+//! e9 epoch u32                        NetworkKeys, from the first rotation on
+//! ```
+
+use crate::base::id::{KeyId, PatientId, UnitId};
+use crate::base::view::{Order, Row, View, ViewFault};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read, read_range};
+use crate::model::values::{Sealed, Tag};
+use minicbor::bytes::ByteVec;
+use minicbor::{Decode, Encode};
+
+/// The owner of a data key.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
+pub enum KeyOwner {
+    /// One patient.
+    #[n(0)]
+    Patient(#[n(0)] PatientId),
+    /// One unit, for data that belongs to no patient.
+    #[n(1)]
+    Unit(#[n(0)] UnitId),
+    /// The cluster's search key (tokens of CPF and telephone).
+    #[n(2)]
+    Search,
+    /// The cluster's tag key (content tags of requests).
+    #[n(3)]
+    ContentTag,
+    /// The secret that the rotation to this epoch added to the key of every patient and unit.
+    #[n(4)]
+    Generation(#[n(0)] u32),
+    /// The secret that decrypts the archive files of this past epoch.
+    #[n(5)]
+    Archive(#[n(0)] u32),
+    /// The key of the epoch before the current one, until no key is wrapped under it.
+    #[n(6)]
+    FormerEpoch,
+}
+
+impl KeyOwner {
+    /// The inverse of [`data_key_key`]; `None` for the key of any other row.
+    pub fn from_row_key(row: &[u8]) -> Option<Self> {
+        let (kind, id) = row.strip_prefix(&[prefix::DATA_KEY.byte()])?.split_first()?;
+        let id: [u8; 16] = id.try_into().ok()?;
+        let epoch = u32::try_from(u128::from_be_bytes(id)).ok();
+        Some(match kind {
+            0 => Self::Patient(PatientId::from_bytes(id)),
+            1 => Self::Unit(UnitId::from_bytes(id)),
+            2 => Self::Search,
+            3 => Self::ContentTag,
+            4 => Self::Generation(epoch?),
+            5 => Self::Archive(epoch?),
+            6 => Self::FormerEpoch,
+            _ => return None,
+        })
+    }
+
+    /// Whether the cluster may destroy this key. Such a key must stay out of immutable files.
+    pub const fn is_destroyable(self) -> bool {
+        matches!(self, Self::Patient(_) | Self::FormerEpoch)
+    }
+}
+
+/// The cluster's public signing keys before and after the rotation to one epoch.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ClusterSigningKeys {
+    /// Derived from the former root key.
+    #[n(0)]
+    pub before: Tag,
+    /// Derived from the new root key.
+    #[n(1)]
+    pub after: Tag,
+}
+
+/// A data key wrapped by the epoch's key-encryption key.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct WrappedKey {
+    /// The id of the wrapped key.
+    #[n(0)]
+    pub key_id: KeyId,
+    /// The epoch whose key-encryption key wraps this key.
+    #[n(1)]
+    pub epoch: u32,
+    /// The encrypted key material.
+    #[n(2)]
+    pub frame: Sealed,
+}
+
+impl WrappedKey {
+    /// A placeholder that is shorter than any real encrypted frame, so it cannot be mistaken for one.
+    const ERASED: &[u8] = b"erased";
+
+    /// Replaces the key material with a placeholder, and keeps the id and the epoch.
+    #[must_use]
+    pub fn erased(self) -> Self {
+        Self { frame: Sealed(Self::ERASED.to_vec()), ..self }
+    }
+
+    /// Whether the key is erased, so that nobody can decrypt its owner's content any more.
+    pub fn is_erased(&self) -> bool {
+        self.frame.0 == Self::ERASED
+    }
+}
+
+/// The prefix that [`data_key_key`] gives to the row keys of all patients' data keys.
+pub const PATIENT_KEYS: [u8; 2] = [prefix::DATA_KEY.byte(), 0];
+
+pub fn recovery_slot_key() -> Vec<u8> {
+    key(prefix::RECOVERY_SLOT, &[])
+}
+
+/// Returns the root key, wrapped by the recovery key.
+pub fn recovery_slot(view: &dyn View) -> Result<Option<Sealed>, ViewFault> {
+    read(view, &recovery_slot_key())
+}
+
+/// Row key of an epoch's key-encryption key.
+pub fn epoch_key_key(epoch: u32) -> Vec<u8> {
+    key(prefix::EPOCH_KEY, &[&epoch.to_be_bytes()])
+}
+
+/// The key-encryption key of an epoch, wrapped by the root key.
+pub fn epoch_key(view: &dyn View, epoch: u32) -> Result<Option<Sealed>, ViewFault> {
+    read(view, &epoch_key_key(epoch))
+}
+
+/// Row key of a data key.
+pub fn data_key_key(owner: KeyOwner) -> Vec<u8> {
+    let (kind, id) = match &owner {
+        KeyOwner::Patient(id) => (0_u8, *id.as_bytes()),
+        KeyOwner::Unit(id) => (1, *id.as_bytes()),
+        KeyOwner::Search => (2, [0; 16]),
+        KeyOwner::ContentTag => (3, [0; 16]),
+        KeyOwner::Generation(epoch) => (4, u128::from(*epoch).to_be_bytes()),
+        KeyOwner::Archive(epoch) => (5, u128::from(*epoch).to_be_bytes()),
+        KeyOwner::FormerEpoch => (6, [0; 16]),
+    };
+    key(prefix::DATA_KEY, &[&[kind], &id])
+}
+
+/// The wrapped data key of a patient or unit, or one of the cluster's own.
+pub fn data_key(view: &dyn View, owner: KeyOwner) -> Result<Option<WrappedKey>, ViewFault> {
+    read(view, &data_key_key(owner))
+}
+
+/// The data keys from the row `from` on, at most `limit` (and [`PAGE_ROWS_MAX`]). An empty `from` is the beginning.
+pub fn data_keys(view: &dyn View, from: &[u8], limit: usize) -> Result<Vec<(KeyOwner, WrappedKey)>, ViewFault> {
+    let range = KeyRange::with_prefix(key(prefix::DATA_KEY, &[]));
+    let found = view.range(from.max(&range.from), &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    let owner = |row: &[u8]| KeyOwner::from_row_key(row).ok_or(ViewFault::Row { prefix: prefix::DATA_KEY.byte() });
+    found.iter().map(|(row, value)| Ok((owner(row)?, decode(row, value)?))).collect()
+}
+
+/// The data keys that belong to no patient and no unit: two, and two more for each rotation.
+pub fn cluster_data_keys(view: &dyn View) -> Result<Vec<(KeyOwner, WrappedKey)>, ViewFault> {
+    data_keys(view, &data_key_key(KeyOwner::Search), PAGE_ROWS_MAX)
+}
+
+/// Returns every row that holds a key, in order: about 200 bytes per patient.
+pub fn key_rows(view: &dyn View) -> Result<Vec<Row>, ViewFault> {
+    let wrapped = KeyRange { from: recovery_slot_key(), to: vec![prefix::DATA_KEY.byte() + 1] };
+    let mut found = Vec::new();
+    for mut range in [wrapped, KeyRange::with_prefix(key(prefix::CLUSTER_KEYS, &[]))] {
+        loop {
+            let page = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
+            let Some((last, _)) = page.last() else { break };
+            range = range.after(last);
+            found.extend(page);
+        }
+    }
+    Ok(found)
+}
+
+pub(crate) fn rewrap_cursor_key() -> Vec<u8> {
+    key(prefix::REWRAP_CURSOR, &[])
+}
+
+/// Returns the first row whose data key may still be wrapped under the former epoch, or `None` if rewrapping is complete.
+pub fn rewrap_cursor(view: &dyn View) -> Result<Option<Vec<u8>>, ViewFault> {
+    Ok(read::<ByteVec>(view, &rewrap_cursor_key())?.map(Vec::from))
+}
+
+/// Key of the row that the rotation to an epoch wrote.
+pub fn cluster_signing_keys_key(epoch: u32) -> Vec<u8> {
+    key(prefix::CLUSTER_KEYS, &[&epoch.to_be_bytes()])
+}
+
+/// Returns the signing keys of each rotation, oldest first.
+pub fn cluster_signing_keys(view: &dyn View) -> Result<Vec<ClusterSigningKeys>, ViewFault> {
+    read_range(view, KeyRange::with_prefix(key(prefix::CLUSTER_KEYS, &[])), Order::Ascending, PAGE_ROWS_MAX)
+}

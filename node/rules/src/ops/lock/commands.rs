@@ -1,0 +1,94 @@
+//! Commands by which a unit reports its lock, and a person blocks or allows the automatic unlocking of a server.
+
+use super::rows::{self, LockReport, LockRow, UnlockOrder};
+use crate::base::id::NodeId;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::LEVEL_6;
+use crate::model::limits::require;
+use crate::model::outcome::{Field, Rejection};
+use crate::model::row::delete;
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::values::Role;
+use minicbor::{Decode, Encode};
+
+/// A key store holds at most this many files, and has fewer unlock servers than that.
+const LIST_MAX: usize = 64;
+const IDENTITY_BYTES_MAX: usize = 256;
+
+/// The proposing node reports its own lock. `None` means that the node no longer has one.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteLock(#[n(0)] pub Option<LockReport>);
+
+impl Rule for NoteLock {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_6
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        let Some(LockReport { unlock_servers, operators, .. }) = &self.0 else { return Ok(()) };
+        let are_short = operators.iter().all(|identity| identity.len() <= IDENTITY_BYTES_MAX);
+        require(are_short && unlock_servers.len().max(operators.len()) <= LIST_MAX, Field::Content)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let Some(lock) = self.0.clone() else {
+            let mut changes = Changes::new();
+            delete(&mut changes, rows::lock_key(context.via));
+            return Ok(Effects::changed(0, changes));
+        };
+        // After a restore, a new server may have the node id of a stolen one.
+        let same = rows::lock(context.view, context.via)?.filter(|row| row.lock.key == lock.key);
+        Ok(Effects::row(
+            rows::lock_key(context.via),
+            &LockRow { lock, order: same.map(|row| row.order).unwrap_or_default() },
+        ))
+    }
+}
+
+/// Records a person's order to block or allow automatic unlocking. An order older than the stored one changes nothing.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct OrderLock {
+    /// The locked server.
+    #[n(0)]
+    pub node: NodeId,
+    #[n(1)]
+    pub order: UnlockOrder,
+    /// The proposer's role: a manager, an operator, or a node that accepted the order while the cluster had no majority.
+    #[n(2)]
+    pub by: Role,
+}
+
+impl Rule for OrderLock {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        let (module, action) = match self.by {
+            Role::Manager => (Module::People, if self.order.blocks { Action::Revoke } else { Action::Confirm }),
+            Role::Node => (Module::Cluster, Action::ChangeState),
+            _ => (Module::Cluster, Action::Amend),
+        };
+        Ok(Right::new(module, action, Object::Node(self.node)))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_6
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        if context.actor.role != self.by {
+            return Err(Rejection::Denied.into());
+        }
+        let row = rows::lock(context.view, self.node)?.ok_or(Rejection::Invalid { field: Field::Node })?;
+        if row.order >= self.order {
+            return Ok(Effects::unchanged(0));
+        }
+        Ok(Effects::row(rows::lock_key(self.node), &LockRow { order: self.order, ..row }))
+    }
+}

@@ -1,0 +1,260 @@
+//! Creating a cluster and joining nodes to it. Each node declares its own site, country, medium and role.
+//!
+//! Raft's membership decides which nodes are members *now*. Node rows are never deleted, so that a node id is never reused. Names
+//! may repeat: a damaged node rejoins under its name with a new id.
+
+use super::countries::{check_transfer_basis, is_country};
+use super::rows::{self, DesiredRole, DesiredRoleRow, Replacement};
+use crate::base::id::{ActorId, ClusterId, NodeId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level;
+use crate::model::level::{LEVEL_3, LEVEL_8, LEVEL_FIRST, LevelRow};
+use crate::model::limits::{check_contents, check_ids, check_times, is_name, require};
+use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::row::{Edit, delete, put};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::values::{Sealed, Tag};
+use crate::ops::keys::rows::{KeyOwner, WrappedKey, data_key_key, epoch_key_key, recovery_slot_key};
+
+pub use super::rows::{ClusterRow, JoinTokenRow, NODES_MAX, NodeDescription, NodeRow};
+
+const ADDRESS_BYTES_MAX: usize = 255;
+/// Creating a token deletes at most this many expired ones.
+const PURGED_TOKENS_MAX: usize = 8;
+/// The limit on unspent tokens, far above the number of nodes that join at the same time.
+pub(crate) const TOKENS_MAX: usize = 64;
+
+/// The first command of a cluster. The search key and the tag key must name the same epoch, which becomes the current one.
+pub(crate) struct CreateCluster<'a> {
+    pub(crate) cluster_id: &'a ClusterId,
+    pub(crate) name: &'a str,
+    pub(crate) recovery_slot: &'a Sealed,
+    pub(crate) epoch_key: &'a Sealed,
+    pub(crate) search_key: &'a WrappedKey,
+    pub(crate) tag_key: &'a WrappedKey,
+    pub(crate) first_node: &'a NodeDescription,
+    pub(crate) level: &'a Option<u32>,
+}
+
+impl Rule for CreateCluster<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Create, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        self.level.map_or(LEVEL_FIRST, |level| level.max(LEVEL_3))
+    }
+
+    /// No cluster exists yet whose level could allow this command.
+    fn level_to_write(&self) -> u32 {
+        LEVEL_FIRST
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        require(self.level.is_none_or(|level| level >= LEVEL_3), Field::Node)?;
+        check_ids(&[self.cluster_id.is_nil(), self.search_key.key_id.is_nil(), self.tag_key.key_id.is_nil()])?;
+        require(is_name(self.name), Field::Slug)?;
+        check_contents(&[self.recovery_slot, self.epoch_key, &self.search_key.frame, &self.tag_key.frame])?;
+        check_description(self.first_node)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let Self { recovery_slot, epoch_key, search_key, tag_key, first_node, .. } = *self;
+        if rows::cluster(context.view)?.is_some() {
+            return Err(Rejection::WrongClusterState.into());
+        }
+        let frames = [recovery_slot, epoch_key, &search_key.frame, &tag_key.frame];
+        if search_key.epoch != tag_key.epoch || frames.iter().any(|frame| frame.0.is_empty()) {
+            return Err(Rejection::Invalid { field: Field::Content }.into());
+        }
+        let first = NodeId(1);
+        let row = ClusterRow {
+            cluster_id: *self.cluster_id,
+            name: self.name.to_owned(),
+            created_at: context.at,
+            next_node: NodeId(2),
+            epoch: search_key.epoch,
+            recoveries: None,
+        };
+        // The first node generated the root key, so it already has it.
+        let node = NodeRow { description: first_node.clone(), joined_at: context.at, root_handed: first_node.keyed };
+        let mut changes = Changes::new();
+        put(&mut changes, rows::cluster_key(), &row);
+        put(&mut changes, recovery_slot_key(), recovery_slot);
+        put(&mut changes, epoch_key_key(search_key.epoch), epoch_key);
+        put(&mut changes, data_key_key(KeyOwner::Search), search_key);
+        put(&mut changes, data_key_key(KeyOwner::ContentTag), tag_key);
+        put(&mut changes, rows::node_key(first), &node);
+        if let Some(level) = *self.level {
+            let row = LevelRow { level, raised_at: context.at, by: context.actor.id, reason: String::new() };
+            put(&mut changes, level::level_key(), &row);
+        }
+        Ok(Effects { node: Some(first), ..Effects::changed(0, changes) })
+    }
+}
+
+/// Allows one node to join, once.
+pub(crate) struct CreateJoinToken<'a> {
+    pub(crate) token: &'a Tag,
+    pub(crate) not_after: &'a ClusterTime,
+    pub(crate) keyed: &'a bool,
+    pub(crate) voter: &'a bool,
+}
+
+impl Rule for CreateJoinToken<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_times(&[*self.not_after])
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let token = *self.token;
+        let not_after = *self.not_after;
+        let keyed = *self.keyed;
+        let voter = *self.voter;
+        create_token(context, JoinTokenRow { token, not_after, keyed, voter, replaces: None, made_by: None })
+    }
+}
+
+/// Stores a join token, and deletes some expired ones.
+pub(super) fn create_token(context: &RuleContext<'_>, token: JoinTokenRow) -> RuleResult {
+    let token = JoinTokenRow { made_by: (level::level(context.view)? >= LEVEL_8).then_some(context.actor.id), ..token };
+    if let Some(row) = rows::join_token(context.view, &token.token)? {
+        return if row == token { Ok(Effects::unchanged(0)) } else { Err(Rejection::TokenRefused.into()) };
+    }
+    if token.not_after < context.at {
+        return Err(Rejection::TokenRefused.into());
+    }
+    let unspent = rows::join_tokens(context.view, TOKENS_MAX)?;
+    let outdated = unspent.iter().filter(|row| row.not_after < context.at).take(PURGED_TOKENS_MAX);
+    let mut changes = Changes::new();
+    for row in outdated {
+        delete(&mut changes, rows::join_token_key(&row.token));
+    }
+    if unspent.len() == TOKENS_MAX && changes.is_empty() {
+        return Err(Rejection::TokenRefused.into());
+    }
+    put(&mut changes, rows::join_token_key(&token.token), &token);
+    Ok(Effects::changed(0, changes))
+}
+
+pub(crate) fn end_join_tokens_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+    let theirs = rows::join_tokens(edit, TOKENS_MAX)?.into_iter().filter(|row| row.made_by == Some(author));
+    theirs.for_each(|row| edit.delete(rows::join_token_key(&row.token)));
+    Ok(())
+}
+
+/// Joins a node: spends the token and assigns the next node id. The node is keyed, or votes, only if both the token and its own
+/// description say so. Its binary must support the cluster's format level. A command that was proposed before the level was
+/// raised names no level, and is then rejected.
+pub(crate) struct RedeemJoinToken<'a> {
+    pub(crate) token: &'a Tag,
+    pub(crate) node: &'a NodeDescription,
+    pub(crate) level: &'a Option<u32>,
+}
+
+impl Rule for RedeemJoinToken<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Join, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        if self.level.is_some() { 2 } else { LEVEL_FIRST }
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_description(self.node)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let Self { token, node, level } = *self;
+        let cluster = rows::cluster(context.view)?.ok_or(Rejection::WrongClusterState)?;
+        let row = rows::join_token(context.view, token)?.ok_or(Rejection::TokenRefused)?;
+        if row.not_after < context.at {
+            return Err(Rejection::TokenRefused.into());
+        }
+        let needs = level::level(context.view)?;
+        if level.unwrap_or(LEVEL_FIRST) < needs {
+            return Err(Rejection::ProgramTooOld { needs }.into());
+        }
+        check_transfer_basis(context.view, &node.country)?;
+        let id = cluster.next_node;
+        let description =
+            NodeDescription { keyed: node.keyed && row.keyed, voter: node.voter && row.voter, ..node.clone() };
+        let next_node = NodeId(id.0.saturating_add(1));
+        let mut changes = Changes::new();
+        if let Some(Replacement { node: old, by, reason }) = row.replaces {
+            // The replacement is a learner until the leader reports that it has caught up.
+            let role = DesiredRole::Learner;
+            let replaces = Some(old);
+            let row = DesiredRoleRow { role, changed_at: context.at, by, reason, replaces };
+            put(&mut changes, rows::desired_role_key(id), &row);
+        }
+        delete(&mut changes, rows::join_token_key(token));
+        put(&mut changes, rows::node_key(id), &NodeRow { description, joined_at: context.at, root_handed: false });
+        put(&mut changes, rows::cluster_key(), &ClusterRow { next_node, ..cluster });
+        Ok(Effects { node: Some(id), ..Effects::changed(0, changes) })
+    }
+}
+
+/// Records that the root key is handed to a node. The sender transfers the key only if this command changed the row. A second
+/// command changes nothing, so the key is never handed out twice.
+pub(crate) struct NoteRootHanded<'a> {
+    pub(crate) node: &'a NodeId,
+}
+
+impl Rule for NoteRootHanded<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Keys, Action::HandKey, Object::Node(*self.node)))
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let id = *self.node;
+        let mut row = rows::node(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
+        if !row.description.keyed {
+            return Err(Rejection::Invalid { field: Field::Node }.into());
+        }
+        if row.root_handed {
+            return Ok(Effects::unchanged(0));
+        }
+        row.root_handed = true;
+        let mut changes = Changes::new();
+        put(&mut changes, rows::node_key(id), &row);
+        Ok(Effects::changed(0, changes))
+    }
+}
+
+fn check_description(node: &NodeDescription) -> Result<(), Rejection> {
+    let names = is_name(&node.name) && is_name(&node.site) && is_name(&node.medium);
+    require(names && is_country(&node.country) && is_address(&node.peer_address), Field::Node)
+}
+
+/// Checks the form `host:port`, but not whether the host is reachable.
+fn is_address(text: &str) -> bool {
+    let parts = text.rsplit_once(':');
+    text.len() <= ADDRESS_BYTES_MAX
+        && text.bytes().all(|b| b.is_ascii_graphic())
+        && parts.is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok_and(|port| port != 0))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_has_a_host_and_a_port() {
+        for bad in ["", ":1", "host", "host:", "host:0", "host:65536", "ho st:1", "host:x"] {
+            assert!(!is_address(bad), "{bad:?}");
+        }
+        assert!(is_address("127.0.0.1:7000") && is_address("[::1]:7000") && is_address("node.clinic:7000"));
+    }
+}

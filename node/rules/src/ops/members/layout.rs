@@ -1,0 +1,335 @@
+//! The desired membership, as operators decided it: each node's role, and replacements. No rule here knows Raft's membership.
+//! The leader reconciles Raft's membership with these rows one step at a time, and a new leader continues where the last one
+//! stopped.
+//!
+//! ```text
+//! ChangeMembers ─► roles, version + 1 ─► leader: one step at a time
+//! PlanReplacement ─► token ─► RedeemJoinToken ─► learner that replaces ─► caught up: SucceedMember ─► roles
+//! leaving ─► other nodes have its files: ReleaseMember ─► removed
+//! ```
+//! Only logs of 0.4.0 and earlier hold `StageLayout`, and a `ChangeMembers` that applies what was staged.
+//! A removed node never comes back: its id is never reused, and its chunk directory no longer counts.
+
+use super::cluster::{self, create_token};
+use super::rows::{self, ChunkTotals, JoinTokenRow, NODES_MAX};
+use super::stores::retire_store;
+use crate::base::id::NodeId;
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::{LEVEL_7, LEVEL_8, LEVEL_FIRST, level};
+use crate::model::limits::{check_required_reason, check_times, require};
+use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::row::{delete, put};
+use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::values::Tag;
+use crate::ops::notices::{SensitiveKind, announce};
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+
+pub use super::desired_roles::{
+    DesiredRoles, MembershipPreview, VOTERS_SAFE_MIN, count_voters, departure_role, effective_roles, is_removed,
+    keyed_members, leaving_members, preview_changes, roles_after, staying_sites,
+};
+pub use super::rows::{DesiredRole, DesiredRoleRow, LayoutRow, MemberChange, Replacement};
+
+/// The limit on membership changes in one command, and on staged changes.
+pub const CHANGES_MAX: usize = 50;
+
+/// Makes nodes voters or learners, or removes them for good. An empty list applies the staged changes.
+pub(crate) struct ChangeMembers<'a> {
+    pub(crate) changes: &'a [MemberChange],
+    pub(crate) version: &'a u32,
+    pub(crate) reason: &'a str,
+    pub(crate) allow_fewer_voters: &'a bool,
+}
+
+impl Rule for ChangeMembers<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        if self.changes.iter().any(|change| change.to == DesiredRole::Leaving) { LEVEL_8 } else { LEVEL_FIRST }
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        require(self.changes.len() <= CHANGES_MAX, Field::Node)?;
+        check_required_reason(self.reason)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let changes = self.changes;
+        let is_staged = changes.is_empty();
+        let MembershipPreview { layout, before, roles_after: wanted } =
+            preview_changes(context.view, changes, *self.version, *self.allow_fewer_voters)??;
+        let decided: Vec<MemberChange> = wanted
+            .iter()
+            .filter(|(node, to)| before.get(node) != Some(to))
+            .map(|(node, to)| MemberChange { node: *node, to: *to })
+            .collect();
+        if decided.is_empty() && !is_staged {
+            return Ok(Effects::unchanged(layout.version));
+        }
+        let mut rows_changed = Changes::new();
+        for change in &decided {
+            set_desired_role(context, *change, self.reason, &mut rows_changed)?;
+        }
+        let staged = if is_staged { Vec::new() } else { effective_staged(&layout.staged, &wanted) };
+        let version = put_layout(&mut rows_changed, LayoutRow { staged, ..layout });
+        Ok(with_affected_nodes(Effects::changed(version, rows_changed), &decided))
+    }
+}
+
+/// Adds changes to the staged ones, for review before they are applied. An empty list discards all staged changes.
+pub(crate) struct StageLayout<'a> {
+    pub(crate) seen_version: &'a u32,
+    pub(crate) changes: &'a [MemberChange],
+}
+
+impl Rule for StageLayout<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        require(self.changes.len() <= CHANGES_MAX, Field::Node)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let changes = self.changes;
+        let layout = rows::layout(context.view)?;
+        if *self.seen_version != layout.version {
+            return Err(Rejection::StaleVersion { current: layout.version }.into());
+        }
+        let now = effective_roles(context.view)?;
+        let mut staged: BTreeMap<NodeId, DesiredRole> = BTreeMap::new();
+        if !changes.is_empty() {
+            staged.extend(layout.staged.iter().map(|change| (change.node, change.to)));
+            staged.extend(changes.iter().map(|change| (change.node, change.to)));
+        }
+        let staged: Vec<MemberChange> = staged.into_iter().map(|(node, to)| MemberChange { node, to }).collect();
+        let wanted = roles_after(&now, &staged)?;
+        let staged: Vec<MemberChange> =
+            staged.into_iter().filter(|change| now.get(&change.node) != wanted.get(&change.node)).collect();
+        if staged == layout.staged {
+            return Ok(Effects::unchanged(layout.version));
+        }
+        if staged.len() > CHANGES_MAX {
+            return Err(Rejection::Invalid { field: Field::Node }.into());
+        }
+        let mut changed = Changes::new();
+        let by = Some(context.actor.id);
+        let version = put_layout(&mut changed, LayoutRow { staged, staged_by: by, ..layout });
+        Ok(with_affected_nodes(Effects::changed(version, changed), changes))
+    }
+}
+
+/// Creates a join token for a node that will replace `node`, and revokes earlier tokens for the same replacement.
+pub(crate) struct PlanReplacement<'a> {
+    pub(crate) token: &'a Tag,
+    pub(crate) not_after: &'a ClusterTime,
+    pub(crate) node: &'a NodeId,
+    pub(crate) reason: &'a str,
+}
+
+impl Rule for PlanReplacement<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Amend, Object::Node(*self.node)))
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_times(&[*self.not_after])?;
+        check_required_reason(self.reason)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let (token, node) = (*self.token, *self.node);
+        let roles = effective_roles(context.view)?;
+        let role = *roles.get(&node).ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
+        if role == DesiredRole::Removed {
+            return Err(Rejection::NodeRemoved.into());
+        }
+        let under_way = rows::desired_roles(context.view, NODES_MAX)?
+            .iter()
+            .any(|(_, row)| row.replaces == Some(node) && row.role != DesiredRole::Removed);
+        if under_way {
+            return Err(Rejection::ReplacementUnderWay.into());
+        }
+        let described =
+            rows::node(context.view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?.description;
+        let replaces = Some(Replacement { node, by: context.actor.id, reason: self.reason.to_owned() });
+        let keyed = described.keyed;
+        let voter = role == DesiredRole::Voter;
+        let row = JoinTokenRow { token, not_after: *self.not_after, keyed, voter, replaces, made_by: None };
+        let mut effects = create_token(context, row)?;
+        for old in rows::join_tokens(context.view, cluster::TOKENS_MAX)? {
+            if old.token != token && old.replaces.as_ref().is_some_and(|replaces| replaces.node == node) {
+                delete(&mut effects.changes, rows::join_token_key(&old.token));
+            }
+        }
+        Ok(effects)
+    }
+}
+
+/// Gives `new` the vote of `old`, if `old` has one. `old` then leaves, or becomes a learner if `keep_old` says that it may come
+/// back.
+pub(crate) struct SucceedMember<'a> {
+    pub(crate) old: &'a NodeId,
+    pub(crate) new: &'a NodeId,
+    pub(crate) keep_old: &'a bool,
+}
+
+impl Rule for SucceedMember<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Node(*self.old)))
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let (old, new) = (*self.old, *self.new);
+        let roles = effective_roles(context.view)?;
+        let unknown = Rejection::Unknown { what: ObjectKind::Node };
+        let old_role = *roles.get(&old).ok_or(unknown.clone())?;
+        let new_role = *roles.get(&new).ok_or(unknown)?;
+        let layout = rows::layout(context.view)?;
+        if matches!(old_role, DesiredRole::Leaving | DesiredRole::Removed) || old == new {
+            return Ok(Effects::unchanged(layout.version));
+        }
+        if matches!(new_role, DesiredRole::Leaving | DesiredRole::Removed) {
+            return Err(Rejection::NodeRemoved.into());
+        }
+        let old_role_after = if *self.keep_old { DesiredRole::Learner } else { departure_role(context.view)? };
+        let new_role_after = if old_role == DesiredRole::Voter { DesiredRole::Voter } else { new_role };
+        let decided = [MemberChange { node: new, to: new_role_after }, MemberChange { node: old, to: old_role_after }];
+        let reason = rows::desired_role(context.view, new)?.map(|row| row.reason).unwrap_or_default();
+        let mut changed = Changes::new();
+        if *self.keep_old && old_role == DesiredRole::Voter && level(context.view)? >= LEVEL_7 {
+            announce(context, &mut changed, SensitiveKind::VoteMoved)?;
+        }
+        for change in decided {
+            set_desired_role(context, change, &reason, &mut changed)?;
+        }
+        let staged = effective_staged(&layout.staged, &roles_after(&roles, &decided)?);
+        let version = put_layout(&mut changed, LayoutRow { staged, ..layout });
+        Ok(with_affected_nodes(Effects::changed(version, changed), &decided))
+    }
+}
+
+/// Removes a leaving member. The leader proposes this once its count shows that no file relies on the node.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ReleaseMember {
+    #[n(0)]
+    pub node: NodeId,
+    /// The layout's version when the count began.
+    #[n(1)]
+    pub version: u32,
+    /// The node's receipts when the count began. A backup client's data may arrive during the count, and exist on that node
+    /// alone.
+    #[n(2)]
+    pub received: ChunkTotals,
+}
+
+impl ReleaseMember {
+    /// Builds the command for a count of files that begins now.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub fn for_current_count(view: &dyn View, node: NodeId) -> Result<Self, ViewFault> {
+        let received = rows::live_store(view, node)?.map(|store| store.received).unwrap_or_default();
+        Ok(Self { node, version: rows::layout(view)?.version, received })
+    }
+}
+
+impl Rule for ReleaseMember {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Node(self.node)))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_8
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let layout = rows::layout(context.view)?;
+        let leaving = rows::desired_role(context.view, self.node)?.filter(|row| row.role == DesiredRole::Leaving);
+        let Some(row) = leaving else { return Ok(Effects::unchanged(layout.version)) };
+        if *self != Self::for_current_count(context.view, self.node)? {
+            return Err(Rejection::StaleVersion { current: layout.version }.into());
+        }
+        let mut changes = Changes::new();
+        put_desired_role(
+            context,
+            self.node,
+            DesiredRoleRow { role: DesiredRole::Removed, changed_at: context.at, ..row },
+            &mut changes,
+        )?;
+        let version = put_layout(&mut changes, layout);
+        Ok(Effects::changed(version, changes))
+    }
+}
+
+fn set_desired_role(
+    context: &RuleContext<'_>,
+    change: MemberChange,
+    reason: &str,
+    changes: &mut Changes,
+) -> Result<(), ViewFault> {
+    let before = rows::desired_role(context.view, change.node)?;
+    let row = DesiredRoleRow {
+        role: change.to,
+        changed_at: context.at,
+        by: context.actor.id,
+        reason: reason.to_owned(),
+        replaces: before.and_then(|row| row.replaces),
+    };
+    put_desired_role(context, change.node, row, changes)
+}
+
+/// Writes the role. If the node is removed, also retires its chunk directory.
+fn put_desired_role(
+    context: &RuleContext<'_>,
+    node: NodeId,
+    row: DesiredRoleRow,
+    changes: &mut Changes,
+) -> Result<(), ViewFault> {
+    put(changes, rows::desired_role_key(node), &row);
+    if row.role == DesiredRole::Removed
+        && let Some(store) = rows::live_store(context.view, node)?
+    {
+        retire_store(context, changes, node, store);
+    }
+    Ok(())
+}
+
+/// Returns the staged changes that would still change a role.
+fn effective_staged(staged: &[MemberChange], now: &DesiredRoles) -> Vec<MemberChange> {
+    let changes = |change: &&MemberChange| {
+        now.get(&change.node).is_some_and(|old_role| *old_role != DesiredRole::Removed && *old_role != change.to)
+    };
+    staged.iter().filter(changes).copied().collect()
+}
+
+fn put_layout(changes: &mut Changes, layout: LayoutRow) -> u32 {
+    let version = layout.version.saturating_add(1);
+    put(changes, rows::layout_key(), &LayoutRow { version, ..layout });
+    version
+}
+
+/// Adds an audit trail entry for each changed node.
+fn with_affected_nodes(effects: Effects, changes: &[MemberChange]) -> Effects {
+    let affected = |change: &MemberChange| AffectedObject {
+        object: Object::Node(change.node),
+        patient: None,
+        unit: None,
+        version: None,
+    };
+    Effects { affected: changes.iter().map(affected).collect(), ..effects }
+}

@@ -1,0 +1,97 @@
+//! The replicated record of quorum recoveries: a majority was lost for good, and the cluster continued with the data of the kept
+//! nodes, under a new incarnation. The node, not this crate, rewrites log, vote and membership (docs/decisions/replication.md).
+//!
+//! Every node that had an id at the time and was not kept has left, and can rejoin only under a new id. So the newest recovery
+//! alone decides which nodes are gone, and its row needs no list of them.
+
+use super::rows::{self, StoreRow};
+use super::stores::retire_store;
+use crate::base::id::NodeId;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::limits::{MEMBERS_MAX, require};
+use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::row::put;
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+
+pub use super::rows::{ClusterRow, Recovery, RecoveryRow};
+
+/// The cluster's row keeps this many recoveries, more than a cluster should ever see.
+pub const RECOVERIES_MAX: usize = 16;
+/// The incarnation of a cluster that was never recovered.
+pub const FIRST_INCARNATION: u32 = 1;
+/// The number of node rows in one read.
+const PAGE: usize = 64;
+
+impl ClusterRow {
+    /// Returns the cluster's incarnation, which starts at 1 and grows with each quorum recovery.
+    pub fn incarnation(&self) -> u32 {
+        self.newest_recovery().map_or(FIRST_INCARNATION, |row| row.recovery.incarnation)
+    }
+
+    /// Whether a quorum recovery dropped this node.
+    pub fn dropped_by_recovery(&self, node: NodeId) -> bool {
+        self.newest_recovery().is_some_and(|row| node < row.next_node && !row.recovery.kept.contains(&node))
+    }
+
+    fn newest_recovery(&self) -> Option<&RecoveryRow> {
+        self.recoveries.as_ref()?.last()
+    }
+}
+
+/// Records a quorum recovery. Retires the chunk directories of the dropped nodes, so that their copies no longer count and are
+/// rebuilt elsewhere.
+impl Rule for Recovery {
+    /// A recovery counts as creating the cluster again. The audit trail records the incarnation as the version.
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Create, Object::Cluster))
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        let counts = [self.kept.len(), self.dropped_voters.len()];
+        require(!self.kept.is_empty() && counts.iter().all(|count| *count <= MEMBERS_MAX), Field::Node)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut cluster = rows::cluster(context.view)?.ok_or(Rejection::WrongClusterState)?;
+        if self.incarnation <= cluster.incarnation() {
+            return Err(Rejection::WrongClusterState.into());
+        }
+        if !self.kept.contains(&context.via) {
+            return Err(Rejection::Invalid { field: Field::Node }.into());
+        }
+        for kept in &self.kept {
+            if rows::node(context.view, *kept)?.is_none() || cluster.dropped_by_recovery(*kept) {
+                return Err(Rejection::Unknown { what: ObjectKind::Node }.into());
+            }
+        }
+        let mut changes = Changes::new();
+        for (node, row) in stores_of_others(context.view, &self.kept)? {
+            retire_store(context, &mut changes, node, row);
+        }
+        let row = RecoveryRow { recovery: self.clone(), at: context.at, next_node: cluster.next_node };
+        let recoveries = cluster.recoveries.get_or_insert_default();
+        if recoveries.len() >= RECOVERIES_MAX {
+            recoveries.remove(0);
+        }
+        recoveries.push(row);
+        put(&mut changes, rows::cluster_key(), &cluster);
+        Ok(Effects::changed(self.incarnation, changes))
+    }
+}
+
+/// Returns the live chunk directories of the nodes that are not in `kept`.
+fn stores_of_others(view: &dyn View, kept: &[NodeId]) -> Result<Vec<(NodeId, StoreRow)>, ViewFault> {
+    let mut stores = Vec::new();
+    let mut after = None;
+    loop {
+        let page = rows::nodes(view, after, PAGE)?;
+        let Some((last, _)) = page.last() else { return Ok(stores) };
+        after = Some(*last);
+        for (node, _) in page.into_iter().filter(|(node, _)| !kept.contains(node)) {
+            if let Some(row) = rows::live_store(view, node)? {
+                stores.push((node, row));
+            }
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! Rows of chunk stores: which directory of a node counts, and how much image data is placed on it.
+//!
+//! ```text
+//! 81 node u64                         StoreRow
+//! 82 incarnation[16]                  NodeId
+//! ```
+
+use crate::base::id::{DiskId, NodeId, StoreIncarnation};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Order, View, ViewFault};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_node, prefix, read};
+use minicbor::{Decode, Encode};
+
+/// Parts, chunks and bytes. A chunk that two parts name counts twice.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ChunkTotals {
+    /// Parts of manifests.
+    #[n(0)]
+    pub parts: u64,
+    /// The chunks of those parts.
+    #[n(1)]
+    pub chunks: u64,
+    /// Bytes of these chunks' files.
+    #[n(2)]
+    pub bytes: u64,
+}
+
+/// The chunk store of a node.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct StoreRow {
+    /// Identifies the chunk directory.
+    #[n(0)]
+    pub incarnation: StoreIncarnation,
+    /// The disk that holds the directory.
+    #[n(1)]
+    pub disk: DiskId,
+    /// The disk's storage medium.
+    #[n(2)]
+    pub medium: String,
+    #[n(3)]
+    pub registered_at: ClusterTime,
+    /// When the directory was retired. A retired directory never counts again.
+    #[n(4)]
+    pub retired_at: Option<ClusterTime>,
+    /// The data that committed images place on the node.
+    #[n(5)]
+    pub expected: ChunkTotals,
+    /// The part of `expected` that has a receipt from this directory. The difference is the node's backlog.
+    #[n(6)]
+    pub received: ChunkTotals,
+}
+
+impl ChunkTotals {
+    pub fn plus(self, other: Self) -> Self {
+        Self {
+            parts: self.parts.saturating_add(other.parts),
+            chunks: self.chunks.saturating_add(other.chunks),
+            bytes: self.bytes.saturating_add(other.bytes),
+        }
+    }
+
+    /// Subtracts `other`, saturating at zero.
+    pub fn minus(self, other: Self) -> Self {
+        Self {
+            parts: self.parts.saturating_sub(other.parts),
+            chunks: self.chunks.saturating_sub(other.chunks),
+            bytes: self.bytes.saturating_sub(other.bytes),
+        }
+    }
+}
+
+pub fn store_key(node: NodeId) -> Vec<u8> {
+    key(prefix::STORE, &[&node.0.to_be_bytes()])
+}
+
+/// The last chunk store that a node registered; it may be retired.
+pub fn store(view: &dyn View, node: NodeId) -> Result<Option<StoreRow>, ViewFault> {
+    read(view, &store_key(node))
+}
+
+/// The chunk store of a node, if it has one that is not retired.
+pub fn live_store(view: &dyn View, node: NodeId) -> Result<Option<StoreRow>, ViewFault> {
+    Ok(store(view, node)?.filter(|store| store.retired_at.is_none()))
+}
+
+/// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) stores, retired ones included, of nodes above `after`, in node id order.
+pub fn stores(view: &dyn View, after: Option<NodeId>, limit: usize) -> Result<Vec<(NodeId, StoreRow)>, ViewFault> {
+    let mut range = KeyRange::with_prefix(key(prefix::STORE, &[]));
+    if let Some(after) = after {
+        range = range.after(&store_key(after));
+    }
+    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    found.iter().map(|(key, value)| Ok((last_node(key)?, decode(key, value)?))).collect()
+}
+
+/// The key of the permanent row that maps a directory's incarnation to its node.
+pub fn store_incarnation_key(incarnation: StoreIncarnation) -> Vec<u8> {
+    key(prefix::STORE_INCARNATION, &[incarnation.as_bytes()])
+}
+
+/// The node that registered this directory, now or before.
+pub fn store_incarnation(view: &dyn View, incarnation: StoreIncarnation) -> Result<Option<NodeId>, ViewFault> {
+    read(view, &store_incarnation_key(incarnation))
+}

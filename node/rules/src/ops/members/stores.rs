@@ -1,0 +1,114 @@
+//! Chunk stores: which directory of a node counts. A lost or retired directory never counts again, so that a valid receipt always
+//! refers to bytes that still exist.
+
+use super::desired_roles::is_removed;
+use super::rows::{self, ChunkTotals, StoreRow};
+use crate::base::id::{DiskId, NodeId, StoreIncarnation};
+use crate::base::view::{Changes, View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::limits::{check_ids, is_name, require};
+use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::row::put;
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+
+/// Registers the proposing node's chunk directory. A new directory replaces the previous one, whose receipts no longer count; the
+/// data that the node should hold stays the same. Registering the same directory again can report that it moved to another disk.
+pub(crate) struct RegisterStore<'a> {
+    pub(crate) node: &'a NodeId,
+    pub(crate) incarnation: &'a StoreIncarnation,
+    pub(crate) disk: &'a DiskId,
+    pub(crate) medium: &'a str,
+}
+
+impl Rule for RegisterStore<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Images, Action::NoteCopies, Object::Node(*self.node)))
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_ids(&[self.incarnation.is_nil()])?;
+        require(is_name(self.medium), Field::Medium)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let node = *self.node;
+        let incarnation = *self.incarnation;
+        let disk = *self.disk;
+        if node != context.via {
+            return Err(Rejection::Invalid { field: Field::Node }.into());
+        }
+        if rows::node(context.view, node)?.is_none() {
+            return Err(Rejection::Unknown { what: ObjectKind::Node }.into());
+        }
+        // A removed node's copies would count, although nobody reads from that node any more.
+        if is_removed(context.view, node)? {
+            return Err(Rejection::StoreRefused.into());
+        }
+        let before = rows::store(context.view, node)?;
+        let mut changes = Changes::new();
+        let row = match before {
+            Some(row) if row.incarnation == incarnation => {
+                if row.retired_at.is_some() {
+                    return Err(Rejection::StoreRefused.into());
+                }
+                if row.disk == disk && row.medium == self.medium {
+                    return Ok(Effects::unchanged(0));
+                }
+                StoreRow { disk, medium: self.medium.to_owned(), ..row }
+            }
+            before => {
+                // A known incarnation is a directory that was lost earlier, or a copy of another node's directory.
+                if rows::store_incarnation(context.view, incarnation)?.is_some() {
+                    return Err(Rejection::StoreRefused.into());
+                }
+                put(&mut changes, rows::store_incarnation_key(incarnation), &node);
+                StoreRow {
+                    incarnation,
+                    disk,
+                    medium: self.medium.to_owned(),
+                    registered_at: context.at,
+                    retired_at: None,
+                    expected: before.map(|row| row.expected).unwrap_or_default(),
+                    received: ChunkTotals::default(),
+                }
+            }
+        };
+        put(&mut changes, rows::store_key(node), &row);
+        Ok(Effects::changed(0, changes))
+    }
+}
+
+/// Retires a chunk directory for good. The command names the incarnation, so that it cannot retire a later directory by mistake.
+pub(crate) struct RetireStore<'a> {
+    pub(crate) node: &'a NodeId,
+    pub(crate) incarnation: &'a StoreIncarnation,
+}
+
+impl Rule for RetireStore<'_> {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Amend, Object::Node(*self.node)))
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = rows::store(context.view, *self.node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
+        if row.incarnation != *self.incarnation {
+            return Err(Rejection::StoreRefused.into());
+        }
+        if row.retired_at.is_some() {
+            return Ok(Effects::unchanged(0));
+        }
+        let mut changes = Changes::new();
+        retire_store(context, &mut changes, *self.node, row);
+        Ok(Effects::changed(0, changes))
+    }
+}
+
+/// Marks the directory as retired, so that neither the directory nor its receipts count any more.
+pub(super) fn retire_store(context: &RuleContext<'_>, changes: &mut Changes, node: NodeId, row: StoreRow) {
+    let row = StoreRow { retired_at: Some(context.at), received: ChunkTotals::default(), ..row };
+    put(changes, rows::store_key(node), &row);
+}

@@ -1,0 +1,187 @@
+//! Reporting outages, and filling and emptying the outbox.
+
+use super::outbox::enqueue;
+use super::rows::{self, MailSettings, Notice, Outage};
+use super::{NoticeIncident, SensitiveKind, announce};
+use crate::base::id::NodeId;
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::{LEVEL_4, LEVEL_5, LEVEL_7};
+use crate::model::limits::{check_reason, check_times, require};
+use crate::model::outcome::{Field, Rejection};
+use crate::model::row::{delete, prefix, put};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use minicbor::{Decode, Encode};
+
+const OUTAGES_KEPT_MS: i64 = 400 * 86_400_000;
+const RECIPIENTS_MAX: usize = 20;
+const TEXT_BYTES_MAX: usize = 16 << 10;
+
+impl Rule for Outage {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_4
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_times(&[self.during.start, self.during.end])?;
+        if self.during.start < self.during.end { Ok(()) } else { Err(Rejection::EmptyInterval) }
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        require(self.node == context.via, Field::Node)?;
+        let mut changes = Changes::new();
+        let kept =
+            rows::outage_key(ClusterTime::saturating_from_millis(context.at.millis() - OUTAGES_KEPT_MS), NodeId(0));
+        for (old, _) in context.view.range(&[prefix::OUTAGE.byte()], &kept, Order::Ascending, 2)? {
+            delete(&mut changes, old);
+        }
+        put(&mut changes, rows::outage_key(self.during.end, self.node), self);
+        Ok(Effects::unaudited(changes))
+    }
+}
+
+impl Rule for MailSettings {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        if self.monitor.is_some() { LEVEL_7 } else { LEVEL_4 }
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        require(self.to.len() <= RECIPIENTS_MAX && self.roots.len() <= TEXT_BYTES_MAX, Field::Content)?;
+        [&self.server, &self.user, &self.password.0, &self.from, &self.contact]
+            .into_iter()
+            .chain(&self.to)
+            .chain(self.monitor.iter().map(|url| &url.0))
+            .try_for_each(|line| check_reason(line))
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut changes = Changes::new();
+        let mut former = Self { contact: self.contact.clone(), ..rows::mail(context.view)? };
+        // Adding the first monitor cuts nobody off from notices, so it is not a sensitive change.
+        former.monitor = former.monitor.or_else(|| self.monitor.clone());
+        if !former.server.is_empty() && former != *self {
+            let kind = if self.server.is_empty() { SensitiveKind::MailEnded } else { SensitiveKind::MailChanged };
+            announce(context, &mut changes, kind)?;
+        }
+        put(&mut changes, rows::mail_key(), self);
+        Ok(Effects::changed(0, changes))
+    }
+}
+
+/// Puts a notice into the outbox, unless another node has changed the incident meanwhile.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct QueueNotice {
+    /// The topic's row as the proposer saw it.
+    #[n(0)]
+    pub seen: Option<NoticeIncident>,
+    /// The topic's new row.
+    #[n(1)]
+    pub incident: NoticeIncident,
+    /// `None` changes only the row.
+    #[n(2)]
+    pub notice: Option<Notice>,
+}
+
+impl Rule for QueueNotice {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        match &self.notice {
+            None | Some(Notice { done_recipients: None, change: None, former_mail: None, .. }) => LEVEL_4,
+            Some(_) => LEVEL_5,
+        }
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_reason(&self.incident.topic)?;
+        if let Some(notice) = &self.notice {
+            // Only the rules may set `change` and `former_mail`.
+            require(notice.change.is_none() && notice.former_mail.is_none(), Field::Content)?;
+            check_recipients(notice.done_recipients.as_deref().unwrap_or_default())?;
+        }
+        let texts = self
+            .notice
+            .iter()
+            .flat_map(|notice| [&notice.id, &notice.subject, &notice.body])
+            .chain([&self.incident.title]);
+        require(texts.map(String::len).sum::<usize>() <= TEXT_BYTES_MAX, Field::Content)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut changes = Changes::new();
+        if rows::incident(context.view, &self.incident.topic)? == self.seen {
+            put(&mut changes, rows::incident_key(&self.incident.topic), &self.incident);
+            if let Some(notice) = &self.notice {
+                enqueue(context.view, &mut changes, std::slice::from_ref(notice))?;
+            }
+        }
+        Ok(Effects::unaudited(changes))
+    }
+}
+
+/// Takes a notice out of the outbox, by its date and id.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteSent(#[n(0)] pub ClusterTime, #[n(1)] pub String);
+
+impl Rule for NoteSent {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_4
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_reason(&self.1)
+    }
+
+    fn decide(&self, _: &RuleContext<'_>) -> RuleResult {
+        Ok(Effects::unaudited(Changes::from([(rows::notice_key(self.0, &self.1), None)])))
+    }
+}
+
+/// Notes which recipients of a notice, named by its date and id, need no further attempt while others still wait.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteServed(#[n(0)] pub ClusterTime, #[n(1)] pub String, #[n(2)] pub Vec<String>);
+
+impl Rule for NoteServed {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_reason(&self.1)?;
+        check_recipients(&self.2)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut changes = Changes::new();
+        if let Some(notice) = rows::notice(context.view, self.0, &self.1)? {
+            let mut served = notice.mail(&rows::mail(context.view)?).to.clone();
+            served.retain(|to| notice.is_done_for(to) || self.2.contains(to));
+            put(&mut changes, rows::notice_key(self.0, &self.1), &Notice { done_recipients: Some(served), ..notice });
+        }
+        Ok(Effects::unaudited(changes))
+    }
+}
+
+fn check_recipients(addresses: &[String]) -> Result<(), Rejection> {
+    require(addresses.len() <= RECIPIENTS_MAX, Field::Content)?;
+    addresses.iter().try_for_each(|address| check_reason(address))
+}

@@ -1,0 +1,106 @@
+//! Asks every node to rewrite its files once keys were destroyed, and records which nodes have done so.
+//!
+//! ```text
+//! ec              PurgeRow
+//! ed node u64     LastPurge
+//! ```
+
+use crate::base::id::NodeId;
+use crate::base::time::ClusterTime;
+use crate::base::view::{View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::LEVEL_5;
+use crate::model::outcome::Rejection;
+use crate::model::row::{Edit, key, prefix, read};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use minicbor::{Decode, Encode};
+
+/// The counters of the purges and key changes that nodes and archives must catch up with.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PurgeRow {
+    /// Counts the requested purges. One purge by a node satisfies all earlier requests.
+    #[n(0)]
+    pub requested: u64,
+    /// Counts the entries after which an archive must replace its set of keys.
+    #[n(1)]
+    pub key_changes: u64,
+    /// The time of the last such entry.
+    #[n(2)]
+    pub keys_changed_at: ClusterTime,
+}
+
+/// The last purge of one node.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct LastPurge {
+    /// The value of [`PurgeRow::requested`] that the node had applied before the purge began.
+    #[n(0)]
+    pub number: u64,
+    /// When the purge ended.
+    #[n(1)]
+    pub at: ClusterTime,
+}
+
+pub(crate) fn purge_row_key() -> Vec<u8> {
+    key(prefix::PURGE, &[])
+}
+
+/// Returns the counters, which are all zero in a cluster that has never erased a patient or rotated its keys.
+pub fn requested(view: &dyn View) -> Result<PurgeRow, ViewFault> {
+    Ok(read(view, &purge_row_key())?.unwrap_or_default())
+}
+
+fn last_purge_key(node: NodeId) -> Vec<u8> {
+    key(prefix::PURGED, &[&node.0.to_be_bytes()])
+}
+
+/// Returns a node's last purge, which is all zero if the node has never purged.
+pub fn last_purge(view: &dyn View, node: NodeId) -> Result<LastPurge, ViewFault> {
+    Ok(read(view, &last_purge_key(node))?.unwrap_or_default())
+}
+
+/// Makes each archive replace its set of keys.
+pub(crate) fn note_key_change(edit: &mut Edit<'_>, at: ClusterTime) -> Result<(), ViewFault> {
+    let row = requested(edit)?;
+    edit.put(purge_row_key(), &PurgeRow { key_changes: row.key_changes.saturating_add(1), keys_changed_at: at, ..row });
+    Ok(())
+}
+
+/// Requests a purge on every node, and returns the purge's number.
+pub(crate) fn request_purge(edit: &mut Edit<'_>) -> Result<u64, ViewFault> {
+    let mut row = requested(edit)?;
+    row.requested = row.requested.saturating_add(1);
+    edit.put(purge_row_key(), &row);
+    Ok(row.requested)
+}
+
+/// The proposing node reports that none of its files is older than the purge with this number. A node also resends its last
+/// number, to get a log entry appended after the log file that it has closed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NotePurged(#[n(0)] pub u64);
+
+impl Rule for NotePurged {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        if self.0 > requested(context.view)?.requested {
+            return Err(Rejection::WrongStage.into());
+        }
+        if self.0 <= last_purge(context.view, context.via)?.number {
+            return Ok(Effects::unaudited(Default::default()));
+        }
+        Ok(Effects {
+            node: Some(context.via),
+            ..Effects::row(last_purge_key(context.via), &LastPurge { number: self.0, at: context.at })
+        })
+    }
+}

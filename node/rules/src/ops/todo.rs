@@ -1,0 +1,116 @@
+//! Operators' decisions about the items of `plantao todo` (docs/decisions/application.md). Nodes compute the items themselves.
+//!
+//! ```text
+//! 95 id     TodoDecisionRow
+//! ```
+
+use crate::base::time::ClusterTime;
+use crate::base::view::{Order, View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::LEVEL_6;
+use crate::model::limits::{check_required_reason, require};
+use crate::model::outcome::{Field, Rejection};
+use crate::model::row::{Edit, KeyRange, key, prefix, read, read_range};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use minicbor::{Decode, Encode};
+
+/// An acceptance expires, so that somebody reconsiders each accepted risk once a year.
+const ACCEPTED_FOR_MS: i64 = 365 * 86_400_000;
+const DECISIONS_MAX: usize = 500;
+const ID_BYTES_MAX: usize = 64;
+
+/// An operator's decision about a to-do item.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum TodoDecision {
+    /// The clinic accepts this risk, for this reason.
+    #[n(0)]
+    Accepted(#[n(0)] String),
+    /// The operator has taken a step that no node can see.
+    #[n(1)]
+    Done,
+}
+
+/// The latest decision about one to-do item.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct TodoDecisionRow {
+    /// The item's id.
+    #[n(0)]
+    pub id: String,
+    #[n(1)]
+    pub decision: TodoDecision,
+    #[n(2)]
+    pub at: ClusterTime,
+}
+
+impl TodoDecisionRow {
+    /// Returns the reason and the expiry of an acceptance that is still valid.
+    pub fn acceptance(&self, now: ClusterTime) -> Option<(&str, ClusterTime)> {
+        let until = ClusterTime::saturating_from_millis(self.at.millis().saturating_add(ACCEPTED_FOR_MS));
+        match &self.decision {
+            TodoDecision::Accepted(reason) if now < until => Some((reason, until)),
+            _ => None,
+        }
+    }
+}
+
+pub(crate) fn todo_decision_key(id: &str) -> Vec<u8> {
+    key(prefix::TODO_REMARK, &[id.as_bytes()])
+}
+
+/// Returns the latest decision about each item, by id.
+pub fn todo_decisions(view: &dyn View) -> Result<Vec<TodoDecisionRow>, ViewFault> {
+    read_range(view, KeyRange::with_prefix(todo_decision_key("")), Order::Ascending, DECISIONS_MAX)
+}
+
+pub fn todo_decision(view: &dyn View, id: &str) -> Result<Option<TodoDecisionRow>, ViewFault> {
+    read(view, &todo_decision_key(id))
+}
+
+/// When an operator last took this step.
+pub fn done_at(view: &dyn View, id: &str) -> Result<Option<ClusterTime>, ViewFault> {
+    Ok(todo_decision(view, id)?.filter(|row| row.decision == TodoDecision::Done).map(|row| row.at))
+}
+
+/// Records an operator's decision about a to-do item.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SettleTodo {
+    /// The item's id.
+    #[n(0)]
+    pub id: String,
+    /// `None` withdraws the last decision.
+    #[n(1)]
+    pub decision: Option<TodoDecision>,
+}
+
+impl Rule for SettleTodo {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_6
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        let is_plain = self.id.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
+        require(is_plain && (1..=ID_BYTES_MAX).contains(&self.id.len()), Field::Content)?;
+        match &self.decision {
+            Some(TodoDecision::Accepted(reason)) => check_required_reason(reason),
+            Some(TodoDecision::Done) | None => Ok(()),
+        }
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut edit = Edit::new(context.view);
+        let stays = |row: &TodoDecisionRow| {
+            row.id != self.id && (row.decision == TodoDecision::Done || row.acceptance(context.at).is_some())
+        };
+        let (kept, ended): (Vec<_>, Vec<_>) = todo_decisions(context.view)?.into_iter().partition(stays);
+        ended.iter().for_each(|row| edit.delete(todo_decision_key(&row.id)));
+        if let Some(decision) = self.decision.clone() {
+            require(kept.len() < DECISIONS_MAX, Field::Content)?;
+            edit.put(todo_decision_key(&self.id), &TodoDecisionRow { id: self.id.clone(), decision, at: context.at });
+        }
+        Ok(Effects::changed(0, edit.into_changes()))
+    }
+}

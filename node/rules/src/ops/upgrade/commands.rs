@@ -1,0 +1,89 @@
+//! The command that raises the format level.
+
+use crate::base::id::NodeId;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level;
+use crate::model::level::{LEVEL_5, LEVEL_FIRST, LevelRow};
+use crate::model::limits::{check_required_reason, require};
+use crate::model::outcome::{Field, Rejection};
+use crate::model::row::put;
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::ops::members::layout;
+use crate::ops::members::layout::DesiredRole;
+use minicbor::{Decode, Encode};
+
+/// The limit on nodes that one command reports on, far above the size of any cluster.
+pub const PROGRAMS_MAX: usize = 256;
+
+/// The format levels that one node's binary supports.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NodeCapability {
+    #[n(0)]
+    pub node: NodeId,
+    /// The newest level that the binary reads and writes.
+    #[n(1)]
+    pub newest: u32,
+}
+
+/// Returns the nodes whose binaries must support a new level: the members, and nodes that joined but are not members yet.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn nodes_to_check(view: &dyn View) -> Result<Vec<NodeId>, ViewFault> {
+    let standings = layout::effective_roles(view)?;
+    Ok(standings.into_iter().filter(|(_, standing)| *standing != DesiredRole::Removed).map(|(node, _)| node).collect())
+}
+
+/// Raises the format level for good, if it is still `seen` and every node of the cluster was found to support the new one.
+pub(crate) struct RaiseLevel<'a> {
+    pub(crate) seen: &'a u32,
+    pub(crate) to: &'a u32,
+    pub(crate) programs: &'a [NodeCapability],
+    pub(crate) reason: &'a str,
+}
+
+impl Rule for RaiseLevel<'_> {
+    /// The audit trail records the new level as the version.
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        *self.to
+    }
+
+    /// The command must be writable below its own level, or the level could never be raised.
+    fn level_to_write(&self) -> u32 {
+        LEVEL_FIRST
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        require(self.programs.len() <= PROGRAMS_MAX, Field::Node)?;
+        check_required_reason(self.reason)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let (seen, to) = (*self.seen, *self.to);
+        let current = level::level(context.view)?;
+        if to <= current {
+            return Ok(Effects::unchanged(current));
+        }
+        if seen != current {
+            return Err(Rejection::StaleVersion { current }.into());
+        }
+        for node in nodes_to_check(context.view)? {
+            let newest = self.programs.iter().find(|program| program.node == node).map_or(0, |program| program.newest);
+            if newest < to {
+                return Err(Rejection::MemberTooOld { node, newest }.into());
+            }
+        }
+        let row = LevelRow { level: to, raised_at: context.at, by: context.actor.id, reason: self.reason.to_owned() };
+        let mut changes = Changes::new();
+        put(&mut changes, level::level_key(), &row);
+        if let Some(former) = level::level_row(context.view)?.filter(|former| former.level >= LEVEL_5) {
+            put(&mut changes, level::former_level_key(former.level), &former);
+        }
+        Ok(Effects::changed(to, changes))
+    }
+}

@@ -1,0 +1,13 @@
+//! Raises the format level, once every present or future member was found to run a binary that supports the new level. The
+//! proposer collects what the binaries support, and the rule checks against the rows that no such node was left out. The level
+//! never falls. [`level`](mod@crate::level) lists the levels and their features.
+
+mod commands;
+
+pub(crate) use commands::RaiseLevel;
+
+pub use crate::model::level::{
+    LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, LEVEL_FIRST, LEVEL_NEWEST, LEVEL_SERVED, LevelRow, NeedsFormatLevel,
+    check_level, level, level_needed, level_reached_at,
+};
+pub use commands::{NodeCapability, PROGRAMS_MAX, nodes_to_check};

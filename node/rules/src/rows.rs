@@ -1,0 +1,59 @@
+//! Re-exports the rows of every area for readers of the state: key prefixes, keys, values, and getters and paging over a
+//! [`View`](crate::View). [`ROW_KINDS`] lists the kinds of rows, and `docs/formats.md` describes their bytes.
+//!
+//! Keys hold big-endian numbers, times that sort ([`ClusterTime::to_key`](crate::ClusterTime::to_key)) and opaque ids:
+//! nothing that names a person. Prefixes below 0x10 and above 0xEF belong to the storage below.
+//!
+//! A versioned object has a head row (structure, current version) and one immutable row per version (content, author, reason).
+
+mod kinds;
+
+use crate::model::row::prefix_of;
+
+pub use crate::clinic::agenda::rows::*;
+pub use crate::clinic::audit::rows::*;
+pub use crate::clinic::consents::rows::*;
+pub use crate::clinic::directory::rows::*;
+pub use crate::clinic::erasure_rows::{
+    CHART_YEARS_MIN, ListSignature, OutboxDrained, PrivacyHead, destroyed_at, erased_keys, erasure, erasures, hold,
+    holds, is_hidden, open_erasures, outbox_drained, privacy_head, stolen_at, undecided_erasure_of,
+};
+pub use crate::clinic::images::rows::*;
+pub use crate::clinic::imports::rows::*;
+pub use crate::clinic::patients::rows::*;
+pub use crate::clinic::people::rows::*;
+pub use crate::clinic::provisional::rows::*;
+pub use crate::clinic::records::rows::*;
+pub use crate::engine::stored_outcomes::*;
+pub use crate::model::level::{level_key, level_row as level};
+pub use crate::model::row::{KeyRange, PAGE_ROWS_MAX, successor};
+pub use crate::ops::backup::rows::*;
+pub use crate::ops::certificates::rows::*;
+pub use crate::ops::keys::rows::*;
+pub use crate::ops::leadership::rows::*;
+pub use crate::ops::members::rows::*;
+pub use crate::ops::notices::rows::*;
+pub use crate::security::rotation::rows::{
+    first_unexposed_epoch, is_recovery_key_check_due, recovery_key_checked_at, recovery_key_made_at, root_held,
+    rotation,
+};
+pub use kinds::{OnErasure, ROW_KINDS, Reencoded, RowKind, prefix};
+
+/// Whether a row with this key is never overwritten, within one command or a group of them, so that a store need not read the
+/// previous value. Such a row may still be deleted.
+pub fn is_never_overwritten(key: &[u8]) -> bool {
+    matches!(
+        prefix_of(key),
+        prefix::PATIENT_VERSION
+            | prefix::APPOINTMENT_VERSION
+            | prefix::RECORD_VERSION
+            | prefix::RECORD_BY_PATIENT
+            | prefix::CONSENT_VERSION
+            | prefix::CONSENT_BY_PATIENT
+            | prefix::CONSENT_UNDONE
+            | prefix::OUTCOME_EXPIRY
+            | prefix::AUDIT
+            | prefix::AUDIT_BY_PATIENT
+            | prefix::AUDIT_BY_DAY
+    )
+}

@@ -1,0 +1,235 @@
+//! Commands that create, change, renew and close a computer's backup account.
+
+use super::rights::{computer_rule_basics, load_active_computer, load_computer};
+use super::rows::{self, BackupAccount, ComputerRow};
+use crate::base::id::{ComputerId, UnitId};
+use crate::base::view::{Changes, View, ViewFault};
+use crate::clinic::directory;
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::LEVEL_5;
+use crate::model::limits::{check_contents, check_ids, is_name, require};
+use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::row::Edit;
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::ops::members::rows::cluster;
+use crate::ops::notices::{SensitiveKind, announce_in_edit};
+use crate::security::rotation::rows::first_unexposed_epoch;
+use minicbor::{Decode, Encode};
+
+/// Allows ten computers for each of 50 units, which still fit one page of rows.
+pub const COMPUTERS_MAX: usize = 500;
+/// A smaller quota almost certainly means that the operator used the wrong unit of measure.
+pub const QUOTA_BYTES_MIN: u64 = 1 << 20;
+const INTERVAL_MS_MAX: u64 = 366 * 24 * 60 * 60 * 1_000;
+
+/// Rejects a computer whose account is closed or was ended by a key rotation, whatever password it presents.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn check_account(view: &dyn View, row: &ComputerRow) -> Result<Result<(), Rejection>, ViewFault> {
+    Ok(if row.removed_at.is_some() {
+        Err(Rejection::ComputerRemoved)
+    } else if is_account_current(view, &row.account)? {
+        Ok(())
+    } else {
+        Err(Rejection::AccountExpired)
+    })
+}
+
+pub(super) fn is_account_current(view: &dyn View, account: &BackupAccount) -> Result<bool, ViewFault> {
+    let Some(cluster_row) = cluster(view)? else { return Ok(false) };
+    Ok((first_unexposed_epoch(view, cluster_row.epoch)?..=cluster_row.epoch).contains(&account.epoch))
+}
+
+/// Loads the computer's row, and checks that the command comes from that computer and that its account works.
+pub(super) fn authorized_computer(context: &RuleContext<'_>, computer: &str) -> Result<ComputerRow, RuleError> {
+    let row = load_computer(context.view, computer)?;
+    if context.actor != row.actor() {
+        return Err(Rejection::Denied.into());
+    }
+    check_account(context.view, &row)??;
+    Ok(row)
+}
+
+/// Copies the newest accounts into rows that were restored to an earlier time, and closes any open handover or pruning window. So
+/// a password that an operator has revoked stays revoked.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn carry_over_accounts(restored: &dyn View, newest: &dyn View) -> Result<Changes, ViewFault> {
+    let mut edit = Edit::new(restored);
+    for restored_row in rows::computers(restored)? {
+        let account = match rows::computer(newest, &restored_row.name)?.filter(|now| now.id == restored_row.id) {
+            Some(now) if now.removed_at.is_none() => now.account,
+            // The computer was removed since. Its backups are restored, but its account works only after a renewal.
+            _ => BackupAccount { epoch: 0, ..restored_row.account.clone() },
+        };
+        edit.put(
+            rows::computer_key(&restored_row.name),
+            &ComputerRow { account, handover: None, pruning_until: None, ..restored_row },
+        );
+    }
+    Ok(edit.into_changes())
+}
+
+/// Writes a computer's row, unless it is unchanged.
+pub(super) fn save_computer(before: &ComputerRow, row: &ComputerRow) -> Effects {
+    if before == row { Effects::unchanged(1) } else { Effects::row(rows::computer_key(&row.name), row) }
+}
+
+fn check_quota_and_interval(quota_bytes: Option<u64>, interval_ms: Option<u64>) -> Result<(), Rejection> {
+    require(quota_bytes.is_none_or(|bytes| bytes >= QUOTA_BYTES_MIN), Field::Quota)?;
+    require(interval_ms.is_none_or(|ms| ms <= INTERVAL_MS_MAX), Field::Period)
+}
+
+/// Adds a computer. Adding the same name in the same unit again changes nothing, so the computer keeps its passwords.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct AddComputer {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// Chosen at random.
+    #[n(1)]
+    pub id: ComputerId,
+    #[n(2)]
+    pub unit: UnitId,
+    #[n(3)]
+    pub account: BackupAccount,
+    /// See [`ComputerRow::quota_bytes`].
+    #[n(4)]
+    pub quota_bytes: u64,
+    /// See [`ComputerRow::interval_ms`].
+    #[n(5)]
+    pub interval_ms: u64,
+}
+
+impl Rule for AddComputer {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        let id = rows::computer(view, &self.computer)?.map_or(self.id, |row| row.id);
+        Ok(Right { unit: Some(self.unit), ..Right::new(Module::Backups, Action::Create, Object::Computer(id)) })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        require(is_name(&self.computer), Field::Slug)?;
+        check_ids(&[self.id.is_nil()])?;
+        check_contents(&[&self.account.secrets])?;
+        check_quota_and_interval(Some(self.quota_bytes), Some(self.interval_ms))
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let all = rows::computers(context.view)?;
+        match all.iter().find(|row| row.name == self.computer || row.id == self.id) {
+            Some(row) if row.removed_at.is_some() => return Err(Rejection::ComputerRemoved.into()),
+            Some(row) if (&row.name, row.unit) == (&self.computer, self.unit) => return Ok(Effects::unchanged(1)),
+            Some(_) => return Err(Rejection::Exists { what: ObjectKind::Computer }.into()),
+            None if all.len() >= COMPUTERS_MAX => return Err(Rejection::TooManyComputers.into()),
+            None => {}
+        }
+        directory::rows::unit(context.view, self.unit)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
+        let row = ComputerRow {
+            id: self.id,
+            name: self.computer.clone(),
+            unit: self.unit,
+            added_at: context.at,
+            account: self.account.clone(),
+            quota_bytes: self.quota_bytes,
+            interval_ms: self.interval_ms,
+            ..ComputerRow::default()
+        };
+        Ok(Effects::row(rows::computer_key(&row.name), &row))
+    }
+}
+
+/// Changes a computer's quota or backup interval. A quota below the current usage rejects new files, but deletes none.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ChangeComputer {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// `None` keeps the current quota.
+    #[n(1)]
+    pub quota_bytes: Option<u64>,
+    /// `None` keeps the current interval.
+    #[n(2)]
+    pub interval_ms: Option<u64>,
+}
+
+impl Rule for ChangeComputer {
+    computer_rule_basics!(Amend);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_quota_and_interval(self.quota_bytes, self.interval_ms)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = load_active_computer(context.view, &self.computer)?;
+        let quota_bytes = self.quota_bytes.unwrap_or(row.quota_bytes);
+        Ok(save_computer(
+            &row,
+            &ComputerRow { quota_bytes, interval_ms: self.interval_ms.unwrap_or(row.interval_ms), ..row.clone() },
+        ))
+    }
+}
+
+/// Gives a computer's account a new password.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RenewAccount {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// The account's next version. The restic password stays the same.
+    #[n(1)]
+    pub account: BackupAccount,
+}
+
+impl Rule for RenewAccount {
+    computer_rule_basics!(Reset);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_contents(&[&self.account.secrets])
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = load_active_computer(context.view, &self.computer)?;
+        if self.account.version != row.account.version.saturating_add(1) {
+            return Err(Rejection::StaleVersion { current: row.account.version }.into());
+        }
+        // The old password no longer works, so no existing installation of the script does either.
+        let account = self.account.clone();
+        let installation = None;
+        let second_writer_at = None;
+        Ok(save_computer(&row, &ComputerRow { account, installation, second_writer_at, ..row.clone() }))
+    }
+}
+
+/// Closes the account. The repository can be restored for 30 days.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RemoveComputer {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+}
+
+impl Rule for RemoveComputer {
+    computer_rule_basics!(Withdraw);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = load_computer(context.view, &self.computer)?;
+        if row.removed_at.is_some() {
+            return Ok(Effects::unchanged(1));
+        }
+        let mut edit = Edit::new(context.view);
+        let row = ComputerRow { removed_at: Some(context.at), handover: None, pruning_until: None, ..row };
+        edit.put(rows::computer_key(&row.name), &row);
+        announce_in_edit(context, &mut edit, SensitiveKind::ComputerRemoved)?;
+        Ok(Effects::changed(1, edit.into_changes()))
+    }
+}

@@ -1,0 +1,383 @@
+//! Backup files are deleted in two steps. restic's deletion only hides a file, and needs a pruning window that an operator has
+//! opened. The leader drops the file 30 days later.
+//!
+//! The 30 days count from the deletion and not from the file's arrival, because a young snapshot needs old packs.
+
+use super::accounts::authorized_computer;
+use super::files::{into_effects, put_in_use, quota_charge};
+use super::rights::{computer_rule_basics, load_active_computer, load_computer};
+use super::rows::{self, ComputerRow, FileContent, FileKind, FileName, FileRow, PruneDeletions, RepositoryDamage};
+use super::snapshots::last_complete_snapshot;
+use crate::base::id::ActorId;
+use crate::base::time::ClusterTime;
+use crate::base::view::{Order, View, ViewFault};
+use crate::clinic::images;
+use crate::clinic::images::RESTORABLE_MS;
+use crate::model::level::{LEVEL_6, LEVEL_7, LEVEL_8, level};
+use crate::model::limits::require;
+use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::row::{Edit, prefix};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult};
+use crate::ops::backup;
+use crate::ops::notices::{SensitiveKind, announce_in_edit};
+use minicbor::{Decode, Encode};
+
+/// The longest time for which one command allows pruning.
+pub const PRUNING_MS_MAX: u32 = 60 * 60 * 1_000;
+/// The most files that one log entry undeletes. It is limited because bookings wait behind that entry.
+const UNDELETED_FILES_MAX: usize = 256;
+/// The most files that one log entry drops.
+const EXPIRED_FILES_MAX: usize = 64;
+
+/// An operator opens a pruning window, in which restic may delete files.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct AllowPruning {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// The window's length from now. 0 closes the window.
+    #[n(1)]
+    pub for_ms: u32,
+}
+
+impl Rule for AllowPruning {
+    computer_rule_basics!(ChangeState);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        require(self.for_ms <= PRUNING_MS_MAX, Field::Period)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut row = load_active_computer(context.view, &self.computer)?;
+        let until = ClusterTime::saturating_from_millis(context.at.millis().saturating_add(self.for_ms.into()));
+        if self.for_ms > 0 && !row.may_prune(context.at) && level(context.view)? >= LEVEL_7 {
+            if may_lack_data(context.view, &row)? {
+                row.damage.get_or_insert(RepositoryDamage::default());
+            }
+            row.pruning_since = Some(context.at);
+        }
+        row.pruning_until = (self.for_ms > 0).then_some(until);
+        row.pruning_by = (self.for_ms > 0 && level(context.view)? >= LEVEL_8).then_some(context.actor.id);
+        let mut edit = Edit::new(context.view);
+        if self.for_ms > 0 && level(context.view)? >= LEVEL_6 {
+            // Record missing packs as damage before `deletions` is reset: they stay missing whatever restic deletes next.
+            if row.missing_packs() > 0 {
+                row.damage.get_or_insert(RepositoryDamage { files: row.missing_packs(), replace_below: None });
+            }
+            row.deletions = None;
+            announce_in_edit(context, &mut edit, SensitiveKind::PruningAllowed)?;
+        }
+        if let Some(damage) = row.damage.as_mut().filter(|_| self.for_ms > 0) {
+            damage.replace_below = Some(row.next_number);
+        }
+        end_repair(context.view, &mut row)?;
+        edit.put(rows::computer_key(&row.name), &row);
+        Ok(Effects::changed(1, edit.into_changes()))
+    }
+}
+
+pub(crate) fn end_pruning_by(context: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+    for row in rows::computers(edit)? {
+        if row.pruning_by == Some(author) && row.may_prune(context.at) {
+            edit.put(rows::computer_key(&row.name), &ComputerRow { pruning_until: None, ..row });
+        }
+    }
+    Ok(())
+}
+
+/// Clears the damage once restic has deleted every index file that may reference a lost pack.
+fn end_repair(view: &dyn View, row: &mut ComputerRow) -> Result<(), ViewFault> {
+    if let Some(below) = row.damage.and_then(|damage| damage.replace_below)
+        && rows::undeleted_file_times(view, (row.id, FileKind::Index), 0..below, 1)?.is_empty()
+    {
+        (row.damage, row.intact_index_from, row.repaired_from) = (None, below, row.next_number);
+    }
+    Ok(())
+}
+
+/// restic deletes a file. A lock file needs no pruning window, and is dropped at once.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct DeleteBackupFile {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    #[n(1)]
+    pub file: FileName,
+}
+
+impl Rule for DeleteBackupFile {
+    computer_rule_basics!(Revoke);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut computer = authorized_computer(context, &self.computer)?;
+        let mut edit = Edit::new(context.view);
+        let FileName { kind, .. } = self.file;
+        let is_pruning_without_permission = kind != FileKind::Lock && !computer.may_prune(context.at);
+        if kind == FileKind::Config || is_pruning_without_permission {
+            return Err(Rejection::AppendOnly.into());
+        }
+        let Some(row) = rows::file(context.view, computer.id, self.file)?.filter(|row| row.deleted_at.is_none()) else {
+            return Ok(Effects::unaudited(edit.into_changes()));
+        };
+        if kind == FileKind::Lock {
+            drop_file(&mut edit, &mut computer, self.file)?;
+            return Ok(into_effects(kind, edit));
+        }
+        if level(context.view)? >= LEVEL_6 {
+            if kind == FileKind::Snapshot
+                && last_complete_snapshot(context.view, &computer, 0..u64::MAX)?
+                    .is_some_and(|last| last.number == row.number)
+            {
+                return refuse_and_undo(context, computer);
+            }
+            note_deletion(context.view, &mut computer, kind, row.number)?;
+        }
+        computer.deleted_files = computer.deleted_files.saturating_add(1);
+        computer.deleted_bytes = computer.deleted_bytes.saturating_add(quota_charge(kind, row.bytes));
+        remove_from_in_use_index(&mut edit, &computer, kind, &row);
+        edit.put(rows::deleted_key(computer.id, context.at, row.number), &self.file);
+        edit.put(rows::file_key(computer.id, self.file), &FileRow { deleted_at: Some(context.at), ..row });
+        end_repair(&edit, &mut computer)?;
+        edit.put(rows::computer_key(&computer.name), &computer);
+        Ok(into_effects(kind, edit))
+    }
+}
+
+/// Rejects the deletion of the last complete snapshot, and undoes the pruning. `restic forget --prune` would continue after a
+/// plain rejection, and delete that snapshot's data.
+fn refuse_and_undo(context: &RuleContext<'_>, mut computer: ComputerRow) -> RuleResult {
+    if level(context.view)? < LEVEL_7 {
+        return Err(Rejection::AppendOnly.into());
+    }
+    let mut edit = Edit::new(context.view);
+    (computer.pruning_until, computer.undoing_since) = (None, computer.undoing_since.or(computer.pruning_since));
+    announce_in_edit(context, &mut edit, SensitiveKind::PruningUndone)?;
+    Ok(Effects { refusal: Some(Rejection::AppendOnly), ..continue_prune_undo(edit, computer)? })
+}
+
+/// Undeletes the next batch of files. [`ExpireBackupFiles`] continues with the files that do not fit one log entry.
+fn continue_prune_undo(mut edit: Edit<'_>, mut computer: ComputerRow) -> RuleResult {
+    if let Some(since) = computer.undoing_since
+        && (undelete(&mut edit, &mut computer, since)? as usize) < UNDELETED_FILES_MAX
+    {
+        computer.undoing_since = None;
+    }
+    edit.put(rows::computer_key(&computer.name), &computer);
+    Ok(Effects::changed(0, edit.into_changes()))
+}
+
+/// Undeletes files newest first. restic deletes snapshots, then the index, then packs, so no snapshot returns before its data.
+fn undelete(edit: &mut Edit<'_>, computer: &mut ComputerRow, since: ClusterTime) -> Result<u32, ViewFault> {
+    let mut restored = 0;
+    for file in rows::deleted_files_during(
+        edit,
+        computer.id,
+        (since..ClusterTime::MAX, Order::Descending),
+        UNDELETED_FILES_MAX,
+    )? {
+        let row = rows::file(edit, computer.id, file)?;
+        reinstate(edit, computer, file, row.ok_or(ViewFault::Row { prefix: prefix::REPOSITORY_DELETED.byte() })?);
+        restored += 1;
+    }
+    Ok(restored)
+}
+
+/// Whether restic has pruned below format level 7, at a time when it may have tried to forget the last complete snapshot.
+pub(super) fn may_lack_data(view: &dyn View, row: &ComputerRow) -> Result<bool, ViewFault> {
+    let is_unguarded = row.pruning_since.is_none() && row.deleted_files > 0;
+    let Some(last) = last_complete_snapshot(view, row, 0..u64::MAX)?.filter(|_| is_unguarded) else { return Ok(false) };
+    let later =
+        rows::undeleted_file_times(view, (row.id, FileKind::Snapshot), last.number + 1..u64::MAX, UNDELETED_FILES_MAX)?;
+    let Some(since) = later.last() else { return Ok(false) };
+    let deleted =
+        rows::deleted_files_during(view, row.id, (*since..ClusterTime::MAX, Order::Descending), UNDELETED_FILES_MAX)?;
+    Ok(deleted.iter().any(|file| matches!(file.kind, FileKind::Index | FileKind::Pack)))
+}
+
+/// Tracks whether restic's index may reference a deleted pack.
+fn note_deletion(view: &dyn View, computer: &mut ComputerRow, kind: FileKind, number: u64) -> Result<(), ViewFault> {
+    match kind {
+        FileKind::Index => computer.deletions = Some(PruneDeletions::Index),
+        // A pack that arrived after the last index file is not in any index.
+        FileKind::Pack
+            if computer.deletions != Some(PruneDeletions::Index)
+                && !rows::undeleted_file_times(view, (computer.id, FileKind::Index), number..u64::MAX, 1)?
+                    .is_empty() =>
+        {
+            computer.deletions = Some(PruneDeletions::OnlyPacks(computer.missing_packs().saturating_add(1)));
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+fn remove_from_in_use_index(edit: &mut Edit<'_>, computer: &ComputerRow, kind: FileKind, row: &FileRow) {
+    if kind != FileKind::Pack {
+        edit.delete(rows::in_use_key(computer.id, kind, row.number));
+    }
+}
+
+fn remove_from_deleted_index(edit: &mut Edit<'_>, computer: &mut ComputerRow, kind: FileKind, row: &FileRow) {
+    let Some(at) = row.deleted_at else { return };
+    edit.delete(rows::deleted_key(computer.id, at, row.number));
+    computer.deleted_files = computer.deleted_files.saturating_sub(1);
+    computer.deleted_bytes = computer.deleted_bytes.saturating_sub(quota_charge(kind, row.bytes));
+}
+
+/// Makes a deleted file visible to restic again. An index file from before a repair marks the repository as damaged again.
+pub(super) fn reinstate(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: FileName, row: FileRow) {
+    if file.kind == FileKind::Index && row.number < computer.intact_index_from {
+        computer.damage.get_or_insert(RepositoryDamage::default());
+    }
+    if file.kind == FileKind::Pack && computer.missing_packs() > 0 {
+        computer.deletions = Some(computer.missing_packs() - 1).filter(|left| *left > 0).map(PruneDeletions::OnlyPacks);
+    }
+    remove_from_deleted_index(edit, computer, file.kind, &row);
+    put_in_use(edit, computer, file, &FileRow { deleted_at: None, ..row });
+}
+
+/// Deletes a file's rows permanently. The garbage collection in `images` then deletes its chunks.
+pub(super) fn drop_file(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: FileName) -> Result<(), ViewFault> {
+    let Some(row) = rows::file(edit, computer.id, file)? else { return Ok(()) };
+    if let FileContent::Chunks(upload) = row.content {
+        edit.write(images::discard_upload(edit, upload)?);
+        edit.delete(rows::arrival_key(computer.id, row.number));
+    }
+    remove_from_in_use_index(edit, computer, file.kind, &row);
+    remove_from_deleted_index(edit, computer, file.kind, &row);
+    edit.delete(rows::file_key(computer.id, file));
+    computer.used_bytes = computer.used_bytes.saturating_sub(quota_charge(file.kind, row.bytes));
+    Ok(())
+}
+
+/// An operator undoes a computer's removal and recent deletions of its files. This also closes the pruning window. The outcome's
+/// version is the number of undeleted files.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RestoreDeleted {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// Only files that were deleted at this time or later are restored.
+    #[n(1)]
+    pub since: ClusterTime,
+}
+
+impl Rule for RestoreDeleted {
+    computer_rule_basics!(Restore);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let before = load_computer(context.view, &self.computer)?;
+        let mut edit = Edit::new(context.view);
+        let at = expiry_reference_time(context.view, context.at)?;
+        if is_past_restore_window(&before, at) {
+            return Err(Rejection::Unknown { what: ObjectKind::Computer }.into());
+        }
+        let mut computer = ComputerRow { removed_at: None, pruning_until: None, ..before.clone() };
+        let restored = undelete(&mut edit, &mut computer, self.since.max(expired_before(at)))?;
+        if computer == before {
+            return Ok(Effects::unchanged(0));
+        }
+        edit.put(rows::computer_key(&computer.name), &computer);
+        Ok(Effects::changed(restored, edit.into_changes()))
+    }
+}
+
+/// Returns the time against which deleted files expire. It is zero for 30 days after a cluster restore, so that files restored
+/// from an old disk do not expire before an operator can undelete them.
+fn expiry_reference_time(view: &dyn View, at: ClusterTime) -> Result<ClusterTime, ViewFault> {
+    let is_recent = backup::restored_at(view)?.is_some_and(|restored| at < rows::restorable_until(restored));
+    Ok(if is_recent { ClusterTime::default() } else { at })
+}
+
+/// Returns the cut-off: files deleted before it can no longer be restored at `at`.
+fn expired_before(at: ClusterTime) -> ClusterTime {
+    ClusterTime::saturating_from_millis(at.millis().saturating_sub(RESTORABLE_MS - 1))
+}
+
+fn is_past_restore_window(computer: &ComputerRow, at: ClusterTime) -> bool {
+    computer.restorable_until().is_some_and(|until| at >= until)
+}
+
+fn expired_files(
+    view: &dyn View,
+    computer: &ComputerRow,
+    at: ClusterTime,
+    limit: usize,
+) -> Result<Vec<FileName>, ViewFault> {
+    if !is_past_restore_window(computer, at) {
+        return rows::deleted_files_during(
+            view,
+            computer.id,
+            (ClusterTime::MIN..expired_before(at), Order::Ascending),
+            limit,
+        );
+    }
+    let mut found = Vec::new();
+    for kind in FileKind::ALL {
+        if found.len() < limit {
+            let page = rows::files(view, (computer.id, kind), None, limit - found.len())?;
+            found.extend(page.into_iter().map(|(file, _)| file));
+        }
+    }
+    Ok(found)
+}
+
+/// Whether [`ExpireBackupFiles`] would change anything at this time.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn is_expiry_due(view: &dyn View, computer: &ComputerRow, at: ClusterTime) -> Result<bool, ViewFault> {
+    let at = expiry_reference_time(view, at)?;
+    Ok(computer.undoing_since.is_some()
+        || is_past_restore_window(computer, at)
+        || computer.deleted_files > 0 && !expired_files(view, computer, at, 1)?.is_empty())
+}
+
+/// Drops a batch of files that were deleted at least 30 days ago. A removed computer's row is deleted with its last file.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ExpireBackupFiles {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+}
+
+impl Rule for ExpireBackupFiles {
+    computer_rule_basics!(Expire);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut computer = load_computer(context.view, &self.computer)?;
+        let mut edit = Edit::new(context.view);
+        if computer.undoing_since.is_some() {
+            return continue_prune_undo(edit, computer);
+        }
+        let at = expiry_reference_time(context.view, context.at)?;
+        let files = expired_files(context.view, &computer, at, EXPIRED_FILES_MAX)?;
+        if !files.is_empty() && level(context.view)? >= LEVEL_7 && may_lack_data(context.view, &computer)? {
+            computer.damage.get_or_insert(RepositoryDamage::default());
+        }
+        for file in &files {
+            drop_file(&mut edit, &mut computer, *file)?;
+        }
+        if is_past_restore_window(&computer, at) && files.len() < EXPIRED_FILES_MAX {
+            edit.delete(rows::computer_key(&computer.name));
+            edit.delete(rows::copied_key(computer.id));
+        } else if files.is_empty() {
+            return Ok(Effects::unchanged(0));
+        } else {
+            edit.put(rows::computer_key(&computer.name), &computer);
+        }
+        Ok(Effects::changed(0, edit.into_changes()))
+    }
+}

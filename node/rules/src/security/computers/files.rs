@@ -1,0 +1,200 @@
+//! Stores a file of a restic repository. The node has already checked the file's digest against its name, and has its chunks on
+//! disk.
+
+use super::accounts::authorized_computer;
+use super::deletion::reinstate;
+use super::rights::right_on_computer;
+use super::rows::{self, ComputerRow, FileArrival, FileContent, FileKind, FileName, FileRow, SnapshotFlaw};
+use crate::base::view::{View, ViewFault};
+use crate::clinic::images;
+use crate::clinic::images::BackupUpload;
+use crate::model::audit_entry::Action;
+use crate::model::level::{LEVEL_5, LEVEL_6};
+use crate::model::limits::{check_contents, require};
+use crate::model::outcome::{Field, Rejection};
+use crate::model::row::{Edit, PAGE_ROWS_MAX};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::values::Sealed;
+use minicbor::{Decode, Encode};
+
+/// A pack of restic's `--pack-size 64` may end with one more blob of 8 MiB.
+pub const FILE_BYTES_MAX: u64 = 80 << 20;
+/// The config, a key and a lock have a few hundred bytes.
+pub const SMALL_FILE_BYTES_MAX: u64 = 4 << 10;
+/// The least that a file counts against the quota. Each file has rows on every node, so the quota must limit their number too.
+const CHARGE_BYTES_MIN: u64 = 64 << 10;
+/// restic tries 20 keys and then gives up, so more keys could hide the right one.
+const KEYS_MAX: usize = 16;
+/// Each backup that was killed leaves a lock.
+const LOCKS_MAX: usize = 256;
+
+/// Returns the bytes that a file counts against the quota. Locks are free, so a computer with a full quota can still restore and
+/// prune.
+pub(super) fn quota_charge(kind: FileKind, bytes: u64) -> u64 {
+    if kind == FileKind::Lock { 0 } else { bytes.max(CHARGE_BYTES_MIN) }
+}
+
+/// The result of offering a file to a repository.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum FileAdmission {
+    /// The file is new, and the repository has room for it.
+    New,
+    /// The repository already has a file of this name, which may be deleted.
+    Known(FileRow),
+}
+
+/// Checks whether a repository accepts a file of this name and size.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn admit_file(
+    view: &dyn View,
+    computer: &ComputerRow,
+    file: FileName,
+    bytes: u64,
+) -> Result<Result<FileAdmission, Rejection>, ViewFault> {
+    if let Some(row) = rows::file(view, computer.id, file)? {
+        return Ok(Ok(FileAdmission::Known(row)));
+    }
+    let most = match file.kind {
+        FileKind::Key => Some(KEYS_MAX),
+        FileKind::Lock => Some(LOCKS_MAX),
+        _ => None,
+    };
+    if let Some(most) = most
+        && rows::undeleted_file_times(view, (computer.id, file.kind), 0..u64::MAX, most)?.len() >= most
+    {
+        return Ok(Err(Rejection::TooManyKeysOrLocks));
+    }
+    let quota_charge = quota_charge(file.kind, bytes);
+    let fits = quota_charge == 0 || computer.used_bytes.saturating_add(quota_charge) <= computer.quota_bytes;
+    Ok(if fits { Ok(FileAdmission::New) } else { Err(Rejection::QuotaFull) })
+}
+
+/// The bytes of a new file.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum NewFileContent {
+    /// The bytes themselves, for the kinds of [`FileKind::is_small`].
+    #[n(0)]
+    Small(#[n(0)] Sealed),
+    /// An upload of chunks, for all other kinds.
+    #[n(1)]
+    Chunks(#[n(0)] BackupUpload),
+    /// No bytes are sent, because the node found the name among the deleted files.
+    #[n(2)]
+    Known,
+}
+
+/// Adds a file. A file's name is the digest of its bytes, so storing a known name changes nothing, or undeletes the file.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct StoreBackupFile {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    #[n(1)]
+    pub file: FileName,
+    /// The file's exact size.
+    #[n(2)]
+    pub bytes: u64,
+    #[n(3)]
+    pub content: NewFileContent,
+    /// Set for a snapshot that counts as incomplete until the backup script reports it complete.
+    #[n(4)]
+    pub flaw: Option<SnapshotFlaw>,
+}
+
+impl Rule for StoreBackupFile {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        right_on_computer(view, &self.computer, Action::Commit)
+    }
+
+    fn level(&self) -> u32 {
+        if self.flaw.is_some() { LEVEL_6 } else { LEVEL_5 }
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        let is_small = self.file.kind.is_small();
+        require((1..=if is_small { SMALL_FILE_BYTES_MAX } else { FILE_BYTES_MAX }).contains(&self.bytes), Field::Size)?;
+        require(self.file.kind != FileKind::Config || self.file.sha256 == [0; 32], Field::Id)?;
+        require(self.flaw.is_none() || self.file.kind == FileKind::Snapshot, Field::Kind)?;
+        match &self.content {
+            NewFileContent::Small(frame) => require(is_small, Field::Content).and(check_contents(&[frame])),
+            NewFileContent::Chunks(upload) => require(!is_small, Field::Content).and(upload.check_limits()),
+            NewFileContent::Known => Ok(()),
+        }
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut computer = authorized_computer(context, &self.computer)?;
+        let mut edit = Edit::new(context.view);
+        let FileName { kind, .. } = self.file;
+        match admit_file(context.view, &computer, self.file, self.bytes)?? {
+            // The config's name is not a digest, so the offered bytes may differ from the stored ones.
+            FileAdmission::Known(_) if kind == FileKind::Config => return Err(Rejection::AppendOnly.into()),
+            FileAdmission::Known(row) if row.deleted_at.is_none() => {
+                return Ok(Effects::unaudited(edit.into_changes()));
+            }
+            _ if kind == FileKind::Key && !accepts_key_files(context, &computer)? => {
+                return Err(Rejection::AppendOnly.into());
+            }
+            FileAdmission::Known(row) => reinstate(&mut edit, &mut computer, self.file, row),
+            FileAdmission::New => {
+                let number = computer.next_number;
+                let content = match &self.content {
+                    NewFileContent::Known => return Err(Rejection::WrongStage.into()),
+                    NewFileContent::Small(frame) => FileContent::Small(frame.clone()),
+                    NewFileContent::Chunks(new) => {
+                        edit.write(images::store_backup(context, new, computer.unit, self.bytes)?);
+                        computer.arrived_bytes = computer.arrived_bytes.saturating_add(self.bytes);
+                        let (upload, arrived_bytes) = (new.upload, computer.arrived_bytes);
+                        let arrival = FileArrival { number, file: self.file, upload, arrived_bytes };
+                        edit.put(rows::arrival_key(computer.id, number), &arrival);
+                        FileContent::Chunks(upload)
+                    }
+                };
+                let Self { bytes, flaw, .. } = *self;
+                let row = FileRow { number, bytes, stored_at: context.at, content, deleted_at: None, flaw };
+                put_in_use(&mut edit, &computer, self.file, &row);
+                computer.next_number = number.saturating_add(1);
+                computer.used_bytes = computer.used_bytes.saturating_add(quota_charge(kind, self.bytes));
+                computer.failed_at = computer.failed_at.filter(|_| kind != FileKind::Snapshot || flaw.is_some());
+            }
+        }
+        edit.put(rows::computer_key(&computer.name), &computer);
+        Ok(into_effects(kind, edit))
+    }
+}
+
+/// Whether a key file may be added. restic stops at the first key that it cannot parse, so one more key could hide every
+/// snapshot. `restic init` stores its key before the config, and any later key needs a pruning window.
+fn accepts_key_files(context: &RuleContext<'_>, computer: &ComputerRow) -> Result<bool, ViewFault> {
+    Ok(computer.may_prune(context.at)
+        || rows::undeleted_file_times(context.view, (computer.id, FileKind::Config), 0..u64::MAX, 1)?.is_empty())
+}
+
+/// Returns the lowest file number of a key that restic may see. An older key is left from a `restic init` that was interrupted
+/// before it wrote the config. That key decrypts nothing, and would keep the next `restic init` from starting.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn first_key_number(view: &dyn View, computer: &ComputerRow) -> Result<u64, ViewFault> {
+    let config = FileName { kind: FileKind::Config, sha256: [0; 32] };
+    let Some(config) = rows::file(view, computer.id, config)? else { return Ok(u64::MAX) };
+    let keys = rows::files(view, (computer.id, FileKind::Key), None, PAGE_ROWS_MAX)?;
+    Ok(keys.iter().map(|(_, key)| key.number).filter(|number| *number < config.number).max().unwrap_or(0))
+}
+
+pub(super) fn put_in_use(edit: &mut Edit<'_>, computer: &ComputerRow, file: FileName, row: &FileRow) {
+    edit.put(rows::file_key(computer.id, file), row);
+    if file.kind != FileKind::Pack {
+        edit.put(rows::in_use_key(computer.id, file.kind, row.number), &row.stored_at);
+    }
+}
+
+/// Finishes a file command. Only configs, keys and snapshots get audit entries, not the thousands of other files.
+pub(super) fn into_effects(kind: FileKind, edit: Edit<'_>) -> Effects {
+    match kind {
+        FileKind::Config | FileKind::Key | FileKind::Snapshot => Effects::changed(1, edit.into_changes()),
+        FileKind::Lock | FileKind::Index | FileKind::Pack => Effects::unaudited(edit.into_changes()),
+    }
+}

@@ -1,0 +1,128 @@
+//! Hands a computer's passwords to an operator. The passwords decrypt all of the computer's backups, so an operator requests
+//! them, a manager confirms, and the operator collects them once.
+
+use super::accounts::{check_account, save_computer};
+use super::rights::{computer_rule_basics, load_active_computer, right_on_computer};
+use super::rows::{self, ComputerRow, PasswordHandover};
+use crate::base::id::ActorId;
+use crate::base::view::{View, ViewFault};
+use crate::clinic::people;
+use crate::model::audit_entry::Action;
+use crate::model::level::LEVEL_5;
+use crate::model::outcome::Rejection;
+use crate::model::row::Edit;
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::ops::notices::{SensitiveKind, announce_in_edit};
+use minicbor::{Decode, Encode};
+
+fn save_and_announce(context: &RuleContext<'_>, row: &ComputerRow, kind: SensitiveKind, version: u32) -> RuleResult {
+    let mut edit = Edit::new(context.view);
+    edit.put(rows::computer_key(&row.name), row);
+    announce_in_edit(context, &mut edit, kind)?;
+    Ok(Effects::changed(version, edit.into_changes()))
+}
+
+/// An operator requests the passwords, which cancels another operator's request. The outcome's version is the handover's number.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct AskHandover {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+}
+
+impl Rule for AskHandover {
+    computer_rule_basics!(Review);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = load_active_computer(context.view, &self.computer)?;
+        if row.open_handover(context.at).is_some_and(|open| open.requested_by == context.actor.id) {
+            return Ok(Effects::unchanged(row.handovers));
+        }
+        let handover =
+            Some(PasswordHandover { requested_by: context.actor.id, requested_at: context.at, confirmed_by: None });
+        let row = ComputerRow { handovers: row.handovers.saturating_add(1), handover, ..row };
+        save_and_announce(context, &row, SensitiveKind::HandoverAsked, row.handovers)
+    }
+}
+
+/// A manager confirms a handover, or a manager or operator declines it.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct DecideHandover {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// The number of the handover that the person saw.
+    #[n(1)]
+    pub number: u32,
+    #[n(2)]
+    pub is_confirmed: bool,
+}
+
+impl Rule for DecideHandover {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        right_on_computer(view, &self.computer, if self.is_confirmed { Action::Confirm } else { Action::Discard })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        if self.is_confirmed {
+            people::check_own_session(context.view, &context.actor)?;
+        }
+        let row = load_active_computer(context.view, &self.computer)?;
+        let open = row.open_handover(context.at).filter(|_| row.handovers == self.number);
+        let open = open.ok_or(Rejection::WrongStage)?;
+        let confirmed = PasswordHandover { confirmed_by: open.confirmed_by.or(Some(context.actor.id)), ..open };
+        Ok(save_computer(&row, &ComputerRow { handover: self.is_confirmed.then_some(confirmed), ..row.clone() }))
+    }
+}
+
+pub(crate) fn end_handovers_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+    for row in rows::computers(edit)? {
+        if row.handover.is_some_and(|open| open.requested_by == author || open.confirmed_by == Some(author)) {
+            edit.put(rows::computer_key(&row.name), &ComputerRow { handover: None, ..row });
+        }
+    }
+    Ok(())
+}
+
+/// Records that the node is about to give the passwords to the requesting operator. The outcome's version is the account's
+/// version.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct CollectSecrets {
+    /// The computer's name.
+    #[n(0)]
+    pub computer: String,
+    /// The node found that this cluster is a demo, which needs no manager's confirmation.
+    #[n(1)]
+    pub is_trial: bool,
+}
+
+impl Rule for CollectSecrets {
+    computer_rule_basics!(HandKey);
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = load_active_computer(context.view, &self.computer)?;
+        check_account(context.view, &row)??;
+        let own = row.open_handover(context.at).filter(|open| open.requested_by == context.actor.id);
+        if own.is_none_or(|open| open.confirmed_by.is_none() && !self.is_trial) {
+            return Err(Rejection::HandoverUnconfirmed.into());
+        }
+        let row = ComputerRow { handover: None, ..row };
+        save_and_announce(context, &row, SensitiveKind::HandedOver, row.account.version)
+    }
+}

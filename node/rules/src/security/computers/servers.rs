@@ -1,0 +1,42 @@
+//! Records where restic reaches each node's web app, so that any node can give an operator the address.
+
+use super::rows::{self, ResticServerRow};
+use crate::base::view::{View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::LEVEL_5;
+use crate::model::limits::require;
+use crate::model::outcome::{Field, Rejection};
+use crate::model::row::Edit;
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use minicbor::{Decode, Encode};
+
+const ADDRESS_BYTES_MAX: usize = 260;
+const PEM_BYTES_MAX: usize = 4 << 10;
+
+/// Records the web app's address for the node that sends this command.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteBackupServer(#[n(0)] pub ResticServerRow);
+
+impl Rule for NoteBackupServer {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Backups, Action::NoteCopies, Object::Many))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    /// Both values end up in scripts that run as root, so neither may contain a quote or another shell metacharacter.
+    fn check_limits(&self) -> Result<(), Rejection> {
+        let only = |text: &str, signs: &str| text.chars().all(|c| c.is_ascii_alphanumeric() || signs.contains(c));
+        let ResticServerRow { address, ca_pem } = &self.0;
+        require((1..=ADDRESS_BYTES_MAX).contains(&address.len()) && only(address, ".-:[]"), Field::Node)?;
+        require(ca_pem.len() <= PEM_BYTES_MAX && only(ca_pem, "+/=- \n"), Field::Content)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut edit = Edit::new(context.view);
+        edit.put(rows::server_key(context.via), &self.0);
+        Ok(Effects::unaudited(edit.into_changes()))
+    }
+}

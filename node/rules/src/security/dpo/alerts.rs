@@ -1,0 +1,306 @@
+//! Alerts on unusual use. The leader finds such use in the audit trail. These rules ensure that each alert is raised only once,
+//! even if the next leader reads the same entries again.
+
+use super::matter::{Attribution, Matter, check_id, load_matter, matter_key, matters, right_on_matter, save_matter};
+use crate::base::id::{ActorId, MatterId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::clinic::people::check_another_reviewer;
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::{LEVEL_5, LEVEL_6, level};
+use crate::model::limits::{check_contents, require};
+use crate::model::outcome::{Field, Rejection};
+use crate::model::row::{Edit, KeyRange, key, prefix, read, read_range};
+use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::values::Sealed;
+use crate::ops::notices;
+use crate::ops::notices::Notice;
+use minicbor::{Decode, Encode};
+
+const HOUR_MS: i64 = 3_600_000;
+/// A program's use is compared with its use in this many preceding days.
+const PEAK_DAYS: u32 = 30;
+const PEAKS_MAX: usize = 256;
+/// Only this many of the newest alerts have their count updated when the use continues.
+const UPDATED_ALERTS_MAX: usize = 100;
+const MAIL_BYTES_MAX: usize = 4 << 10;
+
+/// The kinds of unusual use.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
+#[cbor(index_only)]
+pub enum AlertKind {
+    #[n(0)]
+    ManyCharts = 0,
+    /// A program opened many charts. A program may keep reading for hours.
+    #[n(1)]
+    ManyChartsByProgram = 1,
+    #[n(2)]
+    Night = 2,
+    #[n(3)]
+    FailedSignIns = 3,
+    #[n(4)]
+    Lockout = 4,
+    #[n(5)]
+    RefusedReads = 5,
+    #[n(6)]
+    TwoPlaces = 6,
+}
+
+impl AlertKind {
+    /// Uses of one kind by one actor count as one event if they are closer together than this.
+    const fn dedup_window_ms(self) -> i64 {
+        match self {
+            Self::ManyChartsByProgram => 24 * HOUR_MS,
+            Self::Night => 8 * HOUR_MS,
+            _ => HOUR_MS,
+        }
+    }
+}
+
+/// One unusual use.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct UnusualUse {
+    #[n(0)]
+    pub kind: AlertKind,
+    /// `None` if the use concerns the whole cluster.
+    #[n(1)]
+    pub actor: Option<ActorId>,
+    /// When the use happened. A unit that was cut off reports it later.
+    #[n(2)]
+    pub at: ClusterTime,
+    /// The number of charts, failures or refusals.
+    #[n(3)]
+    pub count: u32,
+}
+
+impl UnusualUse {
+    fn dedup_key(&self, shift_ms: i64) -> Vec<u8> {
+        let at = ClusterTime::saturating_from_millis(self.at.millis().saturating_add(shift_ms));
+        key(prefix::ALERT_MARK, &[&[self.kind as u8], self.actor.unwrap_or_default().as_bytes(), &at.to_key()])
+    }
+}
+
+/// Whether an alert covers this use already.
+pub fn is_raised(view: &dyn View, usage: &UnusualUse) -> Result<bool, ViewFault> {
+    let dedup_window_ms = usage.kind.dedup_window_ms();
+    Ok(!view
+        .range(&usage.dedup_key(-dedup_window_ms), &usage.dedup_key(dedup_window_ms), Order::Ascending, 1)?
+        .is_empty())
+}
+
+/// Returns the alert that covers this use, if the alert's count is lower than the use's.
+pub fn alert_with_lower_count(view: &dyn View, usage: &UnusualUse) -> Result<Option<AlertRow>, ViewFault> {
+    if level(view)? < LEVEL_6 {
+        return Ok(None);
+    }
+    let covers = |row: &AlertRow| {
+        (usage.dedup_key(-usage.kind.dedup_window_ms())..usage.dedup_key(usage.kind.dedup_window_ms()))
+            .contains(&row.usage.dedup_key(0))
+    };
+    Ok(matters(view, None, UPDATED_ALERTS_MAX)?.into_iter().find(covers).filter(|row| row.usage.count < usage.count))
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct AlertRow {
+    /// See [`Matter`].
+    #[n(0)]
+    pub number: u32,
+    /// The alert's id in the audit trail.
+    #[n(1)]
+    pub id: MatterId,
+    /// The use that raised the alert.
+    #[n(2)]
+    pub usage: UnusualUse,
+    /// The reviewer and the explanation. The explanation is empty if an incident was opened instead.
+    #[n(3)]
+    pub reviewed: Option<(Attribution, Sealed)>,
+    /// The number of the incident that was opened from this alert.
+    #[n(4)]
+    pub incident: Option<u32>,
+}
+
+impl Matter for AlertRow {
+    const KIND: u8 = 1;
+
+    fn number(&self) -> u32 {
+        self.number
+    }
+
+    fn object(&self) -> Object {
+        Object::Alert(self.id)
+    }
+}
+
+/// The replicated progress of the search for alerts, which each leader continues.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct AlertScan {
+    /// The audit trail sequence at which the next leader begins to read; 0 until a leader has reported one.
+    #[n(0)]
+    pub from: u64,
+    /// The number of alerts that nobody has reviewed.
+    #[n(1)]
+    pub waiting: u32,
+}
+
+fn alert_scan_key() -> Vec<u8> {
+    key(prefix::DPO, &[&[2]])
+}
+
+/// Returns how far the audit trail has been searched for alerts.
+pub fn alert_scan(view: &dyn View) -> Result<AlertScan, ViewFault> {
+    Ok(read(view, &alert_scan_key())?.unwrap_or_default())
+}
+
+/// The busiest hour of one program on one day.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ProgramPeak {
+    /// The id of the program's certificate.
+    #[n(0)]
+    pub program: ActorId,
+    /// Days since 1970, in UTC.
+    #[n(1)]
+    pub day: u32,
+    /// The number of distinct patients whose charts the program read in that hour.
+    #[n(2)]
+    pub charts: u32,
+}
+
+fn peak_key(program: ActorId, day: u32) -> Vec<u8> {
+    key(prefix::PROGRAM_PEAK, &[program.as_bytes(), &day.to_be_bytes()])
+}
+
+/// Returns the number of charts in a program's busiest hour of the thirty days before `day`.
+pub fn peak_before(view: &dyn View, program: ActorId, day: u32) -> Result<u32, ViewFault> {
+    let range = KeyRange { from: peak_key(program, day.saturating_sub(PEAK_DAYS)), to: peak_key(program, day) };
+    Ok(read_range(view, range, Order::Ascending, PEAK_DAYS as usize)?.into_iter().max().unwrap_or(0))
+}
+
+/// A new alert with its e-mail.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NewAlert {
+    /// The alert's id in the audit trail.
+    #[n(0)]
+    pub id: MatterId,
+    /// The use that raises the alert.
+    #[n(1)]
+    pub usage: UnusualUse,
+    /// Subject and body, which name nobody.
+    #[n(2)]
+    pub mail: (String, String),
+}
+
+/// The leader reports what it has found in the audit trail.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteUse {
+    /// See [`AlertScan::from`]. The stored value never decreases.
+    #[n(0)]
+    pub from: u64,
+    /// A stored peak never decreases.
+    #[n(1)]
+    pub peaks: Vec<ProgramPeak>,
+    /// If an existing alert covers this use, only that alert's count is raised.
+    #[n(2)]
+    pub alert: Option<NewAlert>,
+}
+
+impl Rule for NoteUse {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Audit, Action::Create, Object::Many))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        require(self.peaks.len() <= PEAKS_MAX, Field::Content)?;
+        self.alert.as_ref().map_or(Ok(()), |NewAlert { id, mail, .. }| {
+            check_id(*id).and(require(mail.0.len() + mail.1.len() <= MAIL_BYTES_MAX, Field::Content))
+        })
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut edit = Edit::new(context.view);
+        let mut state = alert_scan(context.view)?;
+        let mut about = Vec::new();
+        state.from = state.from.max(self.from);
+        for ProgramPeak { program, day, charts } in self.peaks.iter().copied() {
+            let known: u32 = read(&edit, &peak_key(program, day))?.unwrap_or(0);
+            edit.put(peak_key(program, day), &known.max(charts));
+            // Each new day deletes up to two peaks that no comparison needs any more.
+            let needed = peak_key(program, day.saturating_sub(2 * PEAK_DAYS));
+            for (old, _) in edit.range(&peak_key(program, 0), &needed, Order::Ascending, 2)? {
+                edit.delete(old);
+            }
+        }
+        if let Some(NewAlert { id, usage, mail: (subject, body) }) = self.alert.clone()
+            && !is_raised(context.view, &usage)?
+        {
+            let number =
+                matters::<AlertRow>(context.view, None, 1)?.first().map_or(1, |row| row.number.saturating_add(1));
+            edit.put(matter_key::<AlertRow>(number), &AlertRow { number, id, usage, reviewed: None, incident: None });
+            edit.write(Changes::from([(usage.dedup_key(0), Some(Vec::new()))]));
+            let notice =
+                Notice { id: format!("alert-{number}.{id}"), at: context.at, subject, body, ..Notice::default() };
+            edit.write(notices::queue_notice(context.view, notice)?);
+            state.waiting = state.waiting.saturating_add(1);
+            about.push(AffectedObject { object: Object::Alert(id), patient: None, unit: None, version: Some(number) });
+        }
+        if let Some(NewAlert { usage, .. }) = &self.alert
+            && let Some(mut row) = alert_with_lower_count(context.view, usage)?
+        {
+            row.usage.count = usage.count;
+            edit.put(matter_key::<AlertRow>(row.number), &row);
+        }
+        edit.put(alert_scan_key(), &state);
+        let changes = edit.into_changes();
+        Ok(if about.is_empty() {
+            Effects::unaudited(changes)
+        } else {
+            Effects { affected: about, ..Effects::changed(0, changes) }
+        })
+    }
+}
+
+/// A person explains the alert with this number.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ReviewAlert(#[n(0)] pub u32, #[n(1)] pub Sealed);
+
+impl Rule for ReviewAlert {
+    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        right_on_matter::<AlertRow>(view, self.0, Action::Review)
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { check_contents(&[&self.1]) }
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let row = load_matter::<AlertRow>(context.view, self.0)?;
+        match &row.reviewed {
+            Some((signed, _)) if signed.by == context.actor.id => Ok(Effects::unchanged(self.0)),
+            Some(_) => Err(Rejection::WrongStage.into()),
+            None => review_alert(context, row, self.1.clone()),
+        }
+    }
+}
+
+/// Marks an alert as reviewed, and lowers the count of waiting alerts.
+pub(super) fn review_alert(context: &RuleContext<'_>, row: AlertRow, explanation: Sealed) -> RuleResult {
+    if let Some(reviewed) = row.usage.actor {
+        check_another_reviewer(context, reviewed, |_| true)?;
+    }
+    let state = alert_scan(context.view)?;
+    let mut effects =
+        save_matter(&AlertRow { reviewed: Some((Attribution::from_context(context), explanation)), ..row });
+    crate::model::row::put(
+        &mut effects.changes,
+        alert_scan_key(),
+        &AlertScan { waiting: state.waiting.saturating_sub(1), ..state },
+    );
+    Ok(effects)
+}

@@ -1,0 +1,87 @@
+//! The parts that copy requests, alerts, incidents and reviews share: a number for people, and an id for the audit trail.
+
+use crate::base::id::{ActorId, MatterId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Order, View, ViewFault};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::outcome::{ObjectKind, Rejection};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, key, prefix, read, read_range};
+use crate::model::rule::{Effects, Right, RuleContext, RuleError};
+use minicbor::{Decode, Encode};
+
+/// Only this many of the newest rows are searched for a repeated id, because a form that is submitted twice arrives again within
+/// seconds.
+const REPEATS_SEARCHED: usize = 32;
+
+/// A numbered row of the data protection officer's work: a copy request, an alert, an incident or a review.
+pub trait Matter: Encode<()> + for<'b> Decode<'b, ()> {
+    /// The second byte of the row's key.
+    const KIND: u8;
+
+    /// Counts from 1, without gaps.
+    fn number(&self) -> u32;
+
+    /// Returns the object under which the audit trail names the row.
+    fn object(&self) -> Object;
+}
+
+/// Who did something, and when.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Attribution {
+    /// The person or the certificate.
+    #[n(0)]
+    pub by: ActorId,
+    #[n(1)]
+    pub at: ClusterTime,
+}
+
+impl Attribution {
+    pub(super) fn from_context(context: &RuleContext<'_>) -> Self {
+        Self { by: context.actor.id, at: context.at }
+    }
+}
+
+pub(super) fn matter_key<T: Matter>(number: u32) -> Vec<u8> {
+    key(prefix::MATTER, &[&[T::KIND], &number.to_be_bytes()])
+}
+
+pub fn matter<T: Matter>(view: &dyn View, number: u32) -> Result<Option<T>, ViewFault> {
+    read(view, &matter_key::<T>(number))
+}
+
+/// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) rows with numbers below `before`, newest first.
+pub fn matters<T: Matter>(view: &dyn View, before: Option<u32>, limit: usize) -> Result<Vec<T>, ViewFault> {
+    let range = KeyRange::with_prefix(key(prefix::MATTER, &[&[T::KIND]]));
+    read_range(
+        view,
+        range.before(matter_key::<T>(before.unwrap_or(u32::MAX))),
+        Order::Descending,
+        limit.min(PAGE_ROWS_MAX),
+    )
+}
+
+pub(super) fn load_matter<T: Matter>(view: &dyn View, number: u32) -> Result<T, RuleError> {
+    Ok(matter(view, number)?.ok_or(Rejection::Unknown { what: ObjectKind::Matter })?)
+}
+
+/// Returns the number for a new row, or `Err` with the outcome to return if `object` already has a row.
+pub(super) fn next_number<T: Matter>(view: &dyn View, object: Object) -> Result<Result<u32, Effects>, ViewFault> {
+    let newest = matters::<T>(view, None, REPEATS_SEARCHED)?;
+    Ok(match newest.iter().find(|row| row.object() == object) {
+        Some(row) => Err(Effects::unchanged(row.number())),
+        None => Ok(newest.first().map_or(1, |row| row.number().saturating_add(1))),
+    })
+}
+
+/// Saves the row. The outcome's version is the row's number.
+pub(super) fn save_matter<T: Matter>(row: &T) -> Effects {
+    Effects { version: row.number(), ..Effects::row(matter_key::<T>(row.number()), row) }
+}
+
+pub(super) fn right_on_matter<T: Matter>(view: &dyn View, number: u32, action: Action) -> Result<Right, ViewFault> {
+    Ok(Right::new(Module::Privacy, action, matter::<T>(view, number)?.map_or(Object::Many, |row| row.object())))
+}
+
+pub(super) fn check_id(id: MatterId) -> Result<(), Rejection> {
+    crate::model::limits::check_ids(&[id.is_nil()])
+}

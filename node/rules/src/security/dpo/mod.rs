@@ -1,0 +1,44 @@
+//! The work of the data protection officer (docs/decisions/security.md). It uses the rights of the area `privacy`.
+//!
+//! ```text
+//! copies      OpenCopy ─► NoteExported, by the named clinician ─► EndCopy
+//! alerts      the leader's NoteUse ─► ReviewAlert, or OpenIncident
+//! incidents   OpenIncident ─► AddIncidentEntry … ─► (Closed)          affected: the patients of a scope
+//! reviews     SignReview records everybody who has access
+//! residency   SetTransferBasis for a country ─► a node joins, DeclareCountry
+//! ```
+//! Nothing here is ever deleted. Deadlines need a calendar, so nodes compute them.
+//!
+//! ```text
+//! a8 kind u8 | number u32            CopyRequestRow, AlertRow, IncidentRow or ReviewRow
+//! a9 incident u32 | entry u32        IncidentEntryRow    aa review u32 | place u32     Grantee
+//! ab kind u8 | actor[16] | time[8]   mark of an alert    ac program[16] | day u32      u32: charts in its busiest hour
+//! ad 0, 1, 2                         PrivacySettings, the encrypted statement, AlertScan
+//! ae holder                          Residence
+//! ```
+
+mod affected;
+mod alerts;
+mod copies;
+mod incidents;
+pub mod matter;
+mod residency;
+mod reviews;
+pub mod settings;
+
+pub use affected::{AffectedScope, affected_patients, may_affect_others};
+pub use alerts::{
+    AlertKind, AlertRow, AlertScan, NewAlert, NoteUse, ProgramPeak, ReviewAlert, UnusualUse, alert_scan,
+    alert_with_lower_count, is_raised, peak_before,
+};
+pub use copies::{CopyRequestRow, EndCopy, NoteExported, OpenCopy};
+pub use incidents::{
+    AddIncidentEntry, AffectedCounts, IncidentEntryRow, IncidentRow, IncidentStep, OpenIncident, ResponseDecision,
+    ResponsePhase, TEXT_BYTES_MAX, incident_entries,
+};
+pub use matter::{Attribution, Matter, matter, matters};
+pub use residency::{DeclareCountry, Residence, SetTransferBasis, residence};
+pub use reviews::{Grantee, ReviewRow, SignReview, grantees, reviewed_grantees};
+pub use settings::{Holiday, PrivacySettings, SetPrivacySettings, SetStatement, settings, statement};
+
+pub use crate::ops::members::countries::{HOME_COUNTRY, transfer_bases, transfer_basis};

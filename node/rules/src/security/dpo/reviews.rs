@@ -1,0 +1,171 @@
+//! The quarterly review of access. The rule itself records who has access, so a review cannot leave anybody out.
+
+use super::matter::{Attribution, Matter, check_id, next_number, save_matter};
+use crate::base::id::{ActorId, MatterId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Order, View, ViewFault};
+use crate::clinic::people::programs::ProgramGrant;
+use crate::clinic::people::rows::people;
+use crate::clinic::people::{Duties, programs};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::{LEVEL_5, LEVEL_6, level};
+use crate::model::limits::check_contents;
+use crate::model::outcome::Rejection;
+use crate::model::row::{KeyRange, key, prefix, put, read_range};
+use crate::model::rule::{Right, Rule, RuleContext, RuleResult};
+use crate::model::values::Sealed;
+use crate::ops::backup::restored_at;
+use crate::ops::certificates::rows::{Lease, Validity, certificates, lease_clock};
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+
+/// The most people and certificates that a cluster can have.
+const GRANTEES_MAX: usize = 30_000;
+
+/// One signed review.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ReviewRow {
+    /// See [`Matter`].
+    #[n(0)]
+    pub number: u32,
+    #[n(1)]
+    pub review: SignReview,
+    #[n(2)]
+    pub signed: Attribution,
+}
+
+impl Matter for ReviewRow {
+    const KIND: u8 = 3;
+
+    fn number(&self) -> u32 {
+        self.number
+    }
+
+    fn object(&self) -> Object {
+        Object::AccessReview(self.review.id)
+    }
+}
+
+/// A person or a program that has access, or had it.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub enum Grantee {
+    #[n(0)]
+    Person {
+        #[n(0)]
+        id: ActorId,
+        #[n(1)]
+        duties: Duties,
+        #[n(2)]
+        is_unreviewed: bool,
+        /// Days since the last recorded sign-in. This field and the next need level 6.
+        #[n(3)]
+        idle_days: Option<u32>,
+        /// The person's invitation is not yet confirmed or not yet used.
+        #[n(4)]
+        is_invited: Option<bool>,
+    },
+    /// All certificates with one identity.
+    #[n(1)]
+    Program {
+        #[n(0)]
+        identity: String,
+        /// `None` if the cluster does not record the use of these certificates.
+        #[n(1)]
+        idle_days: Option<u32>,
+    },
+    /// A program that signs in with a secret. Level 6.
+    #[n(2)]
+    SecretHolder {
+        #[n(0)]
+        id: ActorId,
+        #[n(1)]
+        grant: ProgramGrant,
+        #[n(2)]
+        country: String,
+        #[n(3)]
+        idle_days: u32,
+    },
+}
+
+/// Returns every person and program, each with whether it has access now. Nodes are not included.
+pub fn grantees(view: &dyn View, now: ClusterTime) -> Result<Vec<(Grantee, bool)>, ViewFault> {
+    let (clock, mut programs) = (lease_clock(view)?.advanced(now), BTreeMap::<_, (bool, Option<u32>)>::new());
+    for row in certificates(view)?.into_iter().filter(|row| row.certificate.identity.split('/').nth(3) == Some("unit"))
+    {
+        let works = row.validity(&clock) == Validity::Valid && now < row.certificate.not_after;
+        let used_day = (row.certificate.lease == Lease::Program).then_some(row.used_day);
+        let known = programs.entry(row.certificate.identity).or_default();
+        *known = (known.0 || works, known.1.max(used_day));
+    }
+    let is_detailed = level(view)? >= LEVEL_6;
+    let restored_at = restored_at(view)?.filter(|_| is_detailed);
+    let people = people(view)?.into_iter().map(|row| {
+        let person = Grantee::Person {
+            id: row.id,
+            duties: row.duties(),
+            is_unreviewed: row.needs_review(now, restored_at),
+            idle_days: row
+                .signed_in_at
+                .map(|at| u32::try_from(now.millis().saturating_sub(at.millis()) / 86_400_000).unwrap_or(0)),
+            is_invited: is_detailed.then_some(row.access.secrets.0.is_empty()),
+        };
+        (person, row.ended_at.is_none())
+    });
+    let programs = programs.into_iter().map(|(identity, (works, used_day))| {
+        (Grantee::Program { identity, idle_days: used_day.map(|day| clock.day.saturating_sub(day)) }, works)
+    });
+    let holders = programs::programs(view)?.into_iter().map(|row| {
+        let (idle_days, has_access) = (row.idle_days(now), row.has_access(now));
+        (Grantee::SecretHolder { id: row.id, grant: row.grant, country: row.country, idle_days }, has_access)
+    });
+    Ok(people.chain(programs).chain(holders).collect())
+}
+
+/// Returns everybody who had access when the review with this number was signed.
+pub fn reviewed_grantees(view: &dyn View, number: u32) -> Result<Vec<Grantee>, ViewFault> {
+    read_range(
+        view,
+        KeyRange::with_prefix(key(prefix::REVIEWED, &[&number.to_be_bytes()])),
+        Order::Ascending,
+        GRANTEES_MAX,
+    )
+}
+
+/// The officer or a manager signs a review.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SignReview {
+    /// Chosen at random.
+    #[n(0)]
+    pub id: MatterId,
+    /// Encrypted, or empty.
+    #[n(1)]
+    pub remarks: Sealed,
+}
+
+impl Rule for SignReview {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Review, Object::AccessReview(self.id)))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_id(self.id).and(check_contents(&[&self.remarks]))
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let number = match next_number::<ReviewRow>(context.view, Object::AccessReview(self.id))? {
+            Ok(number) => number,
+            Err(effects) => return Ok(effects),
+        };
+        let mut effects =
+            save_matter(&ReviewRow { number, review: self.clone(), signed: Attribution::from_context(context) });
+        let current = grantees(context.view, context.at)?.into_iter().filter(|(_, has_access)| *has_access);
+        for (place, (grantee, _)) in (0_u32..).zip(current) {
+            put(&mut effects.changes, key(prefix::REVIEWED, &[&number.to_be_bytes(), &place.to_be_bytes()]), &grantee);
+        }
+        Ok(effects)
+    }
+}

@@ -1,0 +1,82 @@
+//! Declares the fate of a server or a copy that is out of use. Only an operator can know it, and the erasure reports repeat the
+//! declaration.
+
+use super::rows::KeyHolder;
+use crate::base::view::{View, ViewFault};
+use crate::clinic::erasure_rows;
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::{LEVEL_5, LEVEL_6};
+use crate::model::outcome::{ObjectKind, Rejection};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::ops::backup::rows::{archive_copies, forgotten_copies};
+use crate::ops::members::layout::is_removed;
+use minicbor::{Decode, Encode};
+
+/// An operator declares that the disks of a removed node, or a forgotten copy, are destroyed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct DeclareDestroyed(#[n(0)] pub KeyHolder);
+
+impl Rule for DeclareDestroyed {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::NoteCopies, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        check_out_of_use(context.view, self.0)?;
+        if erasure_rows::destroyed_at(context.view, self.0)?.is_some() {
+            return Ok(Effects::unchanged(1));
+        }
+        Ok(Effects::row(erasure_rows::destroyed_key(self.0), &context.at))
+    }
+}
+
+/// An operator declares that a removed node or a forgotten copy is stolen or lost, so that nobody can clean it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct DeclareStolen(#[n(0)] pub KeyHolder);
+
+impl Rule for DeclareStolen {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::NoteCopies, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_6
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        check_out_of_use(context.view, self.0)?;
+        if erasure_rows::stolen_at(context.view, self.0)?.is_some() {
+            return Ok(Effects::unchanged(1));
+        }
+        Ok(Effects::row(erasure_rows::stolen_key(self.0), &context.at))
+    }
+}
+
+fn check_out_of_use(view: &dyn View, holder: KeyHolder) -> Result<(), RuleError> {
+    let is_out_of_use = match holder {
+        KeyHolder::Node(node) => {
+            crate::ops::members::rows::node(view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
+            is_removed(view, node)?
+        }
+        KeyHolder::Copy(copy) => {
+            let is_used = archive_copies(view)?.iter().any(|(id, _)| *id == copy);
+            if !is_used && forgotten_copies(view)?.iter().all(|(id, _)| *id != copy) {
+                return Err(Rejection::Unknown { what: ObjectKind::Copy }.into());
+            }
+            !is_used
+        }
+    };
+    if is_out_of_use { Ok(()) } else { Err(Rejection::StillAMember.into()) }
+}

@@ -1,0 +1,162 @@
+//! Carries an erasure out, and records what follows it.
+
+use super::request::{after_cancellation, into_effects, save_erasure, select_targets};
+use super::rows::{CancellationCause, ErasureProgress, ErasureReason, ErasureRow, ErasureTarget};
+use super::sweep::{destroy_key, sweep_patient};
+use super::wait::undrained_units;
+use crate::base::id::PatientId;
+use crate::base::planted::{Bug, planted};
+use crate::base::view::{View, ViewFault};
+use crate::clinic::erasure_rows;
+use crate::clinic::{imports, patients, people};
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::LEVEL_5;
+use crate::model::outcome::Rejection;
+use crate::model::row::Edit;
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::values::Role;
+use crate::model::wait_clock;
+use crate::ops::notices::SensitiveKind;
+use crate::ops::purge;
+use minicbor::{Decode, Encode};
+use std::collections::BTreeSet;
+
+/// One log entry deletes at most this many objects: about as many rows as a hundred bookings write.
+const SWEEP_OBJECTS_MAX: usize = 128;
+
+/// Checks every rule again, and destroys the keys of the erasure with this number. If a check fails, cancels the erasure instead.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Erase(#[n(0)] pub u32);
+
+impl Rule for Erase {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let Some(row @ ErasureRow { stage: ErasureProgress::Waiting(due), .. }) =
+            erasure_rows::erasure(context.view, self.0)?
+        else {
+            return Err(Rejection::WrongStage.into());
+        };
+        if wait_clock::current_minute(context.view)? < due
+            || !undrained_units(context.view, due, context.at)?.is_empty()
+        {
+            return Err(Rejection::StillWaiting.into());
+        }
+        if let Some(cause) = cancellation_cause(context, &row)? {
+            let cancelled =
+                save_erasure(context, &after_cancellation(row, context, cause), Some(SensitiveKind::ErasureCancelled))?;
+            return Ok(Effects { refusal: Some(Rejection::WrongStage), ..cancelled });
+        }
+        erase(context, Edit::new(context.view), row)
+    }
+}
+
+fn cancellation_cause(context: &RuleContext<'_>, row: &ErasureRow) -> Result<Option<CancellationCause>, ViewFault> {
+    let officer = row.requested_by;
+    let manager = row.confirmed.map(|(manager, _)| manager);
+    for (person, role) in [(officer, Role::Dpo), (manager, Role::Manager)] {
+        if !person.map_or(Ok(false), |person| people::is_entitled(context.view, person.id, &[role]))? {
+            return Ok(Some(CancellationCause::AccessChanged));
+        }
+    }
+    let mut left = BTreeSet::new();
+    for ErasureTarget { patient, .. } in &row.patients {
+        // An erasure list that was loaded meanwhile may have erased some of the patients.
+        left.extend((!patients::rows::is_erased(context.view, *patient)?).then_some(*patient));
+    }
+    match select_targets(context, row.basis, &Vec::from_iter(left.iter().copied())) {
+        // An erasure list names each registration separately, so it need not include the merged ones.
+        Ok(now) if row.basis == ErasureReason::Doubted || now.iter().all(|one| left.contains(&one.patient)) => Ok(None),
+        Err(RuleError::Fault(fault)) => Err(fault),
+        Err(RuleError::Rejected(Rejection::OnHold { .. })) => Ok(Some(CancellationCause::Hold)),
+        Ok(_) | Err(RuleError::Rejected(_)) => Ok(Some(CancellationCause::PatientChanged)),
+    }
+}
+
+pub(super) fn erase(context: &RuleContext<'_>, mut edit: Edit<'_>, row: ErasureRow) -> RuleResult {
+    row.patients.iter().try_for_each(|one| destroy_key(&mut edit, one.patient, context.at))?;
+    if planted(Bug::EraseTakesAnother)
+        && let Some((other, _)) = patients::rows::patients(context.view, None, 1)?.pop()
+    {
+        destroy_key(&mut edit, other, context.at)?;
+    }
+    purge::note_key_change(&mut edit, context.at)?;
+    let row = ErasureRow { stage: ErasureProgress::Erased { at: context.at, purge: None }, ..row };
+    row.save(&mut edit)?;
+    Ok(into_effects(&row, edit))
+}
+
+/// Deletes some rows of the erasure with this number. The entry that finds none left asks the nodes to purge.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Sweep(#[n(0)] pub u32);
+
+impl Rule for Sweep {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let Some(mut row @ ErasureRow { stage: ErasureProgress::Erased { at, purge: None }, .. }) =
+            erasure_rows::erasure(context.view, self.0)?
+        else {
+            return Err(Rejection::WrongStage.into());
+        };
+        let mut sources = BTreeSet::from_iter(std::mem::take(&mut row.sources));
+        let mut edit = Edit::new(context.view);
+        let mut room = SWEEP_OBJECTS_MAX;
+        for one in &row.patients {
+            if room > 0 {
+                room -= sweep_patient(&mut edit, one.patient, room, &mut sources)?;
+            }
+        }
+        row.sources = sources.into_iter().collect();
+        if room > 0 {
+            row.stage = ErasureProgress::Erased { at, purge: Some(purge::request_purge(&mut edit)?) };
+        }
+        row.save(&mut edit)?;
+        Ok(Effects::unaudited(edit.into_changes()))
+    }
+}
+
+/// The officer allows imports to bring in the source label of an erased patient again, under a new id.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ReleasePatient(#[n(0)] pub PatientId);
+
+impl Rule for ReleasePatient {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right { patient: Some(self.0), ..Right::new(Module::Privacy, Action::Restore, Object::Patient(self.0)) })
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut edit = Edit::new(context.view);
+        let is_new = imports::release_label(&mut edit, self.0)?.ok_or(Rejection::WrongStage)?;
+        super::tokens::release_label_tokens(&mut edit, self.0)?;
+        Ok(if is_new { Effects::changed(0, edit.into_changes()) } else { Effects::unchanged(0) })
+    }
+}

@@ -1,0 +1,230 @@
+//! The erasure list in a running cluster: signing it, and loading a list that is newer than a restored archive.
+
+use super::erase::erase;
+use super::request::{after_cancellation, into_effects};
+use super::retention::retention;
+use super::rows::{
+    CancellationCause, ErasureProgress, ErasureReason, ErasureRow, ErasureTarget, ListSignature, PrivacyHead,
+};
+use super::sweep::add_to_erasure_list;
+use crate::base::id::{KeyId, PatientId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{View, ViewFault};
+use crate::clinic::audit::rows::audit_of_patient;
+use crate::clinic::erasure_rows;
+use crate::clinic::patients::rows::is_erased;
+use crate::model::audit_entry::{Action, AuditEntry, Module, Object};
+use crate::model::level::LEVEL_5;
+use crate::model::limits::{check_times, require};
+use crate::model::outcome::{Field, Rejection};
+use crate::model::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, for_each_row, last_id};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::values::Role;
+use crate::ops::keys::rows::{KeyOwner, PATIENT_KEYS, WrappedKey, data_key};
+use crate::ops::members::rows::cluster;
+use crate::ops::notices::{SensitiveKind, announce_in_edit};
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+
+/// One log entry loads at most this many entries of an erasure list.
+pub const LIST_ENTRIES_MAX: usize = 100;
+
+/// One entry of an erasure list.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ErasureListEntry {
+    /// The key that was destroyed.
+    #[n(0)]
+    pub key: KeyId,
+    /// When the key was destroyed.
+    #[n(1)]
+    pub at: ClusterTime,
+    /// The patient who has that key in this cluster, if any.
+    #[n(2)]
+    pub patient: Option<PatientId>,
+}
+
+/// Finds the patient of each listed key. Reads every patient's key, unless the list is empty.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn resolve_list_entries(
+    view: &dyn View,
+    list: &BTreeMap<KeyId, ClusterTime>,
+) -> Result<Vec<ErasureListEntry>, ViewFault> {
+    let mut patients = BTreeMap::new();
+    if !list.is_empty() {
+        for_each_row(view, KeyRange::with_prefix(PATIENT_KEYS.to_vec()), &mut |row, value| {
+            let key = decode::<WrappedKey>(row, value)?.key_id;
+            if list.contains_key(&key) {
+                patients.insert(key, PatientId::from_bytes(last_id(row)?));
+            }
+            Ok(())
+        })?;
+    }
+    Ok(list
+        .iter()
+        .map(|(key, at)| ErasureListEntry { key: *key, at: *at, patient: patients.get(key).copied() })
+        .collect())
+}
+
+/// The patients of these list entries who are not erased yet.
+pub(super) fn not_yet_erased(view: &dyn View, entries: &[ErasureListEntry]) -> Result<Vec<ErasureTarget>, ViewFault> {
+    let mut chosen = Vec::new();
+    for (patient, key) in entries.iter().filter_map(|list_entry| Some((list_entry.patient?, list_entry.key))) {
+        if data_key(view, KeyOwner::Patient(patient))?.is_some_and(|own| own.key_id == key)
+            && let Some(period) = retention(view, patient)?
+        {
+            chosen.push(ErasureTarget { patient, has_chart: period.has_chart, last_entry: period.last_entry });
+        }
+    }
+    Ok(chosen)
+}
+
+/// The patients of these list entries who are neither erased nor hidden by a doubted erasure.
+pub(super) fn visible_targets(view: &dyn View, entries: &[ErasureListEntry]) -> Result<Vec<ErasureTarget>, ViewFault> {
+    let mut chosen = Vec::new();
+    for one in not_yet_erased(view, entries)? {
+        chosen.extend((!erasure_rows::is_hidden(view, one.patient)?).then_some(one));
+    }
+    Ok(chosen)
+}
+
+/// Whether the cluster has written to this patient, or put them on hold, since it was restored. The two people who decided the
+/// erasure knew nothing of that, so their decision does not cover it.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn is_changed_since_restore(view: &dyn View, list_entry: &ErasureListEntry) -> Result<bool, ViewFault> {
+    let recoveries = cluster(view)?.and_then(|row| row.recoveries).unwrap_or_default();
+    let restored_at = recoveries.iter().map(|row| row.at).find(|at| *at >= list_entry.at);
+    let (Some(patient), Some(restored_at)) = (list_entry.patient, restored_at) else { return Ok(false) };
+    if is_erased(view, patient)? {
+        return Ok(false);
+    }
+    if erasure_rows::hold(view, patient)?.is_some_and(|hold| hold.at > restored_at) {
+        return Ok(true);
+    }
+    let is_change = |entry: &AuditEntry| {
+        let is_care = !matches!(entry.module, Module::Privacy | Module::People) && entry.actor.role != Role::Node;
+        is_care && entry.at > restored_at && entry.action != Action::Read && entry.refusal == 0
+    };
+    let mut after = None;
+    while let page @ [.., (last, _)] = &audit_of_patient(view, patient, after, PAGE_ROWS_MAX)?[..] {
+        if page.iter().any(|(_, entry)| is_change(entry)) {
+            return Ok(true);
+        }
+        after = Some(*last);
+    }
+    Ok(false)
+}
+
+/// The officer loads a part of an erasure list. Two people have already decided a list that the cluster signed, so its patients
+/// are erased at once. The node sends the entries for which [`is_changed_since_restore`] holds as unverified. The outcome's version is
+/// the
+/// number of the erasure that this command opens, or 0.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct LoadErasureList {
+    /// An empty list states that no newer erasure list exists.
+    #[n(0)]
+    pub entries: Vec<ErasureListEntry>,
+    /// The node has verified the list with the cluster's current key.
+    #[n(1)]
+    pub is_verified: bool,
+}
+
+impl Rule for LoadErasureList {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Restore, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        require(self.entries.len() <= LIST_ENTRIES_MAX, Field::Patients)?;
+        self.entries.iter().try_for_each(|list_entry| check_times(&[list_entry.at]))
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let mut edit = Edit::new(context.view);
+        if self.entries.is_empty() {
+            let list_checked_in = cluster(context.view)?.map_or(0, |row| row.incarnation());
+            edit.put(
+                erasure_rows::privacy_head_key(),
+                &PrivacyHead { list_checked_incarnation: list_checked_in, ..erasure_rows::privacy_head(context.view)? },
+            );
+        }
+        for list_entry in self.entries.iter().filter(|_| self.is_verified) {
+            if is_changed_since_restore(context.view, list_entry)? {
+                return Err(Rejection::WrongStage.into());
+            }
+            add_to_erasure_list(&mut edit, list_entry.key, list_entry.at)?;
+        }
+        let patients = if self.is_verified {
+            not_yet_erased(context.view, &self.entries)?
+        } else {
+            visible_targets(context.view, &self.entries)?
+        };
+        if patients.is_empty() {
+            Ok(Effects::changed(0, edit.into_changes()))
+        } else if self.is_verified {
+            // Cancel undecided erasures whose patients are all erased, so that nobody is asked to decide about them.
+            for other in erasure_rows::open_erasures(context.view)?.into_iter().filter(ErasureRow::is_undecided) {
+                let mut is_settled = true;
+                for one in &other.patients {
+                    is_settled &= patients.iter().any(|listed| listed.patient == one.patient)
+                        || is_erased(context.view, one.patient)?;
+                }
+                if is_settled {
+                    let stage = ErasureProgress::Cancelled(context.at, CancellationCause::PatientChanged);
+                    ErasureRow { stage, ..other }.save(&mut edit)?;
+                }
+            }
+            let row = ErasureRow::new(context.view, ErasureReason::Listed, patients, context.at)?;
+            erase(context, edit, ErasureRow { requested_by: Some(context.actor), ..row })
+        } else {
+            // A registration is in at most one undecided erasure, so stop the other one. Any step of that erasure would unhide
+            // the patient.
+            for one in &patients {
+                let number = erasure_rows::undecided_erasure_of(&edit, one.patient)?;
+                if let Some(other) = number.map(|number| erasure_rows::erasure(&edit, number)).transpose()?.flatten() {
+                    after_cancellation(other, context, CancellationCause::Restore).save(&mut edit)?;
+                }
+            }
+            let row = ErasureRow::new(context.view, ErasureReason::Doubted, patients, context.at)?;
+            row.save(&mut edit)?;
+            announce_in_edit(context, &mut edit, SensitiveKind::ErasureRequested)?;
+            Ok(into_effects(&row, edit))
+        }
+    }
+}
+
+/// Stores a unit's signature of the current erasure list, and e-mails the list to the clinic.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SignErasureList(#[n(0)] pub ListSignature);
+
+impl Rule for SignErasureList {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        check_times(&[self.0.until])
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        let head = erasure_rows::privacy_head(context.view)?;
+        let mut edit = Edit::new(context.view);
+        let covers = |one: &ListSignature| (one.list_length, one.cluster_key);
+        if head.list_length == self.0.list_length && head.signature.as_ref().map(covers) != Some(covers(&self.0)) {
+            edit.put(erasure_rows::privacy_head_key(), &PrivacyHead { signature: Some(self.0.clone()), ..head });
+            announce_in_edit(context, &mut edit, SensitiveKind::ErasuresListed)?;
+        }
+        Ok(Effects::unaudited(edit.into_changes()))
+    }
+}

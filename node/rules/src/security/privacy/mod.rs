@@ -1,0 +1,46 @@
+//! Retention, legal holds, and the erasure of patients (docs/decisions/security.md).
+//!
+//! ```text
+//! Request: the officer ─► Confirm: a manager ─► seven days ─► NoteDrained: every unit ─► Erase ─► Sweep … ─► purge
+//!    └── Cancel, a hold, a change of the patient, a reset of either login ──────────────┘  keys     rows
+//! ```
+//! The end of a retention period deletes nothing by itself. The erasure list (`list`) makes restores repeat each erasure.
+
+mod declare;
+mod erase;
+mod former_holders;
+mod holds;
+mod list;
+mod request;
+mod restore;
+pub mod retention;
+mod rights;
+pub mod sweep;
+mod tokens;
+mod wait;
+
+use crate::clinic::erasure_rows as rows;
+
+pub(crate) use holds::end_lift_approvals_by;
+pub(crate) use request::{cancel_overtaken_erasures, end_cancellations_by, end_erasures_by};
+pub(crate) use rights::scope;
+
+pub use declare::{DeclareDestroyed, DeclareStolen};
+pub use erase::{Erase, ReleasePatient, Sweep};
+pub use former_holders::{
+    FORMER_SERVER_SUFFIX, note_last_update, note_oldest_keys, record_replaced_server, record_source_copy,
+};
+pub use holds::{LiftHold, SetHold, first_lift_approver};
+pub use list::{
+    ErasureListEntry, LIST_ENTRIES_MAX, LoadErasureList, SignErasureList, is_changed_since_restore,
+    resolve_list_entries,
+};
+pub use request::{CancelErasure, ConfirmErasure, PATIENTS_MAX, RequestErasure, WAIT_DAYS};
+pub use restore::{cancel_undecided_erasures, carry_over_privacy, erase_listed, hide_listed};
+pub use retention::{Retention, SetRetention, expired_retentions, retention};
+pub use rows::{CancellationCause, ErasureProgress, ErasureReason, ErasureRow, ErasureTarget, HoldRow, KeyHolder};
+pub use tokens::{
+    NoteErasureTokens, NoteForeignTokens, erased_tokens, foreign_erasure_keys, is_erased_person,
+    patients_with_erasure_token,
+};
+pub use wait::{CountMinutes, DRAINED_REPORT_TTL_MS, NoteDrained, needs_wait_clock, undrained_units};

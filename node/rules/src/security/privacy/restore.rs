@@ -1,0 +1,127 @@
+//! The changes that keep a restore from bringing back an erased patient. They are not commands, because no node runs yet.
+
+use super::former_holders::note_later_holders;
+use super::list::{resolve_list_entries, visible_targets};
+use super::request::reset_approvals;
+use super::rows::{CancellationCause, ErasureProgress, ErasureReason, ErasureRow, PrivacyHead};
+use super::sweep::{add_to_erasure_list, destroy_key, sweep_patient};
+use super::tokens::carry_tokens;
+use crate::base::id::{KeyId, PatientId};
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::clinic::erasure_rows;
+use crate::clinic::imports;
+use crate::clinic::imports::ImportSubject;
+use crate::clinic::patients::rows as patients;
+use crate::model::level;
+use crate::model::level::LEVEL_5;
+use crate::model::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, for_each_row, key, last_id, prefix};
+use crate::ops::keys::rows::{KeyOwner, data_key_key};
+use crate::ops::purge;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Erases the patients of a verified erasure list, and returns how many of their registrations were not yet erased.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn erase_listed(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>) -> Result<(Changes, u64), ViewFault> {
+    let mut edit = Edit::new(view);
+    let mut erased = 0;
+    for entry in resolve_list_entries(view, list)? {
+        level::raise_restored_level(&mut edit, LEVEL_5, entry.at)?;
+        add_to_erasure_list(&mut edit, entry.key, entry.at)?;
+        let Some(patient) = entry.patient else { continue };
+        erased += u64::from(!patients::is_erased(view, patient)?);
+        destroy_key(&mut edit, patient, entry.at)?;
+        // The restored time may lie between the destruction of the key and the last sweep.
+        while sweep_patient(&mut edit, patient, PAGE_ROWS_MAX, &mut BTreeSet::new())? == PAGE_ROWS_MAX {}
+    }
+    Ok((edit.into_changes(), erased))
+}
+
+/// Hides the patients of an erasure list that cannot be verified, and returns the number of hidden registrations.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn hide_listed(
+    view: &dyn View,
+    list: &BTreeMap<KeyId, ClusterTime>,
+    at: ClusterTime,
+) -> Result<(Changes, u64), ViewFault> {
+    let mut edit = Edit::new(view);
+    let hidden = visible_targets(view, &resolve_list_entries(view, list)?)?;
+    for patients in hidden.chunks(super::PATIENTS_MAX) {
+        level::raise_restored_level(&mut edit, LEVEL_5, at)?;
+        ErasureRow::new(&edit, ErasureReason::Doubted, patients.to_vec(), at)?.save(&mut edit)?;
+    }
+    Ok((edit.into_changes(), hidden.len() as u64))
+}
+
+/// Cancels the undecided erasures, because nobody knows what happened to their patients after the restored time.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn cancel_undecided_erasures(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
+    let mut edit = Edit::new(view);
+    for row in erasure_rows::open_erasures(view)?.into_iter().filter(ErasureRow::is_undecided) {
+        let row = match row.basis {
+            ErasureReason::Doubted => reset_approvals(row),
+            _ => ErasureRow { stage: ErasureProgress::Cancelled(at, CancellationCause::Restore), ..row },
+        };
+        row.save(&mut edit)?;
+    }
+    Ok(edit.into_changes())
+}
+
+/// Copies privacy state from the archive's `newest` rows into rows that are restored to an earlier time: later holds, the
+/// erasures with their reports, and the stubs that keep imports from bringing an erased patient back.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn carry_over_privacy(restored: &dyn View, newest: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
+    let mut edit = Edit::new(restored);
+    let is_used =
+        newest.get(&erasure_rows::privacy_head_key())?.is_some() || !erasure_rows::holds(newest, None, 1)?.is_empty();
+    if is_used {
+        level::raise_restored_level(&mut edit, LEVEL_5, at)?;
+    } else if level::level(restored)? < LEVEL_5 {
+        return Ok(Changes::new());
+    }
+    note_later_holders(&mut edit, newest, at)?;
+    let of_kind = |prefix| KeyRange::with_prefix(key(prefix, &[]));
+    let copy = |edit: &mut Edit<'_>, key: Vec<u8>| {
+        edit.write(Changes::from_iter(newest.get(&key)?.map(|value| (key, Some(value)))));
+        Ok(())
+    };
+    for_each_row(newest, of_kind(prefix::HOLD), &mut |key, _| {
+        let is_there = patients::patient(restored, PatientId::from_bytes(last_id(key)?))?.is_some();
+        if is_there { copy(&mut edit, key.to_vec()) } else { Ok(()) }
+    })?;
+    for_each_row(newest, of_kind(prefix::ERASURE), &mut |key, value| {
+        decode::<ErasureRow>(key, value)?.save(&mut edit)
+    })?;
+    for_each_row(newest, of_kind(prefix::PATIENT), &mut |key, value| {
+        let id = PatientId::from_bytes(last_id(key)?);
+        if decode::<patients::PatientRow>(key, value)?.erased_at.is_some() && restored.get(key)?.is_none() {
+            let stub = [
+                key.to_vec(),
+                data_key_key(KeyOwner::Patient(id)),
+                imports::rows::mark_key(ImportSubject::Patient(id)),
+            ];
+            stub.into_iter().try_for_each(|key| copy(&mut edit, key))?;
+        }
+        Ok(())
+    })?;
+    imports::carry_label_notes(&mut edit, newest)?;
+    carry_tokens(&mut edit, newest, at)?;
+    for prefix in [prefix::DESTROYED, prefix::FORGOTTEN_COPY] {
+        for_each_row(newest, of_kind(prefix), &mut |key, _| copy(&mut edit, key.to_vec()))?;
+    }
+    if is_used {
+        for_each_row(newest, of_kind(prefix::PURGED), &mut |key, _| copy(&mut edit, key.to_vec()))?;
+        copy(&mut edit, purge::purge_row_key())?;
+        let chart_years = erasure_rows::privacy_head(newest)?.chart_years;
+        edit.put(erasure_rows::privacy_head_key(), &PrivacyHead { chart_years, ..erasure_rows::privacy_head(&edit)? });
+    }
+    Ok(edit.into_changes())
+}

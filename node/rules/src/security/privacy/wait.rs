@@ -1,0 +1,125 @@
+//! The waits before a confirmed erasure: seven days, and the delivery of every unit's provisional work.
+
+use super::rows::{ErasureProgress, OutboxDrained};
+use crate::base::id::NodeId;
+use crate::base::time::ClusterTime;
+use crate::base::view::{Changes, View, ViewFault};
+use crate::clinic::erasure_rows;
+use crate::clinic::people;
+use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::level::LEVEL_5;
+use crate::model::limits::require;
+use crate::model::outcome::{Field, Rejection};
+use crate::model::row::Edit;
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::wait_clock;
+use crate::ops::members::layout;
+use crate::ops::notices::{SensitiveKind, announce_in_edit};
+use crate::security::rotation;
+use minicbor::{Decode, Encode};
+
+/// A unit's report that it has no provisional work is trusted for this long. The unit may be cut off and accept new work
+/// afterwards.
+pub const DRAINED_REPORT_TTL_MS: i64 = 10 * 60 * 1_000;
+
+/// The leader advances the wait clock, unless another leader has done so meanwhile.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct CountMinutes {
+    /// The value of the wait clock from which the leader counted.
+    #[n(0)]
+    pub seen: u64,
+    /// At most a day, so that no daily e-mail is skipped.
+    #[n(1)]
+    pub minutes: u64,
+}
+
+impl Rule for CountMinutes {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        require((1..=wait_clock::DAY_MINUTES).contains(&self.minutes), Field::Content)
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        if wait_clock::current_minute(context.view)? != self.seen {
+            return Ok(Effects::unaudited(Changes::new()));
+        }
+        let mut edit = Edit::new(context.view);
+        let now = self.seen.saturating_add(self.minutes);
+        edit.put(wait_clock::wait_clock_key(), &now);
+        people::finish_waits(context, &mut edit, now)?;
+        let mut announcements: Vec<_> = wait_deadlines(context.view)?
+            .into_iter()
+            .filter(|(due, _)| wait_clock::starts_new_day(*due, self.seen, now))
+            .collect();
+        announcements.dedup_by_key(|(_, kind)| *kind);
+        announcements.into_iter().try_for_each(|(_, kind)| announce_in_edit(context, &mut edit, kind))?;
+        Ok(Effects::unaudited(edit.into_changes()))
+    }
+}
+
+/// Whether an erasure, a rotation or a manager's link needs the wait clock to advance.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn needs_wait_clock(view: &dyn View) -> Result<bool, ViewFault> {
+    let now = wait_clock::current_minute(view)?;
+    Ok(wait_deadlines(view)?.into_iter().any(|(due, _)| due > now))
+}
+
+/// Returns the minute at which each wait ends, with the kind of its daily e-mail.
+fn wait_deadlines(view: &dyn View) -> Result<Vec<(u64, SensitiveKind)>, ViewFault> {
+    let erasures = erasure_rows::open_erasures(view)?.into_iter().filter_map(|row| match row.stage {
+        ErasureProgress::Waiting(due) => Some((due, SensitiveKind::ErasureWaits)),
+        _ => None,
+    });
+    let rotation = rotation::rows::rotation(view)?.filter(|row| row.stage == rotation::RotationStage::Proposed);
+    let managers = people::waiting_managers(view)?.into_iter().map(|(_, due)| (due, SensitiveKind::ManagerWaits));
+    Ok(erasures.chain(rotation.map(|row| (row.due_minute, SensitiveKind::RotationWaits))).chain(managers).collect())
+}
+
+/// The proposing unit reports that it had no provisional work after it had applied this minute of the wait clock.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteDrained(#[n(0)] pub u64);
+
+impl Rule for NoteDrained {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
+    }
+
+    fn level(&self) -> u32 {
+        LEVEL_5
+    }
+
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+        require(self.0 <= wait_clock::current_minute(context.view)?, Field::Content)?;
+        let drained = OutboxDrained { minute: self.0, at: context.at };
+        Ok(Effects::unaudited(Effects::row(erasure_rows::drained_key(context.via), &drained).changes))
+    }
+}
+
+/// Returns the units that may still hold provisional work, for an erasure whose wait ends at the minute `due`. A unit that was
+/// removed from the cluster counts as lost.
+///
+/// # Errors
+/// The rows cannot be read.
+pub fn undrained_units(view: &dyn View, due: u64, now: ClusterTime) -> Result<Vec<NodeId>, ViewFault> {
+    let counts = |report: OutboxDrained| {
+        report.minute >= due && now.millis().saturating_sub(report.at.millis()) <= DRAINED_REPORT_TTL_MS
+    };
+    let mut units = Vec::new();
+    for unit in layout::keyed_members(view)? {
+        units.extend((!erasure_rows::outbox_drained(view, unit)?.is_some_and(counts)).then_some(unit));
+    }
+    Ok(units)
+}

@@ -1,0 +1,180 @@
+//! Charts from format level 5 on: withdrawn records, one CPF in merged registrations, and the warning after a wrong merge.
+
+use crate::world::*;
+use plantao_node_rules::clinic::audit::ReadNote;
+use plantao_node_rules::model::limits::NO_TOKEN;
+use plantao_node_rules::*;
+
+fn withdraw(seen_version: u32, reason: &str, undo: bool) -> Command {
+    let (reason, content) = (sealed(reason), sealed("document"));
+    Command::WithdrawRecord(clinic::records::WithdrawRecord {
+        record: record(1),
+        seen_version,
+        reason,
+        content,
+        undo,
+        authored_at: None,
+    })
+}
+
+pub(crate) fn samples() -> Vec<Command> {
+    vec![add_record(1, 1, 1), withdraw(1, "wrong patient", false)]
+}
+
+fn error_code(outcome: Outcome) -> u32 {
+    if let Outcome::Rejected(rejection) = outcome { rejection.code() } else { 0 }
+}
+
+#[test]
+fn a_withdrawn_record_is_kept_and_returns_only_on_request() {
+    let mut world = World::at_level(5);
+    let withdrawn_in = |world: &World| rows::record(&world.rows, record(1)).unwrap().unwrap().withdrawn_in;
+    world.send(add_record(1, 1, 1));
+    for stranger in [
+        actor_with_role(Role::Reception, Some(1)),
+        actor_with_role(Role::Manager, None),
+        actor_with_role(Role::Clinician, Some(2)),
+    ] {
+        assert_eq!(world.send_as(stranger, withdraw(1, "why", false)), rejected(Rejection::Denied));
+    }
+    assert_eq!(world.send(withdraw(1, "", false)), rejected(Rejection::ReasonMissing));
+    assert_eq!(world.send(withdraw(1, "why", true)), confirmed(1, false));
+    assert_eq!(world.send(withdraw(1, "why", false)), confirmed(2, true));
+    assert_eq!(world.send(withdraw(1, "why", true)), rejected(Rejection::StaleVersion { current: 2 }));
+    let (reason, content) = (sealed("typo"), sealed("corrected"));
+    world.send(Command::AmendRecord { record: record(1), seen_version: 2, reason, content, authored_at: None });
+    assert_eq!(withdrawn_in(&world), Some(2), "a correction does not bring it back");
+    assert_eq!(world.send(withdraw(3, "right patient", true)), confirmed(4, true));
+    assert_eq!(withdrawn_in(&world), None);
+    let versions = [1, 2, 3, 4].map(|n| rows::record_version(&world.rows, record(1), n).unwrap().unwrap().withdrawn_in);
+    assert_eq!(versions, [None, Some(2), Some(2), None]);
+
+    let mut older = World::at_level(4);
+    older.send(add_record(1, 1, 1));
+    assert_eq!(older.send(withdraw(1, "why", false)), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
+}
+
+#[test]
+fn a_cpf_is_shared_only_within_one_person() {
+    let merge = |duplicate, undo| {
+        Command::MergePatients(clinic::patients::MergePatients {
+            duplicate: patient(duplicate),
+            main: patient(7),
+            undo,
+        })
+    };
+    let amend = |n, seen_version, cpf| Command::AmendPatient {
+        patient: patient(n),
+        seen_version,
+        tokens: vec![cpf],
+        content: sealed("who"),
+        reason: None,
+    };
+    let merged_at = |level| {
+        let mut world = World::at_level(level);
+        for (n, cpf) in [(7, NO_TOKEN), (8, tag(88)), (9, NO_TOKEN)] {
+            world.send(register_patient(n, 1, vec![cpf]));
+        }
+        world.send(merge(8, false));
+        world
+    };
+    assert_eq!(error_code(merged_at(4).send(amend(7, 1, tag(88)))), 1211);
+    let mut world = merged_at(5);
+    for (command, expected) in [
+        (amend(7, 1, tag(88)), 0),
+        (amend(9, 1, tag(88)), 1211),
+        (merge(9, false), 0),
+        (merge(8, true), 1211),
+        (amend(7, 2, NO_TOKEN), 0),
+        (merge(8, true), 0),
+    ] {
+        assert_eq!(error_code(world.send(command.clone())), expected, "{command:?}");
+    }
+}
+
+#[test]
+fn both_charts_warn_of_a_wrong_merge_until_a_professional_reviews_them() {
+    let doctor = signed_in(9, Role::Clinician);
+    let merge = |undo| {
+        Command::MergePatients(clinic::patients::MergePatients { duplicate: patient(8), main: patient(7), undo })
+    };
+    let offline = |n: u8, whom| (Some(doctor), from_outbox(900 + u64::from(n), add_record(n, whom, 1)));
+    let (note, separate) = (|n, whom| (Some(doctor), add_record(n, whom, 1)), || (None, merge(true)));
+    let warns_after = |steps: &[(Option<Actor>, Command)]| {
+        let mut world = World::at_level(5);
+        for command in [register_patient(7, 1, vec![]), register_patient(8, 1, vec![]), add_record(1, 7, 1)] {
+            world.send(command);
+        }
+        world.send(crate::clinic::directory_and_duties::invite(9, &[Role::Clinician], &[1]));
+        world.send(merge(false));
+        let merged_at = time(world.now);
+        for (actor, command) in steps {
+            let actor = actor.unwrap_or_else(|| entitled_actor(command));
+            assert_eq!(error_code(world.send_as(actor, command.clone())), 0, "{command:?}");
+        }
+        let since = [7, 8].map(|n| clinic::wrong_merge::wrong_merge_since(&world.rows, patient(n)).unwrap());
+        assert!(since.iter().flatten().all(|since| *since == merged_at), "{since:?}");
+        since.map(|since| since.is_some())
+    };
+    assert_eq!(warns_after(&[separate()]), [false, false]);
+    assert_eq!(warns_after(&[note(2, 7)]), [false, false]);
+    assert_eq!(warns_after(&[note(2, 7), separate()]), [true, true]);
+    assert_eq!(warns_after(&[(None, add_record(2, 7, 1)), separate()]), [true, true], "a program wrote");
+    assert_eq!(warns_after(&[(Some(doctor), withdraw(1, "denies it", false)), separate()]), [true, true]);
+    assert_eq!(warns_after(&[note(2, 7), separate(), note(3, 7)]), [false, true]);
+    assert_eq!(warns_after(&[note(2, 7), separate(), (None, merge(false))]), [false, false]);
+    let named = Actor { via_program: Some(command::ViaProgram { program: person(0), is_asserted: true }), ..doctor };
+    let elsewhere = (Some(named), add_record(3, 7, 1));
+    assert_eq!(warns_after(&[note(2, 7), separate(), elsewhere]), [true, true], "another program asks for no check");
+    assert_eq!(warns_after(&[separate(), note(2, 7)]), [false, false]);
+    assert_eq!(warns_after(&[separate(), note(2, 8), offline(3, 7)]), [true, true], "a cut-off unit saw one chart");
+    assert_eq!(warns_after(&[note(2, 7), separate(), offline(3, 7)]), [true, true], "and did not see the warning");
+}
+
+#[test]
+fn long_audit_trail_keeps_the_wrong_merge_warning() {
+    let doctor = signed_in(9, Role::Clinician);
+    let merge = |undo| {
+        Command::MergePatients(clinic::patients::MergePatients { duplicate: patient(8), main: patient(7), undo })
+    };
+    let mut world = World::at_level(5);
+    for command in [register_patient(7, 1, vec![]), register_patient(8, 1, vec![]), add_record(1, 7, 1), merge(false)] {
+        world.send(command);
+    }
+    world.send(crate::clinic::directory_and_duties::invite(9, &[Role::Clinician], &[1]));
+    world.send_as(doctor, add_record(2, 7, 1));
+    world.send(merge(true));
+    for sequence in 1..=1_100 {
+        let reads = vec![ReadNote { patient: Some(patient(7)), ..note(sequence) }];
+        assert_eq!(error_code(world.send(Command::NoteReads { node: NodeId(1), journal: journal(1), reads })), 0);
+    }
+    let warns = |world: &World| {
+        [7, 8].map(|n| clinic::wrong_merge::wrong_merge_since(&world.rows, patient(n)).unwrap().is_some())
+    };
+    assert_eq!(warns(&world), [true, true]);
+    assert_eq!(error_code(world.send_as(doctor, add_record(0, 7, 1))), 0);
+    assert_eq!(warns(&world), [true, true], "a record of an earlier time may only have been approved");
+    world.send_as(doctor, add_record(3, 7, 1));
+    assert_eq!(warns(&world), [false, true]);
+}
+
+pub(crate) fn tell_apart(undo: bool) -> Command {
+    Command::TellApart(clinic::patients::TellApart { pair: [patient(1), patient(2)], undo })
+}
+
+#[test]
+fn registrations_stay_marked_as_distinct_until_an_undo_or_an_erasure() {
+    use crate::security::erasure::{clinic_at, destroy, send_all, sweep};
+    assert_eq!(clinic_at(6).send(tell_apart(false)), rejected(Rejection::LevelTooLow { needs: 7, level: 6 }));
+    let others = |world: &World| {
+        [1, 2].map(|n| clinic::patients::distinct_registrations(&world.rows, patient(n)).unwrap()).concat()
+    };
+    let mut world = clinic_at(7);
+    send_all(&mut world, [tell_apart(false), tell_apart(true)]);
+    assert_eq!(others(&world), []);
+    send_all(&mut world, [tell_apart(false)]);
+    assert_eq!(others(&world), [patient(2), patient(1)]);
+    let number = destroy(&mut world, &[1]);
+    sweep(&mut world, number);
+    assert_eq!(others(&world), []);
+}

@@ -1,0 +1,431 @@
+//! Renaming and retiring entries of the directory, and changing people.
+
+use crate::world::*;
+use plantao_node_rules::clinic::agenda::{Block, BlockTime, Overlap};
+use plantao_node_rules::clinic::directory::{DirectoryEntryId, Rename};
+use plantao_node_rules::clinic::people::*;
+use plantao_node_rules::clinic::retirement::Retire;
+use plantao_node_rules::command::{AppointmentState, Tag};
+use plantao_node_rules::model::outcome::{ObjectKind, Resource};
+use plantao_node_rules::ops::notices::SensitiveKind;
+use plantao_node_rules::rows::PersonRow;
+use plantao_node_rules::*;
+
+use Role::{Clinician, Dpo, Finance, Manager, Operator, Reception};
+
+fn rename(entry: DirectoryEntryId, name: &str) -> Command {
+    Command::Rename(Rename { entry, content: sealed(name) })
+}
+
+fn retire(entry: DirectoryEntryId) -> Command {
+    Command::Retire(Retire { entry, undo: false })
+}
+
+fn bring_back(entry: DirectoryEntryId) -> Command {
+    Command::Retire(Retire { entry, undo: true })
+}
+
+fn duties(roles: &[Role], units: &[u8]) -> Duties {
+    Duties::new(roles, units.iter().copied().map(unit).collect()).unwrap()
+}
+
+pub(crate) fn invite(n: u8, roles: &[Role], units: &[u8]) -> Command {
+    let Duties { role, other_roles, units } = duties(roles, units);
+    let other_roles = (!other_roles.is_empty()).then_some(other_roles);
+    Command::InvitePerson(InvitePerson {
+        id: person(n),
+        role,
+        units,
+        profile: sealed("nome"),
+        invitation: tag(n),
+        other_roles,
+    })
+}
+
+fn amend(n: u8) -> AmendPerson {
+    AmendPerson { id: person(n), profile: None, duties: None, invitation: tag(70), column: None }
+}
+
+pub(crate) fn assign(n: u8, roles: &[Role], units: &[u8]) -> Command {
+    Command::AmendPerson(AmendPerson { duties: Some(duties(roles, units)), ..amend(n) })
+}
+
+pub(crate) fn settle(n: u8, roles: &[Role], units: &[u8], decline: bool) -> Command {
+    Command::SettleDuties(SettleDuties { id: person(n), duties: duties(roles, units), decline })
+}
+
+pub(crate) fn manage(n: u8, change: AccessChange) -> Command {
+    Command::ManagePerson(ManagePerson(person(n), change))
+}
+
+fn step(n: u8, step: AuthStep) -> Command {
+    Command::Authenticate(Authenticate(person(n), step, None))
+}
+
+/// `code_step` 0 enrols without an authenticator.
+fn enrol(n: u8, invitation: u8, code_step: u64) -> Command {
+    step(
+        n,
+        AuthStep::Enrol {
+            invitation: tag(invitation),
+            secrets: sealed("hash"),
+            recovery_codes: vec![],
+            step: code_step,
+        },
+    )
+}
+
+fn checked(secrets: &str) -> Tag {
+    Tag(base::digest::of_bytes(&sealed(secrets).0))
+}
+
+fn sign_in(n: u8, factor: SecondFactor, session: u8) -> Command {
+    step(n, AuthStep::SignIn { checked: checked("hash"), factor, session: tag(session) })
+}
+
+fn change_password(n: u8, old: &str, session: u8) -> Command {
+    step(n, AuthStep::ChangePassword { checked: checked(old), secrets: sealed("novo"), session: tag(session) })
+}
+
+fn error_code(outcome: Outcome) -> u32 {
+    if let Outcome::Rejected(rejection) = outcome { rejection.code() } else { 0 }
+}
+
+fn row(world: &World, n: u8) -> PersonRow {
+    rows::person(&world.rows, person(n)).unwrap().unwrap()
+}
+
+/// Sends each command as its actor, and compares the outcome's error code.
+fn assert_error_codes(world: &mut World, table: impl IntoIterator<Item = (Actor, Command, u32)>) {
+    for (line, (actor, command, expected)) in table.into_iter().enumerate() {
+        assert_eq!(error_code(world.send_as(actor, command)), expected, "line {line}");
+    }
+}
+
+/// Person 1 is the only manager, of the whole cluster. Person 2 works at the reception of unit 1, without an authenticator.
+fn clinic() -> World {
+    let mut world = World::at_level(5);
+    for command in [invite(1, &[Manager], &[]), enrol(1, 1, 5), invite(2, &[Reception], &[1]), enrol(2, 2, 0)] {
+        assert_eq!(error_code(world.send(command)), 0);
+    }
+    world
+}
+
+fn announced(world: &World) -> Vec<SensitiveKind> {
+    rows::sensitive_changes(&world.rows, 100).unwrap().iter().rev().map(|change| change.kind).collect()
+}
+
+pub(crate) fn samples() -> Vec<Command> {
+    let column = Some(AgendaColumn::Practitioner(practitioner(1)));
+    vec![
+        rename(DirectoryEntryId::Unit(unit(1)), "Centro"),
+        retire(DirectoryEntryId::Unit(unit(2))),
+        retire(DirectoryEntryId::Practitioner(practitioner(2))),
+        retire(DirectoryEntryId::Room(room(2))),
+        invite(1, &[Manager, Clinician], &[1]),
+        enrol(1, 1, 5),
+        sign_in(1, SecondFactor::Code(6), 60),
+        change_password(1, "hash", 60),
+        Command::AmendPerson(AmendPerson { profile: Some(sealed("outro")), column, ..amend(1) }),
+        assign(1, &[Manager], &[1, 2]),
+        settle(1, &[Manager], &[1, 2], true),
+    ]
+}
+
+pub(crate) fn refusals() -> [Rejection; 3] {
+    [
+        Rejection::Retired { what: ObjectKind::Room },
+        Rejection::StillBooked { first: appointment(1) },
+        Rejection::OtherProposal,
+    ]
+}
+
+#[test]
+fn directory_and_people_changes_need_level_5() {
+    for command in samples() {
+        let is_older = matches!(
+            &command,
+            Command::Authenticate(Authenticate(_, AuthStep::Enrol { .. } | AuthStep::SignIn { .. }, _))
+        );
+        assert!(is_older || error_code(World::at_level(4).send(command.clone())) == 1731, "{command:?}");
+    }
+    let mut world = World::at_level(4);
+    let commands = [
+        invite(2, &[Reception], &[1]),
+        manage(2, AccessChange::End),
+        invite(2, &[Reception], &[1]),
+        manage(2, AccessChange::Reset(tag(2))),
+    ];
+    assert_eq!(commands.map(|command| error_code(world.send(command))), [0, 0, 1202, 1201]);
+}
+
+#[test]
+fn manager_renames_and_retires_only_in_their_own_unit() {
+    let (mut world, manager) = (World::at_level(5), actor_with_role(Manager, Some(1)));
+    let (own, other) = (DirectoryEntryId::Room(room(1)), DirectoryEntryId::Room(room(3)));
+    assert_error_codes(
+        &mut world,
+        [
+            (actor_with_role(Reception, Some(1)), rename(own, "Laser"), 1001),
+            (actor_with_role(Clinician, Some(1)), retire(own), 1001),
+            (manager, rename(other, "Laser"), 1001),
+            (manager, retire(DirectoryEntryId::Unit(unit(2))), 1001),
+            (manager, rename(DirectoryEntryId::Room(room(9)), "Laser"), 1201),
+            (manager, rename(own, "Laser"), 0),
+            (actor_with_role(Operator, None), retire(other), 0),
+        ],
+    );
+    assert_eq!(rows::room(&world.rows, room(1)).unwrap().unwrap().content, sealed("Laser"));
+    assert_eq!(
+        [rename(own, "Laser"), retire(other)].map(|command| world.send(command)),
+        [confirmed(1, false), confirmed(1, false)]
+    );
+}
+
+#[test]
+fn retired_entry_keeps_its_history_and_accepts_no_future_booking() {
+    let here = |n, hour| book(n, 1, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse);
+    for entry in [
+        DirectoryEntryId::Unit(unit(1)),
+        DirectoryEntryId::Practitioner(practitioner(1)),
+        DirectoryEntryId::Room(room(1)),
+    ] {
+        let mut world = World::at_level(5);
+        for command in [here(1, -9), here(2, 9_000), here(3, 5), state(3, 1, AppointmentState::NoShow)] {
+            assert_eq!(error_code(world.send(command)), 0);
+        }
+        assert_eq!(world.send(retire(entry)), rejected(Rejection::StillBooked { first: appointment(2) }));
+        let elsewhere = book(6, 1, slot(2, 3, 3, hours(20, 21)), Overlap::Refuse);
+        let moved_here = Command::MoveAppointment {
+            appointment: appointment(6),
+            seen_version: 1,
+            slot: slot(1, 1, 1, hours(20, 21)),
+            overlap: Overlap::Refuse,
+        };
+        let table = [
+            (state(2, 1, AppointmentState::Cancelled), 0),
+            (retire(entry), 0),
+            (here(4, 7), 1230),
+            (state(3, 2, AppointmentState::Booked), 1230),
+            (elsewhere, 0),
+            (moved_here.clone(), 1230),
+            (here(5, -5), 0),
+            (state(1, 1, AppointmentState::Arrived), 0),
+            (bring_back(entry), 0),
+            (moved_here, 0),
+        ];
+        assert_error_codes(&mut world, table.map(|(command, expected)| (entitled_actor(&command), command, expected)));
+    }
+}
+
+#[test]
+fn manager_changes_staff_alone_and_only_within_their_own_units() {
+    let (mut world, owner, local) = (clinic(), signed_in(1, Manager), signed_in(3, Manager));
+    assert_error_codes(
+        &mut world,
+        [
+            (owner, invite(3, &[Manager], &[1]), 0),
+            (signed_in(2, Reception), assign(2, &[Clinician], &[1]), 1001),
+            (local, assign(2, &[Reception], &[1, 2]), 1001),
+            (local, assign(1, &[Reception], &[1]), 1001),
+            (owner, assign(2, &[Reception], &[]), 1401),
+            (owner, assign(2, &[Reception], &[9]), 1201),
+            (owner, assign(2, &[Operator, Reception], &[1]), 1401),
+            (owner, assign(2, &[Finance, Reception], &[1, 2]), 0),
+            (local, Command::AmendPerson(AmendPerson { profile: Some(sealed("x")), ..amend(2) }), 1001),
+            (
+                owner,
+                Command::AmendPerson(AmendPerson {
+                    column: Some(AgendaColumn::Practitioner(practitioner(9))),
+                    ..amend(2)
+                }),
+                1201,
+            ),
+        ],
+    );
+    assert_eq!((row(&world, 2).duties(), row(&world, 2).proposal), (duties(&[Reception, Finance], &[1, 2]), None));
+    assert_eq!(world.send_as(owner, assign(2, &[Reception, Finance], &[2, 1])), confirmed(1, false));
+    assert_eq!(announced(&world), []);
+}
+
+#[test]
+fn changing_ones_own_duties_needs_a_second_person_and_is_announced() {
+    let (mut world, owner, operator) = (clinic(), signed_in(1, Manager), actor_with_role(Operator, None));
+    let both = [Clinician, Manager];
+    assert_error_codes(&mut world, [(owner, assign(1, &both, &[]), 0), (owner, settle(1, &both, &[], false), 1802)]);
+    assert_eq!((row(&world, 1).duties(), announced(&world)), (duties(&[Manager], &[]), vec![]));
+    assert_error_codes(
+        &mut world,
+        [
+            (operator, settle(1, &[Manager, Reception], &[], false), 1810),
+            (owner, settle(1, &both, &[], true), 0),
+            (operator, settle(1, &both, &[], false), 1810),
+            (owner, assign(1, &both, &[]), 0),
+            (operator, settle(1, &both, &[], false), 0),
+        ],
+    );
+    let after = row(&world, 1);
+    assert_eq!((after.role, after.duties().roles_by_precedence()), (Manager, both.to_vec()));
+    assert_eq!(announced(&world), [SensitiveKind::OwnDutiesChanged]);
+    let factors = [SecondFactor::None, SecondFactor::Code(6)];
+    assert_eq!(
+        factors.map(|factor| error_code(world.send(sign_in(1, factor, 60)))),
+        [1801, 0],
+        "the strictest role decides"
+    );
+}
+
+#[test]
+fn two_operators_count_as_one_person_and_nobody_confirms_their_own_promotion() {
+    let (mut world, owner, operator) = (clinic(), signed_in(1, Manager), actor_with_role(Operator, None));
+    assert_error_codes(
+        &mut world,
+        [
+            (operator, assign(2, &[Clinician], &[1]), 0),
+            (actor_with_role(Manager, None), settle(2, &[Clinician], &[1], false), 1802),
+            (owner, settle(2, &[Clinician], &[1], false), 0),
+            (owner, invite(3, &[Dpo], &[]), 0),
+            (owner, assign(3, &[Dpo, Clinician], &[]), 0),
+            (signed_in(3, Dpo), settle(3, &[Dpo, Clinician], &[], false), 1802),
+            (owner, manage(3, AccessChange::End), 0),
+            (operator, settle(3, &[Dpo, Clinician], &[], false), 1201),
+            (operator, assign(1, &[Manager, Finance], &[]), 0),
+            (owner, settle(1, &[Manager, Finance], &[], false), 0),
+        ],
+    );
+}
+
+#[test]
+fn promoted_person_needs_a_second_factor() {
+    let (owner, operator, node) =
+        (signed_in(1, Manager), actor_with_role(Operator, None), actor_with_role(Role::Node, None));
+    let promote = |n| [(owner, assign(n, &[Manager], &[1]), 0), (operator, settle(n, &[Manager], &[1], false), 0)];
+
+    let mut world = clinic();
+    assert_error_codes(
+        &mut world,
+        [(node, sign_in(2, SecondFactor::None, 60), 0), (owner, assign(2, &[Manager], &[1]), 0)],
+    );
+    assert_error_codes(&mut world, [(node, enrol(2, 70, 5), 1801), (node, sign_in(2, SecondFactor::Session, 60), 0)]);
+    assert_error_codes(&mut world, promote(2));
+    assert_error_codes(&mut world, [(node, sign_in(2, SecondFactor::Session, 60), 1801), (node, enrol(2, 70, 5), 0)]);
+    assert_eq!(announced(&world), [SensitiveKind::ManagerDutiesChanged]);
+
+    assert_error_codes(&mut world, [(owner, invite(3, &[Clinician], &[1]), 0), (node, enrol(3, 3, 5), 0)]);
+    assert_error_codes(
+        &mut world,
+        [(node, sign_in(3, SecondFactor::None, 60), 0), (node, sign_in(3, SecondFactor::Code(6), 61), 0)],
+    );
+    assert_error_codes(&mut world, promote(3));
+    let attempts = [sign_in(3, SecondFactor::Session, 60), enrol(3, 70, 5), sign_in(3, SecondFactor::Session, 61)];
+    assert_eq!(attempts.map(|command| error_code(world.send(command))), [1801, 1801, 0], "the own app stays");
+}
+
+#[test]
+fn a_new_password_needs_the_old_one_and_ends_the_other_sessions() {
+    let mut world = clinic();
+    let commands = [
+        sign_in(2, SecondFactor::None, 60),
+        sign_in(2, SecondFactor::None, 61),
+        change_password(2, "outro", 60),
+        change_password(2, "hash", 62),
+        change_password(2, "hash", 60),
+        sign_in(2, SecondFactor::None, 63),
+    ];
+    assert_eq!(commands.map(|command| error_code(world.send(command))), [0, 0, 1801, 1801, 0, 1801]);
+    let sessions: Vec<Tag> = row(&world, 2).access.sessions.iter().map(|session| session.digest).collect();
+    assert_eq!(sessions, [tag(60)]);
+}
+
+#[test]
+fn a_person_who_left_comes_back_under_the_rules_of_an_invitation() {
+    let (mut world, owner, node) = (clinic(), signed_in(1, Manager), actor_with_role(Role::Node, None));
+    assert_error_codes(
+        &mut world,
+        [
+            (owner, invite(2, &[Reception], &[1]), 1202),
+            (owner, manage(2, AccessChange::End), 0),
+            (owner, assign(2, &[Finance], &[1]), 1201),
+            (actor_with_role(Operator, None), manage(2, AccessChange::Reset(tag(8))), 0),
+            (node, enrol(2, 8, 0), 1801),
+            (owner, manage(2, AccessChange::End), 0),
+            (actor_with_role(Manager, Some(2)), invite(2, &[Reception], &[2]), 1001),
+            (owner, invite(2, &[Clinician], &[2]), 0),
+            (node, sign_in(2, SecondFactor::None, 60), 1801),
+            (node, enrol(2, 2, 0), 0),
+        ],
+    );
+}
+
+#[test]
+fn a_restore_gives_back_no_role_or_unit_that_was_taken_away() {
+    let mut world = clinic();
+    let first = row(&world, 2);
+    assert_eq!(error_code(world.send(assign(2, &[Reception, Clinician], &[1]))), 0);
+    let wider = row(&world, 2);
+    assert_eq!(first.clone().restored(wider.clone()), first);
+    assert_eq!(wider.restored(first).access, Default::default());
+}
+
+#[test]
+fn new_room_inherits_unit_wide_blocks() {
+    let open_room = |n| Command::RegisterRoom { room: room(n), unit: unit(1), content: sealed("sala") };
+    let block = |id, place, hour| {
+        let block = Block { id: appointment(id), during: hours(hour, hour + 1), reason: sealed("feriado") };
+        Command::BlockTime(BlockTime {
+            resource: Resource::Room(room(place)),
+            block,
+            remove: false,
+            keep_bookings: None,
+        })
+    };
+    let is_free = |world: &World, place, hour| {
+        clinic::agenda::blocks(&world.rows, Resource::Room(room(place)), hours(hour, hour + 1)).unwrap().is_empty()
+    };
+    for level in [4, 5] {
+        let mut world = World::at_level(level);
+        assert_eq!(error_code(world.send(open_room(10))), 0);
+        let mut commands = vec![block(91, 10, 20)];
+        for (id, _) in rows::rooms(&world.rows, Some(unit(1)), None, 100).unwrap() {
+            let place = (1..=10).find(|n| room(*n) == id).unwrap();
+            commands.push(block(90, place, 10));
+        }
+        for command in commands.into_iter().chain([open_room(11)]) {
+            assert_eq!(error_code(world.send(command)), 0);
+        }
+        assert_eq!([is_free(&world, 11, 10), is_free(&world, 11, 20)], [level < 5, true], "at level {level}");
+    }
+
+    let mut world = World::at_level(5);
+    let others = rows::rooms(&world.rows, Some(unit(1)), None, 100).unwrap();
+    let mut commands = vec![open_room(10), retire(DirectoryEntryId::Room(room(10)))];
+    commands.extend((1..10).filter(|n| others.iter().any(|(id, _)| *id == room(*n))).map(|n| block(90, n, 10)));
+    for command in commands.into_iter().chain([bring_back(DirectoryEntryId::Room(room(10)))]) {
+        assert_eq!(error_code(world.send(command)), 0);
+    }
+    assert!(!is_free(&world, 10, 10));
+}
+
+#[test]
+fn nobody_reviews_their_own_emergency_access_while_somebody_else_can() {
+    let (mut world, operator) = (World::at_level(5), actor_with_role(Operator, None));
+    assert_error_codes(&mut world, [(operator, invite(1, &[Manager, Clinician], &[]), 0)]);
+    let review_own = |world: &mut World| {
+        let glass = Command::BreakGlass(BreakGlass(patient(1), sealed("motivo")));
+        assert_eq!(error_code(world.send_as(signed_in(1, Clinician), glass)), 0);
+        let at = rows::emergencies(&world.rows, time(0)).unwrap()[0].at;
+        error_code(world.send_as(signed_in(1, Manager), Command::ReviewEmergency(ReviewEmergency(at, person(1)))))
+    };
+    assert_eq!(review_own(&mut world), 0);
+    assert_error_codes(&mut world, [(operator, invite(2, &[Dpo], &[]), 0)]);
+    assert_eq!(review_own(&mut world), Rejection::NeedsSecondPerson.code());
+}
+
+#[test]
+fn proposals_are_dropped_when_their_author_leaves() {
+    let (mut world, operator) = (clinic(), actor_with_role(Operator, None));
+    assert_error_codes(&mut world, [(signed_in(1, Manager), assign(2, &[Manager], &[1]), 0)]);
+    assert!(row(&world, 2).proposal.is_some());
+    let confirm = (operator, settle(2, &[Manager], &[1], false), Rejection::OtherProposal.code());
+    assert_error_codes(&mut world, [(operator, manage(1, AccessChange::End), 0), confirm]);
+}

@@ -1,0 +1,172 @@
+//! Held import items, which a person must decide; the cluster's memory of an import's source; and the consents of level 6.
+
+use crate::clinic::imports::{import, note};
+use crate::security::erasure::{clinic_at, destroy, send_all, sweep};
+use crate::world::*;
+use plantao_node_rules::clinic::imports::{BeginUndo, HeldVerdict, HoldItem, NoteSource, SettleHeld};
+use plantao_node_rules::model::outcome::{Field, ObjectKind};
+use plantao_node_rules::rows::{
+    HeldKey, HeldList, HeldReason, HeldRecord, HeldRow, ImportShortfall, NON_CLINICAL_TITLES_MAX, Purpose, SourceNotes,
+};
+use plantao_node_rules::*;
+
+fn key(item: u8, whom: u8) -> HeldKey {
+    HeldKey { patient: patient(whom), item: record(item) }
+}
+
+fn holding(key: HeldKey, reason: HeldReason, text: Option<&str>) -> Command {
+    let record = text.map(|text| HeldRecord {
+        kind: "AllergyIntolerance".into(),
+        authored_at: time(START),
+        content: sealed(text),
+    });
+    Command::HoldItem(HoldItem {
+        key,
+        row: HeldRow { import: import(1), unit: unit(1), reason, record, is_dismissed: false, text_digest: None },
+    })
+}
+
+fn settle(key: HeldKey, verdict: HeldVerdict) -> Command {
+    Command::SettleHeld(SettleHeld { key, verdict })
+}
+
+fn opening(titles: impl IntoIterator<Item = String>) -> NoteSource {
+    NoteSource { source: "antigo".into(), added_titles: titles.into_iter().collect(), ..NoteSource::default() }
+}
+
+fn grant_for(purpose: Purpose) -> Command {
+    let mut command = grant(9, 1, 1);
+    if let Command::GrantConsent { purposes, .. } = &mut command {
+        *purposes = vec![purpose];
+    }
+    command
+}
+
+pub(crate) fn samples() -> Vec<Command> {
+    let notes = Some(SourceNotes { unit: unit(1), content: sealed("notes") });
+    let shortfall = Some(ImportShortfall { problems: 3, stopped_tables: 1 });
+    vec![
+        Command::NoteImport(note(1)),
+        holding(key(1, 1), HeldReason::Identity, None),
+        holding(key(2, 1), HeldReason::Meaning, Some("látex")),
+        holding(key(3, 1), HeldReason::Clinician, Some("iodo")),
+        settle(key(1, 1), HeldVerdict::Cleared),
+        settle(key(2, 1), HeldVerdict::Dismissed),
+        settle(key(3, 1), HeldVerdict::Approved),
+        Command::NoteSource(NoteSource {
+            notes,
+            shortfall,
+            removed_titles: vec!["obs".into()],
+            ..opening(["bairro".into()])
+        }),
+        grant_for(Purpose::Publication),
+    ]
+}
+
+fn importing() -> World {
+    let mut world = clinic_at(6);
+    send_all(&mut world, [Command::NoteImport(note(1))]);
+    world
+}
+
+fn waiting(world: &World) -> [Vec<HeldKey>; 2] {
+    [HeldList::Markers, HeldList::Records].map(|shelf| {
+        let items = rows::waiting_items(&world.rows, shelf, Some("antigo"), &[], 10).unwrap();
+        items.into_iter().map(|item| item.key).collect()
+    })
+}
+
+#[test]
+fn held_items_need_level_6() {
+    let mut world = clinic_at(5);
+    send_all(&mut world, [Command::NoteImport(note(1))]);
+    for command in samples().into_iter().skip(1) {
+        let outcome = world.send(command.clone());
+        assert!(matches!(outcome, Outcome::Rejected { .. }), "{command:?}: {outcome:?}");
+    }
+    send_all(&mut importing(), samples().into_iter().skip(1));
+}
+
+#[test]
+fn only_a_clinician_decides_a_held_item_and_no_later_import_asks_again() {
+    let mut world = importing();
+    let holds = [2, 3].map(|item| holding(key(item, 1), HeldReason::Clinician, Some("iodo")));
+    for command in holds.clone() {
+        assert_eq!(world.send_as(actor_with_role(Role::Manager, None), command), confirmed(0, true));
+    }
+    assert_eq!(waiting(&world), [vec![], vec![key(2, 1), key(3, 1)]]);
+    let verdicts = [settle(key(2, 1), HeldVerdict::Dismissed), settle(key(3, 1), HeldVerdict::Approved)];
+    for stranger in [
+        actor_with_role(Role::Manager, None),
+        actor_with_role(Role::Reception, None),
+        actor_with_role(Role::Clinician, Some(2)),
+    ] {
+        for command in verdicts.clone() {
+            assert_eq!(world.send_as(stranger, command), rejected(Rejection::Denied), "{stranger:?}");
+        }
+    }
+    send_all(&mut world, verdicts);
+    let is_record = |item| rows::record(&world.rows, record(item)).unwrap().is_some();
+    assert_eq!([2, 3].map(is_record), [false, true]);
+    assert_eq!(rows::held(&world.rows, key(2, 1)).unwrap().unwrap().record, None, "what was dismissed is gone");
+    for command in holds.into_iter().chain([settle(key(2, 1), HeldVerdict::Cleared)]) {
+        assert_eq!(world.send(command), confirmed(0, false));
+    }
+    assert_eq!(waiting(&world), [vec![], vec![]]);
+}
+
+#[test]
+fn held_item_of_an_uncertain_patient_has_no_content() {
+    let mut world = importing();
+    for reason in [HeldReason::Identity, HeldReason::Number, HeldReason::Unread] {
+        let outcome = world.send(holding(key(1, 1), reason, Some("iodo")));
+        assert_eq!(outcome, rejected(Rejection::Invalid { field: Field::Kind }));
+    }
+    send_all(&mut world, [1, 2].map(|whom| holding(key(1, whom), HeldReason::Identity, None)));
+    let approval = world.send(settle(key(1, 1), HeldVerdict::Approved));
+    assert_eq!(approval, rejected(Rejection::Unknown { what: ObjectKind::Record }));
+    send_all(&mut world, [settle(key(1, 1), HeldVerdict::Cleared), Command::BeginUndo(BeginUndo(import(1)))]);
+    assert_eq!(waiting(&world), [vec![key(1, 2)], vec![]]);
+    assert_eq!(world.send(holding(key(4, 1), HeldReason::Identity, None)), rejected(Rejection::ImportClosed));
+}
+
+#[test]
+fn held_items_are_erased_with_their_patient() {
+    let mut world = importing();
+    send_all(&mut world, [1, 2].map(|whom| holding(key(whom, whom), HeldReason::Meaning, Some("látex"))));
+    send_all(&mut world, [holding(key(3, 1), HeldReason::Identity, None)]);
+    let number = destroy(&mut world, &[1]);
+    sweep(&mut world, number);
+    assert_eq!(waiting(&world), [vec![], vec![key(2, 2)]]);
+    assert_eq!(rows::held_of_patient(&world.rows, patient(1), None, 10).unwrap(), []);
+}
+
+#[test]
+fn source_state_update_is_partial_and_bounded() {
+    let mut world = importing();
+    let shortfall = ImportShortfall { problems: 3, stopped_tables: 0 };
+    let first = NoteSource { shortfall: Some(shortfall), ..opening(["bairro".into(), "obs".into()]) };
+    send_all(
+        &mut world,
+        [first, NoteSource { removed_titles: vec!["obs".into()], ..opening([]) }].map(Command::NoteSource),
+    );
+    let memory = rows::source_state(&world.rows, "antigo").unwrap();
+    assert_eq!((memory.shortfall, memory.non_clinical_titles), (shortfall, vec!["bairro".to_owned()]));
+    let too_many = Command::NoteSource(opening((0..NON_CLINICAL_TITLES_MAX).map(|n| n.to_string())));
+    assert_eq!(world.send(too_many), rejected(Rejection::Invalid { field: Field::Content }));
+}
+
+#[test]
+fn from_level_6_on_a_person_of_any_unit_revokes_a_consent() {
+    for (level, expected) in [(5, rejected(Rejection::Denied)), (6, confirmed(2, true))] {
+        let mut world = clinic_at(level);
+        send_all(&mut world, [grant_for(Purpose::Marketing)]);
+        let revoke = Command::RevokeConsent { consent: consent(9), seen_version: 1, reason: sealed("") };
+        assert_eq!(
+            world.send_as(actor_with_role(Role::Clinician, Some(2)), revoke.clone()),
+            rejected(Rejection::Denied),
+            "a program"
+        );
+        assert_eq!(world.send_as(Actor { unit: Some(unit(2)), ..signed_in(9, Role::Clinician) }, revoke), expected);
+    }
+}

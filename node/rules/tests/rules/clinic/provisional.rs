@@ -1,0 +1,286 @@
+//! Provisional work of a cut-off unit: each request takes effect once, or waits for the right person.
+
+use crate::world::*;
+use plantao_node_rules::clinic::agenda::Overlap;
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::clinic::people::{
+    AccessChange, AuthStep, Authenticate, BreakGlass, InvitePerson, ManagePerson, SecondFactor,
+};
+use plantao_node_rules::clinic::provisional::{
+    DeliveryVerdict, HeldRequest, NoteDelivery, PENDING_REQUESTS_MAX, PendingItemTopic, RequestOrigin, Resolve,
+    ServeUnit,
+};
+use plantao_node_rules::command::{AppointmentState, Tag};
+use plantao_node_rules::rows::{DeliveryState, KeyOwner};
+use plantao_node_rules::*;
+
+pub(crate) const REFUSALS: [Rejection; 3] = [Rejection::NeedsApproval, Rejection::Delivered, Rejection::PendingChanged];
+
+const MADE_AT: i64 = START - 5 * HOUR;
+
+fn id_of(n: u64) -> RequestId {
+    request(1_000 + n)
+}
+
+fn origin(n: u64) -> RequestOrigin {
+    RequestOrigin { request: id_of(n), tag: tag(7), unit: unit(1), made_at: time(MADE_AT), certificate: "0a".into() }
+}
+
+fn deliver(n: u64, command: Command) -> Command {
+    Command::Deliver { origin: origin(n), command: Box::new(command) }
+}
+
+fn noted(n: u64, verdict: DeliveryVerdict) -> Command {
+    Command::NoteDelivery(NoteDelivery { origin: origin(n), verdict, is_after_approval: false })
+}
+
+fn held(topic: PendingItemTopic, error_code: u32, joins: Option<u64>) -> DeliveryVerdict {
+    DeliveryVerdict::Held(Box::new(HeldRequest {
+        topic,
+        code: error_code,
+        author: actor_with_role(Role::Reception, Some(1)),
+        patient: Some(patient(1)),
+        object: Object::Appointment(appointment(1)),
+        joins: joins.map(id_of),
+        owner: KeyOwner::Patient(patient(1)),
+        content: sealed("request"),
+    }))
+}
+
+fn resolve(n: u64, seen_count: u32, discard: bool) -> Command {
+    Command::ResolvePending(Resolve { id: id_of(n), seen_count, discard })
+}
+
+fn booking() -> Command {
+    book(1, 1, slot(1, 1, 1, hours(1, 2)), Overlap::Refuse)
+}
+
+fn delivery_state(world: &World, n: u64) -> Option<DeliveryState> {
+    rows::request_result(&world.rows, id_of(n)).unwrap().map(|row| row.state)
+}
+
+fn items(world: &World) -> Vec<(PendingItemTopic, u32)> {
+    let all = rows::pending_items(&world.rows, None, None, 100).unwrap();
+    assert_eq!(all, rows::pending_items(&world.rows, Some(unit(1)), None, 100).unwrap());
+    all.iter().map(|item| (item.topic, item.count)).collect()
+}
+
+fn invite_clinician() -> Command {
+    let (id, role, units) = (person(9), Role::Clinician, vec![unit(1)]);
+    Command::InvitePerson(InvitePerson {
+        id,
+        role,
+        units,
+        profile: sealed("nome"),
+        invitation: tag(9),
+        other_roles: None,
+    })
+}
+
+pub(crate) fn samples() -> Vec<Command> {
+    vec![
+        deliver(1, booking()),
+        deliver(2, add_record(1, 1, 1)),
+        deliver(3, register_patient(9, 1, vec![tag(1)])),
+        noted(4, held(PendingItemTopic::Booking, 1204, None)),
+        noted(5, DeliveryVerdict::Confirmed(2)),
+        noted(6, DeliveryVerdict::Refused(1801)),
+        noted(7, DeliveryVerdict::Lost(time(START), Object::Node(NodeId(2)))),
+        resolve(4, 1, true),
+        Command::ServeUnit(ServeUnit(Some(unit(2)))),
+    ]
+}
+
+#[test]
+fn request_is_delivered_once_even_after_its_stored_outcome_expires() {
+    let mut world = World::at_level(5);
+    let amend = |seen_version| Command::AmendRecord {
+        record: record(1),
+        seen_version,
+        reason: sealed("why"),
+        content: sealed("new"),
+        authored_at: None,
+    };
+    world.send(add_record(1, 1, 1));
+    let envelope = world.envelope(deliver(1, amend(1)));
+    let applied = world.apply(&envelope);
+    assert_eq!(
+        (applied.outcome, delivery_state(&world, 1)),
+        (confirmed(2, true), Some(DeliveryState::Confirmed { version: 2 }))
+    );
+    assert_eq!(applied.audit[0].made_at, Some(time(MADE_AT)));
+    assert_eq!(rows::record_version(&world.rows, record(1), 2).unwrap().unwrap().made_at, Some(time(MADE_AT)));
+
+    world.now += 400 * 24 * HOUR;
+    assert_eq!(world.send(deliver(1, amend(2))), rejected(Rejection::Delivered));
+    world.send(noted(1, held(PendingItemTopic::Chart, 1203, None)));
+    assert_eq!((delivery_state(&world, 1), items(&world)), (Some(DeliveryState::Confirmed { version: 2 }), vec![]));
+}
+
+#[test]
+fn first_request_in_the_log_wins_and_a_rejection_records_no_result_yet() {
+    let mut world = World::at_level(5);
+    world.send(book(2, 2, slot(1, 1, 2, hours(1, 2)), Overlap::Refuse));
+    let before = world.objects();
+    assert!(matches!(world.send(deliver(1, booking())), Outcome::Rejected(Rejection::SlotTaken { .. })));
+    assert_eq!(world.objects(), before);
+}
+
+#[test]
+fn delivery_needs_level_5_and_a_command_that_may_be_provisional() {
+    assert_eq!(World::newest().send(deliver(1, booking())), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
+    let merge = Command::MergePatients(clinic::patients::MergePatients {
+        duplicate: patient(1),
+        main: patient(3),
+        undo: false,
+    });
+    let refused = World::at_level(5).send(deliver(1, merge));
+    assert_eq!(refused, rejected(Rejection::Invalid { field: model::outcome::Field::Kind }));
+
+    let nested = World::empty().envelope(deliver(1, deliver(2, booking())));
+    assert!(base::codec::decode_envelope(&base::codec::encode_envelope(&nested)).is_err());
+}
+
+#[test]
+fn patient_with_a_taken_cpf_is_registered_and_can_be_merged() {
+    let mut world = World::at_level(5);
+    assert_eq!(world.send(deliver(1, register_patient(9, 1, vec![tag(1), tag(200)]))), confirmed(1, true));
+    let item = rows::pending_item(&world.rows, id_of(1)).unwrap().unwrap();
+    assert_eq!(
+        (item.topic, item.patient, item.other_patient),
+        (PendingItemTopic::SameCpf, Some(patient(9)), Some(patient(1)))
+    );
+    let found = rows::patients_by_token(&world.rows, &tag(1), None, 10).unwrap();
+    assert_eq!(
+        Vec::from_iter(found.iter().map(|(id, row)| (*id, row.unique))),
+        [(patient(1), true), (patient(9), false)]
+    );
+
+    let merge = clinic::patients::MergePatients { duplicate: patient(9), main: patient(1), undo: false };
+    assert_eq!(world.send(Command::MergePatients(merge)), confirmed(0, true));
+    world.send_as(actor_with_role(Role::Manager, Some(1)), resolve(1, 1, false));
+    assert_eq!((delivery_state(&world, 1), items(&world)), (Some(DeliveryState::Confirmed { version: 1 }), vec![]));
+}
+
+#[test]
+fn dismissed_authors_additions_apply_for_review_and_changes_wait_for_approval() {
+    let (mut world, author) = (World::at_level(5), signed_in(9, Role::Clinician));
+    world.send(invite_clinician());
+    assert_eq!(world.send_as(author, deliver(1, booking())), confirmed(1, true));
+    assert_eq!(items(&world), []);
+
+    world.send(Command::ManagePerson(ManagePerson(person(9), AccessChange::End)));
+    let cancel = deliver(2, state(1, 1, AppointmentState::Cancelled));
+    assert_eq!(world.send_as(author, cancel), rejected(Rejection::NeedsApproval));
+    assert_eq!(world.send_as(author, deliver(3, add_record(1, 1, 1))), confirmed(1, true));
+    assert_eq!(world.send_as(author, deliver(4, add_record(2, 1, 1))), confirmed(1, true));
+    assert_eq!(items(&world), [(PendingItemTopic::Review, 2)]);
+}
+
+#[test]
+fn delivered_emergency_access_and_failed_sign_in_keep_their_original_time() {
+    let (mut world, author) = (World::at_level(5), signed_in(9, Role::Clinician));
+    world.send(invite_clinician());
+    for n in 1..=2 {
+        world.send_as(author, deliver(n, Command::BreakGlass(BreakGlass(patient(1), sealed("why")))));
+    }
+    let times = Vec::from_iter(rows::emergencies(&world.rows, time(0)).unwrap().iter().map(|row| row.at.millis()));
+    assert_eq!(times, [MADE_AT + 1, MADE_AT]);
+    assert!(!clinic::people::may_open_chart(&world.rows, &author, patient(1), time(world.now), HOUR).unwrap());
+
+    for n in 3..13 {
+        world.send(deliver(n, Command::Authenticate(Authenticate(person(9), AuthStep::Fail, None))));
+    }
+    let row = rows::person(&world.rows, person(9)).unwrap().unwrap();
+    assert!(row.is_locked(time(MADE_AT)) && !row.is_locked(time(world.now)));
+    assert_eq!((delivery_state(&world, 3), items(&world)), (Some(DeliveryState::Refused { code: 1801 }), vec![]));
+}
+
+#[test]
+fn delivered_sign_in_never_counts_as_a_failure() {
+    let mut world = World::at_level(5);
+    let step = |step| Command::Authenticate(Authenticate(person(9), step, None));
+    let checked = Tag(base::digest::of_bytes(&sealed("hash").0));
+    let sign_in = |error_code, session| {
+        step(AuthStep::SignIn { checked, factor: SecondFactor::Code(error_code), session: tag(session) })
+    };
+    let access = |world: &World| rows::person(&world.rows, person(9)).unwrap().unwrap().access;
+    world.send(invite_clinician());
+    world.send(step(AuthStep::Enrol { invitation: tag(9), secrets: sealed("hash"), recovery_codes: vec![], step: 5 }));
+    world.send(sign_in(20, 60));
+
+    assert_eq!(world.send(deliver(1, sign_in(10, 61))), confirmed(1, true));
+    let sessions = Vec::from_iter(access(&world).sessions.iter().map(|one| (one.digest, one.has_second_factor)));
+    assert_eq!((sessions, access(&world).last_totp_step), (vec![(tag(60), true), (tag(61), false)], 20));
+
+    world.send(Command::ManagePerson(ManagePerson(person(9), AccessChange::End)));
+    assert_eq!(world.send(deliver(2, sign_in(30, 62))), confirmed(1, false));
+    assert_eq!(access(&world), rows::Credentials::default());
+}
+
+#[test]
+fn dependent_requests_share_a_pending_item_and_a_stale_resolve_is_refused() {
+    let mut world = World::at_level(5);
+    world.send(noted(1, held(PendingItemTopic::Booking, 1204, None)));
+    world.send(noted(2, held(PendingItemTopic::Booking, 1203, Some(1))));
+    assert_eq!(
+        (items(&world), delivery_state(&world, 2)),
+        (vec![(PendingItemTopic::Booking, 2)], Some(DeliveryState::Held { pending: id_of(1), code: 1203 }))
+    );
+
+    assert_eq!(world.send(resolve(1, 1, true)), rejected(Rejection::PendingChanged));
+    assert_eq!(
+        world.send_as(actor_with_role(Role::Reception, Some(2)), resolve(1, 2, true)),
+        rejected(Rejection::Denied)
+    );
+    assert_eq!(world.send_as(actor_with_role(Role::Reception, Some(1)), resolve(1, 2, true)), confirmed(2, true));
+    assert_eq!([delivery_state(&world, 1), delivery_state(&world, 2)], [Some(DeliveryState::Discarded); 2]);
+    assert_eq!((items(&world), rows::pending_requests(&world.rows, id_of(1)).unwrap()), (vec![], vec![]));
+
+    for n in 10..=10 + u64::from(PENDING_REQUESTS_MAX) {
+        world.send(noted(n, held(PendingItemTopic::Booking, 1203, Some(10))));
+    }
+    assert_eq!(items(&world), [(PendingItemTopic::Booking, PENDING_REQUESTS_MAX), (PendingItemTopic::Booking, 1)]);
+}
+
+#[test]
+fn pending_item_topic_decides_which_roles_resolve_it() {
+    use Role::*;
+    let cases: [(PendingItemTopic, u32, &[Role], &[Role]); 5] = [
+        (
+            PendingItemTopic::Booking,
+            1204,
+            &[Reception, Clinician, Manager, Integration],
+            &[Reception, Clinician, Manager, Integration],
+        ),
+        (PendingItemTopic::Booking, 1820, &[Manager], &[Manager]),
+        (PendingItemTopic::Chart, 1203, &[Clinician, Integration], &[Clinician, Integration]),
+        (PendingItemTopic::Chart, 1820, &[Clinician], &[Clinician]),
+        (PendingItemTopic::File, 1301, &[Clinician, Integration], &[Dpo]),
+    ];
+    for (topic, error_code, apply, discard) in cases {
+        let mut world = World::at_level(5);
+        world.send(noted(1, held(topic, error_code, None)));
+        for role in [Reception, Clinician, Finance, Manager, Operator, Auditor, Dpo, Integration, Node] {
+            for (is_discard, allowed) in [(false, apply), (true, discard)] {
+                let outcome = world.clone().send_as(actor_with_role(role, Some(1)), resolve(1, 1, is_discard));
+                assert_eq!(
+                    outcome == confirmed(1, true),
+                    allowed.contains(&role),
+                    "{topic:?} {error_code} {role:?} {is_discard}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn served_unit_defaults_to_the_nodes_name_until_declared() {
+    let mut world = World::at_level(5);
+    let home = |world: &World| rows::home_unit(&world.rows, NodeId(1)).unwrap();
+    assert_eq!(home(&world), Some(unit(1)));
+    world.send(Command::ServeUnit(ServeUnit(Some(unit(2)))));
+    assert_eq!(home(&world), Some(unit(2)));
+    world.send(Command::ServeUnit(ServeUnit(None)));
+    assert_eq!(home(&world), Some(unit(1)));
+}

@@ -1,0 +1,254 @@
+//! The desired membership: decided, staged and rejected changes, and replacements.
+
+use crate::formats::encoding::{assert_strict_decoding, print_rows, printed};
+use crate::world::*;
+use plantao_node_rules::base::codec::*;
+use plantao_node_rules::cluster::NODES_MAX;
+use plantao_node_rules::command::Tag;
+use plantao_node_rules::layout::{
+    DesiredRole, DesiredRoleRow, LayoutRow, MemberChange, ReleaseMember, effective_roles,
+};
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::prefix;
+use plantao_node_rules::{rows, *};
+
+const REASON: &str = "troca de disco";
+
+fn to(node: u64, to: DesiredRole) -> MemberChange {
+    MemberChange { node: NodeId(node), to }
+}
+
+fn change(changes: &[MemberChange], version: u32) -> Command {
+    Command::ChangeMembers { changes: changes.to_vec(), version, reason: REASON.into(), allow_fewer_voters: false }
+}
+
+fn allow(changes: &[MemberChange]) -> Command {
+    Command::ChangeMembers { changes: changes.to_vec(), version: 0, reason: REASON.into(), allow_fewer_voters: true }
+}
+
+fn stage(seen_version: u32, changes: &[MemberChange]) -> Command {
+    Command::StageLayout { seen_version, changes: changes.to_vec() }
+}
+
+fn replace(token: u8, node: u64) -> Command {
+    Command::PlanReplacement {
+        token: tag(token),
+        not_after: time(START + HOUR),
+        node: NodeId(node),
+        reason: REASON.into(),
+    }
+}
+
+fn redeem(token: u8) -> Command {
+    Command::RedeemJoinToken { token: tag(token), node: node_description("novo"), level: None }
+}
+
+/// Nodes 1 to `voters` are voters, and one more node is a learner.
+pub(crate) fn world_with_voters(voters: u8) -> World {
+    let mut world = World::new();
+    for n in 2..=voters + 1 {
+        let (not_after, voter) = (time(START + HOUR), n <= voters);
+        world.send(Command::CreateJoinToken { token: tag(n), not_after, keyed: true, voter });
+        world.send(redeem(n));
+    }
+    world
+}
+
+fn current_roles(world: &World) -> Vec<DesiredRole> {
+    effective_roles(&world.rows).unwrap().into_values().collect()
+}
+
+use DesiredRole::{Learner as L, Removed as R, Voter as V};
+
+#[test]
+fn desired_roles_apply_and_a_removal_is_final() {
+    let mut world = world_with_voters(3);
+    assert_eq!(current_roles(&world), [V, V, V, L]);
+    assert_eq!(world.send(change(&[to(4, V)], 0)), confirmed(1, true));
+    assert_eq!(world.send(change(&[to(4, V)], 0)), confirmed(1, false));
+    assert_eq!(world.send(change(&[to(1, L)], 0)), confirmed(2, true));
+    assert_eq!(current_roles(&world), [L, V, V, V]);
+    let row = rows::desired_role(&world.rows, NodeId(1)).unwrap().unwrap();
+    assert_eq!((row.role, row.reason.as_str(), row.replaces), (L, REASON, None));
+    assert_eq!(world.send(change(&[to(1, R)], 0)), confirmed(3, true));
+    assert_eq!(world.send(change(&[to(1, V)], 0)), rejected(Rejection::NodeRemoved));
+    assert_eq!(world.send(change(&[to(9, V)], 0)), rejected(Rejection::Unknown { what: ObjectKind::Node }));
+    let few = rejected(Rejection::TooFewVoters { voters: 2 });
+    assert_eq!(world.send(change(&[to(2, L)], 0)), few);
+    assert_eq!(world.send(allow(&[to(2, L)])), confirmed(4, true));
+    assert_eq!(world.send(allow(&[to(3, L), to(4, L)])), rejected(Rejection::TooFewVoters { voters: 0 }), "never none");
+    assert_eq!(world.send(change(&[to(2, V)], 0)), confirmed(5, true), "more voters need no leave");
+}
+
+#[test]
+fn staged_changes_apply_as_previewed_or_not_at_all() {
+    let mut world = world_with_voters(3);
+    assert_eq!(world.send(change(&[], 0)), rejected(Rejection::NothingStaged));
+    assert_eq!(world.send(stage(0, &[to(4, V)])), confirmed(1, true));
+    let stale = |current| rejected(Rejection::StaleVersion { current });
+    assert_eq!(world.send(stage(0, &[to(1, R)])), stale(1), "somebody else was faster");
+    assert_eq!(world.send(stage(1, &[to(1, R)])), confirmed(2, true), "beside what is staged");
+    assert_eq!(rows::layout(&world.rows).unwrap().staged, [to(1, R), to(4, V)]);
+    assert_eq!(current_roles(&world), [V, V, V, L], "nothing happens before it is applied");
+    assert_eq!(world.send(change(&[], 1)), stale(2));
+    assert_eq!(world.send(stage(2, &[to(1, V)])), confirmed(3, true), "what is so already needs no change");
+    assert_eq!(rows::layout(&world.rows).unwrap().staged, [to(4, V)]);
+    assert_eq!(world.send(change(&[], 3)), confirmed(4, true));
+    assert_eq!(current_roles(&world), [V, V, V, V]);
+    assert!(rows::layout(&world.rows).unwrap().staged.is_empty());
+    assert_eq!(world.send(stage(4, &[to(2, L)])), confirmed(5, true));
+    assert_eq!(world.send(stage(5, &[])), confirmed(6, true), "taken back");
+    assert_eq!(world.send(change(&[], 6)), rejected(Rejection::NothingStaged));
+    // A staged change that is then made directly leaves the staged list, and an earlier preview becomes stale.
+    assert_eq!(world.send(stage(6, &[to(2, L)])), confirmed(7, true));
+    assert_eq!(world.send(change(&[to(2, R)], 0)), confirmed(8, true));
+    assert!(rows::layout(&world.rows).unwrap().staged.is_empty());
+    assert_eq!(world.send(change(&[], 7)), stale(8));
+}
+
+#[test]
+fn replacement_takes_over_when_the_leader_says_so_and_the_old_directory_is_retired() {
+    let mut world = world_with_voters(3);
+    assert_eq!(world.send(register_store(2, 2)), confirmed(0, true));
+    assert_eq!(world.send(replace(7, 2)), confirmed(0, true));
+    assert_eq!(world.send(replace(8, 2)), confirmed(0, true));
+    assert_eq!(world.send(redeem(7)), rejected(Rejection::TokenRefused), "the later token is the one");
+    assert!(matches!(world.send(redeem(8)), Outcome::Confirmed { node: Some(NodeId(5)), .. }));
+    assert_eq!(current_roles(&world), [V, V, V, L, L], "a learner until it has caught up");
+    assert_eq!(rows::desired_role(&world.rows, NodeId(5)).unwrap().unwrap().replaces, Some(NodeId(2)));
+    assert_eq!(world.send(replace(9, 2)), rejected(Rejection::ReplacementUnderWay));
+    let succeed = Command::SucceedMember { old: NodeId(2), new: NodeId(5), keep_old: false };
+    assert_eq!(world.send_as(actor_with_role(Role::Operator, None), succeed.clone()), rejected(Rejection::Denied));
+    assert_eq!(world.send(succeed.clone()), confirmed(1, true));
+    assert_eq!(current_roles(&world), [V, R, V, L, V]);
+    assert_eq!(world.send(succeed), confirmed(1, false));
+    assert!(rows::store(&world.rows, NodeId(2)).unwrap().unwrap().retired_at.is_some());
+    assert_eq!(world.send(register_store(2, 3)), rejected(Rejection::StoreRefused), "nor does a new one of it");
+    assert_eq!(world.send(replace(9, 2)), rejected(Rejection::NodeRemoved));
+    // A voter that may come back keeps its node id and its directory.
+    let substitution = Command::SucceedMember { old: NodeId(3), new: NodeId(4), keep_old: true };
+    assert_eq!(world.send(substitution), confirmed(2, true));
+    assert_eq!(current_roles(&world), [V, R, L, V, V]);
+    let gone = Command::SucceedMember { old: NodeId(3), new: NodeId(2), keep_old: true };
+    assert_eq!(world.send(gone), rejected(Rejection::NodeRemoved));
+}
+
+#[test]
+fn membership_change_needs_a_printable_reason() {
+    let mut world = world_with_voters(3);
+    let with = |reason: &str| Command::ChangeMembers {
+        changes: vec![to(4, V)],
+        version: 0,
+        reason: reason.into(),
+        allow_fewer_voters: false,
+    };
+    assert_eq!(world.send(with(" ")), rejected(Rejection::ReasonMissing));
+    for bad in ["a\u{1b}[2J".to_owned(), "x".repeat(201)] {
+        assert!(matches!(world.send(with(&bad)), Outcome::Rejected(Rejection::Invalid { .. })));
+    }
+    let many = vec![to(4, V); 51];
+    assert!(matches!(world.send(change(&many, 0)), Outcome::Rejected(Rejection::Invalid { .. })));
+    assert!(matches!(world.send(stage(0, &many)), Outcome::Rejected(Rejection::Invalid { .. })));
+    assert_eq!(world.send_as(actor_with_role(Role::Manager, Some(1)), with("ok")), rejected(Rejection::Denied));
+    assert_eq!(current_roles(&world), [V, V, V, L]);
+}
+
+/// Returns one sample of each rejection that is specific to membership.
+pub(crate) fn refusals() -> Vec<Rejection> {
+    let mut world = world_with_voters(3);
+    world.send(change(&[to(4, R)], 0));
+    world.send(replace(8, 2));
+    world.send(redeem(8));
+    let cases = [change(&[to(1, L)], 0), change(&[to(4, V)], 0), change(&[], 1), replace(9, 2)];
+    let refused = cases.map(|command| match world.send(command) {
+        Outcome::Rejected(rejection) => rejection,
+        other => panic!("{other:?}"),
+    });
+    refused.to_vec()
+}
+
+/// Node 4 of a cluster at level 8 leaves.
+pub(crate) fn departure() -> (World, Vec<Command>) {
+    let release = ReleaseMember { node: NodeId(4), version: 1, received: rows::ChunkTotals::default() };
+    (with_stores(World::at_level(8)), vec![change(&[to(4, DesiredRole::Leaving)], 0), Command::ReleaseMember(release)])
+}
+
+#[test]
+fn a_member_that_is_leaving_keeps_its_store_until_a_current_count_releases_it() {
+    let (mut world, _) = departure();
+    let release =
+        |world: &World| Command::ReleaseMember(ReleaseMember::for_current_count(&world.rows, NodeId(4)).unwrap());
+    assert_eq!(world.send(release(&world)), confirmed(0, false), "node 4 is not leaving");
+    assert_eq!(world.send(change(&[to(4, DesiredRole::Leaving)], 0)), confirmed(1, true));
+    assert!(rows::live_store(&world.rows, NodeId(4)).unwrap().is_some());
+    assert_eq!(
+        Vec::from_iter(clinic::images::ChunkHolders::read_staying(&world.rows).unwrap().0.into_keys()),
+        [1, 2, 3].map(NodeId)
+    );
+
+    let counted = ReleaseMember::for_current_count(&world.rows, NodeId(4)).unwrap();
+    let before_a_receipt = ReleaseMember { received: rows::ChunkTotals { parts: 1, chunks: 1, bytes: 1 }, ..counted };
+    for outdated in [before_a_receipt, ReleaseMember { version: 0, ..counted }] {
+        assert_eq!(world.send(Command::ReleaseMember(outdated)), rejected(Rejection::StaleVersion { current: 1 }));
+    }
+    assert_eq!(world.send(release(&world)), confirmed(2, true));
+    assert_eq!(current_roles(&world)[3], R);
+    assert!(rows::live_store(&world.rows, NodeId(4)).unwrap().is_none());
+}
+
+#[test]
+fn a_replaced_member_is_leaving_from_level_8_on_and_removed_below() {
+    for (level, exit) in [(7, R), (8, DesiredRole::Leaving)] {
+        let mut world = with_stores(World::at_level(level));
+        world.send(Command::SucceedMember { old: NodeId(2), new: NodeId(4), keep_old: false });
+        assert_eq!(current_roles(&world)[1], exit);
+    }
+    let mut world = with_stores(World::at_level(7));
+    let too_low = Rejection::LevelTooLow { needs: 8, level: 7 };
+    assert_eq!(world.send(change(&[to(4, DesiredRole::Leaving)], 0)), rejected(too_low));
+}
+
+pub(crate) fn samples() -> Vec<Command> {
+    vec![
+        stage(0, &[to(2, L)]),
+        change(&[to(4, V)], 1),
+        replace(8, 3),
+        Command::SucceedMember { old: NodeId(3), new: NodeId(4), keep_old: true },
+    ]
+}
+
+/// To accept an addition, replace the golden file with what the failing test prints.
+#[test]
+fn membership_commands_decode_strictly_and_match_the_golden_file() {
+    let mut text = printed(samples(), refusals());
+    let mut world = world_with_voters(3);
+    for command in samples() {
+        assert!(matches!(world.send(command.clone()), Outcome::Confirmed { .. }), "{command:?}");
+    }
+    let ours = [prefix::DESIRED_ROLE, prefix::LAYOUT, prefix::JOIN_TOKEN];
+    print_rows(&mut text, &world, |first| ours.contains(&first));
+    for (_, row) in rows::desired_roles(&world.rows, 9).unwrap() {
+        assert_strict_decoding(&encode_row(&row), &row, decode_row::<DesiredRoleRow>);
+    }
+    let layout = rows::layout(&world.rows).unwrap();
+    assert_strict_decoding(&encode_row(&layout), &layout, decode_row::<LayoutRow>);
+    assert_eq!(text, include_str!("../../members.golden"), "the file now:\n{text}");
+}
+
+/// Node ids are never reused, so fifty units that replace their servers over years reach hundreds of ids.
+#[test]
+fn node_with_the_highest_id_is_treated_like_the_first() {
+    let mut world = world_with_voters(3);
+    let last = NODES_MAX as u64;
+    for n in 5..=last {
+        let token = Tag(std::array::from_fn(|at| n.to_be_bytes().get(at).copied().unwrap_or(7)));
+        let not_after = time(START + HOUR);
+        world.send(Command::CreateJoinToken { token, not_after, keyed: true, voter: false });
+        let joined = world.send(Command::RedeemJoinToken { token, node: node_description("novo"), level: None });
+        assert_eq!(joined, Outcome::Confirmed { version: 0, changed: true, node: Some(NodeId(n)) });
+    }
+    assert_eq!(rows::every_node(&world.rows).unwrap().len(), NODES_MAX);
+    assert_eq!(current_roles(&world).len(), NODES_MAX);
+    assert_eq!(world.send(change(&[to(last, V)], 0)), confirmed(1, true));
+    assert_eq!(current_roles(&world).last(), Some(&V));
+}

@@ -1,0 +1,251 @@
+//! Checks every two-person approval, from one table.
+
+use crate::clinic::directory_and_duties::{assign, invite, manage, settle};
+use crate::ops::upgrade::finalize;
+use crate::security::erasure::{manager, officer, send_all};
+use crate::security::{computers, dpo, erasure, rotation};
+use crate::world::*;
+use plantao_node_rules::Role::{Clinician, Dpo, Manager, Operator, Reception};
+use plantao_node_rules::clinic::people::{AccessChange, BreakGlass, ManagePerson, ReviewEmergency};
+use plantao_node_rules::ops::certificates::RevokeCertificates;
+use plantao_node_rules::ops::leadership::LeadershipPolicyChange;
+use plantao_node_rules::security::dpo::ReviewAlert;
+use plantao_node_rules::security::privacy;
+use plantao_node_rules::security::privacy::{ErasureReason, LiftHold};
+use plantao_node_rules::security::rotation::RotationCause;
+use plantao_node_rules::{Actor, Command, Outcome, Rejection, rows};
+
+const LEVELS: [u32; 2] = [5, 6];
+/// A person who is manager, officer and clinician at once, and so has the rights for both steps of an approval.
+const OWNER: u8 = 4;
+const OPERATOR: u8 = 5;
+
+struct Approval {
+    /// The cluster after the first step.
+    world: World,
+    first: Actor,
+    second_step: Command,
+    /// The level from which the first step stops counting when its author leaves.
+    lapses_from: Option<u32>,
+}
+
+fn clinic(level: u32) -> World {
+    let mut world = computers::world_with_computer();
+    let people = [invite(OWNER, &[Manager, Dpo, Clinician], &[]), invite(OPERATOR, &[Operator], &[])];
+    send_all(&mut world, people.into_iter().chain([erasure::hold(1), dpo::raise(1, OWNER, START)]));
+    // Erasure 1 is a doubted erasure.
+    let (hidden, _) = privacy::hide_listed(&world.rows, &[(key(3), time(START))].into(), time(START)).unwrap();
+    world.rows.write(&hidden);
+    if level > 5 {
+        finalize(&mut world, level);
+    }
+    world
+}
+
+fn lift() -> Command {
+    Command::LiftHold(LiftHold(patient(1)))
+}
+
+fn approvals(level: u32) -> Vec<Approval> {
+    let clinic = clinic(level);
+    let glass = Command::BreakGlass(BreakGlass(patient(2), sealed("motivo")));
+    let review_glass = Command::ReviewEmergency(ReviewEmergency(time(clinic.now + 1000), person(OWNER)));
+    let new_keys = vec![rotation::propose(2, RotationCause::Exposed), rotation::type_recovery_key(2)];
+    let table = [
+        (Manager, vec![invite(9, &[Dpo], &[])], manage(9, AccessChange::Confirm), Some(6)),
+        (Manager, vec![manage(2, AccessChange::Reset(tag(9)))], manage(2, AccessChange::Confirm), Some(6)),
+        (Manager, vec![assign(2, &[Manager], &[])], settle(2, &[Manager], &[], false), Some(5)),
+        (Dpo, vec![lift()], lift(), Some(6)),
+        (Dpo, vec![erasure::request_erasure(&[4], ErasureReason::Request)], erasure::confirm(2), Some(5)),
+        (Dpo, vec![erasure::confirm(1)], erasure::confirm(1), Some(5)),
+        (Dpo, vec![erasure::cancel(1)], erasure::cancel(1), None),
+        (Manager, vec![], manage(OWNER, AccessChange::Keep), Some(5)),
+        (Clinician, vec![glass], review_glass, None),
+        (Clinician, vec![], Command::ReviewAlert(ReviewAlert(1, sealed("motivo"))), None),
+        (Operator, new_keys, rotation::confirm(2), Some(6)),
+        (Operator, vec![computers::request_handover()], computers::decide(1, true), None),
+    ];
+    let begun = table.map(|(role, first_steps, second_step, lapses_from)| {
+        let (mut world, first) = (clinic.clone(), signed_in(if role == Operator { OPERATOR } else { OWNER }, role));
+        for step in first_steps {
+            let outcome = world.send_as(first, step.clone());
+            assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{step:?}: {outcome:?}");
+        }
+        Approval { world, first, second_step, lapses_from }
+    });
+    begun.into()
+}
+
+fn dismiss(world: &mut World, actor: Actor) {
+    send_all(world, [Command::ManagePerson(ManagePerson(actor.id, AccessChange::End))]);
+}
+
+#[test]
+fn every_approval_needs_another_person() {
+    for Approval { mut world, first, second_step, .. } in LEVELS.into_iter().flat_map(approvals) {
+        let refusal = if first.role == Operator { Rejection::Denied } else { Rejection::NeedsSecondPerson };
+        let own = world.send_as(Actor { role: Manager, ..first }, second_step.clone());
+        assert_eq!(own, rejected(refusal), "{second_step:?}");
+        let other = world.send_as(manager(), second_step.clone());
+        assert!(matches!(other, Outcome::Confirmed { changed: true, .. }), "{second_step:?}: {other:?}");
+    }
+}
+
+#[test]
+fn dismissed_person_cannot_give_the_second_approval() {
+    for Approval { mut world, second_step, .. } in LEVELS.into_iter().flat_map(approvals) {
+        dismiss(&mut world, manager());
+        // For the review of an alert, the node does this check: it refuses the ended session.
+        let is_checked = !matches!(second_step, Command::ReviewAlert(_));
+        let outcome = world.send_as(manager(), second_step.clone());
+        assert_eq!(outcome == rejected(Rejection::Denied), is_checked, "{second_step:?}");
+    }
+}
+
+#[test]
+fn dismissed_first_approvers_step_lapses_from_the_listed_level() {
+    for level in LEVELS {
+        for Approval { mut world, first, second_step, lapses_from } in approvals(level) {
+            let approved = world.clone().send_as(manager(), second_step.clone());
+            dismiss(&mut world, first);
+            let has_lapsed = world.send_as(manager(), second_step.clone()) != approved;
+            assert_eq!(has_lapsed, lapses_from.is_some_and(|from| level >= from), "level {level}: {second_step:?}");
+        }
+    }
+}
+
+/// Returns each way in which `first` can lose the right, as commands that two other people send.
+fn losses(first: Actor) -> Vec<Vec<Command>> {
+    let n = if first.role == Operator { OPERATOR } else { OWNER };
+    vec![vec![manage(n, AccessChange::End)], vec![assign(n, &[Reception], &[1]), settle(n, &[Reception], &[1], false)]]
+}
+
+#[test]
+fn from_level_8_every_first_step_ends_with_its_authors_right() {
+    // Reviews have no first step that could lapse.
+    let has_first_step = |approval: &Approval| {
+        !matches!(
+            approval.second_step,
+            Command::ReviewAlert(_)
+                | Command::ReviewEmergency(_)
+                | Command::ManagePerson(ManagePerson(_, AccessChange::Keep))
+        )
+    };
+    for Approval { world, first, second_step, .. } in approvals(8).into_iter().filter(has_first_step) {
+        for loss in losses(first) {
+            let mut lost = world.clone();
+            for (by, command) in [1, 3].into_iter().zip(loss.clone()) {
+                assert_eq!(lost.send_as(signed_in(by, Manager), command), confirmed(1, true));
+            }
+            let after = |mut world: World| {
+                let outcome = world.send_as(manager(), second_step.clone());
+                let links = rows::people(&world.rows).unwrap().into_iter().filter(|row| row.id != first.id);
+                let open = rows::open_erasures(&world.rows).unwrap().len();
+                (outcome, open, links.filter(|row| row.access.invitation.is_some()).count())
+            };
+            assert_ne!(after(lost), after(world.clone()), "{second_step:?} after {loss:?}");
+        }
+    }
+}
+
+#[test]
+fn revoking_an_operator_ends_the_open_steps_of_that_operator_alone() {
+    let mut world = clinic(8);
+    let certificate = |name: &str| rows::Certificate {
+        serial: format!("{:x}", name.len()),
+        identity: format!("spiffe://rede/unit/rede/operator/{name}"),
+        not_after: time(START * 2),
+        lease: rows::Lease::Operator,
+    };
+    let [leaving, staying] = ["notebook", "ti"].map(|name| {
+        let row =
+            rows::CertificateRow { certificate: certificate(name), used_day: 0, revoked_at: None, admitted_by: None };
+        Actor { id: row.actor(), ..actor_with_role(Operator, None) }
+    });
+    for (n, operator) in [(8, leaving), (9, staying)] {
+        let token =
+            Command::CreateJoinToken { token: tag(n), not_after: time(START + HOUR), keyed: true, voter: false };
+        if n == 8 {
+            world.send_as(operator, rotation::propose(2, RotationCause::Exposed));
+            world.send_as(operator, computers::allow_pruning(60_000));
+            let until = time(START + HOUR);
+            for change in [
+                LeadershipPolicyChange::Schedule { at: until, to: None },
+                LeadershipPolicyChange::Pause { until },
+                LeadershipPolicyChange::StartMaintenance { until },
+                LeadershipPolicyChange::StartNodeMaintenance { node: plantao_node_rules::NodeId(1), until },
+            ] {
+                world.send_as(operator, Command::SetLeadershipPolicy { change, reason: "obra".into() });
+            }
+        }
+        for command in [invite(n, &[Reception], &[1]), token] {
+            assert!(matches!(world.send_as(operator, command), Outcome::Confirmed { changed: true, .. }));
+        }
+    }
+    assert!(rows::rotation(&world.rows).unwrap().unwrap().is_under_way());
+    let orders = |world: &World| {
+        let (lead, computer) = (rows::leadership_policy(&world.rows).unwrap(), computers::row(world));
+        [
+            computer.pruning_until.is_some(),
+            lead.schedule.is_some(),
+            lead.pause.is_some(),
+            lead.maintenance.is_some(),
+            lead.node_maintenance.is_some(),
+        ]
+    };
+    send_all(&mut world, [Command::RevokeCertificates(RevokeCertificates(vec![certificate("visitante")]))]);
+    assert_eq!(orders(&world), [true; 5]);
+    send_all(&mut world, [Command::RevokeCertificates(RevokeCertificates(vec![certificate("notebook")]))]);
+    assert_eq!(orders(&world), [false; 5]);
+    let is_open = |n| {
+        let link = rows::person(&world.rows, person(n)).unwrap().unwrap().access.invitation;
+        (link.is_some(), rows::join_token(&world.rows, &tag(n)).unwrap().is_some())
+    };
+    assert_eq!([is_open(8), is_open(9)], [(false, false), (true, true)]);
+    assert!(!rows::rotation(&world.rows).unwrap().unwrap().is_under_way());
+}
+
+/// Returns the rejection for confirming an invitation whose author was dismissed.
+pub(crate) fn lapsed_invitation() -> Rejection {
+    let (mut world, inviter) = (clinic(6), signed_in(OWNER, Manager));
+    assert_eq!(world.send_as(inviter, invite(9, &[Dpo], &[])), confirmed(1, true));
+    dismiss(&mut world, inviter);
+    assert_eq!(world.send_as(manager(), manage(9, AccessChange::Confirm)), rejected(Rejection::FirstApproverLeft));
+    // Apply the remedy that the rejection's message names.
+    assert_eq!(world.send_as(manager(), manage(9, AccessChange::Reset(tag(8)))), confirmed(1, true));
+    assert_eq!(world.send_as(signed_in(3, Manager), manage(9, AccessChange::Confirm)), confirmed(1, true));
+    Rejection::FirstApproverLeft
+}
+
+#[test]
+fn from_level_6_a_hold_shows_and_counts_only_an_entitled_persons_agreement() {
+    let (end, reset) = (manage(2, AccessChange::End), manage(2, AccessChange::Reset(tag(9))));
+    let becomes = |role| vec![assign(2, &[role], &[1]), settle(2, &[role], &[1], false)];
+    // Each case has the commands at level 5, the commands at level 6, and whether the officer's agreement counts afterwards.
+    for (before, after, counts) in [
+        (vec![], vec![manage(OWNER, AccessChange::End)], true),
+        (vec![], becomes(Manager), true),
+        (vec![], becomes(Reception), false),
+        (vec![], vec![reset.clone()], false),
+        (vec![], vec![end.clone(), reset], false),
+        (vec![end.clone()], vec![], false),
+        (vec![end], vec![invite(2, &[Dpo], &[])], false),
+    ] {
+        let shown = |world: &World| {
+            privacy::first_lift_approver(&world.rows, &rows::hold(&world.rows, patient(1)).unwrap().unwrap()).unwrap()
+        };
+        let (mut world, case) = (clinic(5), format!("{before:?}, then {after:?}"));
+        send_all(&mut world, [lift()].into_iter().chain(before));
+        assert_eq!(shown(&world), Some(officer()), "{case}");
+        finalize(&mut world, 6);
+        for (by, command) in [1, 3].into_iter().zip(after) {
+            assert_eq!(world.send_as(signed_in(by, Manager), command), confirmed(1, true), "{case}");
+        }
+        assert_eq!(shown(&world), counts.then(officer), "{case}");
+        if !counts {
+            assert_eq!(world.send_as(signed_in(3, Dpo), lift()), confirmed(1, true), "{case}");
+        }
+        assert_eq!(world.send_as(manager(), lift()), confirmed(2, true), "{case}");
+        assert_eq!(rows::hold(&world.rows, patient(1)).unwrap(), None);
+    }
+}

@@ -1,0 +1,43 @@
+//! The erasure lists of `restore` and `extract`: reads `--erasures`, and reports what the lists removed and what time they cover.
+
+use anyhow::Context;
+use plantao_net::archive::{ErasureList, PublicKey};
+use plantao_net::time::format_rfc3339;
+use plantao_node_ops::backup::archive::ErasureLists;
+use plantao_node_rules::ClusterId;
+use plantao_node_store::storage::fs::read_bounded;
+use plantao_text::text;
+use std::io::Write;
+use std::path::PathBuf;
+
+/// Adds the lists in these files.
+///
+/// # Errors
+/// A file cannot be read, or is not an erasure list of this cluster.
+pub(crate) fn add_files(
+    erasures: &mut ErasureLists,
+    files: &[PathBuf],
+    cluster: ClusterId,
+    key: &PublicKey,
+) -> anyhow::Result<()> {
+    for path in files {
+        let file = read_bounded(path, ErasureList::BYTES_MAX)?;
+        erasures.add_file(&file, cluster, key).with_context(|| path.display().to_string())?;
+    }
+    Ok(())
+}
+
+/// Prints the effect of the erasure lists. `erased` and `hidden` count patients in the data that was read.
+///
+/// # Errors
+/// The standard output fails.
+pub(crate) fn describe(erasures: &ErasureLists, erased: u64, hidden: u64) -> std::io::Result<()> {
+    let (mut out, until) = (std::io::stdout(), format_rfc3339(erasures.until_ms).unwrap_or_default());
+    if erased > 0 {
+        writeln!(out, "{}", text!("server-patients-who-erased-later-stay", erased))?;
+    }
+    if hidden > 0 {
+        writeln!(out, "{}", text!("server-patients-hidden", hidden))?;
+    }
+    writeln!(out, "{}", text!("server-erasures-known-up", until))
+}

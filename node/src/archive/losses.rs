@@ -1,0 +1,150 @@
+//! Finds and prints what is missing from an opened copy of the archive. Every command that reads a copy uses this module, so that
+//! no command accepts a copy that another refuses.
+
+use super::arguments::ProgressPrinter;
+use super::{restic, timelines};
+use anyhow::Result;
+use plantao_net::archive::chunk_path;
+use plantao_node_ops::backup::archive::{ArchiveSources, ReplayResult, chunks_of_image};
+use plantao_node_rules::rows::{ImageRow, prefix};
+use plantao_node_rules::{ChunkId, ImageId, View, rows};
+use plantao_node_store::storage::scan::scan_rows;
+use plantao_text::{Text, text};
+use serde_json::{Value, json};
+use std::io::Write as _;
+
+/// A callback that returns whether the sources have a chunk. It may also store the chunk.
+pub(crate) type ChunkVisitor<'a> = &'a mut dyn FnMut(ChunkId) -> Result<bool>;
+
+/// The result of checking all chunks. Each loss is also recorded in the `ArchiveSources`.
+#[derive(Default)]
+pub(crate) struct ChunkScan {
+    /// The total size of the images.
+    pub(crate) bytes: u64,
+    /// Chunks that no source has, and whose loss no operator has accepted before.
+    pub(crate) lost_chunks: Vec<ChunkId>,
+    /// The number of images and backup files whose loss an operator accepted earlier.
+    pub(crate) given_up: u64,
+    /// The number of backup files that had not reached two sites. Their absence must not block the restore of the clinic's
+    /// charts.
+    pub(crate) unfinished: u64,
+}
+
+impl ChunkScan {
+    /// Calls `take` for each chunk of all images, documents and backups of computers.
+    pub(crate) fn all(sources: &ArchiveSources, view: &dyn View, visit: ChunkVisitor<'_>) -> Result<Self> {
+        let mut scan = Self::images(sources, view, |_| true, visit)?;
+        restic::each_chunk(sources, view, visit, &mut scan)?;
+        Ok(scan)
+    }
+
+    /// Calls `take` for each chunk of the selected images only.
+    pub(crate) fn images(
+        sources: &ArchiveSources,
+        view: &dyn View,
+        is_wanted: impl Fn(ImageId) -> bool,
+        visit: ChunkVisitor<'_>,
+    ) -> Result<Self> {
+        let (progress, total, mut scan) =
+            (ProgressPrinter::new(), rows::images_head(view)?.image_bytes, Self::default());
+        for image in scan_rows::<ImageRow>(view, prefix::IMAGE) {
+            let (id, row) = image.map(|(id, row)| (ImageId::from_bytes(id), row))?;
+            if !is_wanted(id) {
+                continue;
+            }
+            let lost = scan.scan_file(view, chunks_of_image(view, &row)?, visit)?;
+            sources.record_loss(
+                lost.iter().map(|chunk| text!("server-of-image", chunk = chunk_path(chunk.as_bytes()), id)),
+            );
+            scan.lost_chunks.extend(lost);
+            scan.bytes += row.bytes;
+            progress.show(text!("server-images-of-mib", bytes = scan.bytes >> 20, total = total >> 20));
+        }
+        Ok(scan)
+    }
+
+    /// Calls `take` for the chunks of one file. Returns those that are missing and whose loss was not accepted earlier.
+    pub(super) fn scan_file(
+        &mut self,
+        view: &dyn View,
+        chunks: Vec<ChunkId>,
+        visit: ChunkVisitor<'_>,
+    ) -> Result<Vec<ChunkId>> {
+        let (mut lost, mut is_given_up) = (Vec::new(), false);
+        for chunk in chunks {
+            match visit(chunk)? {
+                true => {}
+                false if rows::is_chunk_lost(view, chunk)? => is_given_up = true,
+                false => lost.push(chunk),
+            }
+        }
+        self.given_up += u64::from(is_given_up);
+        Ok(lost)
+    }
+}
+
+/// The losses and damage that a command must report about a copy.
+pub(crate) struct CopyLosses {
+    /// Empty unless the operator accepts the loss.
+    lost: Vec<Text>,
+    damaged: Vec<String>,
+    lost_keys: u64,
+    given_up: u64,
+    unfinished: u64,
+    outboxes: Vec<(String, usize)>,
+}
+
+impl CopyLosses {
+    /// Collects the losses after the last read. Warns of an attacked bucket first, because the attack may explain the error.
+    ///
+    /// # Errors
+    /// Something is lost, and the operator has not accepted that.
+    pub(crate) fn collect(sources: &ArchiveSources, replayed: &ReplayResult, scan: &ChunkScan) -> Result<Self> {
+        sources.bucket_warnings().into_iter().for_each(warn);
+        Ok(Self {
+            lost: sources.check_loss()?,
+            damaged: sources.damaged_files(),
+            lost_keys: replayed.lost_keys,
+            given_up: scan.given_up,
+            unfinished: scan.unfinished,
+            outboxes: sources.outboxes()?,
+        })
+    }
+
+    pub(crate) fn print(&self, sources: &ArchiveSources) -> std::io::Result<()> {
+        let mut out = std::io::stdout();
+        timelines::describe(sources);
+        self.damaged.iter().try_for_each(|path| writeln!(out, "{}", text!("server-damaged-path", path)))?;
+        self.lost.iter().try_for_each(|what| writeln!(out, "{}", text!("server-lost", what)))?;
+        if self.lost_keys > 0 {
+            writeln!(out, "{}", text!("server-patients-no-key-and-unreadable", lost_keys = self.lost_keys))?;
+        }
+        self.warn_of_files();
+        for (place, count) in &self.outboxes {
+            writeln!(out, "{}", text!("server-warning-requests-of-provisional-work", count, place))?;
+        }
+        Ok(())
+    }
+
+    /// Adds the losses and damage to a JSON report.
+    pub(crate) fn add_to(&self, report: &mut Value) {
+        self.warn_of_files();
+        let outboxes = self.outboxes.iter().map(|(place, requests)| json!({ "place": place, "requests": requests }));
+        (report["damaged"], report["lost"]) = (json!(self.damaged), self.lost.iter().map(Text::english).collect());
+        (report["files_given_up"], report["outboxes"]) = (self.given_up.into(), outboxes.collect());
+    }
+
+    fn warn_of_files(&self) {
+        if self.given_up > 0 {
+            warn(text!("server-files-missing", count = self.given_up));
+        }
+        if self.unfinished > 0 {
+            warn(text!("server-files-of-computers-backups", unfinished = self.unfinished));
+        }
+    }
+}
+
+#[expect(clippy::print_stderr, reason = "the standard output may be JSON")]
+fn warn(warning: impl std::fmt::Display) {
+    eprintln!("{}", crate::common::console::Console::current().lang.say(warning));
+}

@@ -1,0 +1,191 @@
+//! `plantaod init`: creates the first node of a new cluster.
+//!
+//! It creates the cluster's keys and this node's identity, log, state and slots, starts a Raft group of one, and commits
+//! `CreateCluster`. The recovery key is written once, and cannot be shown again.
+
+use super::date_check;
+use crate::common::ConfigArguments;
+use anyhow::{Context, bail, ensure};
+use bytes::Bytes;
+use plantao_net::identity::Identity;
+use plantao_node_app::app::{Core, Platform, certificates, passphrase_cost, slot_secret};
+use plantao_node_app::config::{Config, NodeSettings};
+use plantao_node_base::entropy::{Entropy, random};
+use plantao_node_clinic::pipeline::handle::{node_actor, node_envelope};
+use plantao_node_raft::consensus::types::Member;
+use plantao_node_rules::base::codec;
+use plantao_node_rules::cluster::NodeDescription;
+use plantao_node_rules::command::Sealed;
+use plantao_node_rules::{ClusterId, Command, NodeId, Outcome};
+use plantao_node_store::crypto::slots::SlotOwner;
+use plantao_node_store::crypto::{NewClusterKeys, RecoveryKey, RootKey, Slot, SlotFile, StorageCipher, StorageKey};
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
+use plantao_text::{Phrase, text};
+use std::collections::BTreeMap;
+use std::io::Write;
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+const BEGIN_TIME_MAX: Duration = Duration::from_secs(30);
+const NO_ROOT_SLOT: &str = "slots.root is not configured: the first node of a cluster holds the root key";
+
+/// Makes the first node of a new cluster.
+#[derive(Debug, clap::Args)]
+pub struct Init {
+    #[command(flatten)]
+    config: ConfigArguments,
+    #[arg(long, value_name = "NAME", help = "help-server-init-cluster")]
+    cluster: String,
+    #[arg(long, value_name = "FILE", help = "help-server-init-recovery-file")]
+    recovery_file: PathBuf,
+}
+
+/// Runs `plantaod init`.
+///
+/// # Errors
+/// A check or a step fails. The failure leaves nothing that a later `init` would mistake for a node.
+pub async fn run(arguments: &Init) -> anyhow::Result<()> {
+    let config = arguments.config.load()?;
+    let platform = Platform::default();
+    let certificate = certificates(&config, &platform.clock)?.status().borrow().not_before;
+    date_check::confirm_date(platform.clock.now().millis().div_euclid(1_000), certificate)?;
+    let identity = create_cluster(&config, &arguments.cluster, &arguments.recovery_file, &platform).await?;
+    writeln!(
+        std::io::stdout().lock(),
+        "cluster {} ({}) created; this is node 1 ({})",
+        identity.cluster_name,
+        identity.cluster,
+        identity.name
+    )?;
+    Ok(())
+}
+
+/// Creates the first node of a new cluster called `cluster`, and writes its recovery key to `recovery_file`.
+///
+/// # Errors
+/// As [`run`].
+pub async fn create_cluster(
+    config: &Config,
+    cluster: &str,
+    recovery_file: &Path,
+    platform: &Platform,
+) -> anyhow::Result<NodeIdentity> {
+    ensure!(!recovery_file.starts_with(&config.node.data_dir), Phrase("server-recovery-key-must-not-lie"));
+    let recovery_key = RecoveryKey::generate(&*platform.entropy);
+    create_cluster_with(config, cluster, (&recovery_key, Some(recovery_file)), platform).await
+}
+
+/// Like [`create_cluster`], but the caller supplies the recovery key and, optionally, a file for it.
+pub(crate) async fn create_cluster_with(
+    config: &Config,
+    cluster: &str,
+    (recovery_key, file): (&RecoveryKey, Option<&Path>),
+    platform: &Platform,
+) -> anyhow::Result<NodeIdentity> {
+    let Platform { clock, entropy, .. } = platform;
+    let entropy = &**entropy;
+    let tls = certificates(config, clock)?;
+    match tls.identity() {
+        Identity::Node { cluster: found, id: 1 } if found.as_str() == cluster => {}
+        other => bail!(text!("server-certificate-says", other, cluster)),
+    }
+    ensure!(config.slots.root.is_some(), NO_ROOT_SLOT);
+    let data = DataDir::new(&config.node.data_dir);
+    data.create().context(Phrase("server-data-directory-cannot-made"))?;
+    let lock = data.lock().context(Phrase("server-data-directory-in-use"))?;
+    ensure!(!data.identity().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
+    ensure!(!data.restoring_marker().exists(), Phrase("server-restore-interrupted-here"));
+    let cost = passphrase_cost(config)?;
+
+    let identity = NodeIdentity {
+        cluster: ClusterId::from_bytes(random(entropy)),
+        cluster_name: cluster.to_owned(),
+        node: NodeId(1),
+        name: config.node.name.clone(),
+        incarnation: 1,
+        keyed: true,
+        level_mark: None,
+    };
+    let keys = NewClusterKeys::generate(identity.cluster, entropy);
+    let recovery = Slot::wrap_for_recovery(&keys.root, identity.cluster, recovery_key, cost, entropy)?;
+    let seal = make_slots(config, &identity, &keys.root, entropy)?;
+    file.map_or(Ok(()), |file| write_recovery_key(file, recovery_key))?;
+    platform.storage.create_log(&data, &identity, seal)?;
+    identity.create(&data.identity()).context(Phrase("server-identity-cannot-written"))?;
+    drop(lock);
+
+    let core = Core::open(config, tls, platform).await?;
+    let (member, description) = first_node(config);
+    core.consensus.initialize(BTreeMap::from([(1, member)])).await.context(Phrase("server-raft-group-cannot-begin"))?;
+    let deadline = Instant::now() + BEGIN_TIME_MAX;
+    core.consensus.wait_for_leader(deadline).await.context(Phrase("server-first-node-did-not-become"))?;
+    let command = Command::CreateCluster {
+        cluster_id: identity.cluster,
+        name: cluster.to_owned(),
+        recovery_slot: Sealed(recovery.encode()),
+        epoch_key: keys.epoch_key,
+        search_key: keys.search_key,
+        tag_key: keys.tag_key,
+        first_node: description,
+        level: Some(core.consensus.levels().newest()),
+    };
+    let actor = node_actor(&Identity::Node { cluster: cluster.parse()?, id: 1 });
+    let envelope = node_envelope(identity.node, actor, command, clock.now(), entropy);
+    let proposal = Bytes::from(codec::encode_envelope(&envelope));
+    let applied = core.forwarder.propose(proposal, deadline).await.context(Phrase("server-cluster-not-created-2"))?;
+    match codec::decode_outcome(&applied.outcome)? {
+        Outcome::Confirmed { .. } => {}
+        other => bail!(text!("server-cluster-not-created", other = format!("{other:?}"))),
+    }
+    core.stop().await;
+    Ok(identity)
+}
+
+/// Writes both slots of a first node, with a new storage key.
+pub(crate) fn make_slots(
+    config: &Config,
+    identity: &NodeIdentity,
+    root: &RootKey,
+    entropy: &dyn Entropy,
+) -> anyhow::Result<Arc<StorageCipher>> {
+    let root_secret = slot_secret(config, config.slots.root.as_ref().context(NO_ROOT_SLOT)?)?;
+    let (storage_secret, cost) = (slot_secret(config, &config.slots.storage)?, passphrase_cost(config)?);
+    let place = SlotOwner { cluster: identity.cluster, node: identity.node, serial: 1 };
+    let (slots, storage) = (DataDir::new(&config.node.data_dir).slots(), StorageKey::generate(entropy));
+    SlotFile::new(&slots, "storage").store(&Slot::wrap_storage_key(
+        &storage,
+        place,
+        &storage_secret,
+        cost,
+        entropy,
+    )?)?;
+    SlotFile::new(&slots, "root").store(&Slot::wrap_root_key(root, place, &root_secret, cost, entropy)?)?;
+    Ok(Arc::new(StorageCipher::new(storage, identity.cluster, identity.node, entropy)))
+}
+
+/// Describes the first node, both as a Raft member and for the replicated state.
+pub(crate) fn first_node(config: &Config) -> (Member, NodeDescription) {
+    let NodeSettings { name, site, country, medium, peer_address, .. } = config.node.clone();
+    let member = Member { name: name.clone(), peer_address: peer_address.clone(), keyed: true };
+    (member, NodeDescription { name, site, country, medium, peer_address, keyed: true, voter: true })
+}
+
+pub(crate) fn write_recovery_key(path: &std::path::Path, recovery_key: &RecoveryKey) -> anyhow::Result<()> {
+    let text = recovery_key.to_text();
+    if path.as_os_str() == "-" {
+        writeln!(std::io::stdout().lock(), "{}", text.as_str())?;
+        return Ok(());
+    }
+    let mut file = std::fs::OpenOptions::new()
+        .write(true)
+        .create_new(true)
+        .mode(0o600)
+        .open(path)
+        .with_context(|| text!("server-recovery-key-cannot-written", path))?;
+    writeln!(file, "{}", text.as_str())?;
+    file.sync_all().context(Phrase("server-recovery-key-cannot-synced"))
+}

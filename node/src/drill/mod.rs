@@ -1,0 +1,188 @@
+//! `plantaod drill-sandbox`, which a node starts for a drill (`drill::child`). It restores as `plantaod restore` does, starts a
+//! real node on the result, and reads from that node as a client.
+
+mod client;
+mod server;
+
+use super::archive::arguments::ArchiveArguments;
+use super::archive::losses::{ChunkScan, CopyLosses};
+use super::archive::restic;
+use super::restore::{ImageTiming, MailChoice, NewNode, RestoreChoices, chunk_copier};
+use anyhow::Context;
+use plantao_net::archive::{DAY_MS, ErasedKey};
+use plantao_node_app::app::{App, Platform};
+use plantao_node_clinic::pipeline::handle::Plaintext;
+use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, ReadError};
+use plantao_node_ops::backup::drill::{
+    BackupSample, RestoredSummary, Samples, SandboxFailure, SandboxRequest, ServedSamples, count_backup_files,
+};
+use plantao_node_rules::base::{codec, digest};
+use plantao_node_rules::command::AppointmentState;
+use plantao_node_rules::rows::{AppointmentRow, AuditPosition, prefix};
+use plantao_node_rules::security::computers;
+use plantao_node_rules::security::computers::FileArrival;
+use plantao_node_rules::{AppointmentId, ImageId, RecordId, View, ViewFault, rows};
+use plantao_node_store::crypto::RootKey;
+use plantao_node_store::crypto::keys::KEY_BYTES;
+use plantao_node_store::storage::scan::{ItemCounts, scan_rows};
+use plantao_text::{Phrase, Text, text};
+use server::DrillServer;
+use std::collections::BTreeMap;
+use std::io::{BufRead as _, Read as _};
+use std::time::{Duration, Instant};
+use tokio::runtime::Handle;
+use zeroize::Zeroizing;
+
+/// Reads the drill's order from standard input, runs it, and prints the result.
+pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
+    // If memory runs out faster than the node notices, the kernel kills this process first. Some containers forbid this write.
+    let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
+    plantao_node_store::crypto::process_protection::protect_process_memory()
+        .context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    let (mut root, mut order) = (Zeroizing::new([0; KEY_BYTES]), String::new());
+    std::io::stdin().read_exact(&mut *root).context(Phrase("server-only-node-runs-command"))?;
+    std::io::stdin().lock().read_line(&mut order)?;
+    let order: SandboxRequest = serde_json::from_str(&order)?;
+    let is_rotated = order.is_rotated;
+    std::thread::spawn(|| {
+        // This read returns when the parent node has exited.
+        let _ = std::io::stdin().read_exact(&mut [0]);
+        std::process::exit(super::common::exit::FAILED.into());
+    });
+    let answer = run_drill(order, RootKey::from_bytes(&root), runtime);
+    let answer = answer.map_err(|error| SandboxFailure::from(describe_failure(&error, is_rotated)));
+    Ok(serde_json::to_writer(std::io::stdout(), &answer)?)
+}
+
+/// Words a failed restore without its advice, which names flags of `plantaod restore`.
+fn describe_failure(error: &anyhow::Error, is_rotated: bool) -> Text {
+    match error.downcast_ref() {
+        Some(ReadError::Loss(lost)) => describe_missing(lost),
+        Some(ReadError::NoSnapshot(damaged)) => describe_missing(damaged),
+        Some(ReadError::Foreign { .. }) if is_rotated => Phrase("drill-foreign-or-rotated").into(),
+        _ => Text::of(&format_args!("{error:#}")),
+    }
+}
+
+/// Names only the first files, because the cluster stores a finding of a few lines.
+fn describe_missing(files: &[impl std::fmt::Display]) -> Text {
+    let named = Vec::from_iter(files.iter().take(3));
+    text!("drill-missing-or-damaged", named, more = files.len() - named.len())
+}
+
+fn run_drill(mut order: SandboxRequest, root: RootKey, runtime: &Handle) -> anyhow::Result<RestoredSummary> {
+    let started_at = Instant::now();
+    let archive = ArchiveArguments { from: order.places.clone(), ..ArchiveArguments::default() };
+    let mut sources =
+        archive.open_with(|| Ok(ArchiveSecret::Root(RootKey::from_bytes(&root.to_bytes()).into())), runtime)?;
+    sources
+        .erasures_mut()
+        .add_verified(&Vec::from_iter(order.erased.iter().map(|&(key, at_ms)| ErasedKey { key, at_ms })), 0);
+    let server = DrillServer::create(&order.directory, &sources.newest_head().grant.cluster)?;
+    let node = NewNode::from_archive(
+        &server.config,
+        &sources,
+        None,
+        RestoreChoices { manager: None, mailing: MailChoice::Hold, images: ImageTiming::Now },
+        |_| Ok(Vec::new()),
+    )?;
+    let (view, last_index): (&dyn View, _) = (&node.state, node.replayed.last.index);
+    let restored_ms = node.replayed.time.millis();
+    drop_unarchived_samples(&mut order.samples, view);
+
+    let chunks_began = Instant::now();
+    let is_sample = |id: ImageId| order.samples.images.iter().any(|sample| sample.id == *id.as_bytes());
+    let sampled = ChunkScan::images(&sources, view, is_sample, &mut chunk_copier(&server.config, &sources)?)?;
+    let chunks_time = chunks_began.elapsed();
+    let backups = read_backups(&order.samples.backups, &sources, view)?;
+    let backup_files = count_backup_files(view)?.unwrap_or(0);
+    if order.has_all_images {
+        let listed = if order.is_handed_over { sources.chunks_in_lists()? } else { sources.listed_chunks()? };
+        ChunkScan::all(&sources, view, &mut |chunk| Ok(listed.contains(&chunk)))?;
+    }
+    CopyLosses::collect(&sources, &node.replayed, &sampled)?;
+    let last = rows::audit_newest(view, Some(AuditPosition { index: last_index + 1, ordinal: 0 }), 1)?.pop();
+    let (_, last) = last.context(Phrase("server-restored-audit-trail-empty"))?;
+    let (counts, image_bytes) = (ItemCounts::of(view)?, rows::images_head(view)?.image_bytes);
+    let day = if order.undoes_a_day { busiest_day(view)? } else { None };
+    node.finish(runtime)?;
+
+    let served = |count| ServedSamples { count, after_ms: millis(started_at.elapsed() - chunks_time) };
+    runtime.block_on(async {
+        let app = App::start(&server.config, &Platform::default()).await?;
+        let client = server.connect(app.addresses().public)?;
+        if let Some((unit, from_ms)) = day {
+            Box::pin(client::cancel_and_undo(&client, unit, from_ms..from_ms + DAY_MS, restored_ms)).await?;
+        }
+        let findings = RestoredSummary {
+            bookings: served(client::read_bookings(&client, &order.samples.bookings).await?),
+            records: served(client::read_records(&client, &order.samples.records).await?),
+            images: served(client::read_images(&client, &order.samples.images).await?),
+            backups: served(backups),
+            backup_files,
+            trail: (last.sequence, digest::of_bytes(&codec::encode_row(&last))),
+            damaged_files: sources.damaged_files().len(),
+            chunks_ms: millis(chunks_time),
+            last_index,
+            counts,
+            sample_bytes: sampled.bytes,
+            image_bytes,
+        };
+        drop(client);
+        app.stop().await;
+        Ok(findings)
+    })
+}
+
+/// Drops the samples that are newer than the archive. That lag is reported as the RPO, not as a failure.
+fn drop_unarchived_samples(samples: &mut Samples, view: &dyn View) {
+    let has = |key: Vec<u8>| !matches!(view.get(&key), Ok(None));
+    samples.bookings.retain(|one| has(rows::appointment_key(AppointmentId::from_bytes(one.id))));
+    samples.records.retain(|one| has(rows::record_version_key(RecordId::from_bytes(one.id), one.version)));
+    // The archive may also end before a withdrawal was undone.
+    samples.images.retain(|one| match rows::image(view, ImageId::from_bytes(one.id)) {
+        Ok(row) => row.is_some_and(|row| row.withdrawal.is_none()),
+        Err(_) => true,
+    });
+}
+
+/// Decrypts each computer's password and sampled files, and returns the number of files. A sample that is newer than the archive
+/// counts towards the RPO.
+fn read_backups(samples: &[BackupSample], sources: &ArchiveSources, view: &dyn View) -> anyhow::Result<u64> {
+    let keyring = super::archive::arguments::keyring(sources)?;
+    let (plain, mut count) = (Plaintext::new(&keyring, view)?, 0);
+    for sample in samples {
+        let Some(computer) = computers::rows::computer(view, &sample.computer)? else { continue };
+        plain.computer_secrets(&computer)?;
+        let arrival = computers::rows::arrivals(view, computer.id, sample.number, 1)?.pop();
+        let Some(FileArrival { file, .. }) = arrival.filter(|arrival| arrival.number == sample.number) else {
+            continue;
+        };
+        let row = computers::rows::file(view, computer.id, file)?.context(Phrase("server-file-of-backup-no-row"))?;
+        let fetch = |chunk| Ok(sources.chunk(chunk)?.map(Vec::from));
+        let bytes = restic::read(&plain, &computer, (file, &row), &fetch)?;
+        bytes.with_context(|| {
+            text!("server-missing-or-damaged-of-backups", file = restic::path(file), name = computer.name)
+        })?;
+        count += 1;
+    }
+    Ok(count)
+}
+
+/// The unit and the start of the day with the most open bookings.
+fn busiest_day(view: &dyn View) -> Result<Option<([u8; 16], i64)>, ViewFault> {
+    let mut days = BTreeMap::<_, u64>::new();
+    for booking in scan_rows::<AppointmentRow>(view, prefix::APPOINTMENT) {
+        let (_, AppointmentRow { slot, state, .. }) = booking?;
+        if state == AppointmentState::Booked {
+            *days
+                .entry((*slot.unit.as_bytes(), slot.interval.start.millis().div_euclid(DAY_MS) * DAY_MS))
+                .or_default() += 1;
+        }
+    }
+    Ok(days.into_iter().max_by_key(|(_, bookings)| *bookings).map(|(day, _)| day))
+}
+
+fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}

@@ -1,0 +1,131 @@
+//! `--affected`: writes only the patients affected by an incident and their contacts, for use when no node runs. The selection
+//! rule and the table are the same as in the incident file.
+
+use super::{convert, identities};
+use crate::archive::arguments::zone;
+use anyhow::{Context as _, Result, bail};
+use jiff::Timestamp;
+use plantao_net::time::parse_in_zone;
+use plantao_node_base::clock::{Clock as _, SystemClock};
+use plantao_node_clinic::pipeline::handle::{DemographicsContent, Error, Plaintext};
+use plantao_node_clinic::privacy::dpo::age;
+use plantao_node_rules::clinic::imports::is_erased_or_hidden;
+use plantao_node_rules::security::dpo;
+use plantao_node_rules::security::dpo::AffectedScope;
+use plantao_node_rules::{ClusterTime, Interval, PatientId, rows};
+use plantao_privacy::spreadsheets;
+use plantao_text::{Phrase, text};
+use std::io::Write as _;
+use std::path::Path;
+
+const TABLE: &str = "afetados.csv";
+/// Resolution CD/ANPD 15/2024 asks for the numbers of minors and of the elderly.
+const ADULT_YEARS: i16 = 18;
+const ELDERLY_YEARS: i16 = 60;
+
+#[derive(Debug, clap::Args)]
+#[command(group(clap::ArgGroup::new("scope").args(["identity", "all_patients"]).requires("affected")))]
+pub(super) struct AffectedArguments {
+    #[arg(id = "affected", long = "affected", requires = "scope", conflicts_with_all = ["versions", "computer"], help = "help-server-extract-affected-is-wanted")]
+    pub(super) is_wanted: bool,
+    #[arg(long, value_name = "IDENTITY", requires = "since", help = "help-server-extract-affected-identity")]
+    identity: Vec<String>,
+    #[arg(long, help = "help-server-extract-affected-all-patients")]
+    all_patients: bool,
+    #[arg(long, value_name = "TIME", requires = "affected", conflicts_with = "all_patients", value_parser = time, help = "help-server-extract-affected-since")]
+    since: Option<ClusterTime>,
+    #[arg(long, value_name = "TIME", requires = "affected", value_parser = end_time, help = "help-server-extract-affected-until")]
+    until: Option<ClusterTime>,
+}
+
+fn time(text: &str) -> Result<ClusterTime, String> {
+    let zone = zone().map_err(|error| format!("PLANTAO_ZONE: {error}"))?;
+    let ms = parse_in_zone(text, &zone).ok_or(Phrase("server-write-as-2026-12-22").local())?;
+    Ok(ClusterTime::saturating_from_millis(ms))
+}
+
+/// Parses the end of a period. A day without a time means the end of that day, as in `plantao privacy incident scope`.
+fn end_time(text: &str) -> Result<ClusterTime, String> {
+    if text.contains(':') {
+        return time(text);
+    }
+    let last_second = time(&format!("{text} 23:59:59"))?;
+    Ok(ClusterTime::saturating_from_millis(last_second.millis() + 1_000))
+}
+
+/// Writes the table of affected patients. `known_until` is the time of the last change that the source has.
+pub(super) fn write(
+    plain: &Plaintext<'_>,
+    arguments: &AffectedArguments,
+    known_until: ClusterTime,
+    folder: &Path,
+) -> Result<()> {
+    let now = SystemClock.now();
+    let end = arguments.until.unwrap_or(now);
+    let (disk_date, mut out) = (convert::time(known_until), std::io::stdout());
+    let scope = match arguments.since {
+        None => AffectedScope::Lost { place: String::new(), until: end, keys_lost: true },
+        Some(start) if start >= end => bail!(Phrase("server-period-ends-before-begins")),
+        Some(start) if start > known_until => {
+            bail!(text!("server-copy-ends", disk_date))
+        }
+        Some(start) => {
+            let ids = arguments.identity.iter().map(|name| identities::find(plain, name)).collect::<Result<_>>()?;
+            AffectedScope::Actors { ids, period: Interval { start, end } }
+        }
+    };
+    let mut patients = Vec::new();
+    for patient in dpo::affected_patients(plain.view(), &scope)? {
+        patients.extend(contact(plain, patient)?.map(|person| convert::affected(patient, person)));
+    }
+    spreadsheets::sort_by_name(&mut patients);
+
+    // The file gets its final name only when the list is complete. A temporary file is readable only by its owner.
+    let (mut file, path) = (tempfile::NamedTempFile::new_in(folder)?, folder.join(TABLE));
+    file.write_all(spreadsheets::affected_patients_csv(&patients).as_bytes())
+        .context(Phrase("server-file-cannot-written"))?;
+    file.as_file().sync_all()?;
+    file.persist(&path)?;
+
+    let day = zone()?.to_datetime(Timestamp::from_millisecond(end.min(now).millis()).unwrap_or(Timestamp::MAX)).date();
+    let ages: Vec<i16> = patients.iter().filter_map(|patient| age(&patient.birth_date, day)).collect();
+    let minors = ages.iter().filter(|age| **age < ADULT_YEARS).count();
+    let elderly = ages.iter().filter(|age| **age >= ELDERLY_YEARS).count();
+    let (count, without_age) = (patients.len(), patients.len() - ages.len());
+    writeln!(out, "{}", text!("server-affected-patients-written", count, path))?;
+    writeln!(out, "{}", text!("server-minors-aged-60-or-more", minors, elderly, without_age))?;
+    writeln!(out, "{}", text!("server-copy-holds-what-happened-up", disk_date))?;
+    if end > known_until {
+        writeln!(out, "{}", Phrase("server-warning-period-ends-after-copy"))?;
+    }
+    Ok(())
+}
+
+/// Returns the patient's main registration, with gaps filled from its duplicates, or `None` if the patient is erased or hidden.
+fn contact(plain: &Plaintext<'_>, patient: PatientId) -> Result<Option<DemographicsContent>> {
+    let (view, mut person) = (plain.view(), None::<DemographicsContent>);
+    for id in rows::merged_registrations(view, patient)? {
+        if is_erased_or_hidden(view, id)? {
+            continue;
+        }
+        let version = rows::patient(view, id)?.context(Phrase("server-patient-missing"))?.version;
+        let stored = rows::patient_version(view, id, version)?.context(Phrase("server-version-missing"))?;
+        match (plain.demographics(id, version, &stored.content), &mut person) {
+            (Err(Error::Erased), _) => {}
+            (opened, Some(person)) => person.fill_from(opened?),
+            (opened, None) => person = Some(opened?),
+        }
+    }
+    Ok(person)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_period_that_ends_with_a_day_includes_that_day() {
+        let ends = ["2026-12-22", "22/12/2026", "2026-12-23 00:00"].map(end_time);
+        assert!(ends.iter().all(|end| end.is_ok() && *end == time("2026-12-23")), "{ends:?}");
+    }
+}

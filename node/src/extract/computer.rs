@@ -1,0 +1,71 @@
+//! Writes the backups of one computer as a directory that restic opens, with its password beside it.
+
+use super::walk::ChunkFetcher;
+use crate::archive::arguments::ProgressPrinter;
+use crate::archive::restic;
+use anyhow::{Context as _, Result, bail};
+use data_encoding::HEXLOWER;
+use plantao_net::time::format_rfc3339;
+use plantao_node_clinic::pipeline::handle::Plaintext;
+use plantao_node_rules::rows::PAGE_ROWS_MAX;
+use plantao_node_rules::security::computers::{FileKind, first_key_number, rows, snapshots};
+use plantao_text::{Phrase, Text, text};
+use std::fs;
+use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::Path;
+
+/// Writes the repository, and returns the files that lack a chunk. Skips locks and deleted files; an earlier `--at` has the
+/// latter.
+pub(super) fn write(plain: &Plaintext<'_>, name: &str, chunks: ChunkFetcher<'_>, out: &Path) -> Result<Vec<Text>> {
+    let Some(computer) = rows::computer(plain.view(), name)? else {
+        bail!(text!("server-copy-no-backups-of-computer", plain = names(plain)?.join(", ")))
+    };
+    let (repository, password) = (out.join("repository"), out.join("password"));
+    let (progress, mut written, mut incomplete) = (ProgressPrinter::new(), 0_u64, Vec::new());
+    for kind in FileKind::ALL.into_iter().filter(|kind| *kind != FileKind::Lock) {
+        let first_number = if kind == FileKind::Key { first_key_number(plain.view(), &computer)? } else { 0 };
+        let mut after = None;
+        loop {
+            let page = rows::files(plain.view(), (computer.id, kind), after, PAGE_ROWS_MAX)?;
+            let Some((last, _)) = page.last() else { break };
+            after = Some(last.sha256);
+            for (file, row) in page.iter().filter(|(_, row)| row.deleted_at.is_none() && row.number >= first_number) {
+                let Some(bytes) = restic::read(plain, &computer, (*file, row), chunks)? else {
+                    incomplete.push(text!("server-of-backups", file = restic::path(*file), name));
+                    continue;
+                };
+                let path = repository.join(restic::path(*file));
+                fs::create_dir_all(path.parent().unwrap_or(out))?;
+                fs::write(path, bytes).context(Phrase("server-file-cannot-written"))?;
+                written += 1;
+                progress.show(text!("server-backups-of-computers", written));
+            }
+        }
+    }
+    if written == 0 {
+        bail!(text!("server-copy-no-backup", name));
+    }
+    fs::create_dir_all(repository.join("locks"))?;
+    let mut file = fs::File::options().write(true).create_new(true).mode(0o600).open(&password)?;
+    writeln!(file, "{}", plain.computer_secrets(&computer)?.restic_password)?;
+    let (repository, password) = (repository.display(), password.display());
+    let (mut said, restic) = (std::io::stdout(), format!("restic --repo {repository} --password-file {password}"));
+    writeln!(said, "{}", text!("server-files-of-written", written, name, repository))?;
+    for snapshot in snapshots(plain.view(), &computer, None)? {
+        let (id, time) =
+            (HEXLOWER.encode(&snapshot.id[..4]), format_rfc3339(snapshot.stored_at.millis()).unwrap_or_default());
+        if snapshot.is_complete {
+            writeln!(said, "{}", text!("server-last-complete-snapshot", id, time, restic))?;
+            return Ok(incomplete);
+        }
+        writeln!(said, "{}", text!("server-snapshot-of-incomplete", id, time))?;
+    }
+    writeln!(said, "{}", text!("server-no-snapshot-complete-next", restic))?;
+    Ok(incomplete)
+}
+
+/// Lists the names of the computers that have backups in the state.
+pub(super) fn names(plain: &Plaintext<'_>) -> Result<Vec<String>> {
+    Ok(rows::computers(plain.view())?.into_iter().map(|row| row.name).collect())
+}

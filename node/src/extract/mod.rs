@@ -1,0 +1,204 @@
+//! `plantaod extract`: decrypts all data with the recovery key, and writes it as files for people and for `plantao import`. It
+//! reads an archive, or any node's directory with its storage slot. No node has to run again.
+//!
+//! ```text
+//! archive ─► replay ────────┐
+//! directory ─► rows + log ──┼► walk: every item, opened ─► output: documents as stored, FHIR, tables
+//!                           └► affected: only the list of an incident's patients
+//! ```
+
+mod affected;
+mod computer;
+mod convert;
+mod identities;
+mod output;
+mod walk;
+
+use super::archive::arguments::{ArchiveArguments, ProgressPrinter, zone};
+use super::archive::erasures;
+use super::archive::losses::{ChunkScan, CopyLosses};
+use super::common::ConfigArguments;
+use crate::common::node_directory::{NodeDirectory, ReplayExtent};
+use anyhow::{Context, ensure};
+use output::OutputFiles;
+use plantao_net::archive::{FILE_BYTES_MAX, chunk_path};
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_clinic::pipeline::handle::Plaintext;
+use plantao_node_ops::backup::archive::{ErasureLists, ReadError, replay, scratch_state};
+use plantao_node_rules::security::privacy;
+use plantao_node_rules::{ChunkId, ClusterId, ClusterTime, Overlay, View, rows};
+use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
+use plantao_node_store::crypto::{Keyring, RootKey, Slot, chunk_id};
+use plantao_node_store::storage::fs::{create_dir_durably, read_bounded};
+use plantao_text::{Phrase, Text, text};
+use std::io::Write;
+use std::path::PathBuf;
+use std::sync::Arc;
+use tokio::runtime::Handle;
+use walk::{ChunkFetcher, Extractor, Versions};
+
+/// Reads everything with the recovery key and writes it out unencrypted.
+#[derive(Debug, clap::Args)]
+pub struct Extract {
+    #[command(flatten)]
+    config: ConfigArguments,
+    #[command(flatten)]
+    archive: ArchiveArguments,
+    #[arg(long, value_name = "DIR", help = "help-server-extract-out")]
+    out: PathBuf,
+    #[arg(long, help = "help-server-extract-versions")]
+    versions: bool,
+    #[arg(long, value_name = "NAME", conflicts_with = "versions", help = "help-server-extract-computer")]
+    computer: Option<String>,
+    #[command(flatten)]
+    affected: affected::AffectedArguments,
+}
+
+/// The inputs that an extract needs from an archive or a directory, besides the rows.
+struct ExtractSource<'a> {
+    cluster: ClusterId,
+    root: RootKey,
+    /// The rows hold every change up to this time.
+    until: ClusterTime,
+    chunks: ChunkFetcher<'a>,
+}
+
+/// Runs `plantaod extract`.
+///
+/// # Errors
+/// The source is in use or damaged, or the recovery key belongs to another cluster.
+pub fn run(arguments: &Extract, runtime: &Handle) -> anyhow::Result<()> {
+    if arguments.archive.from.is_empty() { arguments.read_directory() } else { arguments.read_archive(runtime) }
+}
+
+impl Extract {
+    fn read_archive(&self, runtime: &Handle) -> anyhow::Result<()> {
+        let sources = self.archive.open(&self.archive.recovery_key()?, runtime)?;
+        self.create_out()?;
+        let scratch = tempfile::tempdir_in(&self.out)?;
+        let (state, progress) = (
+            scratch_state(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?,
+            ProgressPrinter::new(),
+        );
+        let on_file = |files: u64| progress.show(text!("server-rows-files-read", files));
+        let replayed = replay(&sources, self.archive.at, &*state, &on_file)?;
+        let mut state = Overlay::new(&state);
+        let (changes, hidden) = privacy::hide_listed(&state, &sources.erasures().doubted, replayed.time)?;
+        state.write(changes);
+        let lacks = CopyLosses::collect(&sources, &replayed, &ChunkScan::default())?;
+        let chunks = |id| Ok(sources.chunk(id)?.map(Vec::from));
+        // After a loss, the rows are known to be whole only up to their last change.
+        let whole_ms =
+            if sources.check_loss()?.is_empty() { self.archive.at } else { Some(replayed.time.millis() + 1) };
+        let until_ms = sources.newest_head().until_ms.min(whole_ms.unwrap_or(i64::MAX));
+        let source = ExtractSource {
+            cluster: sources.cluster(),
+            root: RootKey::from_bytes(&sources.root().to_bytes()),
+            until: ClusterTime::saturating_from_millis(until_ms),
+            chunks: &chunks,
+        };
+        let lost = self.write(&state, source)?;
+        erasures::describe(sources.erasures(), replayed.erased_patients - replayed.lost_keys, hidden)?;
+        lacks.print(&sources)?;
+        self.report_loss(lost)
+    }
+
+    fn read_directory(&self) -> anyhow::Result<()> {
+        let config = self.config.load()?;
+        let phrase = self.archive.recovery_key()?;
+        let node = NodeDirectory::open(&config, Phrase("server-directory-in-use").local())?;
+        self.create_out()?;
+        let (view, tail) = node.rows(ReplayExtent::Committed)?;
+        let slot = rows::recovery_slot(&view)?.context(Phrase("server-copy-no-database"))?;
+        let root = Slot::decode(&slot.0)?
+            .unwrap_with_recovery_key(node.cluster, &phrase)
+            .context(Phrase("server-recovery-key-not-belong"))?;
+        let chunks = |id: ChunkId| {
+            let path = config.chunk_dir().join(chunk_path(id.as_bytes()).trim_start_matches("chunks/"));
+            Ok(read_bounded(&path, FILE_BYTES_MAX).ok().filter(|bytes| chunk_id(bytes) == id))
+        };
+        let at = rows::audit_head(&view)?.last_time.unwrap_or_default();
+        let (mut lists, key) = (
+            ErasureLists { until_ms: at.millis(), ..ErasureLists::default() },
+            ArchiveKeys::derive_from_root(&root, node.cluster).signer().public(),
+        );
+        erasures::add_files(&mut lists, &self.archive.erasures, node.cluster, &key)?;
+        let mut view = Overlay::new(&view);
+        let (changes, erased) = privacy::erase_listed(&view, &lists.verified)?;
+        view.write(changes);
+        let (changes, hidden) = privacy::hide_listed(&view, &lists.doubted, at)?;
+        view.write(changes);
+        let absent = self.write(&view, ExtractSource { cluster: node.cluster, root, until: at, chunks: &chunks })?;
+        erasures::describe(&lists, erased, hidden)?;
+        let mut out = std::io::stdout();
+        if tail.uncertain > 0 {
+            writeln!(out, "{}", text!("server-entries-at-end-of-log", uncertain = tail.uncertain))?;
+        }
+        let waiting = node.waiting_requests()?;
+        if waiting > 0 {
+            writeln!(out, "{}", text!("server-requests-in-node-outbox-left", waiting))?;
+        }
+        // Absent images are not damage: in a large cluster, each node holds only a share of the images.
+        absent.iter().try_for_each(|image| writeln!(out, "{}", text!("server-not-on-node", image)))?;
+        self.report_loss(tail.gap.into_iter().collect())
+    }
+
+    fn create_out(&self) -> anyhow::Result<()> {
+        create_dir_durably(&self.out)?;
+        ensure!(std::fs::read_dir(&self.out)?.next().is_none(), text!("server-not-empty", out = self.out.display()));
+        Ok(())
+    }
+
+    /// Writes the extract, and returns the images that lack a chunk.
+    fn write(&self, view: &dyn View, source: ExtractSource<'_>) -> anyhow::Result<Vec<Text>> {
+        let ExtractSource { cluster, root, until, chunks } = source;
+        let keyring = Keyring::sealed(cluster, Arc::new(SystemEntropy));
+        keyring.unseal(root)?;
+        let plain = Plaintext::new(&keyring, view)?;
+        if self.affected.is_wanted {
+            return affected::write(&plain, &self.affected, until, &self.out).map(|()| Vec::new());
+        }
+        if let Some(name) = &self.computer {
+            return computer::write(&plain, name, chunks, &self.out);
+        }
+        let computers = computer::names(&plain)?;
+        let versions = if self.versions { Versions::All } else { Versions::Current };
+        let walk = Extractor::new(plain, OutputFiles::create(&self.out, zone()?)?, chunks, versions);
+        let (found, mut out) = (walk.run()?, std::io::stdout());
+        let counts = found.counts;
+        let documents = counts.patients + counts.bookings + counts.records + counts.consents;
+        writeln!(out, "{}", text!("server-documents-written", documents, out = self.out.display(), counts))?;
+        writeln!(out, "{}", text!("server-copy-holds-what-happened-up", disk_date = convert::time(until)))?;
+        writeln!(out, "{}", text!("server-entries-of-audit-trail", trail_entries = found.audit_trail_entries))?;
+        if found.erased_patients > 0 {
+            writeln!(out, "{}", text!("server-patients-erased-or-no-key", erased_patients = found.erased_patients))?;
+        }
+        if found.without_label > 0 {
+            writeln!(out, "{}", text!("server-numbers-of-imported-patients", without_label = found.without_label))?;
+        }
+        if found.pending_items > 0 {
+            writeln!(out, "{}", text!("server-open-pending-items-in-pending", pending_items = found.pending_items))?;
+        }
+        if found.held_items > 0 {
+            writeln!(out, "{}", text!("server-items-imports-held-back", held_items = found.held_items))?;
+        }
+        if !computers.is_empty() {
+            writeln!(out, "{}", text!("server-backups-of-computers-left-out", computers = computers.join(", ")))?;
+        }
+        if !self.versions {
+            writeln!(out, "{}", Phrase("server-earlier-versions-left-out"))?;
+        }
+        writeln!(out, "{}", Phrase("server-left-out"))?;
+        let (given_up, lost): (Vec<_>, Vec<_>) =
+            found.incomplete_images.into_iter().partition(|(_, is_given_up)| *is_given_up);
+        if !given_up.is_empty() {
+            writeln!(out, "{}", text!("server-files-missing", count = given_up.len()))?;
+        }
+        Ok(lost.iter().map(|(image, _)| text!("server-image", image)).collect())
+    }
+
+    fn report_loss(&self, lost: Vec<Text>) -> anyhow::Result<()> {
+        ensure!(lost.is_empty() || self.archive.accept_loss, ReadError::Loss(lost));
+        Ok(lost.iter().try_for_each(|what| writeln!(std::io::stdout(), "{}", text!("server-lost", what)))?)
+    }
+}

@@ -1,0 +1,107 @@
+//! Writes out images and documents. Withdrawn ones get a folder and a table of their own, so that an import of the output
+//! does not put them back into a chart.
+
+use super::super::convert;
+use super::super::output::{DOCUMENTS_TABLE, IMAGES_TABLE, WITHDRAWN_TABLE};
+use super::{DocumentVersion, Extractor};
+use anyhow::Result;
+use data_encoding::HEXLOWER;
+use plantao_client::Id;
+use plantao_import::{CarriedLine, content_digest};
+use plantao_node_clinic::images::content_type;
+use plantao_node_ops::backup::archive::chunks_of_image;
+use plantao_node_rules::clinic::images::{FileCategory, chunk_count};
+use plantao_node_rules::clinic::imports::ImportSubject;
+use plantao_node_rules::rows::{ImageRow, prefix};
+use plantao_node_rules::{ImageId, rows};
+use std::fs::File;
+use std::io::Write as _;
+
+impl Extractor<'_> {
+    pub(super) fn file(&mut self, id: [u8; 16], row: &ImageRow) -> Result<()> {
+        let file = ImageId::from_bytes(id);
+        let about = self.plain.image(file, row)?;
+        let owner = Id::from_bytes(row.patient.map_or(*row.unit.as_bytes(), |patient| *patient.as_bytes()));
+        let by_content = content_digest(owner, &about.sha256);
+        if row.withdrawal.is_some() {
+            let imported_digests = about.sha256[..].try_into().into_iter().chain([by_content]);
+            self.withdrawn_file(ImportSubject::File(file), &Vec::from_iter(imported_digests))?;
+        }
+        let media_type = content_type(row.media_type).as_str();
+        let (folder, ending) = match plantao_client::images::named(media_type) {
+            Some(known) => ("images", plantao_client::images::extension(known)),
+            None => ("documents", plantao_client::images::document_extension(&about.name)),
+        };
+        let folder = if row.withdrawal.is_some() { "withdrawn" } else { folder };
+        let path = format!("{folder}/{file}.{ending}");
+        if !self.copy_bytes(row, &path)? {
+            let is_given_up = |chunk| rows::is_chunk_lost(self.plain.view(), chunk);
+            let given_up =
+                chunks_of_image(self.plain.view(), row)?.into_iter().map(is_given_up).collect::<Result<Vec<_>, _>>()?;
+            self.totals.incomplete_images.push((file, given_up.contains(&true)));
+            return Ok(());
+        }
+        // A replaced file must keep the id by which its replacement names it.
+        let newer = self.plain.replacement_of(file, row)?;
+        if row.withdrawal.is_none()
+            && newer.is_none()
+            && row.category() != FileCategory::Images
+            && self.is_by_content(id, &by_content)?
+        {
+            self.write_import_state(&CarriedLine::FileByContent { id: file.to_string() })?;
+        }
+        if row.withdrawal.is_none() && about.document.is_some() {
+            self.write_import_state(&CarriedLine::FileResource {
+                id: file.to_string(),
+                document: String::from_utf8_lossy(about.document()).into_owned(),
+            })?;
+        }
+        if let Some(patient) = row.patient.filter(|_| about.document.is_some() || newer.is_some()) {
+            let folder = if row.withdrawal.is_some() { folder } else { "records" };
+            let resource = convert::file(file, row, &about, newer, &path).to_string();
+            self.current(
+                &DocumentVersion { folder, id, patient, kind: "DocumentReference", version: 1 },
+                resource.as_bytes(),
+            )?;
+        }
+
+        let patient = row.patient.map(|patient| patient.to_string()).unwrap_or_default();
+        let consent = row.consent.map(|consent| consent.to_string()).unwrap_or_default();
+        let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
+        let (id, bytes) = (super::uuid(id), row.bytes.to_string());
+        let (sha256, date) = (HEXLOWER.encode(&about.sha256), convert::time(row.taken_at));
+        let (kind, name, remarks) = (&row.kind, &about.name, &about.remarks);
+        match (&row.withdrawal, row.category()) {
+            (Some(withdrawal), _) => {
+                let reason = self.plain.withdrawal_reason(file, row)?;
+                let (at, reason) = (convert::time(withdrawal.at), String::from_utf8_lossy(&reason));
+                let cells = [path.as_str(), &patient, &unit, kind, &sha256, &id, name, &at, &reason];
+                self.out.file_row(WITHDRAWN_TABLE, &cells)?;
+            }
+            (None, FileCategory::Images) => {
+                let cells =
+                    [path.as_str(), &patient, kind, media_type, &bytes, &sha256, &date, &id, &consent, name, remarks];
+                self.out.file_row(IMAGES_TABLE, &cells)?;
+            }
+            (None, FileCategory::Documents | FileCategory::UnitDocuments) => {
+                let cells =
+                    [path.as_str(), &patient, &unit, kind, &bytes, &sha256, &date, &id, &consent, name, remarks];
+                self.out.file_row(DOCUMENTS_TABLE, &cells)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Copies the image's bytes to `path`. If the source lacks a chunk, leaves no file and returns `false`.
+    fn copy_bytes(&self, row: &ImageRow, path: &str) -> Result<bool> {
+        let mut file = File::create_new(self.out.path(path))?;
+        for (chunk, _) in chunks_of_image(self.plain.view(), row)?.into_iter().zip(0..chunk_count(row.bytes)) {
+            let Some(sealed) = (self.chunks)(chunk)? else {
+                std::fs::remove_file(self.out.path(path))?;
+                return Ok(false);
+            };
+            file.write_all(&self.plain.chunk(row.owner(), sealed)?)?;
+        }
+        Ok(true)
+    }
+}

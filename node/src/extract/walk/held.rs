@@ -1,0 +1,69 @@
+//! Writes out the items that imports have held back. They are in no chart, and one of them may be an allergy.
+
+use super::super::convert;
+use super::{Extractor, uuid};
+use anyhow::Result;
+use data_encoding::BASE64;
+use plantao_import::{CarriedLine, CarriedRecord};
+use plantao_node_rules::rows::{HeldReason, HeldRow, PAGE_ROWS_MAX, prefix};
+use plantao_node_rules::{PatientId, RecordId, rows};
+use plantao_node_store::crypto::Kind;
+use plantao_node_store::storage::fs::create_dir_durably;
+use serde_json::json;
+
+const FOLDER: &str = "held";
+
+impl Extractor<'_> {
+    pub(super) fn held(&mut self, patient: PatientId) -> Result<()> {
+        let mut after = None;
+        loop {
+            let page = rows::held_of_patient(self.plain.view(), patient, after, PAGE_ROWS_MAX)?;
+            for (item, row) in page.iter().filter(|(_, row)| !row.is_dismissed) {
+                self.held_item(patient, *item, row)?;
+            }
+            after = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(|(item, _)| *item);
+            if after.is_none() {
+                return Ok(());
+            }
+        }
+    }
+
+    fn held_item(&mut self, patient: PatientId, item: RecordId, row: &HeldRow) -> Result<()> {
+        let source = rows::import(self.plain.view(), row.import)?.map(|import| import.source).unwrap_or_default();
+        let mut line = json!({ "patient": patient.to_string(), "source": source, "reason": reason(row.reason) });
+        let mut carried = None;
+        if let Some(record) = &row.record {
+            let document =
+                self.plain.decrypt_for_patient(patient, item.as_bytes(), 1, Kind::Record, &record.content)?;
+            let path = format!("{FOLDER}/{}", uuid(*item.as_bytes()));
+            create_dir_durably(&self.out.path(FOLDER))?;
+            std::fs::write(self.out.path(&path), &document)?;
+            (line["kind"], line["path"]) = (record.kind.as_str().into(), path.into());
+            line["authored_at"] = convert::time(record.authored_at).into();
+            let (kind, authored_ms) = (record.kind.clone(), record.authored_at.millis());
+            carried = Some(CarriedRecord { kind, authored_ms, base64: BASE64.encode(&document) });
+        }
+        let (unit, reason) =
+            (self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id, reason(row.reason).to_owned());
+        self.write_import_state(&CarriedLine::Held {
+            id: item.to_string(),
+            patient: patient.to_string(),
+            unit,
+            reason,
+            record: carried,
+        })?;
+        self.totals.held_items += 1;
+        Ok(self.out.line("held.ndjson", line)?)
+    }
+}
+
+const fn reason(reason: HeldReason) -> &'static str {
+    match reason {
+        HeldReason::Identity => "identity",
+        HeldReason::Number => "number",
+        HeldReason::Unread => "unread",
+        HeldReason::Meaning => "meaning",
+        HeldReason::OtherVersion => "other_version",
+        HeldReason::Clinician => "clinician",
+    }
+}

@@ -1,0 +1,491 @@
+//! Decrypts and writes out every item of a state. Units, professionals and rooms come first, because other items refer to them.
+
+mod files;
+mod held;
+mod import_state;
+mod pending;
+mod staff;
+mod withdrawn;
+
+use super::convert;
+use super::output::{AGENDA_TABLE, OutputFiles, PATIENTS_TABLE, local_time};
+use crate::archive::arguments::ProgressPrinter;
+use anyhow::{Context as _, Result};
+use minicbor::Decode;
+use plantao_import::{CLUSTER_LABEL, CarriedLine, fingerprint, is_fhir_id};
+use plantao_net::id::{LabelKind, id_for_label};
+use plantao_net::time::TIME_MS_MIN;
+use plantao_node_clinic::imports::ImportedBooking;
+use plantao_node_clinic::pipeline::handle::{DemographicsContent, Error, Plaintext};
+use plantao_node_rules::clinic::imports::ImportSubject;
+use plantao_node_rules::command::{AppointmentState, Sealed};
+use plantao_node_rules::model::outcome::Resource;
+use plantao_node_rules::rows::{
+    AppointmentRow, ConsentRow, PatientRow, PractitionerRow, RecordRow, RoomRow, UnitRow, prefix,
+};
+use plantao_node_rules::{rows, *};
+use plantao_node_store::crypto::Kind;
+use plantao_node_store::storage::scan::{ItemCounts, scan_rows};
+use plantao_text::{Phrase, text};
+use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
+use std::collections::BTreeMap;
+
+/// Gives a verified chunk, if the source has it.
+pub(super) type ChunkFetcher<'a> = &'a dyn Fn(ChunkId) -> Result<Option<Vec<u8>>>;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Versions {
+    Current,
+    All,
+}
+
+#[derive(Default)]
+pub(super) struct ExtractTotals {
+    pub(super) counts: ItemCounts,
+    pub(super) erased_patients: u64,
+    pub(super) pending_items: u64,
+    pub(super) held_items: u64,
+    pub(super) audit_trail_entries: u64,
+    /// Patients of imports, present or erased, whom the next import of their source cannot find by their label.
+    pub(super) without_label: u64,
+    /// The images that lack a chunk, each with whether an operator has accepted the loss.
+    pub(super) incomplete_images: Vec<(ImageId, bool)>,
+}
+
+/// A unit, a professional or a room.
+#[derive(Clone)]
+struct DirectoryEntry {
+    fhir_id: String,
+    name: String,
+}
+
+pub(super) struct Extractor<'a> {
+    plain: Plaintext<'a>,
+    out: OutputFiles,
+    chunks: ChunkFetcher<'a>,
+    versions: Versions,
+    /// Units, professionals and rooms, keyed by row prefix and id.
+    directory: BTreeMap<(u8, [u8; 16]), DirectoryEntry>,
+    authors: BTreeMap<ActorId, String>,
+    numbering: import_state::Numbering,
+    /// Notes about labels are held back, because they must be written after the origins of all patients.
+    notes: Vec<CarriedLine>,
+    totals: ExtractTotals,
+}
+
+/// One version of a document, as `index.ndjson` and `versions.ndjson` list it.
+struct DocumentVersion<'a> {
+    folder: &'a str,
+    id: [u8; 16],
+    patient: PatientId,
+    kind: &'a str,
+    version: u32,
+}
+
+/// Who made a version, when and why.
+struct VersionChange<'a> {
+    at: ClusterTime,
+    by: ActorId,
+    /// The encrypted reason, and the version that its encryption is bound to.
+    reason: Option<(u32, &'a Sealed)>,
+}
+
+/// A row that is left out of the extract if the undo of an import has withdrawn its patient.
+trait OfPatient {
+    fn patient(&self, _id: [u8; 16]) -> Option<PatientId> {
+        None
+    }
+}
+
+impl OfPatient for UnitRow {}
+impl OfPatient for PractitionerRow {}
+impl OfPatient for RoomRow {}
+/// A pending item stays in the extract even then, because a person still has to resolve it.
+impl OfPatient for rows::PendingRow {}
+
+impl OfPatient for PatientRow {
+    fn patient(&self, id: [u8; 16]) -> Option<PatientId> {
+        Some(PatientId::from_bytes(id))
+    }
+}
+
+macro_rules! of_patient {
+    ($($row:ty),*) => {$(
+        impl OfPatient for $row {
+            fn patient(&self, _: [u8; 16]) -> Option<PatientId> {
+                self.patient.into()
+            }
+        }
+    )*};
+}
+of_patient!(AppointmentRow, rows::ConsentRow, rows::RecordRow, rows::ImageRow);
+
+impl<'a> Extractor<'a> {
+    pub(super) fn new(plain: Plaintext<'a>, out: OutputFiles, chunks: ChunkFetcher<'a>, versions: Versions) -> Self {
+        let (directory, authors, numbering, notes, totals) = Default::default();
+        Self { plain, out, chunks, versions, directory, authors, numbering, notes, totals }
+    }
+
+    pub(super) fn run(mut self) -> Result<ExtractTotals> {
+        self.write_import_state(&CarriedLine::Cluster { id: uuid(self.plain.secret_id(CLUSTER_LABEL)?) })?;
+        self.write_each(prefix::UNIT, Self::unit)?;
+        self.write_each(prefix::PRACTITIONER, Self::practitioner)?;
+        self.write_each(prefix::ROOM, Self::room)?;
+        self.people()?;
+        self.sources()?;
+        self.totals.counts.patients = self.write_each(prefix::PATIENT, Self::patient)?;
+        self.totals.without_label += self.unlisted_labels()?;
+        self.erasure_tokens()?;
+        // Overbookings (encaixes) are written last, because an import makes the later of two overlapping bookings the encaixe.
+        for is_encaixe in [false, true] {
+            let is_due = |row: &AppointmentRow| row.encaixe.is_some() == is_encaixe;
+            self.totals.counts.bookings += self.write_each_matching(prefix::APPOINTMENT, is_due, Self::booking)?;
+        }
+        self.totals.counts.consents = self.write_each(prefix::CONSENT, Self::consent)?;
+        self.totals.counts.records = self.write_each(prefix::RECORD, Self::record)?;
+        self.totals.counts.images =
+            self.write_each(prefix::IMAGE, Self::file)? - self.totals.incomplete_images.len() as u64;
+        self.marks_without_items()?;
+        self.undone_imports()?;
+        self.totals.pending_items = self.write_each(prefix::PENDING, Self::pending)?;
+        self.totals.audit_trail_entries = self.audit_trail()?;
+        self.out.finish()?;
+        Ok(self.totals)
+    }
+
+    /// Writes the items of one kind, apart from those of erased, hidden or withdrawn patients, and counts them.
+    fn write_each<T: OfPatient + for<'b> Decode<'b, ()>>(
+        &mut self,
+        kind: u8,
+        write: fn(&mut Self, [u8; 16], &T) -> Result<()>,
+    ) -> Result<u64> {
+        self.write_each_matching(kind, |_| true, write)
+    }
+
+    fn write_each_matching<T: OfPatient + for<'b> Decode<'b, ()>>(
+        &mut self,
+        kind: u8,
+        is_due: impl Fn(&T) -> bool,
+        write: fn(&mut Self, [u8; 16], &T) -> Result<()>,
+    ) -> Result<u64> {
+        let (mut count, progress) = (0, ProgressPrinter::new());
+        for item in scan_rows(self.plain.view(), kind) {
+            let (id, row): (_, T) = item?;
+            let written = match row.patient(id) {
+                _ if !is_due(&row) => continue,
+                Some(patient) if clinic::imports::is_erased_or_hidden(self.plain.view(), patient)? => {
+                    Err(Error::Erased.into())
+                }
+                Some(patient) if rows::is_withdrawn(self.plain.view(), patient)? => continue,
+                _ => write(self, id, &row),
+            };
+            match written {
+                Ok(()) => count += 1,
+                Err(error) if matches!(error.downcast_ref(), Some(Error::Erased)) => {
+                    self.totals.erased_patients += u64::from(kind == prefix::PATIENT)
+                }
+                Err(error) => return Err(error.context(text!("server-cannot-written-out", id = uuid(id)))),
+            }
+            progress.show(text!("server-counts-and-more", counts = self.totals.counts, count));
+        }
+        Ok(count)
+    }
+
+    fn directory_entry(&self, kind: u8, id: &[u8; 16]) -> Result<DirectoryEntry> {
+        self.directory.get(&(kind, *id)).cloned().context(Phrase("server-refers-to-unit"))
+    }
+
+    fn unit(&mut self, id: [u8; 16], row: &UnitRow) -> Result<()> {
+        let content = self.plain.directory(UnitId::from_bytes(id), &id, &row.content)?;
+        let organization = plantao_fhir::organization(&row.slug, &content.name, &content.document);
+        self.out.line(
+            "organizations.ndjson",
+            plantao_fhir::with_retirement(organization, row.retired_at.map(ClusterTime::millis)),
+        )?;
+        self.directory.insert((prefix::UNIT, id), DirectoryEntry { fhir_id: row.slug.clone(), name: content.name });
+        let zone = rows::unit_zone(self.plain.view(), UnitId::from_bytes(id))?;
+        zone.map_or(Ok(()), |zone| self.write_import_state(&CarriedLine::Zone { unit: row.slug.clone(), zone }))
+    }
+
+    fn practitioner(&mut self, id: [u8; 16], row: &PractitionerRow) -> Result<()> {
+        let content = self.plain.directory(row.unit, &id, &row.content)?;
+        // The ids of bookings may derive from this id, so it must stay the same in the cluster that imports the extract.
+        let fhir_id = label_of(LabelKind::Practitioner, id, &content.label).unwrap_or_else(|| uuid(id));
+        let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
+        self.out.line("roles.ndjson", plantao_fhir::practitioner_role(&fhir_id, &unit))?;
+        let practitioner = plantao_fhir::practitioner(&fhir_id, &content.name, &content.document);
+        self.out.line(
+            "practitioners.ndjson",
+            plantao_fhir::with_retirement(practitioner, row.retired_at.map(ClusterTime::millis)),
+        )?;
+        self.directory.insert((prefix::PRACTITIONER, id), DirectoryEntry { fhir_id, name: content.name });
+        self.blocks(Resource::Practitioner(PractitionerId::from_bytes(id)), id, row.unit)
+    }
+
+    fn room(&mut self, id: [u8; 16], row: &RoomRow) -> Result<()> {
+        let (content, unit) = (
+            self.plain.directory(row.unit, &id, &row.content)?,
+            self.directory_entry(prefix::UNIT, row.unit.as_bytes())?,
+        );
+        let fhir_id = label_of(LabelKind::Room, id, &content.label).unwrap_or_else(|| uuid(id));
+        let location = plantao_fhir::location(&fhir_id, &unit.fhir_id, &content.name, &content.document);
+        self.out.line(
+            "locations.ndjson",
+            plantao_fhir::with_retirement(location, row.retired_at.map(ClusterTime::millis)),
+        )?;
+        self.directory.insert((prefix::ROOM, id), DirectoryEntry { fhir_id, name: content.name });
+        self.blocks(Resource::Room(RoomId::from_bytes(id)), id, row.unit)
+    }
+
+    fn person(&self, patient: PatientId, version: u32) -> Result<(DemographicsContent, rows::PatientVersionRow)> {
+        let stored =
+            rows::patient_version(self.plain.view(), patient, version)?.context(Phrase("server-version-missing"))?;
+        Ok((self.plain.demographics(patient, version, &stored.content)?, stored))
+    }
+
+    fn patient(&mut self, id: [u8; 16], row: &PatientRow) -> Result<()> {
+        let (patient, unit) = (PatientId::from_bytes(id), self.directory_entry(prefix::UNIT, row.unit.as_bytes())?);
+        let document = DocumentVersion { folder: "patients", id, patient, kind: "Patient", version: row.version };
+        let (person, _) = self.person(patient, row.version)?;
+        let group = rows::merged_registrations(self.plain.view(), patient)?;
+        let resource = convert::patient(patient, &unit.fhir_id, &person, &group).to_string();
+        self.current(&document, if person.document.is_empty() { resource.as_bytes() } else { &person.document })?;
+        self.out.line("patients.ndjson", resource)?;
+        if rows::has_objection(self.plain.view(), patient)? {
+            self.out.line("records.ndjson", plantao_fhir::objection(convert::id(patient)))?;
+        }
+        let DemographicsContent { name, cpf, birth_date, phones, email, .. } = &person;
+        let main = group.first().filter(|main| **main != patient).map(ToString::to_string).unwrap_or_default();
+        let social_name = person.social_name.clone().unwrap_or_default();
+        let cells: [&str; 9] =
+            [name, cpf, birth_date, &phones.join(" "), email, &unit.name, &uuid(id), &main, &social_name];
+        self.out.row(PATIENTS_TABLE, &cells)?;
+        self.held(patient)?;
+        if let Some(imported) = self.imported(ImportSubject::Patient(patient))? {
+            let [first, last] = [self.person(patient, 1)?.0, self.person(patient, imported.0.imported_version())?.0];
+            let label = self.label(patient, row.unit, &imported.1, [&first, &last])?;
+            let has_own_uuid = String::from_utf8_lossy(&last.document).contains(&uuid(id));
+            self.totals.without_label += u64::from(label.is_none() && !has_own_uuid);
+            self.origin(ImportSubject::Patient(patient), imported, label, &[Sha256::digest(&last.document).into()])?;
+        }
+        for version in self.version_range(row.version) {
+            let (person, stored) = self.person(patient, version)?;
+            let change =
+                VersionChange { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
+            self.version(
+                &DocumentVersion { version, ..document },
+                &change,
+                convert::patient(patient, &unit.fhir_id, &person, &[]).to_string().as_bytes(),
+            )?;
+        }
+        Ok(())
+    }
+
+    fn booking(&mut self, id: [u8; 16], row: &AppointmentRow) -> Result<()> {
+        let (view, patient, slot, appointment) =
+            (self.plain.view(), row.patient, row.slot, AppointmentId::from_bytes(id));
+        let (person, _) =
+            self.person(patient, rows::patient(view, patient)?.context(Phrase("server-patient-missing"))?.version)?;
+        let open = |walk: &Self, (version, frame): (u32, &Sealed)| {
+            walk.plain.decrypt_for_patient(patient, &id, version, Kind::Appointment, frame)
+        };
+        let stored = open(self, row.document_frame(row.document.as_ref()))?;
+        let resource = |walk: &Self, then: &rows::AppointmentVersionRow| {
+            let slot = then.slot;
+            let service = then.service.as_ref().map(|it| open(walk, (it.version, &it.text))).transpose()?;
+            let practitioner = &walk.directory_entry(prefix::PRACTITIONER, slot.practitioner.as_bytes())?.fhir_id;
+            let room = &walk.directory_entry(prefix::ROOM, slot.room.as_bytes())?.fhir_id;
+            let booking = plantao_fhir::Booking {
+                patient: convert::id(patient),
+                practitioner,
+                room,
+                start_ms: slot.interval.start.millis(),
+                end_ms: slot.interval.end.millis(),
+                state: convert::state(then.state),
+                document: &open(walk, row.document_frame(then.document.as_ref()))?,
+                service: service.as_deref().map(Vec::as_slice),
+            };
+            anyhow::Ok(plantao_fhir::appointment(&uuid(id), &booking))
+        };
+        let (document, now) = (
+            DocumentVersion { folder: "appointments", id, patient, kind: "Appointment", version: row.version },
+            plantao_fhir::with_confirmation(
+                resource(self, &rows::AppointmentVersionRow::from_booking(row))?,
+                row.confirmed_at.is_some(),
+            )
+            .to_string(),
+        );
+        self.current(&document, if stored.is_empty() { now.as_bytes() } else { &stored })?;
+        // A superseded booking is left out: it has another id in its source, and the importing cluster must find that one.
+        if !rows::import_mark(view, ImportSubject::Booking(appointment))?
+            .is_some_and(|mark| mark.is_superseded && mark.version == row.version)
+        {
+            self.out.line("appointments.ndjson", now)?;
+        }
+        let encaixe =
+            row.encaixe.as_ref().map(|frame| self.plain.encaixe_reason(slot.unit, appointment, frame)).transpose()?;
+        let zone = self.out.zone(rows::unit_zone(view, slot.unit)?.as_deref());
+        let cells: [&str; 12] = [
+            &local_time(slot.interval.start, &zone),
+            &local_time(slot.interval.end, &zone),
+            &self.directory_entry(prefix::UNIT, slot.unit.as_bytes())?.name,
+            &self.directory_entry(prefix::PRACTITIONER, slot.practitioner.as_bytes())?.name,
+            &self.directory_entry(prefix::ROOM, slot.room.as_bytes())?.name,
+            &person.name,
+            &person.phones.join(" "),
+            state_in_portuguese(row.state),
+            &String::from_utf8_lossy(encaixe.as_deref().map_or(&[], Vec::as_slice)),
+            &uuid(id),
+            zone.iana_name().unwrap_or_default(),
+            &self.plain.service(appointment, row, row.service.as_ref())?,
+        ];
+        self.out.row(AGENDA_TABLE, &cells)?;
+        if let Some(imported) = self.imported(ImportSubject::Booking(appointment))?
+            && let Some(then) = rows::appointment_version(view, appointment, imported.0.imported_version())?
+        {
+            let (is_confirmed, service) =
+                (then.confirmed_at.is_some(), self.plain.service(appointment, row, then.service.as_ref())?);
+            let imported_digests =
+                ImportedBooking { patient, slot: then.slot, state: then.state, is_confirmed, service }.digest();
+            self.origin(ImportSubject::Booking(appointment), imported, None, &[imported_digests])?;
+        }
+        for version in self.version_range(row.version) {
+            // Clusters below format level 3 kept no earlier versions of a booking.
+            let Some(then) = rows::appointment_version(view, appointment, version)? else { continue };
+            let change =
+                VersionChange { at: then.at, by: then.by, reason: Some(then.reason_version).zip(then.reason.as_ref()) };
+            self.version(
+                &DocumentVersion { version, ..document },
+                &change,
+                resource(self, &then)?.to_string().as_bytes(),
+            )?;
+        }
+        Ok(())
+    }
+
+    fn consent(&mut self, id: [u8; 16], row: &ConsentRow) -> Result<()> {
+        let stored = rows::consent_version(self.plain.view(), ConsentId::from_bytes(id), 1)?
+            .context(Phrase("server-document-missing"))?;
+        let bytes = self.plain.decrypt_for_patient(row.patient, &id, 1, Kind::Consent, &stored.content)?;
+        self.current(
+            &DocumentVersion { folder: "consents", id, patient: row.patient, kind: "Consent", version: row.version },
+            &bytes,
+        )?;
+        if let Some(imported) = self.imported(ImportSubject::Consent(ConsentId::from_bytes(id)))? {
+            self.origin(
+                ImportSubject::Consent(ConsentId::from_bytes(id)),
+                imported,
+                None,
+                &[Sha256::digest(&bytes).into()],
+            )?;
+        }
+        Ok(self.out.line("records.ndjson", convert::consent(&uuid(id), row, &bytes))?)
+    }
+
+    fn record(&mut self, id: [u8; 16], row: &RecordRow) -> Result<()> {
+        let open = |plain: &Plaintext<'_>, version| {
+            let stored = rows::record_version(plain.view(), RecordId::from_bytes(id), version)?
+                .context(Phrase("server-version-missing"))?;
+            anyhow::Ok((plain.decrypt_for_patient(row.patient, &id, version, Kind::Record, &stored.content)?, stored))
+        };
+        let document =
+            DocumentVersion { folder: "records", id, patient: row.patient, kind: &row.kind, version: row.version };
+        let (bytes, _) = open(&self.plain, row.version)?;
+        let (by, unit) = (open(&self.plain, 1)?.1.by, self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id);
+        let ending = if row.withdrawn_in.is_some() { ".withdrawn" } else { "" };
+        let mut line = self.store(&document, format!("records/{}{ending}", uuid(id)), &bytes)?;
+        line["authored_at"] = json!((row.authored_at.millis() > TIME_MS_MIN).then(|| convert::time(row.authored_at)));
+        (line["unit"], line["by"], line["author"]) =
+            (unit.as_str().into(), by.to_string().into(), json!(self.authors.get(&by)));
+        let subject = ImportSubject::Record(RecordId::from_bytes(id));
+        let imported = self.imported(subject)?;
+        let imported_digests =
+            imported.as_ref().map(|(now, _)| open(&self.plain, now.imported_version())).transpose()?;
+        let imported_digests =
+            imported_digests.map(|(bytes, _)| [Sha256::digest(&bytes).into(), fingerprint(&bytes)]).unwrap_or_default();
+        if let Some(version) = row.withdrawn_in {
+            self.withdrawn_record(subject, row.patient, &imported_digests)?;
+            // A withdrawn record stays in the extract, but an import must not put it back into the chart.
+            let frame = open(&self.plain, version)?.1.reason.unwrap_or_default();
+            let reason = self.plain.decrypt_for_patient(row.patient, &id, version, Kind::Reason, &frame)?;
+            line["withdrawn"] = String::from_utf8_lossy(&reason).into();
+        } else {
+            let mut resource = convert::record(&uuid(id), row, &bytes);
+            // An imported record keeps the authorship that its source gave it. The person who imported it is not its author.
+            let author = self.authors.get(&by).filter(|_| imported.is_none());
+            if imported.as_ref().is_none_or(|(now, _)| now.is_changed_by_staff())
+                || rows::patient(self.plain.view(), row.patient)?.is_none_or(|patient| patient.unit != row.unit)
+            {
+                resource = plantao_fhir::with_authorship(
+                    resource,
+                    row.authored_at.millis(),
+                    &unit,
+                    author.map(String::as_str),
+                );
+            }
+            self.out.line("records.ndjson", resource)?;
+            if let Some(imported) = imported {
+                self.origin(subject, imported, None, &imported_digests)?;
+            }
+        }
+        self.out.line("index.ndjson", line)?;
+        for version in self.version_range(row.version) {
+            let (bytes, stored) = open(&self.plain, version)?;
+            let change =
+                VersionChange { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
+            self.version(&DocumentVersion { version, ..document }, &change, &bytes)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the range of versions to write: all versions of a changed item if they were requested, and otherwise none.
+    fn version_range(&self, current: u32) -> std::ops::RangeInclusive<u32> {
+        1..=if self.versions == Versions::All && current > 1 { current } else { 0 }
+    }
+
+    fn current(&mut self, document: &DocumentVersion<'_>, bytes: &[u8]) -> Result<()> {
+        let line = self.store(document, format!("{}/{}", document.folder, uuid(document.id)), bytes)?;
+        Ok(self.out.line("index.ndjson", line)?)
+    }
+
+    fn version(&mut self, document: &DocumentVersion<'_>, change: &VersionChange<'_>, bytes: &[u8]) -> Result<()> {
+        let mut line =
+            self.store(document, format!("{}/{}.v{}", document.folder, uuid(document.id), document.version), bytes)?;
+        (line["at"], line["by"]) = (convert::time(change.at).into(), change.by.to_string().into());
+        line["author"] = json!(self.authors.get(&change.by));
+        if let Some((version, frame)) = change.reason {
+            let reason =
+                self.plain.decrypt_for_patient(document.patient, &document.id, version, Kind::Reason, frame)?;
+            line["reason"] = String::from_utf8_lossy(&reason).into();
+        }
+        Ok(self.out.line("versions.ndjson", line)?)
+    }
+
+    fn store(&self, document: &DocumentVersion<'_>, path: String, bytes: &[u8]) -> Result<Value> {
+        std::fs::write(self.out.path(&path), bytes)?;
+        let DocumentVersion { patient, kind, version, .. } = document;
+        Ok(
+            json!({ "path": path, "patient": patient.to_string(), "kind": kind, "version": version, "bytes": bytes.len() }),
+        )
+    }
+}
+
+fn uuid(id: [u8; 16]) -> String {
+    plantao_client::Id::from_bytes(id).to_string()
+}
+
+/// Returns the label if it is a valid FHIR id and an import derives `id` from it.
+fn label_of(kind: LabelKind, id: [u8; 16], label: &str) -> Option<String> {
+    (is_fhir_id(label) && *id_for_label(kind, label).as_bytes() == id).then(|| label.to_owned())
+}
+
+const fn state_in_portuguese(state: AppointmentState) -> &'static str {
+    match state {
+        AppointmentState::Booked => "agendado",
+        AppointmentState::Arrived => "chegou",
+        AppointmentState::Closed => "atendido",
+        AppointmentState::Cancelled => "cancelado",
+        AppointmentState::NoShow => "faltou",
+    }
+}

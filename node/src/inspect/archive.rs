@@ -1,0 +1,67 @@
+//! `plantaod verify --from`: does all that a restore does with a copy of the archive, and keeps nothing.
+
+use super::directory::Output;
+use crate::archive::arguments::{ArchiveArguments, ProgressPrinter};
+use crate::archive::erasures;
+use crate::archive::losses::{ChunkScan, CopyLosses};
+use plantao_import_read::scratch_directory;
+use plantao_net::time::format_rfc3339;
+use plantao_node_ops::backup::archive::{replay, scratch_state};
+use plantao_node_store::storage::scan::ItemCounts;
+use plantao_text::text;
+use serde_json::json;
+use std::io::Write as _;
+use std::path::PathBuf;
+use tokio::runtime::Handle;
+
+/// Which copy to replay, in place of a node's directory.
+#[derive(Debug, clap::Args)]
+#[command(group(clap::ArgGroup::new("paper").args(["recovery_file", "ask_paper"])))]
+pub(super) struct ReplayArguments {
+    #[arg(long, value_name = "DIR", requires = "paper", help = "help-server-replay-check-from")]
+    pub(crate) from: Vec<String>,
+    #[arg(long, value_name = "FILE", requires = "from", help = "help-server-replay-check-recovery-file")]
+    recovery_file: Option<PathBuf>,
+    #[arg(long = "ask-paper", requires = "from", help = "help-server-replay-check-ask-paper", id = "ask_paper")]
+    ask_recovery_key: bool,
+    #[arg(
+        long = "history",
+        value_name = "ID",
+        requires = "from",
+        help = "help-server-archived-archive-history",
+        id = "history"
+    )]
+    timeline: Option<String>,
+}
+
+impl ReplayArguments {
+    /// Replays the archive into a temporary directory, encrypted with a key that exists only in this process.
+    pub(crate) fn run(&self, output: Output, runtime: &Handle) -> anyhow::Result<()> {
+        let (from, recovery_file, timeline) = (self.from.clone(), self.recovery_file.clone(), self.timeline.clone());
+        let archive = ArchiveArguments { from, recovery_file, timeline, ..ArchiveArguments::default() };
+        let sources = archive.open(&archive.recovery_key()?, runtime)?;
+        let (scratch, progress) = (tempfile::tempdir_in(scratch_directory())?, ProgressPrinter::new());
+        let state = scratch_state(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?;
+        let replayed =
+            replay(&sources, None, &*state, &|files: u64| progress.show(text!("server-rows-files-read", files)))?;
+        let scan = ChunkScan::all(&sources, &state, &mut |chunk| Ok(sources.chunk(chunk)?.is_some()))?;
+        sources.revoked_certificates()?;
+        let losses = CopyLosses::collect(&sources, &replayed, &scan)?;
+
+        let (counts, time) =
+            (ItemCounts::without_erased(&state)?, format_rfc3339(replayed.time.millis()).unwrap_or_default());
+        if output == Output::Json {
+            let mut report = json!({
+                "schema_version": 1, "kind": "replayed", "history": sources.timeline().id.to_string(),
+                "last_change_at": time, "counts": counts, "erased_patients": replayed.erased_patients,
+            });
+            losses.add_to(&mut report);
+            return Ok(writeln!(std::io::stdout(), "{report:#}")?);
+        }
+        let mut out = std::io::stdout();
+        writeln!(out, "{}", text!("server-recovery-key-opens-archive", counts))?;
+        writeln!(out, "{}", text!("server-copy-holds-what-happened-up", disk_date = time))?;
+        erasures::describe(sources.erasures(), replayed.erased_patients - replayed.lost_keys, 0)?;
+        Ok(losses.print(&sources)?)
+    }
+}

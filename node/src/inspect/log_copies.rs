@@ -1,0 +1,194 @@
+//! `plantaod log-copies`: combines the reports of `plantaod verify -o json` from several stopped nodes. For each log entry that
+//! one node cannot read, it lists the nodes that have an intact copy. It opens no data directory and changes nothing.
+
+use super::directory::{InspectionReport, Output};
+use crate::common::exit;
+use anyhow::Context;
+use plantao_node_store::storage::wal::DamageReport;
+use plantao_text::text;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::Write;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+/// Largest report that is read.
+const REPORT_BYTES_MAX: u64 = 64 << 20;
+
+/// Puts the reports of `plantaod verify -o json` of several nodes together and shows where whole copies of damaged log
+/// entries are. Exit code 9: an entry is whole nowhere.
+#[derive(Debug, clap::Args)]
+pub struct LogCopies {
+    #[arg(required = true, value_name = "REPORT", help = "help-server-log-copies-reports")]
+    reports: Vec<PathBuf>,
+    #[arg(short, long, value_enum, default_value_t = Output::Text, help = "help-server-inspect-verify-output")]
+    output: Output,
+}
+
+/// An inclusive range of log indices.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct IndexRange {
+    from: u64,
+    to: u64,
+}
+
+/// Entries that one leader wrote in one term.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+struct TermRun {
+    from: u64,
+    to: u64,
+    term: u64,
+    leader: u64,
+}
+
+/// The intact and the lost entries of one node's log.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(super) struct LogInventory {
+    /// The entries that the log certainly contained. Earlier entries were purged.
+    known: Option<IndexRange>,
+    whole: Vec<TermRun>,
+    pub(crate) lost: Vec<IndexRange>,
+    unread_bytes: u64,
+}
+
+impl LogInventory {
+    pub(crate) fn of(survey: &DamageReport) -> Self {
+        let mut whole: Vec<TermRun> = Vec::new();
+        for (index, id) in survey.intact() {
+            match whole.last_mut() {
+                Some(run) if run.to.checked_add(1) == Some(*index) && (run.term, run.leader) == (id.term, id.node) => {
+                    run.to = *index;
+                }
+                _ => whole.push(TermRun { from: *index, to: *index, term: id.term, leader: id.node }),
+            }
+        }
+        let range = |range: &std::ops::RangeInclusive<u64>| IndexRange { from: *range.start(), to: *range.end() };
+        Self {
+            known: survey.known_range().as_ref().map(range),
+            whole,
+            lost: survey.lost_entries().ranges().iter().map(range).collect(),
+            unread_bytes: survey.unread_bytes(),
+        }
+    }
+
+    /// Returns the term and leader of the entry at `index`, if this node has it intact.
+    fn at(&self, index: u64) -> Option<(u64, u64)> {
+        let after = self.whole.partition_point(|run| run.from <= index);
+        let run = self.whole.get(after.checked_sub(1)?)?;
+        (index <= run.to).then_some((run.term, run.leader))
+    }
+}
+
+pub(super) fn ranges(ranges: &[IndexRange]) -> String {
+    let one = |range: &IndexRange| match range.to == range.from {
+        true => range.from.to_string(),
+        false => format!("{} to {}", range.from, range.to),
+    };
+    ranges.iter().map(one).collect::<Vec<_>>().join(", ")
+}
+
+/// An intact copy of a log entry on one node.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+struct IntactCopy {
+    node: u64,
+    name: String,
+    term: u64,
+    leader: u64,
+}
+
+/// A log entry that at least one node has lost.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+struct LostEntry {
+    index: u64,
+    /// Nodes that had it and cannot read it.
+    lost_on: Vec<u64>,
+    /// The intact entries at this index. Copies of one entry share term and leader; an entry that differs was never committed, or
+    /// is older.
+    whole_on: Vec<IntactCopy>,
+}
+
+#[derive(Serialize)]
+struct LogCopyReport {
+    schema_version: u32,
+    kind: &'static str,
+    nodes: Vec<u64>,
+    lost: Vec<LostEntry>,
+}
+
+/// Finds the intact copies of each entry that some node has lost.
+fn find_intact_copies(nodes: &[(u64, String, LogInventory)]) -> Vec<LostEntry> {
+    let of =
+        |entries: &LogInventory| entries.lost.iter().flat_map(|range| range.from..=range.to).collect::<BTreeSet<u64>>();
+    let mut lost: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
+    for (node, _, entries) in nodes {
+        of(entries).into_iter().for_each(|index| lost.entry(index).or_default().push(*node));
+    }
+    let copies = |index| {
+        nodes.iter().filter_map(move |(node, name, entries)| {
+            let (term, leader) = entries.at(index)?;
+            Some(IntactCopy { node: *node, name: name.clone(), term, leader })
+        })
+    };
+    lost.into_iter().map(|(index, lost_on)| LostEntry { index, lost_on, whole_on: copies(index).collect() }).collect()
+}
+
+fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<(u64, String, LogInventory)>> {
+    let mut nodes = Vec::new();
+    let mut cluster = None;
+    for path in paths {
+        let file = path.display();
+        let bytes = plantao_node_store::storage::fs::read_bounded(path, REPORT_BYTES_MAX)
+            .with_context(|| text!("system-cannot-read", path = file))?;
+        let report: InspectionReport =
+            serde_json::from_slice(&bytes).with_context(|| text!("server-not-report", file))?;
+        let of = (report.cluster_id, report.incarnation);
+        anyhow::ensure!(
+            *cluster.get_or_insert_with(|| of.clone()) == of,
+            text!("server-from-another-cluster-or-incarnation", file)
+        );
+        let Some(entries) = report.log_entries else {
+            anyhow::bail!(text!("server-says-nothing-of-log-entries", file))
+        };
+        anyhow::ensure!(
+            nodes.iter().all(|(node, _, _)| *node != report.node),
+            text!("server-from-same-node-as-another", file)
+        );
+        nodes.push((report.node, report.name, entries));
+    }
+    nodes.sort_by_key(|(node, _, _)| *node);
+    Ok(nodes)
+}
+
+/// Runs the command.
+///
+/// # Errors
+/// A report cannot be read, or the reports come from different clusters.
+pub fn run(arguments: &LogCopies) -> anyhow::Result<ExitCode> {
+    let nodes = read(&arguments.reports)?;
+    let lost = find_intact_copies(&nodes);
+    let nowhere = lost.iter().any(|entry| entry.whole_on.is_empty());
+    let mut out = std::io::stdout().lock();
+    if arguments.output == Output::Json {
+        let nodes = nodes.iter().map(|(node, _, _)| *node).collect();
+        writeln!(
+            out,
+            "{}",
+            serde_json::to_string_pretty(&LogCopyReport { schema_version: 1, kind: "log_copies", nodes, lost })?
+        )?;
+    } else if lost.is_empty() {
+        writeln!(out, "{}", text!("server-no-entry-of-log-lost", count = nodes.len()))?;
+    } else {
+        for LostEntry { index, lost_on, whole_on } in &lost {
+            let lost_on = lost_on.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+            let copy = |copy: &IntactCopy| format!("node {} ({}), term {}", copy.node, copy.name, copy.term);
+            let whole_on = whole_on.iter().map(copy).collect::<Vec<_>>().join("; ");
+            let whole_on = if whole_on.is_empty() { "NOWHERE" } else { &whole_on };
+            writeln!(out, "{}", text!("server-entry-lost-on-intact", index, lost_on, whole_on))?;
+        }
+    }
+    Ok(if nowhere { ExitCode::from(exit::DAMAGED) } else { ExitCode::SUCCESS })
+}
+
+#[cfg(test)]
+#[path = "log_copies_tests.rs"]
+mod tests;

@@ -1,0 +1,46 @@
+//! The in-memory folder for decrypted keys. It is a `ramfs`, because a `tmpfs` can be swapped out. A trial installation runs
+//! without root, and uses `/dev/shm`.
+
+use super::KeyStore;
+use anyhow::{Context as _, ensure};
+use plantao_net::system::key_store::{FOLDER, KeyFolder};
+use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_text::{Phrase, text};
+use rustix::mount::{MountFlags, mount};
+use std::fs::{self, Permissions};
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+use std::path::Path;
+
+const TRIALS: &str = "/dev/shm";
+/// From `linux/magic.h`.
+const RAMFS_MAGIC: u32 = 0x8584_58f6;
+
+impl KeyStore {
+    /// Returns the folder that the package's systemd units may write to.
+    pub(crate) fn system_folder() -> KeyFolder {
+        KeyFolder(Path::new("/run").join(FOLDER))
+    }
+
+    pub(crate) fn trial_folder() -> KeyFolder {
+        KeyFolder(Path::new(TRIALS).join(format!("{FOLDER}-{:016x}", u64::from_be_bytes(random(&SystemEntropy)))))
+    }
+
+    pub(crate) fn is_trial(&self) -> bool {
+        self.folder.0.starts_with(TRIALS)
+    }
+
+    /// Creates the in-memory folder, unless it exists.
+    pub(crate) fn prepare_memory(&self) -> anyhow::Result<()> {
+        let folder = &self.folder.0;
+        let prepare = || {
+            fs::create_dir_all(folder)?;
+            if !self.is_trial() && rustix::fs::statfs(folder)?.f_type as u32 != RAMFS_MAGIC {
+                mount(FOLDER, folder, "ramfs", MountFlags::NODEV | MountFlags::NOEXEC | MountFlags::NOSUID, None)?;
+            }
+            let is_ours = folder.symlink_metadata()?.uid() == self.directory.metadata()?.uid();
+            ensure!(is_ours, Phrase("server-belongs-to-another-user"));
+            Ok(fs::set_permissions(folder, Permissions::from_mode(0o755))?)
+        };
+        prepare().with_context(|| text!("server-folder-cannot-made-in-memory", folder))
+    }
+}

@@ -1,0 +1,193 @@
+//! The key store of a locked server: its key files, encrypted on the disk and decrypted only in memory
+//! (docs/decisions/security.md).
+//!
+//! ```text
+//! /etc/plantao/lock/box, box2     two copies of the encrypted key store
+//! /etc/plantao/lock/memory ─────► /run/plantao-keys/open         present while unlocked; decrypts the key store
+//! /etc/plantao/keys/root.key ───► /run/plantao-keys/USER/NAME    one for each stored file
+//! ```
+//! No process holds any state, so the service and the commands may stop at any time. A file lock serialises them. All calls
+//! block.
+
+mod files;
+mod format;
+mod memory;
+mod routers;
+pub(super) mod unlock_code;
+
+pub(super) use files::Owner;
+pub(super) use format::{EncryptedKeyStore, KeyStoreContents, LockingStage, UnlockSecret};
+
+use anyhow::{Context as _, ensure};
+use minicbor::{Decode, Encode};
+use plantao_net::system::key_store::KeyFolder;
+use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_store::crypto::RecoveryKey;
+use plantao_node_store::storage::fs::{create_dir_durably, read_bounded, write_durably};
+use plantao_text::{Phrase, text};
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+
+const COPIES: [&str; 2] = ["box", "box2"];
+const FILE_BYTES_MAX: u64 = 16 << 20;
+const LOCKED: Phrase = Phrase("server-server-locked");
+
+/// The location of a server's key store.
+#[derive(Clone)]
+pub(super) struct KeyStore {
+    directory: PathBuf,
+    pub(super) folder: KeyFolder,
+}
+
+/// The content of the in-memory file `open`, which exists while the key store is unlocked.
+#[derive(Encode, Decode)]
+struct UnlockMarker {
+    #[n(0)]
+    id: u64,
+    #[cbor(n(1), with = "minicbor::bytes")]
+    secret: [u8; 32],
+}
+
+/// An unlocked key store. This value holds the file lock, so no other process uses the key store meanwhile.
+pub(super) struct UnlockedKeyStore<'a> {
+    place: &'a KeyStore,
+    pub(super) sealed: EncryptedKeyStore,
+    pub(super) contents: KeyStoreContents,
+    /// A random id of the current unlock. It changes when the server is unlocked after a power cut.
+    pub(super) unlock_id: u64,
+    _guard: File,
+}
+
+/// Refuses unencrypted swap, through which keys in memory would reach the disk. Swap that only the next boot turns on counts too.
+pub(super) fn check_swap() -> anyhow::Result<()> {
+    check_active_swap()?;
+    refuse_swap(&plantao_node_ops::health::findings::plain_swap_at_boot())
+}
+
+pub(super) fn check_active_swap() -> anyhow::Result<()> {
+    refuse_swap(&plantao_node_ops::health::findings::plain_swap())
+}
+
+fn refuse_swap(plain: &[String]) -> anyhow::Result<()> {
+    let swap = plain.join(", ");
+    ensure!(swap.is_empty(), text!("server-swap-not-encrypted", swap));
+    Ok(())
+}
+
+impl KeyStore {
+    pub(super) fn directory(config_file: &Path) -> PathBuf {
+        config_file.with_file_name("lock")
+    }
+
+    /// Finds the server's key store, or returns `None` if the server has no lock.
+    pub(super) fn find(config_file: &Path) -> anyhow::Result<Option<Self>> {
+        let directory = Self::directory(config_file);
+        match directory.join("memory").read_link() {
+            Ok(folder) => Ok(Some(Self { directory, folder: KeyFolder(folder) }).filter(Self::exists)),
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(error).context(Phrase("server-lock-needs-root")),
+        }
+    }
+
+    /// Creates an empty key store, then reads it back from the disk and unlocks it with its unlock code.
+    pub(super) fn create(
+        config_file: &Path,
+        folder: KeyFolder,
+        unlock_code: &RecoveryKey,
+        contents: &KeyStoreContents,
+    ) -> anyhow::Result<Self> {
+        let place = Self { directory: Self::directory(config_file), folder };
+        create_dir_durably(&place.directory)?;
+        place.prepare_memory()?;
+        // An earlier key store on this server may have left this file.
+        let _ = fs::remove_file(place.marker_file());
+        files::link(&place.directory.join("memory"), &place.folder.0)?;
+        place.write(&EncryptedKeyStore::new(unlock_code, contents)?)?;
+        place.unlock_with(UnlockSecret::UnlockCode(unlock_code))?.context(format::DAMAGED)?;
+        Ok(place)
+    }
+
+    pub(super) fn exists(&self) -> bool {
+        COPIES.iter().any(|copy| self.directory.join(copy).exists())
+    }
+
+    pub(super) fn is_unlocked(&self) -> bool {
+        self.marker_file().exists()
+    }
+
+    /// Reads the encrypted key store from the disk. A thief could read the same.
+    pub(super) fn read(&self) -> anyhow::Result<EncryptedKeyStore> {
+        let sound =
+            |copy: &&str| EncryptedKeyStore::decode(&read_bounded(&self.directory.join(copy), FILE_BYTES_MAX).ok()?);
+        COPIES.iter().find_map(sound).context(format::DAMAGED)
+    }
+
+    /// Unlocks the key store and puts its files into memory, unless they are there. Returns `None` if `opener` is wrong. Writes
+    /// nothing to the disk, which may be full.
+    pub(super) fn unlock_with(&self, unlock_secret: UnlockSecret<'_>) -> anyhow::Result<Option<UnlockedKeyStore<'_>>> {
+        let guard = self.lock_directory()?;
+        let Some(contents) = self.read()?.open(unlock_secret)? else { return Ok(None) };
+        if !self.is_unlocked() {
+            self.prepare_memory()?;
+            contents.files.values().try_for_each(|file| file.put(&self.folder))?;
+            let unlock_id =
+                UnlockMarker { id: u64::from_be_bytes(random(&SystemEntropy)), secret: contents.own_secret };
+            write_durably(&self.marker_file(), &minicbor::to_vec(unlock_id)?)?;
+        }
+        self.unlocked_with_guard(guard).map(Some)
+    }
+
+    /// Returns the unlocked key store, and fails while it is locked.
+    pub(super) fn unlocked(&self) -> anyhow::Result<UnlockedKeyStore<'_>> {
+        self.unlocked_with_guard(self.lock_directory()?)
+    }
+
+    fn unlocked_with_guard(&self, guard: File) -> anyhow::Result<UnlockedKeyStore<'_>> {
+        let UnlockMarker { id, secret } = minicbor::decode(&fs::read(self.marker_file()).ok().context(LOCKED)?)?;
+        let sealed = self.read()?;
+        let contents = sealed.open(UnlockSecret::Memory(&secret))?.context(format::DAMAGED)?;
+        Ok(UnlockedKeyStore { place: self, sealed, contents, unlock_id: id, _guard: guard })
+    }
+
+    /// Deletes the key store and its files in memory. The unlock service then exits.
+    pub(super) fn remove(&self) -> std::io::Result<()> {
+        fs::remove_dir_all(&self.directory)?;
+        // If the folder is a mount point, it is emptied but cannot be removed.
+        let _ = fs::remove_dir_all(&self.folder.0);
+        Ok(())
+    }
+
+    fn write(&self, sealed: &EncryptedKeyStore) -> anyhow::Result<()> {
+        let bytes = sealed.encode();
+        Ok(COPIES.iter().try_for_each(|copy| write_durably(&self.directory.join(copy), &bytes))?)
+    }
+
+    fn lock_directory(&self) -> std::io::Result<File> {
+        let directory = File::open(&self.directory)?;
+        directory.lock().map(|()| directory)
+    }
+
+    fn marker_file(&self) -> PathBuf {
+        self.folder.0.join("open")
+    }
+}
+
+impl UnlockedKeyStore<'_> {
+    /// Locks the key store by emptying the folder in memory. The encrypted copies stay on the disk.
+    pub(super) fn lock(mut self) -> anyhow::Result<()> {
+        if self.is_edited() {
+            self.save()?;
+        }
+        fs::remove_file(self.place.marker_file())?;
+        let users =
+            fs::read_dir(&self.place.folder.0)?.flatten().map(|entry| entry.path()).filter(|path| path.is_dir());
+        Ok(users.into_iter().try_for_each(fs::remove_dir_all)?)
+    }
+
+    /// Writes the key store to the disk, with the current content of the files in memory.
+    pub(super) fn save(&mut self) -> anyhow::Result<()> {
+        self.contents.files.values_mut().try_for_each(|file| file.refresh(&self.place.folder))?;
+        self.sealed.encrypt_contents(&self.contents)?;
+        self.place.write(&self.sealed)
+    }
+}

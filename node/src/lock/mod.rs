@@ -1,0 +1,180 @@
+//! `plantaod lock`: locks an installed unit, and manages its unlock code and its key store.
+
+mod certificates;
+mod conversion;
+mod slots;
+
+use super::common::console::Console;
+use super::common::{ConfigArguments, examples};
+use super::key_store::{KeyStore, LockingStage, unlock_code};
+use super::unlock::{NOT_LOCKED, now_ms};
+use anyhow::{Context as _, bail, ensure};
+use plantao_messages::say;
+use plantao_net::system::key_store::UnlockCodeResult;
+use plantao_node_app::config::Config;
+use plantao_text::{Phrase, text};
+use std::path::{Path, PathBuf};
+
+const UNFINISHED: Phrase = Phrase("server-locking-of-server-not-finished");
+
+#[derive(Debug, clap::Args)]
+pub(super) struct Lock {
+    #[command(subcommand)]
+    command: Option<Command>,
+    #[arg(
+        long,
+        global = true,
+        env = "PLANTAO_CONFIG_FILE",
+        default_value = "/etc/plantao/plantaod.toml",
+        value_name = "FILE",
+        help = "help-server-config"
+    )]
+    config: PathBuf,
+    #[arg(
+        long = "card-file",
+        global = true,
+        value_name = "FILE",
+        help = "help-server-lock-card-file",
+        id = "card_file"
+    )]
+    unlock_code_file: Option<PathBuf>,
+    #[arg(long = "authority", value_name = "DIR", help = "help-server-lock-authority", id = "authority")]
+    ca: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", help = "help-server-archived-archive-recovery-file")]
+    recovery_file: Option<PathBuf>,
+    #[arg(long = "new-card", group = "change", help = "help-server-lock-new-card", id = "new_card")]
+    new_unlock_code: bool,
+    #[arg(long, group = "change", help = "help-server-lock-off")]
+    off: bool,
+    #[arg(
+        long = "stick-destroyed",
+        group = "change",
+        help = "help-server-lock-stick-destroyed",
+        id = "stick_destroyed"
+    )]
+    key_drive_destroyed: bool,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Command {
+    #[command(after_help = examples::LOCK_UNLOCK_CODE, about = "help-server-lock-card")]
+    #[command(name = "card")]
+    UnlockCode,
+    #[command(after_help = examples::LOCK_ADD, about = "help-server-lock-add")]
+    Add {
+        #[arg(help = "help-server-lock-add-file")]
+        file: PathBuf,
+    },
+}
+
+/// The server on which the command runs.
+struct LockTarget<'a> {
+    arguments: &'a Lock,
+    config_file: PathBuf,
+    config: Config,
+    console: Console,
+}
+
+pub(super) async fn run(arguments: &Lock, console: Console) -> anyhow::Result<()> {
+    plantao_node_store::crypto::process_protection::protect_process_memory()
+        .context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    let config_file = std::path::absolute(&arguments.config)?;
+    let found = KeyStore::find(&config_file)?;
+    let mut unit = LockTarget { arguments, config: load(&config_file)?, config_file, console };
+    let key_store = || found.as_ref().context(NOT_LOCKED);
+    match &arguments.command {
+        Some(Command::UnlockCode) => unit.enter_unlock_code(key_store()?),
+        Some(Command::Add { file }) => unit.add(key_store()?, file),
+        None if arguments.new_unlock_code => unit.replace_unlock_code(key_store()?),
+        None if arguments.off => unit.turn_off(key_store()?),
+        None if arguments.key_drive_destroyed => unit.forget_key_drive(key_store()?),
+        None => unit.convert(found).await,
+    }
+}
+
+fn load(config_file: &Path) -> anyhow::Result<Config> {
+    Ok(ConfigArguments { config: config_file.to_owned(), set: Vec::new() }.load()?)
+}
+
+impl LockTarget<'_> {
+    fn enter_unlock_code(&self, key_store: &KeyStore) -> anyhow::Result<()> {
+        let (typed, lang) =
+            (unlock_code::read(self.arguments.unlock_code_file.as_deref(), self.console)?, self.console.lang);
+        self.console.print_line(match key_store.try_unlock_code(&typed, now_ms(&self.config))? {
+            UnlockCodeResult::Opened => say!(lang, "lock-card-opened"),
+            UnlockCodeResult::Right => say!(lang, "lock-card-right"),
+            UnlockCodeResult::Mistyped => bail!(Phrase("server-unlock-code-typing-mistake")),
+            UnlockCodeResult::Foreign => bail!(Phrase("server-not-server-unlock-code")),
+        });
+        Ok(())
+    }
+
+    fn add(&self, key_store: &KeyStore, file: &Path) -> anyhow::Result<()> {
+        let (file, Config { tls, node, .. }) = (std::path::absolute(file)?, &self.config);
+        let real = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
+        let own = [&self.config_file, &tls.roots, &tls.certificate, &node.data_dir].map(PathBuf::clone);
+        let own =
+            own.into_iter().chain([KeyStore::directory(&self.config_file)]).chain(self.web_app().needed_while_locked());
+        let is_needed = own.into_iter().any(|own| real(&file).starts_with(real(&own)));
+        ensure!(!is_needed, text!("server-must-stay-on-disk", file));
+        key_store.unlocked()?.move_in(&file)?;
+        self.console.print_line(text!("lock-added", file = file.display()));
+        Ok(())
+    }
+
+    fn replace_unlock_code(&self, key_store: &KeyStore) -> anyhow::Result<()> {
+        // Release the key store at once, so that the node does not wait for it while a person types.
+        drop(key_store.unlocked()?);
+        self.check_unlock_code_file()?;
+        let unlock_code = unlock_code::issue_unlock_code(
+            &self.config.node.name,
+            self.arguments.unlock_code_file.as_deref(),
+            self.console,
+        )?;
+        let mut open = key_store.unlocked()?;
+        open.sealed.set_unlock_code(&open.contents, &unlock_code)?;
+        open.contents.unlock_code_checked_ms = now_ms(&self.config);
+        open.save()?;
+        self.console.print_line(text!("lock-card-replaced"));
+        Ok(())
+    }
+
+    fn turn_off(&self, key_store: &KeyStore) -> anyhow::Result<()> {
+        let mut open = key_store.unlocked()?;
+        // Some slots may open only with a key that has no file on the disk yet.
+        ensure!(open.contents.stage != LockingStage::Keys, UNFINISHED);
+        open.write_all_to_disk()?;
+        key_store.remove()?;
+        self.console.print_line(text!("lock-turned-off"));
+        Ok(())
+    }
+
+    fn forget_key_drive(&self, key_store: &KeyStore) -> anyhow::Result<()> {
+        let mut open = key_store.unlocked()?;
+        ensure!(open.contents.stage == LockingStage::Done, UNFINISHED);
+        ensure!(open.contents.had_key_drive, Phrase("server-server-keys-not-kept"));
+        open.contents.may_hold_old_keys = false;
+        open.save()?;
+        self.console.print_line(text!("lock-stick-forgotten"));
+        Ok(())
+    }
+
+    fn check_unlock_code_file(&self) -> anyhow::Result<()> {
+        let file = self.arguments.unlock_code_file.as_deref();
+        unlock_code::check_destination(file)?;
+        file.filter(|_| !self.is_trial()).map_or(Ok(()), |file| unlock_code::check_is_elsewhere(file, self.own_paths()))
+    }
+
+    fn own_paths(&self) -> [&Path; 2] {
+        [&self.config_file, &self.config.node.data_dir]
+    }
+
+    /// Whether this is a trial installation, with several nodes on one computer.
+    fn is_trial(&self) -> bool {
+        self.config.chunks.simulated_media || self.config.listen.peer.ip().is_loopback()
+    }
+
+    fn web_app(&self) -> super::setup::WebApp<'_> {
+        super::setup::WebApp { config_file: &self.config_file, is_trial: self.is_trial(), console: self.console }
+    }
+}

@@ -1,0 +1,112 @@
+//! Gives a unit's slots new key files, which have never been on a disk.
+//!
+//! ```text
+//! KEY.next is in the key store ─► each slot is wrapped under it ─► KEY.next replaces KEY
+//! ```
+//! A slot always opens with either `KEY` or `KEY.next`, so every step can be repeated.
+
+use super::{LockTarget, load};
+use crate::common::ownership::OwnershipGuard;
+use crate::key_store::{KeyStore, Owner};
+use crate::setup::{ServiceUser, locking};
+use anyhow::{Context as _, ensure};
+use plantao_net::system::key_store::write_path;
+use plantao_node_app::app::{passphrase_cost, slot_secret};
+use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_store::crypto::slots::SlotOwner;
+use plantao_node_store::crypto::{Slot, SlotFile, SlotPurpose, SlotSecret, SlotSource};
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
+use plantao_text::{Phrase, text};
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+use zeroize::Zeroizing;
+
+impl LockTarget<'_> {
+    /// Returns the key files of the slots, and fails if one cannot be read.
+    pub(super) fn slot_files(&self) -> anyhow::Result<BTreeSet<PathBuf>> {
+        let file = |source: &SlotSource| {
+            let file = source.file().context(Phrase("server-credential-of-systemd-cannot-locked"))?;
+            slot_secret(&self.config, source).map(|_| file.clone())
+        };
+        [&self.config.slots.storage].into_iter().chain(&self.config.slots.root).map(file).collect()
+    }
+
+    pub(super) fn is_on_key_drive(&self, file: &Path) -> bool {
+        locking::is_on_key_drive(file, self.own_paths())
+    }
+
+    /// Moves the slots' key files into the key store. A file on a key drive gets a new path beside the configuration, so that the
+    /// drive can be removed.
+    pub(super) fn take_slot_files(&mut self, key_store: &KeyStore, service: &ServiceUser) -> anyhow::Result<()> {
+        let keys = self.config_file.with_file_name("keys");
+        for file in self.slot_files()? {
+            if !self.is_on_key_drive(&file) {
+                key_store.unlocked()?.move_in(&file)?;
+                continue;
+            }
+            let place =
+                keys.join(if self.config.slots.storage.file() == Some(&file) { "storage.key" } else { "root.key" });
+            key_store.unlocked()?.insert(&place, Owner::of(&file.metadata()?), &Zeroizing::new(fs::read(&file)?))?;
+            service.allow_read(&keys)?;
+            let [old, new] = [&file, &place].map(|path| format!("\"{}\"", path.display()));
+            let text = fs::read_to_string(&self.config_file)?.replace(&old, &new);
+            Owner::of(&self.config_file.metadata()?).write(&self.config_file, text.as_bytes())?;
+            self.config = load(&self.config_file)?;
+            ensure!(!self.slot_files()?.contains(&file), text!("server-in-configuration", old, new));
+            self.console.print_line(text!("lock-destroy-stick", file = file.display()));
+        }
+        Ok(())
+    }
+
+    /// Wraps each slot under a new key. The node must be stopped.
+    pub(super) fn rewrap_slots(&self, key_store: &KeyStore, identity: &NodeIdentity) -> anyhow::Result<()> {
+        let (mut open, files, data) =
+            (key_store.unlocked()?, self.slot_files()?, DataDir::new(&self.config.node.data_dir));
+        for file in files.iter().filter(|file| !next(file).exists()) {
+            // The secret is hexadecimal, so it is valid both as a key file and as a passphrase.
+            let key = Zeroizing::new(data_encoding::HEXLOWER.encode(&random::<32>(&SystemEntropy)));
+            Owner::of(&file.metadata()?).write(&next(file), key.as_bytes())?;
+        }
+        open.save()?;
+        let (slots, _owner) = (&self.config.slots, OwnershipGuard::of(&data));
+        for (name, source) in
+            [("storage", Some(&slots.storage)), ("root", slots.root.as_ref()), ("root-next", slots.root.as_ref())]
+        {
+            let slot = SlotFile::new(&data.slots(), name);
+            if let Some(source) = source.filter(|_| slot.exists()) {
+                self.rewrap(&slot, source, identity)?;
+            }
+        }
+        files.iter().try_for_each(|file| fs::rename(next(file), write_path(file)))?;
+        open.save()
+    }
+
+    fn rewrap(&self, file: &SlotFile, source: &SlotSource, identity: &NodeIdentity) -> anyhow::Result<()> {
+        let following = match source {
+            SlotSource::PassphraseFile(path) => SlotSource::PassphraseFile(next(path)),
+            SlotSource::KeyFile(path) => SlotSource::KeyFile(next(path)),
+            SlotSource::Credential(_) | SlotSource::Process => return Ok(()),
+        };
+        let (old, new) = (slot_secret(&self.config, source)?, slot_secret(&self.config, &following)?);
+        let (slot, cost, &NodeIdentity { cluster, node, .. }) =
+            (file.load()?.slot, passphrase_cost(&self.config)?, identity);
+        let place = SlotOwner { cluster, node, serial: slot.owner().serial + 1 };
+        let from = |secret: &SlotSecret| match slot.purpose() {
+            SlotPurpose::Storage => Slot::wrap_storage_key(
+                &slot.unwrap_storage_key(cluster, node, secret)?,
+                place,
+                &new,
+                cost,
+                &SystemEntropy,
+            ),
+            _ => Slot::wrap_root_key(&slot.unwrap_root_key(cluster, node, secret)?, place, &new, cost, &SystemEntropy),
+        };
+        Ok(file.store(&from(&old).or_else(|_| from(&new))?)?)
+    }
+}
+
+fn next(file: &Path) -> PathBuf {
+    write_path(file).with_added_extension("next")
+}

@@ -1,0 +1,415 @@
+//! `plantaod quorum`, for a cluster whose majority is permanently lost. `show` reports what this survivor has. `recover` makes it
+//! the only voter of a new incarnation (docs/decisions/replication.md). Both work on a stopped node's directory; a running node
+//! that an operator orders to continue alone stops first.
+
+mod error;
+mod steps;
+mod survivor;
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests;
+
+use super::common::ownership::OwnershipGuard;
+use super::common::{ConfigArguments, exit};
+use super::inspect::directory::Output;
+use anyhow::{Context, anyhow, bail, ensure};
+use bytes::Bytes;
+use error::{RecoverError, format_for_terminal};
+use plantao_net::identity::Identity;
+use plantao_node_app::app::storage_key;
+use plantao_node_app::config::Config;
+use plantao_node_base::clock::{Clock, SystemClock};
+use plantao_node_base::entropy::{Entropy, SystemEntropy};
+use plantao_node_clinic::pipeline::handle::{node_actor, node_envelope};
+use plantao_node_ops::members::quorum::recovery::{REASON_BYTES_MAX, RecoveryOrder};
+use plantao_node_raft::consensus::offline;
+use plantao_node_rules::base::codec;
+use plantao_node_rules::base::id::ActorId;
+use plantao_node_rules::command::{Actor, Envelope, Tag};
+use plantao_node_rules::recovery::Recovery;
+use plantao_node_rules::{ClusterTime, Command, NodeId};
+use plantao_node_store::crypto::StorageCipher;
+use plantao_node_store::storage::fs::{DataDir, read_bounded};
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
+use plantao_node_store::storage::metadata::recovery_markers;
+use plantao_node_store::storage::metadata::recovery_markers::{PendingRecovery, StoredEntryId};
+use plantao_text::{Phrase, text};
+use serde::Serialize;
+use std::collections::BTreeSet;
+use std::io::Write;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::sync::Arc;
+use survivor::{Survivor, SurvivorJson};
+
+const REPORT_BYTES_MAX: u64 = 1 << 20;
+
+/// A majority of the voters is gone for good.
+#[derive(Debug, clap::Args)]
+pub struct Quorum {
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Action {
+    #[command(after_help = super::common::examples::QUORUM_SHOW, about = "help-server-quorum-show")]
+    Show(Show),
+    #[command(after_help = super::common::examples::QUORUM_RECOVER, about = "help-server-quorum-recover")]
+    Recover(Recover),
+}
+
+/// Arguments of `quorum show`, which changes nothing.
+#[derive(Debug, clap::Args)]
+struct Show {
+    #[command(flatten)]
+    config: ConfigArguments,
+    #[arg(long, value_name = "FILE", help = "help-server-quorum-show-against")]
+    against: Vec<PathBuf>,
+    #[arg(short, long, value_enum, default_value_t = Output::Text, help = "help-server-inspect-verify-output")]
+    output: Output,
+}
+
+/// Arguments of `quorum recover`.
+#[derive(Debug, clap::Args)]
+struct Recover {
+    #[command(flatten)]
+    config: ConfigArguments,
+    #[arg(long, value_name = "NODE", value_delimiter = ',', required = true, help = "help-server-quorum-recover-keep")]
+    keep: Vec<String>,
+    #[arg(long, value_name = "CLUSTER", help = "help-server-quorum-recover-confirm")]
+    confirm: Option<String>,
+    #[arg(long, value_name = "TEXT", help = "help-server-quorum-recover-reason")]
+    reason: Option<String>,
+    #[arg(short, long, value_enum, default_value_t = Output::Text, help = "help-server-inspect-verify-output")]
+    output: Output,
+}
+
+/// The JSON report of a completed quorum recovery.
+#[derive(Serialize)]
+struct RecoveryReport {
+    schema_version: u32,
+    kind: &'static str,
+    cluster: String,
+    incarnation: u32,
+    node: u64,
+    name: String,
+    last: Option<StoredEntryId>,
+    next: Vec<String>,
+}
+
+/// Runs `plantaod quorum`.
+///
+/// # Errors
+/// The directory is in use, does not belong to a node, or is refused. Nothing was changed in these cases.
+pub fn run(arguments: &Quorum) -> anyhow::Result<ExitCode> {
+    match &arguments.action {
+        Action::Show(arguments) => show(arguments),
+        Action::Recover(arguments) => recover(arguments),
+    }
+}
+
+fn show(arguments: &Show) -> anyhow::Result<ExitCode> {
+    let config = arguments.config.load()?;
+    let data = DataDir::new(&config.node.data_dir);
+    let _owner = OwnershipGuard::of(&data);
+    let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
+    let begun = recovery_markers::pending_recovery(&data)?.is_some();
+    let ours = Survivor::open(&config, &data)?.to_json(begun);
+    let mut others = Vec::new();
+    for path in &arguments.against {
+        let bytes = read_bounded(path, REPORT_BYTES_MAX)?;
+        let other: SurvivorJson =
+            serde_json::from_slice(&bytes).with_context(|| text!("server-not-json-of-plantaod-quorum", path))?;
+        ensure!(
+            other.cluster_id == ours.cluster_id && other.incarnation == ours.incarnation,
+            text!("server-from-another-cluster-or-incarnation", file = path.display())
+        );
+        others.push(other);
+    }
+    let all: Vec<&SurvivorJson> = std::iter::once(&ours).chain(&others).collect();
+    let keep = SurvivorJson::best(&all).map(|best| best.name.clone());
+    let mut out = std::io::stdout();
+    if arguments.output == Output::Json {
+        let mut value = serde_json::to_value(&ours)?;
+        value["keep"] = keep.into();
+        writeln!(std::io::stdout(), "{}", serde_json::to_string_pretty(&value)?)?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    print(&mut out, &ours)?;
+    if !others.is_empty() {
+        for other in &all {
+            let last = other.last.map_or_else(|| "nothing".to_owned(), |last| entry(&last));
+            writeln!(out, "{}", text!("server-compared", node = other.node, name = other.name, last))?;
+        }
+        writeln!(
+            out,
+            "{}",
+            text!("server-keep", keep = keep.as_deref().unwrap_or(Phrase("server-none-of-them-can-trusted").local()))
+        )?;
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn entry(last: &StoredEntryId) -> String {
+    text!("server-entry-of-term", index = last.index, term = last.term).to_string()
+}
+
+fn print(out: &mut impl Write, survivor_json: &SurvivorJson) -> std::io::Result<()> {
+    writeln!(
+        out,
+        "{}",
+        text!(
+            "server-cluster-cluster-cluster-id-incarnation-incarnation",
+            cluster = survivor_json.cluster,
+            cluster_id = survivor_json.cluster_id,
+            incarnation = survivor_json.incarnation
+        )
+    )?;
+    let (keyed, voter) = (
+        if survivor_json.keyed { Phrase("server-keyed").local() } else { Phrase("server-keyless").local() },
+        if survivor_json.voter { Phrase("server-voter").local() } else { Phrase("server-learner").local() },
+    );
+    writeln!(
+        out,
+        "{}",
+        text!("server-shown-node", node = survivor_json.node, name = survivor_json.name, keyed, voter)
+    )?;
+    let last = survivor_json.last.map_or_else(
+        || Phrase("server-no-entry").to_string(),
+        |last| text!("server-last", last = entry(&last)).to_string(),
+    );
+    let at = survivor_json
+        .last_written_at
+        .as_ref()
+        .map_or_else(String::new, |at| text!("server-last-write-at", at).to_string());
+    let (committed, applied) = (survivor_json.committed_index, survivor_json.applied_index);
+    writeln!(out, "{}", text!("server-log-committed-for-certain-up", last, at, committed, applied))?;
+    for member in &survivor_json.members {
+        let role = if member.voter { Phrase("server-voter").local() } else { Phrase("server-learner").local() };
+        let this = if member.id == survivor_json.node { Phrase("server-node").local() } else { "" };
+        writeln!(
+            out,
+            "{}",
+            text!(
+                "server-member-at",
+                id = member.id,
+                name = member.name,
+                peer_address = member.peer_address,
+                role,
+                this
+            )
+        )?;
+    }
+    if survivor_json.changing {
+        writeln!(out, "{}", Phrase("server-change-change-of-membership-under"))?;
+    }
+    if survivor_json.recovery_begun {
+        writeln!(out, "{}", Phrase("server-begun-recovery-begun-here"))?;
+    }
+    match &survivor_json.untrusted {
+        Some(why) => writeln!(out, "{}", text!("server-refused", why)),
+        None => writeln!(out, "{}", text!("server-would-be-lost", loss = survivor_json.loss())),
+    }
+}
+
+fn recover(arguments: &Recover) -> anyhow::Result<ExitCode> {
+    let config = arguments.config.load()?;
+    let data = DataDir::new(&config.node.data_dir);
+    let _owner = OwnershipGuard::of(&data);
+    let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
+    let identity = NodeIdentity::load(&data.identity()).context(Phrase("server-not-node-directory"))?;
+    let refused = |error: RecoverError| anyhow!(format_for_terminal(&error));
+    recovery_markers::check_superseded(&data).map_err(|mark| refused(mark.into()))?;
+    let (plan, seal) =
+        if let Some(begun) = recovery_markers::pending_recovery(&data).map_err(|mark| refused(mark.into()))? {
+            let key = storage_key(&config, &data, &identity)?;
+            (begun, Arc::new(StorageCipher::new(key, identity.cluster, identity.node, &SystemEntropy)))
+        } else {
+            let survivor = Survivor::open(&config, &data).map_err(|error| match error.downcast::<RecoverError>() {
+                Ok(error) => refused(error),
+                Err(error) => error,
+            })?;
+            check_kept(&survivor, &arguments.keep).map_err(refused)?;
+            if arguments.confirm.is_none() || arguments.reason.is_none() {
+                return print_plan(&survivor).map(|()| ExitCode::from(exit::USAGE));
+            }
+            let reason = arguments.reason.as_deref().unwrap_or_default();
+            let asked = RequestOrigin { by: None, reason };
+            (plan(&survivor, &asked, SystemClock.now(), &SystemEntropy)?, survivor.seal)
+        };
+    let Some(confirmed) = &arguments.confirm else {
+        bail!(text!("server-recovery-begun-here", cluster_name = identity.cluster_name));
+    };
+    if *confirmed != identity.cluster_name {
+        let (cluster, given) = (identity.cluster_name, confirmed.clone());
+        return Err(refused(RecoverError::OtherCluster { cluster, given }));
+    }
+    let runtime = tokio::runtime::Builder::new_current_thread().build()?;
+    let identity = runtime.block_on(steps::execute(&data, &plan, seal, &mut |_| Ok(())))?;
+    report(&identity, &plan, arguments.output)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Performs the quorum recovery that an operator ordered from a running node, after that node has stopped. The steps are those of
+/// `recover`. Returns the new incarnation. Blocks.
+///
+/// # Errors
+/// As `plantaod quorum recover`: nothing was changed, or the same command finishes what was begun.
+pub(super) fn recover_stopped_node(config: &Config, order: &RecoveryOrder) -> anyhow::Result<u32> {
+    let data = DataDir::new(&config.node.data_dir);
+    let _owner = OwnershipGuard::of(&data);
+    let _lock = data.lock().context(Phrase("server-directory-in-use-2"))?;
+    let refused = |error: RecoverError| anyhow!(format_for_terminal(&error));
+    recovery_markers::check_markers(&data).map_err(|mark| refused(mark.into()))?;
+    let survivor = Survivor::open(config, &data)?;
+    check_kept(&survivor, &[survivor.identity.node.0.to_string()]).map_err(refused)?;
+    let asked = RequestOrigin { by: Some(order.by), reason: &order.reason };
+    let plan = plan(&survivor, &asked, SystemClock.now(), &SystemEntropy)?;
+    let runtime = tokio::runtime::Builder::new_current_thread().build()?;
+    Ok(runtime.block_on(steps::execute(&data, &plan, survivor.seal, &mut |_| Ok(())))?.incarnation)
+}
+
+/// Checks that `keep` names exactly this node, that its directory can be trusted, and that it is not a majority by itself.
+fn check_kept(survivor: &Survivor, keep: &[String]) -> Result<(), RecoverError> {
+    let names = |ids: &BTreeSet<u64>| {
+        let named = survivor.membership.members.iter().filter(|member| ids.contains(&member.id));
+        named.map(|member| member.member.name.as_str()).collect::<Vec<_>>().join(", ")
+    };
+    let mut kept = BTreeSet::new();
+    for wanted in keep {
+        let by_name: Vec<u64> = survivor
+            .membership
+            .members
+            .iter()
+            .filter(|member| member.member.name == *wanted || member.id.to_string() == *wanted)
+            .map(|member| member.id)
+            .collect();
+        match by_name.as_slice() {
+            [one] => kept.insert(*one),
+            // No member matches, or a removed and a new node share the name. A node id is unambiguous.
+            _ => return Err(kept_error(survivor, keep)),
+        };
+    }
+    if survivor.membership.is_quorum(&kept) {
+        return Err(RecoverError::Majority { voters: names(&survivor.membership.voters()) });
+    }
+    if kept != BTreeSet::from([survivor.identity.node.0]) {
+        return Err(kept_error(survivor, keep));
+    }
+    match &survivor.untrusted {
+        Some(why) => Err(RecoverError::Untrusted { why: why.clone() }),
+        None => Ok(()),
+    }
+}
+
+fn kept_error(survivor: &Survivor, keep: &[String]) -> RecoverError {
+    let node = format!("{} ({})", survivor.identity.node, survivor.identity.name);
+    RecoverError::Kept { kept: keep.join(","), node }
+}
+
+/// The origin of a request for quorum recovery.
+struct RequestOrigin<'a> {
+    /// The operator, identified by a certificate. `None` means a user with a shell on this server, whose identity cannot be
+    /// proven.
+    by: Option<ActorId>,
+    reason: &'a str,
+}
+
+/// Computes everything that the recovery will write. The plan is fixed once, so a retry writes the same bytes.
+fn plan(
+    survivor: &Survivor,
+    asked: &RequestOrigin<'_>,
+    now: ClusterTime,
+    entropy: &dyn Entropy,
+) -> anyhow::Result<PendingRecovery> {
+    ensure!(
+        (1..=REASON_BYTES_MAX).contains(&asked.reason.trim().len()),
+        text!("server-reason-must-say-why", reason_bytes_max = REASON_BYTES_MAX)
+    );
+    let identity = &survivor.identity;
+    let us = identity.node.0;
+    let member = survivor.membership.member(us).context(Phrase("server-node-not-member"))?;
+    let terms = [survivor.log.vote.map(|vote| vote.term), survivor.last.map(|last| last.term)];
+    let highest = terms.into_iter().flatten().max().unwrap_or_default();
+    let incarnation = identity.incarnation.checked_add(1).context(Phrase("server-incarnation-numbers-exhausted"))?;
+    let dropped = survivor.membership.voters().into_iter().filter(|voter| *voter != us).map(NodeId);
+    let command = Command::NoteRecovery {
+        recovery: Recovery {
+            incarnation,
+            kept: vec![identity.node],
+            last_term: survivor.last.map_or(0, |last| last.term),
+            last_index: survivor.last.map_or(0, |last| last.index),
+            dropped_voters: dropped.collect(),
+            reason: Tag(*blake3::hash(asked.reason.trim().as_bytes()).as_bytes()),
+        },
+    };
+    // Cluster time never goes back, whatever this server's clock says.
+    let at = survivor.last_time.map_or(now, |last| last.max(now));
+    let us_by_certificate = Identity::Node { cluster: identity.cluster_name.parse()?, id: us };
+    // The actor has the node's role, which every program version knows, but the operator's id, so that an audit finds the
+    // operator's actions (docs/decisions/replication.md).
+    let node = node_actor(&us_by_certificate);
+    let actor = Actor { id: asked.by.unwrap_or(node.id), ..node };
+    let envelope = node_envelope(identity.node, actor, command, at, entropy);
+    let envelope = codec::encode_envelope(&Envelope { proposed_at: at, ..envelope });
+    Ok(PendingRecovery {
+        cluster: identity.cluster.to_string(),
+        node: us,
+        incarnation,
+        base: survivor.last.map(StoredEntryId::from),
+        term: highest.checked_add(1).context(Phrase("server-raft-term-numbers-exhausted"))?,
+        payloads: vec![
+            offline::sole_voter_payload(us, &member.member)?.to_vec(),
+            offline::proposal_payload(Bytes::from(envelope))?.to_vec(),
+        ],
+    })
+}
+
+/// Prints the plan for an operator who has not confirmed it yet.
+#[expect(clippy::print_stderr, reason = "what is asked for is no result")]
+fn print_plan(survivor: &Survivor) -> anyhow::Result<()> {
+    let survivor_json = survivor.to_json(false);
+    print(&mut std::io::stdout(), &survivor_json)?;
+    let question = text!(
+        "server-nothing-done",
+        incarnation = survivor_json.incarnation.saturating_add(1),
+        name = survivor_json.name,
+        cluster = survivor_json.cluster
+    )
+    .to_string();
+    eprintln!("{}", question);
+    Ok(())
+}
+
+fn report(identity: &NodeIdentity, plan: &PendingRecovery, output: Output) -> anyhow::Result<()> {
+    let next = vec![
+        "plantaod run".to_owned(),
+        "plantao status".to_owned(),
+        Phrase("server-plantao-member-add-name").to_string(),
+    ];
+    let mut out = std::io::stdout();
+    if output == Output::Json {
+        let recovered = RecoveryReport {
+            schema_version: 1,
+            kind: "recovered",
+            cluster: identity.cluster_name.clone(),
+            incarnation: identity.incarnation,
+            node: identity.node.0,
+            name: identity.name.clone(),
+            last: plan.base,
+            next,
+        };
+        writeln!(std::io::stdout(), "{}", serde_json::to_string_pretty(&recovered)?)?;
+        return Ok(());
+    }
+    let (name, cluster) = (&identity.name, &identity.cluster_name);
+    writeln!(
+        out,
+        "{}",
+        text!("server-cluster-goes-on-as-incarnation", cluster, incarnation = identity.incarnation, name)
+    )?;
+    let last = plan.base.map_or(0, |base| base.index);
+    writeln!(out, "{}", text!("server-everything-up-to-entry-kept", last, next = next.join("; ")))?;
+    Ok(())
+}

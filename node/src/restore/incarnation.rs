@@ -1,0 +1,220 @@
+//! The first entries of a restored cluster: a membership of this node alone, a format level that it supports, and each revocation
+//! made after the restored time.
+//!
+//! They are applied before the node ever runs, so it knows no other member and contacts none. A trial restore on a spare server
+//! therefore cannot disturb a cluster that still works.
+
+use crate::archive::arguments::ProgressPrinter;
+use crate::bootstrap::init::first_node;
+use anyhow::{Context, ensure};
+use plantao_net::identity::Identity;
+use plantao_node_app::app::Platform;
+use plantao_node_app::config::Config;
+use plantao_node_clinic::outbox::lost_before_restore;
+use plantao_node_clinic::pipeline::handle::{node_actor, node_envelope};
+use plantao_node_ops::backup::archive::{ArchiveSources, ReplayResult, replay, scratch_state, tag_of_restore};
+use plantao_node_ops::upgrade::level::raise_command_for_restore;
+use plantao_node_raft::consensus::offline;
+use plantao_node_rules::base::digest;
+use plantao_node_rules::clinic::audit::{Action, Object};
+use plantao_node_rules::clinic::people;
+use plantao_node_rules::layout::DesiredRole;
+use plantao_node_rules::ops::backup::{
+    FirstNode, begin_image_wait, hold_mail, mark_chunks_lost, prepare_restore, without_image_wait, without_mail,
+};
+use plantao_node_rules::ops::upgrade::level;
+use plantao_node_rules::recovery::Recovery;
+use plantao_node_rules::rows::{ConsentRow, prefix};
+use plantao_node_rules::security::{computers, privacy};
+use plantao_node_rules::{
+    Actor, ActorId, Changes, ChunkId, ClusterTime, Command, ConsentId, Envelope, Interval, LogId, NodeId, Outcome,
+    Overlay, PatientId, View, layout, rows,
+};
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
+use plantao_node_store::storage::scan::scan_rows;
+use plantao_node_store::storage::state::{EntryId, StateBatch, StateStore};
+use plantao_text::{Phrase, text};
+use std::path::Path;
+
+/// What becomes of the restored mail settings.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum MailChoice {
+    /// The settings are kept, but no e-mail is sent until the operator confirms that this is the real cluster.
+    Hold,
+    End,
+}
+
+/// When the images and the computers' backups are restored.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ImageTiming {
+    Now,
+    Later,
+}
+
+/// The operator's options for the restored cluster.
+#[derive(Clone, Copy)]
+pub(crate) struct RestoreChoices<'a> {
+    /// The login of the only person who can sign in without a confirmation.
+    pub(crate) manager: Option<&'a str>,
+    pub(crate) mailing: MailChoice,
+    pub(crate) images: ImageTiming,
+}
+
+/// The changes made after the restored time that a restore must not undo.
+#[derive(Default)]
+pub(super) struct Later {
+    revocations: Vec<(Actor, Command)>,
+    /// The next unused node id. Certificates with lower ids may exist.
+    next_node: u64,
+    /// Rows that end access, protect a patient from erasure, or keep an erased patient from reappearing.
+    ended: Changes,
+}
+
+impl Later {
+    /// Compares `restored` with the newest rows of the archive. Entries alone would not do: some were refused, and a gap hides others.
+    pub(super) fn find(
+        sources: &ArchiveSources,
+        scratch: &Path,
+        restored: &dyn View,
+        progress: &ProgressPrinter,
+    ) -> anyhow::Result<Self> {
+        let newest = scratch_state(scratch, sources.cluster()).map_err(anyhow::Error::from_boxed)?;
+        let on_file = |files: u64| progress.show(text!("server-later-revocations", files));
+        let newest_at = replay(sources, None, &*newest, &on_file)?.time;
+        let mut later = Self { next_node: rows::cluster(&newest)?.map_or(0, |row| row.next_node.0), ..Self::default() };
+        for found in scan_rows::<ConsentRow>(restored, prefix::CONSENT) {
+            let (consent, row) = found.map(|(id, row)| (ConsentId::from_bytes(id), row))?;
+            if let Some(step) = rows::consent_version(&newest, consent, row.version + 1)?.filter(|step| step.revokes) {
+                let command = Command::RevokeConsent { consent, seen_version: row.version, reason: step.content };
+                later.revocations.push((revoker(&newest, row.patient, consent)?, command));
+            }
+        }
+        for row in rows::certificates(&newest)?.iter().filter(|row| row.revoked_at.is_some()) {
+            let key = rows::certificate_key(&row.certificate.serial);
+            later.ended.insert(key.clone(), newest.get(&key)?);
+        }
+        for row in rows::people(&newest)? {
+            if let Some(then) = rows::person(restored, row.id)? {
+                later.ended.insert(
+                    rows::person_key(row.id),
+                    Some(plantao_node_rules::base::codec::encode_row(&then.restored(row))),
+                );
+            }
+        }
+        later.ended.extend(privacy::carry_over_privacy(restored, &newest, newest_at)?);
+        later.ended.extend(computers::carry_over_accounts(restored, &newest)?);
+        drop(newest);
+        std::fs::remove_dir_all(scratch)?;
+        Ok(later)
+    }
+
+    pub(super) fn give_up(&mut self, restored: &dyn View, lost: &[ChunkId]) -> anyhow::Result<()> {
+        self.ended.extend(mark_chunks_lost(restored, lost)?);
+        Ok(())
+    }
+
+    pub(super) fn await_readmission(&mut self, restored: &dyn View, manager: Option<ActorId>) -> anyhow::Result<()> {
+        let mut rows = Overlay::new(restored);
+        rows.write(std::mem::take(&mut self.ended));
+        rows.write(people::await_readmission(&rows, manager)?);
+        self.ended = rows.into_changes();
+        Ok(())
+    }
+
+    /// Cancels waiting erasures, records the sources for the erasure reports, and hides the patients on erasure lists that cannot
+    /// be verified. Returns the number of hidden patients.
+    pub(super) fn keep_erasures(
+        &mut self,
+        sources: &ArchiveSources,
+        restored: &dyn View,
+        at: ClusterTime,
+    ) -> anyhow::Result<u64> {
+        let mut rows = Overlay::new(restored);
+        rows.write(std::mem::take(&mut self.ended));
+        rows.write(privacy::cancel_undecided_erasures(&rows, at)?);
+        let (changes, hidden) = privacy::hide_listed(&rows, &sources.erasures().doubted, at)?;
+        rows.write(changes);
+        for (copy, place) in sources.copies()? {
+            rows.write(privacy::record_source_copy(&rows, copy, place, at)?);
+        }
+        for (copy, until_ms) in sources.last_updates_ms()? {
+            rows.write(privacy::note_last_update(&rows, copy, ClusterTime::saturating_from_millis(until_ms))?);
+        }
+        for (copy, from_ms) in sources.oldest_keys_ms()? {
+            rows.write(privacy::note_oldest_keys(&rows, copy, ClusterTime::saturating_from_millis(from_ms))?);
+        }
+        self.ended = rows.into_changes();
+        Ok(hidden)
+    }
+}
+
+fn revoker(view: &dyn View, patient: PatientId, consent: ConsentId) -> anyhow::Result<Actor> {
+    let (wanted, mut after) = ((Action::Revoke, Object::Consent(consent), 0), None);
+    loop {
+        let page = rows::audit_of_patient(view, patient, after, rows::PAGE_ROWS_MAX)?;
+        if let Some((_, entry)) = page.iter().find(|(_, entry)| (entry.action, entry.object, entry.refusal) == wanted) {
+            return Ok(entry.actor);
+        }
+        after = Some(page.last().context(Phrase("server-audit-trail-lacks-revocation"))?.0);
+    }
+}
+
+/// Applies the new incarnation's first entries to `state`, and returns the number of revocations.
+pub(super) fn begin_incarnation(
+    config: &Config,
+    identity: &NodeIdentity,
+    state: &dyn StateStore,
+    replayed: ReplayResult,
+    later: Later,
+    choices: RestoreChoices<'_>,
+    platform: &Platform,
+) -> anyhow::Result<u64> {
+    let (node, at) = (identity.node, platform.clock.now().max(replayed.time));
+    let voters = layout::effective_roles(&state)?
+        .into_iter()
+        .filter(|(id, standing)| *standing == DesiredRole::Voter && *id != node);
+    let recovery = Recovery {
+        incarnation: identity.incarnation,
+        kept: vec![node],
+        last_term: replayed.last.term,
+        last_index: replayed.last.index,
+        dropped_voters: voters.map(|(id, _)| id).collect(),
+        reason: tag_of_restore(replayed.known_index, plantao_node_base::entropy::random(&*platform.entropy)),
+    };
+    let gap = Interval { start: replayed.time, end: at };
+    let lost_outboxes = lost_before_restore(&state, node, gap)?;
+    let us = node_actor(&Identity::Node { cluster: identity.cluster_name.parse()?, id: node.0 });
+    let (member, description) = first_node(config);
+    let cluster = rows::cluster(&state)?.context(Phrase("server-archive-holds-no-cluster"))?;
+    let mut rows = Overlay::new(state);
+    rows.write(later.ended);
+    rows.write(people::programs::without_secrets(&rows)?);
+    rows.write(privacy::record_replaced_server(&rows, node, at)?);
+    rows.write(prepare_restore(
+        &state,
+        cluster,
+        FirstNode { node, description, next_node: NodeId(later.next_node), at },
+    )?);
+
+    rows.write(if choices.images == ImageTiming::Later { begin_image_wait(&rows)? } else { without_image_wait() });
+    rows.write(if choices.mailing == MailChoice::End { without_mail(&state)? } else { hold_mail(&state, at)? });
+    let revocations = later.revocations.len() as u64;
+    let mut applied =
+        EntryId { term: replayed.last.term + 1, node: node.0, ..state.meta().applied.unwrap_or_default() };
+    let raise = raise_command_for_restore(us, node, level(&rows)?);
+    let first = [(us, Command::NoteRecovery { recovery })].into_iter().chain(raise);
+    let lost_outboxes = lost_outboxes.into_iter().map(|command| (us, command));
+    for (actor, command) in first.chain(lost_outboxes).chain(later.revocations) {
+        applied.index += 1;
+        let envelope = Envelope { proposed_at: at, ..node_envelope(node, actor, command, at, &*platform.entropy) };
+        let done = plantao_node_rules::apply(&rows, LogId { term: applied.term, index: applied.index }, &envelope)?;
+        ensure!(
+            matches!(done.outcome, Outcome::Confirmed { .. }),
+            text!("server-restored-database-rejected-step", outcome = format!("{:?}", done.outcome))
+        );
+        rows.write(done.changes);
+    }
+    let (changes, membership) = (rows.into_changes(), Some(offline::sole_voter_state(applied, &member)?));
+    state.apply(StateBatch { changes, applied, membership, chain: digest::CHAIN_START, last_time: at.millis() })?;
+    Ok(revocations)
+}

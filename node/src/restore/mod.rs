@@ -1,0 +1,263 @@
+//! `plantaod restore`: creates the first node of a cluster on an empty server, from archives and the recovery key.
+//!
+//! ```text
+//! verify heads ─► rows ─► new incarnation, alone ─► chunks ─► snapshot, log, slots ─► identity
+//! ```
+//! The identity is written last, so a power cut leaves no node that could start, and the same command begins again.
+
+mod access;
+mod directory;
+mod images;
+mod incarnation;
+
+use super::archive::arguments::{ArchiveArguments, ProgressPrinter};
+use super::archive::erasures;
+use super::archive::losses::{ChunkScan, CopyLosses};
+use super::bootstrap::init;
+use super::common::ConfigArguments;
+use super::common::ownership::OwnershipGuard;
+use super::inspect::directory::Output;
+use anyhow::{Context, bail};
+use directory::RestoringDirectory;
+pub(super) use images::chunk_copier;
+use incarnation::Later;
+pub(super) use incarnation::{ImageTiming, MailChoice, RestoreChoices};
+use plantao_net::identity::Identity;
+use plantao_net::time::format_rfc3339;
+use plantao_node_app::app::{Platform, certificates, log_identity, owner};
+use plantao_node_app::config::Config;
+use plantao_node_ops::backup::archive::{ArchiveSources, ReplayResult, replay};
+use plantao_node_raft::transport::TlsReloader;
+use plantao_node_rules::ops::upgrade;
+use plantao_node_rules::security::computers;
+use plantao_node_rules::{ChunkId, NodeId, View};
+use plantao_node_store::crypto::RecoveryKey;
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::metadata::identity::{LevelMark, NodeIdentity};
+use plantao_node_store::storage::metadata::level::PROGRAM_VERSION;
+use plantao_node_store::storage::open_state;
+use plantao_node_store::storage::scan::ItemCounts;
+use plantao_node_store::storage::snapshot::SnapshotStore;
+use plantao_node_store::storage::state::StateStore;
+use plantao_node_store::storage::threads::Parallelism;
+use plantao_node_store::storage::wal::payload_cipher::PayloadCipher;
+use plantao_node_store::storage::wal::{EntryId, StoredVote, Wal, WalOptions};
+use plantao_text::{Phrase, text};
+use serde_json::json;
+use std::io::Write;
+use std::sync::Arc;
+use tokio::runtime::Handle;
+
+/// Makes the first node of a cluster from its archive.
+#[derive(Debug, clap::Args)]
+#[command(mut_arg("from", |from| from.required(true)))]
+pub struct Restore {
+    #[command(flatten)]
+    config: ConfigArguments,
+    #[command(flatten)]
+    archive: ArchiveArguments,
+    #[arg(long, value_name = "LOGIN", help = "help-server-install-first-setup-manager")]
+    manager: Option<String>,
+    #[arg(long, help = "help-server-install-first-setup-no-mail")]
+    no_mail: bool,
+    #[arg(long, help = "help-server-install-first-setup-images-later")]
+    images_later: bool,
+    #[arg(short, long, value_enum, default_value_t = Output::Text, help = "help-server-inspect-verify-output")]
+    output: Output,
+}
+
+/// Runs `plantaod restore`.
+///
+/// # Errors
+/// The directory is not empty, or the archives lack the requested data. No node is created in these cases.
+pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
+    plantao_node_store::crypto::process_protection::protect_process_memory()
+        .context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    let mailing = if arguments.no_mail { MailChoice::End } else { MailChoice::Hold };
+    let images = if arguments.images_later { ImageTiming::Later } else { ImageTiming::Now };
+    let (config, archive) = (arguments.config.load()?, &arguments.archive);
+    let choices = RestoreChoices { manager: arguments.manager.as_deref(), mailing, images };
+    restore(&config, (archive, &archive.recovery_key()?), choices, arguments.output, runtime)?;
+    if arguments.output == Output::Text {
+        writeln!(std::io::stdout(), "{}", Phrase("server-next-plantaod-run-then-plantao"))?;
+    }
+    Ok(())
+}
+
+/// Makes the node's directory, and reports what it holds.
+pub(super) fn restore(
+    config: &Config,
+    (archive, recovery_key): (&ArchiveArguments, &RecoveryKey),
+    choices: RestoreChoices<'_>,
+    output: Output,
+    runtime: &Handle,
+) -> anyhow::Result<()> {
+    let _owner = OwnershipGuard::of(&DataDir::new(&config.node.data_dir));
+    let (sources, mut scan) = (archive.open(recovery_key, runtime)?, ChunkScan::default());
+    let node = NewNode::from_archive(config, &sources, archive.at, choices, |view| {
+        if choices.images == ImageTiming::Now {
+            scan = ChunkScan::all(&sources, view, &mut chunk_copier(config, &sources)?)?;
+        }
+        Ok(scan.lost_chunks.clone())
+    })?;
+    let absent = if choices.images == ImageTiming::Later { images::count_absent(&sources, &node.state)? } else { 0 };
+    let revoked = sources.revoked_certificates()?;
+    let losses = CopyLosses::collect(&sources, &node.replayed, &scan)?;
+    let revoked = revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len()));
+    let (counts, replayed, consents) = (ItemCounts::without_erased(&node.state)?, node.replayed, node.consents_revoked);
+    let hidden = node.hidden_patients;
+    let computers = Vec::from_iter(computers::rows::computers(&node.state)?.into_iter().map(|row| row.name));
+    let people = access::people(&sources, &node.state)?;
+    let is_mail_held = plantao_node_rules::ops::backup::is_mail_held(&node.state)?;
+    let identity = node.finish(runtime)?;
+
+    let (time, mut out) = (format_rfc3339(replayed.time.millis()).unwrap_or_default(), std::io::stdout());
+    if output == Output::Json {
+        let mut report = json!({
+            "schema_version": 1, "kind": "restored",
+            "cluster": identity.cluster_name, "incarnation": identity.incarnation, "node": identity.node.0,
+            "last_change_at": time, "last_index": replayed.last.index, "counts": counts,
+            "erased_patients": replayed.erased_patients, "consents_revoked_again": consents,
+            "revoked_certificates": revoked.map_or(Some(0), Result::ok),
+            "history": sources.timeline().id.to_string(), "people_to_review": people,
+            "images_later": choices.images == ImageTiming::Later, "images_not_on_copy": absent,
+            "computers": computers, "hidden_patients": hidden, "erasures_until": format_rfc3339(sources.erasures().until_ms),
+        });
+        losses.add_to(&mut report);
+        return Ok(writeln!(std::io::stdout(), "{report:#}")?);
+    }
+    let NodeIdentity { cluster_name, node, name, .. } = identity;
+    writeln!(
+        out,
+        "{}",
+        text!("server-cluster-restored-up-to-change", cluster_name, time, index = replayed.last.index)
+    )?;
+    writeln!(out, "{counts}")?;
+    if !computers.is_empty() {
+        writeln!(out, "{}", text!("server-backups-of-computers-computers", computers = computers.join(", ")))?;
+    }
+    if consents > 0 {
+        writeln!(out, "{}", text!("server-consents-revoked-since-then-stay", consents))?;
+    }
+    erasures::describe(sources.erasures(), replayed.erased_patients - replayed.lost_keys, hidden)?;
+    let newest = format_rfc3339(sources.newest_head().until_ms).unwrap_or_default();
+    writeln!(out, "{}", text!("server-if-clinic-changed-keys-after", newest))?;
+    match revoked {
+        Some(Ok(count)) => writeln!(out, "{}", text!("server-revoked-certificates-stay-revoked", count))?,
+        Some(Err(error)) => writeln!(
+            out,
+            "{}",
+            text!("server-archived-list-of-revoked-certificates", error = plantao_text::error_chain_text(&error))
+        )?,
+        None => {}
+    }
+    losses.print(&sources)?;
+    access::report(&people);
+    if choices.images == ImageTiming::Later {
+        writeln!(out, "{}", text!("server-images-and-computers-backups-still", from = archive.from.join(" ")))?;
+    }
+    if absent > 0 {
+        writeln!(out, "{}", text!("server-images-incomplete-on-copy", absent))?;
+    }
+    if choices.mailing == MailChoice::End {
+        writeln!(out, "{}", Phrase("server-e-mail-off-in-restored"))?;
+    } else if is_mail_held {
+        writeln!(out, "{}", Phrase("server-e-mail-held"))?;
+    }
+    writeln!(out, "{}", text!("server-node-only-server-of-restored", node, name))?;
+    Ok(())
+}
+
+/// A node whose rows are restored. Dropping it before [`Self::finish`] removes them.
+pub(super) struct NewNode {
+    pub(super) state: Arc<dyn StateStore>,
+    pub(super) replayed: ReplayResult,
+    consents_revoked: u64,
+    hidden_patients: u64,
+    identity: NodeIdentity,
+    snapshots: SnapshotStore,
+    seal: Arc<dyn PayloadCipher>,
+    tls: Arc<TlsReloader>,
+    /// The last field, so that the store is closed before its files go.
+    directory: RestoringDirectory,
+}
+
+impl NewNode {
+    /// Restores the rows as of `at_ms`, or the newest ones, into the data directory of `config`. `bring_chunks` returns the lost
+    /// chunks. They are marked as given up, because the restore finishes only if the operator accepts their loss.
+    pub(super) fn from_archive(
+        config: &Config,
+        sources: &ArchiveSources,
+        at_ms: Option<i64>,
+        choices: RestoreChoices<'_>,
+        copy_chunks: impl FnOnce(&dyn View) -> anyhow::Result<Vec<ChunkId>>,
+    ) -> anyhow::Result<Self> {
+        let (platform, head) = (Platform::default(), sources.newest_head());
+        let tls = certificates(config, &platform.clock)?;
+        let node = match tls.identity() {
+            Identity::Node { cluster, id } if cluster.as_str() == head.grant.cluster => NodeId(id),
+            Identity::Node { cluster, .. } => {
+                bail!(text!("server-archive-of-cluster", network = head.grant.cluster, cluster))
+            }
+            other => bail!(text!("server-certificate-says-and-node-needs-one", other, cluster = head.grant.cluster)),
+        };
+        let mut identity = NodeIdentity {
+            cluster: sources.cluster(),
+            cluster_name: head.grant.cluster.clone(),
+            node,
+            name: config.node.name.clone(),
+            incarnation: sources
+                .incarnation_max()
+                .checked_add(1)
+                .context(Phrase("server-incarnation-numbers-exhausted"))?,
+            keyed: true,
+            level_mark: None,
+        };
+        let directory = RestoringDirectory::begin(DataDir::new(&config.node.data_dir))?;
+        let data = directory.data();
+        let seal = init::make_slots(config, &identity, sources.root(), &*platform.entropy)?;
+        let snapshots = SnapshotStore::open(&data.snapshots(), seal.clone())?;
+        let options = open_state::StateOptions {
+            dir: data.state(),
+            owner: owner(&identity),
+            engine: config.storage.engine,
+            cipher: seal.clone(),
+        };
+        let state =
+            open_state::open(&options, &snapshots).context(Phrase("server-node-database-cannot-created"))?.store;
+
+        let progress = ProgressPrinter::new();
+        let replayed =
+            replay(sources, at_ms, &*state, &|files: u64| progress.show(text!("server-rows-files-read", files)))?;
+        let mut later = match at_ms {
+            Some(_) => Later::find(sources, &directory.scratch(), &state, &progress)?,
+            None => Later::default(),
+        };
+        let manager = choices.manager.map(|login| access::find_manager(sources, &state, login)).transpose()?;
+        later.await_readmission(&state, manager)?;
+        later.give_up(&state, &copy_chunks(&state)?)?;
+        let hidden_patients = later.keep_erasures(sources, &*state, platform.clock.now().max(replayed.time))?;
+        let consents_revoked =
+            incarnation::begin_incarnation(config, &identity, &*state, replayed, later, choices, &platform)?;
+        identity.level_mark = Some(LevelMark { level: upgrade::level(&state)?, program: PROGRAM_VERSION.to_owned() });
+        Ok(Self { state, replayed, consents_revoked, hidden_patients, identity, snapshots, seal, tls, directory })
+    }
+
+    /// Makes the directory ready to start. As after a snapshot from a leader, the log begins after the last entry that the rows
+    /// include.
+    pub(super) fn finish(self, runtime: &Handle) -> anyhow::Result<NodeIdentity> {
+        self.snapshots
+            .build_with(&mut *self.state.freeze()?, Parallelism::Several)
+            .context(Phrase("server-snapshot-cannot-written"))?;
+        let applied = self.state.checkpoint()?.applied.unwrap_or_default();
+        let wal = Wal::create(self.directory.data(), log_identity(&self.identity), self.seal, WalOptions::default())?;
+        runtime.block_on(async {
+            wal.save_vote(StoredVote { term: applied.term, node: applied.node, committed: true }).await?;
+            wal.purge(EntryId { term: applied.term, node: applied.node, index: applied.index }).await?;
+            wal.close().await
+        })?;
+        drop((wal, self.state));
+        self.directory.finish(&self.identity)?;
+        Ok(self.identity)
+    }
+}

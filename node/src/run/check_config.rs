@@ -1,0 +1,132 @@
+//! `plantaod check-config`: reports all faults of the configuration at once, or prints the reference of settings.
+
+use crate::common::{ConfigArguments, exit};
+use plantao_node_app::config::address;
+use plantao_text::text;
+use std::io::{self, Write};
+use std::net::{SocketAddr, ToSocketAddrs};
+use std::process::ExitCode;
+use std::sync::mpsc;
+use std::time::Duration;
+
+/// The timeout of a DNS lookup. Without a network, the resolver's own timeout is far longer.
+const NAME_TIME_MAX: Duration = Duration::from_secs(3);
+
+/// Checks a configuration without opening a port or a directory.
+#[derive(Debug, clap::Args)]
+pub struct CheckConfig {
+    #[command(flatten)]
+    config: ConfigArguments,
+    #[arg(long, help = "help-server-check-config-reference")]
+    reference: bool,
+}
+
+#[expect(clippy::print_stdout, clippy::print_stderr, reason = "a command's output")]
+pub fn run(arguments: &CheckConfig) -> ExitCode {
+    if arguments.reference {
+        if let Err(error) = write_reference(&mut io::stdout()) {
+            eprintln!("plantaod: {error}");
+            return ExitCode::from(exit::FAILED);
+        }
+        return ExitCode::SUCCESS;
+    }
+    let config = match arguments.config.load() {
+        Ok(config) => config,
+        Err(error) => {
+            eprintln!("{error}");
+            return ExitCode::from(exit::USAGE);
+        }
+    };
+    let found = AddressCheck::run_checks(&config.node.peer_address, config.listen.peer, resolves);
+    for warning in found.warnings {
+        eprintln!("warning: {warning}");
+    }
+    let faults: Vec<String> = config.doubts.iter().map(ToString::to_string).chain(found.faults).collect();
+    if faults.is_empty() {
+        println!("{}: in order", arguments.config.config.display());
+        return ExitCode::SUCCESS;
+    }
+    eprintln!("{}", text!("server-load-faults", count = faults.len(), faults = faults.join("\n  ")));
+    ExitCode::from(exit::USAGE)
+}
+
+/// A reader such as `head` may close the pipe early, which is no failure.
+fn write_reference(out: &mut impl Write) -> io::Result<()> {
+    match write!(out, "{}", plantao_node_app::config::reference()) {
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        result => result,
+    }
+}
+
+/// Results of the checks that depend on this server: whether other nodes can connect to this node.
+#[derive(Default, Debug)]
+struct AddressCheck {
+    faults: Vec<String>,
+    /// Problems that may go away later, or on another server.
+    warnings: Vec<String>,
+}
+
+impl AddressCheck {
+    fn run_checks(at: &str, listen: SocketAddr, resolves: impl Fn(&str) -> bool) -> Self {
+        let mut found = Self::default();
+        let port = at.rsplit_once(':').map_or("7402", |(_, port)| port);
+        if address::is_loopback(at) && !listen.ip().is_loopback() {
+            found
+                .faults
+                .push(text!("server-node-peer-address-loopback-address", at = format!("{at:?}"), port).to_string());
+        } else if address::is_example(at) {
+            found
+                .warnings
+                .push(text!("server-node-peer-address-example-give-node", at = format!("{at:?}")).to_string());
+        } else if !resolves(at) {
+            let text = text!("server-node-peer-address", at = format!("{at:?}"), port).to_string();
+            // A container's name resolves only while the container runs.
+            let list = if address::is_bare_name(at) { &mut found.warnings } else { &mut found.faults };
+            list.push(text);
+        }
+        if listen.port() == 0 {
+            found.warnings.push(text!("server-listen-peer", port, ip = listen.ip()).to_string());
+        }
+        found
+    }
+}
+
+fn resolves(at: &str) -> bool {
+    let (sender, receiver) = mpsc::channel();
+    let at = at.to_owned();
+    // A lookup cannot be cancelled, so the process may exit while this thread still waits.
+    std::thread::spawn(move || sender.send(at.to_socket_addrs().is_ok_and(|mut found| found.next().is_some())));
+    receiver.recv_timeout(NAME_TIME_MAX).unwrap_or(false)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_closed_pipe_ends_the_reference_quietly() -> io::Result<()> {
+        let (reader, mut writer) = io::pipe()?;
+        drop(reader);
+        write_reference(&mut writer)
+    }
+
+    #[test]
+    fn an_unreachable_peer_address_is_a_fault() {
+        let (all, here) = (SocketAddr::from(([0, 0, 0, 0], 7402)), SocketAddr::from(([127, 0, 0, 1], 7402)));
+        for (at, listen, is_found, expected) in [
+            ("jardins.rede:7402", all, true, [0, 0]),
+            ("jardins.rede:7402", all, false, [1, 0]),
+            ("jardins:7402", all, false, [0, 1]),
+            ("centro.example:7402", all, false, [0, 1]),
+            ("10.0.0.2:7402", all, true, [0, 0]),
+            ("127.0.0.1:7402", all, true, [1, 0]),
+            ("localhost:7402", all, true, [1, 0]),
+            ("127.0.0.1:7402", here, true, [0, 0]),
+            ("10.0.0.2:7402", SocketAddr::from(([0, 0, 0, 0], 0)), true, [0, 1]),
+        ] {
+            let found = AddressCheck::run_checks(at, listen, |_| is_found);
+            assert_eq!([found.faults.len(), found.warnings.len()], expected, "{at}: {found:?}");
+        }
+        assert!(resolves("127.0.0.1:7402"));
+    }
+}

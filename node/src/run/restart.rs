@@ -1,0 +1,90 @@
+//! Checks that a running node would start again: regularly, and before it obeys an order to restart. If the node did not come back,
+//! somebody would have to travel to it.
+
+use crate::common::ConfigArguments;
+use plantao_net::system::process::program;
+use plantao_net::system::process::program::StartCheck;
+use plantao_node_app::config::Config;
+use plantao_node_base::work::blocking;
+use plantao_node_ops::processes::control::RestartOrder;
+use std::collections::BTreeMap;
+use std::net::{SocketAddr, TcpListener};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{mpsc, watch};
+use tokio::time::sleep;
+use tracing::warn;
+
+/// Keeps `start_check` current, and returns after the first restart order that the node can safely obey.
+pub(super) async fn wait_for_safe_restart_order(
+    mut orders: Option<mpsc::Receiver<RestartOrder>>,
+    start_check: Arc<StartCheck>,
+    arguments: &ConfigArguments,
+    running: &Config,
+) {
+    while let Some(orders) = &mut orders {
+        let order = tokio::select! {
+            Some(order) = orders.recv() => Some(order),
+            () = sleep(start_check.pause()) => None,
+        };
+        // A load error is ignored: it may come from settings that only the new program knows, and those have passed its
+        // rehearsal.
+        let ports = |()| arguments.load().map_or(Ok(()), |next| check_ports(&addresses(running), &addresses(&next)));
+        let answer = program::check_start(&BTreeMap::new()).await.and_then(ports);
+        if let Some(why) = start_check.note(&answer) {
+            warn!(why, "this node would not start again");
+        }
+        // Do not restart if the operator has disconnected, because nobody would watch the node come back.
+        if order.is_some_and(|order| order.send(answer.clone()).is_ok()) && answer.is_ok() {
+            return;
+        }
+    }
+    std::future::pending().await
+}
+
+/// Keeps `settings` equal to the variables in `web.env`, which is closed to the web app itself. Never returns.
+pub(super) async fn follow_web_settings(
+    arguments: &ConfigArguments,
+    settings: watch::Sender<BTreeMap<String, String>>,
+) {
+    const READ_EVERY: Duration = Duration::from_secs(5);
+    loop {
+        let file = arguments.config.with_file_name("web.env");
+        // A server without a web app has no such file.
+        if let Ok(Ok(variables)) = blocking(move || program::read_variables(&file)).await {
+            settings.send_replace(variables);
+        }
+        sleep(READ_EVERY).await;
+    }
+}
+
+fn addresses(config: &Config) -> Vec<SocketAddr> {
+    let listen = &config.listen;
+    [listen.public, listen.admin, listen.peer].into_iter().chain(listen.metrics).collect()
+}
+
+/// Checks that newly configured ports are free. The rehearsal cannot do so, because it cannot tell this node's ports from another
+/// program's.
+fn check_ports(held: &[SocketAddr], wanted: &[SocketAddr]) -> Result<(), String> {
+    for address in wanted {
+        let overlaps =
+            |own: &SocketAddr| own.ip() == address.ip() || own.ip().is_unspecified() || address.ip().is_unspecified();
+        let is_ours = held.iter().any(|own| own.port() == address.port() && overlaps(own));
+        TcpListener::bind((address.ip(), if is_ours { 0 } else { address.port() }))
+            .map_err(|error| format!("{address}: {error}"))?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_port_that_is_taken_stops_a_restart_unless_this_node_has_it() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let taken = [listener.local_addr().unwrap()];
+        assert_eq!([check_ports(&taken, &taken).is_ok(), check_ports(&[], &taken).is_ok()], [true, false]);
+    }
+}

@@ -1,0 +1,301 @@
+//! `plantaod setup`: installs the first server of a new or restored cluster.
+
+use super::installation::{Installation, InstallationArguments, NOT_FINISHED, ServerRole, UnfinishedCommand};
+use super::installed::{self, InstallOutcome, RequestedSettings};
+use super::residence::Residence;
+use super::service::ServiceUser;
+use super::{defaults, service};
+use crate::archive::arguments::{ArchiveArguments, past_time, zone};
+use crate::bootstrap::{date_check, init};
+use crate::common::ConfigArguments;
+use crate::common::console::Console;
+use crate::inspect::directory::Output;
+use crate::restore;
+use anyhow::{Context as _, bail, ensure};
+use plantao_client::country::{Basis, Country};
+use plantao_client::operator_access::OperatorAccess;
+use plantao_client::{Cluster, ConnectOptions};
+use plantao_messages::{Lang, say};
+use plantao_net::config::{Contexts, Ports};
+use plantao_net::identity::{Identity, Slug};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, Passphrase, Request};
+use plantao_net::transport::unix_seconds;
+use plantao_node_app::app::Platform;
+use plantao_node_app::config::Config;
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_store::crypto::recovery_key::RecoveryKey;
+use plantao_text::{Phrase, text};
+use std::io::IsTerminal as _;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+use tokio::runtime::Handle;
+
+/// The files that make a directory a CA. The name of its key file is known only once the key exists.
+const CA_FILES: [&str; 2] = ["ca.crt", "authority.json"];
+
+/// Arguments of `setup`. It asks for the first three, and for `--host`, if they are missing.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Setup {
+    #[arg(long = "network", value_name = "NAME", help = "help-server-install-first-setup-network", id = "network")]
+    cluster: Option<Slug>,
+    #[arg(long, value_name = "NAME", help = "help-server-install-first-setup-name")]
+    name: Option<Slug>,
+    #[arg(
+        long = "authority",
+        value_name = "DIR",
+        help = "help-server-install-first-setup-authority",
+        id = "authority"
+    )]
+    ca: Option<PathBuf>,
+    #[command(flatten)]
+    installation: InstallationArguments,
+    #[arg(long, value_name = "TEXT", requires = "country", help = "help-residence-country-basis")]
+    basis: Option<Basis>,
+    #[arg(long, value_name = "FILE", help = "help-server-install-first-setup-recovery-file")]
+    recovery_file: Option<PathBuf>,
+    #[arg(long, value_name = "DIR", requires_all = (!std::io::stdin().is_terminal()).then_some("recovery_file"), help = "help-server-install-first-setup-restore")]
+    restore: Vec<String>,
+    #[arg(long, value_name = "TIME", requires = "restore", value_parser = past_time, help = "help-server-install-first-setup-at")]
+    at: Option<i64>,
+    #[arg(
+        long = "history",
+        value_name = "ID",
+        requires = "restore",
+        help = "help-server-archived-archive-history",
+        id = "history"
+    )]
+    timeline: Option<String>,
+    #[arg(long, requires = "restore", help = "help-server-install-first-setup-accept-loss")]
+    accept_loss: bool,
+    #[arg(long, value_name = "FILE", requires = "restore", help = "help-server-archived-archive-erasures")]
+    erasures: Vec<PathBuf>,
+    #[arg(long, value_name = "LOGIN", requires = "restore", help = "help-server-install-first-setup-manager")]
+    manager: Option<String>,
+    #[arg(long, requires = "restore", help = "help-server-install-first-setup-no-mail")]
+    no_mail: bool,
+    #[arg(long, requires = "restore", help = "help-server-install-first-setup-images-later")]
+    images_later: bool,
+    #[arg(short, long, value_enum, default_value_t = Output::Text, conflicts_with = "restore", help = "help-server-inspect-verify-output")]
+    output: Output,
+    #[command(flatten)]
+    config: ConfigArguments,
+}
+
+pub(crate) fn setup(arguments: &Setup, console: Console, runtime: &Handle) -> anyhow::Result<()> {
+    let (lang, console) = (console.lang, console.with_output(arguments.output));
+    let mut installation = arguments.installation.inspect(&arguments.config, console)?;
+    let contexts = Contexts::default_path()?;
+    match installation.unfinished.clone() {
+        Some(UnfinishedCommand::Setup { ca }) => {
+            let config = installation.resume()?;
+            let residence =
+                Residence::ask(&mut installation, config.node.country.parse()?, arguments.basis.clone(), console)?;
+            installation.check_country(&config)?;
+            let why = Phrase("server-ca-encrypted-and-needs-recovery").local();
+            let phrase = crate::bootstrap::unseal::obtain_recovery_key(
+                arguments.recovery_file.as_deref().filter(|file| file.exists()),
+                why,
+                console,
+            )?;
+            let medium = std::path::absolute(arguments.ca.as_ref().unwrap_or(&ca))?;
+            let ca = CertificateAuthority::open_with(&medium, Some(Passphrase::new(&phrase.to_text())))?;
+            let starting = start(&installation, &config, &ca, &contexts, residence, console);
+            return runtime.block_on(starting).context(NOT_FINISHED);
+        }
+        Some(UnfinishedCommand::Join) => bail!(Phrase("server-server-unfinished-installation")),
+        None if installation.is_installed() => {
+            // The CA drive is usually locked away by now.
+            let roots = arguments.ca.as_ref().map(|medium| medium.join("ca.crt")).filter(|file| file.exists());
+            // A newer backup can be at the same path, so only the CA that a restore has made shows that it is repeated.
+            let is_repeated = |restore: String| roots.is_some() && installation.has_origin(&restore);
+            let file = installation.file.display();
+            ensure!(arguments.origin().is_none_or(is_repeated), text!("server-restore-differs", file));
+            let (cluster, name) = (arguments.cluster.as_ref(), arguments.name.as_ref());
+            return installation.confirm_installed(&RequestedSettings {
+                cluster,
+                name,
+                purpose: Some(ServerRole::Unit),
+                roots,
+            });
+        }
+        None => installation.clear()?,
+    }
+    let archive = arguments.archive();
+    let question =
+        if archive.is_some() { say!(lang, "install-ask-former-network") } else { say!(lang, "install-ask-network") };
+    let cluster_slug = console.ask(("--network", arguments.cluster.clone()), &question, Some("clinica".into()))?;
+    let name =
+        console.ask(("--name", arguments.name.clone()), &say!(lang, "install-ask-name"), defaults::host_name())?;
+    let ports = installation.ask_address()?;
+    let medium = console.ask(
+        ("--authority", arguments.ca.clone()),
+        &say!(lang, "install-ask-medium"),
+        defaults::removable_medium(),
+    )?;
+    let medium = std::path::absolute(medium)?;
+    ensure!(!installation.would_thief_get(&medium), text!("server-on-disk-of-server", medium));
+    refuse_used_medium(&medium, name.as_str())?;
+    let is_new = !Contexts::load_or_empty(&contexts)?.contexts.contains_key(cluster_slug.as_str());
+    ensure!(is_new, text!("server-you-context-of-name-already", cluster_slug, name));
+    let new_key_file = arguments.recovery_file.as_ref().filter(|file| archive.is_none() && *file != Path::new("-"));
+    if let Some(file) = new_key_file.filter(|file| file.exists()) {
+        bail!(text!("server-recovery-file-exists", file = file.display(), name));
+    }
+    let residence = Residence::ask(&mut installation, Country::default(), arguments.basis.clone(), console)?;
+    let now = unix_seconds(SystemTime::now());
+    date_check::confirm_date(now, now)?;
+
+    installation.decide_lock(ServerRole::Unit, arguments.recovery_file.as_deref())?;
+
+    let phrase = match &archive {
+        Some(archive) => archive.recovery_key()?,
+        None => RecoveryKey::generate(&SystemEntropy),
+    };
+    let config = installation.prepare(&name, &ports, ServerRole::Unit)?;
+    let ca = issue_certificates(&mut installation, &config, &cluster_slug, &medium, &phrase)?;
+    installation.write_origin(&arguments.origin().unwrap_or_default())?;
+    installation.claim_data()?;
+    match &archive {
+        Some(archive) => {
+            let mailing = if arguments.no_mail { restore::MailChoice::End } else { restore::MailChoice::Hold };
+            let images = if arguments.images_later { restore::ImageTiming::Later } else { restore::ImageTiming::Now };
+            let choices = restore::RestoreChoices { manager: arguments.manager.as_deref(), mailing, images };
+            restore::restore(&config, (archive, &phrase), choices, Output::Text, runtime)?;
+        }
+        None => {
+            runtime.block_on(init::create_cluster_with(
+                &config,
+                cluster_slug.as_str(),
+                (&phrase, None),
+                &Platform::default(),
+            ))?;
+            match &arguments.recovery_file {
+                Some(file) => {
+                    installation.written.add(new_key_file.filter(|file| !file.exists()).cloned())?;
+                    init::write_recovery_key(file, &phrase)?;
+                }
+                None => show_recovery_key(&phrase, console)?,
+            }
+            let today = jiff::ZonedDateTime::now().with_time_zone(zone()?);
+            let date = today.strftime(if lang == Lang::PtBr { "%d/%m/%Y" } else { "%Y-%m-%d" });
+            console.print_line(text!("keys-write-on-paper", name = say!(lang, "keys-paper-name", number = 1, date)));
+        }
+    }
+    installation.commit(&config, &UnfinishedCommand::Setup { ca: medium })?;
+    runtime.block_on(start(&installation, &config, &ca, &contexts, residence, console)).context(NOT_FINISHED)
+}
+
+/// Runs the steps that follow the installation of the configuration. Each step is idempotent.
+async fn start(
+    installation: &Installation<'_>,
+    config: &Config,
+    ca: &CertificateAuthority,
+    contexts: &Path,
+    residence: Option<Residence>,
+    console: Console,
+) -> anyhow::Result<()> {
+    installation.start(config).await?;
+    let node = Ports {
+        host: service::local_address(config.listen.admin).ip().to_string(),
+        first: config.listen.public.port(),
+    };
+    let access = OperatorAccess { name: config.node.name.parse()?, node, contexts, options: ConnectOptions::default() };
+    if let Some(key_store) = &installation.key_store {
+        // Create the symlink first, so that the operator's key, which is written next, goes into the key store.
+        let key = contexts.with_file_name(ca.cluster().as_str()).join(format!("{}.key", access.name));
+        ServiceUser::Trial.write_key(Some(key_store), &std::path::absolute(key)?, &[])?;
+    }
+    let cluster = access.grant(ca).await.context(Phrase("server-node-running"))?;
+    let web_app = Request::for_web_app(ca.cluster(), 1).identity.to_string();
+    for record in ca.list()?.iter().filter(|record| record.identity == web_app) {
+        cluster.admit(record.into()).await?;
+    }
+    revoke_earlier_certificates(&cluster, ca).await?;
+    if let Some(residence) = residence {
+        residence.record(&cluster).await.context(Phrase("server-cluster-not-recorded-country"))?;
+    }
+    installation.finish(ServerRole::Unit).await?;
+    if installation.key_store.is_some() {
+        console.print_line(text!("lock-no-keeper"));
+    }
+    console.print_line(text!("install-network-ready", cluster = ca.cluster(), medium = ca.directory().display()));
+    installed::report(&installed::identity(config)?, InstallOutcome::Made, console);
+    Ok(())
+}
+
+/// Revokes the certificates of the former CA, which a restored cluster still lists but no node accepts.
+async fn revoke_earlier_certificates(cluster: &Cluster, ca: &CertificateAuthority) -> anyhow::Result<()> {
+    let issued = ca.list()?;
+    let known = cluster.certificates().await?.into_iter().filter(|known| known.revoked_ms.is_none());
+    let known = known.filter_map(|known| known.certificate);
+    Ok(cluster.revoke(known.filter(|one| issued.iter().all(|record| record.serial != one.serial)).collect()).await?)
+}
+
+impl Setup {
+    /// Describes a restore by the flags that decide its result.
+    fn origin(&self) -> Option<String> {
+        let Self { restore, at, timeline, accept_loss, erasures, manager, no_mail, images_later, .. } = self;
+        let flags = serde_json::json!({
+            "restore": restore, "at": at, "history": timeline, "accept_loss": accept_loss, "manager": manager,
+            "erasures": Vec::from_iter(erasures.iter().map(|file| file.to_string_lossy())),
+            "no_mail": no_mail, "images_later": images_later,
+        });
+        (!restore.is_empty()).then(|| flags.to_string())
+    }
+
+    fn archive(&self) -> Option<ArchiveArguments> {
+        (!self.restore.is_empty()).then(|| ArchiveArguments {
+            from: self.restore.clone(),
+            recovery_file: self.recovery_file.clone(),
+            at: self.at,
+            timeline: self.timeline.clone(),
+            accept_loss: self.accept_loss,
+            erasures: self.erasures.clone(),
+        })
+    }
+}
+
+fn refuse_used_medium(medium: &Path, name: &str) -> anyhow::Result<()> {
+    ensure!(!CA_FILES.iter().any(|file| medium.join(file).exists()), text!("server-already-holds-ca", medium, name));
+    Ok(())
+}
+
+/// Creates the CA on the CA drive, and the certificates of node 1 and of its web app.
+fn issue_certificates(
+    installation: &mut Installation<'_>,
+    config: &Config,
+    cluster: &Slug,
+    medium: &Path,
+    phrase: &RecoveryKey,
+) -> anyhow::Result<CertificateAuthority> {
+    let files = || -> Vec<PathBuf> {
+        std::fs::read_dir(medium).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
+    };
+    let (before, now) = (files(), SystemTime::now());
+    // The drive may have changed while this command waited for an answer, and a failure removes the listed files.
+    refuse_used_medium(medium, &config.node.name)?;
+    installation.written.add(CA_FILES.map(|file| medium.join(file)))?;
+    let ca = CertificateAuthority::create_with(cluster, medium, Some(Passphrase::new(&phrase.to_text())), now);
+    installation.written.add(files().into_iter().filter(|file| !before.contains(file)))?;
+    let (ca, [key, web_app_key]) = (ca?, installation.make_keys(config)?);
+    let identity = Identity::Node { cluster: cluster.clone(), id: 1 };
+    let wanted = Request { identity, names: installation.hosts.clone(), terms: CertificateTerms::leased() };
+    let signed = ca.sign_request(key.request_pem(), &wanted, now)?;
+    let web_app = ca.sign_request(web_app_key.request_pem(), &Request::for_web_app(cluster, 1), now)?;
+    installation.write_roots(config, ca.roots_pem())?;
+    installation.write_certificates(config, &signed.certificate_pem, &web_app.certificate_pem)?;
+    Ok(ca)
+}
+
+/// Shows the recovery key. On a terminal, the operator types it back, so a copying mistake is found before a restore.
+fn show_recovery_key(phrase: &RecoveryKey, console: Console) -> anyhow::Result<()> {
+    console.print_line(text!("install-paper", phrase = phrase.to_text().as_str()));
+    while std::io::stdin().is_terminal() && std::io::stdout().is_terminal() {
+        let typed = zeroize::Zeroizing::new(rpassword::prompt_password(say!(console.lang, "change-type-paper-back"))?);
+        if crate::bootstrap::unseal::parse_recovery_key(&typed).is_ok_and(|typed| typed.to_text() == phrase.to_text()) {
+            break;
+        }
+        console.print_line(text!("change-other-paper"));
+    }
+    Ok(())
+}

@@ -1,0 +1,153 @@
+//! A repeated `setup` or `join`: compares the command line with the node that the server has, and reports that node.
+
+use super::installation::{Installation, ServerRole};
+use super::service::local_address;
+use crate::common::ConfigArguments;
+use crate::common::console::Console;
+use anyhow::{Context as _, ensure};
+use plantao_net::config::Ports;
+use plantao_net::identity::Slug;
+use plantao_net::pki::{names_in, roots_in};
+use plantao_node_app::config::Config;
+use plantao_node_store::storage::fs::{DataDir, write_durably};
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
+use plantao_text::{Text, text};
+use serde_json::json;
+use std::fmt::Display;
+use std::fs;
+use std::net::TcpStream;
+use std::path::{Path, PathBuf};
+
+/// The values that a command asks for besides those of `InstallationArguments`. `None` accepts any value.
+#[derive(Default)]
+pub(super) struct RequestedSettings<'a> {
+    pub(super) cluster: Option<&'a Slug>,
+    pub(super) name: Option<&'a Slug>,
+    pub(super) purpose: Option<ServerRole>,
+    /// A file with the root certificates of the cluster.
+    pub(super) roots: Option<PathBuf>,
+}
+
+impl Installation<'_> {
+    /// Succeeds if this server runs the node that the command asks for. Writes nothing.
+    pub(super) fn confirm_installed(&self, wanted: &RequestedSettings<'_>) -> anyhow::Result<()> {
+        let config = self.installed_config()?;
+        let name = &config.node.name;
+        let identity = identity(&config)?;
+        let cluster = difference("--network", &identity.cluster_name, wanted.cluster);
+        let mut differences = Vec::from_iter(cluster);
+        differences.extend(self.differences(&self.file, &config, wanted)?);
+        let certified = names_in(&fs::read(&config.tls.certificate)?);
+        let lacking = self.arguments.host.iter().skip(1).filter(|host| !certified.contains(host));
+        differences.extend(lacking.map(|host| text!("install-certificate-lacks", host)));
+        let differences = listed(&differences);
+        ensure!(differences.is_empty(), text!("server-node-differs", differences, file = self.file.display()));
+        TcpStream::connect(local_address(config.listen.admin))
+            .with_context(|| text!("server-node-is-stopped", name))?;
+        self.console.print_line(text!(
+            "install-already",
+            name,
+            node = identity.node.0,
+            cluster = identity.cluster_name
+        ));
+        report(&identity, InstallOutcome::None, self.console);
+        Ok(())
+    }
+
+    /// Records the invitation or the restore that installs this server. Any other one asks for a new node, even with equal flags.
+    pub(super) fn write_origin(&mut self, origin: &str) -> anyhow::Result<()> {
+        self.written.add([self.origin_file()])?;
+        Ok(write_durably(&self.origin_file(), origin.as_bytes())?)
+    }
+
+    pub(super) fn has_origin(&self, origin: &str) -> bool {
+        fs::read_to_string(self.origin_file()).is_ok_and(|written| written == origin)
+    }
+
+    fn origin_file(&self) -> PathBuf {
+        self.file.with_extension("origin")
+    }
+
+    /// Loads the configuration, and fails if the node's data is gone.
+    pub(super) fn installed_config(&self) -> anyhow::Result<Config> {
+        let config = ConfigArguments { config: self.file.clone(), set: Vec::new() }.load()?;
+        let (data, name) = (&config.node.data_dir, &config.node.name);
+        ensure!(DataDir::new(data).identity().exists(), text!("server-node-lost-its-data", data, name));
+        Ok(config)
+    }
+
+    /// Lists the flags whose values differ from the configuration in `file`.
+    pub(super) fn differences(
+        &self,
+        file: &Path,
+        config: &Config,
+        wanted: &RequestedSettings<'_>,
+    ) -> anyhow::Result<Vec<Text>> {
+        let (arguments, node) = (self.arguments, &config.node);
+        let table: toml::Table = fs::read_to_string(file)?.parse()?;
+        let mut found = Vec::new();
+        for (key, value) in self.settings()? {
+            let (section, setting) = key.split_once('.').unwrap_or(("node", key));
+            let stored = table.get(section).and_then(|section| section.get(setting));
+            found.extend(difference(key, stored.map(ToString::to_string).unwrap_or_default(), Some(value)));
+        }
+        let is_set = |key: &str| self.settings().is_ok_and(|all| all.iter().any(|(set, _)| *set == key));
+        let address = arguments.host.first().map(|host| Ports { host: host.to_string(), first: arguments.port }.peer());
+        let keys = config.slots.storage.file().and_then(|key| key.parent()).unwrap_or(Path::new(""));
+        let asked_keys = arguments.keys.as_ref().map(|_| self.keys.display());
+        let web_app_host = self.web_app().first_host();
+        let flags = [
+            difference("--name", &node.name, wanted.name),
+            difference("--host, --port", &node.peer_address, address.filter(|_| !is_set("node.peer_address"))),
+            difference("--site", &node.site, arguments.site.as_ref()),
+            difference("--country", &node.country, arguments.country.as_ref()),
+            difference("--keys", keys.display(), asked_keys.filter(|_| !is_set("slots.storage"))),
+            web_app_host.and_then(|host| difference("--page-host", host, arguments.web_app_host.as_ref())),
+        ];
+        found.extend(flags.into_iter().flatten());
+        let is_unit = config.slots.root.is_some();
+        if wanted.purpose.is_some_and(|purpose| (purpose == ServerRole::Unit) != is_unit) {
+            found.push(text!("install-other-purpose", is = if is_unit { "unit" } else { "off-site" }));
+        }
+        if arguments.locking.named().is_some_and(|lock| lock != self.key_store.is_some()) {
+            found.push(text!("install-other-lock", is = if self.key_store.is_some() { "locked" } else { "open" }));
+        }
+        if let Some(roots) = &wanted.roots {
+            let (theirs, own) = (roots_in(&fs::read(roots)?)?, roots_in(&fs::read(&config.tls.roots)?)?);
+            // During a change of the root certificate, the two files share only one root.
+            if !theirs.iter().any(|root| own.contains(root)) {
+                found.push(text!("install-ca-differs", file = roots.display()));
+            }
+        }
+        Ok(found)
+    }
+}
+
+pub(super) fn listed(differences: &[Text]) -> String {
+    Vec::from_iter(differences.iter().map(ToString::to_string)).join("; ")
+}
+
+fn difference(flag: &str, found: impl Display, asked: Option<impl Display>) -> Option<Text> {
+    let (found, asked) = (found.to_string(), asked?.to_string());
+    (found != asked).then(|| text!("install-difference", flag, found, asked))
+}
+
+pub(super) fn identity(config: &Config) -> anyhow::Result<NodeIdentity> {
+    Ok(NodeIdentity::load(&DataDir::new(&config.node.data_dir).identity())?)
+}
+
+/// Whether a command has changed the server.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum InstallOutcome {
+    None,
+    Made,
+}
+
+/// Prints the JSON document of `setup` and `join`, if the command line asks for it.
+pub(crate) fn report(identity: &NodeIdentity, change: InstallOutcome, console: Console) {
+    console.print_json(&json!({
+        "schema_version": 1, "kind": "installation", "changed": change == InstallOutcome::Made,
+        "cluster": identity.cluster_name, "cluster_id": identity.cluster.to_string(),
+        "node": identity.node.0, "name": identity.name,
+    }));
+}

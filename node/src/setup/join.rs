@@ -1,0 +1,271 @@
+//! `plantaod join`: spends a token and makes the directory of a new node. With an invitation or files, `install` does the steps around it.
+
+use super::{InstallOutcome, InstallationArguments, RequestArguments};
+use crate::bootstrap::unseal::read_recovery_key;
+use crate::common::ConfigArguments;
+use crate::common::console::Console;
+use crate::inspect::directory::Output;
+use crate::setup;
+use anyhow::{Context, bail, ensure};
+use plantao_net::identity::Identity;
+use plantao_net::transport::{
+    ChannelOptions, ClientTls, Credentials, CredentialsPaths, ExpectedServer, Target, TlsVersions, channel,
+};
+use plantao_node_app::app::{Platform, passphrase_cost, slot_secret};
+use plantao_node_app::config::{Config, LoadError, address};
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_ops::members::join::call_back::CallbackResult;
+use plantao_node_ops::members::join::{call_back, convert, seeds};
+use plantao_node_raft::transport::system_time;
+use plantao_node_store::crypto::slots::SlotOwner;
+use plantao_node_store::crypto::{RecoveryKey, Slot, SlotFile, StorageCipher, StorageKey};
+use plantao_node_store::storage::fs::{DataDir, read_bounded, write_durably};
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
+use plantao_proto::peer::v1::JoinResponse;
+use plantao_proto::refusal::{TEXT_KEY, metadata_text, received_text};
+use plantao_proto::rpc;
+use plantao_text::{Phrase, Text, text};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+const CALL_TIME_MAX: Duration = Duration::from_secs(30);
+
+/// Joins a cluster with an invitation, with two files, or by hand with a one-use token.
+#[derive(Debug, clap::Args)]
+#[command(group(clap::ArgGroup::new("way")))]
+pub struct Join {
+    #[arg(group = "way", required_unless_present_any = ["peer", "token_file", "request", "answer"], help = "help-server-join-invitation")]
+    #[arg(conflicts_with_all = ["token_file", "certificate", "call_later"])]
+    invitation: Option<String>,
+    #[command(flatten)]
+    requesting: RequestArguments,
+    #[arg(long, value_name = "FILE", group = "way", help = "help-server-join-answer")]
+    answer: Option<PathBuf>,
+    #[command(flatten)]
+    installation: InstallationArguments,
+    #[command(flatten)]
+    config: ConfigArguments,
+    #[arg(long, value_name = "HOST:PORT", group = "way", requires = "token_file", conflicts_with_all = ["lock", "card_file", "country"], help = "help-server-join-peer")]
+    peer: Option<String>,
+    #[arg(long, value_name = "FILE", requires = "peer", help = "help-server-join-token-file")]
+    token_file: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", requires = "key", help = "help-server-join-certificate")]
+    certificate: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", requires = "certificate", help = "help-server-join-key")]
+    key: Option<PathBuf>,
+    #[arg(long, help = "help-server-join-call-later")]
+    call_later: bool,
+    #[arg(long, value_name = "FILE", help = "help-server-join-recovery-file")]
+    recovery_file: Option<PathBuf>,
+    #[arg(short, long, value_enum, default_value_t = Output::Text, help = "help-server-inspect-verify-output")]
+    output: Output,
+}
+
+/// Runs `plantaod join`.
+///
+/// # Errors
+/// A check or a step fails. The token is spent as soon as the cluster has responded.
+pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
+    let console = console.with_output(arguments.output);
+    let (Some(peer), Some(token_file)) = (&arguments.peer, &arguments.token_file) else {
+        let invitation = arguments.invitation.as_deref().map(str::parse).transpose()?;
+        let (installation, recovery_key) =
+            (arguments.installation.inspect(&arguments.config, console)?, arguments.recovery_file.as_deref());
+        return match (invitation, &arguments.answer) {
+            (Some(invitation), _) => setup::join(&invitation, installation, recovery_key, console).await,
+            (None, Some(answer)) => setup::answer(answer, installation, recovery_key).await,
+            (None, None) => setup::request(&arguments.requesting, installation).await,
+        };
+    };
+    let config = arguments.config.load()?;
+    if !config.doubts.is_empty() {
+        return Err(LoadError::Faults { faults: config.doubts }.into());
+    }
+    arguments.installation.check_for_token(&config, &arguments.config.config)?;
+    address::check(peer).context(Phrase("server-peer-not-address-of-member"))?;
+    let paths = CredentialsPaths {
+        certificate: arguments.certificate.clone().unwrap_or_else(|| config.tls.certificate.clone()),
+        key: arguments.key.clone().unwrap_or_else(|| config.tls.key.clone()),
+        roots: config.tls.roots.clone(),
+    };
+    let text = plantao_formats::text_file::decode(&read_bounded(token_file, 4096)?)
+        .context(Phrase("server-token-not-text"))?
+        .to_string();
+    let data = DataDir::new(&config.node.data_dir);
+    if data.identity().exists() {
+        let identity = NodeIdentity::load(&data.identity())?;
+        let (file, digest) = spent_token(&data, find_token(&text)?);
+        ensure!(
+            identity.name == config.node.name && std::fs::read_to_string(file).is_ok_and(|spent| spent == digest),
+            text!("server-token-differs", data = config.node.data_dir, name = identity.name, node = identity.node)
+        );
+        console.print_line(Phrase("install-unchanged"));
+        report(&identity, InstallOutcome::None, console);
+        return Ok(());
+    }
+    let phrase = arguments.recovery_file.as_deref().map(read_recovery_key).transpose()?;
+    if !arguments.call_later {
+        check_reachable_from_member(&config, &paths, peer, find_token(&text)?).await?;
+    }
+    let inputs = JoinInputs { paths, peer: peer.clone(), token: text, phrase };
+    let joined = join(&config, inputs, &Platform::default()).await?;
+    report(&joined.identity, InstallOutcome::Made, console);
+    // If this fails, the token is spent and the node is complete except for its root slot.
+    joined.root_slot_result.context(Phrase("server-joined-but-recovery-key-did"))
+}
+
+fn report(identity: &NodeIdentity, change: InstallOutcome, console: Console) {
+    let NodeIdentity { node, name, cluster_name, .. } = identity;
+    console.print_line(text!("server-node-of-cluster-issue-spiffe", node, name, cluster_name));
+    setup::report(identity, change, console);
+}
+
+/// Returns the path and the content of the file that tells a repeated join from one that asks for a new node.
+fn spent_token(data: &DataDir, token: &str) -> (PathBuf, String) {
+    (data.root().join("spent-token"), blake3::hash(token.as_bytes()).to_string())
+}
+
+/// Asks a member whether it can connect back to this node. Other problems are left for the join itself to report.
+#[expect(clippy::print_stderr, reason = "a command's output")]
+async fn check_reachable_from_member(
+    config: &Config,
+    paths: &CredentialsPaths,
+    peer: &str,
+    token: &str,
+) -> anyhow::Result<()> {
+    let Ok(credentials) = Credentials::load(paths, std::time::SystemTime::now()) else { return Ok(()) };
+    let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13);
+    let at = &config.node.peer_address;
+    // In Kubernetes, the join may run in a separate pod, to which the node's service does not route.
+    let in_pod = std::env::var_os("KUBERNETES_SERVICE_HOST").is_some();
+    let target = Target { address: peer.to_owned(), expected: ExpectedServer::AnyNode };
+    let (why, may_come) = match call_back::request_call_back(
+        config.listen.peer,
+        &config.node.peer_address,
+        &tls,
+        &target,
+        token,
+        &SystemEntropy,
+    )
+    .await
+    {
+        CallbackResult::Reached => return Ok(()),
+        CallbackResult::Unknown { why } => {
+            eprintln!("{}", text!("server-warning-member-at-did", peer, at, why));
+            return Ok(());
+        }
+        CallbackResult::UnresolvedName { why } => (why, in_pod || address::is_bare_name(at)),
+        CallbackResult::NotReached { why } => (why, in_pod),
+    };
+    if may_come {
+        eprintln!("{}", text!("server-warning-member-at-not-reach", peer, at, why));
+        return Ok(());
+    }
+    bail!(text!("server-member-at-not-reach-node", peer, at, why, peer2 = config.listen.peer))
+}
+
+/// Finds the token in `text`, which may be the whole output of `plantao token create`.
+fn find_token(text: &str) -> anyhow::Result<&str> {
+    let mut words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
+    words.find(|word| word.starts_with("plt-")).context(Phrase("server-file-no-token"))
+}
+
+/// The inputs of a join, besides the configuration.
+pub struct JoinInputs {
+    /// A certificate `spiffe://<cluster>/node/new/<name>`.
+    pub paths: CredentialsPaths,
+    /// Peer listener of any member, `host:port`.
+    pub peer: String,
+    /// Text that contains the token, such as the output of `plantao token create`.
+    pub token: String,
+    /// The recovery key, for a cluster that has no unit left to hand over the root key.
+    pub phrase: Option<RecoveryKey>,
+}
+
+/// A node that joined.
+pub struct Joined {
+    pub identity: NodeIdentity,
+    /// The result of creating the root slot from the recovery key, if one was given. The node works without that slot.
+    pub root_slot_result: anyhow::Result<()>,
+}
+
+/// Spends the token, and makes the directory of the node.
+///
+/// # Errors
+/// As [`run`].
+pub async fn join(config: &Config, inputs: JoinInputs, platform: &Platform) -> anyhow::Result<Joined> {
+    let JoinInputs { paths, peer, token: text, phrase } = inputs;
+    let credentials = Credentials::load(&paths, system_time(platform.clock.now()))
+        .context(Phrase("server-certificate-cannot-used"))?;
+    match &credentials.leaf().identity {
+        Identity::NewNode { name, .. } if name.as_str() == config.node.name => {}
+        other => bail!(text!("server-certificate-says-and-joining-needs-one", other, name = config.node.name)),
+    }
+    let token = find_token(&text)?;
+    let data = DataDir::new(&config.node.data_dir);
+    data.create().context(Phrase("server-data-directory-cannot-made"))?;
+    let _lock = data.lock().context(Phrase("server-data-directory-in-use"))?;
+    ensure!(!data.identity().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
+    // Everything that can be refused is looked at before the token is spent.
+    slot_secret(config, &config.slots.storage)?;
+    if let Some(root) = &config.slots.root {
+        slot_secret(config, root)?;
+    }
+    passphrase_cost(config)?;
+    ensure!(phrase.is_none() || config.slots.root.is_some(), Phrase("server-slots-root-not-configured"));
+
+    let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13).with_network(platform.network.clone());
+    let target = Target { address: peer.clone(), expected: ExpectedServer::AnyNode };
+    let channel =
+        channel(&tls, &target, &ChannelOptions::default()).context(Phrase("service-member-address-cannot-used"))?;
+    let request = convert::request(&config.node, config.upgrade.level_max, token);
+    let answer = tokio::time::timeout(CALL_TIME_MAX, rpc::call(channel, tonic::Request::new(request))).await;
+    let joined = match answer {
+        Ok(Ok(response)) => response,
+        Ok(Err(status)) => bail!(text!("server-cluster-refused", why = failure_reason(&status))),
+        Err(_) => {
+            bail!(text!("server-no-answer-from-within", peer, call_time_max = format!("{CALL_TIME_MAX:?}")))
+        }
+    };
+    let (file, digest) = spent_token(&data, token);
+    write_durably(&file, digest.as_bytes())?;
+    make_directory(config, joined, phrase, platform)
+}
+
+/// Returns why a call failed: the innermost transport error, or else the member's response.
+pub(super) fn failure_reason(status: &tonic::Status) -> Text {
+    let cause = std::iter::successors(std::error::Error::source(status), |&error| error.source()).last();
+    cause.map_or_else(
+        || received_text(metadata_text(status, TEXT_KEY).as_ref(), status.message()),
+        plantao_text::error_text,
+    )
+}
+
+/// Writes the files of a node that has received its id. The identity file is written last.
+pub(super) fn make_directory(
+    config: &Config,
+    joined: JoinResponse,
+    phrase: Option<RecoveryKey>,
+    platform: &Platform,
+) -> anyhow::Result<Joined> {
+    let (data, entropy) = (DataDir::new(&config.node.data_dir), &*platform.entropy);
+    let (secret, cost) = (slot_secret(config, &config.slots.storage)?, passphrase_cost(config)?);
+    let recovery = Slot::decode(&joined.recovery_slot);
+    seeds::write(&data, &joined.members)?;
+    let identity =
+        convert::identity(joined, &config.node.name).context(Phrase("server-cluster-answered-without-id"))?;
+    let place = SlotOwner { cluster: identity.cluster, node: identity.node, serial: 1 };
+    let storage = StorageKey::generate(entropy);
+    SlotFile::new(&data.slots(), "storage").store(&Slot::wrap_storage_key(&storage, place, &secret, cost, entropy)?)?;
+    let seal = Arc::new(StorageCipher::new(storage, identity.cluster, identity.node, entropy));
+    platform.storage.create_log(&data, &identity, seal)?;
+    let root = phrase.filter(|_| identity.keyed).zip(config.slots.root.as_ref());
+    let root_slot_result = root.map_or(Ok(()), |(phrase, source)| {
+        let root = recovery?.unwrap_with_recovery_key(identity.cluster, &phrase)?;
+        let slot = Slot::wrap_root_key(&root, place, &slot_secret(config, source)?, cost, entropy)?;
+        SlotFile::new(&data.slots(), "root").store(&slot).map_err(anyhow::Error::from)
+    });
+    identity.create(&data.identity()).context(Phrase("server-identity-cannot-written"))?;
+    Ok(Joined { identity, root_slot_result })
+}

@@ -1,0 +1,197 @@
+//! `plantaod join --request` and `--answer`: the two messages of a join, carried by files instead of an invitation.
+//!
+//! ```text
+//! --request ─► keys, draft of the configuration, the CA's roots ─► request file ─► plantao member add
+//! --answer  ◄─ checked against those keys and roots, and the clock ◄─ answer file ◄─┘
+//! ```
+//! Neither file is a secret. The answer has certificates for keys that never leave this server, and a unit's has the root key
+//! under the recovery key, as every backup does.
+
+use super::installation::{Installation, ServerRole};
+use super::installed::RequestedSettings;
+use super::{installed, join_steps};
+use crate::bootstrap::unseal::obtain_recovery_key;
+use anyhow::{Context as _, anyhow, ensure};
+use plantao_net::identity::{Identity, Slug};
+use plantao_net::pki::{JoinFile, matches_request, roots_in};
+use plantao_net::time::format_rfc3339;
+use plantao_net::transport::{Credentials, CredentialsError, unix_seconds};
+use plantao_node_app::config::Config;
+use plantao_node_store::storage::fs::{read_bounded, write_durably};
+use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
+use plantao_text::{Phrase, text};
+use serde_json::json;
+use std::fs;
+use std::path::{self, Path, PathBuf};
+use std::time::SystemTime;
+use zeroize::Zeroizing;
+
+/// A request or an answer has a few KiB, and fifty members add less than 20.
+const FILE_BYTES_MAX: u64 = 256 << 10;
+
+/// The flags that make a request.
+#[derive(Debug, clap::Args)]
+pub(crate) struct RequestArguments {
+    #[arg(long, value_name = "FILE", group = "way", requires_all = ["name", "ca"], help = "help-server-join-request")]
+    request: Option<PathBuf>,
+    #[arg(long, value_name = "NAME", requires = "request", help = "help-server-install-first-setup-name")]
+    name: Option<Slug>,
+    #[arg(long, value_name = "FILE", requires = "request", help = "help-server-join-ca")]
+    ca: Option<PathBuf>,
+    #[arg(long, requires = "request", help = "help-token-create-off-site")]
+    off_site: bool,
+}
+
+pub(crate) async fn request(arguments: &RequestArguments, mut installation: Installation<'_>) -> anyhow::Result<()> {
+    let RequestArguments { request: Some(out), name: Some(name), ca: Some(ca), off_site } = arguments else {
+        unreachable!("--request requires --name and --ca");
+    };
+    let (purpose, console) = (if *off_site { ServerRole::OffSite } else { ServerRole::Unit }, installation.console);
+    let roots = String::from_utf8_lossy(&read_bounded(ca, FILE_BYTES_MAX)?).into_owned();
+    // Any other content would travel in the request, and the file may be a key by mistake.
+    let is_ca = roots_in(roots.as_bytes()).is_ok_and(|roots| !roots.is_empty()) && !roots.contains("PRIVATE KEY");
+    ensure!(is_ca, text!("server-no-root-certificate", file = ca.display()));
+    let wanted = RequestedSettings { name: Some(name), purpose: Some(purpose), roots: Some(ca.clone()), cluster: None };
+    if installation.is_installed() {
+        return installation.confirm_installed(&wanted);
+    }
+    if installation.unfinished.is_some() {
+        let differences = installed::listed(&installation.differences(
+            &installation.file,
+            &installation.installed_config()?,
+            &wanted,
+        )?);
+        ensure!(differences.is_empty(), text!("server-node-differs", differences, file = installation.file.display()));
+        return join_steps::resume(&mut installation, Some(name), &mut None).await;
+    }
+    let is_free = !out.exists() || read::<ApplyRequest>(out).is_ok();
+    ensure!(is_free, text!("install-not-overwritten", file = out.display()));
+
+    let waiting = waiting_request(&mut installation, &wanted, &roots)?;
+    let changed = waiting.is_none();
+    let request = match waiting {
+        Some(request) => request,
+        None => {
+            installation.clear()?;
+            let ports = installation.ask_address()?;
+            installation.decide_lock(purpose, None)?;
+            let config = installation.prepare(name, &ports, purpose)?;
+            installation.write_roots(&config, &roots)?;
+            let request = join_steps::make_request(&mut installation, &config)?;
+            let request = ApplyRequest { roots_pem: roots, keyed: purpose == ServerRole::Unit, ..request };
+            installation.keep_request(&request.to_text())?;
+            request
+        }
+    };
+    write_durably(&path::absolute(out)?, request.to_text().as_bytes())?;
+    let (code, flags) = (join_steps::code(&request), if *off_site { " --off-site" } else { "" });
+    if !changed {
+        console.print_line(Phrase("install-unchanged"));
+    }
+    console.print_line(text!("install-requested", name, code, file = out.display(), flags));
+    console.print_json(&json!({
+        "schema_version": 1, "kind": "join_request", "changed": changed, "name": name.as_str(), "code": code, "file": out,
+    }));
+    Ok(())
+}
+
+/// Returns the request that this server has made earlier, if its keys are at hand and it is what the command asks for.
+fn waiting_request(
+    installation: &mut Installation<'_>,
+    wanted: &RequestedSettings<'_>,
+    roots: &str,
+) -> anyhow::Result<Option<ApplyRequest>> {
+    let Ok((config, request)) = earlier_request(installation) else { return Ok(None) };
+    let has_hosts = installation.arguments.host.iter().all(|host| request.hosts.contains(&host.to_string()));
+    refuse_other_values(installation, &config, wanted)?;
+    Ok((has_hosts && request.roots_pem == roots).then_some(request))
+}
+
+fn refuse_other_values(
+    installation: &Installation<'_>,
+    config: &Config,
+    wanted: &RequestedSettings<'_>,
+) -> anyhow::Result<()> {
+    let (differences, file) =
+        (installation.differences(&installation.draft(), config, wanted)?, installation.request_file());
+    ensure!(
+        differences.is_empty(),
+        text!("server-request-differs", differences = installed::listed(&differences), file)
+    );
+    Ok(())
+}
+
+fn earlier_request(installation: &mut Installation<'_>) -> anyhow::Result<(Config, ApplyRequest)> {
+    let file = installation.request_file();
+    ensure!(file.exists() && installation.draft().exists(), Phrase("server-no-request"));
+    let config = installation.resume_request()?;
+    // A locked server has no unlock server yet, so it loses its keys with its power.
+    ensure!(config.tls.key.exists(), Phrase("server-request-lost-its-keys"));
+    Ok((config, read(&file)?))
+}
+
+pub(crate) async fn answer(
+    file: &Path,
+    mut installation: Installation<'_>,
+    recovery_file: Option<&Path>,
+) -> anyhow::Result<()> {
+    let answer: ApplyResponse = read(file)?;
+    if installation.file.exists() {
+        let own = installed::identity(&installation.installed_config()?)?;
+        let is_own = answer.joined.as_ref().is_some_and(|joined| {
+            // A restore gives out node ids again, in a later incarnation.
+            (joined.node_id == own.node.0 && joined.incarnation <= own.incarnation)
+                && joined.cluster_id == own.cluster.as_bytes().as_slice()
+        });
+        ensure!(is_own, text!("server-answer-for-another-node", name = own.name, node = own.node.0));
+        return match installation.unfinished {
+            Some(_) => join_steps::resume(&mut installation, None, &mut None).await,
+            None => installation.confirm_installed(&RequestedSettings::default()),
+        };
+    }
+    let (config, request) = earlier_request(&mut installation)?;
+    refuse_other_values(&installation, &config, &RequestedSettings::default())?;
+    check(&answer, &request, &config)?;
+    let why = Phrase("server-no-unit-left-to-hand").local();
+    // The answer's flag has no signature, and the recovery key must never be typed on the off-site server.
+    let phrase = (answer.needs_paper && request.keyed)
+        .then(|| obtain_recovery_key(recovery_file, why, installation.console))
+        .transpose()?;
+    installation.write_origin(&join_steps::code(&request))?;
+    let joined = join_steps::take_answer(&mut installation, &config, answer, phrase)?;
+    join_steps::start(&installation, &config, joined).await
+}
+
+/// Accepts only an answer that the CA of the request has signed for this server's keys, and that has not expired.
+fn check(answer: &ApplyResponse, request: &ApplyRequest, config: &Config) -> anyhow::Result<()> {
+    let (key, now) = (Zeroizing::new(fs::read(&config.tls.key)?), SystemTime::now());
+    ensure!(
+        matches_request(answer.certificate_pem.as_bytes(), &request.request_pem),
+        Phrase("server-answer-for-another-server")
+    );
+    join_steps::refuse_slow_clock(unix_seconds(now), answer.now_ms)?;
+    let identity = |pem: &str| match Credentials::from_pem(pem.as_bytes(), &key, request.roots_pem.as_bytes(), now) {
+        Ok(credentials) => Ok(credentials.leaf().identity.clone()),
+        Err(CredentialsError::Expired { not_after, now }) => {
+            let [until, now] =
+                [not_after, now].map(|time| format_rfc3339(time.saturating_mul(1_000)).unwrap_or_default());
+            Err(anyhow!(text!("server-answer-expired", until, now)))
+        }
+        Err(error) => Err(anyhow!(error).context(Phrase("server-answer-of-another-cluster"))),
+    };
+    let joined = answer.joined.as_ref().context(Phrase("server-answer-damaged"))?;
+    let cluster: Slug = joined.cluster_name.parse().ok().context(Phrase("server-answer-damaged"))?;
+    let is_whole = identity(&answer.certificate_pem)?
+        == Identity::Node { cluster: cluster.clone(), id: joined.node_id }
+        && identity(&answer.new_node_certificate_pem)?
+            == Identity::NewNode { cluster, name: config.node.name.parse()? }
+        && joined.keyed == request.keyed
+        && (!request.keyed || matches_request(answer.page_certificate_pem.as_bytes(), &request.page_request_pem));
+    ensure!(is_whole, Phrase("server-answer-damaged"));
+    Ok(())
+}
+
+fn read<T: JoinFile>(file: &Path) -> anyhow::Result<T> {
+    T::from_text(&read_bounded(file, FILE_BYTES_MAX)?)
+        .with_context(|| text!("install-not-a-join-file", file, label = T::LABEL))
+}

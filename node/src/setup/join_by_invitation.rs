@@ -1,0 +1,181 @@
+//! `plantaod join INVITATION`: installs an additional server. `join::invitations` shows the messages.
+
+use super::installation::{Installation, ServerRole};
+use super::installed::RequestedSettings;
+use super::{join_steps, reverse_connection};
+use crate::bootstrap::unseal::obtain_recovery_key;
+use crate::common::console::Console;
+use crate::setup::join::failure_reason;
+use anyhow::{Context as _, anyhow, bail};
+use plantao_net::config::Ports;
+use plantao_net::pki::Invitation;
+use plantao_net::transport::{ChannelOptions, ClientTls, channel, unix_seconds};
+use plantao_node_app::config::address::is_loopback;
+use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_ops::members::join::call_back;
+use plantao_node_ops::members::join::call_back::CallbackResult;
+use plantao_node_raft::peer::TemporaryRelay;
+use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
+use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
+use plantao_text::{Phrase, text};
+use std::path::Path;
+use std::time::{Duration, SystemTime};
+use tokio::time::{Instant, sleep};
+use tonic::transport::Channel;
+
+const ASK_EVERY: Duration = Duration::from_millis(300);
+/// The internet link may be down for this long while the server waits for the operator.
+const SILENCE_MAX: Duration = Duration::from_secs(30);
+/// Within this time a membership change reaches all units, and the operator's command learns that its certificate has arrived.
+const SPREAD_TIME: Duration = Duration::from_secs(4);
+
+pub(crate) async fn join(
+    invitation: &Invitation,
+    installation: Installation<'_>,
+    recovery_file: Option<&Path>,
+    console: Console,
+) -> anyhow::Result<()> {
+    join_through(&mut None, invitation, installation, recovery_file, console).await
+}
+
+/// Joins the cluster. A server that replaces a lost relay reaches the inviting node through the temporary relay `stand_in`, which
+/// stops when the node needs the port.
+pub(super) async fn join_through(
+    temporary_relay: &mut Option<TemporaryRelay>,
+    invitation: &Invitation,
+    mut installation: Installation<'_>,
+    recovery_file: Option<&Path>,
+    console: Console,
+) -> anyhow::Result<()> {
+    installation.holds_peer_port = temporary_relay.is_some();
+    if installation.unfinished.is_some() {
+        return join_steps::resume(&mut installation, Some(&invitation.name), temporary_relay).await;
+    }
+    let fingerprint = invitation.key()?.to_string();
+    if installation.is_installed() && installation.has_origin(&fingerprint) {
+        return installation.confirm_installed(&RequestedSettings::default());
+    }
+    installation.clear()?;
+    let tls = match temporary_relay {
+        Some(temporary_relay) => tls_through(temporary_relay, invitation).await?,
+        None => tls(invitation, &mut installation, console)?,
+    };
+    let target = invitation.target();
+    let options = ChannelOptions { request_timeout: Some(Duration::from_secs(10)), ..ChannelOptions::default() };
+    let mut client = JoinServiceClient::new(channel(&tls, &target, &options)?);
+    let offer = ask_for_offer(&mut client, invitation).await?;
+    join_steps::compare_clocks(unix_seconds(SystemTime::now()), offer.now_ms)?;
+    let purpose = if offer.keyed { ServerRole::Unit } else { ServerRole::OffSite };
+    installation.inherited_site = offer.site.parse().ok();
+    let ports = installation.ask_address()?;
+    let why = Phrase("server-no-unit-left-to-hand").local();
+    let phrase = offer.needs_paper.then(|| obtain_recovery_key(recovery_file, why, console)).transpose()?;
+    installation.decide_lock(purpose, recovery_file)?;
+    let config = installation.prepare(&invitation.name, &ports, purpose)?;
+    let found = match invitation.is_called || temporary_relay.is_some() {
+        true => CallbackResult::Reached,
+        false => {
+            call_back::request_call_back(
+                config.listen.peer,
+                &config.node.peer_address,
+                &tls,
+                &target,
+                "",
+                &SystemEntropy,
+            )
+            .await
+        }
+    };
+    match found {
+        CallbackResult::Reached | CallbackResult::Unknown { .. } => {}
+        CallbackResult::NotReached { .. } if is_loopback(&ports.peer()) == is_loopback(&target.address) => {
+            console.print_line(text!("install-calls-out-only", address = ports.peer()));
+        }
+        CallbackResult::UnresolvedName { why } | CallbackResult::NotReached { why } => {
+            return Err(anyhow!(why).context(text!("server-cluster-cannot-connect-to-server", peer = ports.peer())));
+        }
+    }
+
+    let application = join_steps::make_request(&mut installation, &config)?;
+    console.print_line(text!("install-show-code", code = join_steps::code(&application)));
+    let answer = tokio::select! {
+        answer = wait_for_operator(&mut client, &application) => answer?,
+        _ = tokio::signal::ctrl_c() => bail!("interrupted"),
+    };
+
+    installation.write_roots(&config, &answer.roots_pem)?;
+    installation.write_origin(&fingerprint)?;
+    let joined = join_steps::take_answer(&mut installation, &config, answer, phrase)?;
+    if let Some(temporary_relay) = temporary_relay.take() {
+        wait_until_member(&temporary_relay, joined.identity.node.0).await;
+        join_steps::free_port(temporary_relay, &config).await;
+    }
+    join_steps::start(&installation, &config, joined).await
+}
+
+/// Returns the server's TLS client, set up for the direction in which it connects with the inviting node.
+fn tls(invitation: &Invitation, installation: &mut Installation<'_>, console: Console) -> anyhow::Result<ClientTls> {
+    if !invitation.is_called {
+        return Ok(invitation.tls()?);
+    }
+    let listener = installation.expect_incoming_connection(
+        &Ports::of_peer(&invitation.address).context(Phrase("server-invitation-no-port"))?,
+    )?;
+    console.print_line(text!("install-waiting-for-call", address = invitation.address));
+    Ok(invitation.tls()?.with_network(reverse_connection::reverse_network(listener)))
+}
+
+async fn tls_through(temporary_relay: &TemporaryRelay, invitation: &Invitation) -> anyhow::Result<ClientTls> {
+    let (tls, expected) = (invitation.tls()?, invitation.target().expected);
+    let way = temporary_relay.tunnel_to(&tls, expected).await;
+    Ok(tls.with_network(way.context(Phrase("server-node-made-invitation-not-connected"))?))
+}
+
+/// Waits until `node` is a member. The units have no majority between the end of the temporary relay and the start of the node,
+/// and they use the node as a relay only if it is a member by then.
+async fn wait_until_member(temporary_relay: &TemporaryRelay, node: u64) {
+    let started_at = Instant::now();
+    while !temporary_relay.is_member(node) && started_at.elapsed() < SILENCE_MAX {
+        sleep(ASK_EVERY).await;
+    }
+    sleep(SPREAD_TIME).await;
+}
+
+/// Asks the inviting node what the invitation offers this server.
+async fn ask_for_offer(
+    client: &mut JoinServiceClient<Channel>,
+    invitation: &Invitation,
+) -> anyhow::Result<ApplyResponse> {
+    let (started_at, Invitation { address, .. }) = (Instant::now(), invitation);
+    loop {
+        let cause = match client.apply(ApplyRequest::default()).await {
+            Ok(offer) => return Ok(offer.into_inner()),
+            Err(status) => anyhow!(failure_reason(&status)),
+        };
+        if !invitation.is_called {
+            return Err(cause.context(text!("server-no-open-invitation", address)));
+        }
+        if started_at.elapsed() >= SILENCE_MAX {
+            return Err(cause.context(text!("server-cluster-did-not-connect", address)));
+        }
+        sleep(ASK_EVERY).await;
+    }
+}
+
+/// Waits for the operator's confirmation, at most until the operator's command closes the invitation after an hour.
+async fn wait_for_operator(
+    client: &mut JoinServiceClient<Channel>,
+    application: &ApplyRequest,
+) -> anyhow::Result<ApplyResponse> {
+    let mut heard = Instant::now();
+    loop {
+        match client.apply(application.clone()).await {
+            Ok(answer) if answer.get_ref().joined.is_some() => return Ok(answer.into_inner()),
+            Ok(_) => heard = Instant::now(),
+            // A status with a source is a transport error, not a response from the node.
+            Err(status) if std::error::Error::source(&status).is_some() && heard.elapsed() < SILENCE_MAX => {}
+            Err(status) => return Err(anyhow!(failure_reason(&status))),
+        }
+        sleep(ASK_EVERY).await;
+    }
+}

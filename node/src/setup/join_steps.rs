@@ -1,0 +1,145 @@
+//! The new server's steps of a join, whether an invitation or two files carry the messages.
+//!
+//! ```text
+//! make_request ─► the operator's CLI ─► take_answer ─► start
+//! ```
+
+use super::installation::{Installation, NOT_FINISHED, ServerRole, UnfinishedCommand};
+use super::installed::{self, InstallOutcome};
+use super::locking;
+use super::service::check_free;
+use crate::setup::join::{Joined, make_directory};
+use anyhow::{Context as _, ensure};
+use plantao_net::identity::Slug;
+use plantao_net::pki::confirmation_code;
+use plantao_net::time::format_rfc3339;
+use plantao_node_app::app::Platform;
+use plantao_node_app::config::Config;
+use plantao_node_ops::members::join::convert;
+use plantao_node_raft::peer::TemporaryRelay;
+use plantao_node_store::crypto::RecoveryKey;
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::wal::watermark::Watermark;
+use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
+use plantao_text::{Phrase, text};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// A listener closes within moments. The limit only keeps a fault from stopping the command for good.
+const CLOSE_TIME_MAX: Duration = Duration::from_secs(30);
+/// Outlasts an election, and the leader's longest pause between two calls.
+const CONTACT_TIME_MAX: Duration = Duration::from_secs(30);
+/// Beyond this a clock is wrong, not merely unsynchronised. `plantao doctor` reports smaller differences.
+const CLOCKS_APART_SECONDS_MAX: u64 = 300;
+
+/// Writes the keys of the node and its web app, and asks for their certificates.
+pub(super) fn make_request(installation: &mut Installation<'_>, config: &Config) -> anyhow::Result<ApplyRequest> {
+    let [key, web_app_key] = installation.make_keys(config)?;
+    Ok(ApplyRequest {
+        node: Some(convert::request(&config.node, config.upgrade.level_max, "")),
+        hosts: installation.hosts.iter().map(ToString::to_string).collect(),
+        has_named_country: installation.country.is_some(),
+        page_request_pem: web_app_key.request_pem().to_owned(),
+        request_pem: key.request_pem().to_owned(),
+        ..ApplyRequest::default()
+    })
+}
+
+/// Returns the confirmation code, which the operator's CLI computes from the same request.
+pub(super) fn code(request: &ApplyRequest) -> String {
+    let address = request.node.as_ref().map_or("", |node| &node.peer_address);
+    confirmation_code([&request.request_pem, &request.page_request_pem], address, &request.hosts)
+}
+
+/// Writes the certificates and the data directory, and puts the configuration in place. The roots must be there already.
+pub(super) fn take_answer(
+    installation: &mut Installation<'_>,
+    config: &Config,
+    answer: ApplyResponse,
+    phrase: Option<RecoveryKey>,
+) -> anyhow::Result<Joined> {
+    installation.claim_data()?;
+    installation.write_certificates(config, &answer.certificate_pem, &answer.page_certificate_pem)?;
+    DataDir::new(&config.node.data_dir).create()?;
+    let joined = make_directory(config, answer.joined.unwrap_or_default(), phrase, &Platform::default())?;
+    installation.commit(config, &UnfinishedCommand::Join)?;
+    Ok(joined)
+}
+
+/// Starts the node that has just joined, and reports it.
+pub(super) async fn start(installation: &Installation<'_>, config: &Config, joined: Joined) -> anyhow::Result<()> {
+    let (console, identity) = (installation.console, &joined.identity);
+    start_services(installation, config).await?;
+    console.print_line(text!("install-joined", name = identity.name, cluster = identity.cluster_name));
+    if let Some(key_store) = &installation.key_store {
+        locking::report_unlock_servers(key_store, config, console).await?;
+    }
+    installed::report(identity, InstallOutcome::Made, console);
+    joined.root_slot_result.context(Phrase("server-recovery-key-did-not-open"))
+}
+
+/// Finishes a join whose configuration is in place. `stand_in` is a temporary relay that holds the node's port.
+pub(super) async fn resume(
+    installation: &mut Installation<'_>,
+    wanted: Option<&Slug>,
+    temporary_relay: &mut Option<TemporaryRelay>,
+) -> anyhow::Result<()> {
+    let is_join = installation.unfinished == Some(UnfinishedCommand::Join);
+    ensure!(is_join, Phrase("server-server-unfinished-installation-repeat-plantaod-setup"));
+    let config = installation.resume()?;
+    let name = &config.node.name;
+    ensure!(wanted.is_none_or(|wanted| wanted.as_str() == name), text!("server-server-joined", name));
+    if let Some(temporary_relay) = temporary_relay.take() {
+        free_port(temporary_relay, &config).await;
+    }
+    start_services(installation, &config).await?;
+    installation.console.print_line(text!("install-finished", name));
+    installed::report(&installed::identity(&config)?, InstallOutcome::Made, installation.console);
+    Ok(())
+}
+
+async fn start_services(installation: &Installation<'_>, config: &Config) -> anyhow::Result<()> {
+    installation.start(config).await.context(NOT_FINISHED)?;
+    wait_for_contact(config).await.context(NOT_FINISHED)?;
+    installation.finish(ServerRole::of(config)).await.context(NOT_FINISHED)
+}
+
+/// Waits until the node has a leader's vote on its disk. An answer stays whole when an operator removes its node.
+async fn wait_for_contact(config: &Config) -> anyhow::Result<()> {
+    let (started_at, file) = (Instant::now(), DataDir::new(&config.node.data_dir).watermark());
+    while !Watermark::open(&file).is_ok_and(|watermark| watermark.position().vote.is_some()) {
+        let (name, node) = (&config.node.name, installed::identity(config)?.node.0);
+        ensure!(started_at.elapsed() < CONTACT_TIME_MAX, text!("server-cluster-does-not-call", name, node));
+        sleep(Duration::from_millis(100)).await;
+    }
+    Ok(())
+}
+
+/// Stops the temporary relay and waits for its port, because the listener closes a moment later.
+pub(super) async fn free_port(temporary_relay: TemporaryRelay, config: &Config) {
+    let started_at = Instant::now();
+    temporary_relay.stop().await;
+    while check_free(&[config.listen.peer]).is_err() && started_at.elapsed() < CLOSE_TIME_MAX {
+        sleep(Duration::from_millis(300)).await;
+    }
+}
+
+/// Checks the clock before joining. With a wrong clock, the node would reject its own certificate after the cluster had given it
+/// an id.
+pub(super) fn compare_clocks(own_seconds: i64, cluster_ms: i64) -> anyhow::Result<()> {
+    let moment = |seconds: i64| format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_default();
+    ensure!(
+        cluster_ms == 0 || own_seconds.abs_diff(cluster_ms / 1_000) <= CLOCKS_APART_SECONDS_MAX,
+        text!(
+            "server-clock-of-server-says-own-seconds",
+            own_seconds = moment(own_seconds),
+            cluster = moment(cluster_ms / 1_000)
+        )
+    );
+    Ok(())
+}
+
+/// As [`compare_clocks`], for a time of the cluster that may be hours old.
+pub(super) fn refuse_slow_clock(own_seconds: i64, cluster_ms: i64) -> anyhow::Result<()> {
+    if own_seconds < cluster_ms / 1_000 { compare_clocks(own_seconds, cluster_ms) } else { Ok(()) }
+}

@@ -1,0 +1,36 @@
+//! Installs a server with one command: `plantaod setup` on the first, `plantaod join` on the others.
+//!
+//! ```text
+//! questions ─► checks ─► keys ─► draft of the configuration ─► certificates ─► data directory ─► configuration ─► services
+//! ```
+//! A failure before the configuration is in place removes what the command wrote, so the same command can run again.
+//! A later failure leaves the file `plantaod.unfinished`, and the same command then does the remaining steps.
+//! On a server that is installed, the command only compares its flags with the node.
+
+mod change_address;
+mod defaults;
+mod first_server;
+mod installation;
+mod installed;
+pub mod join;
+mod join_by_files;
+mod join_by_invitation;
+mod join_steps;
+pub(super) mod locking;
+mod residence;
+mod reverse_connection;
+mod service;
+pub(crate) mod temporary_relay;
+mod undo;
+pub mod web_app;
+
+pub(super) use change_address::{Move, move_to};
+pub(super) use defaults::removable_medium;
+pub(super) use first_server::{Setup, setup};
+pub(super) use installation::InstallationArguments;
+pub(super) use installed::{InstallOutcome, report};
+pub(super) use join_by_files::{RequestArguments, answer, request};
+pub(super) use join_by_invitation::join;
+pub(super) use service::{ServiceUser, local_address};
+pub(super) use temporary_relay::{Relay, relay};
+pub(super) use web_app::WebApp;

@@ -1,0 +1,29 @@
+//! Connections for a server that cannot connect to the inviting node, and waits for that node to connect instead.
+
+use plantao_net::transport::{BoxedFuture, Network, Port, Socket, SocketProvider};
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+/// Returns a `Network` whose `connect` accepts the next incoming connection at `listener`.
+///
+/// The port is open only while a connection is needed, so no stale connection waits there and the installation can check the
+/// port. A stranger who connects first fails the handshake, because the invitation pins the node's certificate.
+pub(super) fn reverse_network(listener: SocketAddr) -> Network {
+    Network::Foreign(Arc::new(ReverseSockets(listener)))
+}
+
+struct ReverseSockets(SocketAddr);
+
+impl SocketProvider for ReverseSockets {
+    fn connect<'a>(&'a self, _: &'a str) -> BoxedFuture<'a, io::Result<Box<dyn Socket>>> {
+        Box::pin(async {
+            let (stream, _) = Network::System.listen(self.0).await?.accept().await?;
+            Ok(Box::new(stream) as Box<dyn Socket>)
+        })
+    }
+
+    fn listen(&self, _: SocketAddr) -> BoxedFuture<'_, io::Result<Box<dyn Port>>> {
+        Box::pin(async { Err(io::ErrorKind::Unsupported.into()) })
+    }
+}

@@ -1,0 +1,239 @@
+//! `plantaod unlock`: the service that unlocks a server's key store, and afterwards saves it for the programs that change a key.
+//!
+//! ```text
+//! locked ─► asks each unlock server, or the web app brings the code ─► unlocked: node and web app find their keys, and start
+//! ```
+//! Stopping this service, the node or the web app does not lock the key store. Only a power cut or the node's removal does.
+
+use super::common::ConfigArguments;
+use super::key_store::{KeyStore, KeyStoreContents, LockingStage, UnlockSecret, UnlockedKeyStore, check_active_swap};
+use anyhow::{Context as _, ensure};
+use futures_util::{StreamExt as _, stream};
+use plantao_messages::Lang;
+use plantao_messages::lock::LockReason;
+use plantao_net::identity::Kind;
+use plantao_net::system::key_store::{MESSAGE_BYTES_MAX, UnlockRequest};
+use plantao_net::transport::{Leaf, TimeFloor};
+use plantao_node_app::config::Config;
+use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_base::work::may_block;
+use plantao_node_ops::lock::{KeyStoreState, UnlockClient};
+use plantao_node_ops::maintenance::{dns_cache, time_floor};
+use plantao_node_store::storage::directory_lock::DirectoryLock;
+use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
+use plantao_text::Phrase;
+use serde_json::{Value, json};
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+use std::path::Path;
+use std::time::{Duration, SystemTime};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::{UnixListener, UnixStream};
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+use tracing::{info, warn};
+use zeroize::Zeroizing;
+
+const ASK_EVERY: Duration = Duration::from_secs(2);
+/// After a refusal the service retries less often, because a refusal lasts until a person acts.
+const ASK_AFTER_REFUSAL: Duration = Duration::from_secs(10);
+const CALLERS_MAX: usize = 16;
+const CALLER_TIME_MAX: Duration = Duration::from_secs(5);
+
+#[derive(Debug, clap::Args)]
+pub(super) struct Unlock {
+    #[command(flatten)]
+    config: ConfigArguments,
+    #[arg(long, help = "help-server-unlock-mount")]
+    mount: bool,
+}
+
+struct UnlockService {
+    config: Config,
+    key_store: KeyStore,
+    closure: watch::Sender<LockReason>,
+}
+
+/// Runs until the lock is turned off.
+pub(super) async fn run(arguments: &Unlock) -> anyhow::Result<()> {
+    plantao_node_store::crypto::process_protection::protect_process_memory()
+        .context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    let key_store = KeyStore::find(&arguments.config.config)?.context(NOT_LOCKED)?;
+    key_store.prepare_memory()?;
+    if arguments.mount {
+        return Ok(());
+    }
+    let config = arguments.config.load()?;
+    plantao_node_ops::telemetry::start_logs(&config.log.level, config.log.format)?;
+    let _only = DirectoryLock::acquire(&key_store.folder.0.join("service"))
+        .ok()
+        .context(Phrase("server-service-runs-already"))?;
+    let socket = key_store.folder.socket();
+    let _ = std::fs::remove_file(&socket);
+    let listener = UnixListener::bind(&socket)?;
+    std::fs::set_permissions(&socket, std::fs::Permissions::from_mode(0o666))?;
+    let service = &UnlockService { config, key_store, closure: watch::Sender::new(LockReason::NoAnswer) };
+    let callers = stream::repeat(()).then(|()| listener.accept());
+    let serving = callers.for_each_concurrent(CALLERS_MAX, |caller| async move {
+        match caller {
+            Ok((stream, _)) => drop(service.serve(stream).await),
+            Err(_) => sleep(ASK_EVERY).await,
+        }
+    });
+    tokio::select! {
+        () = serving => {}
+        () = service.keep_unlocked() => {}
+    }
+    ensure!(!service.key_store.exists(), Phrase("server-folder-in-memory-removed"));
+    Ok(())
+}
+
+pub(super) const NOT_LOCKED: Phrase = Phrase("server-server-not-locked");
+
+impl UnlockService {
+    async fn keep_unlocked(&self) {
+        let (attempt, mut logged) = (u64::from_be_bytes(random(&SystemEntropy)), None);
+        dns_cache::load_cache(&DataDir::new(&self.config.node.data_dir).resolved_names());
+        while self.key_store.exists() && self.key_store.folder.socket().exists() {
+            let closure =
+                if self.key_store.is_unlocked() { None } else { self.ask_unlock_servers(attempt).await.err() };
+            if logged.replace(closure) != Some(closure) {
+                match closure {
+                    Some(closure) => warn!(
+                        why = closure.why(Lang::En),
+                        what_now = closure.remedy(Lang::En),
+                        "this computer is locked"
+                    ),
+                    None => info!("the keys of this computer are in memory"),
+                }
+            }
+            self.closure.send_replace(closure.unwrap_or(LockReason::NoAnswer));
+            sleep(if closure > Some(LockReason::NoRouter) { ASK_AFTER_REFUSAL } else { ASK_EVERY }).await;
+        }
+    }
+
+    async fn ask_unlock_servers(&self, attempt: u64) -> Result<(), LockReason> {
+        // Check the local marker, because an unlock server that lags may not know that this node was removed.
+        if self.config.node.data_dir.join(super::run::daemon::REMOVED).exists() {
+            return Err(LockReason::Removed);
+        }
+        let failed = |error: anyhow::Error| {
+            warn!(error = format!("{error:#}"), "no unlock server can unlock this server");
+            LockReason::NoAnswer
+        };
+        let (sealed, mut closure) =
+            (self.key_store.read().map_err(|_| LockReason::Damaged)?, LockReason::NoUnlockServer);
+        let unlock_client = unlock_client(&self.config, &sealed.seed).map_err(failed)?;
+        for unlock_server in &sealed.unlock_servers {
+            match unlock_client.request_secret(unlock_server, self.key_store.routers(), attempt).await {
+                Ok(secret)
+                    if self
+                        .key_store
+                        .unlock_with(UnlockSecret::UnlockServer(unlock_server.node, &secret))
+                        .map_err(failed)?
+                        .is_some() =>
+                {
+                    return Ok(());
+                }
+                Ok(_) => {}
+                // A person has unlocked the server with the unlock code in the meantime.
+                Err(_) if self.key_store.is_unlocked() => return Ok(()),
+                // Stop here: the other unlock servers would refuse too, and each would send an e-mail.
+                Err(refusal) if refusal > LockReason::SilentTooLong => return Err(refusal),
+                Err(other) => closure = closure.max(other),
+            }
+        }
+        Err(closure)
+    }
+
+    async fn serve(&self, mut stream: UnixStream) -> anyhow::Result<()> {
+        let (user, mut line) = (stream.peer_cred()?.uid(), Zeroizing::new(String::new()));
+        timeout(CALLER_TIME_MAX, BufReader::new((&mut stream).take(MESSAGE_BYTES_MAX)).read_line(&mut line)).await??;
+        let request = serde_json::from_str(&line)?;
+        let answer = may_block(|| self.answer(request, user)).map_err(|error| format!("{error:#}"));
+        Ok(timeout(CALLER_TIME_MAX, stream.write_all(&serde_json::to_vec(&answer)?)).await??)
+    }
+
+    fn answer(&self, request: UnlockRequest, user: u32) -> anyhow::Result<Value> {
+        Ok(match request {
+            UnlockRequest::Closure => json!((!self.key_store.is_unlocked()).then(|| self.closure.borrow().word())),
+            UnlockRequest::UnlockCode(typed) => {
+                json!(self.key_store.try_unlock_code(&Zeroizing::new(typed), now_ms(&self.config))?)
+            }
+            UnlockRequest::Save => self.key_store.unlocked()?.save().map(|()| Value::Null)?,
+            UnlockRequest::UnlockServers(_) | UnlockRequest::Close
+                if user != DataDir::new(&self.config.node.data_dir).identity().metadata()?.uid() =>
+            {
+                anyhow::bail!(Phrase("server-only-node-may-ask"))
+            }
+            UnlockRequest::Close => self.key_store.unlocked()?.lock().map(|()| Value::Null)?,
+            UnlockRequest::UnlockServers(unlock_servers) => {
+                let mut open = self.key_store.unlocked()?;
+                if let Some(unlock_servers) = unlock_servers {
+                    open.sealed.set_unlock_servers(&mut open.contents, serde_json::from_str(&unlock_servers)?)?;
+                    open.save()?;
+                } else if open.is_edited() {
+                    open.save()?;
+                }
+                let fault = check(&open).err().map(|fault| fault.to_string());
+                // A key that has reached the disk once may remain recoverable there, so the key store records that permanently.
+                let KeyStoreContents { stage, may_hold_old_keys, had_key_drive, .. } = &mut open.contents;
+                if fault.is_some() && *stage == LockingStage::Done && (*had_key_drive || !*may_hold_old_keys) {
+                    (*may_hold_old_keys, *had_key_drive) = (true, false);
+                    open.save()?;
+                }
+                json!(self.state(&open, fault))
+            }
+        })
+    }
+
+    fn state(&self, open: &UnlockedKeyStore<'_>, fault: Option<String>) -> KeyStoreState {
+        let UnlockedKeyStore { sealed, contents, .. } = open;
+        let unlock_servers = sealed
+            .unlock_servers
+            .iter()
+            .filter_map(|one| Some((one.clone(), *contents.unlock_server_secrets.get(&one.node)?)));
+        KeyStoreState {
+            seed: sealed.seed,
+            unlock_servers: unlock_servers.collect(),
+            routers: self.key_store.routers(),
+            has_portable_router: KeyStore::has_portable_router(),
+            unlock_id: open.unlock_id,
+            unlock_code_uses: contents.unlock_code_uses,
+            unlock_code_checked_ms: contents.unlock_code_checked_ms,
+            may_hold_old_keys: contents.may_hold_old_keys,
+            operators: contents.files.keys().filter_map(|key| operator_of(key)).collect(),
+            fault,
+        }
+    }
+}
+
+/// Fails if a key may be on the disk.
+fn check(open: &UnlockedKeyStore<'_>) -> anyhow::Result<()> {
+    ensure!(open.contents.stage == LockingStage::Done, Phrase("server-locking-of-server-not-finished-2"));
+    ensure!(open.files_on_disk().is_empty(), Phrase("server-key-of-locked-server-lies"));
+    check_active_swap()
+}
+
+/// The identity in the certificate beside this key, if it is an operator's.
+fn operator_of(key: &Path) -> Option<String> {
+    let identity = Leaf::read(&key.with_extension("crt")).ok()?.identity;
+    (identity.kind() == Some(Kind::Operator)).then(|| identity.to_string())
+}
+
+/// Builds the client that asks the unlock servers. It needs nothing from inside the key store.
+pub(super) fn unlock_client(config: &Config, seed: &[u8; 32]) -> anyhow::Result<UnlockClient> {
+    let cluster = NodeIdentity::load(&DataDir::new(&config.node.data_dir).identity())?.cluster_name;
+    Ok(UnlockClient(plantao_net::pki::locked_tls(seed, &cluster, &config.tls.roots, time_floor(config))?))
+}
+
+pub(super) fn now_ms(config: &Config) -> i64 {
+    plantao_net::time::unix_ms(time_floor(config).raise(SystemTime::now()))
+}
+
+/// The last known time, for a server whose clock battery is empty.
+fn time_floor(config: &Config) -> TimeFloor {
+    let time_floor = TimeFloor::default();
+    time_floor.set(time_floor::load(&DataDir::new(&config.node.data_dir)));
+    time_floor
+}

@@ -1,0 +1,650 @@
+//! Stores this node's chunks on its disk. Every call blocks; [`super::store::ChunkStore`] runs the calls on worker threads.
+//!
+//! ```text
+//! put:  verify ─► [lock: here already? verify it] ─► incoming/n: write, fdatasync ─► [lock: rename]
+//!       ─► sync of the directory, shared with concurrent puts ─► receipt
+//! get:  read ─► verify ─► bytes         bad: [lock: verify again ─► quarantine/] ─► missing here
+//! ```
+//! The lock is per chunk (striped). Every read and write verifies the chunk's whole digest, and a put returns a receipt only
+//! after both syncs. This module knows nothing of other nodes, manifests or keys.
+
+pub mod check_times;
+mod group_sync;
+pub(super) mod index;
+pub mod layout;
+pub(super) mod syscalls;
+
+use super::directory::group_sync::{GroupSync, SyncFailure};
+use super::directory::index::{ChunkIndex, ChunkTotals, StoredChunk, UnixSeconds};
+use super::directory::layout::{DirectoryLayout, OpenFindings, PreparedDirectory};
+use super::directory::syscalls::{Disk, FileObserver, ReadFailure, ReadSource, is_full};
+use super::error::{ChunkFault, GetError, OpenStoreError, PutError, RemoveError};
+use super::set_digest::{PARTITIONS, partition_of};
+use crate::crypto::chunk_cipher::{CHUNK_BYTES_MAX, chunk_id};
+use crate::storage::directory_lock::DirectoryLock;
+use crate::storage::fs::write_durably;
+use plantao_node_base::clock::SharedClock;
+use plantao_node_base::entropy::SharedEntropy;
+use plantao_node_rules::base::planted::{Bug, planted};
+use plantao_node_rules::{ChunkId, ClusterTime, StoreIncarnation};
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard};
+use std::time::{Duration, Instant};
+
+/// Maximum number of bad copies kept for inspection, about 1 MiB each. Further bad copies are deleted.
+pub const QUARANTINE_COUNT_MAX: u64 = 256;
+/// Number of chunk locks. It far exceeds the number of workers, so that two busy chunks rarely share a lock.
+const STRIPES: usize = 128;
+
+/// The location of a chunk directory, and the disk space that it must leave free.
+#[derive(Clone, Debug)]
+pub struct DirectoryOptions {
+    /// The directory is created if it does not exist.
+    pub path: PathBuf,
+    /// Free space left for the Raft log and the database, which may share the disk. Images must never stop the agenda.
+    pub reserve_bytes: u64,
+}
+
+/// Confirms that a chunk is durable on this node: its file is verified and synced.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Receipt {
+    pub id: ChunkId,
+    /// Size of the chunk's file.
+    pub bytes: u32,
+    /// Identifies the directory that holds the chunk. A receipt from another incarnation proves nothing.
+    pub incarnation: StoreIncarnation,
+    /// Whether the copy was here before.
+    pub already_stored: bool,
+}
+
+/// The facts from which a caller decides, under the chunk's lock, whether to remove a chunk.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct RemovalFacts {
+    pub chunk: StoredChunk,
+    /// Time since this node last issued a receipt for the chunk, or since the node started. A restart forgets earlier receipts,
+    /// so a removal must wait as long after a start as after a receipt.
+    pub time_since_receipt: Duration,
+}
+
+/// The outcome of a request to remove a chunk.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum RemovalOutcome {
+    /// The file is deleted, and the deletion is durable.
+    Removed {
+        /// Disk space freed.
+        bytes: u32,
+    },
+    /// The caller's final check, under the chunk's lock, refused the removal.
+    Kept,
+    NotFound,
+}
+
+/// Counters since the node started, and the directory's current state.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct DirectoryStats {
+    /// Chunks that were written.
+    pub written: u64,
+    /// Puts that found a good copy already on disk.
+    pub already_stored: u64,
+    /// Successful reads.
+    pub read: u64,
+    /// Copies that a scrub found good.
+    pub scrubbed: u64,
+    /// Bad copies, in the order of [`ChunkFault::ALL`].
+    pub bad: [u64; ChunkFault::ALL.len()],
+    /// Chunks that were removed.
+    pub removed: u64,
+    /// Puts that found the disk full.
+    pub full: u64,
+    /// Whether puts are refused because a sync failed.
+    pub poisoned: bool,
+    pub held: ChunkTotals,
+}
+
+#[derive(Default)]
+struct Counters {
+    written: AtomicU64,
+    already_stored: AtomicU64,
+    read: AtomicU64,
+    scrubbed: AtomicU64,
+    bad: [AtomicU64; ChunkFault::ALL.len()],
+    removed: AtomicU64,
+    full: AtomicU64,
+}
+
+fn increment(counter: &AtomicU64) {
+    counter.fetch_add(1, Ordering::Relaxed);
+}
+
+/// The state of one incarnation of the directory. It is replaced as a whole when a lost directory is recreated.
+struct DirectoryInstance {
+    incarnation: StoreIncarnation,
+    /// `None` only while the directory is being recreated.
+    lock: Option<DirectoryLock>,
+    syncs: Box<[GroupSync]>,
+}
+
+impl DirectoryInstance {
+    fn new(incarnation: StoreIncarnation, lock: DirectoryLock) -> Self {
+        Self { incarnation, lock: Some(lock), syncs: (0..PARTITIONS).map(|_| GroupSync::default()).collect() }
+    }
+}
+
+/// What the node found under a chunk's file name.
+enum CopyState {
+    Good(Vec<u8>),
+    Absent,
+    Bad(ChunkFault),
+    TransientError(io::Error),
+}
+
+/// This node's chunk directory, shared between threads. The data directory's lock ensures one per data directory.
+pub struct ChunkDirectory {
+    layout: DirectoryLayout,
+    reserve_bytes: u64,
+    disk: Disk,
+    clock: SharedClock,
+    entropy: SharedEntropy,
+    opened: Instant,
+    open_findings: OpenFindings,
+    /// A put holds this lock shared, so that its receipt names the incarnation in which the chunk was written.
+    instance: RwLock<DirectoryInstance>,
+    stripes: Box<[Mutex<()>]>,
+    held: ChunkIndex,
+    poisoned: AtomicBool,
+    next_incoming: AtomicU64,
+    quarantined: AtomicU64,
+    next_quarantine_number: AtomicU64,
+    counters: Counters,
+}
+
+impl ChunkDirectory {
+    /// Opens or creates the directory, deletes the files of interrupted writes, and indexes the chunks without reading them.
+    ///
+    /// # Errors
+    /// Fails if part of the directory cannot be created, read or listed. Bad chunks are only detected later, when read.
+    pub fn open(options: DirectoryOptions, clock: SharedClock, entropy: SharedEntropy) -> Result<Self, OpenStoreError> {
+        Self::open_with_observer(options, clock, entropy, None)
+    }
+
+    /// As [`Self::open`], and reports every later change to `witness`.
+    ///
+    /// # Errors
+    /// As [`Self::open`].
+    pub fn open_with_observer(
+        options: DirectoryOptions,
+        clock: SharedClock,
+        entropy: SharedEntropy,
+        observer: Option<Arc<dyn FileObserver>>,
+    ) -> Result<Self, OpenStoreError> {
+        let layout = DirectoryLayout::new(options.path);
+        let PreparedDirectory { lock, incarnation, findings: mut open_findings } = layout.prepare(&*entropy)?;
+        let held = ChunkIndex::new();
+        layout.fill_index(&held, UnixSeconds::of(clock.now()), &mut open_findings)?;
+        let (quarantined, next_quarantine_number) = layout.quarantined();
+        Ok(Self {
+            layout,
+            reserve_bytes: options.reserve_bytes,
+            disk: Disk::new(observer),
+            clock,
+            entropy,
+            opened: Instant::now(),
+            open_findings,
+            instance: RwLock::new(DirectoryInstance::new(incarnation, lock)),
+            stripes: (0..STRIPES).map(|_| Mutex::default()).collect(),
+            held,
+            poisoned: AtomicBool::new(false),
+            next_incoming: AtomicU64::new(0),
+            quarantined: AtomicU64::new(quarantined),
+            next_quarantine_number: AtomicU64::new(next_quarantine_number),
+            counters: Counters::default(),
+        })
+    }
+
+    /// Returns the findings of the scan that opened the directory.
+    pub fn open_findings(&self) -> OpenFindings {
+        self.open_findings
+    }
+
+    /// Returns the directory's identity. Its receipts count only after the Raft log has registered this incarnation.
+    pub fn incarnation(&self) -> StoreIncarnation {
+        self.read_instance().incarnation
+    }
+
+    pub fn path(&self) -> &Path {
+        self.layout.root()
+    }
+
+    /// Whether the directory still has its incarnation and all its partitions. Costs one small read and 256 name lookups.
+    pub fn is_intact(&self) -> bool {
+        let incarnation = self.read_instance().incarnation;
+        self.layout.is_intact_incarnation(incarnation)
+    }
+
+    /// Whether `path` holds a chunk directory, or is marked to become one. A mount point without its disk is neither.
+    pub fn is_chunk_directory(path: &Path) -> bool {
+        DirectoryLayout::new(path.to_owned()).is_chunk_directory()
+    }
+
+    /// Gives the directory a new incarnation, and keeps its chunks.
+    ///
+    /// # Errors
+    /// As [`Self::reopen`].
+    pub fn reset_incarnation(&self) -> Result<(), OpenStoreError> {
+        self.layout.forget_incarnation().map_err(OpenStoreError::Directory)?;
+        self.reopen().map(drop)
+    }
+
+    /// Reopens the directory while the node runs, after waiting for puts in progress. A lost directory is recreated with a new
+    /// incarnation.
+    ///
+    /// # Errors
+    /// Fails if the directory cannot be created. Puts then keep failing with [`PutError::DirectoryLost`].
+    pub fn reopen(&self) -> Result<StoreIncarnation, OpenStoreError> {
+        let mut instance = self.instance.write().unwrap_or_else(PoisonError::into_inner);
+        // Release the lock first: if only partitions were lost, the same lock file is about to be locked again.
+        instance.lock = None;
+        let PreparedDirectory { lock, incarnation, findings: mut open_findings } =
+            self.layout.prepare(&*self.entropy)?;
+        *instance = DirectoryInstance::new(incarnation, lock);
+        self.held.forget_all();
+        // An operator may have restored chunks without the incarnation file. Index them; repair fetches the rest.
+        self.layout.fill_index(&self.held, UnixSeconds::of(self.clock.now()), &mut open_findings)?;
+        self.quarantined.store(self.layout.quarantined().0, Ordering::Relaxed);
+        Ok(incarnation)
+    }
+
+    /// Makes chunk `id` durable on this node. An existing copy is verified, synced and gets a new receipt. A bad copy is
+    /// quarantined and replaced.
+    ///
+    /// # Errors
+    /// See [`PutError`]. After an error the chunk may not be durable, and a retry is safe.
+    pub fn put(&self, id: ChunkId, bytes: &[u8]) -> Result<Receipt, PutError> {
+        if bytes.is_empty() || bytes.len() > CHUNK_BYTES_MAX {
+            return Err(PutError::Size { bytes: bytes.len(), bytes_max: CHUNK_BYTES_MAX });
+        }
+        if chunk_id(bytes) != id {
+            return Err(PutError::DigestMismatch { id });
+        }
+        let instance = self.read_instance();
+        if self.poisoned.load(Ordering::SeqCst) {
+            return Err(PutError::Poisoned);
+        }
+        let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
+        let already_stored = self.confirm_existing_copy(id, length)?;
+        if already_stored {
+            increment(&self.counters.already_stored);
+        } else {
+            self.write(id, bytes)?;
+            increment(&self.counters.written);
+        }
+        // Sync for an existing copy too: a process killed between rename and sync leaves a name that is only in the page cache.
+        self.sync_partition(&instance, id).map_err(|failure| match failure {
+            DirectorySyncError::Lost => PutError::DirectoryLost,
+            DirectorySyncError::OwnSync(source) => PutError::Sync(source),
+            DirectorySyncError::OtherSync => PutError::Poisoned,
+        })?;
+        Ok(Receipt { id, bytes: length, incarnation: instance.incarnation, already_stored })
+    }
+
+    fn confirm_existing_copy(&self, id: ChunkId, length: u32) -> Result<bool, PutError> {
+        let _lock = self.lock(&id);
+        match self.inspect_copy(&id, ReadSource::Cached) {
+            CopyState::Good(_) => {
+                // Record the put under the lock, so that a concurrent removal sees that a receipt is about to be issued.
+                self.held.note_put(id, length, self.now(), self.uptime());
+                Ok(true)
+            }
+            CopyState::Absent => Ok(false),
+            CopyState::Bad(fault) => {
+                self.quarantine(&id, fault);
+                Ok(false)
+            }
+            CopyState::TransientError(source) => Err(PutError::Write { operation: "look for", source }),
+        }
+    }
+
+    fn write(&self, id: ChunkId, bytes: &[u8]) -> Result<(), PutError> {
+        let free_bytes = self.disk.free_bytes(self.layout.root()).map_err(|source| self.write_error("size", source))?;
+        if free_bytes < self.reserve_bytes.saturating_add(bytes.len() as u64) {
+            increment(&self.counters.full);
+            return Err(PutError::Full { free_bytes, reserve_bytes: self.reserve_bytes });
+        }
+        let path = self.layout.incoming().join(self.next_incoming.fetch_add(1, Ordering::Relaxed).to_string());
+        let mut file = self.disk.create(&path).map_err(|source| self.write_error("create", source))?;
+        // From here on, the temporary file either becomes the chunk or is deleted.
+        let incoming = IncomingFile(&path);
+        self.disk.write(&mut file, bytes).map_err(|source| self.write_error("write", source))?;
+        if !planted(Bug::ReceiptBeforeSync) {
+            self.disk.sync_file(&file, &path).map_err(|source| self.sync_error(source))?;
+        }
+        drop(file);
+        let _lock = self.lock(&id);
+        let name = self.layout.chunk(&id);
+        if let Err(source) = self.disk.rename(&path, &name) {
+            // A directory in the chunk's place is the one thing that a rename does not replace.
+            if !name.is_dir() {
+                return Err(self.write_error("name", source));
+            }
+            self.quarantine(&id, ChunkFault::NotAFile);
+            self.disk.rename(&path, &name).map_err(|source| self.write_error("name", source))?;
+        }
+        std::mem::forget(incoming);
+        self.held.note_put(id, u32::try_from(bytes.len()).unwrap_or(u32::MAX), self.now(), self.uptime());
+        Ok(())
+    }
+
+    fn write_error(&self, operation: &'static str, source: io::Error) -> PutError {
+        if is_full(&source) {
+            increment(&self.counters.full);
+            let free_bytes = self.disk.free_bytes(self.layout.root()).unwrap_or(0);
+            return PutError::Full { free_bytes, reserve_bytes: self.reserve_bytes };
+        }
+        match source.kind() {
+            io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => PutError::DirectoryLost,
+            _ => PutError::Write { operation, source },
+        }
+    }
+
+    /// Classifies a failed sync. A full disk loses only this file, which is deleted. Any other failure may have dropped pages
+    /// that still look written, so the directory refuses all further puts.
+    fn sync_error(&self, source: io::Error) -> PutError {
+        if is_full(&source) {
+            return self.write_error("sync", source);
+        }
+        self.poisoned.store(true, Ordering::SeqCst);
+        PutError::Sync(source)
+    }
+
+    fn sync_partition(&self, instance: &DirectoryInstance, id: ChunkId) -> Result<(), DirectorySyncError> {
+        let number = partition_of(&id);
+        let Some(group) = instance.syncs.get(usize::from(number)) else { return Err(DirectorySyncError::Lost) };
+        let path = self.layout.partition(number);
+        if planted(Bug::NameNotSynced) {
+            return Ok(());
+        }
+        match group.run(|| self.disk.sync_directory(&path)) {
+            Ok(()) => Ok(()),
+            Err(SyncFailure::OwnSync(source)) if source.kind() == io::ErrorKind::NotFound => {
+                Err(DirectorySyncError::Lost)
+            }
+            Err(SyncFailure::OtherSync) if !self.layout.is_intact_incarnation(instance.incarnation) => {
+                Err(DirectorySyncError::Lost)
+            }
+            Err(failure) => {
+                self.poisoned.store(true, Ordering::SeqCst);
+                Err(match failure {
+                    SyncFailure::OwnSync(source) => DirectorySyncError::OwnSync(source),
+                    SyncFailure::OtherSync => DirectorySyncError::OtherSync,
+                })
+            }
+        }
+    }
+
+    /// Reads and verifies chunk `id`. A bad copy is quarantined and counted, and the chunk is then missing on this node.
+    ///
+    /// # Errors
+    /// See [`GetError`]. If [`GetError::needs_other_copy`] holds, the caller should ask another node.
+    pub fn get(&self, id: ChunkId) -> Result<Vec<u8>, GetError> {
+        let bytes = self.fetch(id, ReadSource::Cached)?;
+        increment(&self.counters.read);
+        Ok(bytes)
+    }
+
+    /// As [`Self::get`], but bypasses the page cache and records the time of the check.
+    ///
+    /// # Errors
+    /// As [`Self::get`].
+    pub fn check(&self, id: ChunkId) -> Result<Vec<u8>, GetError> {
+        let bytes = match self.held.get(&id) {
+            Some(_) if planted(Bug::ScrubBlind) => fs::read(self.layout.chunk(&id)).unwrap_or_default(),
+            _ => self.fetch(id, ReadSource::Disk)?,
+        };
+        let _lock = self.lock(&id);
+        // A chunk that was removed during the read must not return to the index.
+        if self.layout.chunk(&id).exists() {
+            self.held.note_checked(id, u32::try_from(bytes.len()).unwrap_or(u32::MAX), self.now());
+        }
+        increment(&self.counters.scrubbed);
+        Ok(bytes)
+    }
+
+    fn fetch(&self, id: ChunkId, source: ReadSource) -> Result<Vec<u8>, GetError> {
+        match self.inspect_copy(&id, source) {
+            CopyState::Good(bytes) => return Ok(bytes),
+            CopyState::TransientError(source) => return Err(GetError::Read { id, source }),
+            CopyState::Absent | CopyState::Bad(_) => {}
+        }
+        // Read again under the lock: a concurrent put may have written a good copy, which must not be quarantined.
+        let _lock = self.lock(&id);
+        match self.inspect_copy(&id, source) {
+            CopyState::Good(bytes) => Ok(bytes),
+            CopyState::TransientError(source) => Err(GetError::Read { id, source }),
+            CopyState::Absent => {
+                self.held.forget(&id);
+                Err(GetError::Missing { id })
+            }
+            CopyState::Bad(fault) => {
+                self.quarantine(&id, fault);
+                Err(GetError::Quarantined { id, fault })
+            }
+        }
+    }
+
+    /// Removes chunk `id` if `allows` returns true. `allows` runs under the chunk's lock, so no receipt is issued between the
+    /// check and the deletion. `allows` re-checks the replicated state. It must be quick, and must not call this directory.
+    ///
+    /// # Errors
+    /// See [`RemoveError`].
+    pub fn remove(
+        &self,
+        id: ChunkId,
+        may_remove: impl FnOnce(&RemovalFacts) -> bool,
+    ) -> Result<RemovalOutcome, RemoveError> {
+        let instance = self.read_instance();
+        if self.poisoned.load(Ordering::SeqCst) {
+            return Err(RemoveError::Poisoned);
+        }
+        let lock = self.lock(&id);
+        let time_since_receipt = self.held.time_since_put(&id, self.uptime());
+        let (Some(chunk), Some(time_since_receipt)) = (self.held.get(&id), time_since_receipt) else {
+            return Ok(RemovalOutcome::NotFound);
+        };
+        if !may_remove(&RemovalFacts { chunk, time_since_receipt }) {
+            return Ok(RemovalOutcome::Kept);
+        }
+        match fs::remove_file(self.layout.chunk(&id)) {
+            Ok(()) => {}
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                self.held.forget(&id);
+                return Ok(RemovalOutcome::NotFound);
+            }
+            Err(source) => return Err(RemoveError::Remove { id, source }),
+        }
+        self.held.forget(&id);
+        drop(lock);
+        // Without this sync, a power cut could bring back a file that nothing refers to and that no cleanup would look for.
+        self.sync_partition(&instance, id).map_err(|failure| match failure {
+            DirectorySyncError::OwnSync(source) => RemoveError::Sync(source),
+            DirectorySyncError::Lost | DirectorySyncError::OtherSync => RemoveError::Poisoned,
+        })?;
+        increment(&self.counters.removed);
+        Ok(RemovalOutcome::Removed { bytes: chunk.bytes })
+    }
+
+    /// Looks up chunk `id` in the in-memory index, without reading its file.
+    pub fn held(&self, id: &ChunkId) -> Option<StoredChunk> {
+        self.held.get(id)
+    }
+
+    /// At most `limit` copies in the order of their ids, beginning after `after`.
+    pub fn list(&self, after: Option<&ChunkId>, limit: usize) -> Vec<StoredChunk> {
+        self.held.page(after, limit)
+    }
+
+    /// Lists one partition, and drops from the index the copies whose files have vanished. Reads no chunk. Returns the number of
+    /// copies dropped, which count as missing from then on.
+    ///
+    /// # Errors
+    /// Fails if the partition cannot be listed. The copies may still be good.
+    pub fn forget_vanished(&self, partition: u8) -> io::Result<usize> {
+        // Read the index before the directory, so that a copy put in between is not mistaken for a vanished one.
+        let listed = self.held.ids_of(partition);
+        if listed.is_empty() {
+            return Ok(0);
+        }
+        let path = self.layout.partition(partition);
+        let mut on_disk = std::collections::HashSet::with_capacity(listed.len());
+        for entry in fs::read_dir(path)? {
+            on_disk.extend(entry?.file_name().into_string());
+        }
+        let mut vanished = 0;
+        for id in listed.iter().filter(|id| !on_disk.contains(&id.to_string())) {
+            let _lock = self.lock(id);
+            // Check again under the lock: the copy may have been quarantined and put again since the listing.
+            if fs::symlink_metadata(self.layout.chunk(id)).is_err_and(|error| error.kind() == io::ErrorKind::NotFound) {
+                self.held.forget(id);
+                vanished += 1;
+            }
+        }
+        Ok(vanished)
+    }
+
+    /// Returns the modification time of the chunk's file, or `None` if the file or its time is unavailable.
+    pub fn written_at(&self, id: &ChunkId) -> Option<ClusterTime> {
+        let modified = fs::symlink_metadata(self.layout.chunk(id)).ok()?.modified().ok()?;
+        let since = modified.duration_since(std::time::UNIX_EPOCH).ok()?;
+        Some(ClusterTime::saturating_from_millis(i64::try_from(since.as_millis()).ok()?))
+    }
+
+    /// Summarises the copies whose ids begin with the byte `partition`.
+    pub fn partition(&self, partition: u8) -> ChunkTotals {
+        self.held.summary(partition)
+    }
+
+    pub fn stats(&self) -> DirectoryStats {
+        let get = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
+        let counters = &self.counters;
+        DirectoryStats {
+            written: get(&counters.written),
+            already_stored: get(&counters.already_stored),
+            read: get(&counters.read),
+            scrubbed: get(&counters.scrubbed),
+            bad: std::array::from_fn(|at| get(&counters.bad[at])),
+            removed: get(&counters.removed),
+            full: get(&counters.full),
+            poisoned: self.poisoned.load(Ordering::SeqCst),
+            held: self.held.total(),
+        }
+    }
+
+    /// Returns a counter that grows whenever a copy leaves the index, for any reason.
+    pub fn removal_count(&self) -> u64 {
+        self.held.removal_count()
+    }
+
+    /// Bad copies that were found since the start.
+    pub fn bad_count(&self) -> u64 {
+        self.counters.bad.iter().map(|counter| counter.load(Ordering::Relaxed)).sum()
+    }
+
+    /// Returns the partition with the oldest check, and its copies last checked at least `age` ago. `None` if no copy is due.
+    pub(super) fn most_overdue(&self, age: Duration) -> Option<(u8, Vec<ChunkId>)> {
+        let age = u32::try_from(age.as_secs()).unwrap_or(u32::MAX);
+        let due = UnixSeconds(self.now().0.checked_sub(age)?);
+        let partition = self.held.most_overdue(due)?;
+        Some((partition, self.held.overdue_of(partition, due)))
+    }
+
+    /// Saves a partition's unsaved check times. A failure risks only those times, and the next call retries.
+    pub(super) fn save_checks(&self, partition: u8) -> bool {
+        let Some(entries) = self.held.take_unsaved(partition) else { return true };
+        let saved = write_durably(&self.layout.checks(partition), &check_times::encode(partition, &entries)).is_ok();
+        if !saved {
+            self.held.mark_unsaved(partition);
+        }
+        saved
+    }
+
+    fn inspect_copy(&self, id: &ChunkId, source: ReadSource) -> CopyState {
+        match self.disk.read(&self.layout.chunk(id), CHUNK_BYTES_MAX, source) {
+            Ok(bytes) if chunk_id(&bytes) == *id => CopyState::Good(bytes),
+            Ok(_) => CopyState::Bad(ChunkFault::Digest),
+            Err(ReadFailure::Absent) => CopyState::Absent,
+            Err(ReadFailure::NotAFile) => CopyState::Bad(ChunkFault::NotAFile),
+            Err(ReadFailure::Length) => CopyState::Bad(ChunkFault::Length),
+            Err(ReadFailure::Unreadable) => CopyState::Bad(ChunkFault::Unreadable),
+            Err(ReadFailure::Transient(source)) => CopyState::TransientError(source),
+        }
+    }
+
+    /// Quarantines a bad copy. The caller holds the chunk's lock. Nothing is synced: if a power cut brings the bad copy back, a
+    /// read detects it again.
+    fn quarantine(&self, id: &ChunkId, fault: ChunkFault) {
+        let at = ChunkFault::ALL.iter().position(|other| *other == fault).unwrap_or_default();
+        increment(&self.counters.bad[at]);
+        self.held.forget(id);
+        let from = self.layout.chunk(id);
+        let number = self.quarantined.fetch_add(1, Ordering::Relaxed);
+        let is_directory = fs::symlink_metadata(&from).is_ok_and(|metadata| metadata.is_dir());
+        // A directory in a chunk's place may hold a user's files, so it is only moved and never deleted.
+        if number >= QUARANTINE_COUNT_MAX && !is_directory {
+            let _ = fs::remove_file(&from);
+            return;
+        }
+        // If the move fails, the bad copy stays until a put replaces it, and every read rejects it.
+        let to = self
+            .layout
+            .quarantine()
+            .join(format!("{id}-{}", self.next_quarantine_number.fetch_add(1, Ordering::Relaxed)));
+        let _ = fs::rename(&from, to);
+    }
+
+    fn lock(&self, id: &ChunkId) -> MutexGuard<'_, ()> {
+        // Use the id's last byte, because the first selects the partition. Puts that share a directory sync should not share a
+        // lock.
+        let stripe = usize::from(id.as_bytes()[31]) % STRIPES;
+        self.stripes[stripe].lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn read_instance(&self) -> RwLockReadGuard<'_, DirectoryInstance> {
+        self.instance.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn now(&self) -> UnixSeconds {
+        UnixSeconds::of(self.clock.now())
+    }
+
+    fn uptime(&self) -> u32 {
+        u32::try_from(self.opened.elapsed().as_secs()).unwrap_or(u32::MAX)
+    }
+
+    #[cfg(test)]
+    pub(super) fn faults(&self) -> &super::directory::syscalls::faults::Faults {
+        &self.disk.faults
+    }
+}
+
+/// Why the sync of a partition directory failed.
+enum DirectorySyncError {
+    Lost,
+    OwnSync(io::Error),
+    OtherSync,
+}
+
+/// A temporary file that is deleted on drop, so that a failed put frees its disk space.
+struct IncomingFile<'a>(&'a Path);
+
+impl Drop for IncomingFile<'_> {
+    fn drop(&mut self) {
+        // If the deletion fails, the next start deletes the file.
+        let _ = fs::remove_file(self.0);
+    }
+}
+
+#[cfg(test)]
+#[path = "directory_tests.rs"]
+mod tests;

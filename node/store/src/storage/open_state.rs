@@ -1,0 +1,659 @@
+//! Opens the state at a start: it inspects the directory, decides what to do in a pure function, and does it. A state
+//! that does not match its meta row and CHECKPOINT is set aside. The node rebuilds it from the newest verified
+//! snapshot, or starts empty. The log or a peer's snapshot supplies the rest.
+//!
+//! ```text
+//! state/CHECKPOINT        which generation is the state; two slots
+//! state/gen-<n>/          the engine's directory
+//! state/bad-<n>/          set aside, at most BAD_KEPT
+//! state/DISTRUST          an engine panicked, or a row was damaged, while the node ran
+//! state/OPENING           one byte for each start that has not got through its scan yet
+//! ```
+
+use super::fs::{FsError, create_dir_durably, remove_durably, sync_dir};
+use super::snapshot::{self, PART_BYTES_MAX, SnapshotStore};
+use super::state::checkpoint::{CheckpointFile, CheckpointRecord, StateOwner};
+use super::state::encrypted::{DISTRUST, EncryptedState, FrozenRows};
+use super::state::instance::{EngineInstance, EngineOpener, NoRows, generation_dir, read_meta};
+use super::state::row_cipher::RowCipher;
+use super::state::scanner::{ScanResult, scan, scan_without_history};
+use super::state::{
+    EngineKind, EntryId, Error, RowSource, RowsVerification, StateMeta, StateStore, checkpoint, instance, rows,
+};
+use super::threads::Parallelism;
+use plantao_node_rules::ops::upgrade;
+use plantao_node_rules::{Changes, ClusterId, MemView, NodeId};
+use std::fs::{self, OpenOptions};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// How many set-aside state directories are kept for diagnosis. They use disk space, and the newest are the most useful.
+const SET_ASIDE_KEPT: usize = 2;
+/// The state directory is set aside after this many starts have died while opening or scanning it. Two kills in a row may be bad
+/// luck; after a third, the directory is assumed to be the cause.
+const OPEN_ATTEMPTS_MAX: u64 = 3;
+const CHECKPOINT: &str = "CHECKPOINT";
+const OPENING: &str = "OPENING";
+
+/// How to open the state.
+#[derive(Clone)]
+pub struct StateOptions {
+    /// The directory `state/`.
+    pub dir: PathBuf,
+    /// The cluster, node and incarnation that the state must belong to.
+    pub owner: StateOwner,
+    /// The configured engine. A directory of the other engine is converted.
+    pub engine: EngineKind,
+    /// Encrypts rows with the node's storage key.
+    pub cipher: Arc<dyn RowCipher>,
+}
+
+/// An open state store, and how the start obtained it.
+pub struct OpenedState {
+    /// After a rebuild, the store's `meta().applied` may be below the log's purged index. Only a peer's snapshot can close that
+    /// gap, so the caller must not start consensus without requesting one.
+    pub store: Arc<dyn StateStore>,
+    pub origin: StateOrigin,
+}
+
+/// How a start obtained the state.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum StateOrigin {
+    /// No state existed, so an empty one was created.
+    Created,
+    /// The existing rows matched the meta row and CHECKPOINT.
+    Verified,
+    /// The rows were verified, then copied into the configured engine.
+    Converted {
+        /// The previous engine.
+        from: EngineKind,
+    },
+    /// The existing state was set aside and rebuilt.
+    Rebuilt {
+        reason: RebuildReason,
+        /// The last entry of the snapshot that the rows were rebuilt from. `None` if the state starts empty.
+        from: Option<EntryId>,
+    },
+}
+
+/// Why a state directory is not trusted.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum RebuildReason {
+    /// There are engine directories, or a snapshot, but no CHECKPOINT.
+    #[error("the checkpoint file is missing")]
+    CheckpointMissing,
+    /// Neither slot of CHECKPOINT is valid.
+    #[error("the checkpoint file is damaged")]
+    CheckpointDamaged,
+    /// CHECKPOINT names a directory that is not there.
+    #[error("the engine directory is missing")]
+    DirectoryMissing,
+    /// The running node wrote the DISTRUST file.
+    #[error("an engine fault was noted while the node ran")]
+    DistrustMarker,
+    /// Several starts in a row died while opening the directory.
+    #[error("{attempts} starts ended while the engine was opened")]
+    NeverOpened { attempts: u64 },
+    /// The rows have the layout of an earlier version. They are not damaged.
+    #[error("it has the layout of an earlier version")]
+    EarlierLayout,
+    /// The engine does not open, or fails while it is read.
+    #[error("the engine does not open or read")]
+    Engine,
+    /// The engine panicked while it was opened or read.
+    #[error("the engine panicked")]
+    Panicked,
+    /// A row fails to decrypt, or the meta row is missing.
+    #[error("a row of kind {prefix:#04x} is damaged or missing")]
+    Damaged {
+        /// The first byte of the row's key.
+        prefix: u8,
+    },
+    /// The number of rows differs from the meta row.
+    #[error("there are {found} rows where {expected} were written")]
+    Count {
+        /// The row count in the meta row.
+        expected: u64,
+        /// The row count of the scan.
+        found: u64,
+    },
+    /// The row count is right, but the content digest differs.
+    #[error("the rows do not have the digest that was written with them")]
+    Content,
+    /// The engine lost synced writes: its applied index is below CHECKPOINT's.
+    #[error("the state is at {found:?}, behind the checkpoint at {checkpoint:?}")]
+    BehindCheckpoint {
+        /// Index in CHECKPOINT.
+        checkpoint: Option<u64>,
+        /// Index in the engine.
+        found: Option<u64>,
+    },
+    /// The engine is at CHECKPOINT's index, but the entry id, the row count or a digest differs.
+    #[error("the state differs from the checkpoint at the same index")]
+    CheckpointMismatch,
+}
+
+/// Why the state could not be opened.
+#[derive(Debug, thiserror::Error)]
+pub enum OpenStateError {
+    /// The directory belongs to another cluster or node, and was left unchanged. Check the configured data directory.
+    #[error("the state directory belongs to node {node} of cluster {cluster}")]
+    Foreign { cluster: ClusterId, node: NodeId },
+    /// The identity file has an older incarnation than the state, so the data directory mixes copies. Nothing was changed.
+    #[error("the state is of incarnation {found}, the identity of incarnation {ours}")]
+    NewerIncarnation {
+        /// The incarnation in the state.
+        found: u64,
+        /// The incarnation in the identity file.
+        ours: u64,
+    },
+    /// Another process has the state open. Nothing was changed.
+    #[error("the state directory is in use by another process")]
+    Busy,
+    /// A file could not be read or written.
+    #[error(transparent)]
+    File(#[from] FsError),
+    /// A fresh directory could not be filled.
+    #[error("the state cannot be rebuilt")]
+    Rebuild(#[source] Error),
+}
+
+/// The files that a start found in the state directory.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct DirectoryFindings {
+    checkpoint: FoundCheckpoint,
+    /// The numbers of the engine directories, in ascending order.
+    generations: Vec<u64>,
+    has_distrust_marker: bool,
+    open_attempts: u64,
+    has_snapshot: bool,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+enum FoundCheckpoint {
+    Missing,
+    Damaged,
+    Valid(CheckpointRecord),
+}
+
+/// The action that a start takes on the state directory.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum OpenPlan {
+    Create,
+    /// Scan the generation that the record names, and trust it if the scan matches.
+    Verify(CheckpointRecord),
+    Rebuild(RebuildReason),
+    RefuseForeign {
+        cluster: ClusterId,
+        node: NodeId,
+    },
+    RefuseIncarnation {
+        found: u64,
+    },
+}
+
+/// Decides whether to create, verify, rebuild or refuse the state. Does no I/O.
+pub(crate) fn plan(found: &DirectoryFindings, owner: &StateOwner) -> OpenPlan {
+    let record = match &found.checkpoint {
+        FoundCheckpoint::Missing if found.generations.is_empty() && !found.has_snapshot => {
+            return OpenPlan::Create;
+        }
+        FoundCheckpoint::Missing => return OpenPlan::Rebuild(RebuildReason::CheckpointMissing),
+        FoundCheckpoint::Damaged => return OpenPlan::Rebuild(RebuildReason::CheckpointDamaged),
+        FoundCheckpoint::Valid(record) => record,
+    };
+    if record.owner.cluster != owner.cluster || record.owner.node != owner.node {
+        return OpenPlan::RefuseForeign { cluster: record.owner.cluster, node: record.owner.node };
+    }
+    if record.owner.incarnation > owner.incarnation {
+        return OpenPlan::RefuseIncarnation { found: record.owner.incarnation };
+    }
+    if found.has_distrust_marker {
+        return OpenPlan::Rebuild(RebuildReason::DistrustMarker);
+    }
+    if !found.generations.contains(&record.generation) {
+        return OpenPlan::Rebuild(RebuildReason::DirectoryMissing);
+    }
+    if found.open_attempts >= OPEN_ATTEMPTS_MAX {
+        return OpenPlan::Rebuild(RebuildReason::NeverOpened { attempts: found.open_attempts });
+    }
+    OpenPlan::Verify(record.clone())
+}
+
+/// Compares the engine's meta row with the copy in CHECKPOINT.
+fn check_meta_against_checkpoint(meta: &StateMeta, recorded: &StateMeta) -> Result<(), RebuildReason> {
+    let index = |meta: &StateMeta| meta.applied.map(|entry| entry.index);
+    if index(meta) < index(recorded) {
+        return Err(RebuildReason::BehindCheckpoint { checkpoint: index(recorded), found: index(meta) });
+    }
+    let summary = |meta: &StateMeta| (meta.applied, meta.rows, meta.content, meta.chain);
+    if index(meta) == index(recorded) && summary(meta) != summary(recorded) {
+        return Err(RebuildReason::CheckpointMismatch);
+    }
+    Ok(())
+}
+
+/// Compares the row count and content digest of a scan with the meta row.
+fn check_scan_against_meta(found: &ScanResult, meta: &StateMeta) -> Result<(), RebuildReason> {
+    if found.rows != meta.rows {
+        return Err(RebuildReason::Count { expected: meta.rows, found: found.rows });
+    }
+    if found.content != meta.content {
+        return Err(RebuildReason::Content);
+    }
+    Ok(())
+}
+
+/// The result of opening a directory, before its rows are verified.
+pub enum OpenedUnverified {
+    /// The state is new or rebuilt, and needs no verification.
+    OpenedState(OpenedState),
+    /// The meta row is read, and the rows still have to be verified.
+    UnverifiedState(Box<UnverifiedState>),
+}
+
+/// A state that is open and not trusted yet.
+pub struct UnverifiedState {
+    /// Until [`UnverifiedState::verify`] succeeds, the store returns its meta but no rows.
+    pub store: Arc<dyn StateStore>,
+    options: StateOptions,
+    record: CheckpointRecord,
+    stale_generations: Vec<u64>,
+    instance: Arc<EngineInstance>,
+    state: Arc<EncryptedState>,
+    defers_history: bool,
+}
+
+/// Why a state was not verified.
+#[derive(Debug, thiserror::Error)]
+pub enum VerifyError {
+    /// The state has to be rebuilt.
+    #[error("the state is not trusted")]
+    Untrusted(#[source] RebuildReason),
+    /// A file beside the rows could not be read or written.
+    #[error(transparent)]
+    File(#[from] FsError),
+}
+
+impl UnverifiedState {
+    /// Whether the rows are in another engine than the configured one. They must then be converted after verification.
+    pub fn needs_engine_conversion(&self) -> bool {
+        self.record.engine != self.options.engine
+    }
+
+    /// Returns the format level of the rows. This row is read before the others, because a program that is too old for the level
+    /// must neither apply entries nor vote.
+    ///
+    /// # Errors
+    /// The row is damaged, so the state is too.
+    pub fn level(&self) -> Result<u32, Error> {
+        let key = plantao_node_rules::rows::level_key();
+        let value = rows::get(self.instance.engine(), &*self.options.cipher, &key)?;
+        let mut view = MemView::default();
+        view.write(&Changes::from([(key.clone(), value)]));
+        upgrade::level(&view).map_err(|_| Error::Damaged { prefix: key[0] })
+    }
+
+    /// Lets [`Self::verify`] leave out the history and the snapshot. The caller then runs [`StateStore::check_history`] and
+    /// [`SnapshotStore::check`] while the node works.
+    pub fn defer_history(&mut self) {
+        self.defers_history = !self.needs_engine_conversion();
+    }
+
+    /// Reads all rows, on several threads, and the newest snapshot. Blocks until done. After success the store is usable; after
+    /// an error the caller must drop it.
+    ///
+    /// # Errors
+    /// The rows differ from those that were written, or a file operation fails.
+    pub fn verify(self, snapshots: &SnapshotStore) -> Result<(), VerifyError> {
+        let (verification, meta) = (self.store.verification(), self.store.meta());
+        let verified = self
+            .read_rows(&verification, &meta)
+            .map_err(VerifyError::Untrusted)
+            .and_then(|()| Ok(self.remove_leftovers(snapshots)?));
+        match verified {
+            Ok(()) => verification.mark_verified(),
+            Err(_) => verification.mark_failed(),
+        }
+        verified
+    }
+
+    fn read_rows(&self, verification: &RowsVerification, meta: &StateMeta) -> Result<(), RebuildReason> {
+        let engine = self.instance.engine();
+        let cipher = &*self.options.cipher;
+        let failed = |error| rebuild_reason(&error);
+        if self.defers_history
+            && let Some(written) = scan_without_history(engine, cipher, meta, verification).map_err(failed)?
+        {
+            *self.instance.checksum() = written;
+            return self.state.history().begin(&self.instance, cipher).map_err(failed);
+        }
+        let found = scan(engine, cipher, meta, verification).map_err(failed)?;
+        *self.instance.checksum() = found.checksum;
+        check_scan_against_meta(&found, meta)
+    }
+
+    fn remove_leftovers(&self, snapshots: &SnapshotStore) -> Result<(), FsError> {
+        let dir = &self.options.dir;
+        for generation in &self.stale_generations {
+            // A crash left this directory behind: an interrupted snapshot installation, or a generation that was just replaced.
+            remove_tree(&generation_dir(dir, *generation))?;
+        }
+        clear_open_attempts(dir)?;
+        if self.defers_history { Ok(()) } else { check_snapshot(snapshots) }
+    }
+}
+
+/// Opens the state: verified, converted, rebuilt or new. It reads every row, so its time grows with them.
+pub fn open(options: &StateOptions, snapshots: &SnapshotStore) -> Result<OpenedState, OpenStateError> {
+    open_with(options, snapshots, instance::default_engine_opener())
+}
+
+/// As [`open`], with the caller's engines. Tests inject faults this way, and the simulation supplies its own engine.
+pub fn open_with(
+    options: &StateOptions,
+    snapshots: &SnapshotStore,
+    engines: EngineOpener,
+) -> Result<OpenedState, OpenStateError> {
+    match open_unverified(options, snapshots, Arc::clone(&engines))? {
+        OpenedUnverified::OpenedState(opened) => Ok(opened),
+        OpenedUnverified::UnverifiedState(found) => verify_or_rebuild(*found, snapshots, engines),
+    }
+}
+
+/// Verifies the state, then converts or rebuilds it if necessary. The caller must hold no other reference to the store.
+pub fn verify_or_rebuild(
+    found: UnverifiedState,
+    snapshots: &SnapshotStore,
+    engines: EngineOpener,
+) -> Result<OpenedState, OpenStateError> {
+    let store = Arc::clone(&found.store);
+    let options = found.options.clone();
+    let from = found.needs_engine_conversion().then_some(found.record.engine);
+    match found.verify(snapshots) {
+        Ok(()) => {}
+        Err(VerifyError::File(error)) => return Err(error.into()),
+        Err(VerifyError::Untrusted(reason)) => {
+            // Dropping the store closes the engine.
+            drop(store);
+            return rebuild(&options, snapshots, engines, reason);
+        }
+    }
+    let Some(from) = from else { return Ok(OpenedState { store, origin: StateOrigin::Verified }) };
+    let mut frozen = store.freeze().map_err(OpenStateError::Rebuild)?;
+    let meta = Arc::clone(frozen.meta());
+    let mut rows = FrozenRows::new(&mut *frozen, PART_BYTES_MAX / 2);
+    store.install(&meta, &mut rows).map_err(OpenStateError::Rebuild)?;
+    drop(frozen);
+    Ok(OpenedState { store, origin: StateOrigin::Converted { from } })
+}
+
+/// Sets the existing state aside, and rebuilds the rows from the newest snapshot.
+pub fn rebuild(
+    options: &StateOptions,
+    snapshots: &SnapshotStore,
+    engines: EngineOpener,
+    reason: RebuildReason,
+) -> Result<OpenedState, OpenStateError> {
+    let (found, _) = inspect_directory(options, snapshots)?;
+    match plan(&found, &options.owner) {
+        OpenPlan::RefuseForeign { cluster, node } => Err(OpenStateError::Foreign { cluster, node }),
+        OpenPlan::RefuseIncarnation { found } => {
+            Err(OpenStateError::NewerIncarnation { found, ours: options.owner.incarnation })
+        }
+        OpenPlan::Create | OpenPlan::Verify(_) | OpenPlan::Rebuild(_) => {
+            StateOpener { options, snapshots, engines, found }.rebuild(reason)
+        }
+    }
+}
+
+fn inspect_directory(
+    options: &StateOptions,
+    snapshots: &SnapshotStore,
+) -> Result<(DirectoryFindings, Option<CheckpointFile>), OpenStateError> {
+    create_dir_durably(&options.dir)?;
+    let path = options.dir.join(CHECKPOINT);
+    let (file, checkpoint) = match CheckpointFile::read(&path)? {
+        checkpoint::LoadedCheckpoint::Missing => (None, FoundCheckpoint::Missing),
+        checkpoint::LoadedCheckpoint::Damaged => (None, FoundCheckpoint::Damaged),
+        checkpoint::LoadedCheckpoint::Valid(file) => {
+            let record = file.record().clone();
+            (Some(*file), FoundCheckpoint::Valid(record))
+        }
+    };
+    let found = DirectoryFindings {
+        checkpoint,
+        generations: generations(&options.dir)?,
+        has_distrust_marker: options.dir.join(DISTRUST).exists(),
+        open_attempts: fs::metadata(options.dir.join(OPENING)).map_or(0, |file| file.len()),
+        has_snapshot: snapshots.current().is_some(),
+    };
+    Ok((found, file))
+}
+
+/// Opens the state without verifying its rows. A missing or untrusted state is created or rebuilt at once.
+pub fn open_unverified(
+    options: &StateOptions,
+    snapshots: &SnapshotStore,
+    engines: EngineOpener,
+) -> Result<OpenedUnverified, OpenStateError> {
+    let (found, file) = inspect_directory(options, snapshots)?;
+    let decided = plan(&found, &options.owner);
+    let mut opening = StateOpener { options, snapshots, engines, found };
+    match (decided, file) {
+        (OpenPlan::RefuseForeign { cluster, node }, _) => Err(OpenStateError::Foreign { cluster, node }),
+        (OpenPlan::RefuseIncarnation { found }, _) => {
+            Err(OpenStateError::NewerIncarnation { found, ours: options.owner.incarnation })
+        }
+        (OpenPlan::Create, _) => {
+            let store = opening.create_generation(&StateMeta::default(), &mut NoRows)?;
+            Ok(OpenedUnverified::OpenedState(OpenedState { store: Arc::new(store), origin: StateOrigin::Created }))
+        }
+        (OpenPlan::Verify(record), Some(file)) => opening.open(record, file),
+        (OpenPlan::Verify(_), None) => {
+            opening.rebuild(RebuildReason::CheckpointMissing).map(OpenedUnverified::OpenedState)
+        }
+        (OpenPlan::Rebuild(reason), _) => opening.rebuild(reason).map(OpenedUnverified::OpenedState),
+    }
+}
+
+struct StateOpener<'a> {
+    options: &'a StateOptions,
+    snapshots: &'a SnapshotStore,
+    engines: EngineOpener,
+    found: DirectoryFindings,
+}
+
+impl StateOpener<'_> {
+    fn open(&mut self, record: CheckpointRecord, mut file: CheckpointFile) -> Result<OpenedUnverified, OpenStateError> {
+        let options = self.options;
+        record_open_attempt(&options.dir)?;
+        let dir = generation_dir(&options.dir, record.generation);
+        let opened = EngineInstance::open(&self.engines, record.engine, dir, &*options.cipher).and_then(|instance| {
+            let meta = read_meta(instance.engine(), &*options.cipher)?;
+            Ok((instance, meta))
+        });
+        let (instance, meta) = match opened {
+            Ok(opened) => opened,
+            Err(Error::Busy) => {
+                clear_open_attempts(&options.dir)?;
+                return Err(OpenStateError::Busy);
+            }
+            Err(error) => return self.rebuild(rebuild_reason(&error)).map(OpenedUnverified::OpenedState),
+        };
+        if let Err(reason) = check_meta_against_checkpoint(&meta, &record.meta) {
+            drop(instance);
+            return self.rebuild(reason).map(OpenedUnverified::OpenedState);
+        }
+        if record.owner != options.owner {
+            file.write(CheckpointRecord { owner: options.owner, ..record.clone() })?;
+        }
+        let mut stale_generations = self.found.generations.clone();
+        stale_generations.retain(|generation| *generation != record.generation);
+        let instance = Arc::new(instance);
+        let verification = RowsVerification::pending(meta.rows);
+        let state = Arc::new(self.store(file, Arc::clone(&instance), meta, verification));
+        let (store, options) = (state.clone(), options.clone());
+        Ok(OpenedUnverified::UnverifiedState(Box::new(UnverifiedState {
+            store,
+            options,
+            record,
+            stale_generations,
+            instance,
+            state,
+            defers_history: false,
+        })))
+    }
+
+    fn rebuild(&mut self, reason: RebuildReason) -> Result<OpenedState, OpenStateError> {
+        for generation in self.found.generations.clone() {
+            // Keep one generation for diagnosis: the one that CHECKPOINT names, or else the newest.
+            let named = match &self.found.checkpoint {
+                FoundCheckpoint::Valid(record) => record.generation,
+                _ => self.found.generations.last().copied().unwrap_or_default(),
+            };
+            let dir = generation_dir(&self.options.dir, generation);
+            if generation == named { set_aside(&self.options.dir, &dir)? } else { remove_tree(&dir)? }
+        }
+        // So far, only the header of the newest snapshot may have been read.
+        check_snapshot(self.snapshots)?;
+        let (store, from) = match self.snapshots.current() {
+            Some(snapshot) => {
+                let mut rows = snapshot.rows().map_err(|_| OpenStateError::Rebuild(Error::SnapshotMismatch))?;
+                (self.create_generation(snapshot.meta(), &mut rows)?, snapshot.meta().applied)
+            }
+            None => (self.create_generation(&StateMeta::default(), &mut NoRows)?, None),
+        };
+        Ok(OpenedState { store: Arc::new(store), origin: StateOrigin::Rebuilt { reason, from } })
+    }
+
+    /// Creates a new generation with `rows`. CHECKPOINT is written last, so after a crash the next start begins again.
+    fn create_generation(
+        &mut self,
+        meta: &StateMeta,
+        rows: &mut dyn RowSource,
+    ) -> Result<EncryptedState, OpenStateError> {
+        let named = match &self.found.checkpoint {
+            FoundCheckpoint::Valid(record) => record.generation,
+            _ => 0,
+        };
+        let highest = self.found.generations.last().copied().unwrap_or_default().max(named);
+        let generation = highest.saturating_add(1);
+        let options = self.options;
+        let dir = generation_dir(&options.dir, generation);
+        let instance = instance::fill_new_engine(
+            &self.engines,
+            options.engine,
+            dir,
+            &*options.cipher,
+            meta,
+            rows,
+            Parallelism::Several,
+        )
+        .map_err(OpenStateError::Rebuild)?;
+        let record = CheckpointRecord {
+            owner: options.owner,
+            engine: options.engine,
+            generation,
+            meta: StateMeta { membership: Vec::new(), ..meta.clone() },
+        };
+        sync_dir(&options.dir)?;
+        let file = CheckpointFile::create(&options.dir.join(CHECKPOINT), record)?;
+        remove_durably(&options.dir.join(DISTRUST))?;
+        clear_open_attempts(&options.dir)?;
+        Ok(self.store(file, Arc::new(instance), meta.clone(), RowsVerification::verified()))
+    }
+
+    fn store(
+        &self,
+        file: CheckpointFile,
+        instance: Arc<EngineInstance>,
+        meta: StateMeta,
+        verification: RowsVerification,
+    ) -> EncryptedState {
+        let StateOptions { dir, engine, cipher, .. } = self.options;
+        EncryptedState::new(
+            dir,
+            *engine,
+            Arc::clone(cipher),
+            Arc::clone(&self.engines),
+            file,
+            (instance, meta, verification),
+        )
+    }
+}
+
+/// Verifies the newest snapshot. A damaged file is set aside, so only I/O errors are returned.
+fn check_snapshot(snapshots: &SnapshotStore) -> Result<(), FsError> {
+    match snapshots.verify_newest() {
+        Err(snapshot::Error::File(error)) => Err(error),
+        Ok(()) | Err(_) => Ok(()),
+    }
+}
+
+fn record_open_attempt(dir: &Path) -> Result<(), FsError> {
+    let path = dir.join(OPENING);
+    OpenOptions::new()
+        .create(true)
+        .append(true)
+        .open(&path)
+        .and_then(|mut file| {
+            file.write_all(b".")?;
+            file.sync_all()
+        })
+        .map_err(|source| FsError::Io { operation: "write", path, source })?;
+    sync_dir(dir)
+}
+
+fn clear_open_attempts(dir: &Path) -> Result<(), FsError> {
+    remove_durably(&dir.join(OPENING))
+}
+
+fn rebuild_reason(error: &Error) -> RebuildReason {
+    match error {
+        Error::Damaged { prefix } => RebuildReason::Damaged { prefix: *prefix },
+        Error::Panicked { .. } => RebuildReason::Panicked,
+        Error::EarlierLayout => RebuildReason::EarlierLayout,
+        _ => RebuildReason::Engine,
+    }
+}
+
+fn failed<'a>(operation: &'static str, path: &'a Path) -> impl Fn(io::Error) -> FsError + 'a {
+    move |source| FsError::Io { operation, path: path.to_owned(), source }
+}
+
+/// Returns the numbers that follow `prefix` in the names of the directory's entries, in ascending order.
+fn numbered_entries(dir: &Path, prefix: &str) -> Result<Vec<u64>, FsError> {
+    let mut numbers = Vec::new();
+    for entry in fs::read_dir(dir).map_err(failed("list", dir))? {
+        let name = entry.map_err(failed("list", dir))?.file_name();
+        if let Some(number) = name.to_str().and_then(|name| name.strip_prefix(prefix)?.parse().ok()) {
+            numbers.push(number);
+        }
+    }
+    numbers.sort_unstable();
+    Ok(numbers)
+}
+
+fn generations(dir: &Path) -> Result<Vec<u64>, FsError> {
+    numbered_entries(dir, "gen-")
+}
+
+fn remove_tree(path: &Path) -> Result<(), FsError> {
+    match fs::remove_dir_all(path) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(failed("remove", path)(error)),
+        _ => Ok(()),
+    }
+}
+
+fn set_aside(dir: &Path, bad: &Path) -> Result<(), FsError> {
+    let mut kept = numbered_entries(dir, instance::SET_ASIDE_PREFIX)?;
+    let next = kept.last().copied().unwrap_or_default().saturating_add(1);
+    fs::rename(bad, dir.join(format!("{}{next}", instance::SET_ASIDE_PREFIX))).map_err(failed("rename", bad))?;
+    kept.push(next);
+    for old in kept.iter().take(kept.len().saturating_sub(SET_ASIDE_KEPT)) {
+        remove_tree(&dir.join(format!("{}{old}", instance::SET_ASIDE_PREFIX)))?;
+    }
+    sync_dir(dir)
+}

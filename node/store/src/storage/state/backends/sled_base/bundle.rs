@@ -1,0 +1,134 @@
+//! A bundle stores adjacent rows as one sled value. This module defines its format and makes bundles. Each sled value,
+//! however small, costs a copy of up to sixteen others and about sixty bytes of memory (docs/decisions/storage.md).
+//!
+//! ```text
+//! bundle: (key length u16 BE | value length u32 BE | key | value)+        in key order, each key once
+//! ```
+
+use crate::storage::keyspaces::{KEY_BYTES_MAX, PART};
+use crate::storage::state::engine::EngineError;
+use std::cmp::Ordering;
+
+/// The size limit of a bundle, including row headers. A longer row gets its own bundle. Sixteen bundles make a sled page, and
+/// sled stores a page above 128 KiB in a separate file.
+const BUNDLE_BYTES: usize = 2 * 1024;
+const HEAD_BYTES: usize = 6;
+
+/// A bundle's key in sled, and the bundle's bytes.
+pub(super) type KeyedBundle = (Vec<u8>, Vec<u8>);
+type RowRef<'a> = (&'a [u8], &'a [u8]);
+
+/// sled returned bytes that no [`Bundler`] wrote.
+#[derive(Debug, thiserror::Error)]
+#[error("rows that are kept together cannot be parsed")]
+struct MalformedBundle;
+
+/// The rows of a bundle, in order. An error is the last item.
+pub(super) fn rows(bundle: &[u8]) -> impl Iterator<Item = Result<RowRef<'_>, EngineError>> {
+    let mut rest = bundle;
+    std::iter::from_fn(move || {
+        if rest.is_empty() {
+            return None;
+        }
+        let row = split_row(rest);
+        rest = row.map_or(&[], |(_, after)| after);
+        Some(row.map(|(row, _)| row).ok_or_else(|| EngineError::fault(MalformedBundle)))
+    })
+}
+
+fn split_row(bytes: &[u8]) -> Option<(RowRef<'_>, &[u8])> {
+    let (key_length, bytes) = bytes.split_first_chunk()?;
+    let (value_length, bytes) = bytes.split_first_chunk()?;
+    let (key, bytes) = bytes.split_at_checked(usize::from(u16::from_be_bytes(*key_length)))?;
+    let (value, bytes) = bytes.split_at_checked(usize::try_from(u32::from_be_bytes(*value_length)).ok()?)?;
+    Some(((key, value), bytes))
+}
+
+/// Returns the value of `key` in a bundle.
+pub(super) fn find<'a>(bundle: &'a [u8], key: &[u8]) -> Result<Option<&'a [u8]>, EngineError> {
+    for row in rows(bundle) {
+        let (at, value) = row?;
+        match at.cmp(key) {
+            Ordering::Less => {}
+            Ordering::Equal => return Ok(Some(value)),
+            Ordering::Greater => break,
+        }
+    }
+    Ok(None)
+}
+
+/// Packs rows into bundles.
+#[derive(Default)]
+pub(super) struct Bundler {
+    closed: Vec<KeyedBundle>,
+    open: Option<KeyedBundle>,
+    last_key: Vec<u8>,
+}
+
+impl Bundler {
+    /// Adds a row. Rows must come in key order, except the parts of long rows, so each part gets its own bundle.
+    pub(super) fn add(&mut self, key: &[u8], value: &[u8]) -> Result<(), EngineError> {
+        let mut alone = (key.to_vec(), Vec::new());
+        if key.first() == Some(&PART) {
+            put(&mut alone.1, &(key, value));
+            self.closed.push(alone);
+            return Ok(());
+        }
+        if key <= self.last_key.as_slice() {
+            return Err(EngineError::fault(std::io::Error::other("the rows of a base are not in order")));
+        }
+        key.clone_into(&mut self.last_key);
+        let bytes = HEAD_BYTES + key.len() + value.len();
+        self.closed.extend(self.open.take_if(|(_, bundle)| bundle.len() + bytes > BUNDLE_BYTES));
+        put(&mut self.open.get_or_insert(alone).1, &(key, value));
+        Ok(())
+    }
+
+    pub(super) fn take_full_bundles(&mut self) -> Vec<KeyedBundle> {
+        std::mem::take(&mut self.closed)
+    }
+
+    pub(super) fn finish(mut self) -> Vec<KeyedBundle> {
+        self.closed.extend(self.open);
+        self.closed
+    }
+}
+
+fn put(bytes: &mut Vec<u8>, (key, value): &RowRef<'_>) {
+    debug_assert!(key.len() <= KEY_BYTES_MAX + 8, "the rails above bound keys");
+    let key_length = u16::try_from(key.len()).expect("keys are at most KEY_BYTES_MAX long and a part's number");
+    let value_length = u32::try_from(value.len()).expect("a stored value is a sealed part of PART_BYTES at most");
+    bytes.extend_from_slice(&key_length.to_be_bytes());
+    bytes.extend_from_slice(&value_length.to_be_bytes());
+    bytes.extend_from_slice(key);
+    bytes.extend_from_slice(value);
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    fn bundled(lengths: &[(u8, usize)]) -> Result<Vec<KeyedBundle>, EngineError> {
+        let mut bundler = Bundler::default();
+        lengths.iter().try_for_each(|(key, length)| bundler.add(&[*key], &vec![7; *length]))?;
+        Ok(bundler.finish())
+    }
+
+    #[test]
+    fn rows_share_bundles_except_parts_and_long_rows() {
+        let bundles = bundled(&[(16, 900), (PART, 9), (17, 900), (18, 900), (19, 4_000), (20, 0)]).unwrap();
+        let keys = |bundle: &[u8]| Vec::from_iter(rows(bundle).map(|row| row.unwrap().0[0]));
+        let found = Vec::from_iter(bundles.iter().map(|(_, bundle)| keys(bundle)));
+        assert_eq!(found, [vec![PART], vec![16, 17], vec![18], vec![19], vec![20]]);
+        assert!(bundled(&[(17, 1), (16, 1)]).is_err());
+    }
+
+    #[test]
+    fn a_truncated_bundle_is_an_error_rather_than_fewer_rows() {
+        let held = bundled(&[(16, 3), (17, 3)]).unwrap().remove(0).1;
+        for cut in (1..held.len()).filter(|cut| *cut != held.len() / 2) {
+            assert!(rows(&held[..cut]).any(|row| row.is_err()), "cut at {cut}");
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! A Bloom filter over the keys of a base, so that the lookup of a new id reads no page of sled.
+//!
+//! ```text
+//! file: word u64 LE, a power of two of them      a key's SipHash-1-3 chooses one word, and four bits in it
+//! ```
+
+use crate::storage::fs::{FsError, read_bounded, write_durably};
+use siphasher::sip::SipHasher13;
+use std::path::Path;
+
+/// 16 MiB. Beyond ten million rows, ever more lookups reach sled.
+const WORDS_MAX: usize = 2 << 20;
+/// With this many of a word's 64 bits set, about one absent key in fifty is a false positive.
+const BITS_SET_MAX: u64 = 24;
+
+pub(super) struct KeyFilter(Vec<u64>);
+
+impl KeyFilter {
+    /// Returns a filter of the maximum size, for an unknown number of keys. [`Self::shrink_to_fit`] frees the excess later.
+    pub(super) fn with_max_size() -> Self {
+        Self(vec![0; WORDS_MAX])
+    }
+
+    /// `None` if the file is missing or has the wrong length.
+    pub(super) fn read(path: &Path) -> Option<Self> {
+        let bytes = read_bounded(path, 8 * WORDS_MAX as u64).ok()?;
+        let (words, []) = bytes.as_chunks() else { return None };
+        words.len().is_power_of_two().then(|| Self(words.iter().copied().map(u64::from_le_bytes).collect()))
+    }
+
+    pub(super) fn write(&self, path: &Path) -> Result<(), FsError> {
+        write_durably(path, &Vec::from_iter(self.0.iter().flat_map(|word| word.to_le_bytes())))
+    }
+
+    fn word_and_bits(&self, key: &[u8]) -> (usize, u64) {
+        let hash = SipHasher13::new().hash(key);
+        let bits = [40, 46, 52, 58].into_iter().fold(0, |bits, shift| bits | 1 << (hash >> shift & 63));
+        (hash as usize & (self.0.len() - 1), bits)
+    }
+
+    pub(super) fn insert(&mut self, key: &[u8]) {
+        let (word, bits) = self.word_and_bits(key);
+        self.0[word] |= bits;
+    }
+
+    pub(super) fn may_have(&self, key: &[u8]) -> bool {
+        let (word, bits) = self.word_and_bits(key);
+        self.0[word] & bits == bits
+    }
+
+    /// Shrinks the filter by folding its upper words onto the lower ones, as far as the result stays sparse.
+    pub(super) fn shrink_to_fit(self) -> Self {
+        let bits_set: u64 = self.0.iter().map(|word| u64::from(word.count_ones())).sum();
+        let mut words = vec![0; (bits_set.div_ceil(BITS_SET_MAX) as usize).next_power_of_two().min(WORDS_MAX)];
+        for (at, word) in (0..words.len()).cycle().zip(self.0) {
+            words[at] |= word;
+        }
+        Self(words)
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stored_key_filter_has_no_false_negatives_and_few_false_positives() {
+        let (dir, mut filter) = (tempfile::tempdir().unwrap(), KeyFilter::with_max_size());
+        (0..10_000_u32).for_each(|key| filter.insert(&key.to_be_bytes()));
+        filter.shrink_to_fit().write(&dir.path().join("filter")).unwrap();
+        let filter = KeyFilter::read(&dir.path().join("filter")).unwrap();
+        let passing = |keys: std::ops::Range<u32>| keys.filter(|key| filter.may_have(&key.to_be_bytes())).count();
+        assert_eq!((passing(0..10_000), filter.0.len()), (10_000, 2_048));
+        assert!(passing(10_000..20_000) < 300);
+    }
+}

@@ -1,0 +1,94 @@
+//! Reads rows, from memory where possible. A result that could lack a lost history row waits for the history check.
+
+use super::{EncryptedState, LiveState};
+use crate::storage::state::history_check::is_history;
+use crate::storage::state::rows::{self, view_fault};
+use plantao_node_base::work::may_block;
+use plantao_node_rules::base::view::{Order, Row, range_over};
+use plantao_node_rules::{View, ViewFault};
+use std::ops::Range;
+
+impl View for EncryptedState {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
+        HistoryCheckedView { store: self, held_lock: None }.get(key)
+    }
+
+    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
+        HistoryCheckedView { store: self, held_lock: None }.range(from, to, order, limit)
+    }
+}
+
+/// Holds back an answer that depends on unchecked history until the check has passed.
+pub(super) struct HistoryCheckedView<'a> {
+    pub(super) store: &'a EncryptedState,
+    /// The caller's lock on `live`, if any. Otherwise each read locks `live` and releases it before waiting for the check, so
+    /// applies continue.
+    pub(super) held_lock: Option<&'a LiveState>,
+}
+
+impl HistoryCheckedView<'_> {
+    fn read<T>(&self, read: impl FnOnce(LockedView<'_>) -> T) -> T {
+        match self.held_lock {
+            Some(live) => read(LockedView { live, store: self.store }),
+            None => read(LockedView { live: &self.store.read_live(), store: self.store }),
+        }
+    }
+}
+
+impl View for HistoryCheckedView<'_> {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
+        let value = self.read(|view| view.get(key))?;
+        // An empty value is not authenticated, so it needs the check just as a missing row does.
+        if is_history(key) && value.as_ref().is_none_or(Vec::is_empty) {
+            self.store.poison.check_history().map_err(view_fault)?;
+        }
+        Ok(value)
+    }
+
+    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
+        let rows = self.read(|view| view.range(from, to, order, limit))?;
+        let lowest = rows.last().filter(|_| order == Order::Descending && rows.len() == limit);
+        if self.store.history().may_lack_rows(lowest.map_or(from, |(key, _)| key), to) {
+            self.store.poison.check_history().map_err(view_fault)?;
+        }
+        Ok(rows)
+    }
+}
+
+/// The rows at one index, for as long as `live` is held. It serves recently read rows from memory, and a fault poisons
+/// the store.
+struct LockedView<'a> {
+    live: &'a LiveState,
+    store: &'a EncryptedState,
+}
+
+impl View for LockedView<'_> {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
+        let Self { live, store } = *self;
+        store.poison.check().map_err(view_fault)?;
+        if let Some(known) = store.value_in_memory(live, key) {
+            return Ok(known);
+        }
+        let value = may_block(|| rows::get(live.instance.engine(), &*store.cipher, key));
+        let value = store.poison.poison_if_fatal(value).map_err(view_fault)?;
+        store.cache.insert(key, value.as_deref());
+        Ok(value)
+    }
+
+    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
+        let Self { live, store } = *self;
+        store.poison.check().map_err(view_fault)?;
+        let read = |range: Range<&[u8]>, order, limit| {
+            let bounds = (range.start, range.end);
+            range_over(&live.write_buffer.covering(&range), range, order, limit, |limit| {
+                may_block(|| rows::range(live.instance.engine(), &*store.cipher, bounds, order, limit, usize::MAX))
+            })
+        };
+        let load = |window: Range<&[u8]>, limit| read(window, Order::Ascending, limit);
+        let rows = match store.windows.range(from..to, order, limit, load) {
+            Some(rows) => rows,
+            None => read(from..to, order, limit),
+        };
+        store.poison.poison_if_fatal(rows).map_err(view_fault)
+    }
+}

@@ -1,0 +1,151 @@
+//! Reads all rows of an engine directory at a start. `open_state` judges the result.
+//!
+//! ```text
+//! the stored bytes have the checksum that was written with them? ─┬ yes ─► verified
+//!                                                                 └ no ──► decrypt every row, for count and content digest
+//! ```
+
+use super::checksum::StoredRowsChecksum;
+use super::engine::{Engine, catch_panic};
+use super::history_check::is_history;
+use super::{Error, RowsVerification, StateMeta, digest, rows};
+use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, PART};
+use crate::storage::state::row_cipher::RowCipher;
+use plantao_net::system::work::is_inline;
+use plantao_node_rules::base::view::Order;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
+
+/// The maximum number of threads that read rows.
+const SCANNERS_MAX: usize = 4;
+/// Each thread reports its progress after this many rows.
+const PROGRESS_REPORT_ROWS: u64 = 1024;
+
+/// The result of a scan of all rows.
+#[derive(Clone, Copy)]
+pub(crate) struct ScanResult {
+    pub(crate) rows: u64,
+    pub(crate) content: [u8; 32],
+    pub(crate) checksum: StoredRowsChecksum,
+}
+
+/// Reads every stored byte. The caller compares count and content digest with `meta`.
+pub(crate) fn scan(
+    engine: &dyn Engine,
+    cipher: &dyn RowCipher,
+    meta: &StateMeta,
+    verification: &RowsVerification,
+) -> Result<ScanResult, Error> {
+    let scanner = |depth| Scanner { engine, cipher, verification, depth };
+    if let Some(written) = StoredRowsChecksum::read(engine, cipher, meta)? {
+        let found = scanner(ScanDepth::StoredBytes).scan()?;
+        if found.checksum == written && found.rows == meta.rows {
+            return Ok(ScanResult { content: meta.content, ..found });
+        }
+        verification.reset_progress();
+    }
+    scanner(ScanDepth::Values).scan()
+}
+
+/// Reads all rows except the history. Returns the stored checksum if these rows match their part of it.
+pub(crate) fn scan_without_history(
+    engine: &dyn Engine,
+    cipher: &dyn RowCipher,
+    meta: &StateMeta,
+    verification: &RowsVerification,
+) -> Result<Option<StoredRowsChecksum>, Error> {
+    let Some(written) = StoredRowsChecksum::read(engine, cipher, meta)? else { return Ok(None) };
+    let found = Scanner { engine, cipher, verification, depth: ScanDepth::WithoutHistory }.scan()?;
+    if found.checksum == written.without_history() {
+        return Ok(Some(written));
+    }
+    verification.reset_progress();
+    Ok(None)
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ScanDepth {
+    /// Computes only the checksum of the rows outside the history.
+    WithoutHistory,
+    /// Computes the row count and the checksum, without decrypting.
+    StoredBytes,
+    /// Also decrypts every row, to compute the content digest.
+    Values,
+}
+
+struct Scanner<'a> {
+    engine: &'a dyn Engine,
+    cipher: &'a dyn RowCipher,
+    verification: &'a RowsVerification,
+    depth: ScanDepth,
+}
+
+impl Scanner<'_> {
+    /// Scans on several threads. Each thread takes one row kind at a time.
+    fn scan(&self) -> Result<ScanResult, Error> {
+        let next = AtomicUsize::new(0);
+        let is_wanted = |kind: &u8| self.depth != ScanDepth::WithoutHistory || !is_history(&[*kind]);
+        let kinds: Vec<u8> = (DOMAIN_FROM[0]..DOMAIN_TO[0]).chain([PART]).filter(is_wanted).collect();
+        let work = || {
+            let mut found =
+                ScanResult { rows: 0, content: digest::EMPTY, checksum: StoredRowsChecksum::new(self.cipher) };
+            while let Some(kind) = kinds.get(next.fetch_add(1, Ordering::Relaxed)) {
+                if let Err(error) = self.scan_kind(*kind, &mut found) {
+                    // Stop the other threads after their current kind.
+                    next.store(kinds.len(), Ordering::Relaxed);
+                    return Err(error);
+                }
+            }
+            Ok(found)
+        };
+        let helpers = scanner_threads().saturating_sub(1);
+        thread::scope(|scope| {
+            let helping: Vec<_> = (0..helpers).map(|_| scope.spawn(work)).collect();
+            let mut all = work()?;
+            for helper in helping {
+                let found = helper.join().map_err(|_| Error::Panicked { operation: "read" })??;
+                all.rows += found.rows;
+                digest::merge(&mut all.content, &found.content);
+                all.checksum.merge(&found.checksum);
+            }
+            Ok(all)
+        })
+    }
+
+    fn scan_kind(&self, kind: u8, found: &mut ScanResult) -> Result<(), Error> {
+        let mut result = Ok(());
+        let mut last = Vec::new();
+        let mut reported = found.rows;
+        catch_panic("read", || {
+            self.engine.range(&[kind], &[kind + 1], Order::Ascending, &mut |key, stored| {
+                // A damaged engine has been seen to return a key twice, or keys out of order.
+                let follows = key > last.as_slice() && key.first() == Some(&kind);
+                result = if follows { self.scan_row(key, stored, found) } else { Err(Error::Damaged { prefix: kind }) };
+                key.clone_into(&mut last);
+                if found.rows - reported == PROGRESS_REPORT_ROWS {
+                    self.verification.note_read(PROGRESS_REPORT_ROWS);
+                    reported = found.rows;
+                }
+                result.is_ok()
+            })
+        })?;
+        self.verification.note_read(found.rows - reported);
+        result
+    }
+
+    fn scan_row(&self, key: &[u8], stored: &[u8], found: &mut ScanResult) -> Result<(), Error> {
+        found.checksum.add(key, stored);
+        if key.first() == Some(&PART) {
+            return Ok(());
+        }
+        found.rows += 1;
+        if self.depth == ScanDepth::Values {
+            digest::add(&mut found.content, key, &rows::decrypt_row(self.engine, self.cipher, key, stored)?);
+        }
+        Ok(())
+    }
+}
+
+fn scanner_threads() -> usize {
+    if is_inline() { 1 } else { thread::available_parallelism().map_or(1, usize::from).min(SCANNERS_MAX) }
+}

@@ -1,0 +1,87 @@
+//! Throttles the scan of a frozen view for background work. At full speed, a scan of millions of rows takes CPU time,
+//! locks and disk bandwidth from the requests that people wait for.
+
+use super::{Error, FrozenView, StateMeta};
+use plantao_node_rules::base::view::Row;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// Throttles a scan. Before each batch it sleeps for half the time that the last batch took, including the caller's
+/// work on it, unless concurrent writes are about to overflow the view's buffer.
+pub struct ThrottledScan {
+    view: Box<dyn FrozenView>,
+    /// When the last part was requested.
+    last_request_at: Option<Instant>,
+    sleep: fn(Duration),
+}
+
+impl ThrottledScan {
+    /// `sleep` is the function that sleeps between two parts.
+    pub fn new(view: Box<dyn FrozenView>, sleep: fn(Duration)) -> Self {
+        Self { view, last_request_at: None, sleep }
+    }
+}
+
+impl FrozenView for ThrottledScan {
+    fn meta(&self) -> &Arc<StateMeta> {
+        self.view.meta()
+    }
+
+    fn next_part(&mut self, bytes_max: usize) -> Result<Vec<Row>, Error> {
+        if let Some(last_request_at) = self.last_request_at.filter(|_| !self.view.is_nearly_full()) {
+            (self.sleep)(last_request_at.elapsed() / 2);
+        }
+        self.last_request_at = Some(Instant::now());
+        self.view.next_part(bytes_max)
+    }
+
+    fn is_nearly_full(&self) -> bool {
+        self.view.is_nearly_full()
+    }
+
+    fn report_mismatch(&self) {
+        self.view.report_mismatch();
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use std::cell::Cell;
+    use std::thread;
+
+    thread_local!(static RESTED: Cell<(u32, Duration)> = const { Cell::new((0, Duration::ZERO)) });
+
+    /// A slow view that reports `is_nearly_full` from its third part on.
+    struct SlowView(Arc<StateMeta>, u32);
+
+    impl FrozenView for SlowView {
+        fn meta(&self) -> &Arc<StateMeta> {
+            &self.0
+        }
+
+        fn next_part(&mut self, _: usize) -> Result<Vec<Row>, Error> {
+            thread::sleep(Duration::from_millis(5));
+            self.1 += 1;
+            Ok(Vec::new())
+        }
+
+        fn is_nearly_full(&self) -> bool {
+            self.1 >= 3
+        }
+
+        fn report_mismatch(&self) {}
+    }
+
+    #[test]
+    fn scan_sleeps_half_its_work_time_unless_the_undo_buffer_is_filling() {
+        let note = |rested| RESTED.set((RESTED.get().0 + 1, RESTED.get().1 + rested));
+        let mut view = ThrottledScan::new(Box::new(SlowView(Arc::default(), 0)), note);
+        for (parts, rests) in [(1, 0), (2, 1), (3, 2), (4, 2), (5, 2)] {
+            view.next_part(1).unwrap();
+            assert_eq!(RESTED.get().0, rests, "after {parts} parts");
+        }
+        assert!(RESTED.get().1 >= Duration::from_millis(5));
+    }
+}

@@ -1,0 +1,351 @@
+//! An in-memory cache for short range searches, organised in windows of keys. Each booking searches three agendas for
+//! entries near its time, and so short a range query costs the engine as much as writing many rows.
+//!
+//! ```text
+//! window = all agenda rows whose keys share a prefix; the domain sets the prefix length (rows::window_bytes)
+//! ```
+//! The cache matches what a reader sees, including rows in the write buffer. Readers fill windows under the shared lock
+//! of one index, and each apply changes them under the exclusive lock. The cache never calls an engine itself.
+
+use foldhash::fast::RandomState;
+use plantao_node_base::memory;
+use plantao_node_rules::base::view::{Order, Row};
+use plantao_node_rules::rows::window_bytes;
+use quick_cache::Weighter;
+use quick_cache::sync::{Cache, DefaultLifecycle};
+use std::ops::Range;
+use std::slice::ChunksExact;
+use std::sync::Arc;
+
+/// The size of the cache, including keys and the overhead of each entry.
+const CACHE_BYTES: u64 = 4 * 1024 * 1024;
+/// A window with more rows is not cached.
+const KEYS_MAX: usize = 256;
+/// A range over more windows is a listing and not a short search, so it bypasses the cache.
+const WINDOWS_MAX: usize = 8;
+/// The overhead of one entry, estimated from the header sizes of the map and the values.
+const ENTRY_BYTES: usize = 128;
+/// The estimated number of typical windows that fit in the cache.
+const WINDOWS: usize = 4 * 1024;
+
+/// The keys of one window without their common prefix. They share one allocation, because each booking rebuilds three windows.
+#[derive(Clone, PartialEq, Eq)]
+struct KeySuffixes {
+    /// The length of every tail, or 0 before the first is added.
+    suffix_bytes: usize,
+    sorted: Arc<[u8]>,
+}
+
+impl KeySuffixes {
+    /// Returns `None` if the tails are too many or differ in length.
+    fn of<'a>(suffixes: impl IntoIterator<Item = &'a [u8]>) -> Option<Self> {
+        let mut suffix_bytes = 0;
+        let mut count = 0;
+        let mut sorted = Vec::new();
+        for suffix in suffixes {
+            count += 1;
+            if count > KEYS_MAX || suffix.is_empty() || (suffix_bytes != 0 && suffix.len() != suffix_bytes) {
+                return None;
+            }
+            suffix_bytes = suffix.len();
+            sorted.extend_from_slice(suffix);
+        }
+        Some(Self { suffix_bytes, sorted: sorted.into() })
+    }
+
+    fn iter(&self) -> ChunksExact<'_, u8> {
+        self.sorted.chunks_exact(self.suffix_bytes.max(1))
+    }
+
+    /// Returns a copy with `tail` added or removed, or `None` in the same cases as [`Self::of`].
+    fn with_change(&self, suffix: &[u8], is_put: bool) -> Option<Self> {
+        let (before, rest) =
+            self.sorted.split_at(self.iter().take_while(|other| *other < suffix).count() * self.suffix_bytes);
+        let sorted = [before, if is_put { suffix } else { &[] }, rest.strip_prefix(suffix).unwrap_or(rest)].concat();
+        let fits = !suffix.is_empty()
+            && [0, suffix.len()].contains(&self.suffix_bytes)
+            && sorted.len() <= KEYS_MAX * suffix.len();
+        fits.then(|| Self { suffix_bytes: suffix.len(), sorted: sorted.into() })
+    }
+}
+
+#[derive(Clone)]
+struct ByteWeighter;
+
+impl Weighter<Vec<u8>, KeySuffixes> for ByteWeighter {
+    fn weight(&self, window: &Vec<u8>, suffixes: &KeySuffixes) -> u64 {
+        (window.len() + suffixes.sorted.len() + ENTRY_BYTES) as u64
+    }
+}
+
+pub(super) struct WindowCache(Cache<Vec<u8>, KeySuffixes, ByteWeighter, RandomState>);
+
+impl WindowCache {
+    pub(crate) fn new() -> Self {
+        Self(Cache::with(
+            WINDOWS,
+            memory::scale_to_memory_limit(CACHE_BYTES),
+            ByteWeighter,
+            RandomState::default(),
+            DefaultLifecycle::default(),
+        ))
+    }
+
+    /// Answers a short range search from the cache, and fetches each missing window with `load`. Returns `None` if the cache
+    /// cannot serve this range; the caller then asks the engine.
+    pub(super) fn range<E>(
+        &self,
+        bounds: Range<&[u8]>,
+        order: Order,
+        limit: usize,
+        mut load: impl FnMut(Range<&[u8]>, usize) -> Result<Vec<Row>, E>,
+    ) -> Option<Result<Vec<Row>, E>> {
+        let mut rows = Vec::new();
+        for window in windows(&bounds)? {
+            let suffixes = match self.0.get(&window) {
+                Some(suffixes) => suffixes,
+                None => {
+                    let found = match load(&window..&next_window(&window)?, KEYS_MAX + 1) {
+                        Ok(found) => found,
+                        Err(error) => return Some(Err(error)),
+                    };
+                    if found.iter().any(|(_, value)| !value.is_empty()) {
+                        return None;
+                    }
+                    let suffixes = KeySuffixes::of(found.iter().filter_map(|(key, _)| key.get(window.len()..)))?;
+                    self.0.insert(window.clone(), suffixes.clone());
+                    suffixes
+                }
+            };
+            // Only the first and the last window contain a bound of the range.
+            let from = bounds.start.strip_prefix(window.as_slice()).unwrap_or_default();
+            let to = bounds.end.strip_prefix(window.as_slice());
+            let inside = suffixes
+                .iter()
+                .skip_while(|suffix| *suffix < from)
+                .take_while(|suffix| to.is_none_or(|to| *suffix < to));
+            rows.extend(inside.map(|suffix| ([&window, suffix].concat(), Vec::new())));
+        }
+        if order == Order::Descending {
+            rows.reverse();
+        }
+        rows.truncate(limit);
+        Some(Ok(rows))
+    }
+
+    /// Applies `changes` to the windows that are cached.
+    pub(super) fn write<'a>(&self, changes: impl IntoIterator<Item = (&'a Vec<u8>, &'a Option<Vec<u8>>)>) {
+        for (key, value) in changes {
+            let Some((window, suffix)) = window_bytes(key).and_then(|bytes| key.split_at_checked(bytes)) else {
+                continue;
+            };
+            let Some(suffixes) = self.0.peek(window) else { continue };
+            match suffixes.with_change(suffix, value.is_some()) {
+                Some(suffixes) => self.0.insert(window.to_vec(), suffixes),
+                None => drop(self.0.remove(window)),
+            }
+        }
+    }
+
+    /// Empties the cache after all rows were replaced.
+    pub(super) fn clear(&self) {
+        self.0.clear();
+    }
+}
+
+/// Returns the windows that a range touches, in order, or `None` if they are too many.
+fn windows(bounds: &Range<&[u8]>) -> Option<Vec<Vec<u8>>> {
+    let window_of = |key: &[u8]| key.get(..window_bytes(key)?).map(<[u8]>::to_vec);
+    let (mut window, last) = (window_of(bounds.start)?, window_of(bounds.end)?);
+    if window.len() != last.len() || window > last {
+        return None;
+    }
+    let mut windows = Vec::new();
+    while window != last {
+        if windows.len() == WINDOWS_MAX - 1 {
+            return None;
+        }
+        let next = next_window(&window)?;
+        windows.push(std::mem::replace(&mut window, next));
+    }
+    windows.push(last);
+    Some(windows)
+}
+
+/// Returns the next window prefix of the same length, or `None` after the last.
+fn next_window(window: &[u8]) -> Option<Vec<u8>> {
+    let mut next = window.to_vec();
+    for byte in next.iter_mut().rev() {
+        let (value, wrapped) = byte.overflowing_add(1);
+        *byte = value;
+        if !wrapped {
+            return Some(next);
+        }
+    }
+    None
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use plantao_node_rules::base::view::{Changes, MemView};
+    use plantao_node_rules::rows::{AgendaOwner, LengthClass, Occupancy, agenda_key, agenda_range};
+    use plantao_node_rules::{AppointmentId, ClusterTime, Interval, RoomId, View};
+    use proptest::prelude::*;
+    use std::cell::Cell;
+    use std::collections::BTreeSet;
+
+    const MINUTE_MS: i64 = 60_000;
+
+    fn room(n: u8) -> AgendaOwner {
+        AgendaOwner::Room(RoomId::from_bytes([n; 16]))
+    }
+
+    fn interval(start_min: i64, length_min: i64) -> Interval {
+        let at = |minute: i64| ClusterTime::saturating_from_millis(minute * MINUTE_MS);
+        Interval { start: at(start_min), end: at(start_min + length_min) }
+    }
+
+    fn booked(of: AgendaOwner, start_min: i64, length_min: i64, id: u8) -> Vec<u8> {
+        agenda_key(of, Occupancy::Held, interval(start_min, length_min), AppointmentId::from_bytes([id; 16]))
+    }
+
+    /// Searches the cache, or the engine if the cache declines. Returns the rows and the number of window loads.
+    fn search(
+        cache: &WindowCache,
+        engine: &MemView,
+        bounds: Range<&[u8]>,
+        order: Order,
+        limit: usize,
+    ) -> (Vec<Row>, usize) {
+        let loads = Cell::new(0);
+        let load = |window: Range<&[u8]>, limit| {
+            loads.set(loads.get() + 1);
+            engine.range(window.start, window.end, Order::Ascending, limit)
+        };
+        let rows = match cache.range(bounds.clone(), order, limit, load) {
+            Some(rows) => rows.unwrap(),
+            None => engine.range(bounds.start, bounds.end, order, limit).unwrap(),
+        };
+        (rows, loads.get())
+    }
+
+    #[test]
+    fn a_window_is_loaded_once_and_updated_by_writes() {
+        let (cache, mut engine) = (WindowCache::new(), MemView::default());
+        let near = agenda_range(room(1), Occupancy::Held, LengthClass::Hour, interval(600, 15));
+        let bounds = || near.from.as_slice()..near.to.as_slice();
+        let (rows, loads) = search(&cache, &engine, bounds(), Order::Ascending, 9);
+        assert!(rows.is_empty() && loads > 0);
+        let key = booked(room(1), 600, 15, 1);
+        for value in [Some(Vec::new()), None] {
+            let changes = Changes::from([(key.clone(), value.clone())]);
+            engine.write(&changes);
+            cache.write(&changes);
+            let (rows, loads) = search(&cache, &engine, bounds(), Order::Ascending, 9);
+            assert_eq!((rows.len(), loads), (usize::from(value.is_some()), 0));
+        }
+        cache.clear();
+        assert!(search(&cache, &engine, bounds(), Order::Ascending, 9).1 > 0);
+    }
+
+    #[test]
+    fn crowded_windows_and_long_lists_are_left_to_the_engine_and_memory_is_bounded() {
+        let (cache, mut engine) = (WindowCache::new(), MemView::default());
+        let load = |_: Range<&[u8]>, limit| engine.range(&[0x41], &[0x42], Order::Ascending, limit);
+        let month = agenda_range(room(1), Occupancy::Held, LengthClass::Hour, interval(0, 30 * 24 * 60));
+        assert!(cache.range(&month.from..&month.to, Order::Ascending, 9, load).is_none());
+        assert!(cache.range(&[0x41]..&[0x42], Order::Ascending, 9, load).is_none());
+        let crowd: Changes = (0..=KEYS_MAX as u32)
+            .map(|n| {
+                let id = AppointmentId::from_bytes([&[0; 12], &n.to_be_bytes()[..]].concat().try_into().unwrap());
+                (agenda_key(room(1), Occupancy::Held, interval(600, 15), id), Some(Vec::new()))
+            })
+            .collect();
+        let near = agenda_range(room(1), Occupancy::Held, LengthClass::Hour, interval(600, 15));
+        assert!(search(&cache, &engine, &near.from..&near.to, Order::Ascending, 9).0.is_empty());
+        engine.write(&crowd);
+        cache.write(&crowd);
+        let (rows, loads) = search(&cache, &engine, &near.from..&near.to, Order::Ascending, 1_000);
+        assert_eq!((rows.len(), loads), (KEYS_MAX + 1, 1), "it was dropped, asked for, and not kept");
+        for n in 0..100_000_u32 {
+            let id: [u8; 16] = [&[0; 12], &n.to_be_bytes()[..]].concat().try_into().unwrap();
+            let near = agenda_range(
+                AgendaOwner::Room(RoomId::from_bytes(id)),
+                Occupancy::Held,
+                LengthClass::Hour,
+                interval(600, 15),
+            );
+            drop(search(&cache, &MemView::default(), &near.from..&near.to, Order::Ascending, 9));
+        }
+        assert!(cache.0.weight() <= CACHE_BYTES);
+    }
+
+    #[derive(Clone, Debug)]
+    enum Operation {
+        /// One batch that adds the `booked` rows and deletes the `freed` ones.
+        Write {
+            booked: Vec<(u8, i64, i64, u8)>,
+            freed: Vec<prop::sample::Index>,
+        },
+        Search {
+            of: u8,
+            start_min: i64,
+            length_min: i64,
+            limit: usize,
+            order: Order,
+        },
+    }
+
+    fn steps() -> impl Strategy<Value = Operation> {
+        // Two rooms and some days, so that several rows of a change are in one window.
+        let booking = || (0..2_u8, -2_000..2_000_i64, 1..1_440_i64, 0..6_u8);
+        let freed = prop::collection::vec(any::<prop::sample::Index>(), 0..3);
+        let write = (prop::collection::vec(booking(), 0..5), freed);
+        prop_oneof![
+            write.prop_map(|(booked, freed)| Operation::Write { booked, freed }),
+            (booking(), any::<bool>()).prop_map(|((of, start_min, length_min, limit), descending)| Operation::Search {
+                of,
+                start_min,
+                length_min,
+                limit: usize::from(limit) + 1,
+                order: if descending { Order::Descending } else { Order::Ascending },
+            }),
+        ]
+    }
+
+    proptest! {
+        /// After any sequence of bookings, cancellations and searches, the cache returns the same rows as the engine.
+        #[test]
+        fn cached_searches_match_the_engine(steps in prop::collection::vec(steps(), 1..120)) {
+            let (cache, mut engine) = (WindowCache::new(), MemView::default());
+            let mut held: BTreeSet<Vec<u8>> = BTreeSet::new();
+            for step in steps {
+                match step {
+                    Operation::Write { booked: new, freed } => {
+                        let all: Vec<_> = held.iter().cloned().collect();
+                        let freed = freed.iter().filter(|_| !all.is_empty()).map(|one| (one.get(&all).clone(), None));
+                        let mut changes: Changes = freed.collect();
+                        changes.extend(new.into_iter().map(|(of, start, length, id)| {
+                            (booked(room(of), start, length, id), Some(Vec::new()))
+                        }));
+                        for (key, value) in &changes {
+                            if value.is_some() { held.insert(key.clone()) } else { held.remove(key) };
+                        }
+                        engine.write(&changes);
+                        cache.write(&changes);
+                    }
+                    Operation::Search { of, start_min, length_min, limit, order } => {
+                        for class in LengthClass::ALL {
+                            let near =
+                                agenda_range(room(of), Occupancy::Held, class, interval(start_min, length_min));
+                            let (rows, _) = search(&cache, &engine, &near.from..&near.to, order, limit);
+                            prop_assert_eq!(rows, engine.range(&near.from, &near.to, order, limit).unwrap());
+                        }
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,117 @@
+//! Row stores for the tests of this crate and of the crates above it. No program uses them.
+#![allow(clippy::unwrap_used, reason = "for tests")]
+
+use super::state::instance::EngineOpener;
+use super::state::{EngineKind, EntryId, StateBatch, StateStore};
+use crate::storage::open_state;
+use crate::storage::open_state::{OpenStateError, OpenedState, StateOptions, StateOrigin};
+use crate::storage::snapshot::SnapshotStore;
+use crate::storage::state::checkpoint::StateOwner;
+use crate::storage::state::row_cipher::{RowCipher, RowDecryptError as SealError};
+use plantao_node_rules::{Changes, ClusterId, NodeId};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+pub const ENGINES: [EngineKind; 2] = [EngineKind::Fjall, EngineKind::Sled];
+
+/// A test cipher that detects changes: a BLAKE3 key stream, and a keyed tag over row key, nonce and text.
+pub struct TestRowCipher {
+    key: [u8; 32],
+    nonce: AtomicU64,
+}
+
+impl TestRowCipher {
+    pub fn shared(node: u8) -> Arc<dyn RowCipher> {
+        Arc::new(Self { key: [node; 32], nonce: AtomicU64::new(1) })
+    }
+
+    fn keyed(&self, what: u8, row_key: &[u8], nonce: &[u8]) -> blake3::Hasher {
+        let mut hasher = blake3::Hasher::new_keyed(&self.key);
+        hasher.update(&[what]).update(&(row_key.len() as u64).to_le_bytes()).update(row_key).update(nonce);
+        hasher
+    }
+
+    fn stream(&self, row_key: &[u8], nonce: &[u8], text: &[u8]) -> Vec<u8> {
+        let mut stream = vec![0; text.len()];
+        self.keyed(0, row_key, nonce).finalize_xof().fill(&mut stream);
+        stream.iter().zip(text).map(|(a, b)| a ^ b).collect()
+    }
+}
+
+impl RowCipher for TestRowCipher {
+    fn encrypt(&self, row_key: &[u8], plaintext: &[u8]) -> Vec<u8> {
+        let nonce = self.nonce.fetch_add(1, Ordering::Relaxed).to_le_bytes();
+        let text = self.stream(row_key, &nonce, plaintext);
+        let tag = self.keyed(1, row_key, &nonce).update(&text).finalize();
+        [&nonce, &tag.as_bytes()[..16], &text].concat()
+    }
+
+    fn decrypt(&self, row_key: &[u8], ciphertext: &[u8]) -> Result<Vec<u8>, SealError> {
+        let (nonce, rest) = ciphertext.split_at_checked(8).ok_or(SealError)?;
+        let (tag, text) = rest.split_at_checked(16).ok_or(SealError)?;
+        if self.keyed(1, row_key, nonce).update(text).finalize().as_bytes()[..16] != *tag {
+            return Err(SealError);
+        }
+        Ok(self.stream(row_key, nonce, text))
+    }
+
+    fn checksum_key(&self) -> [u8; 16] {
+        [self.key[0]; 16]
+    }
+}
+
+pub fn batch(index: u64, changes: Changes) -> StateBatch {
+    let mut chain = [0; 32];
+    chain[..8].copy_from_slice(&index.to_le_bytes());
+    StateBatch {
+        changes,
+        applied: EntryId { term: 1 + index / 100, node: 1, index },
+        membership: index.is_multiple_of(7).then(|| format!("members at {index}").into_bytes()),
+        chain,
+        last_time: index as i64 * 10,
+    }
+}
+
+/// One node's storage in a directory.
+pub struct TestStorage {
+    pub root: PathBuf,
+    pub cipher: Arc<dyn RowCipher>,
+    pub options: StateOptions,
+}
+
+impl TestStorage {
+    pub fn new(root: &Path, engine: EngineKind) -> Self {
+        let cipher = TestRowCipher::shared(3);
+        let owner = StateOwner { cluster: ClusterId::from_bytes([9; 16]), incarnation: 1, node: NodeId(3) };
+        let options = StateOptions { dir: root.join("state"), owner, engine, cipher: Arc::clone(&cipher) };
+        Self { root: root.to_owned(), cipher, options }
+    }
+
+    pub fn snapshots(&self) -> SnapshotStore {
+        SnapshotStore::open(&self.root.join("snapshots"), Arc::clone(&self.cipher)).unwrap()
+    }
+
+    pub fn try_open(&self) -> Result<OpenedState, OpenStateError> {
+        open_state::open(&self.options, &self.snapshots())
+    }
+
+    pub fn open(&self) -> (Arc<dyn StateStore>, StateOrigin) {
+        let OpenedState { store, origin: start } = self.try_open().unwrap();
+        (store, start)
+    }
+
+    pub fn open_with(&self, engines: EngineOpener) -> Arc<dyn StateStore> {
+        open_state::open_with(&self.options, &self.snapshots(), engines).unwrap().store
+    }
+
+    pub fn generation(&self) -> PathBuf {
+        let mut found: Vec<_> = std::fs::read_dir(&self.options.dir)
+            .unwrap()
+            .map(|entry| entry.unwrap().path())
+            .filter(|path| path.file_name().unwrap().to_str().unwrap().starts_with("gen-"))
+            .collect();
+        assert_eq!(found.len(), 1, "{found:?}");
+        found.remove(0)
+    }
+}

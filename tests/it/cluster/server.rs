@@ -1,0 +1,272 @@
+//! A unit's server misbehaves: its disk is full or read-only, or its clock is an hour off. The other nodes continue, the node
+//! reports the problem, and it is a normal member again after the repair.
+
+use crate::cluster::leadership::{run_cli, set_policy};
+use crate::support::world::{World, id};
+use plantao_proto::admin::v1::set_lead_policy_request::Change;
+use plantao_proto::admin::v1::{GetHistoryRequest, LeadCause, LeadKind, LeadershipChange};
+use plantao_test_needs::{has, skip};
+use plantao_tests::cluster::TestCluster;
+use plantao_tests::wait::{PATIENCE, until};
+use std::fs;
+use std::io::{ErrorKind, Write};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
+use std::time::{Duration, Instant};
+
+/// The disk holds about one and a half times a node's data.
+const SIZE: &str = "size=512m";
+/// Debian's package `faketime`.
+pub(crate) const FAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
+
+/// An in-memory file system mounted over a directory. Dropping the value unmounts it.
+pub(crate) struct Tmpfs(PathBuf);
+
+impl Tmpfs {
+    /// Mounts the file system, or returns why this machine does not allow that.
+    pub(crate) fn over(directory: &Path) -> Result<Self, String> {
+        let done = Command::new("mount").args(["-t", "tmpfs", "-o", SIZE, "plantao-test"]).arg(directory).output();
+        succeeded(done).map(|()| Self(directory.to_owned()))
+    }
+
+    fn writable(&self, writable: bool) {
+        let how = if writable { "remount,rw" } else { "remount,ro" };
+        succeeded(Command::new("mount").args(["-o", how]).arg(&self.0).output()).unwrap();
+    }
+
+    /// Fills all free space with one file, and returns its path.
+    pub(crate) fn fill(&self) -> PathBuf {
+        let path = self.0.join("cheio");
+        let mut file = fs::File::create(&path).unwrap();
+        for size in [1 << 20, 4 << 10, 1] {
+            loop {
+                match file.write_all(&vec![0; size]) {
+                    Ok(()) => {}
+                    Err(error) if error.kind() == ErrorKind::StorageFull => break,
+                    Err(error) => panic!("{error}"),
+                }
+            }
+        }
+        path
+    }
+}
+
+impl Drop for Tmpfs {
+    fn drop(&mut self) {
+        let _ = Command::new("umount").arg("-l").arg(&self.0).output();
+    }
+}
+
+fn succeeded(done: std::io::Result<Output>) -> Result<(), String> {
+    match done {
+        Ok(output) if output.status.success() => Ok(()),
+        Ok(output) => Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()),
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+/// Whether clocks can be faked. Otherwise the check is left out.
+#[track_caller]
+pub(crate) fn has_faketime() -> bool {
+    has("faketime", Path::new(FAKETIME).exists())
+}
+
+/// Copies a directory's content, with subdirectories and modes, into an empty directory.
+fn copy(from: &Path, to: &Path) {
+    succeeded(Command::new("cp").arg("-a").arg(from.join(".")).arg(to).output()).unwrap();
+}
+
+/// Moves leadership to `node`, and waits until it leads.
+pub(crate) async fn move_leadership_to(cluster: &TestCluster, node: &str) {
+    until("the lead", || async {
+        if cluster.leader().await == node {
+            return Ok(());
+        }
+        let (code, expected_text) =
+            run_cli(cluster, &["switchover", "--to", node, "--reason", "ensaio", "--yes"]).await;
+        Err(format!("{code}: {expected_text}"))
+    })
+    .await;
+}
+
+/// Adds a record through a unit, and retries until it succeeds.
+async fn record_through(world: &World, node: &str) {
+    let (record, through) = (id(), world.client_of(node));
+    until("a record", || async {
+        through.add_record(world.record(record, world.patients[0])).await.map(drop).map_err(|error| error.to_string())
+    })
+    .await;
+}
+
+/// Waits until a leader with a full disk has exited or stepped down. Returns whether it exited.
+async fn ended(world: &mut World, node: &str) -> bool {
+    let deadline = Instant::now() + PATIENCE;
+    while !world.cluster.has_crashed(node) {
+        if world.cluster.leader().await != node {
+            return world.cluster.has_crashed(node);
+        }
+        assert!(Instant::now() < deadline, "{node} leads without room");
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+    true
+}
+
+pub(crate) async fn a_disk_that_is_full_or_cannot_be_written_costs_one_node(world: &mut World) {
+    let data = world.cluster.node("jardins").data_dir().to_owned();
+    world.cluster.stop("jardins").await;
+    let kept = data.with_extension("antes");
+    fs::rename(&data, &kept).unwrap();
+    fs::create_dir(&data).unwrap();
+    let disk = match Tmpfs::over(&data) {
+        Ok(disk) => disk,
+        Err(why) => {
+            skip(&format!("no file system can be mounted here: {why}"));
+            fs::remove_dir(&data).unwrap();
+            fs::rename(&kept, &data).unwrap();
+            world.cluster.run_node("jardins").await;
+            return;
+        }
+    };
+    copy(&kept, &data);
+    world.cluster.run_node("jardins").await;
+    world.cluster.digests_agree().await;
+    move_leadership_to(&world.cluster, "jardins").await;
+
+    // The leader cannot write another entry. Either a write fails first, and it exits so as not to acknowledge what it cannot
+    // store, or its disk check runs first, and it hands over and stays up. The other nodes continue.
+    let filler = disk.fill();
+    record_through(world, "centro").await;
+    let fell = ended(world, "jardins").await;
+    if fell {
+        let log = world.cluster.log("jardins");
+        let last = log.lines().rev().find(|line| line.contains("\"ERROR\"")).unwrap_or_default();
+        assert!(log.contains("No space left on device"), "{last}");
+        assert!(
+            log.contains("disk of a directory of this node is full") && log.contains("make room on that disk"),
+            "{last}"
+        );
+    }
+    record_through(world, "centro").await;
+
+    // With free space again, the node is a normal member.
+    fs::remove_file(filler).unwrap();
+    if fell || world.cluster.has_crashed("jardins") {
+        world.cluster.run_node("jardins").await;
+    }
+    record_through(world, "jardins").await;
+    world.cluster.digests_agree().await;
+
+    // The system makes a disk read-only after errors. The node then refuses to start, says why, and changes nothing.
+    world.cluster.stop("jardins").await;
+    disk.writable(false);
+    let expected_text = world.cluster.run("run", world.cluster.node("jardins"), &[]);
+    let words = plantao_tests::cluster::text(&expected_text);
+    assert!(!expected_text.status.success() && words.contains("Read-only file system"), "{words}");
+    assert!(words.contains("is mounted read-only") && words.contains("look for errors of the disk"), "{words}");
+    record_through(world, "centro").await;
+    disk.writable(true);
+    world.cluster.run_node("jardins").await;
+    world.cluster.digests_agree().await;
+
+    world.cluster.stop("jardins").await;
+    let after = data.with_extension("depois");
+    fs::create_dir(&after).unwrap();
+    copy(&data, &after);
+    drop(disk);
+    fs::remove_dir(&data).unwrap();
+    fs::rename(&after, &data).unwrap();
+    world.cluster.run_node("jardins").await;
+    world.cluster.digests_agree().await;
+}
+
+pub(crate) async fn leader_with_a_wrong_clock_steps_down_and_is_reported(world: &mut World) {
+    if !has_faketime() {
+        return;
+    }
+    world.cluster.stop("jardins").await;
+    let words = ["env", &format!("LD_PRELOAD={FAKETIME}"), "FAKETIME=+1h", "FAKETIME_DONT_FAKE_MONOTONIC=1"];
+    world.cluster.set_wrapper("jardins", &words);
+    world.cluster.run_node("jardins").await;
+    let cluster = &world.cluster;
+    let off = cluster.status("jardins").await.unwrap().now_ms - cluster.status("centro").await.unwrap().now_ms;
+    assert!((3_500_000..3_700_000).contains(&off), "{off} ms");
+    until("the doctor to find the clock", || async {
+        let (code, expected_text) = run_cli(cluster, &["doctor"]).await;
+        let found = expected_text.contains("the clock of jardins differs by 3");
+        if found { Ok(()) } else { Err(format!("{code}: {expected_text}")) }
+    })
+    .await;
+
+    // A switchover to the node with the wrong clock is refused.
+    move_leadership_to(cluster, "centro").await;
+    until("the refusal of a clock that is off", || async {
+        let (code, expected_text) =
+            run_cli(cluster, &["switchover", "--to", "jardins", "--reason", "ensaio", "--yes"]).await;
+        if (code, expected_text.contains("PLT-2614")) == (6, true) {
+            Ok(())
+        } else {
+            Err(format!("{code}: {expected_text}"))
+        }
+    })
+    .await;
+
+    // If that node must lead anyway, it stamps nothing with its own time, or all requests would expire for an hour.
+    let until_ms = cluster.status("centro").await.unwrap().now_ms + 3_600_000;
+    until("the pause", || set_policy(cluster, Change::PauseUntilMs(until_ms))).await;
+    until("the pause on each node", || async {
+        for node in ["jardins", "cofre"] {
+            let lead = cluster.status(node).await.map_err(|error| error.to_string())?.lead;
+            if lead.as_ref().is_none_or(|lead| lead.pause.is_none() || lead.stands_for_election) {
+                return Err(format!("{lead:?}"));
+            }
+        }
+        Ok(())
+    })
+    .await;
+    world.cluster.kill("centro").await;
+    let cluster = &world.cluster;
+    until("the failover", || async {
+        let (code, expected_text) =
+            run_cli(cluster, &["failover", "--to", "jardins", "--reason", "ensaio", "--yes"]).await;
+        if code == 0 { Ok(()) } else { Err(format!("{code}: {expected_text}")) }
+    })
+    .await;
+    record_through(world, "jardins").await;
+    world.cluster.run_node("centro").await;
+    record_through(world, "centro").await;
+
+    // The node hands over as soon as it may, because a majority agrees on a different time.
+    let cluster = &world.cluster;
+    until("the end of the pause", || async {
+        let (code, expected_text) = run_cli(cluster, &["resume", "--yes"]).await;
+        if code == 0 { Ok(()) } else { Err(format!("{code}: {expected_text}")) }
+    })
+    .await;
+    until("another leader", || async {
+        let leader = cluster.leader().await;
+        if leader == "jardins" { Err(leader) } else { Ok(()) }
+    })
+    .await;
+    let off = cluster.status("jardins").await.unwrap().node_id;
+    let (now_ms, changes) = until("the change in the history", || async {
+        let now_ms = cluster.status("centro").await.map_err(|error| error.to_string())?.now_ms;
+        let changes = cluster.admin("centro").get_history(GetHistoryRequest::default()).await;
+        let changes = changes.map_err(|error| error.to_string())?.changes;
+        if lost_by(&changes, off).is_some() { Ok((now_ms, changes)) } else { Err(format!("{changes:?}")) }
+    })
+    .await;
+    // On a stalled machine, the node may instead lose leadership through a timeout.
+    let left = lost_by(&changes, off).unwrap();
+    assert!(left.kind() == LeadKind::Automatic || left.cause() == LeadCause::Clock, "{left:?}");
+    assert!(changes.iter().all(|change| change.at_ms < now_ms + 60_000), "{changes:?}");
+
+    world.cluster.stop("jardins").await;
+    world.cluster.set_wrapper("jardins", &[]);
+    world.cluster.run_node("jardins").await;
+    world.cluster.digests_agree().await;
+}
+
+/// Returns the change that ended the node's last leadership. `told` has the latest change first.
+fn lost_by(changes: &[LeadershipChange], node: u64) -> Option<&LeadershipChange> {
+    changes.iter().take_while(|change| change.to_node_id != node).find(|change| change.from_node_id == node)
+}

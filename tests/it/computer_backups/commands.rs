@@ -1,0 +1,122 @@
+//! `plantao computer` as an operator uses it, with a manager who answers each handover.
+
+use super::ResticFixture;
+use crate::privacy::rotation::{propose, type_back};
+use crate::privacy::{People, wait_for_rotation};
+use plantao_proto::public::v1::{self as wire, RotationStage};
+use plantao_tests::cluster::text;
+use plantao_tests::json_tables::checked_json;
+use plantao_tests::wait::until;
+use serde_json::Value;
+use std::process::{Command, Output, Stdio};
+
+const ADD: &str = "add caixa --unit centro";
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "tier long"]
+async fn passwords_come_only_with_a_manager_and_no_command_reports_what_it_did_not_do() {
+    let fixture = ResticFixture::start(&[]).await;
+    let people = People::of(&fixture.clinic.world).await;
+    assert!(fixture.json("status").get("computers").is_none());
+    fixture.refuses(2, &format!("{ADD} --folder exames"), "PLT-9012");
+    fixture.refuses(7, &format!("{ADD} --via cofre --timeout 2"), "estes nós têm sistema web: centro, jardins");
+    fixture.refuses(7, "set caixa --quota 1GiB", "PLT-9009");
+    fixture.refuses(2, "set caixa", "--quota");
+
+    fixture.refuses(10, &format!("{ADD} --wait 0"), "confirme a entrega 1");
+    fixture.refuses(10, &format!("{ADD} --wait 0 --quota 5GiB"), "confirme a entrega 1");
+    let listed = &fixture.computer_json("list")["computers"][0];
+    assert_eq!((listed["quota_bytes"].as_u64(), listed["every_ms"].as_u64()), (Some(5 << 30), Some(86_400_000)));
+    let first = checked_json(&fixture.answered(&people, &format!("{ADD} -o json"), Answer::Confirm).await);
+    assert!(first["repository"].as_str().unwrap().ends_with(&format!("@{}/restic/caixa/", fixture.web_app("centro"))));
+    let declined = fixture.answered(&people, ADD, Answer::Decline).await;
+    assert_eq!((declined.status.code(), declined.stdout.len()), (Some(6), 0), "{}", text(&declined));
+    assert!(text(&declined).contains("PLT-9151"));
+
+    fixture.refuses(11, "add caixa --unit jardins", "PLT-1202");
+    fixture.refuses(7, "restore caixa", "PLT-9155");
+    fixture.refuses(6, "repair caixa", "PLT-9153");
+    assert!(fixture.computer_json("prune caixa --for 5min")["computer"]["pruning_until"].is_string());
+    assert!(fixture.computer_json("prune caixa --end")["computer"]["pruning_until"].is_null());
+    fixture.computer_json("prune caixa");
+    fixture.refuses(7, "undelete caixa", "PLT-9154");
+    fixture.refuses(2, "remove caixa", "--yes");
+    assert_eq!(fixture.computer_json("remove caixa --yes")["computer"]["state"], "removed");
+    fixture.refuses(6, ADD, "PLT-1908");
+    assert_eq!(fixture.computer_json("undelete caixa")["computer"]["state"], "no_backup");
+    assert_eq!(fixture.json("status")["computers"][0]["name"], "caixa");
+
+    let world = &fixture.clinic.world;
+    type_back(world, propose(world).await).await;
+    people.confirm_rotation().await;
+    wait_for_rotation(&fixture.operator(), |rotation| rotation.stage() == RotationStage::Done).await;
+    assert_eq!(fixture.json("keys status")["computers_to_renew"], serde_json::json!(["caixa"]));
+    until("status to name the computer in Portuguese", || async {
+        let expected_text = text(&fixture.cli("status").output().unwrap());
+        if expected_text.contains("caixa não consegue fazer backup desde a troca") {
+            Ok(())
+        } else {
+            Err(expected_text)
+        }
+    })
+    .await;
+    let second = checked_json(&fixture.answered(&people, &format!("{ADD} -o json"), Answer::Confirm).await);
+    assert_ne!(second["repository"], first["repository"]);
+    assert_eq!(second["password"], first["password"]);
+    assert_eq!(fixture.json("keys status")["computers_to_renew"], serde_json::json!([]));
+}
+
+enum Answer {
+    Confirm,
+    Decline,
+}
+
+impl ResticFixture {
+    fn cli(&self, arguments: &str) -> Command {
+        let world = &self.clinic.world;
+        let mut shell = self.clinic.terminal.shell(world, &format!("plantao {arguments}"));
+        shell.env("PLANTAO_ENDPOINTS", ["centro", "jardins"].map(|node| world.cluster.node(node).public()).join(","));
+        shell.stdin(Stdio::null());
+        shell
+    }
+
+    #[track_caller]
+    fn json(&self, arguments: &str) -> Value {
+        let output = self.cli(&format!("{arguments} -o json")).output().unwrap();
+        assert!(output.status.success(), "{arguments}: {}", text(&output));
+        checked_json(&output)
+    }
+
+    /// A shell that runs `plantao computer`.
+    pub(super) fn computer_command(&self, arguments: &str) -> Command {
+        self.cli(&format!("computer {arguments}"))
+    }
+
+    #[track_caller]
+    pub(super) fn computer_json(&self, arguments: &str) -> Value {
+        self.json(&format!("computer {arguments}"))
+    }
+
+    /// Asserts that the command fails, and prints nothing that could be mistaken for a script.
+    #[track_caller]
+    fn refuses(&self, code: i32, arguments: &str, words: &str) {
+        let output = self.computer_command(arguments).output().unwrap();
+        assert_eq!((output.status.code(), output.stdout.len()), (Some(code), 0), "{arguments}: {}", text(&output));
+        assert!(text(&output).contains(words), "{arguments}: {}", text(&output));
+    }
+
+    /// Runs a command while a manager answers its handover.
+    async fn answered(&self, people: &People, arguments: &str, answer: Answer) -> Output {
+        let mut command = self.computer_command(&format!("{arguments} --wait 60s"));
+        let waiting = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+        let asked = || async { self.list().await.computers.remove(0).handover.ok_or("no handover") };
+        let (name, number) = ("caixa".to_owned(), until("the handover", asked).await.number);
+        let manager = people.manager().await;
+        let answered = match answer {
+            Answer::Confirm => manager.confirm_handover(wire::ConfirmHandoverRequest { header: None, name, number }),
+            Answer::Decline => manager.decline_handover(wire::DeclineHandoverRequest { header: None, name, number }),
+        };
+        answered.await.unwrap();
+        waiting.wait_with_output().unwrap()
+    }
+}

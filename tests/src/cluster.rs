@@ -1,0 +1,349 @@
+//! Real nodes: a [`LocalCluster`] whose connections between nodes pass proxies, with clients of every identity, and with
+//! panics where a test cannot go on.
+
+use crate::links::address;
+use crate::wait::{PATIENCE, until};
+use plantao_client::connect::ConnectOptions;
+use plantao_client::{AdminNode, Cluster};
+use plantao_net::config::Context;
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, Request};
+use plantao_node_local::local_cluster::{
+    ClusterOptions, Endpoints, Error, Links, LocalCluster, Node, NodeDigest, NodeSpec, Route, Timers,
+};
+use plantao_proto::admin::v1::GetStatusResponse;
+use std::fs::{self, OpenOptions};
+use std::io::Write;
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output, Stdio};
+use std::sync::atomic::{AtomicU8, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant, SystemTime};
+
+/// The number of the next node's address. Each node of this process has its own.
+static NEXT: AtomicU8 = AtomicU8::new(1);
+
+/// The cluster's name, which is the trust domain of its certificates.
+pub const CLUSTER: &str = "rede-teste";
+
+/// Writes 32 random bytes to a file that only its owner can read.
+pub fn write_key(path: &Path) {
+    let mut key = [0; 32];
+    getrandom::fill(&mut key).unwrap();
+    OpenOptions::new().write(true).create_new(true).mode(0o600).open(path).unwrap().write_all(&key).unwrap();
+}
+
+/// One test's own cluster of real processes.
+pub struct TestCluster {
+    local: LocalCluster,
+    program: PathBuf,
+    ca: CertificateAuthority,
+    links: Arc<Links>,
+    /// This field comes last, so that the processes exit before their files are removed.
+    directory: tempfile::TempDir,
+}
+
+impl Drop for TestCluster {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            for node in self.local.nodes() {
+                let log = self.log(node.name());
+                let tail: Vec<&str> = log.lines().rev().take(15).collect();
+                eprintln_lines(node.name(), tail.into_iter().rev());
+            }
+        }
+    }
+}
+
+#[allow(clippy::print_stderr, reason = "what a failed test leaves to its reader")]
+fn eprintln_lines<'a>(name: &str, lines: impl Iterator<Item = &'a str>) {
+    for line in lines {
+        eprintln!("{name}: {line}");
+    }
+}
+
+fn lines(settings: &[&str]) -> Vec<String> {
+    settings.iter().copied().chain(["tls.reload_interval=500ms"]).map(ToString::to_string).collect()
+}
+
+impl TestCluster {
+    /// Creates and starts a cluster, beginning with the first of `nodes`. Every node gets `settings`, as `--set` takes them.
+    pub async fn start(program: &str, nodes: Vec<NodeSpec>, settings: &[&str]) -> Self {
+        let directory = tempfile::tempdir().unwrap();
+        let options = ClusterOptions {
+            program: program.into(),
+            cluster: CLUSTER.parse().unwrap(),
+            timers: Timers::Wan,
+            nodes: Vec::new(),
+            settings: lines(settings),
+        };
+        let local = LocalCluster::begin(&directory.path().join("network"), &options).unwrap();
+        let ca = local.ca().unwrap();
+        let mut cluster = Self { local, program: program.into(), ca, links: Arc::default(), directory };
+        for node in nodes {
+            cluster.add(node).await;
+        }
+        cluster
+    }
+
+    /// Replaces the settings of all nodes, from their next start on.
+    pub fn set_settings(&mut self, settings: &[&str]) {
+        self.local.set_settings(lines(settings));
+    }
+
+    /// Adds a node as an operator does, starts it, and waits until it has its intended role.
+    pub async fn add(&mut self, node: NodeSpec) {
+        let name = node.name.clone();
+        let at = self.prepare(node);
+        self.local.admit(at).await.unwrap_or_else(|error| panic!("{name} is not admitted: {error}"));
+        self.run_node(&name).await;
+        self.local.settle().await.unwrap_or_else(|error| panic!("{name}: {error}"));
+    }
+
+    /// Creates the directory, configuration and keys of a node that is not a member yet. Returns its position.
+    pub fn prepare(&mut self, node: NodeSpec) -> usize {
+        let nth = NEXT.fetch_add(1, Ordering::Relaxed);
+        assert!(nth < 250, "no address is left");
+        let endpoints = Endpoints {
+            public: address(nth, 7400),
+            admin: address(nth, 7401),
+            peer: address(nth, 7402),
+            metrics: address(nth, 7403),
+            called_at: address(nth, 7412),
+        };
+        let route =
+            Route { caller: None, callee: node.name.clone(), listen: endpoints.called_at, target: endpoints.peer };
+        self.links.start_proxy(route).unwrap_or_else(|error| panic!("relay on {}: {error}", endpoints.called_at));
+        self.local.prepare(node, endpoints).unwrap()
+    }
+
+    /// Runs `join` with a token for a prepared node, and returns its output.
+    ///
+    /// # Errors
+    /// `join` fails. The error has its output.
+    pub async fn join(&mut self, at: usize, token: &str) -> Result<Vec<String>, Error> {
+        self.local.join(at, token).await
+    }
+
+    /// Creates a join token for one node, as an operator.
+    pub async fn token(&self, keyed: bool) -> String {
+        until("a join token", || self.local.token(keyed, true)).await
+    }
+
+    /// Records that the test itself has joined a prepared node, which got this id.
+    pub fn record_joined(&mut self, name: &str, id: u64) {
+        let at = self.position(name);
+        self.local.record_joined(at, id).unwrap();
+    }
+
+    /// Runs a daemon command with a node's configuration, and waits until it exits.
+    pub fn run(&self, command: &str, node: &Node, arguments: &[&str]) -> Output {
+        let mut all = vec![command, "--config", node.config().to_str().unwrap()];
+        all.extend(arguments);
+        self.daemon(&all)
+    }
+
+    /// Runs the daemon with these arguments until it exits, or kills it after [`PATIENCE`].
+    pub fn daemon(&self, arguments: &[&str]) -> Output {
+        let mut child = Command::new(&self.program)
+            .args(arguments)
+            .env("LC_ALL", "C")
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let deadline = Instant::now() + PATIENCE;
+        while child.try_wait().unwrap().is_none() {
+            if Instant::now() > deadline {
+                let _ = child.kill();
+                break;
+            }
+            std::thread::sleep(Duration::from_millis(20));
+        }
+        child.wait_with_output().unwrap()
+    }
+
+    /// Starts a node's process and waits until it says that it is ready.
+    pub async fn run_node(&mut self, name: &str) {
+        let at = self.position(name);
+        assert_eq!(self.local.nodes()[at].pid(), None, "{name} runs already");
+        self.local.spawn(at).unwrap();
+        // Register the process before it is ready, because it connects to the other nodes earlier than that.
+        self.links.set_process(name, self.local.nodes()[at].pid().unwrap());
+        self.local.ready(at).await.unwrap_or_else(|error| panic!("{name} is not ready: {error}"));
+    }
+
+    /// Sets a wrapper command such as `env NAME=VALUE` for the node's next starts. The wrapper must `exec` the daemon.
+    pub fn set_wrapper(&mut self, name: &str, words: &[&str]) {
+        let at = self.position(name);
+        self.local.set_wrapper(at, words.iter().map(ToString::to_string).collect()).unwrap();
+    }
+
+    /// Sends SIGTERM, and asserts that the node exits successfully.
+    pub async fn stop(&mut self, name: &str) {
+        let at = self.position(name);
+        assert!(self.local.nodes()[at].pid().is_some(), "{name} does not run");
+        self.local.stop(at).await.unwrap_or_else(|error| panic!("{name} does not end well: {error}"));
+    }
+
+    /// Kills a node as a power cut does.
+    pub async fn kill(&mut self, name: &str) {
+        let at = self.position(name);
+        assert!(self.local.nodes()[at].pid().is_some(), "{name} does not run");
+        self.local.kill(at).await.unwrap();
+    }
+
+    /// Kills all nodes at one moment.
+    pub async fn kill_all(&mut self) {
+        self.local.kill_all().await.unwrap();
+    }
+
+    /// Whether the node's process has exited by itself since it was last seen running.
+    pub fn has_crashed(&mut self, name: &str) -> bool {
+        let at = self.position(name);
+        self.local.crashed_nodes().contains(&at)
+    }
+
+    fn position(&self, name: &str) -> usize {
+        self.local.nodes().iter().position(|node| node.name() == name).expect("a node of this name")
+    }
+
+    /// The node of this name.
+    pub fn node(&self, name: &str) -> &Node {
+        &self.local.nodes()[self.position(name)]
+    }
+
+    /// All nodes.
+    pub fn nodes(&self) -> &[Node] {
+        self.local.nodes()
+    }
+
+    /// Returns the node's log output so far.
+    pub fn log(&self, name: &str) -> String {
+        fs::read_to_string(self.node(name).log()).unwrap_or_default()
+    }
+
+    /// The links between the nodes.
+    pub fn links(&self) -> &Links {
+        &self.links
+    }
+
+    /// The cluster's CA.
+    pub fn ca(&self) -> &CertificateAuthority {
+        &self.ca
+    }
+
+    /// The directory that holds all files of the cluster.
+    pub fn directory(&self) -> &Path {
+        self.directory.path()
+    }
+
+    /// The file with the root certificates.
+    pub fn roots(&self) -> PathBuf {
+        self.local.context("operador").ca
+    }
+
+    /// The file with the recovery key.
+    pub fn recovery(&self) -> PathBuf {
+        self.local.recovery_file()
+    }
+
+    /// Issues a certificate for `spiffe://CLUSTER/<path>` as `<name>.crt` and `<name>.key` in `into`.
+    pub fn issue(&self, path: &str, into: &Path, name: &str) -> (PathBuf, PathBuf) {
+        self.issue_on(CertificateTerms::default(), path, into, name)
+    }
+
+    /// Replaces the [`Self::credentials`] of `who` with new ones that are valid for `days`.
+    pub fn reissue(&self, who: &str, days: u64) {
+        let (certificate, key) = self.credentials(who);
+        [&certificate, &key].into_iter().for_each(|file| std::fs::remove_file(file).unwrap());
+        let terms =
+            CertificateTerms { lifetime: Some(Duration::from_secs(days * 86_400)), ..CertificateTerms::default() };
+        self.issue_on(terms, &format!("unit/{who}"), certificate.parent().unwrap(), &who.replace('/', "-"));
+    }
+
+    fn issue_on(&self, terms: CertificateTerms, path: &str, into: &Path, name: &str) -> (PathBuf, PathBuf) {
+        let identity = format!("spiffe://{CLUSTER}/{path}").parse().unwrap();
+        let request = Request { identity, names: Vec::new(), terms };
+        let issued = self.ca.issue(&request, into, &name.parse().unwrap(), SystemTime::now()).unwrap();
+        (issued.certificate, issued.key)
+    }
+
+    /// Certificate and key of a person or program `unit/kind/name`, issued when first asked for.
+    pub fn credentials(&self, who: &str) -> (PathBuf, PathBuf) {
+        // All certificates share one `ca.crt`, and tests ask from several threads.
+        static ISSUING: Mutex<()> = Mutex::new(());
+        let _alone = ISSUING.lock();
+        let (into, name) = (self.directory.path().join("people"), who.replace('/', "-"));
+        let (certificate, key) = (into.join(format!("{name}.crt")), into.join(format!("{name}.key")));
+        if !certificate.exists() {
+            self.issue(&format!("unit/{who}"), &into, &name);
+        }
+        (certificate, key)
+    }
+
+    /// A client that is `who` (`unit/kind/name`) and uses the public planes of `nodes`, in this order.
+    pub fn client(&self, who: &str, nodes: &[&str]) -> Cluster {
+        let (cert, key) = self.credentials(who);
+        let context = Context {
+            cluster: CLUSTER.to_owned(),
+            label: String::new(),
+            endpoints: nodes.iter().map(|name| self.node(name).public()).collect(),
+            admin_endpoints: nodes.iter().map(|name| self.node(name).admin()).collect(),
+            ca: self.roots(),
+            cert,
+            key,
+            admin_cert: None,
+            admin_key: None,
+            ..Context::default()
+        };
+        let mut options = ConnectOptions::default();
+        options.retry.read_deadline = PATIENCE;
+        Cluster::open(&context, &options).unwrap()
+    }
+
+    /// A node's admin plane, for an operator.
+    pub fn admin(&self, name: &str) -> AdminNode {
+        self.client("rede/operator/plantao", &[name]).admin_nodes()[0].clone()
+    }
+
+    /// Returns a running node's status, and retries while the machine is too busy to respond.
+    ///
+    /// # Errors
+    /// The last attempt failed.
+    pub async fn status(&self, name: &str) -> Result<GetStatusResponse, plantao_client::Error> {
+        let deadline = Instant::now() + PATIENCE;
+        loop {
+            match self.admin(name).get_status().await {
+                Err(plantao_client::Error::Unavailable(_)) if Instant::now() < deadline => {
+                    tokio::time::sleep(Duration::from_millis(50)).await;
+                }
+                answer => return answer,
+            }
+        }
+    }
+
+    /// Waits until a node leads and the others follow it, and returns the leader's name.
+    pub async fn leader(&self) -> String {
+        let at = self.local.leader().await.unwrap_or_else(|error| panic!("{error}"));
+        self.local.nodes()[at].name().to_owned()
+    }
+
+    /// Waits until all running nodes have applied the same entries, asserts that their digests agree, and returns the digest.
+    pub async fn digests_agree(&self) -> NodeDigest {
+        let digests = self.local.digests().await.unwrap_or_else(|error| panic!("{error}"));
+        let first = digests.first().expect("a node runs").clone();
+        for digest in &digests {
+            assert_eq!(digest.content, first.content, "content at {}", first.applied_index);
+            assert_eq!(digest.chain, first.chain, "chain at {}", first.applied_index);
+            assert_eq!(digest.rows, first.rows, "rows at {}", first.applied_index);
+        }
+        first
+    }
+}
+
+/// Returns a command's output as text.
+pub fn text(output: &Output) -> String {
+    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
+}

@@ -1,0 +1,95 @@
+//! Tells this unit's node the web app's log and whether it would start again, and receives an operator's order to restart.
+
+use crate::App;
+use crate::cluster::{monitor, saved_time};
+use crate::server::listener;
+use crate::server::options::Options;
+use plantao_net::pki::BrowserCertificates;
+use plantao_net::system::process::program::StartCheck;
+use plantao_net::system::process::{program, recent_log};
+use plantao_proto::public::v1::ReportProcessRequest;
+use plantao_text::{Text, text};
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+
+const REPORT_EVERY: Duration = Duration::from_secs(1);
+const LINES_SENT_MAX: usize = 300;
+/// How long a restart waits for the forms and uploads that are in flight.
+const DRAIN_TIME_MAX: Duration = Duration::from_secs(20);
+
+/// Each variable that `web.env` has had since this process began, with its value there now.
+type EnvChanges = BTreeMap<String, Option<String>>;
+
+/// Returns once a restart is ordered and the installed binary has shown that it can start.
+pub(crate) async fn report_until_restart(app: &App) {
+    let (start_check, changes) = (StartCheck::default(), watch::Sender::default());
+    tokio::select! {
+        () = check_starts(&start_check, changes.subscribe()) => {}
+        () = report(app, &start_check, &changes) => {}
+    }
+}
+
+/// Rehearses the next start by the service manager: regularly, and as soon as `changes` is touched. Never returns.
+async fn check_starts(start_check: &StartCheck, mut changes: watch::Receiver<EnvChanges>) {
+    loop {
+        let _ = timeout(start_check.pause(), changes.changed()).await;
+        let variables = changes.borrow_and_update().clone();
+        if let Some(why) = start_check.note(&program::check_start(&variables).await) {
+            crate::log(format_args!("warning: this web app would not start again: {why}"));
+        }
+    }
+}
+
+async fn report(app: &App, start_check: &StartCheck, changes: &watch::Sender<EnvChanges>) {
+    let (mut delivered, mut obstacle) = (Vec::new(), None::<Text>);
+    loop {
+        sleep(REPORT_EVERY).await;
+        let (node, log) = (app.cluster_view.borrow().own_node.clone(), recent_log::last(LINES_SENT_MAX));
+        let report = ReportProcessRequest {
+            page: app.options.origin("").trim_start_matches("https://").to_owned(),
+            run: program::run_id(),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            outdated: tokio::task::spawn_blocking(program::is_outdated).await.unwrap_or(false),
+            obstacle: obstacle.as_ref().map(Text::english).unwrap_or_default(),
+            obstacle_id: if let Some(Text::Message { id, .. }) = &obstacle { id.to_string() } else { String::new() },
+            would_not_start: start_check.has_failed(),
+            log: if log == delivered { Vec::new() } else { log.clone() },
+        };
+        // The monitor logs why a node does not answer.
+        let Ok(answer) = node.report_process(report).await else { continue };
+        (delivered, obstacle) = (if answer.needs_log { Vec::new() } else { log }, None);
+        changes.send_if_modified(|known| {
+            let mut new = EnvChanges::from_iter(known.keys().map(|name| (name.clone(), None)));
+            let own = answer.settings.into_iter().filter(|(name, _)| name.starts_with("PLANTAO_"));
+            new.extend(own.map(|(name, value)| (name, Some(value))));
+            new.values().any(Option::is_some) && std::mem::replace(known, new) != *known
+        });
+        if answer.restart {
+            match prepare_restart(app).await {
+                Ok(()) => return,
+                Err(why) => obstacle = Some(why),
+            }
+            changes.send_modify(|_| {});
+        }
+    }
+}
+
+/// An ordered restart keeps this process's variables.
+async fn prepare_restart(app: &App) -> Result<(), Text> {
+    program::check_start(&EnvChanges::new()).await.map_err(Text::Literal)?;
+    // A form in flight may start an import, so the check for imports comes after this wait.
+    let _ = timeout(DRAIN_TIME_MAX, listener::wait_for_posts()).await;
+    if app.imports.is_working() { Err(text!("process-is-importing")) } else { Ok(()) }
+}
+
+/// `--check`: the steps of a start that need no port. It writes nothing, because it runs beside the web app.
+pub(crate) fn check_start(options: &Options) -> anyhow::Result<()> {
+    saved_time::load_while_locked(options);
+    monitor::load_credentials(&options.credentials())?;
+    match options.certificate {
+        Some(_) => listener::Certificate::open(options).map(drop),
+        None => Ok(BrowserCertificates::check(&options.dir)?),
+    }
+}

@@ -1,0 +1,92 @@
+//! An invited person chooses a password and sets up the authenticator app.
+
+use crate::common::problem::Problem;
+use crate::pages::shared::words;
+use crate::session::browser_request::{BrowserRequest, Cookie, PageResult};
+use askama::Template;
+use axum::response::IntoResponse as _;
+use data_encoding::BASE32_NOPAD;
+use plantao_client::services::secret;
+use plantao_net::normalize::compose;
+use plantao_proto::public::v1;
+use qrcode::QrCode;
+use qrcode::render::svg;
+
+const RECOVERY_CODES: usize = 8;
+const KEY_BYTES: usize = 20;
+
+#[derive(Template)]
+#[template(path = "invitation.html")]
+struct InvitationForm<'a> {
+    person: v1::Person,
+    needs_code: bool,
+    key: &'a str,
+    picture: &'a str,
+}
+
+#[derive(Template)]
+#[template(path = "enrolled.html")]
+struct RecoveryCodesPage<'a> {
+    codes: &'a [String],
+}
+
+pub(crate) async fn form(http: BrowserRequest) -> PageResult {
+    let invitation =
+        http.cluster_view.client().get_invitation(v1::GetInvitationRequest { token: token(&http) }).await?;
+    let person = invitation.person.unwrap_or_default();
+    // Reuse the key after a mistake or a reload, because the authenticator app already has it. A URL can never supply the key.
+    let sent = if http.problem.is_some() { http.fields.get("chave") } else { "" };
+    let is_key = |text: &&str| BASE32_NOPAD.decode(text.as_bytes()).is_ok_and(|key| key.len() == KEY_BYTES);
+    let key = match [sent, http.cookie(Cookie::InvitationKey)].into_iter().find(is_key) {
+        Some(shown) => shown.to_owned(),
+        None => secret()?,
+    };
+    let code = QrCode::new(format!("otpauth://totp/Plantao:{}?secret={key}&issuer=Plantao", person.login))
+        .map_err(|_| Problem::field("chave"))?;
+    let picture = code.render::<svg::Color<'_>>().module_dimensions(4, 4).build();
+    let picture = &picture[picture.find("<svg").unwrap_or(0)..];
+    let form = InvitationForm { person, needs_code: invitation.needs_second_factor, key: &key, picture };
+    Ok(([http.set_cookie(Cookie::InvitationKey, &key)], http.page(None, "Convite", &form)?).into_response())
+}
+
+pub(crate) async fn accept(mut http: BrowserRequest) -> PageResult {
+    match enrol(&http).await {
+        Ok(codes) => {
+            let page = http.page(None, "Convite", &RecoveryCodesPage { codes: &codes })?;
+            // The key is a second factor from here on, and must not stay in the browser.
+            Ok(([http.set_cookie(Cookie::InvitationKey, "")], page).into_response())
+        }
+        Err(problem) => {
+            http.problem = Some(problem);
+            form(http).await
+        }
+    }
+}
+
+/// Returns the recovery codes.
+async fn enrol(http: &BrowserRequest) -> Result<Vec<String>, Problem> {
+    http.count_attempt()?;
+    let fields = &http.fields;
+    if compose(fields.get("senha")) != compose(fields.get("repetida")) {
+        return Err(Problem::invalid("As duas senhas são diferentes."));
+    }
+    let mut request = v1::EnrolRequest {
+        token: token(http),
+        password: fields.get("senha").into(),
+        code: fields.get("codigo").into(),
+        ..Default::default()
+    };
+    if fields.has("codigo") {
+        request.authenticator_key =
+            BASE32_NOPAD.decode(fields.get("chave").as_bytes()).map_err(|_| Problem::field("chave"))?.into();
+        request.recovery_codes = (0..RECOVERY_CODES)
+            .map(|_| secret().map(|text| format!("{}-{}", &text[..5], &text[5..10])))
+            .collect::<Result<_, _>>()?;
+    }
+    http.cluster_view.client().enrol(request.clone()).await?;
+    Ok(request.recovery_codes)
+}
+
+fn token(http: &BrowserRequest) -> String {
+    http.head.uri.path().rsplit('/').next().unwrap_or_default().to_owned()
+}

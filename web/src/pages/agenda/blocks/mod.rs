@@ -1,0 +1,292 @@
+//! Blocks and releases the time of a professional, a room or the whole unit.
+//!
+//! The cluster stores only single blocks of one professional or room. Related ids mark the blocks of one group:
+//! ```text
+//! the whole unit    the same id in every room; each booking needs a room, and the professionals stay free for other units
+//! each day          ids that differ in their last byte
+//! ```
+
+mod periods;
+mod write;
+
+pub(super) use write::{OverlapPolicy, add, remove};
+
+use super::odd_day::OddDay;
+use super::{occupancy, odd_day};
+use crate::common::fields::{FormFields, id_text};
+use crate::common::problem::Problem;
+use crate::pages::shared::agenda_view::AgendaView;
+use crate::pages::shared::directory::Directory;
+use crate::pages::shared::patient_list::PatientList;
+use crate::pages::shared::{booking_history, words};
+use crate::session::browser_request::PageResult;
+use crate::session::receipts::{Receipt, Undo};
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use axum::body::Bytes;
+use axum::http::StatusCode;
+use jiff::civil::Date;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+use std::collections::BTreeSet;
+
+/// The value of the field `de` for the whole unit.
+const WHOLE_UNIT: &str = "unidade";
+/// Enough for half a year of lunch breaks in ten rooms.
+const BLOCKS_MAX: usize = 2_000;
+/// At most this many conflicting bookings show their patient's name, because each name is an audited read.
+const NAMES_MAX: usize = 100;
+const WEEKDAYS: [&str; 7] = ["seg", "ter", "qua", "qui", "sex", "sáb", "dom"];
+
+#[derive(Template)]
+#[template(path = "block.html")]
+struct BlockForm<'a> {
+    req: &'a StaffRequest,
+    fields: &'a FormFields,
+    directory: Directory,
+    existing: Option<ExistingBlock>,
+    odd_day: Option<OddDay>,
+    conflicting: Vec<ConflictingBooking>,
+    /// The number of conflicting bookings in units where this person does not work.
+    unseen: usize,
+    /// Bookings conflict with the block, perhaps ones that this person cannot see, so the form offers to keep them.
+    offers_to_keep: bool,
+    back: String,
+}
+
+struct ExistingBlock {
+    reason: String,
+    summary: String,
+    /// The number of days in the block's series.
+    days: usize,
+}
+
+pub(super) struct ConflictingBooking {
+    pub(crate) id: String,
+    pub(crate) patient: String,
+    pub(crate) phones: String,
+    pub(crate) place: String,
+}
+
+pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
+    let fields = &mut req.http.fields;
+    if !fields.has("novo") {
+        fields.suggest("dia", req.zone.today());
+        fields.suggest("modo", "horas");
+        (0..WEEKDAYS.len()).for_each(|weekday| fields.suggest("semana", weekday));
+    }
+    fields.suggest_new_id()?;
+    let (fields, directory) = (&req.http.fields, Directory::of(&req).await?);
+    let (mut existing, mut conflicting, mut unseen) = (None, Vec::new(), 0);
+    if fields.has("id") {
+        let (blocks, series) = find(&req).await?;
+        let (reason, summary) = (blocks[0].reason.clone(), describe(&req, &directory, &blocks));
+        existing = Some(ExistingBlock { reason, summary, days: count_days(&series) });
+    }
+    let is_conflict = req.http.problem.as_ref().is_some_and(|problem| problem.status == StatusCode::CONFLICT);
+    let odd_day = odd_day_of(&req).and_then(|day| odd_day::of(&req, day)).filter(|_| req.http.problem.is_some());
+    let offers_to_keep = is_conflict && odd_day.as_ref().is_none_or(|day| day.is_confirmed) && existing.is_none();
+    if offers_to_keep {
+        let (seen, count) = overlapping_bookings(&req, &blocks_from_form(&req, &directory)?).await?;
+        (conflicting, unseen) = (name_bookings(&req, &seen).await?, count.saturating_sub(seen.len()));
+    }
+    let back = AgendaView::of(fields, fields.parsed("dia").unwrap_or_else(|_| req.zone.today())).href();
+    req.page(
+        "Agenda",
+        &BlockForm { req: &req, fields, directory, existing, odd_day, conflicting, unseen, offers_to_keep, back },
+    )
+}
+
+pub(crate) async fn save(req: StaffRequest) -> PageResult {
+    let change = async { if req.http.fields.has("id") { release(&req).await } else { block(&req).await } };
+    match req.change_with_majority(change).await {
+        Err(problem) => form(req.with_problem(problem)).await,
+        done => done,
+    }
+}
+
+/// The ids of the blocks that close every room.
+pub(super) fn of_whole_unit(blocks: &[v1::Block], directory: &Directory) -> BTreeSet<Bytes> {
+    let pairs: BTreeSet<(&Bytes, &Bytes)> =
+        blocks.iter().filter_map(|block| Some((&block.id, &block.resource.as_ref()?.id))).collect();
+    let is_everywhere = |id: &&Bytes| directory.rooms.iter().all(|room| pairs.contains(&(*id, &room.resource.id)));
+    pairs.iter().map(|(id, _)| *id).filter(|_| !directory.rooms.is_empty()).filter(is_everywhere).cloned().collect()
+}
+
+async fn block(req: &StaffRequest) -> Result<String, Problem> {
+    let fields = &req.http.fields;
+    periods::days(fields)?;
+    if let Some(day) = odd_day_of(req) {
+        odd_day::check(req, day)?;
+    }
+    let directory = Directory::of(req).await?;
+    let blocks = blocks_from_form(req, &directory)?;
+    let (_, count) = overlapping_bookings(req, &blocks).await?;
+    let bookings = if fields.has("manter") { OverlapPolicy::Keep } else { OverlapPolicy::Refuse };
+    if count > 0 && bookings == OverlapPolicy::Refuse {
+        return Err(Problem::new(
+            StatusCode::CONFLICT,
+            &format!("Há {} nesse período", bookings_text(count)),
+            "Nada foi alterado. Remarque esses pacientes antes, ou bloqueie agora e remarque depois.",
+        ));
+    }
+    add(req, &blocks, bookings).await?;
+
+    let mut view = AgendaView::of(fields, req.zone.day(blocks[0].start_ms));
+    let is_one_room = directory.rooms.iter().any(|room| room.has_id(fields.get("de")));
+    if fields.get("de") != WHOLE_UNIT && is_one_room != view.by_room {
+        view = view.turned();
+    }
+    let mut receipt = Receipt { action: "Bloqueado", detail: describe(req, &directory, &blocks), ..Receipt::default() };
+    if count > 0 {
+        receipt.caveat = format!(
+            "Falta remarcar ou cancelar {} nesse período. Cada unidade vê os seus em Pendências.",
+            bookings_text(count)
+        );
+    }
+    view.confirm(req, Receipt { undo: Some(Undo::RemoveBlocks(blocks)), ..receipt })
+}
+
+async fn release(req: &StaffRequest) -> Result<String, Problem> {
+    let fields = &req.http.fields;
+    let (one_day, series) = find(req).await?;
+    let blocks = if fields.has("todos") { series } else { one_day };
+    let detail = describe(req, &Directory::of(req).await?, &blocks);
+    remove(req, &blocks).await?;
+    let receipt = Receipt { action: "Liberado", detail, undo: Some(Undo::AddBlocks(blocks)), ..Receipt::default() };
+    AgendaView::of(fields, fields.parsed("dia")?).confirm(req, receipt)
+}
+
+/// Returns the form's first or last day if it is probably a typo.
+fn odd_day_of(req: &StaffRequest) -> Option<Date> {
+    let (first, last) = periods::days(&req.http.fields).ok()?;
+    [first, last].into_iter().find(|day| odd_day::of(req, *day).is_some() || odd_day::check(req, *day).is_err())
+}
+
+/// Returns the blocks that the form asks for, in time order. There is at least one.
+fn blocks_from_form(req: &StaffRequest, directory: &Directory) -> Result<Vec<v1::Block>, Problem> {
+    let fields = &req.http.fields;
+    let entries = match fields.get("de") {
+        WHOLE_UNIT => directory.rooms.iter().collect(),
+        _ => Vec::from_iter(directory.find(&fields.id("de")?)),
+    };
+    let periods = periods::periods_from_form(fields, &req.zone)?;
+    if entries.is_empty() {
+        return Err(Problem::field("de"));
+    }
+    if entries.len() * periods.len() > BLOCKS_MAX {
+        return Err(Problem::invalid("São horários demais de uma vez. Escolha um período mais curto."));
+    }
+    let mut blocks = Vec::new();
+    for (nth, period) in (0..=u8::MAX).zip(periods) {
+        let (id, reason) = (fields.nth_new_id(nth)?, fields.get("motivo").to_owned());
+        let block = v1::Block { id, resource: None, start_ms: period.start, end_ms: period.end, reason };
+        blocks
+            .extend(entries.iter().map(|entry| v1::Block { resource: Some(entry.resource.clone()), ..block.clone() }));
+    }
+    Ok(blocks)
+}
+
+/// Returns the blocks with the id in the URL, of which there is at least one, and all blocks of their series.
+async fn find(req: &StaffRequest) -> Result<(Vec<v1::Block>, Vec<v1::Block>), Problem> {
+    let (id, day) = (req.http.fields.id("id")?, req.zone.days(req.http.fields.parsed("dia")?, 1)?);
+    // The address may name any day of the week in which the block was shown.
+    let reach_ms = (periods::DAYS_MAX as i64 + 7) * 86_400_000;
+    let mut series = occupancy::blocks(req, day.start - reach_ms..day.end + reach_ms).await?;
+    let blocks: Vec<v1::Block> = series.iter().filter(|block| block.id == id).cloned().collect();
+    let reason = &blocks.first().ok_or_else(Problem::not_found)?.reason;
+    series.retain(|block| block.id.starts_with(&id[..id.len() - 1]) && block.reason == *reason);
+    series.sort_by_key(|block| block.start_ms);
+    Ok((blocks, series))
+}
+
+/// Returns the bookings that overlap `blocks` in this person's units, and the number of overlapping bookings in all units.
+async fn overlapping_bookings(
+    req: &StaffRequest,
+    blocks: &[v1::Block],
+) -> Result<(Vec<v1::Appointment>, usize), Problem> {
+    let request = |unit: &v1::SessionUnit| v1::ListBlockedBookingsRequest {
+        read: Some(LOCAL),
+        unit_id: unit.id.clone(),
+        blocks: blocks.to_vec(),
+    };
+    let here = req.client.list_blocked_bookings(request(&req.unit)).await?;
+    let (count, mut seen) = (here.appointments.len() + here.elsewhere as usize, here.appointments);
+    for unit in req.units.iter().filter(|unit| unit.id != req.unit.id) {
+        if seen.len() < count {
+            seen.extend(req.client_in(unit)?.list_blocked_bookings(request(unit)).await?.appointments);
+        }
+    }
+    Ok((seen, count))
+}
+
+pub(super) async fn name_bookings(
+    req: &StaffRequest,
+    bookings: &[v1::Appointment],
+) -> Result<Vec<ConflictingBooking>, Problem> {
+    if bookings.is_empty() {
+        return Ok(Vec::new());
+    }
+    let mut directory = Directory::of(req).await?;
+    let slots: Vec<&v1::Slot> = bookings.iter().filter_map(|booking| booking.slot.as_ref()).collect();
+    directory.add_guests(req, &slots).await?;
+    let shown = &bookings[..bookings.len().min(NAMES_MAX)];
+    let patient_ids = shown.iter().map(|booking| booking.patient_id.clone()).collect();
+    let patients = PatientList::read(req, patient_ids).await?;
+    let named = shown.iter().map(|booking| ConflictingBooking {
+        id: id_text(&booking.id),
+        patient: patients.name(&booking.patient_id),
+        phones: patients.get(&booking.patient_id).map(|one| words::phones(&one.who.phones)).unwrap_or_default(),
+        place: booking_history::place(req, &directory, &booking.slot.clone().unwrap_or_default()),
+    });
+    Ok(named.collect())
+}
+
+/// "Camila Duarte, 12:00–13:00 em 5 dias, de 21/12/2026 a 25/12/2026"
+fn describe(req: &StaffRequest, directory: &Directory, blocks: &[v1::Block]) -> String {
+    let (Some(first), Some(last)) = (blocks.first(), blocks.last()) else { return String::new() };
+    let whose = if of_whole_unit(blocks, directory).contains(&first.id) {
+        "Toda a unidade"
+    } else {
+        directory.name(&first.resource.clone().unwrap_or_default().id)
+    };
+    let zone = &req.zone;
+    let (from, to) = (zone.day(first.start_ms), zone.day(last.end_ms - 1));
+    let (hours, dates) =
+        (zone.span(first.start_ms, first.end_ms), [from, to].map(|day| day.strftime("%d/%m/%Y").to_string()));
+    let is_whole = [first.start_ms, last.end_ms].iter().all(|ms| zone.clock(*ms) == "00:00");
+    let time = match (count_days(blocks), is_whole, from == to) {
+        (1, true, true) => format!("{}, o dia inteiro", zone.spoken(from)),
+        (1, true, false) => format!("dias inteiros, de {} a {}", dates[0], dates[1]),
+        (1, false, true) => format!("{}, {hours}", zone.spoken(from)),
+        (1, false, false) => format!("sem parar, de {} a {}", zone.moment(first.start_ms), zone.moment(last.end_ms)),
+        (days, ..) => format!("{hours} em {days} dias, de {} a {}", dates[0], dates[1]),
+    };
+    format!("{whose}, {time}")
+}
+
+fn count_days(blocks: &[v1::Block]) -> usize {
+    blocks.iter().map(|block| &block.id).collect::<BTreeSet<_>>().len()
+}
+
+fn bookings_text(count: usize) -> String {
+    format!("{count} agendamento{}", if count == 1 { "" } else { "s" })
+}
+
+impl BlockForm<'_> {
+    /// Returns each weekday's form value, its name, and whether it is ticked.
+    fn weekdays(&self) -> Vec<(usize, &'static str, bool)> {
+        let is_ticked = |nth: usize| self.fields.all("semana").any(|chosen| chosen.parse() == Ok(nth));
+        WEEKDAYS.into_iter().enumerate().map(|(nth, name)| (nth, name, is_ticked(nth))).collect()
+    }
+
+    /// Returns each mode's form value, its caption, and whether it is selected.
+    fn modes(&self) -> [(&'static str, &'static str, bool); 3] {
+        let modes = [
+            ("horas", "Algumas horas, em cada dia"),
+            ("inteiro", "O dia inteiro"),
+            ("continuo", "Sem parar, do início no primeiro dia ao término no último"),
+        ];
+        modes.map(|(value, caption)| (value, caption, self.fields.get("modo") == value))
+    }
+}

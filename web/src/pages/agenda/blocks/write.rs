@@ -1,0 +1,80 @@
+//! Adds and removes several blocks as one change. The cluster accepts them only one by one.
+
+use crate::common::problem::Problem;
+use crate::pages::agenda::occupancy;
+use crate::session::staff_request::StaffRequest;
+use axum::http::StatusCode;
+use futures_util::future::join_all;
+use plantao_client::Error;
+use plantao_proto::public::v1;
+use std::ops::Range;
+
+const WRITES_AT_ONCE: usize = 16;
+
+/// How to treat existing bookings that overlap a new block.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::pages) enum OverlapPolicy {
+    Refuse,
+    Keep,
+}
+
+/// Adds the blocks. After a refusal, removes the blocks that were already added.
+pub(in crate::pages) async fn add(
+    req: &StaffRequest,
+    blocks: &[v1::Block],
+    bookings: OverlapPolicy,
+) -> Result<(), Problem> {
+    let request = v1::BlockTimeRequest { keep_bookings: bookings == OverlapPolicy::Keep, ..Default::default() };
+    let (added, failure) = send(req, blocks, &request).await;
+    let Some((error, during)) = failure else { return Ok(()) };
+    if remove(req, &added).await.is_err() {
+        return Err(partly_applied());
+    }
+    Err(occupancy::explain_error(req, error, during).await)
+}
+
+pub(in crate::pages) async fn remove(req: &StaffRequest, blocks: &[v1::Block]) -> Result<(), Problem> {
+    match send(req, blocks, &v1::BlockTimeRequest { remove: true, ..Default::default() }).await {
+        (_, None) => Ok(()),
+        (removed, Some((error, _))) if removed.is_empty() => Err(error.into()),
+        _ => Err(partly_applied()),
+    }
+}
+
+/// Stops at the first failure. Returns the blocks that were written, and that failure with its block's time.
+async fn send(
+    req: &StaffRequest,
+    blocks: &[v1::Block],
+    request: &v1::BlockTimeRequest,
+) -> (Vec<v1::Block>, Option<(Error, Range<i64>)>) {
+    let (mut written, mut failure) = (Vec::new(), None);
+    for some in blocks.chunks(WRITES_AT_ONCE) {
+        let mut writes = Vec::new();
+        for block in some {
+            writes.push(req.client.block_time(v1::BlockTimeRequest { block: Some(block.clone()), ..request.clone() }));
+        }
+        let answers = join_all(writes).await;
+        for (block, answer) in some.iter().zip(answers) {
+            match answer {
+                Ok(_) => written.push(block.clone()),
+                // An unknown outcome must not hide behind a refusal, which says that nothing changed.
+                Err(error) if failure.is_none() || matches!(error, Error::Unknown { .. }) => {
+                    failure = Some((error, block.start_ms..block.end_ms));
+                }
+                Err(_) => {}
+            }
+        }
+        if failure.is_some() {
+            break;
+        }
+    }
+    (written, failure)
+}
+
+fn partly_applied() -> Problem {
+    Problem::new(
+        StatusCode::SERVICE_UNAVAILABLE,
+        "Só uma parte dos horários foi alterada.",
+        "Confira a agenda e tente de novo.",
+    )
+}

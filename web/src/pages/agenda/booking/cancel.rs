@@ -1,0 +1,128 @@
+//! Cancels several coming bookings of one patient in this unit, such as the rest of a series.
+
+use crate::common::fields::{FormFields, id_text};
+use crate::common::problem::Problem;
+use crate::pages::shared::agenda_view::AgendaView;
+use crate::pages::shared::patient_bookings::{BookingLimits, BookingRow, PatientBookings, in_unit};
+use crate::pages::shared::units::UnitDirectory;
+use crate::pages::shared::{booking_history, patients, words};
+use crate::session::browser_request::PageResult;
+use crate::session::receipts::{Receipt, Undo, UndoStep};
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use axum::http::StatusCode;
+use plantao_proto::public::v1::{self, AppointmentState};
+
+/// Enough for two weekly series of a year each.
+const SHOWN_MAX: usize = 104;
+
+#[derive(Template)]
+#[template(path = "cancel.html")]
+struct CancelPage<'a> {
+    req: &'a StaffRequest,
+    fields: &'a FormFields,
+    patient: patients::PatientView,
+    rows: Vec<BookingRow>,
+    /// The number of unlisted bookings, which are in other units or too far ahead.
+    left_out: usize,
+}
+
+impl CancelPage<'_> {
+    /// The booking that led here starts ticked, as do later bookings with the same professional, service and weekday.
+    fn is_ticked(&self, row: &BookingRow) -> bool {
+        if self.req.http.problem.is_some() {
+            return is_chosen(self.fields, &row.booking);
+        }
+        let first = self.rows.iter().find(|one| id_text(&one.booking.id) == self.fields.get("agendamento"));
+        let weekday = |row: &BookingRow| self.req.zone.day(row.slot.start_ms).weekday();
+        first.is_some_and(|first| {
+            (&first.slot.practitioner_id, &first.service, weekday(first))
+                == (&row.slot.practitioner_id, &row.service, weekday(row))
+                && first.slot.start_ms <= row.slot.start_ms
+        })
+    }
+}
+
+/// The form's key includes the start time, so that a booking which a colleague has moved meanwhile is not cancelled unseen.
+fn key(booking: &v1::Appointment) -> String {
+    format!("{}@{}", id_text(&booking.id), booking.slot.as_ref().map_or(0, |slot| slot.start_ms))
+}
+
+fn is_chosen(fields: &FormFields, booking: &v1::Appointment) -> bool {
+    let own = key(booking);
+    fields.all("horario").any(|chosen| chosen == own)
+}
+
+pub(in crate::pages) async fn form(req: StaffRequest) -> PageResult {
+    let patient = patients::get(&req, req.http.fields.id("paciente")?).await?;
+    let wanted = BookingLimits { coming: SHOWN_MAX, past: 0, has_cancelled: false };
+    let PatientBookings { coming: mut rows, more_coming, .. } =
+        PatientBookings::of(&req, &UnitDirectory::of(&req).await?, &patient.stored.id, wanted).await?;
+    rows.retain(|row| row.booking.state() == AppointmentState::Booked);
+    let left_out = more_coming + rows.extract_if(.., |row| row.slot.unit_id != req.unit.id).count();
+    req.page("Agenda", &CancelPage { req: &req, fields: &req.http.fields, patient, rows, left_out })
+}
+
+pub(in crate::pages) async fn save(req: StaffRequest) -> PageResult {
+    // A booking's page opens this form with a POST, which keeps the reason out of the URL.
+    if req.http.fields.has("abrir") {
+        return form(req).await;
+    }
+    match req.change(cancel(&req)).await {
+        Err(problem) => form(req.with_problem(problem)).await,
+        done => done,
+    }
+}
+
+/// Cancels the chosen bookings. A resubmitted form skips the bookings that are already cancelled.
+async fn cancel(req: &StaffRequest) -> Result<String, Problem> {
+    let fields = &req.http.fields;
+    let mut chosen = in_unit(req, &req.unit, &fields.id("paciente")?).await?;
+    chosen.retain(|one| {
+        is_chosen(fields, one) && matches!(one.state(), AppointmentState::Booked | AppointmentState::Cancelled)
+    });
+    if chosen.len() != fields.all("horario").count() {
+        return Err(Problem::new(
+            StatusCode::CONFLICT,
+            "Um colega mudou um destes horários",
+            "Nada foi cancelado. Confira a lista e envie de novo.",
+        ));
+    }
+    let first = chosen.first().ok_or_else(|| Problem::invalid("Marque os horários que você quer cancelar."))?;
+    let mut steps = Vec::new();
+    for booking in chosen.iter().filter(|one| one.state() == AppointmentState::Booked) {
+        let request = v1::ChangeAppointmentStateRequest {
+            header: None,
+            appointment_id: booking.id.clone(),
+            seen_version: booking.version,
+            state: AppointmentState::Cancelled.into(),
+            reason: fields.get("motivo").to_owned(),
+        };
+        match req.client.change_appointment_state(request).await {
+            Ok(written) => steps.push(UndoStep {
+                booking: booking.id.clone(),
+                seen_version: req.note_write(written).version,
+                to: booking.version,
+            }),
+            Err(error) if steps.is_empty() => return Err(error.into()),
+            Err(_) => {
+                let what = format!("O cancelamento parou no meio. Horários já cancelados: {}", steps.len());
+                return Err(Problem::new(
+                    StatusCode::SERVICE_UNAVAILABLE,
+                    &what,
+                    "Confira os que restam abaixo e envie de novo.",
+                ));
+            }
+        }
+    }
+    let slot = first.slot.clone().unwrap_or_default();
+    let more = if chosen.len() > 1 { format!(", e mais {} depois", chosen.len() - 1) } else { String::new() };
+    let receipt = Receipt {
+        action: "Cancelado",
+        booking: first.id.clone(),
+        detail: booking_history::time(req, &slot) + &more,
+        undo: (!steps.is_empty()).then_some(Undo::Bookings(steps)),
+        ..Receipt::default()
+    };
+    AgendaView::of(fields, req.zone.day(slot.start_ms)).confirm(req, receipt)
+}

@@ -1,0 +1,108 @@
+//! The choices that a booking's form offers beyond the unit's directory: guest professionals, a room, and free times.
+
+use super::vacancy::{BookingSubject, Vacancy, is_free, nearest};
+use crate::common::fields::id_text;
+use crate::common::problem::Problem;
+use crate::pages::agenda::occupancy;
+use crate::pages::shared::booking_history;
+use crate::pages::shared::directory::{Directory, DirectoryEntry};
+use crate::pages::shared::units::UnitDirectory;
+use crate::session::staff_request::StaffRequest;
+use futures_util::TryStreamExt as _;
+use jiff::civil::{Date, Time};
+use plantao_client::services::LOCAL;
+use plantao_net::normalize::fold;
+use plantao_proto::public::v1;
+
+const NEAREST_MAX: usize = 3;
+
+#[derive(Default)]
+pub(in crate::pages) struct BookingChoices {
+    /// The professionals of other units, each with that unit's name.
+    pub(in crate::pages) guests: Vec<DirectoryEntry>,
+    /// "Eduardo Rocha, terça, 22 de dezembro"; empty until a professional is chosen.
+    pub(in crate::pages) free_of: String,
+    pub(in crate::pages) free: Vec<String>,
+    /// After a conflict: the id and the name of each other room that is free at the typed time.
+    pub(in crate::pages) other_rooms: Vec<(String, String)>,
+}
+
+impl BookingChoices {
+    /// Computes the choices, and prefills the fields `profissional` and `sala`. Never picks one of several professionals.
+    pub(in crate::pages) async fn suggest(
+        req: &mut StaffRequest,
+        directory: &Directory,
+        day: Date,
+        subject: &BookingSubject,
+    ) -> Result<Self, Problem> {
+        let mut choices = Self { guests: guests(req).await?, ..Self::default() };
+        if let [only] = directory.professionals.as_slice()
+            && !req.http.fields.has("profissional")
+        {
+            req.http.fields.replace("profissional", &only.id);
+        }
+        let fields = &req.http.fields;
+        let mut everybody = directory.professionals.iter().chain(&choices.guests);
+        let professional = everybody.find(|one| one.has_id(fields.get("profissional")));
+        // An invalid year must not fail the page, or the person would lose the form.
+        let (Some(professional), Ok(start_ms)) =
+            (professional, req.zone.instant(day, fields.parsed("hora").unwrap_or(Time::MIN)))
+        else {
+            return Ok(choices);
+        };
+        let room = directory.rooms.iter().find(|room| room.has_id(fields.get("sala")));
+        let mut wanted = v1::Slot {
+            unit_id: req.unit.id.clone(),
+            practitioner_id: professional.resource.id.clone(),
+            room_id: room.map(|room| room.resource.id.clone()).unwrap_or_default(),
+            start_ms,
+            end_ms: start_ms + i64::from(fields.parsed::<u16>("minutos").unwrap_or(30)) * 60_000,
+        };
+        let Ok(vacancy) = Vacancy::of(req, &wanted, subject).await else { return Ok(choices) };
+        let is_taken = vacancy.rooms.iter().any(|room| room.room_id == wanted.room_id && !is_free(room));
+        // When a booking is moved, nobody has chosen its room, so a fully booked room must not hide the other rooms' free times.
+        if fields.has("id") && vacancy.starts_ms(&wanted.room_id).is_empty() {
+            wanted.room_id.clear();
+            req.http.fields.replace("sala", "");
+        }
+        choices.free_of = booking_history::join_parts(&[
+            &format!("{}, {}", professional.name, req.zone.spoken(day)),
+            room.filter(|_| !wanted.room_id.is_empty()).map_or("", |room| &room.name),
+        ]);
+        let starts_ms = vacancy.starts_ms(&wanted.room_id);
+        let clocks = |starts_ms: Vec<i64>| Vec::from_iter(starts_ms.into_iter().map(|ms| req.zone.clock(ms)));
+        if let Some(problem) = req.http.problem.as_mut().filter(|problem| problem.fix == occupancy::OTHER_TIME) {
+            let others = vacancy.rooms.iter().filter(|room| is_taken && is_free(room));
+            choices.other_rooms =
+                others.map(|room| (id_text(&room.room_id), directory.name(&room.room_id).to_owned())).collect();
+            problem.fix = remedy(&choices.other_rooms, &clocks(nearest(starts_ms.clone(), start_ms, NEAREST_MAX)));
+        }
+        choices.free = clocks(starts_ms);
+        Ok(choices)
+    }
+}
+
+fn remedy(rooms: &[(String, String)], times: &[String]) -> String {
+    match (rooms.first(), times) {
+        (Some((_, room)), _) => format!("Nada foi alterado. {room} está livre neste horário."),
+        (None, []) => "Nada foi alterado. Escolha outro dia ou outro profissional.".to_owned(),
+        (None, _) => format!("Nada foi alterado. Horários livres mais próximos: {}.", times.join(", ")),
+    }
+}
+
+async fn guests(req: &StaffRequest) -> Result<Vec<DirectoryEntry>, Problem> {
+    let places = UnitDirectory::of(req).await?;
+    let request = v1::ListPractitionersRequest { read: Some(LOCAL), ..Default::default() };
+    let all: Vec<v1::Practitioner> = req.client.practitioners(request).try_collect().await?;
+    let mut guests = Vec::new();
+    for one in all.into_iter().filter(|one| one.unit_id != req.unit.id && one.retired_ms == 0) {
+        let (id, name) = (id_text(&one.id), format!("{} ({})", one.name, places.name(&one.unit_id)));
+        guests.push(DirectoryEntry {
+            id,
+            name,
+            resource: v1::Resource { kind: v1::ResourceKind::Practitioner.into(), id: one.id },
+        });
+    }
+    guests.sort_by_cached_key(|entry| fold(&entry.name));
+    Ok(guests)
+}

@@ -1,0 +1,266 @@
+//! The page of one booking: a form for a new one, or its state, its steps and its history. `write` makes the changes.
+
+pub(crate) mod cancel;
+pub(super) mod choices;
+mod series;
+pub(super) mod vacancy;
+pub(super) mod write;
+
+use super::odd_day::{self, OddDay};
+use super::silent_units::{self, SilentUnitWarning};
+use crate::common::fields::{FormFields, id_text};
+use crate::common::problem::Problem;
+use crate::common::time;
+use crate::pages::shared::agenda_view::AgendaView;
+use crate::pages::shared::booking_history::{BookingHistory, VersionRow};
+use crate::pages::shared::directory::Directory;
+use crate::pages::shared::{booking_history, patient_bookings, patients, words};
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use axum::body::Bytes;
+use axum::http::{Method, StatusCode};
+use axum::response::IntoResponse as _;
+use choices::BookingChoices;
+use jiff::civil::Date;
+use plantao_client::Error;
+use plantao_client::services::LOCAL;
+use plantao_proto::provisional::is_provisional;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::AppointmentState::{self, Arrived, Booked, Cancelled, Closed, NoShow};
+use plantao_text::code;
+use series::BookingSeries;
+use vacancy::BookingSubject;
+
+/// The fields that describe a booking. They are dropped after a colleague's change, so that stale values are not resubmitted.
+const BOOKING_FIELDS: [&str; 8] = ["dia", "hora", "minutos", "profissional", "sala", "servico", "encaixe", "livre"];
+
+#[derive(Template)]
+#[template(path = "booking.html")]
+struct BookingPage<'a> {
+    req: &'a StaffRequest,
+    fields: &'a FormFields,
+    directory: Directory,
+    choices: BookingChoices,
+    patient: patients::PatientView,
+    booking: Option<BookingView>,
+    series: Option<BookingSeries>,
+    odd_day: Option<OddDay>,
+    silent: Option<SilentUnitWarning>,
+    /// The person came here from registering the patient.
+    is_new_patient: bool,
+    back: String,
+}
+
+/// An existing booking, as the page shows it.
+struct BookingView {
+    now: v1::AppointmentVersion,
+    time: String,
+    place: String,
+    /// "há 12 min"
+    waiting: Option<String>,
+    is_ahead: bool,
+    return_visit: String,
+    lines: Vec<VersionRow>,
+}
+
+pub(crate) async fn form(req: StaffRequest) -> PageResult {
+    show(req, None).await
+}
+
+async fn show(mut req: StaffRequest, series: Option<BookingSeries>) -> PageResult {
+    let mut found = None;
+    if req.http.fields.has("id") {
+        let id = req.http.fields.id("id")?;
+        if req.chooses_unit()
+            && let Some(slug) = other_unit(&req, &id).await
+        {
+            return Ok(req.redirect(&format!("/agendamento?id={}&unidade={slug}", id_text(&id))).into_response());
+        }
+        suggest_booking(found.insert(BookingHistory::read(&req, id, LOCAL).await?), &mut req);
+    }
+    let follows_registration = req.http.fields.has("salvo");
+    suggest_rest(&mut req)?;
+    let day: Date = req.http.fields.parsed("dia").unwrap_or_else(|_| req.zone.today());
+    let mut directory = Directory::of(&req).await?;
+    let patient_id = found.as_ref().map_or_else(|| req.http.fields.id("paciente"), |one| Ok(one.patient_id.clone()))?;
+    let subject = BookingSubject { patient: patient_id, moved: req.http.fields.id("id").unwrap_or_default() };
+    let choices = BookingChoices::suggest(&mut req, &directory, day, &subject).await?;
+    let silent = SilentUnitWarning::about_form(&req).await;
+    let patient = patients::get(&req, subject.patient).await?;
+    // The browser's Back button returns here after the booking, so a patient who has a booking no longer counts as new.
+    let is_new_patient =
+        follows_registration && patient_bookings::in_unit(&req, &req.unit, &patient.stored.id).await?.is_empty();
+
+    let own_day = found.as_ref().map(|one| req.zone.day(one.slot().start_ms));
+    let is_sent = req.http.head.method == Method::POST;
+    let mut booking = None;
+    if let Some(found) = &found {
+        // The form offers only what can be booked, but the history names whoever it was.
+        let mut names = Directory::of(&req).await?;
+        names.add_guests(&req, &found.slots()).await?;
+        booking = Some(BookingView::of(found, &req, &names));
+    }
+    directory.professionals.sort_by_key(|entry| entry.resource.id != req.person.practitioner_id);
+    let page = BookingPage {
+        req: &req,
+        fields: &req.http.fields,
+        directory,
+        choices,
+        patient,
+        booking,
+        series,
+        odd_day: odd_day::of(&req, day).filter(|_| is_sent && own_day != Some(day)),
+        silent,
+        is_new_patient,
+        back: AgendaView::of(&req.http.fields, own_day.unwrap_or(day)).href(),
+    };
+    req.page("Agenda", &page)
+}
+
+pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
+    if let Err(problem) = Box::pin(crate::pages::shared::separation::check_form(&req)).await {
+        return form(req.with_problem(problem)).await;
+    }
+    // The buttons for free times only redisplay the form, and so does a warning about a silent unit.
+    if req.http.fields.has("livre") || req.http.fields.has("consultar") || silent_units::must_ask(&req).await {
+        return form(req).await;
+    }
+    if let Some(room) = req.http.fields.find("outra_sala").map(str::to_owned) {
+        req.http.fields.replace("sala", room);
+    }
+    let done = if req.http.fields.has("id") {
+        req.change(write::change(&req)).await
+    } else {
+        match BookingSeries::plan(&req).await {
+            Ok(series) if series.needs_preview(&req) => return show(req, Some(series)).await,
+            planned => req.change(async { write::book(&req, &planned?).await }).await,
+        }
+    };
+    match done {
+        Err(problem) if problem.code == Some(code::ALREADY_EXISTS) => {
+            req.http.fields.remove("novo");
+            let what = "Este agendamento já tinha sido salvo, com outros dados.";
+            let fix = "Para mudá-lo, abra o cartão dele na agenda. Agendar de novo reserva um segundo horário.";
+            form(req.with_problem(Problem::new(problem.status, what, fix))).await
+        }
+        Err(problem) => form(req.with_problem(problem)).await,
+        done => done,
+    }
+}
+
+/// Returns the booking's unit, if that is another of this person's units.
+async fn other_unit(req: &StaffRequest, id: &Bytes) -> Option<String> {
+    let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
+    let mut answer = req.client.get_appointment(request.clone()).await;
+    for unit in &req.units {
+        if matches!(answer, Err(Error::Denied(_))) && unit.id != req.unit.id {
+            answer = req.client_in(unit).ok()?.get_appointment(request.clone()).await;
+        }
+    }
+    let own = answer.ok()?.appointment?.slot?.unit_id;
+    req.units.iter().find(|unit| unit.id == own && own != req.unit.id).map(|unit| unit.slug.clone())
+}
+
+fn suggest_booking(found: &BookingHistory, req: &mut StaffRequest) {
+    let (slot, fields) = (found.slot(), &mut req.http.fields);
+    let is_stale = req.http.problem.as_ref().is_some_and(|problem| problem.code == Some(code::STALE_VERSION));
+    // Delivery gives a provisional version another number, although nobody has changed the booking.
+    let is_delivered = |seen| is_provisional(seen) && !is_provisional(found.now.version) && !is_stale;
+    if fields.parsed::<u32>("versao").is_ok_and(|seen| seen != found.now.version && !is_delivered(seen)) {
+        BOOKING_FIELDS.iter().for_each(|name| fields.remove(name));
+        let what = format!("{} mudou este agendamento depois que você abriu", booking_history::author(&found.now));
+        let fix = "Veja abaixo como ele está agora, e repita a sua mudança se ela ainda fizer sentido.";
+        // Do not replace an error with an unknown outcome: the new version may be this person's own write.
+        if req.http.problem.as_ref().is_none_or(|problem| problem.status.is_client_error()) {
+            let code = req.http.problem.as_ref().and_then(|problem| problem.code);
+            req.http.problem = Some(Problem { code, ..Problem::new(StatusCode::UNPROCESSABLE_ENTITY, &what, fix) });
+        }
+    }
+    fields.suggest("profissional", id_text(&slot.practitioner_id));
+    fields.suggest("sala", id_text(&slot.room_id));
+    fields.suggest("dia", req.zone.day(slot.start_ms));
+    fields.suggest("hora", req.zone.clock(slot.start_ms));
+    fields.suggest("minutos", (slot.end_ms - slot.start_ms) / 60_000);
+    fields.suggest("servico", &found.now.service);
+}
+
+fn suggest_rest(req: &mut StaffRequest) -> Result<(), Problem> {
+    let fields = &mut req.http.fields;
+    // "Dados salvos" would read as if the booking were made.
+    fields.remove("salvo");
+    if fields.has("livre") {
+        let time = fields.get("livre").to_owned();
+        fields.replace("hora", time);
+    }
+    fields.suggest("dia", req.zone.today());
+    fields.suggest("minutos", 30);
+    fields.suggest("cada", 1);
+    fields.suggest_new_id()
+}
+
+impl BookingView {
+    fn of(found: &BookingHistory, req: &StaffRequest, names: &Directory) -> Self {
+        let slot = found.slot();
+        let (patient, professional) = (id_text(&found.patient_id), id_text(&slot.practitioner_id));
+        Self {
+            now: found.now.clone(),
+            time: booking_history::time(req, &slot),
+            place: booking_history::join_parts(&[
+                names.name(&slot.practitioner_id),
+                names.name(&slot.room_id),
+                &req.unit.name,
+            ]),
+            waiting: found.arrived_ms().map(time::ago),
+            is_ahead: req.zone.day(slot.start_ms) > req.zone.today(),
+            return_visit: format!("/agendamento?paciente={patient}&profissional={professional}"),
+            lines: found.lines(req, names),
+        }
+    }
+
+    const fn is_provisional(&self) -> bool {
+        is_provisional(self.now.version)
+    }
+
+    fn has_arrived(&self) -> bool {
+        self.now.state() == Arrived
+    }
+
+    fn is_booked(&self) -> bool {
+        self.now.state() == Booked
+    }
+
+    /// Returns the possible state changes, the usual one first. Cancelling has its own form, because it needs a reason.
+    fn steps(&self) -> Vec<(i32, &'static str)> {
+        match self.now.state() {
+            Booked => vec![(Arrived.into(), "Chegou"), (NoShow.into(), "Faltou")],
+            Arrived => vec![(Closed.into(), "Atendido")],
+            NoShow => vec![(Booked.into(), "Desfazer a falta")],
+            _ => Vec::new(),
+        }
+    }
+
+    fn cancel_step(&self) -> Option<i32> {
+        is_open(self.now.state()).then_some(Cancelled.into())
+    }
+}
+
+impl BookingPage<'_> {
+    /// Whether to show the form. A form that was submitted while the unit could not write is shown again with its input.
+    fn shows_form(&self) -> bool {
+        let was_refused = self.req.http.problem.as_ref().is_some_and(|problem| problem.status.is_server_error());
+        (self.req.can_book() || was_refused) && self.booking.as_ref().is_none_or(|one| is_open(one.now.state()))
+    }
+
+    /// Returns a field's HTML attributes. The first field that still needs input gets the focus.
+    fn attributes(&self, name: &str, attributes: &str) -> String {
+        let first = if self.fields.has("hora") { "servico" } else { "hora" };
+        let has_focus =
+            name == first && self.booking.is_none() && self.series.is_none() && self.req.http.problem.is_none();
+        format!("{attributes}{}", if has_focus { " autofocus" } else { "" })
+    }
+}
+
+const fn is_open(state: AppointmentState) -> bool {
+    matches!(state, Booked | Arrived)
+}

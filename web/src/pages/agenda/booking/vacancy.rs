@@ -1,0 +1,84 @@
+//! Asks the node for one day's free times and rooms. The node applies the same rule as for booking, across all units.
+
+use crate::common::problem::Problem;
+use crate::pages::agenda::grid;
+use crate::session::staff_request::StaffRequest;
+use axum::body::Bytes;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+use std::collections::BTreeSet;
+
+/// The patient and the booking for which a free time is sought.
+pub(in crate::pages) struct BookingSubject {
+    pub(in crate::pages) patient: Bytes,
+    /// The booking that is being moved or resubmitted, and must not conflict with itself. Empty for none.
+    pub(in crate::pages) moved: Bytes,
+}
+
+pub(in crate::pages) struct Vacancy {
+    /// The rooms, best first.
+    pub(super) rooms: Vec<v1::FreeRoom>,
+    /// The slot of [`BookingSubject::moved`], if that booking exists.
+    pub(super) own: Option<v1::Slot>,
+}
+
+impl Vacancy {
+    /// Reads the free times on the day of `wanted`. The room in `wanted` is ignored.
+    pub(in crate::pages) async fn of(
+        req: &StaffRequest,
+        wanted: &v1::Slot,
+        subject: &BookingSubject,
+    ) -> Result<Self, Problem> {
+        let day = req.zone.day(wanted.start_ms);
+        let (midnight_ms, hours) = (req.zone.days(day, 1)?.start, grid::hours_left(&req.zone, day));
+        let [from_ms, to_ms] = [hours.start.min(hours.end), hours.end].map(|minute| midnight_ms + minute * 60_000);
+        let request = v1::FindFreeTimesRequest {
+            read: Some(LOCAL),
+            slot: Some(wanted.clone()),
+            patient_id: subject.patient.clone(),
+            appointment_id: subject.moved.clone(),
+            from_ms,
+            to_ms,
+        };
+        let v1::FindFreeTimesResponse { rooms, own, .. } = req.client.find_free_times(request).await?;
+        Ok(Self { rooms, own })
+    }
+
+    /// Returns the possible start times in this room, or in any room if the id is empty.
+    pub(in crate::pages) fn starts_ms(&self, room: &Bytes) -> Vec<i64> {
+        let rooms = self.rooms.iter().filter(|one| room.is_empty() || one.room_id == room);
+        BTreeSet::from_iter(rooms.flat_map(|one| &one.starts_ms)).into_iter().copied().collect()
+    }
+
+    /// The room for the wanted time: `preferred` if it is free or all are taken, and else the best one.
+    pub(super) fn room(&self, preferred: &Bytes) -> Result<&v1::FreeRoom, Problem> {
+        let best = self.rooms.iter().min_by_key(|room| (!is_free(room), room.room_id != preferred));
+        best.ok_or_else(|| Problem::field("sala"))
+    }
+}
+
+pub(super) fn is_free(room: &v1::FreeRoom) -> bool {
+    room.busy() == v1::ResourceKind::Unspecified
+}
+
+/// Gives a slot a room if the form has left that open. A booking that is moved keeps its own if it can.
+pub(in crate::pages) async fn with_room(
+    req: &StaffRequest,
+    slot: v1::Slot,
+    subject: &BookingSubject,
+) -> Result<v1::Slot, Problem> {
+    if !slot.room_id.is_empty() {
+        return Ok(slot);
+    }
+    let vacancy = Vacancy::of(req, &slot, subject).await?;
+    let own = vacancy.own.clone().unwrap_or_default().room_id;
+    Ok(v1::Slot { room_id: vacancy.room(&own)?.room_id.clone(), ..slot })
+}
+
+/// Returns the `count` start times that are nearest to the wanted time, in time order.
+pub(in crate::pages) fn nearest(mut starts_ms: Vec<i64>, wanted_ms: i64, count: usize) -> Vec<i64> {
+    starts_ms.sort_by_key(|start| start.abs_diff(wanted_ms));
+    starts_ms.truncate(count);
+    starts_ms.sort_unstable();
+    starts_ms
+}

@@ -1,0 +1,202 @@
+//! *O que foi feito aqui*: all changes made in this unit since a given time, as a list to print and to copy back into the
+//! clinic's own software.
+//!
+//! `ListUnitChanges` names the objects from the audit trail, and gives no content. This page opens them with the usual audited
+//! reads.
+
+use crate::common::fields::{FormFields, id_text};
+use crate::common::problem::Problem;
+use crate::common::time;
+use crate::pages::shared::booking_history::BookingHistory;
+use crate::pages::shared::directory::Directory;
+use crate::pages::shared::patient_list::{PatientList, READS_AT_ONCE};
+use crate::pages::shared::{booking_history, patients, words};
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use axum::body::Bytes;
+use axum::http::StatusCode;
+use futures_util::future::join_all;
+use plantao_client::Error;
+use plantao_client::services::LOCAL;
+use plantao_proto::provisional::is_provisional;
+use plantao_proto::public::v1;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The sections are in the order in which staff must copy them, because a booking needs its patient.
+const SECTIONS: [&str; 3] = ["Cadastros", "Agenda", "Prontuários"];
+
+#[derive(Template)]
+#[template(path = "changes.html")]
+struct ChangesPage<'a> {
+    req: &'a StaffRequest,
+    fields: &'a FormFields,
+    list: Option<ChangeList>,
+}
+
+struct ChangeList {
+    since: String,
+    /// The non-empty sections, each with its title.
+    sections: Vec<(&'static str, Vec<ChangeRow>)>,
+    hidden: u32,
+}
+
+#[derive(Default)]
+struct ChangeRow {
+    name: String,
+    href: String,
+    action: String,
+    details: Vec<String>,
+    /// The time and the author of the change.
+    signature: String,
+    is_provisional: bool,
+}
+
+pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
+    req.http.fields.suggest("dia", req.zone.today());
+    req.http.fields.suggest("hora", "00:00");
+    let mut list = None;
+    match read(&req).await {
+        Ok(found) => list = Some(found),
+        Err(problem) if problem.status == StatusCode::UNPROCESSABLE_ENTITY => req = req.with_problem(problem),
+        Err(problem) => return Err(problem),
+    }
+    req.page("Agenda", &ChangesPage { req: &req, fields: &req.http.fields, list })
+}
+
+async fn read(req: &StaffRequest) -> Result<ChangeList, Problem> {
+    let since_ms = req.zone.typed(&req.http.fields, "dia", "hora")?;
+    if since_ms > time::now_ms() {
+        return Err(Problem::invalid("Essa hora ainda não chegou."));
+    }
+    let request = v1::ListUnitChangesRequest { read: Some(LOCAL), unit_id: req.unit.id.clone(), since_ms };
+    let found = req.client.list_unit_changes(request).await?;
+    let lasts: Vec<v1::Change> = found.changes.iter().map(|change| change.last.clone().unwrap_or_default()).collect();
+    let patient_ids = lasts.iter().map(|last| last.patient_id.clone()).collect();
+    let patients = PatientList::read(req, patient_ids).await?;
+    let histories = histories_of(req, &lasts).await?;
+    let mut directory = Directory::of(req).await?;
+    let slots: Vec<&v1::Slot> = histories.values().flat_map(BookingHistory::slots).collect();
+    directory.add_guests(req, &slots).await?;
+
+    let mut merges = BTreeSet::new();
+    let mut sections = SECTIONS.map(|title| (title, Vec::new()));
+    for (change, last) in found.changes.iter().zip(&lasts) {
+        let patient = patients.get(&last.patient_id);
+        // The audit trail lists a merge once for each of its registrations.
+        if last.action == "merge" && !merges.insert(last.at_ms) {
+            continue;
+        }
+        let (section, mut row) = match last.module() {
+            v1::Module::Patients => (0, of_registration(change, last, patient)),
+            v1::Module::Agenda if last.object_kind == "appointment" => {
+                (1, of_booking(change, histories.get(&last.object_id), req, &directory))
+            }
+            v1::Module::Agenda => (1, of_blocks(directory.name(&last.object_id))),
+            _ => (2, of_chart(last, req)),
+        };
+        if row.name.is_empty() {
+            row.name = patients.name(&last.patient_id);
+        }
+        if section == 1 && !row.details.is_empty() {
+            row.href = format!("/agendamento?id={}", id_text(&last.object_id));
+        }
+        row.signature = booking_history::join_parts(&[&req.zone.moment(last.at_ms), &change.author_name]);
+        sections[section].1.push(row);
+    }
+    let sections = sections.into_iter().filter(|(_, rows)| !rows.is_empty()).collect();
+    Ok(ChangeList { since: req.zone.moment(since_ms), sections, hidden: found.hidden })
+}
+
+/// Reads the histories of the changed bookings. Omits a booking that moved to a unit which this person cannot read.
+pub(super) async fn histories_of(
+    req: &StaffRequest,
+    changes: &[v1::Change],
+) -> Result<BTreeMap<Bytes, BookingHistory>, Problem> {
+    let of_bookings = changes.iter().filter(|one| one.object_kind == "appointment");
+    let (ids, mut found) = (Vec::from_iter(of_bookings.map(|one| one.object_id.clone())), BTreeMap::new());
+    for some in ids.chunks(READS_AT_ONCE) {
+        let answers = join_all(some.iter().map(|id| BookingHistory::read(req, id.clone(), LOCAL))).await;
+        for (id, answer) in some.iter().zip(answers) {
+            if !matches!(answer, Err(Error::Denied(_))) {
+                found.insert(id.clone(), answer?);
+            }
+        }
+    }
+    Ok(found)
+}
+
+fn of_registration(change: &v1::UnitChange, last: &v1::Change, patient: Option<&patients::PatientView>) -> ChangeRow {
+    let action = match last.action.as_str() {
+        "merge" => "Cadastros unidos",
+        "separate" => "Cadastros separados",
+        "amend" if change.version_before == 0 => "Novo cadastro, já corrigido",
+        _ if change.version_before == 0 => "Novo cadastro",
+        _ => "Cadastro alterado",
+    };
+    let details = patient.map(|patients::PatientView { who, name, .. }| {
+        let civil_name = if who.name == *name { String::new() } else { format!("Nome civil: {}", who.name) };
+        let cpf = if who.cpf.is_empty() { String::new() } else { format!("CPF {}", who.cpf) };
+        booking_history::join_parts(&[&civil_name, &words::about(who), &cpf, &who.email])
+    });
+    let href = format!("/paciente?id={}", id_text(&last.patient_id));
+    let is_provisional = patient.is_some_and(patients::PatientView::is_provisional);
+    ChangeRow {
+        href,
+        action: action.to_owned(),
+        details: Vec::from_iter(details),
+        is_provisional,
+        ..ChangeRow::default()
+    }
+}
+
+fn of_booking(
+    change: &v1::UnitChange,
+    found: Option<&BookingHistory>,
+    req: &StaffRequest,
+    directory: &Directory,
+) -> ChangeRow {
+    let Some(found) = found else {
+        return ChangeRow { action: "Agendamento transferido para outra unidade".to_owned(), ..ChangeRow::default() };
+    };
+    let now = booking_history::summary(req, directory, &found.now);
+    let before = found.earlier.iter().find(|version| version.version == change.version_before);
+    let (action, mut details) = match before.map(|version| booking_history::summary(req, directory, version)) {
+        None if change.version_before == 0 && found.now.state() == v1::AppointmentState::Cancelled => {
+            ("Criado e cancelado: não precisa copiar", vec![now])
+        }
+        None if change.version_before == 0 => ("Novo agendamento", vec![now]),
+        None => ("Agendamento alterado", vec![now]),
+        Some(before) if before == now => ("Mudou e voltou ao que era", vec![now]),
+        Some(before) => ("Agendamento alterado", vec![format!("Antes: {before}"), format!("Agora: {now}")]),
+    };
+    if !found.now.reason.is_empty() {
+        details.push(format!("Motivo: {}", found.now.reason));
+    }
+    ChangeRow {
+        action: action.to_owned(),
+        details,
+        is_provisional: is_provisional(found.now.version),
+        ..ChangeRow::default()
+    }
+}
+
+fn of_blocks(name: &str) -> ChangeRow {
+    ChangeRow {
+        name: name.to_owned(),
+        action: "Bloqueios alterados: confira na agenda".to_owned(),
+        ..ChangeRow::default()
+    }
+}
+
+/// The list holds no clinical text, because it is printed and lies on a desk.
+fn of_chart(last: &v1::Change, req: &StaffRequest) -> ChangeRow {
+    let action = if last.action == "commit" { "criou".to_owned() } else { words::translate_audit_key(&last.action) };
+    let chart = format!("/prontuario?paciente={}", id_text(&last.patient_id));
+    let href = if req.is_clinician() { chart } else { String::new() };
+    ChangeRow {
+        href,
+        action: format!("{action}: {}", words::translate_audit_key(&last.object_kind)),
+        ..ChangeRow::default()
+    }
+}

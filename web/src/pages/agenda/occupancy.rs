@@ -1,0 +1,86 @@
+//! Reads the unit's bookings and blocks, and words a conflict with them.
+
+use crate::common::problem::Problem;
+use crate::pages::shared::directory::Directory;
+use crate::pages::shared::{booking_history, patients};
+use crate::session::staff_request::StaffRequest;
+use axum::body::Bytes;
+use axum::http::StatusCode;
+use futures_util::{StreamExt as _, TryStreamExt as _};
+use plantao_client::Error;
+use plantao_client::services::{FRESHEST, LOCAL};
+use plantao_proto::public::v1;
+use std::ops::Range;
+
+/// This covers months of a busy unit's bookings. The node still refuses a conflict with a booking beyond the limit.
+const BOOKINGS_MAX: usize = 20_000;
+/// The default advice after a conflict. A booking's form replaces it with the free times and rooms.
+pub(super) const OTHER_TIME: &str = "Nada foi alterado. Escolha outro horário.";
+
+/// Words an error. A conflict names the slot's holder, as far as this person may see it. `during` is the requested time.
+pub(super) async fn explain_error(req: &StaffRequest, error: Error, during: Range<i64>) -> Problem {
+    let Some(held) = (if let Error::Refused(refusal) = &error { refusal.held } else { None }) else {
+        return error.into();
+    };
+    Problem::new(
+        StatusCode::CONFLICT,
+        &describe_conflict(req, held.kind, held.holder.to_wire(), during).await,
+        OTHER_TIME,
+    )
+}
+
+pub(super) async fn describe_conflict(
+    req: &StaffRequest,
+    kind: v1::ResourceKind,
+    holder_id: Bytes,
+    during: Range<i64>,
+) -> String {
+    let busy = match kind {
+        v1::ResourceKind::Room => "A sala está ocupada",
+        v1::ResourceKind::Patient => "O paciente já tem agendamento",
+        _ => "O profissional está ocupado",
+    };
+    let blocks = blocks(req, during).await.unwrap_or_default();
+    let is_closed = |directory| super::blocks::of_whole_unit(&blocks, &directory).contains(&holder_id);
+    let busy = if Directory::of(req).await.is_ok_and(is_closed) { "A unidade está fechada" } else { busy };
+    format!("{busy} neste horário: {}", describe_holder(req, holder_id, &blocks).await)
+}
+
+/// The reason and the end of one of the blocks, or the patient, time and place of a booking that stands in the way.
+pub(super) async fn describe_holder(req: &StaffRequest, appointment_id: Bytes, blocks: &[v1::Block]) -> String {
+    if let Some(block) = blocks.iter().find(|block| block.id == appointment_id) {
+        let end = match req.zone.clock(block.end_ms).as_str() {
+            "00:00" => format!("o fim de {}", req.zone.day(block.end_ms - 1).strftime("%d/%m/%Y")),
+            _ => req.zone.moment(block.end_ms),
+        };
+        return format!("bloqueio “{}” até {end}", block.reason);
+    }
+    let described = async {
+        let request = v1::GetAppointmentRequest { read: Some(FRESHEST), appointment_id, content: false };
+        let booking = req.client.get_appointment(request).await?.appointment.unwrap_or_default();
+        let (slot, mut directory) = (booking.slot.unwrap_or_default(), Directory::of(req).await?);
+        directory.add_guests(req, &[&slot]).await?;
+        let patient = patients::get(req, booking.patient_id).await?;
+        Ok::<_, Problem>(format!("{}, {}", patient.name, booking_history::place(req, &directory, &slot)))
+    };
+    described.await.unwrap_or_else(|_| "outro compromisso ou um bloqueio, talvez em outra unidade".to_owned())
+}
+
+/// Returns the unit's blocks that overlap `during`.
+pub(crate) async fn blocks(req: &StaffRequest, during: Range<i64>) -> Result<Vec<v1::Block>, Error> {
+    let unit_id = req.unit.id.clone();
+    let request = v1::ListBlocksRequest { read: Some(LOCAL), unit_id, from_ms: during.start, to_ms: during.end };
+    Ok(req.client.list_blocks(request).await?.blocks)
+}
+
+/// Returns the unit's bookings that overlap `during`, without names. Bookings that have released their slot are included.
+pub(super) async fn all_bookings(req: &StaffRequest, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
+    let request = v1::ListAppointmentsRequest {
+        read: Some(LOCAL),
+        of: Some(v1::list_appointments_request::Of::UnitId(req.unit.id.clone())),
+        from_ms: during.start,
+        to_ms: during.end,
+        page: None,
+    };
+    req.client.appointments(request).take(BOOKINGS_MAX).try_collect().await
+}

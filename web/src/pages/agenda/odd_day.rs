@@ -1,0 +1,42 @@
+//! A day that is past or far ahead probably has a mistyped year, so a form asks for confirmation of such an *odd* day.
+
+use crate::common::problem::Problem;
+use crate::common::time;
+use crate::session::staff_request::StaffRequest;
+use axum::http::StatusCode;
+use jiff::Span;
+use jiff::civil::Date;
+
+/// The cluster accepts no earlier time.
+const YEAR_MIN: i16 = 1900;
+
+/// The form's addition for an odd day: the button that confirms the day, or the confirmation that was already given.
+pub(crate) struct OddDay {
+    pub(crate) value: String,
+    pub(crate) spoken: String,
+    pub(crate) is_confirmed: bool,
+}
+
+/// Refuses an odd day, unless the field `confirmado` repeats it.
+pub(crate) fn check(req: &StaffRequest, day: Date) -> Result<(), Problem> {
+    if day.year() < YEAR_MIN {
+        return Err(Problem::invalid(&format!("O ano {} não pode estar certo.", day.year())));
+    }
+    let Some(OddDay { spoken, is_confirmed: false, .. }) = of(req, day) else { return Ok(()) };
+    let why = if day < req.zone.today() { "já passou" } else { "é daqui a mais de um ano" };
+    Err(Problem::new(
+        StatusCode::CONFLICT,
+        &format!("A data {spoken} {why}: confira o ano"),
+        "Nada foi alterado. Corrija a data, ou confirme-a no fim do formulário.",
+    ))
+}
+
+pub(crate) fn of(req: &StaffRequest, day: Date) -> Option<OddDay> {
+    let today = req.zone.today();
+    let is_usual = (today..=today.saturating_add(Span::new().years(1))).contains(&day);
+    (!is_usual && day.year() >= YEAR_MIN).then(|| OddDay {
+        value: day.to_string(),
+        spoken: format!("{} de {}", time::spoken(day), day.year()),
+        is_confirmed: req.http.fields.parsed::<Date>("confirmado").is_ok_and(|confirmed| confirmed == day),
+    })
+}

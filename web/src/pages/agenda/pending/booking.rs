@@ -1,0 +1,265 @@
+//! The card of a booking that could not be applied, with the free times to offer instead.
+
+use super::card::{APPLY, ConflictSide, Discard, PendingCard, PendingCase};
+use crate::common::fields::id_text;
+use crate::common::problem::Problem;
+use crate::common::time;
+use crate::pages::agenda::booking::vacancy::{BookingSubject, Vacancy, nearest};
+use crate::pages::shared::directory::Directory;
+use crate::pages::shared::{booking_history, words};
+use crate::session::staff_request::StaffRequest;
+use jiff::civil::{Date, Weekday};
+use plantao_proto::public::v1::AppointmentState::{Booked, Cancelled, NoShow};
+use plantao_proto::public::v1::{self, ResourceKind};
+use plantao_text::code;
+
+/// This many times are suggested on the wanted day, and one more on the next working day.
+const SAME_DAY_MAX: usize = 2;
+const KEEPS_THE_OTHER: &str = "O que foi feito aqui é descartado, e isso não pode ser desfeito. O paciente continua com o agendamento confirmado.";
+
+pub(super) struct Rebooking {
+    /// The hidden fields of the suggested times.
+    pub(super) fields: [(&'static str, String); 3],
+    /// The suggested times, each with its start in milliseconds and its caption.
+    pub(super) times: Vec<(i64, String)>,
+    pub(super) offers_time: bool,
+    pub(super) offers_encaixe: bool,
+}
+
+pub(super) async fn card(case: &PendingCase<'_>) -> Result<PendingCard, Problem> {
+    let PendingCase { req, content, .. } = *case;
+    let wanted = content.wanted.clone().unwrap_or_default();
+    let slot = wanted.slot.clone().unwrap_or_default();
+    let mut names = Directory::of(req).await?;
+    let current_slot = content.current.as_ref().and_then(|current| current.slot.as_ref());
+    names.add_guests(req, &Vec::from_iter(current_slot.into_iter().chain([&slot]))).await?;
+
+    // A booking that the unit cancelled needs no slot, so the slot's current holder is irrelevant.
+    let needs_time = !matches!(wanted.state(), Cancelled | NoShow);
+    let holder = content.holder.as_ref().filter(|_| needs_time);
+    let is_booked_twice =
+        holder.and_then(|it| it.resource.as_ref()).is_some_and(|it| it.kind() == ResourceKind::Patient);
+    // If the patient already has this booking, another time or an overbooking (*encaixe*) would create a second one.
+    let is_taken = holder.is_some() && !is_booked_twice;
+    // Another time would turn a visit that has taken place into one that is still to come.
+    let is_over = wanted.state() == v1::AppointmentState::Closed;
+    let mut sides = vec![own_side(case, &wanted, &names)];
+    sides.extend(holder.map(|holder| holder_side(case, holder)));
+    sides.extend(content.current.as_ref().map(|current| current_side(case, current, &names)));
+    let mut card = PendingCard {
+        title: title(case, holder, &slot, &names),
+        subtitle: format!("{}, {}", req.zone.spoken(req.zone.day(slot.start_ms)), req.zone.clock(slot.start_ms)),
+        sides,
+        discard: Some(discard(content)),
+        ..PendingCard::default()
+    };
+    let first_name = case.patient_name().split(' ').next().unwrap_or_default();
+    if holder.is_none() {
+        (card.advice, card.apply) = match &content.current {
+            Some(current) if !case.needs_approval() => {
+                let dropped_ms = dropped_start_ms(&wanted, current).map(|start_ms| req.zone.short_moment(start_ms));
+                let warning = dropped_ms
+                    .map(|time| format!("Se valer o que foi feito aqui, {first_name} perde o horário de {time}. "));
+                let advice = format!("{}Confira com {first_name} o que vale:", warning.unwrap_or_default());
+                (advice, Some((APPLY, "Vale o que foi feito aqui")))
+            }
+            Some(_) => (case.reason(), Some((APPLY, "Aprovar a mudança"))),
+            None if !needs_time => (
+                "Este agendamento já não ocupa o horário, e não há o que remarcar.".to_owned(),
+                Some((APPLY, "Fechar a pendência")),
+            ),
+            None if case.item.code == code::SLOT_TAKEN => (
+                "O horário estava ocupado, e agora está livre.".to_owned(),
+                Some((APPLY, "Registrar como foi feito aqui")),
+            ),
+            None => (case.reason(), Some((APPLY, "Registrar como foi feito aqui"))),
+        };
+    } else if is_booked_twice {
+        let then = if wanted.state() == Booked { "use aquele" } else { "marque a chegada naquele" };
+        card.advice = format!(
+            "{first_name} já tem um agendamento confirmado neste horário. Se é o mesmo atendimento, descarte este e {then}."
+        );
+        card.discard = card.discard.map(|discard| Discard { consequence: KEEPS_THE_OTHER, ..discard });
+    } else if wanted.state() == Booked && content.phones.is_empty() {
+        card.advice =
+            format!("{first_name} não tem telefone no cadastro. Avise de outro jeito e ofereça outro horário:");
+    } else if wanted.state() == Booked {
+        card.advice = format!("Ligue para {first_name} e ofereça outro horário:");
+    } else if is_over {
+        card.advice = format!("O atendimento de {first_name} já aconteceu. Um encaixe o registra neste horário.");
+    } else {
+        card.advice =
+            format!("{first_name} já veio à unidade. Um encaixe mantém o atendimento neste horário. Ou ofereça outro:");
+    }
+    if is_taken && !req.can_overbook() {
+        card.hint =
+            "Para manter o horário como encaixe, peça a um profissional de saúde ou a um gestor que abra Pendências.";
+    }
+    if needs_time {
+        let fields = [
+            ("profissional", id_text(&slot.practitioner_id)),
+            ("sala", id_text(&slot.room_id)),
+            ("minutos", minutes(&slot).to_string()),
+        ];
+        let times = if is_taken && !is_over {
+            suggested_times(req, &slot, &booking_subject(content)).await?
+        } else {
+            Vec::new()
+        };
+        card.rebooking =
+            Some(Rebooking { fields, times, offers_time: !is_over, offers_encaixe: is_taken && req.can_overbook() });
+    }
+    Ok(card)
+}
+
+/// The start of the confirmed booking, if the patient no longer has it once the unit's side is applied.
+fn dropped_start_ms(wanted: &v1::Appointment, current: &v1::Appointment) -> Option<i64> {
+    let [wanted_ms, current_ms] = [wanted, current].map(|it| it.slot.as_ref().map_or(0, |slot| slot.start_ms));
+    // A new service alone leaves the booking where it is, and a move shows its two times on the card.
+    let is_about_its_time = wanted.state() != Booked || wanted.confirmed;
+    (current.state() == Booked && wanted_ms != current_ms && is_about_its_time).then_some(current_ms)
+}
+
+pub(super) fn booking_subject(content: &v1::PendingContent) -> BookingSubject {
+    let moved = content.current.as_ref().map(|current| current.id.clone()).unwrap_or_default();
+    BookingSubject { patient: content.patient_id.clone(), moved }
+}
+
+/// Fills in the form for another time with all of the wanted slot but its hour.
+pub(super) fn suggest_fields(req: &mut StaffRequest, content: &v1::PendingContent) {
+    let slot = content.wanted.as_ref().and_then(|wanted| wanted.slot.clone()).unwrap_or_default();
+    let fields = &mut req.http.fields;
+    if fields.has("livre") {
+        let time = fields.get("livre").to_owned();
+        fields.replace("hora", time);
+    }
+    fields.suggest("dia", req.zone.day(slot.start_ms).max(req.zone.today()));
+    fields.suggest("minutos", minutes(&slot));
+    fields.suggest("profissional", id_text(&slot.practitioner_id));
+    fields.suggest("sala", id_text(&slot.room_id));
+}
+
+fn title(case: &PendingCase<'_>, holder: Option<&v1::SlotHolder>, slot: &v1::Slot, names: &Directory) -> String {
+    let patient = case.patient_name();
+    let Some(holder) = holder else {
+        return match case.content.current {
+            _ if case.needs_approval() => format!("Uma mudança no agendamento de {patient} precisa de aprovação"),
+            Some(_) => format!("O agendamento de {patient} mudou em dois lugares"),
+            None => format!("O agendamento de {patient} não entrou na agenda"),
+        };
+    };
+    match holder.resource.clone().unwrap_or_default().kind() {
+        _ if holder.slot.is_none() => format!("O horário de {patient} foi bloqueado"),
+        ResourceKind::Patient => format!("{patient} tem dois agendamentos no mesmo horário"),
+        ResourceKind::Room => format!("Dois pacientes ao mesmo tempo em {}", names.name(&slot.room_id)),
+        _ => format!("Dois pacientes no mesmo horário de {}", names.name(&slot.practitioner_id)),
+    }
+}
+
+fn own_side(case: &PendingCase<'_>, wanted: &v1::Appointment, names: &Directory) -> ConflictSide {
+    let state = if wanted.state() == Booked { "" } else { words::state(wanted.state()).0 };
+    let details = match case.content.current {
+        Some(_) => vec![describe_booking(case.req, wanted, names), case.signature("alterado")],
+        None => vec![booking_history::join_parts(&[&wanted.service, state, &case.signature("marcado")])],
+    };
+    ConflictSide { details, ..case.own_side() }
+}
+
+fn holder_side(case: &PendingCase<'_>, holder: &v1::SlotHolder) -> ConflictSide {
+    let Some(slot) = &holder.slot else {
+        return ConflictSide { is_confirmed: true, name: "Horário bloqueado".to_owned(), ..ConflictSide::default() };
+    };
+    let name = match holder.patient_name.as_str() {
+        "" => booking_history::join_parts(&["Outro atendimento", &holder.unit_name]),
+        patient => patient.to_owned(),
+    };
+    let booked = if holder.booked_ms == 0 { String::new() } else { format!("marcado {}", case.at(holder.booked_ms)) };
+    let details = vec![booking_history::join_parts(&[&case.req.zone.span(slot.start_ms, slot.end_ms), &booked])];
+    ConflictSide { is_confirmed: true, name, details, ..ConflictSide::default() }
+}
+
+fn current_side(case: &PendingCase<'_>, current: &v1::Appointment, names: &Directory) -> ConflictSide {
+    ConflictSide {
+        is_confirmed: true,
+        name: "Como está na agenda".to_owned(),
+        href: format!("/agendamento?id={}", id_text(&current.id)),
+        details: vec![
+            describe_booking(case.req, current, names),
+            format!("última mudança {}", case.at(case.content.current_changed_ms)),
+        ],
+        ..ConflictSide::default()
+    }
+}
+
+fn describe_booking(req: &StaffRequest, booking: &v1::Appointment, names: &Directory) -> String {
+    let place = booking_history::place(req, names, &booking.slot.clone().unwrap_or_default());
+    let state =
+        if booking.confirmed && booking.state() == Booked { "Confirmou" } else { words::state(booking.state()).0 };
+    booking_history::join_parts(&[&place, &booking.service, state])
+}
+
+const fn discard(content: &v1::PendingContent) -> Discard {
+    match content.current {
+        Some(_) => Discard {
+            caption: "Manter como está na agenda",
+            consequence: "A mudança feita aqui é descartada, e isso não pode ser desfeito. Avise o paciente do que ficou valendo.",
+        },
+        None => Discard {
+            caption: "Descartar",
+            consequence: "O paciente fica sem este horário, e isso não pode ser desfeito. Avise-o antes, para que ele não venha à toa.",
+        },
+    }
+}
+
+/// Returns the free times nearest to the wanted time.
+async fn suggested_times(
+    req: &StaffRequest,
+    slot: &v1::Slot,
+    subject: &BookingSubject,
+) -> Result<Vec<(i64, String)>, Problem> {
+    let wanted_day = req.zone.day(slot.start_ms);
+    let (first, mut times) = (wanted_day.max(req.zone.today()), Vec::new());
+    for (day, count) in [(first, SAME_DAY_MAX), (next_working_day(first), 1)] {
+        let shift_ms = req.zone.days(day, 1)?.start - req.zone.days(wanted_day, 1)?.start;
+        let wanted = v1::Slot { start_ms: slot.start_ms + shift_ms, end_ms: slot.end_ms + shift_ms, ..slot.clone() };
+        let free = Vacancy::of(req, &wanted, subject).await.map(|day| day.starts_ms(&slot.room_id)).unwrap_or_default();
+        times.extend(nearest(free, wanted.start_ms, count).into_iter().map(|ms| (ms, req.zone.short_moment(ms))));
+    }
+    Ok(times)
+}
+
+fn next_working_day(day: Date) -> Date {
+    let days = match day.weekday() {
+        Weekday::Friday => 3,
+        Weekday::Saturday => 2,
+        _ => 1,
+    };
+    time::add_days(day, days)
+}
+
+const fn minutes(slot: &v1::Slot) -> i64 {
+    (slot.end_ms - slot.start_ms) / 60_000
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Booked, Cancelled, NoShow, dropped_start_ms, v1};
+
+    #[test]
+    fn applying_a_no_show_for_the_old_day_drops_the_rebooked_time() {
+        let booking = |state: v1::AppointmentState, start_ms| v1::Appointment {
+            state: state.into(),
+            slot: Some(v1::Slot { start_ms, ..Default::default() }),
+            ..Default::default()
+        };
+        assert_eq!(dropped_start_ms(&booking(NoShow, 8), &booking(Booked, 22)), Some(22));
+        assert_eq!(dropped_start_ms(&booking(NoShow, 8), &booking(Booked, 8)), None);
+        assert_eq!(dropped_start_ms(&booking(NoShow, 8), &booking(Cancelled, 22)), None);
+        assert_eq!(dropped_start_ms(&booking(Booked, 8), &booking(Booked, 22)), None);
+    }
+
+    #[test]
+    fn the_suggested_times_are_the_nearest_on_either_side() {
+        assert_eq!(super::nearest(vec![480, 840, 960, 990, 1080], 900, 2), [840, 960]);
+    }
+}

@@ -1,0 +1,152 @@
+//! One pending item as the page shows it: the conflicting versions, and the resolutions that this person can choose.
+
+use super::{booking, topics};
+use crate::common::fields::id_text;
+use crate::common::problem::Problem;
+use crate::session::staff_request::StaffRequest;
+use plantao_fhir::readable;
+use plantao_messages::{Lang, codes};
+use plantao_proto::public::v1::{self, PendingTopic};
+use plantao_text::code;
+
+/// The values of the field `ver`, which chooses the form and what sending it does.
+pub(super) const APPLY: &str = "aplicar";
+pub(super) const MERGE: &str = "juntar";
+pub(super) const OTHER_TIME: &str = "horario";
+pub(super) const ENCAIXE: &str = "encaixe";
+pub(super) const DISCARD: &str = "descartar";
+
+#[derive(Default)]
+pub(super) struct PendingCard {
+    pub(super) id: String,
+    /// The number of requests in the item. If it grows, the person must look again.
+    pub(super) count: u32,
+    pub(super) title: String,
+    pub(super) subtitle: String,
+    pub(super) sides: Vec<ConflictSide>,
+    /// The advice that is shown above the buttons.
+    pub(super) advice: String,
+    /// The value of `ver` and the caption of the button that applies the item as it is.
+    pub(super) apply: Option<(&'static str, &'static str)>,
+    pub(super) rebooking: Option<booking::Rebooking>,
+    pub(super) discard: Option<Discard>,
+    /// The address and caption of a page that helps to decide.
+    pub(super) link: Option<(String, &'static str)>,
+    /// A hint that names who can take the steps that this person cannot.
+    pub(super) hint: &'static str,
+}
+
+pub(super) struct Discard {
+    pub(super) caption: &'static str,
+    /// The warning that the person reads before confirming.
+    pub(super) consequence: &'static str,
+}
+
+/// One side of a conflict: the unit's provisional version, or the cluster's version.
+#[derive(Default)]
+pub(super) struct ConflictSide {
+    pub(super) is_confirmed: bool,
+    /// A label that replaces the default "Confirmado" or "Não confirmado".
+    pub(super) label: Option<&'static str>,
+    pub(super) name: String,
+    pub(super) href: String,
+    pub(super) phones: Vec<String>,
+    /// The address of a preview.
+    pub(super) picture: String,
+    pub(super) download: String,
+    /// The texts that people wrote, with their line breaks.
+    pub(super) texts: Vec<String>,
+    pub(super) details: Vec<String>,
+}
+
+/// An item with its content, and the person who looks at it.
+pub(super) struct PendingCase<'a> {
+    pub(super) req: &'a StaffRequest,
+    pub(super) item: &'a v1::Pending,
+    pub(super) content: &'a v1::PendingContent,
+}
+
+impl PendingCard {
+    pub(super) async fn of(req: &StaffRequest, item: &v1::Pending) -> Result<Self, Problem> {
+        let case = PendingCase { req, item, content: item.content.as_ref().ok_or_else(Problem::denied)? };
+        let mut card = match item.topic() {
+            PendingTopic::Booking => Box::pin(booking::card(&case)).await?,
+            PendingTopic::Patient => Box::pin(topics::patient(&case)).await,
+            PendingTopic::SameCpf => Box::pin(topics::same_cpf(&case)).await,
+            PendingTopic::Chart => Box::pin(topics::chart(&case)).await,
+            PendingTopic::File => Box::pin(topics::file(&case)).await,
+            PendingTopic::Access => Box::pin(topics::access(&case)).await,
+            PendingTopic::Review => topics::review(&case),
+            PendingTopic::Lost => topics::lost(&case),
+            PendingTopic::Unspecified => topics::unknown(&case),
+        };
+        (card.id, card.count) = (id_text(&item.id), item.count);
+        card.apply = card.apply.filter(|_| item.may_apply);
+        card.rebooking = card.rebooking.filter(|_| item.may_apply);
+        card.discard = card.discard.filter(|_| item.may_discard);
+        Ok(card)
+    }
+
+    /// The form that `ver` names, if this card leads to it.
+    pub(super) fn form(&self, name: &str) -> Option<&'static str> {
+        let offered = [
+            (OTHER_TIME, self.rebooking.as_ref().is_some_and(|rebooking| rebooking.offers_time)),
+            (ENCAIXE, self.rebooking.as_ref().is_some_and(|rebooking| rebooking.offers_encaixe)),
+            (DISCARD, self.discard.is_some()),
+        ];
+        offered.into_iter().find(|(form, is_offered)| *form == name && *is_offered).map(|(form, _)| form)
+    }
+}
+
+impl ConflictSide {
+    pub(super) fn label(&self) -> &'static str {
+        self.label.unwrap_or(if self.is_confirmed { "Confirmado" } else { "Não confirmado" })
+    }
+}
+
+impl PendingCase<'_> {
+    /// "às 10:31", or "em 4 dez, 10:31" on another day.
+    pub(super) fn at(&self, ms: i64) -> String {
+        let zone = &self.req.zone;
+        if zone.day(ms) == zone.today() {
+            format!("às {}", zone.clock(ms))
+        } else {
+            format!("em {}", zone.short_moment(ms))
+        }
+    }
+
+    pub(super) fn author(&self) -> String {
+        readable::author(&self.content.author_name)
+    }
+
+    /// "marcado aqui às 10:31, por Júlia Prado"
+    pub(super) fn signature(&self, action: &str) -> String {
+        format!("{action} aqui {}, por {}", self.at(self.item.made_ms), self.author())
+    }
+
+    pub(super) fn patient_name(&self) -> &str {
+        if self.content.patient_name.is_empty() { "paciente" } else { &self.content.patient_name }
+    }
+
+    /// The unit's side, with the patient and their telephones.
+    pub(super) fn own_side(&self) -> ConflictSide {
+        ConflictSide {
+            name: crate::pages::shared::words::with_death(&self.content.patient_name, self.content.patient_has_died),
+            phones: self.content.phones.clone(),
+            ..ConflictSide::default()
+        }
+    }
+
+    pub(super) const fn needs_approval(&self) -> bool {
+        self.item.code == code::NEEDS_APPROVAL
+    }
+
+    /// Returns why the cluster did not apply the item, as a sentence. Empty if the cluster gave no reason.
+    pub(super) fn reason(&self) -> String {
+        if self.needs_approval() {
+            return format!("{} perdeu o acesso enquanto a unidade estava sem internet.", self.author());
+        }
+        let told = |code: codes::Code| format!("Motivo: {}.", code.what(Lang::PtBr).trim_end_matches('.'));
+        codes::find(self.item.code).map(told).unwrap_or_default()
+    }
+}

@@ -1,0 +1,231 @@
+//! *Pendências*: changes that a unit made while cut off and that the cluster could not apply. A person resolves each item.
+//!
+//! `/pendencias` lists the cards. `/pendencia` has one card with the form for another time, an encaixe or discarding it.
+
+mod booking;
+mod card;
+mod topics;
+
+use super::booking::choices::BookingChoices;
+use super::booking::vacancy::with_room;
+use super::booking::write::typed_slot;
+use super::odd_day::OddDay;
+use super::silent_units::SilentUnitWarning;
+use super::{blocks, occupancy, odd_day, silent_units};
+use crate::common::fields::{FormFields, id_text};
+use crate::common::problem::Problem;
+use crate::pages::shared::directory::Directory;
+use crate::pages::shared::{agenda_view, booking_history, words};
+use crate::session::browser_request::PageResult;
+use crate::session::receipts::Receipt;
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use axum::body::Bytes;
+use axum::http::{Method, StatusCode};
+use card::PendingCard;
+use data_encoding::HEXLOWER;
+use plantao_client::services::LOCAL;
+use plantao_net::identity::Kind::{Clinician, Dpo, Manager, Operator, Reception};
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::AppointmentState::{Cancelled, NoShow};
+use plantao_proto::public::v1::PendingTopic::{Chart, File};
+use plantao_text::code;
+use std::sync::Arc;
+
+const TITLE: &str = "Pendências";
+
+#[derive(Template)]
+#[template(path = "pending_list.html")]
+struct PendingListPage<'a> {
+    req: &'a StaffRequest,
+    receipt: Option<Arc<Receipt>>,
+    cards: Vec<PendingCard>,
+    /// The bookings that overlap a block.
+    conflicting: Vec<blocks::ConflictingBooking>,
+    /// The number of items that this person cannot decide.
+    for_others: usize,
+    /// Some of the items in `for_others` concern a chart that is closed to this professional.
+    has_closed_charts: bool,
+    /// The person's other units that have items.
+    elsewhere: Vec<&'a v1::SessionUnit>,
+    /// The token of the next page; empty on the last one.
+    later: String,
+}
+
+#[derive(Template)]
+#[template(path = "pending_item.html")]
+struct PendingItemPage<'a> {
+    req: &'a StaffRequest,
+    fields: &'a FormFields,
+    card: PendingCard,
+    /// The value of the field `ver` if the card offers that form, and empty otherwise.
+    form: &'a str,
+    directory: Directory,
+    choices: BookingChoices,
+    odd_day: Option<OddDay>,
+    silent: Option<SilentUnitWarning>,
+}
+
+/// A booking that waits in a pending item, and so appears in no agenda.
+pub(crate) struct PendingBooking {
+    pub(crate) address: String,
+    pub(crate) patient: String,
+    pub(crate) time: String,
+    pub(crate) state: &'static str,
+}
+
+/// Returns this unit's pending bookings that match `is_wanted`. Errors are ignored, because the menu counts these items too.
+pub(crate) async fn bookings(req: &StaffRequest, is_wanted: impl Fn(&Bytes, &v1::Slot) -> bool) -> Vec<PendingBooking> {
+    if req.unit.pending == 0 {
+        return Vec::new();
+    }
+    let items = Box::pin(read(req, Bytes::new(), Bytes::new())).await.unwrap_or_default().items;
+    let undecided = items.into_iter().filter_map(|item| {
+        let content = item.content?;
+        let wanted = content.wanted.filter(|wanted| !matches!(wanted.state(), Cancelled | NoShow))?;
+        let slot = wanted.slot.as_ref().filter(|slot| is_wanted(&content.patient_id, slot))?;
+        let (address, time) = (format!("/pendencia?id={}", id_text(&item.id)), booking_history::time(req, slot));
+        Some(PendingBooking { address, patient: content.patient_name, time, state: words::state(wanted.state()).0 })
+    });
+    undecided.collect()
+}
+
+pub(crate) async fn list(req: StaffRequest) -> PageResult {
+    let token = HEXLOWER.decode(req.http.fields.get("depois").as_bytes()).map_err(|_| Problem::not_found())?;
+    let found = read(&req, Bytes::new(), token.into()).await?;
+    let (own, others): (Vec<_>, Vec<_>) = found.items.iter().partition(|item| item.content.is_some());
+    let mut cards = Vec::new();
+    for item in own {
+        cards.push(PendingCard::of(&req, item).await?);
+    }
+    let is_elsewhere = |unit: &&v1::SessionUnit| unit.pending > 0 && unit.id != req.unit.id && req.works_in_a_unit();
+    let page = PendingListPage {
+        req: &req,
+        receipt: agenda_view::receipt(&req),
+        cards,
+        conflicting: blocks::name_bookings(&req, &crate::session::menu::blocked_bookings::list(&req).await?).await?,
+        for_others: others.len(),
+        has_closed_charts: req.is_clinician() && others.iter().any(|item| matches!(item.topic(), Chart | File)),
+        elsewhere: req.units.iter().filter(is_elsewhere).collect(),
+        later: HEXLOWER.encode(&found.next_page_token),
+    };
+    req.page(TITLE, &page)
+}
+
+pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
+    // After a refused decision, the list is shown at this URL, and later reloads itself from here without an id.
+    if !req.http.fields.has("id") {
+        return list(req).await;
+    }
+    let found = read(&req, req.http.fields.id("id")?, Bytes::new()).await?;
+    let Some(item) = found.items.first() else {
+        // Keep an existing error: after an unknown outcome, the person must still be told that the outcome is unknown.
+        req.http.problem.get_or_insert_with(already_resolved);
+        return list(req).await;
+    };
+    let content = item.content.as_ref().ok_or_else(Problem::denied)?;
+    let card = PendingCard::of(&req, item).await?;
+    let form = card.form(req.http.fields.get("ver")).filter(|_| req.works_fully()).unwrap_or_default();
+    let (mut directory, mut choices) = (Directory::default(), BookingChoices::default());
+    let (mut odd_day, mut silent) = (None, None);
+    if form == card::OTHER_TIME {
+        booking::suggest_fields(&mut req, content);
+        let day = req.http.fields.parsed("dia").unwrap_or_else(|_| req.zone.today());
+        directory = Directory::of(&req).await?;
+        choices = BookingChoices::suggest(&mut req, &directory, day, &booking::booking_subject(content)).await?;
+        odd_day = odd_day::of(&req, day).filter(|_| req.http.head.method == Method::POST);
+        silent = SilentUnitWarning::about_form(&req).await;
+    }
+    let page = PendingItemPage { req: &req, fields: &req.http.fields, card, form, directory, choices, odd_day, silent };
+    req.page(TITLE, &page)
+}
+
+pub(crate) async fn resolve(mut req: StaffRequest) -> PageResult {
+    let fields = &mut req.http.fields;
+    // A suggested time fills in the form for another time.
+    if let Ok(start_ms) = fields.parsed::<i64>("inicio") {
+        fields.replace("ver", card::OTHER_TIME);
+        fields.replace("dia", req.zone.day(start_ms));
+        fields.replace("hora", req.zone.clock(start_ms));
+    }
+    let only_looks = fields.has("livre") || fields.has("consultar");
+    if only_looks || (fields.get("ver") == card::OTHER_TIME && silent_units::must_ask(&req).await) {
+        return show(req).await;
+    }
+    match req.change_with_majority(write(&req)).await {
+        Err(problem) => {
+            req.catch_up().await;
+            show(req.with_problem(problem)).await
+        }
+        done => done,
+    }
+}
+
+/// Reads pending items in one audited read.
+async fn read(req: &StaffRequest, pending_id: Bytes, token: Bytes) -> Result<v1::ListPendingResponse, Problem> {
+    if !req.has_any_role(&[Reception, Clinician, Manager, Dpo, Operator]) {
+        return Err(Problem::denied());
+    }
+    let unit_id = if req.works_in_a_unit() { req.unit.id.clone() } else { Bytes::new() };
+    let page = Some(v1::Page { size: 0, token });
+    let request = v1::ListPendingRequest { read: Some(LOCAL), unit_id, pending_id, content: true, page };
+    match req.client.list_pending(request).await {
+        Err(plantao_client::Error::NotFound(_)) => Ok(v1::ListPendingResponse::default()),
+        other => Ok(other?),
+    }
+}
+
+async fn write(req: &StaffRequest) -> Result<String, Problem> {
+    let fields = &req.http.fields;
+    let (pending_id, seen_count) = (fields.id("id")?, fields.parsed("versao")?);
+    let mut request = v1::ResolvePendingRequest { pending_id, seen_count, ..Default::default() };
+    let mut detail = "o que foi decidido já vale em todas as unidades".to_owned();
+    match fields.get("ver") {
+        card::OTHER_TIME => {
+            let day = fields.parsed("dia")?;
+            odd_day::check(req, day)?;
+            let items = read(req, request.pending_id.clone(), Bytes::new()).await?.items;
+            let content = items.first().and_then(|item| item.content.as_ref()).ok_or_else(already_resolved)?;
+            let slot =
+                request.slot.insert(with_room(req, typed_slot(req, day)?, &booking::booking_subject(content)).await?);
+            detail = format!("o novo horário é {}", booking_history::time(req, slot));
+        }
+        card::ENCAIXE if !fields.has("encaixe") => return Err(Problem::invalid("Falta o motivo do encaixe.")),
+        card::ENCAIXE => {
+            fields.get("encaixe").clone_into(&mut request.encaixe_reason);
+            "o paciente entrou como encaixe".clone_into(&mut detail);
+        }
+        card::DISCARD => {
+            request.discard = true;
+            "tudo fica como já estava confirmado".clone_into(&mut detail);
+        }
+        card::APPLY | card::MERGE => {}
+        _ => return Err(Problem::not_found()),
+    }
+    // Two registrations are often of two units, and a call in one unit's name has no right in the other.
+    let client = if fields.get("ver") == card::MERGE { req.client_for_all_units()? } else { req.client.clone() };
+    let during = request.slot.as_ref().map_or(0..0, |slot| slot.start_ms..slot.end_ms);
+    match client.resolve_pending(request).await {
+        Ok(_) => {}
+        Err(error) if error.code() == Some(code::PENDING_CHANGED) => return Err(already_resolved()),
+        Err(error) => return Err(occupancy::explain_error(req, error, during).await),
+    }
+    let receipt = Receipt { action: "Pendência resolvida", detail, ..Receipt::default() };
+    Ok(format!("/pendencias?feito={}", agenda_view::store_receipt(req, receipt)?))
+}
+
+fn already_resolved() -> Problem {
+    Problem::new(
+        StatusCode::CONFLICT,
+        "Esta pendência já foi resolvida, ou mudou depois que você abriu.",
+        "Nada foi alterado agora. Veja abaixo o que ainda falta.",
+    )
+}
+
+impl PendingItemPage<'_> {
+    /// Gives no field the focus, because the person should read the card first.
+    #[expect(clippy::unused_self, reason = "the fields of a slot call it, also on the page of a booking")]
+    const fn attributes<'a>(&self, _name: &str, attributes: &'a str) -> &'a str {
+        attributes
+    }
+}

@@ -1,0 +1,322 @@
+//! The cards of all pending items other than bookings.
+//!
+//! The cluster's version is read with the person's rights. If they may not read it, the card shows only the unit's version.
+
+use super::card::{APPLY, ConflictSide, Discard, MERGE, PendingCard, PendingCase};
+use crate::common::fields::id_text;
+use crate::pages::shared::{booking_history, patients, words};
+use axum::body::Bytes;
+use plantao_client::patients::display_name;
+use plantao_client::services::LOCAL;
+use plantao_fhir::readable;
+use plantao_fhir::readable::RecordSummary;
+use plantao_messages::Lang;
+use plantao_net::identity::Kind;
+use plantao_proto::public::v1::{self, MediaType, PendingAction};
+use plantao_text::code;
+
+const ASK_FOR_A_MERGE: &str = "Se é a mesma pessoa, peça ao gestor que abra Pendências e junte os cadastros.";
+const KEEP_REGISTRATION: Discard = Discard {
+    caption: "Manter o cadastro como está",
+    consequence: "Os dados salvos aqui são descartados, e isso não pode ser desfeito. Anote antes o que quiser aproveitar.",
+};
+
+pub(super) async fn patient(case: &PendingCase<'_>) -> PendingCard {
+    let (content, name) = (case.content, case.patient_name());
+    let as_typed = || content.steps.iter().rev().find_map(|step| step.demographics.clone());
+    let wanted = content.wanted_patient.clone().or_else(as_typed).unwrap_or_default();
+    let mut own = side_of(&wanted);
+    own.details.push(case.signature("salvo"));
+    let mut sides = vec![own];
+    sides.extend(registration_side(case, &content.patient_id).await);
+    if !content.existing_patient_id.is_empty() {
+        let other = registration_side(case, &content.existing_patient_id).await;
+        sides.extend(other.map(|side| ConflictSide { label: Some("Já tem este CPF"), ..side }));
+        return cpf_of_another(case, sides);
+    }
+    let (title, advice) = match case.item.code {
+        code::STALE_VERSION => {
+            (format!("O cadastro de {name} mudou em dois lugares"), "Confira com o paciente o que vale:".into())
+        }
+        // Nobody else has the CPF any more, usually because the two registrations were merged.
+        code::DUPLICATE_PATIENT => (
+            format!("A alteração no cadastro de {name} já pode entrar"),
+            "O CPF já não está em outro cadastro. Confira os dados:".into(),
+        ),
+        _ => (format!("Uma alteração no cadastro de {name} não entrou"), case.reason()),
+    };
+    PendingCard {
+        title,
+        sides,
+        advice,
+        apply: Some((APPLY, "Valem os dados daqui")),
+        discard: Some(KEEP_REGISTRATION),
+        ..PendingCard::default()
+    }
+}
+
+/// The rules refuse this correction for as long as the other patient has the CPF, so the card does not offer to apply it.
+fn cpf_of_another(case: &PendingCase<'_>, sides: Vec<ConflictSide>) -> PendingCard {
+    let [own, other] = [&case.content.patient_id, &case.content.existing_patient_id].map(|id| id_text(id));
+    let may_merge = case.req.has_role(Kind::Manager);
+    PendingCard {
+        title: format!("O CPF informado para {} já está em outro cadastro", case.patient_name()),
+        sides,
+        advice: "É a mesma pessoa? Então junte os cadastros antes de fechar esta pendência.".to_owned(),
+        link: may_merge.then(|| (format!("/juntar?id={other}&outro={own}"), "Juntar os cadastros…")),
+        discard: Some(Discard {
+            caption: "São duas pessoas",
+            consequence: "Os prontuários continuam separados, e um deixa de avisar sobre as alergias do outro. \
+                          Os dados salvos aqui são descartados. Anote antes o que quiser aproveitar.",
+        }),
+        hint: if may_merge { "" } else { ASK_FOR_A_MERGE },
+        ..PendingCard::default()
+    }
+}
+
+pub(super) async fn same_cpf(case: &PendingCase<'_>) -> PendingCard {
+    let mut own = registration_side(case, &case.content.patient_id).await.unwrap_or_else(|| case.own_side());
+    own.details.push(case.signature("cadastrado"));
+    let mut sides = vec![ConflictSide { is_confirmed: false, label: Some("Feito sem internet"), ..own }];
+    let existing = registration_side(case, &case.content.existing_patient_id).await;
+    sides.extend(existing.map(|side| ConflictSide { label: Some("Já existia"), ..side }));
+    let discard = Discard {
+        caption: "São duas pessoas",
+        consequence: "Os dois cadastros continuam separados. Depois, corrija o CPF do cadastro que está errado.",
+    };
+    PendingCard {
+        title: "Dois cadastros com o mesmo CPF".to_owned(),
+        subtitle: "Os dois existem, com os seus horários e prontuários.".to_owned(),
+        sides,
+        advice: "É a mesma pessoa?".to_owned(),
+        apply: Some((MERGE, "Juntar os cadastros")),
+        discard: Some(discard),
+        hint: if case.item.may_apply { "" } else { ASK_FOR_A_MERGE },
+        ..PendingCard::default()
+    }
+}
+
+pub(super) async fn chart(case: &PendingCase<'_>) -> PendingCard {
+    let (content, name) = (case.content, case.patient_name());
+    let first = content.steps.first().cloned().unwrap_or_default();
+    let is_consent = matches!(first.action(), PendingAction::GrantConsent | PendingAction::RevokeConsent);
+    let request = v1::GetRecordRequest { read: Some(LOCAL), record_id: first.object_id, version: 0 };
+    let current = if is_consent { None } else { case.req.client.get_record(request).await.ok() };
+    let authored_ms = current.as_ref().and_then(|found| found.head.as_ref()).map_or(0, |head| head.authored_ms);
+    let is_withdrawn = current.as_ref().and_then(|found| found.head.as_ref()).is_some_and(|head| head.withdrawn);
+    let status_change = match (&content.steps[..], is_withdrawn) {
+        ([_], false) if case.item.code == code::STALE_VERSION => "Retirada do prontuário.",
+        ([_], true) if case.item.code == code::STALE_VERSION => "Devolução ao prontuário.",
+        _ => "Retirada do prontuário, ou devolução a ele.",
+    };
+    let own = ConflictSide {
+        href: format!("/prontuario?paciente={}", id_text(&content.patient_id)),
+        texts: content.steps.iter().map(|step| describe_step(case, step, authored_ms, status_change)).collect(),
+        details: vec![case.signature("salvo")],
+        ..case.own_side()
+    };
+    let mut sides = vec![own];
+    sides.extend(current.and_then(|found| record_side(case, found)));
+    let (title, advice, apply) = match case.item.code {
+        _ if is_consent => {
+            (format!("Uma alteração em um termo de {name} não entrou"), case.reason(), "Aplicar ao termo")
+        }
+        code::STALE_VERSION => (
+            format!("Um registro de {name} mudou em dois lugares"),
+            question_about_record(&content.steps, is_withdrawn).to_owned(),
+            "Vale o que foi feito aqui",
+        ),
+        _ => (format!("Um registro de {name} não entrou no prontuário"), case.reason(), "Pôr no prontuário"),
+    };
+    let discard = Discard {
+        caption: "Descartar",
+        consequence: "O que foi escrito aqui não entra no prontuário, e isso não pode ser desfeito. Copie antes o que quiser aproveitar.",
+    };
+    PendingCard { title, sides, advice, apply: Some((APPLY, apply)), discard: Some(discard), ..PendingCard::default() }
+}
+
+/// Explains the effect of applying an item to a record that both sides changed. `is_withdrawn` is the cluster's state.
+fn question_about_record(steps: &[v1::PendingStep], is_withdrawn: bool) -> &'static str {
+    let is_turn = |step: &v1::PendingStep| step.action() == PendingAction::WithdrawRecord;
+    // An item with only a withdrawal or a reinstatement must contradict the cluster, or it would have counted as done.
+    let is_only_turn = matches!(steps, [only] if is_turn(only));
+    match is_withdrawn {
+        true if is_only_turn || !steps.iter().any(is_turn) => {
+            "Este registro foi retirado do prontuário. Se valer o que foi feito aqui, ele volta."
+        }
+        false if is_only_turn => {
+            "Aqui este registro foi retirado. Se valer o que foi feito aqui, ele sai do prontuário."
+        }
+        _ => "Qual texto vale? Se valer o daqui, o outro fica guardado como versão anterior.",
+    }
+}
+
+pub(super) async fn file(case: &PendingCase<'_>) -> PendingCard {
+    let PendingCase { req, item, content } = *case;
+    let file = content.steps.iter().find_map(|step| step.file.clone()).unwrap_or_default();
+    let size = plantao_messages::size(Lang::PtBr, file.bytes);
+    let mut own = ConflictSide {
+        texts: Vec::from_iter(Some(file.remarks.clone()).filter(|remarks| !remarks.is_empty())),
+        details: vec![
+            booking_history::join_parts(&[&file.name, &words::translate_audit_key(&file.kind), &size]),
+            case.signature("salvo"),
+        ],
+        ..case.own_side()
+    };
+    let request = v1::GetImageRequest { read: Some(LOCAL), image_id: file.id.clone() };
+    if item.node_id != req.http.cluster_view.node_id {
+        own.details.push("O arquivo só abre no endereço da unidade em que foi salvo.".to_owned());
+    } else if req.client.get_image(request).await.is_ok() {
+        let id = id_text(&file.id);
+        own.download = format!("/arquivo?id={id}");
+        if file.thumbnail {
+            own.picture = format!("/imagem?id={id}&miniatura=1");
+        }
+    }
+    let what = if file.media_type() == MediaType::Document { "Um documento" } else { "Uma foto" };
+    let whose =
+        if content.patient_id.is_empty() { "da unidade".to_owned() } else { format!("de {}", case.patient_name()) };
+    let discard = Discard { caption: "Descartar", consequence: "O arquivo é apagado, e isso não pode ser desfeito." };
+    let hint = match (item.may_apply, item.may_discard) {
+        (true, false) => {
+            "O arquivo só entra depois que o paciente assinar um novo termo. Só o encarregado de dados pode descartá-lo."
+        }
+        (false, true) => "Se o paciente assinar um novo termo, um profissional de saúde pode guardar o arquivo.",
+        _ => "",
+    };
+    PendingCard {
+        title: format!("{what} {whose} ainda está em um só computador"),
+        sides: vec![own],
+        advice: case.reason(),
+        apply: Some((APPLY, "Guardar o arquivo")),
+        discard: Some(discard),
+        hint,
+        ..PendingCard::default()
+    }
+}
+
+pub(super) async fn access(case: &PendingCase<'_>) -> PendingCard {
+    let id = case.content.steps.first().map(|step| step.object_id.clone()).unwrap_or_default();
+    let everybody = case.req.client.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await.unwrap_or_default();
+    let name = everybody.people.into_iter().find(|one| one.id == id).map_or("uma pessoa".to_owned(), |one| one.name);
+    let discard =
+        Discard { caption: "Manter o acesso", consequence: "A pessoa continua podendo entrar, também nesta unidade." };
+    PendingCard {
+        title: format!("O acesso de {name} ainda não foi encerrado"),
+        subtitle: case.signature("encerrado"),
+        advice: case.reason(),
+        apply: Some((APPLY, "Encerrar o acesso")),
+        discard: Some(discard),
+        ..PendingCard::default()
+    }
+}
+
+pub(super) fn review(case: &PendingCase<'_>) -> PendingCard {
+    let entered = match case.item.count {
+        1 => "Uma alteração entrou".to_owned(),
+        count => format!("{count} alterações entraram"),
+    };
+    let changes = format!("/mudancas?dia={}", case.req.zone.day(case.item.made_ms));
+    PendingCard {
+        title: format!("{} trabalhou sem internet e já não tem esse acesso", case.author()),
+        subtitle: period(case),
+        advice: format!("{entered} em nome dessa pessoa. Confira se está tudo certo."),
+        link: case.req.offers_page("/pacientes").then_some((changes, "Ver o que foi feito")),
+        apply: Some((APPLY, "Marcar como revisado")),
+        ..PendingCard::default()
+    }
+}
+
+pub(super) fn lost(case: &PendingCase<'_>) -> PendingCard {
+    PendingCard {
+        title: "Parte do trabalho feito sem internet pode ter se perdido".to_owned(),
+        subtitle: period(case),
+        advice:
+            "O computador da unidade foi trocado, ou um arquivo dele se danificou. Pergunte à TI se o disco foi salvo, \
+                 e confira com a equipe a agenda e os prontuários desse período. Se a rede foi restaurada de um backup, \
+                 falta também o que foi feito com internet depois dele."
+                .to_owned(),
+        apply: Some((APPLY, "Marcar como conferido")),
+        ..PendingCard::default()
+    }
+}
+
+/// Returns the card for a topic that only a newer release knows.
+pub(super) fn unknown(case: &PendingCase<'_>) -> PendingCard {
+    let advice = "Peça à TI que atualize esta página.".to_owned();
+    PendingCard {
+        title: "Uma pendência de um tipo novo".to_owned(),
+        subtitle: period(case),
+        advice,
+        ..PendingCard::default()
+    }
+}
+
+fn period(case: &PendingCase<'_>) -> String {
+    let [first, last] = [case.item.made_ms, case.item.last_made_ms].map(|ms| case.req.zone.short_moment(ms));
+    if first == last { first } else { format!("de {first} a {last}") }
+}
+
+fn side_of(who: &v1::Demographics) -> ConflictSide {
+    let labelled = |label: &str, value: String| if value.is_empty() { value } else { format!("{label} {value}") };
+    let civil_name = if who.name == display_name(who) { String::new() } else { who.name.clone() };
+    let about = booking_history::join_parts(&[
+        &labelled("Nome civil:", civil_name),
+        &labelled("Nascimento:", words::birth_date(who)),
+        &labelled("CPF", readable::format_cpf(&who.cpf)),
+        &who.email,
+        &plantao_fhir::readable::death(who).unwrap_or_default(),
+    ]);
+    ConflictSide {
+        name: display_name(who).to_owned(),
+        phones: who.phones.clone(),
+        texts: vec![about],
+        ..ConflictSide::default()
+    }
+}
+
+/// Returns a registration as a side of the card, or `None` if the id is empty or the read fails.
+async fn registration_side(case: &PendingCase<'_>, id: &Bytes) -> Option<ConflictSide> {
+    if id.is_empty() {
+        return None;
+    }
+    let found = patients::registration(case.req, id.clone(), 0).await.ok()?;
+    Some(ConflictSide { is_confirmed: true, href: format!("/paciente?id={}", found.id), ..side_of(&found.own()) })
+}
+
+fn record_side(case: &PendingCase<'_>, found: v1::GetRecordResponse) -> Option<ConflictSide> {
+    let head = found.head?;
+    let state = if head.withdrawn { "Retirado do prontuário" } else { "" };
+    let signature = format!("salvo {}, por {}", case.at(head.written_ms), readable::author(&found.author_name));
+    Some(ConflictSide {
+        is_confirmed: true,
+        name: "Como está no prontuário".to_owned(),
+        href: format!("/registro?id={}", id_text(&head.id)),
+        texts: vec![text_of(&RecordSummary::from_document(
+            &head.kind,
+            &found.document,
+            head.authored_ms,
+            &case.req.zone,
+        ))],
+        details: vec![booking_history::join_parts(&[state, &signature, &found.reason])],
+        ..ConflictSide::default()
+    })
+}
+
+/// Describes one request's text or action. Like the other side, the text omits the record's own time, `authored_ms`.
+/// `turn` is the description of a withdrawal or a reinstatement.
+fn describe_step(case: &PendingCase<'_>, step: &v1::PendingStep, authored_ms: i64, status_change: &str) -> String {
+    let text = match step.action() {
+        PendingAction::WithdrawRecord => status_change.to_owned(),
+        PendingAction::RevokeConsent => "Revogação do termo.".to_owned(),
+        _ => text_of(&RecordSummary::from_document(&step.kind, &step.document, authored_ms, &case.req.zone)),
+    };
+    if step.reason.is_empty() { text } else { format!("{text}\nMotivo: {}", step.reason) }
+}
+
+fn text_of(summary: &RecordSummary) -> String {
+    let facts = summary.facts.iter().map(|fact| fact.label_prefix() + &fact.value);
+    let files = summary.files.iter().map(|file| format!("{} ({})", file.title, file.describe()));
+    let lines = [summary.title.clone(), summary.states.join(", ")].into_iter().chain(facts).chain(files);
+    lines.filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n")
+}

@@ -1,0 +1,207 @@
+//! Undoes one change: the button *Desfazer* of a receipt, and *Voltar a esta versão* in a booking's history.
+
+use super::{blocks, occupancy};
+use crate::common::problem::Problem;
+use crate::pages::shared::agenda_view::AgendaView;
+use crate::pages::shared::booking_history::BookingHistory;
+use crate::pages::shared::{agenda_view, booking_history, words};
+use crate::session::receipts::{Receipt, Undo, UndoStep};
+use crate::session::staff_request::StaffRequest;
+use axum::http::StatusCode;
+use plantao_client::services::{FRESHEST, RestorePlan};
+use plantao_client::{Error, Id};
+use plantao_proto::provisional::is_provisional;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::RestoreObstacle;
+use plantao_text::code;
+
+const REASON: &str = "Desfeito na página";
+
+pub(super) async fn last_change(req: &StaffRequest) -> Result<String, Problem> {
+    let receipt = agenda_view::receipt(req);
+    let undo = receipt.as_ref().and_then(|receipt| receipt.undo.as_ref());
+    if undo.is_some_and(|undo| !undo.only_cancels()) {
+        req.require_majority()?;
+    }
+    let (action, undo) = match undo {
+        Some(Undo::Bookings(steps)) => return bookings(req, steps).await,
+        Some(Undo::RemoveBlocks(list)) => {
+            blocks::remove(req, list).await?;
+            ("Bloqueio desfeito", Undo::AddBlocks(list.clone()))
+        }
+        Some(Undo::AddBlocks(list)) => {
+            blocks::add(req, list, blocks::OverlapPolicy::Refuse).await?;
+            ("Bloqueado de novo", Undo::RemoveBlocks(list.clone()))
+        }
+        Some(Undo::Day { .. }) | None => {
+            let fix = "Nada foi alterado. Abra o agendamento e use “Voltar a esta versão”, no histórico.";
+            return Err(Problem::new(StatusCode::GONE, "Este aviso já expirou", fix));
+        }
+    };
+    let detail = receipt.map(|receipt| receipt.detail.clone()).unwrap_or_default();
+    let view = AgendaView::of(&req.http.fields, req.http.fields.parsed("dia")?);
+    view.confirm(req, Receipt { action, detail, undo: Some(undo), ..Receipt::default() })
+}
+
+/// Applies each undo step that is still possible. The receipt names the steps that were not.
+pub(crate) async fn bookings(req: &StaffRequest, steps: &[UndoStep]) -> Result<String, Problem> {
+    let (mut done, mut refusals) = (Vec::new(), Vec::new());
+    for step in steps {
+        match apply_step(req, step).await {
+            Ok(now) => done.push((step, now)),
+            Err(problem) if problem.status.is_client_error() => refusals.push((step, problem)),
+            Err(problem) if done.is_empty() => return Err(problem),
+            Err(_) => {
+                let what = "Só uma parte das sessões foi desfeita";
+                return Err(Problem::new(
+                    StatusCode::SERVICE_UNAVAILABLE,
+                    what,
+                    "Confira as outras no cadastro do paciente.",
+                ));
+            }
+        }
+    }
+    let Some((first, now)) = done.first() else {
+        return Err(refusals.into_iter().next().map_or_else(Problem::not_found, |(_, problem)| problem));
+    };
+    let slot = now.slot.clone().unwrap_or_default();
+    let state = words::state(now.state()).0;
+    let outcome = if done.len() > 1 { format!("{state}: {} sessões", done.len()) } else { state.to_owned() };
+    let redo = done.iter().map(|(step, now)| UndoStep {
+        booking: step.booking.clone(),
+        seen_version: now.version,
+        to: step.seen_version,
+    });
+    let mut receipt = Receipt {
+        action: "Desfeito",
+        booking: first.booking.clone(),
+        detail: booking_history::join_parts(&[&booking_history::time(req, &slot), &outcome]),
+        undo: Some(Undo::Bookings(redo.collect())),
+        ..Receipt::default()
+    };
+    let mut left = Vec::new();
+    for (step, problem) in refusals {
+        let slot = BookingHistory::read(req, step.booking.clone(), FRESHEST)
+            .await
+            .map(|found| found.slot())
+            .unwrap_or_default();
+        // A receipt names no patient.
+        let cause = problem.what.split(" por ").next().unwrap_or_default().to_owned();
+        left.push(format!("{} ({cause})", req.zone.day(slot.start_ms).strftime("%d/%m/%Y")));
+    }
+    if !left.is_empty() {
+        receipt.caveat = format!("Sessões que ficaram como estavam: {}.", left.join(", "));
+    }
+    AgendaView::of(&req.http.fields, req.zone.day(slot.start_ms)).confirm(req, receipt)
+}
+
+/// Applies one undo step, and returns the resulting booking.
+async fn apply_step(req: &StaffRequest, step: &UndoStep) -> Result<v1::AppointmentVersion, Problem> {
+    let found = BookingHistory::read(req, step.booking.clone(), FRESHEST).await?;
+    if found.now.version != step.seen_version {
+        return if is_repetition(req, &found.now, step) { Ok(found.now) } else { Err(changed_later(&found.now)) };
+    }
+    if step.to == 0 {
+        let state = v1::AppointmentState::Cancelled.into();
+        let (appointment_id, reason) = (step.booking.clone(), REASON.to_owned());
+        let request = v1::ChangeAppointmentStateRequest {
+            header: None,
+            appointment_id,
+            seen_version: step.seen_version,
+            state,
+            reason,
+        };
+        let version = req.note_write(req.client.change_appointment_state(request).await?).version;
+        return Ok(v1::AppointmentVersion { version, state, ..found.now });
+    }
+    req.require_majority()?;
+    if is_provisional(step.seen_version) {
+        let what = "Este agendamento ainda está sendo enviado";
+        return Err(Problem::new(StatusCode::CONFLICT, what, "Nada foi desfeito. Tente de novo em instantes."));
+    }
+    let then = found.earlier.into_iter().find(|one| one.version == step.to).ok_or_else(Problem::not_found)?;
+    let (at_ms, slot) = (then.at_ms, then.slot.clone().unwrap_or_default());
+    let scope = Some(v1::RestoreScope { appointment_id: step.booking.clone(), ..Default::default() });
+    let plan = req.client.plan_restore(v1::PlanRestoreRequest { scope: scope.clone(), at_ms }).await?;
+    check_nothing_stays(req, &plan, &slot).await?;
+    match plan.items.first() {
+        // The booking already matches the target version.
+        None => return Ok(found.now),
+        Some(item) if (item.seen_version, item.to_version) != (step.seen_version, step.to) => return Err(other_plan()),
+        Some(_) => {}
+    }
+    let restore_id = Id::random().map_err(Error::Randomness)?.to_wire();
+    let plan_digest = plan.summary.plan_digest;
+    let request = v1::ApplyRestoreRequest { scope, at_ms, reason: REASON.to_owned(), restore_id, plan_digest };
+    let (_, left) = apply(req, request).await?;
+    check_nothing_stays(req, &left, &slot).await?;
+    Ok(v1::AppointmentVersion { version: step.seen_version + 1, ..then })
+}
+
+/// Whether the current version results from this same undo step, as after a double click.
+fn is_repetition(req: &StaffRequest, now: &v1::AppointmentVersion, step: &UndoStep) -> bool {
+    // Provisional version numbers count the whole unit's changes, so they need not be consecutive.
+    (now.version.checked_sub(1) == Some(step.seen_version) || is_provisional(now.version))
+        && now.author_id == req.person.id
+        && now.restored_version == step.to
+        && now.reason == REASON
+}
+
+/// Applies a restore. Returns the number of restored bookings, and the remaining plan.
+pub(crate) async fn apply(
+    req: &StaffRequest,
+    request: v1::ApplyRestoreRequest,
+) -> Result<(usize, RestorePlan), Problem> {
+    let mut count = 0;
+    match req.client.apply_restore(request, |done| count += done.ids.len()).await {
+        Ok(left) => Ok((count, left)),
+        Err(error) if error.code() == Some(code::OTHER_PLAN) => Err(other_plan()),
+        // The outcome is unknown, because the stream may have broken after a write.
+        Err(Error::Unavailable(_)) => Err(Problem::new(
+            StatusCode::GATEWAY_TIMEOUT,
+            "A confirmação não chegou.",
+            "Pode ter sido desfeito: confira a agenda antes de repetir.",
+        )),
+        Err(error) => Err(error.into()),
+    }
+}
+
+async fn check_nothing_stays(req: &StaffRequest, plan: &RestorePlan, slot: &v1::Slot) -> Result<(), Problem> {
+    if !plan.summary.denied.is_empty() {
+        return Err(Problem::denied());
+    }
+    let Some(item) = plan.items.iter().find(|item| item.action() == v1::RestoreAction::Leave) else { return Ok(()) };
+    let mut why = obstacle(item).to_owned();
+    if item.obstacle() == RestoreObstacle::SlotTaken {
+        let blocks = occupancy::blocks(req, slot.start_ms..slot.end_ms).await.unwrap_or_default();
+        why =
+            format!("{why} por {}", occupancy::describe_holder(req, item.holder_appointment_id.clone(), &blocks).await);
+    }
+    let what = format!("Não dá para desfazer: {why}");
+    Err(Problem::new(StatusCode::CONFLICT, &what, "Nada foi alterado. Se precisar, agende em outro horário."))
+}
+
+/// Explains why a booking cannot be restored.
+pub(crate) fn obstacle(item: &v1::RestoreItem) -> &'static str {
+    match item.obstacle() {
+        RestoreObstacle::SlotTaken | RestoreObstacle::WaitsForAnother => "o horário antigo está ocupado",
+        RestoreObstacle::ChangedLater => "outra pessoa mudou depois",
+        RestoreObstacle::MadeSince => "foi criado depois",
+        RestoreObstacle::NotKept => "a versão antiga não foi guardada",
+        RestoreObstacle::Retired => "a sala ou o profissional foi desativado",
+        _ => "só a TI consegue trazer de volta",
+    }
+}
+
+fn changed_later(now: &v1::AppointmentVersion) -> Problem {
+    let what = format!("{} mudou este agendamento depois", booking_history::author(now));
+    Problem::new(StatusCode::CONFLICT, &what, "Nada foi desfeito. Abra o agendamento e veja o histórico.")
+}
+
+fn other_plan() -> Problem {
+    Problem::new(
+        StatusCode::CONFLICT,
+        "Alguém mudou a agenda agora há pouco",
+        "Nada foi desfeito. Confira e tente de novo.",
+    )
+}

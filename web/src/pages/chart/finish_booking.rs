@@ -1,0 +1,73 @@
+//! The second half of *Salvar e concluir*: the booking that the field `concluir` names becomes *Atendido*.
+
+use crate::common::problem::Problem;
+use crate::pages::shared::agenda_view::AgendaView;
+use crate::pages::shared::{booking_history, patients, words};
+use crate::session::receipts::{Receipt, Undo, UndoStep};
+use crate::session::staff_request::StaffRequest;
+use plantao_client::Id;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Closed};
+
+const OTHER_PATIENT: &str = "Este agendamento é de outro paciente.";
+
+/// Finishes the booking and returns the next URL. Any note is already saved, so no failure here may report the note as refused.
+pub(crate) async fn finish(req: &StaffRequest) -> Result<String, Problem> {
+    let fields = &req.http.fields;
+    let receipt = match (close(req).await, fields.has("texto")) {
+        (Ok(receipt), true) => Receipt { detail: format!("{}. Evolução salva", receipt.detail), ..receipt },
+        // Return to the chart, because the agenda's receipt would name the booking's patient, who did not get the note.
+        (Err(problem), true) if problem.what == OTHER_PATIENT => {
+            return Ok(format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?));
+        }
+        (Err(problem), true) => Receipt {
+            action: "Evolução salva",
+            booking: fields.id("concluir").unwrap_or_default(),
+            detail: "falta concluir o atendimento".to_owned(),
+            caveat: problem.what,
+            ..Receipt::default()
+        },
+        (closed, false) => closed?,
+    };
+    AgendaView::of(fields, req.zone.today()).confirm(req, receipt)
+}
+
+/// Closes the booking from its current version, because reception may have checked the patient in while the chart was open.
+async fn close(req: &StaffRequest) -> Result<Receipt, Problem> {
+    let (id, patient) = (req.http.fields.id("concluir")?, req.http.fields.id("paciente")?);
+    let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
+    let booking = req.client.get_appointment(request).await?.appointment.unwrap_or_default();
+    // The booking may belong to a registration that was merged into this one.
+    if booking.patient_id != patient && patients::get(req, booking.patient_id.clone()).await?.stored.id != patient {
+        return Err(Problem::invalid(OTHER_PATIENT));
+    }
+    let slot = booking.slot.clone().unwrap_or_default();
+    let steps: &[_] = match booking.state() {
+        Closed => &[],
+        _ if req.zone.day(slot.start_ms) > req.zone.today() => {
+            return Err(Problem::invalid("O agendamento foi remarcado para outro dia."));
+        }
+        Booked => &[Arrived, Closed],
+        Arrived => &[Closed],
+        state => return Err(Problem::invalid(&format!("O agendamento está como “{}”.", words::state(state).0))),
+    };
+    let mut version = booking.version;
+    for &state in steps {
+        let request = v1::ChangeAppointmentStateRequest {
+            appointment_id: id.clone(),
+            seen_version: version,
+            state: state.into(),
+            ..Default::default()
+        };
+        version = req.note_write(req.client.change_appointment_state(request).await?).version;
+    }
+    let back = UndoStep { booking: id.clone(), seen_version: version, to: booking.version };
+    Ok(Receipt {
+        action: words::state(Closed).0,
+        booking: id,
+        detail: booking_history::time(req, &slot),
+        undo: (!steps.is_empty()).then(|| Undo::Bookings(vec![back])),
+        ..Receipt::default()
+    })
+}

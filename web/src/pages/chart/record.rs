@@ -1,0 +1,261 @@
+//! One record of a chart: its versions, a correction, its withdrawal, and the files inside it.
+
+use super::notes;
+use crate::common::fields::{FormFields, id_text};
+use crate::common::problem::Problem;
+use crate::pages::shared::patient_header::{PatientHeader, Tab};
+use crate::pages::shared::patients;
+use crate::pages::shared::units::UnitDirectory;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use axum::body::Bytes;
+use axum::response::IntoResponse as _;
+use futures_util::future::try_join_all;
+use plantao_client::services::LOCAL;
+use plantao_fhir::readable::RecordSummary;
+pub(super) use plantao_fhir::readable::author;
+use plantao_net::time::TIME_MS_MIN;
+use plantao_proto::provisional::is_provisional;
+use plantao_proto::public::v1;
+use plantao_text::code;
+
+/// The largest record document that a node accepts.
+const DOCUMENT_BYTES_MAX: usize = 48 << 10;
+/// The page shows this many recent versions, plus the first version.
+const VERSIONS_SHOWN: u32 = 20;
+/// A record that was written this long after its own time is marked as a late entry.
+const LATE_MS: i64 = 3_600_000;
+
+/// One version of a record, as a page shows it.
+pub(crate) struct RecordView {
+    pub(crate) id: String,
+    pub(crate) head: v1::RecordHead,
+    /// The version's position in the record's history, counted from 1.
+    pub(crate) number: u32,
+    pub(crate) summary: RecordSummary,
+    pub(crate) day: String,
+    /// "04/12/2026 10:00 · Helena Almeida · Jardins"
+    pub(super) byline: String,
+    /// When, by whom and why this version was written.
+    pub(crate) change: String,
+    /// The unit that owns the record, if the person works there. Only that unit may change the record.
+    own_unit: Option<v1::SessionUnit>,
+    document: Bytes,
+}
+
+impl RecordView {
+    pub(crate) fn of(req: &StaffRequest, places: &UnitDirectory, record: v1::ChartRecord) -> Self {
+        let head = record.head.unwrap_or_default();
+        let zone = places.zone(&head.unit_id);
+        // An import gives this time to records whose source has no date.
+        let (day, time) = match head.authored_ms {
+            TIME_MS_MIN => ("sem data".to_owned(), "sem data".to_owned()),
+            // An import gives midnight to records that have a date but no time.
+            ms if ms % 60_000 == 0 && zone.clock(ms) == "00:00" => (zone.date(ms), zone.date(ms)),
+            ms => (zone.date(ms), zone.moment(ms)),
+        };
+        let summary = RecordSummary::from_document(&head.kind, &record.document, head.authored_ms, &zone);
+        let (writer, unit) = (author(&record.first_author_name), places.name(&head.unit_id));
+        let is_by_person = writer == record.first_author_name;
+        // A version from a unit that was cut off reached the cluster later than it was written.
+        let written_ms = if head.made_ms == 0 { head.written_ms } else { head.made_ms };
+        let is_late = is_by_person && number(&head) == 1 && written_ms > head.authored_ms + LATE_MS;
+        // The document's author is only the source's claim, so the byline also names who imported the record.
+        let byline = match (summary.author.as_str(), is_late) {
+            ("", false) => format!("{time} · {writer} · {unit}"),
+            ("", true) => format!("{time} · {writer} · {unit} · transcrito em {}", zone.date(written_ms)),
+            (named, _) => format!("{time} · {named} · {unit} · trazido por {writer}"),
+        };
+        let mut change = format!("{} por {}", zone.moment(written_ms), author(&record.author_name));
+        if !record.reason.is_empty() {
+            change += &format!(": {}", record.reason);
+        }
+        Self {
+            id: id_text(&head.id),
+            number: number(&head),
+            summary,
+            own_unit: req.units.iter().find(|unit| unit.id == head.unit_id).cloned(),
+            document: record.document,
+            day,
+            byline,
+            change,
+            head,
+        }
+    }
+
+    pub(crate) const fn is_provisional(&self) -> bool {
+        is_provisional(self.head.version)
+    }
+
+    /// Returns the caption of the link to the record's page.
+    pub(crate) fn action(&self) -> &'static str {
+        if self.own_unit.is_some() && !self.head.withdrawn { "Corrigir" } else { "Ver" }
+    }
+
+    fn text(&self) -> Option<String> {
+        notes::text_of(&self.document)
+    }
+
+    fn is_denial(&self) -> bool {
+        self.summary.allergy == Some(plantao_client::clinical::Allergy::Denied)
+    }
+
+    fn can_end(&self) -> bool {
+        !self.is_denial() && notes::with_end(&self.document, true).is_some()
+    }
+}
+
+const fn number(head: &v1::RecordHead) -> u32 {
+    if is_provisional(head.version) { head.number } else { head.version }
+}
+
+#[derive(Template)]
+#[template(path = "record.html")]
+struct RecordPage<'a> {
+    fields: &'a FormFields,
+    header: PatientHeader<'a>,
+    current: RecordView,
+    /// The earlier versions, newest first.
+    earlier: Vec<RecordView>,
+}
+
+#[derive(Template)]
+#[template(path = "unsaved.html")]
+struct UnsavedTextPage<'a> {
+    fields: &'a FormFields,
+}
+
+pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
+    let (patient, current, earlier) = match read(&req).await {
+        Err(_) if req.http.problem.is_some() && req.http.fields.has("texto") => return unsaved(&req),
+        other => other?,
+    };
+    let fields = &mut req.http.fields;
+    fields.suggest("texto", current.text().unwrap_or_default());
+    fields.suggest("situacao", if current.summary.has_ended { "encerrado" } else { "vale" });
+    fields.suggest("versao", current.head.version);
+    let header = PatientHeader::new(&req, &patient, Tab::Chart);
+    req.page("Pacientes", &RecordPage { fields: &req.http.fields, header, current, earlier })
+}
+
+/// Renders a fallback page that keeps the text for resubmission, when a write failed and the form's page cannot be read either.
+pub(super) fn unsaved(req: &StaffRequest) -> PageResult {
+    req.page("Pacientes", &UnsavedTextPage { fields: &req.http.fields })
+}
+
+async fn read(req: &StaffRequest) -> Result<(patients::PatientView, RecordView, Vec<RecordView>), Problem> {
+    let current = version(req, 0).await?;
+    let head = current.head.clone().unwrap_or_default();
+    let newest = number(&head);
+    let numbers = (1..newest).rev().filter(|number| *number == 1 || newest - number <= VERSIONS_SHOWN);
+    let earlier = try_join_all(numbers.map(|number| version(req, number)).collect::<Vec<_>>()).await?;
+    let first_author = earlier.last().unwrap_or(&current).author_name.clone();
+    let (patient, places) = (patients::get(req, head.patient_id).await?, UnitDirectory::of(req).await?);
+    let entry = |v1::GetRecordResponse { head, document, reason, author_name, .. }| {
+        let first_author_name = first_author.clone();
+        RecordView::of(req, &places, v1::ChartRecord { head, document, reason, author_name, first_author_name })
+    };
+    Ok((patient, entry(current), earlier.into_iter().map(entry).collect()))
+}
+
+/// Reads one version of the record. Version 0 is the current version.
+async fn version(req: &StaffRequest, version: u32) -> Result<v1::GetRecordResponse, Problem> {
+    let record_id = req.http.fields.id("id")?;
+    Ok(req.client.get_record(v1::GetRecordRequest { read: Some(LOCAL), record_id, version }).await?)
+}
+
+pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
+    match req.change(write(&req)).await {
+        Err(problem) if problem.code == Some(code::STALE_VERSION) => {
+            req.catch_up().await;
+            req.http.fields.remove("versao");
+            let fix =
+                "O que você digitou ainda não foi salvo. Confira a versão atual, abaixo, antes de repetir.".to_owned();
+            show(req.with_problem(Problem { fix, ..problem })).await
+        }
+        Err(problem) => show(req.with_problem(problem)).await,
+        done => done,
+    }
+}
+
+async fn write(req: &StaffRequest) -> Result<String, Problem> {
+    let fields = &req.http.fields;
+    let v1::GetRecordResponse { head, document, .. } = version(req, 0).await?;
+    let (head, seen_version) = (head.unwrap_or_default(), fields.parsed("versao")?);
+    let unit = req.units.iter().find(|unit| unit.id == head.unit_id).ok_or_else(Problem::denied)?;
+    let (client, record_id) = (req.client_in(unit)?, head.id.clone());
+    let next = format!("/prontuario?paciente={}&salvo=1", id_text(&head.patient_id));
+    // A resubmitted form finds that its change is already made, and succeeds.
+    if fields.has("acao") {
+        let (undo, reason) = (fields.get("acao") == "devolver", typed_reason(fields, "porque")?);
+        if head.withdrawn == undo || head.version == seen_version {
+            let request = v1::WithdrawRecordRequest { header: None, record_id, seen_version, reason, undo };
+            req.note_write(client.withdraw_record(request).await?);
+        }
+        return Ok(next);
+    }
+    let (corrected, reason) = (corrected(req, &head, &document)?, typed_reason(fields, "motivo")?);
+    if corrected != document {
+        let request = v1::AmendRecordRequest {
+            header: None,
+            record_id,
+            seen_version,
+            reason,
+            document: corrected,
+            authored_ms: None,
+        };
+        req.note_write(client.amend_record(request).await?);
+    } else if head.version == seen_version {
+        return Err(Problem::invalid("A correção é igual ao que já está no prontuário."));
+    }
+    Ok(next)
+}
+
+fn corrected(req: &StaffRequest, head: &v1::RecordHead, document: &[u8]) -> Result<Bytes, Problem> {
+    let (fields, mut corrected) = (&req.http.fields, document.to_vec());
+    if notes::text_of(document).is_some_and(|text| text != fields.get("texto")) {
+        corrected = notes::with_text(&corrected, typed_text(fields)?).unwrap_or(corrected);
+    }
+    let has_ended =
+        |document: &[u8]| RecordSummary::from_document(&head.kind, document, head.authored_ms, &req.zone).has_ended;
+    let shall_end = fields.get("situacao") == "encerrado";
+    if fields.has("situacao") && shall_end != has_ended(&corrected) {
+        corrected = notes::with_end(&corrected, shall_end).unwrap_or(corrected);
+        // The status may not take effect, because another field, such as an end date, can also end the record.
+        if shall_end != has_ended(&corrected) {
+            return Err(Problem::invalid("Este registro não pode voltar a valer. Escreva um novo no prontuário."));
+        }
+    }
+    within_limit(corrected)
+}
+
+pub(crate) fn typed_text(fields: &FormFields) -> Result<&str, Problem> {
+    Some(fields.get("texto")).filter(|text| !text.is_empty()).ok_or_else(|| Problem::invalid("O texto está vazio."))
+}
+
+fn typed_reason(fields: &FormFields, name: &'static str) -> Result<String, Problem> {
+    fields.has(name).then(|| fields.get(name).to_owned()).ok_or_else(|| Problem::invalid("Falta o motivo."))
+}
+
+pub(super) fn within_limit(document: Vec<u8>) -> Result<Bytes, Problem> {
+    if document.len() > DOCUMENT_BYTES_MAX {
+        return Err(Problem::invalid(
+            "O texto é longo demais. Divida-o em partes menores: cabem cerca de 40 mil letras, e as acentuadas contam em dobro.",
+        ));
+    }
+    Ok(document.into())
+}
+
+pub(crate) async fn file(req: StaffRequest) -> PageResult {
+    download(&req, &version(&req, req.http.fields.parsed("versao")?).await?.document)
+}
+
+/// Serves one attachment of a document, always as a download: nothing that a sender has stored may run as a page.
+pub(crate) fn download(req: &StaffRequest, document: &[u8]) -> PageResult {
+    let (fields, files) = (&req.http.fields, RecordSummary::from_document("", document, 0, &req.zone).files);
+    let file = files.into_iter().nth(fields.parsed("n")?).ok_or_else(Problem::not_found)?;
+    let (media_type, ending) = file.format();
+    let disposition = format!("attachment; filename=registro.{ending}");
+    Ok(([("content-type", media_type), ("content-disposition", &disposition)], file.bytes).into_response())
+}

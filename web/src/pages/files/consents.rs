@@ -1,0 +1,391 @@
+//! *Termos*: a patient's consents with their signed forms. Professionals record them, and the data protection officer reads them.
+//! Any staff member whom the patient may ask can revoke a consent, and sees only its purposes and dates to do so.
+
+use super::list;
+use super::list::FileView;
+use crate::common::fields::{FormFields, id_text};
+use crate::common::problem::Problem;
+use crate::common::time::{add_days, now_ms};
+use crate::pages::shared::patient_header::{PatientHeader, Tab};
+use crate::pages::shared::patients;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
+use crate::upload::{self, Upload, UploadedFile, UploadedFiles};
+use askama::Template;
+use axum::body::Bytes;
+use axum::http::StatusCode;
+use futures_util::TryStreamExt as _;
+use jiff::civil::{Date, Time};
+use plantao_client::Id;
+use plantao_client::clinical::referenced_file_id;
+use plantao_client::images::{KIND_CONSENT_FORM, NewDocument};
+use plantao_client::services::{FRESHEST, LOCAL};
+use plantao_fhir::readable::RecordSummary;
+use plantao_net::id::{LabelKind, id_for_label};
+use plantao_net::identity::Kind;
+use plantao_proto::provisional::is_provisional;
+use plantao_proto::public::v1::{self, Purpose, list_files_request::Of};
+use plantao_text::code;
+use std::collections::BTreeSet;
+
+/// Each purpose with its form value and its caption.
+const PURPOSES: [(Purpose, &str, &str); 7] = [
+    (Purpose::Treatment, "tratamento", "Tratamento"),
+    (Purpose::ClinicalImages, "fotos", "Fotos para o tratamento"),
+    (Purpose::Publication, "publicacao", "Publicar fotos, como as de antes e depois"),
+    (Purpose::Privacy, "dados", "Uso de dados pessoais (LGPD)"),
+    (Purpose::Sharing, "unidades", "Compartilhar entre as unidades"),
+    (Purpose::Research, "pesquisa", "Pesquisa e ensino"),
+    (Purpose::Marketing, "divulgacao", "Mensagens de divulgação"),
+];
+const VALID: (&str, &str) = ("Válido", "good");
+
+struct ConsentRow {
+    id: String,
+    consent: v1::Consent,
+    purposes: String,
+    period: String,
+    state: &'static str,
+    tone: &'static str,
+    consent_forms: Vec<FileView>,
+    /// The titles of the files that are embedded in the consent's document.
+    inline_consent_forms: Vec<String>,
+    /// Only the unit that owns a consent can attach its signed form. The patient may revoke the consent in any unit.
+    may_attach: bool,
+    may_revoke: bool,
+}
+
+#[derive(Template)]
+#[template(path = "consents.html")]
+struct ConsentsPage<'a> {
+    req: &'a StaffRequest,
+    fields: &'a FormFields,
+    header: String,
+    address: String,
+    duplicates: String,
+    rows: Vec<ConsentRow>,
+    /// The chart is closed to this person, who can only revoke.
+    is_brief: bool,
+}
+
+impl ConsentsPage<'_> {
+    fn may_add(&self) -> bool {
+        !self.is_brief && self.req.is_clinician() && self.req.can_write()
+    }
+
+    /// Counts the valid consents for images. Any one of them keeps all photographs accessible.
+    fn image_consent_count(&self) -> usize {
+        self.rows.iter().filter(|row| row.allows_images()).count()
+    }
+
+    /// Whether the person has just revoked a consent, and another consent keeps the photographs accessible despite a revoked one.
+    fn is_revoked_in_part(&self) -> bool {
+        let is_withdrawn = |row: &ConsentRow| row.consent.revoked && names_images(&row.consent);
+        self.fields.get("feito") == "revogar" && self.image_consent_count() > 0 && self.rows.iter().any(is_withdrawn)
+    }
+
+    /// Returns each purpose's form value, its caption, and whether it is ticked.
+    fn choices(&self) -> Vec<(&'static str, &'static str, bool)> {
+        let ticked = ticked(self.fields);
+        PURPOSES.iter().map(|(purpose, value, caption)| (*value, *caption, ticked.contains(purpose))).collect()
+    }
+}
+
+/// Returns the label and CSS class of the consent's state.
+fn state(consent: &v1::Consent) -> (&'static str, &'static str) {
+    match now_ms() {
+        _ if consent.revoked => ("Revogado", "bad"),
+        now if now < consent.valid_from_ms => ("Ainda não vale", "mute"),
+        now if (1..=now).contains(&consent.valid_until_ms) => ("Vencido", "mute"),
+        _ => VALID,
+    }
+}
+
+fn captions(consent: &v1::Consent) -> String {
+    let named = PURPOSES.iter().filter(|(purpose, ..)| consent.purposes().any(|given| given == *purpose));
+    Vec::from_iter(named.map(|(.., caption)| *caption)).join(" · ")
+}
+
+fn names_images(consent: &v1::Consent) -> bool {
+    consent.purposes().any(|purpose| purpose == Purpose::ClinicalImages)
+}
+
+pub(crate) fn covers_images(consent: &v1::Consent) -> bool {
+    state(consent) == VALID && names_images(consent)
+}
+
+impl ConsentRow {
+    fn is_provisional(&self) -> bool {
+        is_provisional(self.consent.version)
+    }
+
+    fn names_sharing(&self) -> bool {
+        self.consent.purposes().any(|purpose| purpose == Purpose::Sharing)
+    }
+
+    fn allows_images(&self) -> bool {
+        covers_images(&self.consent)
+    }
+
+    fn of(req: &StaffRequest, consent: v1::Consent, documents: &[v1::File]) -> Self {
+        let mut period = format!("Desde {}", list::day(req, consent.valid_from_ms));
+        if consent.valid_until_ms != 0 {
+            period += &format!(" até {}", list::day(req, consent.valid_until_ms - 1));
+        }
+        let sent: serde_json::Value = serde_json::from_slice(&consent.document).unwrap_or_default();
+        let source = [&sent["sourceAttachment"]["url"], &sent["sourceReference"]["reference"]]
+            .into_iter()
+            .find_map(referenced_file_id);
+        let is_its_consent_form = |file: &&v1::File| {
+            file.stored
+                .as_ref()
+                .is_some_and(|it| it.consent_id == consent.id || source.is_some_and(|id| it.id == id.to_wire()))
+        };
+        let (state, tone) = state(&consent);
+        Self {
+            id: id_text(&consent.id),
+            purposes: captions(&consent),
+            consent_forms: documents
+                .iter()
+                .filter(is_its_consent_form)
+                .map(|file| FileView::of(req, file.clone()))
+                .collect(),
+            inline_consent_forms: RecordSummary::from_document("", &consent.document, 0, &req.zone)
+                .files
+                .into_iter()
+                .map(|it| it.title)
+                .collect(),
+            may_revoke: !consent.revoked && req.can_write(),
+            may_attach: !consent.revoked && req.is_clinician() && list::may_write_in(req, &consent.unit_id),
+            period,
+            state,
+            tone,
+            consent,
+        }
+    }
+}
+
+async fn list(
+    req: &StaffRequest,
+    patient_id: Bytes,
+    read: v1::ReadOptions,
+    to_revoke: bool,
+) -> Result<Vec<v1::Consent>, Problem> {
+    let request = v1::ListConsentsRequest { read: Some(read), patient_id, page: None, to_revoke };
+    let mut all: Vec<v1::Consent> = req.client.consents(request).try_collect().await?;
+    all.sort_by_key(|consent| (consent.revoked, std::cmp::Reverse(consent.valid_from_ms)));
+    Ok(all)
+}
+
+/// The consent that covers a new photograph, if there is one.
+pub(super) async fn for_images(req: &StaffRequest, patient_id: Bytes) -> Result<Option<Id>, Problem> {
+    let find = async |read| {
+        let all = list(req, patient_id.clone(), read, false).await?;
+        Ok(all.into_iter().find(covers_images).and_then(|it| Id::from_wire(&it.id).ok()))
+    };
+    // A stale read is safe, because the rules refuse a consent that was revoked meanwhile. But it may miss a consent that the
+    // previous form granted a moment ago, through a node that has failed since.
+    match find(LOCAL).await? {
+        None if !req.http.head.method.is_safe() && req.can_write() => find(FRESHEST).await,
+        found => Ok(found),
+    }
+}
+
+pub(crate) fn ticked(fields: &FormFields) -> BTreeSet<Purpose> {
+    let is_ticked = |value: &str| fields.all("finalidade").any(|ticked| ticked == value);
+    PURPOSES.iter().filter(|(_, value, _)| is_ticked(value)).map(|(purpose, ..)| *purpose).collect()
+}
+
+/// Derives a consent's id, so that a resubmitted form grants one consent. After a revocation, the same form can grant another.
+pub(super) fn id_of_form(fields: &FormFields, revoked: usize) -> Result<Id, Problem> {
+    Ok(id_for_label(LabelKind::Consent, &format!("{} {revoked}", fields.parsed::<Id>("novo")?)))
+}
+
+pub(super) async fn revoked_count(req: &StaffRequest) -> Result<usize, Problem> {
+    let read = if req.can_write() { FRESHEST } else { LOCAL };
+    Ok(list(req, req.http.fields.id("paciente")?, read, false).await?.iter().filter(|one| one.revoked).count())
+}
+
+/// Adds to a form's error that its consent was saved nevertheless, if it was.
+pub(super) async fn with_what_was_saved(req: &StaffRequest, consent: Id, problem: Problem) -> Problem {
+    req.catch_up().await;
+    let request = v1::GetConsentRequest { read: Some(LOCAL), consent_id: consent.to_wire() };
+    let Ok(Some(stored)) = req.client.get_consent(request).await.map(|found| found.consent) else { return problem };
+    let saved = format!(
+        "Este termo já foi registrado, e vale para: {}. Se saiu errado, revogue-o em Termos e registre outro.",
+        captions(&stored)
+    );
+    match problem.code {
+        Some(code::ALREADY_EXISTS) => Problem::new(problem.status, "As novas opções não foram salvas.", &saved),
+        _ => Problem { fix: format!("{} {saved}", problem.fix), ..problem },
+    }
+}
+
+/// Registers a consent that was signed on paper.
+pub(crate) async fn grant(
+    req: &StaffRequest,
+    id: Id,
+    purposes: BTreeSet<Purpose>,
+    signed: Date,
+    last_day: Option<Date>,
+) -> Result<Id, Problem> {
+    let fields = &req.http.fields;
+    let start_of = |day| req.zone.instant(day, Time::midnight());
+    let request = v1::GrantConsentRequest {
+        header: None,
+        consent_id: id.to_wire(),
+        patient_id: fields.id("paciente")?,
+        unit_id: req.unit.id.clone(),
+        purposes: purposes.into_iter().map(Into::into).collect(),
+        valid_from_ms: start_of(signed)?,
+        valid_until_ms: last_day.map_or(Ok(0), |day| start_of(add_days(day, 1)))?,
+        document: format!("Termo assinado em papel em {}.", signed.strftime("%d/%m/%Y")).into(),
+    };
+    req.note_write(req.client.grant_consent(request).await?);
+    Ok(id)
+}
+
+/// Stores scans or photographs of a signed consent form.
+pub(super) async fn attach_consent_forms(
+    req: &StaffRequest,
+    consent: Id,
+    consent_forms: &[&UploadedFile],
+    date_ms: i64,
+) -> Result<(), Problem> {
+    for consent_form in consent_forms {
+        let document = NewDocument {
+            id: consent_form.id(req, &format!("{KIND_CONSENT_FORM} {consent}")).await?,
+            patient_id: Some(req.http.fields.parsed("paciente")?),
+            unit_id: list::own_unit(req)?,
+            consent_id: Some(consent),
+            kind: KIND_CONSENT_FORM.to_owned(),
+            date_ms,
+            name: consent_form.name.clone(),
+            remarks: String::new(),
+        };
+        consent_form.store_as_document(req, &document).await?;
+    }
+    Ok(())
+}
+
+pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
+    list::suggest_upload(&mut req)?;
+    list::or_closed_chart(&req, page(&req).await)
+}
+
+async fn page(req: &StaffRequest) -> PageResult {
+    let (fields, patient_id) = (&req.http.fields, req.http.fields.id("paciente")?);
+    let whole = match req.has_any_role(&[Kind::Clinician, Kind::Dpo]) {
+        true => Box::pin(with_documents(req, &patient_id)).await,
+        false => Err(Problem::denied()),
+    };
+    let is_brief = whole.as_ref().is_err_and(|problem| problem.status == StatusCode::FORBIDDEN);
+    let (consents, documents) =
+        if is_brief { (list(req, patient_id.clone(), LOCAL, true).await?, Vec::new()) } else { whole? };
+    let patient = patients::get(req, patient_id).await?;
+    let page = ConsentsPage {
+        is_brief,
+        req,
+        fields,
+        header: PatientHeader::new(req, &patient, Tab::Consents).render()?,
+        address: format!("/termos?paciente={}", patient.id),
+        duplicates: patient.duplicates(),
+        rows: consents.into_iter().map(|consent| ConsentRow::of(req, consent, &documents)).collect(),
+    };
+    req.page("Pacientes", &page)
+}
+
+async fn with_documents(req: &StaffRequest, patient_id: &Bytes) -> Result<(Vec<v1::Consent>, Vec<v1::File>), Problem> {
+    let mut consents = list(req, patient_id.clone(), LOCAL, false).await?;
+    for consent in &mut consents {
+        match document(req, consent.id.clone()).await {
+            // Another unit owns the consent, so its document is left out.
+            Err(problem) if problem.status == StatusCode::FORBIDDEN => {}
+            found => consent.document = found?,
+        }
+    }
+    let of = Some(Of::DocumentsOfPatientId(patient_id.clone()));
+    let request = v1::ListFilesRequest { read: Some(LOCAL), of, ..Default::default() };
+    Ok((consents, req.client.files(request).try_collect().await?))
+}
+
+async fn document(req: &StaffRequest, consent_id: Bytes) -> Result<Bytes, Problem> {
+    let found = req.client.get_consent(v1::GetConsentRequest { read: Some(LOCAL), consent_id }).await?;
+    Ok(found.consent.unwrap_or_default().document)
+}
+
+pub(crate) async fn inline_consent_form(req: StaffRequest) -> PageResult {
+    crate::pages::chart::record::download(&req, &document(&req, req.http.fields.id("id")?).await?)
+}
+
+/// Records a new consent or, if the form names an existing consent, attaches its signed form.
+pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
+    if !req.is_clinician() {
+        return Err(Problem::denied());
+    }
+    let sent = body.read(&mut req).await;
+    let done = req.change(async { store(&req, &sent?).await }).await;
+    match upload::answer_script(&req, done) {
+        Err(problem) => {
+            if !req.http.fields.has("id") {
+                req.http.fields.suggest("adicionar", 1);
+            }
+            show(req.with_problem(problem)).await
+        }
+        done => done,
+    }
+}
+
+async fn store(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
+    Box::pin(crate::pages::shared::separation::check_form(req)).await?;
+    let fields = &req.http.fields;
+    let (is_new, consent_forms) = (!fields.has("id"), sent.of("arquivo"));
+    let consent = if is_new { id_of_form(fields, 0)? } else { fields.parsed("id")? };
+    let saving = async {
+        for consent_form in &consent_forms {
+            consent_form.check(req, false).await?;
+        }
+        let (patient, date_ms) = (fields.parsed::<Id>("paciente")?, fields.parsed("agora")?);
+        if is_new {
+            grant_from_form(req, consent).await?;
+        }
+        attach_consent_forms(req, consent, &consent_forms, date_ms).await?;
+        Ok(format!("/termos?paciente={patient}&feito={}", if is_new { "termo" } else { "documento" }))
+    };
+    match Box::pin(saving).await {
+        Err(problem) if is_new => Err(with_what_was_saved(req, consent, problem).await),
+        done => done,
+    }
+}
+
+async fn grant_from_form(req: &StaffRequest, id: Id) -> Result<Id, Problem> {
+    let fields = &req.http.fields;
+    let (purposes, signed) = (ticked(fields), req.zone.day(list::typed_date(req)?));
+    let last_day: Option<Date> = fields.has("validade").then(|| fields.parsed("validade")).transpose()?;
+    if purposes.is_empty() {
+        return Err(Problem::invalid("Marque o que o paciente autorizou."));
+    }
+    if last_day.is_some_and(|day| day < signed) {
+        return Err(Problem::invalid("A validade termina antes da assinatura."));
+    }
+    grant(req, id, purposes, signed, last_day).await
+}
+
+pub(crate) async fn revoke(req: StaffRequest) -> PageResult {
+    let revoking = async {
+        let fields = &req.http.fields;
+        let request = v1::RevokeConsentRequest {
+            header: None,
+            consent_id: fields.id("id")?,
+            seen_version: fields.parsed("versao")?,
+            reason: fields.get("motivo").to_owned(),
+        };
+        let client = list::client_in_owning_unit(&req).unwrap_or_else(|_| req.client.clone());
+        req.note_write(client.revoke_consent(request).await?);
+        Ok(format!("/termos?paciente={}&feito=revogar", fields.parsed::<Id>("paciente")?))
+    };
+    match req.change(revoking).await {
+        Err(problem) => show(req.with_problem(problem)).await,
+        done => done,
+    }
+}

@@ -1,0 +1,139 @@
+//! *Documentos*: a patient's documents or, if the URL names no patient, the unit's own.
+
+use super::list;
+use super::list::FileList;
+use crate::common::fields::FormFields;
+use crate::common::problem::Problem;
+use crate::pages::shared::patient_header::{PatientHeader, Tab};
+use crate::pages::shared::patients;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
+use crate::upload::{self, Upload, UploadedFiles};
+use askama::Template;
+use futures_util::TryStreamExt as _;
+use plantao_client::Id;
+use plantao_client::images::{KIND_CONSENT_FORM, NewDocument};
+use plantao_client::services::LOCAL;
+use plantao_net::identity::Kind;
+use plantao_proto::public::v1::ListFilesRequest;
+use plantao_proto::public::v1::list_files_request::Of;
+
+/// The key and caption of each document kind. The first is the default, under which the node refuses a photograph of a patient.
+const KINDS: [(&str, &str); 4] = [
+    ("other", "Outro"),
+    ("report", "Laudo ou relatório"),
+    (KIND_CONSENT_FORM, "Termo assinado"),
+    ("contract", "Contrato"),
+];
+
+#[derive(Template)]
+#[template(path = "documents.html")]
+struct DocumentsPage<'a> {
+    req: &'a StaffRequest,
+    fields: &'a FormFields,
+    /// The patient header as HTML. Empty for the unit's documents.
+    header: String,
+    address: String,
+    duplicates: String,
+    /// The list of documents. `None` while the upload form is shown.
+    list: Option<FileList>,
+}
+
+fn may_add(req: &StaffRequest) -> bool {
+    match req.http.fields.has("paciente") {
+        true => req.is_clinician() || req.has_role(Kind::Reception),
+        false => req.has_role(Kind::Manager),
+    }
+}
+
+impl DocumentsPage<'_> {
+    fn may_add(&self) -> bool {
+        may_add(self.req) && self.req.can_write()
+    }
+
+    /// Returns each kind's key, its caption, and whether it is selected. A unit's own documents cannot be consent forms.
+    fn kinds(&self) -> Vec<(&'static str, &'static str, bool)> {
+        let offered = KINDS.into_iter().filter(|(key, _)| *key != KIND_CONSENT_FORM || !self.header.is_empty());
+        offered.map(|(key, caption)| (key, caption, key == self.fields.get("tipo"))).collect()
+    }
+}
+
+pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
+    list::suggest_upload(&mut req)?;
+    list::or_closed_chart(&req, page(&req).await)
+}
+
+async fn page(req: &StaffRequest) -> PageResult {
+    let fields = &req.http.fields;
+    let (title, header, duplicates, address, of) = if fields.has("paciente") {
+        let patient = patients::get(req, fields.id("paciente")?).await?;
+        let header = PatientHeader::new(req, &patient, Tab::Documents).render()?;
+        let address = format!("/documentos?paciente={}", patient.id);
+        ("Pacientes", header, patient.duplicates(), address, Of::DocumentsOfPatientId(fields.id("paciente")?))
+    } else {
+        let address = format!("/documentos?unidade={}", req.unit.slug);
+        ("Unidade", String::new(), String::new(), address, Of::DocumentsOfUnitId(req.unit.id.clone()))
+    };
+    let shows_form = fields.has("adicionar") && may_add(req);
+    let list = if shows_form { None } else { Some(FileList::read(req, of).await?) };
+    req.page(title, &DocumentsPage { req, fields, header, address, duplicates, list })
+}
+
+pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
+    if !may_add(&req) {
+        return Err(Problem::denied());
+    }
+    let sent = body.read(&mut req).await;
+    let done = req.change(async { store(&req, &sent?).await }).await;
+    match upload::answer_script(&req, done) {
+        Err(problem) => {
+            req.http.fields.suggest("adicionar", 1);
+            show(req.with_problem(problem)).await
+        }
+        done => done,
+    }
+}
+
+async fn store(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
+    Box::pin(crate::pages::shared::separation::check_form(req)).await?;
+    let (fields, uploads) = (&req.http.fields, sent.of("arquivo"));
+    let patient_id: Option<Id> = fields.has("paciente").then(|| fields.parsed("paciente")).transpose()?;
+    let (kind, _) =
+        KINDS.into_iter().find(|(key, _)| *key == fields.get("tipo")).ok_or_else(|| Problem::field("tipo"))?;
+    let date_ms = list::typed_date(req)?;
+    if uploads.is_empty() {
+        return Err(Problem::invalid("Nenhum arquivo foi escolhido."));
+    }
+    let mut headers = Vec::new();
+    for recovery_key in &uploads {
+        headers.push(recovery_key.check(req, false).await?);
+    }
+    let of = patient_id.map_or(Of::DocumentsOfUnitId(req.unit.id.clone()), |id| Of::DocumentsOfPatientId(id.to_wire()));
+    let request = ListFilesRequest { read: Some(LOCAL), of: Some(of), ..Default::default() };
+    let stored: Vec<_> = req.client.files(request).try_collect().await?;
+    let stored = Vec::from_iter(stored.into_iter().filter_map(|file| Some(file.stored?.id)));
+    for (saved, (recovery_key, header)) in uploads.iter().zip(headers).enumerate() {
+        let id_as = recovery_key.id_by_description(req).await?;
+        let id_as = |kind| id_as(&format!("{kind} {date_ms}"));
+        // Skip a file that is stored under another kind. After a later file is refused, people change the kind and resend all.
+        if KINDS.into_iter().any(|(other, _)| other != kind && stored.contains(&id_as(other).to_wire())) {
+            continue;
+        }
+        let document = NewDocument {
+            id: id_as(kind),
+            patient_id,
+            unit_id: list::own_unit(req)?,
+            consent_id: None,
+            kind: kind.to_owned(),
+            date_ms,
+            name: recovery_key.name.clone(),
+            remarks: upload::remarks(fields, header),
+        };
+        recovery_key
+            .store_as_document(req, &document)
+            .await
+            .map_err(|problem| upload::after_saving(saved, uploads.len(), problem))?;
+    }
+    let whose = patient_id.map(|patient| format!("paciente={patient}&")).unwrap_or_default();
+    Ok(format!("/documentos?{whose}feito=documento&quantos={}", uploads.len()))
+}

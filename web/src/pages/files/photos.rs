@@ -1,0 +1,207 @@
+//! *Fotos*: a patient's images by visit, and the upload form. If there is no valid consent, the same form records one.
+
+use super::list::{FileList, FileView};
+use super::{consents, list};
+use crate::common::fields::FormFields;
+use crate::common::problem::Problem;
+use crate::common::time;
+use crate::pages::shared::patient_header::{PatientHeader, Tab};
+use crate::pages::shared::{booking_history, patient_bookings, patients};
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
+use crate::upload::{self, Upload, UploadedFiles};
+use askama::Template;
+use jiff::civil::{Date, Time};
+use plantao_client::Id;
+use plantao_client::images::{NewImage, upload_id};
+use plantao_proto::public::v1::{MediaType, Purpose, list_files_request::Of};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The key and caption of each kind of photograph.
+const KINDS: [(&str, &str); 3] = [("before", "Antes"), ("after", "Depois"), ("exam", "Exame")];
+
+#[derive(Template)]
+#[template(path = "photos.html")]
+struct Gallery<'a> {
+    req: &'a StaffRequest,
+    fields: &'a FormFields,
+    header: String,
+    address: String,
+    list: FileList,
+    form: PhotoUploadForm<'a>,
+    /// The services that the patient came for, on the days of the photographs.
+    services: Vec<(Date, String)>,
+}
+
+/// The photographs of one day, the oldest first. Imported ones name no booking, so the day stands for the visit.
+struct PhotoDay<'a> {
+    title: String,
+    services: String,
+    files: Vec<&'a FileView>,
+}
+
+/// The upload form, which is part of the gallery and of the chart. `camera.js` drives it.
+#[derive(Template)]
+#[template(path = "photos_add.html")]
+pub(crate) struct PhotoUploadForm<'a> {
+    pub(crate) req: &'a StaffRequest,
+    pub(crate) fields: &'a FormFields,
+    pub(crate) patient: &'a str,
+    pub(crate) duplicates: String,
+    /// The path of the page that contains the form.
+    pub(crate) page: &'static str,
+    pub(crate) has_consent: bool,
+}
+
+impl PhotoDay<'_> {
+    /// Returns the URL that compares the first "before" photograph with the first "after" photograph.
+    fn comparison(&self) -> Option<String> {
+        let first = |kind: &str| self.files.iter().find(|file| file.may_open && file.stored.kind == kind);
+        Some(format!("/foto?id={}&id={}", first("before")?.id, first("after")?.id))
+    }
+}
+
+impl Gallery<'_> {
+    /// Groups the photographs by day, newest first.
+    fn groups(&self) -> Vec<PhotoDay<'_>> {
+        let mut days = BTreeMap::<Date, Vec<&FileView>>::new();
+        for file in self.list.files.iter().rev() {
+            days.entry(self.req.zone.day(file.stored.taken_ms)).or_default().push(file);
+        }
+        let group = |(day, files): (Date, _)| {
+            let services = self.services.iter().filter(|(of, _)| *of == day).map(|(_, service)| service.as_str());
+            let title = format!("{} de {}", time::spoken(day), day.year());
+            PhotoDay {
+                title,
+                services: booking_history::join_parts(&Vec::from_iter(BTreeSet::from_iter(services))),
+                files,
+            }
+        };
+        days.into_iter().rev().map(group).collect()
+    }
+
+    fn has_revoked(&self) -> bool {
+        self.list.files.iter().any(|file| file.is_revoked)
+    }
+
+    fn has_closed_without_consent(&self) -> bool {
+        self.list.files.iter().any(|file| file.is_revoked && file.is_for_treatment_only())
+    }
+
+    fn has_treatment_only(&self) -> bool {
+        self.list.files.iter().any(|file| file.may_open && file.is_for_treatment_only())
+    }
+
+    fn can_compare(&self) -> bool {
+        self.list.files.iter().filter(|file| file.may_open).count() > 1
+    }
+}
+
+pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
+    list::suggest_upload(&mut req)?;
+    list::or_closed_chart(&req, page(&req).await)
+}
+
+async fn page(req: &StaffRequest) -> PageResult {
+    let (fields, patient_id) = (&req.http.fields, req.http.fields.id("paciente")?);
+    if !req.is_clinician() {
+        return Err(Problem::denied());
+    }
+    let patient = patients::get(req, patient_id.clone()).await?;
+    let header = PatientHeader::new(req, &patient, Tab::Photos).render()?;
+    let address = format!("/fotos?paciente={}", patient.id);
+    let list = FileList::read(req, Of::ImagesOfPatientId(patient_id.clone())).await?;
+    let days: Vec<Date> = list.files.iter().map(|file| req.zone.day(file.stored.taken_ms)).collect();
+    // The services only complete the headings, so the gallery opens even if this read fails.
+    let services = Box::pin(patient_bookings::services_on(req, &patient_id, &days)).await.unwrap_or_default();
+    let has_consent = consents::for_images(req, patient_id).await?.is_some();
+    let form = PhotoUploadForm {
+        req,
+        fields,
+        patient: &patient.id,
+        duplicates: patient.duplicates(),
+        page: "/fotos",
+        has_consent,
+    };
+    req.page("Pacientes", &Gallery { req, fields, header, address, list, form, services })
+}
+
+pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
+    if !req.is_clinician() {
+        return Err(Problem::denied());
+    }
+    let sent = body.read(&mut req).await;
+    let done = req.change(async { store(&req, &sent?).await }).await;
+    match upload::answer_script(&req, done) {
+        Err(problem) => show(req.with_problem(problem)).await,
+        done => done,
+    }
+}
+
+async fn store(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
+    Box::pin(crate::pages::shared::separation::check_form(req)).await?;
+    let (fields, photos) = (&req.http.fields, sent.of("arquivo"));
+    let (patient_id, opened_ms): (Id, i64) = (fields.parsed("paciente")?, fields.parsed("agora")?);
+    let typed_ms = fields.has("data").then(|| list::typed_date(req)).transpose()?;
+    let (kind, _) =
+        KINDS.into_iter().find(|(key, _)| *key == fields.get("tipo")).ok_or_else(|| Problem::field("tipo"))?;
+    if photos.is_empty() {
+        return Err(Problem::invalid("Nenhuma foto foi escolhida."));
+    }
+    let mut headers = Vec::new();
+    for photo in &photos {
+        headers.push(photo.check(req, true).await?);
+    }
+    for term in sent.of("termo") {
+        term.check(req, false).await?;
+    }
+    let (consent_id, is_new) = match consents::for_images(req, patient_id.to_wire()).await? {
+        Some(consent) => (consent, false),
+        None if fields.has("assinado") => {
+            let id = consents::id_of_form(fields, consents::revoked_count(req).await?)?;
+            let mut purposes = consents::ticked(fields);
+            purposes.insert(Purpose::ClinicalImages);
+            (consents::grant(req, id, purposes, req.zone.today(), None).await?, true)
+        }
+        None => {
+            let what = "Não há termo válido para fotos deste paciente.";
+            return Err(Problem {
+                fix: "Peça a assinatura do paciente, marque a caixa do termo e salve de novo.".into(),
+                ..Problem::invalid(what)
+            });
+        }
+    };
+    let mut saved = 0;
+    let saving = async {
+        // After a refused photograph, the consent form is resent with the next one, so its time must not depend on a photograph.
+        let signed_ms = req.zone.instant(req.zone.today(), Time::midnight())?;
+        consents::attach_consent_forms(req, consent_id, &sent.of("termo"), signed_ms).await?;
+        for (photo, header) in photos.iter().zip(headers) {
+            let taken_ms = match typed_ms {
+                Some(typed_ms) => typed_ms,
+                None => photo.taken_ms(req).await?.unwrap_or(opened_ms),
+            };
+            let image_id = photo.id(req, &format!("{kind} {taken_ms} {consent_id}")).await?;
+            let image = NewImage {
+                upload_id: upload_id(image_id),
+                image_id,
+                patient_id,
+                unit_id: list::own_unit(req)?,
+                visit_id: None,
+                consent_id,
+                kind: kind.to_owned(),
+                media_type: MediaType::Unspecified,
+                taken_ms,
+                name: String::new(),
+                remarks: upload::remarks(fields, header),
+            };
+            photo.store_as_image(req, &image).await?;
+            saved += 1;
+        }
+        Ok(format!("/fotos?paciente={patient_id}&feito=foto&quantos={}", photos.len()))
+    };
+    match Box::pin(saving).await.map_err(|problem| upload::after_saving(saved, photos.len(), problem)) {
+        Err(problem) if is_new => Err(consents::with_what_was_saved(req, consent_id, problem).await),
+        done => done,
+    }
+}

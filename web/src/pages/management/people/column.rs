@@ -1,0 +1,86 @@
+//! The link between a login and its column in the agenda.
+
+use super::everybody;
+use crate::common::fields::id_text;
+use crate::common::problem::Problem;
+use crate::pages::management::unit::professionals;
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use axum::body::Bytes;
+use plantao_client::services::roles_of;
+use plantao_client::{Error, Id};
+use plantao_net::identity::Kind;
+use plantao_net::normalize::fold;
+use plantao_proto::public::v1;
+
+/// The special values of the field `coluna`, which otherwise holds a professional's id.
+pub(super) const BY_NAME: &str = "nome";
+pub(super) const NONE: &str = "nenhuma";
+
+#[derive(Template)]
+#[template(path = "columns.html")]
+pub(super) struct Columns {
+    /// Each option's form value, its caption, and whether it is selected.
+    choices: Vec<(String, String, bool)>,
+}
+
+impl Columns {
+    pub(super) async fn new(req: &StaffRequest, chosen: &str) -> Result<Self, Error> {
+        let mut known = Vec::new();
+        for one in professionals(req).await? {
+            let (id, unit) = (id_text(&one.id), req.units.iter().find(|unit| unit.id == one.unit_id));
+            if id == chosen || (one.retired_ms == 0 && unit.is_some()) {
+                known.push((id, format!("{} · {}", one.name, unit.map_or("outra unidade", |unit| &unit.name))));
+            }
+        }
+        known.sort_by_cached_key(|(_, caption)| fold(caption));
+        let fixed = [(BY_NAME, "A de mesmo nome, ou uma nova"), (NONE, "Nenhuma")];
+        let all = fixed.map(|(value, caption)| (value.to_owned(), caption.to_owned())).into_iter().chain(known);
+        Ok(Self { choices: all.map(|(value, caption)| (value.clone(), caption, value == chosen)).collect() })
+    }
+}
+
+/// Gives an invited professional the column that the form chose. Other roles get none.
+pub(super) async fn link_invited(req: &StaffRequest, person: &v1::Person) -> Result<(), Problem> {
+    let treats = roles_of(person).iter().any(|role| role == Kind::Clinician.as_str());
+    if !treats || !req.http.fields.has("coluna") {
+        return Ok(());
+    }
+    if let Some(practitioner_id) = chosen(req, person, &person.name).await? {
+        let request = v1::AmendPersonRequest { person_id: person.id.clone(), practitioner_id, ..Default::default() };
+        req.client.amend_person(request).await?;
+    }
+    Ok(())
+}
+
+/// Returns the professional that the field `coluna` selects. This may create a new professional called `name`.
+pub(super) async fn chosen(req: &StaffRequest, person: &v1::Person, name: &str) -> Result<Option<Bytes>, Problem> {
+    match req.http.fields.get("coluna") {
+        NONE => Ok(None),
+        BY_NAME => find_or_add(req, person, name).await.map(Some),
+        _ => req.http.fields.id("coluna").map(Some),
+    }
+}
+
+async fn find_or_add(req: &StaffRequest, person: &v1::Person, name: &str) -> Result<Bytes, Problem> {
+    let works_in = |unit: &Bytes| person.unit_ids.is_empty() || person.unit_ids.contains(unit);
+    let people = everybody(req).await?;
+    let is_taken = |id: &Bytes| people.iter().any(|other| other.id != person.id && other.practitioner_id == *id);
+    let is_own = |one: &v1::Practitioner| {
+        one.retired_ms == 0 && works_in(&one.unit_id) && fold(&one.name) == fold(name) && !is_taken(&one.id)
+    };
+    if let Some(own) = professionals(req).await?.into_iter().find(is_own) {
+        return Ok(own.id);
+    }
+    let mut units = std::iter::once(&req.unit).chain(&req.units);
+    let home = units.find(|unit| unit.retired_ms == 0 && works_in(&unit.id)).ok_or_else(|| Problem::field("coluna"))?;
+    let id = Id::random().map_err(Error::Randomness)?.to_wire();
+    let practitioner = Some(v1::Practitioner {
+        id: id.clone(),
+        unit_id: home.id.clone(),
+        name: name.to_owned(),
+        ..Default::default()
+    });
+    req.client_in(home)?.register_practitioner(v1::RegisterPractitionerRequest { header: None, practitioner }).await?;
+    Ok(id)
+}

@@ -1,0 +1,74 @@
+//! The roles and units of a person, in a form and in words.
+
+use crate::common::fields::{FormFields, id_text};
+use crate::common::problem::Problem;
+use crate::pages::shared::words;
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use plantao_client::Id;
+use plantao_client::services::roles_of;
+use plantao_net::identity::Kind;
+use plantao_proto::public::v1;
+
+const ROLES: [Kind; 7] =
+    [Kind::Reception, Kind::Clinician, Kind::Finance, Kind::Manager, Kind::Dpo, Kind::Auditor, Kind::Operator];
+
+struct Choice {
+    value: String,
+    caption: String,
+    is_ticked: bool,
+}
+
+#[derive(Template)]
+#[template(path = "duties.html")]
+pub(super) struct DutiesForm {
+    roles: Vec<Choice>,
+    units: Vec<Choice>,
+}
+
+impl DutiesForm {
+    pub(super) fn new(req: &StaffRequest, ticked: &v1::Duties) -> Self {
+        let roles = ROLES.map(Kind::as_str).map(|role| Choice {
+            value: role.to_owned(),
+            caption: words::translate_audit_key(role).to_owned(),
+            is_ticked: ticked.roles.iter().any(|own| own == role),
+        });
+        let offered = req.units.iter().filter(|unit| unit.retired_ms == 0 || ticked.unit_ids.contains(&unit.id));
+        let units = offered.map(|unit| Choice {
+            value: id_text(&unit.id),
+            caption: unit.name.clone(),
+            is_ticked: ticked.unit_ids.contains(&unit.id),
+        });
+        Self { roles: roles.into(), units: units.collect() }
+    }
+}
+
+pub(super) fn typed(fields: &FormFields) -> Result<v1::Duties, Problem> {
+    let roles: Vec<String> = fields.all("perfil").map(str::to_owned).collect();
+    if roles.is_empty() {
+        return Err(Problem::invalid("Marque pelo menos um perfil."));
+    }
+    let unit_ids: Result<_, _> = fields.all("unidades").map(|id| id.parse().map(Id::to_wire)).collect();
+    Ok(v1::Duties { roles, unit_ids: unit_ids.map_err(|_| Problem::field("unidades"))? })
+}
+
+pub(super) fn of(person: &v1::Person) -> v1::Duties {
+    v1::Duties { roles: roles_of(person).to_vec(), unit_ids: person.unit_ids.clone() }
+}
+
+/// "gestor e profissional de saúde · Centro, Jardins"
+pub(super) fn in_words(req: &StaffRequest, duties: &v1::Duties) -> String {
+    let name = |id| match req.units.iter().find(|unit| unit.id == id) {
+        Some(unit) if unit.retired_ms == 0 => unit.name.clone(),
+        Some(unit) => format!("{} (fora de uso)", unit.name),
+        None => "outra unidade".to_owned(),
+    };
+    let names: Vec<String> = duties.unit_ids.iter().map(name).collect();
+    let units = if names.is_empty() { "toda a rede".to_owned() } else { names.join(", ") };
+    format!("{} · {units}", words::roles(&duties.roles))
+}
+
+/// As [`in_words`], for the duties that the person holds.
+pub(super) fn held(req: &StaffRequest, person: &v1::Person) -> String {
+    in_words(req, &of(person))
+}

@@ -1,0 +1,73 @@
+//! Records a patient's death, or reverts that. Either is a new version of the registration, and changes nothing else.
+
+use super::registration;
+use crate::common::problem::Problem;
+use crate::pages::shared::patients;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
+use axum::http::StatusCode;
+use jiff::civil::Date;
+use plantao_client::clinical::{self, UNKNOWN_DAY};
+use plantao_client::patients::death_date;
+use plantao_proto::public::v1;
+use serde_json::Value;
+
+pub(crate) async fn save(req: StaffRequest) -> PageResult {
+    match req.change(write(&req)).await {
+        Err(problem) => registration::form(req.with_problem(problem)).await,
+        done => done,
+    }
+}
+
+/// Refuses a booking of a patient who has died, until the form confirms it.
+pub(crate) async fn check_booking(req: &StaffRequest) -> Result<(), Problem> {
+    let fields = &req.http.fields;
+    match patients::get(req, fields.id("paciente")?).await.ok().and_then(|patient| patient.death()) {
+        Some(death) if !fields.has("apesar_do_obito") => {
+            let fix = "Nada foi agendado. Confira se é o paciente certo, e confirme no formulário.";
+            Err(Problem::new(StatusCode::CONFLICT, &format!("Este paciente faleceu. {death}"), fix))
+        }
+        _ => Ok(()),
+    }
+}
+
+async fn write(req: &StaffRequest) -> Result<String, Problem> {
+    let patient = patients::get(req, req.http.fields.id("id")?).await?;
+    if req.http.fields.get("obito") == "registrar" {
+        amend(req, &patient, v1::Demographics { death: Some(typed_day(req, &patient.who)?), ..patient.own() }).await?;
+    } else {
+        for id in [&patient.stored.id].into_iter().chain(&patient.stored.duplicate_ids) {
+            let one = patients::registration(req, id.clone(), 0).await?;
+            if death_date(&one.own()).is_some() {
+                amend(req, &one, alive(one.own())).await?;
+            }
+        }
+    }
+    Ok(format!("/paciente?id={}&salvo=1", patient.id))
+}
+
+fn typed_day(req: &StaffRequest, who: &v1::Demographics) -> Result<String, Problem> {
+    if !req.http.fields.has("dia_do_obito") {
+        return Ok(UNKNOWN_DAY.to_owned());
+    }
+    let day: Date = req.http.fields.parsed("dia_do_obito")?;
+    if day > req.zone.today() || day.to_string() < who.birth_date {
+        return Err(Problem::invalid("O dia do óbito precisa estar entre o nascimento e hoje."));
+    }
+    Ok(day.to_string())
+}
+
+fn alive(mut who: v1::Demographics) -> v1::Demographics {
+    if clinical::date_of_death(None, &who.document).is_some() {
+        let fields = vec![("deceasedBoolean", Value::Null), ("deceasedDateTime", Value::Null)];
+        who.document = crate::pages::chart::notes::replace(&who.document, fields).into();
+    }
+    v1::Demographics { death: Some(String::new()), ..who }
+}
+
+async fn amend(req: &StaffRequest, patient: &patients::PatientView, who: v1::Demographics) -> Result<(), Problem> {
+    let (patient_id, seen_version) = (patient.stored.id.clone(), patient.stored.version);
+    let request = v1::AmendPatientRequest { header: None, patient_id, seen_version, demographics: Some(who) };
+    req.note_write(req.client.amend_patient(request).await?);
+    Ok(())
+}

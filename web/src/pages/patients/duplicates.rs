@@ -1,0 +1,61 @@
+//! *Cadastros parecidos*: the probable duplicates of one patient or of the cluster, and the decision that a pair is two people.
+
+use super::merge::Comparison;
+use crate::common::fields::id_text;
+use crate::common::problem::Problem;
+use crate::pages::shared::patient_list::PatientList;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use axum::body::Bytes;
+use plantao_client::services::LOCAL;
+use plantao_net::identity::Kind;
+use plantao_proto::public::v1;
+
+#[derive(Template)]
+#[template(path = "duplicates.html")]
+struct DuplicatesPage<'a> {
+    req: &'a StaffRequest,
+    /// The patient's id. Empty when the page lists the whole cluster.
+    patient: String,
+    /// The pairs, each with whether somebody has declared it to be two people.
+    pairs: Vec<(Comparison, bool)>,
+    /// How many pairs the next page skips.
+    next: Option<usize>,
+}
+
+pub(crate) async fn list(
+    req: &StaffRequest,
+    patient_id: Bytes,
+    skip: u32,
+) -> Result<v1::ListDuplicatesResponse, Problem> {
+    Ok(req.client.list_duplicates(v1::ListDuplicatesRequest { read: Some(LOCAL), patient_id, skip }).await?)
+}
+
+pub(crate) async fn show(req: StaffRequest) -> PageResult {
+    let fields = &req.http.fields;
+    let (patient, skip) = (fields.id("paciente").unwrap_or_default(), fields.parsed("depois").unwrap_or(0));
+    let found = list(&req, patient.clone(), skip).await?;
+    let ids = found.pairs.iter().flat_map(|pair| [pair.patient_id.clone(), pair.other_id.clone()]);
+    let patients = PatientList::read(&req, ids.collect()).await?;
+    let pairs = Vec::from_iter(found.pairs.iter().filter_map(|pair| {
+        let [main, other] = [&pair.patient_id, &pair.other_id].map(|id| patients.get(id).cloned());
+        Some((Comparison { main: main?, other: other? }, pair.told_apart))
+    }));
+    let next = found.more.then_some(skip as usize + found.pairs.len());
+    req.page("Pacientes", &DuplicatesPage { req: &req, patient: id_text(&patient), pairs, next })
+}
+
+pub(crate) async fn decide(req: StaffRequest) -> PageResult {
+    let deciding = async {
+        let fields = &req.http.fields;
+        let (patient_id, other_id, undo) = (fields.id("id")?, fields.id("outro")?, fields.get("acao") == "desfazer");
+        let request = v1::TellPatientsApartRequest { header: None, patient_id, other_id, undo };
+        req.note_write(req.client.tell_patients_apart(request).await?);
+        Ok(format!("/parecidos?paciente={}&salvo=1", id_text(&fields.id("paciente").unwrap_or_default())))
+    };
+    match req.change_with_majority(deciding).await {
+        Err(problem) => show(req.with_problem(problem)).await,
+        done => done,
+    }
+}

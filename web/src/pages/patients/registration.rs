@@ -1,0 +1,307 @@
+//! *Cadastro*: registering and correcting a patient, beside the patient's bookings and merged registrations.
+
+use crate::cluster::service_state::ServiceState;
+use crate::common::fields::{FormFields, id_text};
+use crate::common::problem::Problem;
+use crate::pages::shared::patient_bookings::{BookingLimits, PatientBookings};
+use crate::pages::shared::patient_header::{PatientHeader, Tab};
+use crate::pages::shared::patients::{PatientMatches, PatientView};
+use crate::pages::shared::units::UnitDirectory;
+use crate::pages::shared::{patients, words};
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use axum::body::Bytes;
+use axum::http::StatusCode;
+use jiff::civil::Date;
+use plantao_fhir::readable;
+use plantao_fhir::readable::Fact;
+use plantao_net::identity::Kind;
+use plantao_proto::provisional::is_provisional;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::find_patients_request::By;
+use plantao_text::code;
+
+/// The fields of the form with their labels, in the order of [`values`].
+const FIELDS: [(&str, &str); 6] = [
+    ("nome", "Nome completo"),
+    ("social", "Nome social"),
+    ("nascimento", "Nascimento"),
+    ("cpf", "CPF"),
+    ("telefones", "Telefones"),
+    ("email", "E-mail"),
+];
+const BOOKING_LIMITS: BookingLimits = BookingLimits { coming: 24, past: 8, has_cancelled: true };
+
+#[derive(Template)]
+#[template(path = "new_patient.html")]
+struct NewPatientPage<'a> {
+    req: &'a StaffRequest,
+    fields: &'a FormFields,
+    /// Probable duplicates.
+    matches: PatientMatches,
+}
+
+#[derive(Template)]
+#[template(path = "patient.html")]
+struct RegistrationPage<'a> {
+    req: &'a StaffRequest,
+    fields: &'a FormFields,
+    header: PatientHeader<'a>,
+    patient: &'a PatientView,
+    duplicates: &'a [PatientView],
+    /// The registration that the form corrects: the main one, or a duplicate.
+    edited: &'a PatientView,
+    /// The extra data that another program stored with the edited registration.
+    other_data: Vec<Fact>,
+    /// The registration has further extra data, which is hidden because it may be clinical.
+    has_closed_data: bool,
+    visits: Option<PatientBookings>,
+    /// Whether a similar registration waits for a decision. `None` if there is none at all.
+    has_open_pair: Option<bool>,
+}
+
+pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
+    if !req.http.fields.has("id") {
+        return new_form(req, PatientMatches::default());
+    }
+    let patient = patients::get(&req, req.http.fields.id("id")?).await?;
+    let mut duplicates = Vec::new();
+    for id in &patient.stored.duplicate_ids {
+        match patients::registration(&req, id.clone(), 0).await {
+            // A doubted erasure can hide one registration of a person.
+            Err(problem) if problem.is_erased() => {}
+            other => duplicates.push(other?),
+        }
+    }
+    let edited = duplicates.iter().find(|one| one.id == req.http.fields.get("cadastro")).unwrap_or(&patient);
+    for ((name, _), value) in FIELDS.into_iter().zip(values(&edited.own())) {
+        req.http.fields.suggest(name, value);
+    }
+    req.http.fields.suggest("versao", edited.stored.version);
+    let mut visits = None;
+    if req.offers_page("/agenda") {
+        visits =
+            Some(PatientBookings::of(&req, &UnitDirectory::of(&req).await?, &patient.stored.id, BOOKING_LIMITS).await?);
+    }
+    let (header, fields) = (PatientHeader::new(&req, &patient, Tab::Registration), &req.http.fields);
+    let (other_data, has_closed_data) = crate::pages::chart::imported_columns::facts_for_reception(&req, edited).await;
+    let pairs = super::duplicates::list(&req, patient.stored.id.clone(), 0).await.unwrap_or_default().pairs;
+    let page = RegistrationPage {
+        req: &req,
+        fields,
+        header,
+        patient: &patient,
+        duplicates: &duplicates,
+        edited,
+        other_data,
+        has_closed_data,
+        visits,
+        has_open_pair: pairs.first().map(|pair| !pair.told_apart),
+    };
+    req.page("Pacientes", &page)
+}
+
+fn new_form(mut req: StaffRequest, matches: PatientMatches) -> PageResult {
+    let searched = req.http.fields.get("busca").to_owned();
+    if let Some((name, value)) = field_of_search(&searched) {
+        req.http.fields.suggest(name, value);
+    }
+    req.http.fields.suggest_new_id()?;
+    req.page("Pacientes", &NewPatientPage { req: &req, fields: &req.http.fields, matches })
+}
+
+pub(crate) async fn save(req: StaffRequest) -> PageResult {
+    let fields = &req.http.fields;
+    if fields.has("obito") {
+        return Box::pin(super::death::save(req)).await;
+    }
+    if fields.has("id") {
+        return correct(req).await;
+    }
+    // The search posts its text here, which keeps a name out of the browser's history.
+    if fields.has("abrir") {
+        return form(req).await;
+    }
+    if !fields.has("outra") {
+        // A failed search is ignored, because the registration below reports an invalid field.
+        let mut matches = patients::find(&req, By::Like(demographics_from_form(fields))).await.unwrap_or_default();
+        matches.found.retain(|one| one.id != fields.get("novo"));
+        if !matches.found.is_empty() {
+            return new_form(req, matches);
+        }
+    }
+    match req.change(register(&req)).await {
+        Err(problem) if problem.code == Some(code::ALREADY_EXISTS) => already_registered(req).await,
+        Err(problem) => form(req.with_problem(problem)).await,
+        done => done,
+    }
+}
+
+/// Asks whether a changed, resubmitted form corrects the registered patient or describes a new one. Only the person knows.
+async fn already_registered(mut req: StaffRequest) -> PageResult {
+    req.catch_up().await;
+    let found = vec![patients::get(&req, req.http.fields.id("novo")?).await?];
+    req.http.fields.remove("novo");
+    let what = "Este cadastro já tinha sido salvo, com outros dados.";
+    let fix = "A sua mudança não foi salva. Se é a mesma pessoa, clique no nome dela e corrija o cadastro.";
+    let problem = Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
+    new_form(req.with_problem(problem), PatientMatches { found, ..PatientMatches::default() })
+}
+
+async fn register(req: &StaffRequest) -> Result<String, Problem> {
+    let (fields, who) = (&req.http.fields, demographics_from_form(&req.http.fields));
+    check(&who, &v1::Demographics::default(), req.zone.today())?;
+    let patient_id = fields.id("novo")?;
+    let next = patients::href(fields, &id_text(&patient_id)) + "&salvo=1";
+    let (unit_id, sent) = (req.unit.id.clone(), values(&who));
+    let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics: Some(who) };
+    if !req.note_write(req.client.register_patient(request).await?).changed {
+        // The name is encrypted, so the rules would treat a different patient on the same form as a retry.
+        req.catch_up().await;
+        if values(&patients::registration(req, fields.id("novo")?, 0).await?.own()) != sent {
+            return Err(Problem::id_in_use());
+        }
+    }
+    Ok(next)
+}
+
+async fn correct(mut req: StaffRequest) -> PageResult {
+    match req.change(amend(&req)).await {
+        Err(problem) if problem.code == Some(code::STALE_VERSION) => {
+            let problem = merge_concurrent_change(&mut req).await?;
+            form(req.with_problem(problem)).await
+        }
+        Err(problem) => form(req.with_problem(problem)).await,
+        done => done,
+    }
+}
+
+async fn amend(req: &StaffRequest) -> Result<String, Problem> {
+    let fields = &req.http.fields;
+    let patient_id = edited_id(fields)?;
+    let (stored, mut who) =
+        (patients::registration(req, patient_id.clone(), 0).await?.own(), demographics_from_form(fields));
+    check(&who, &stored, req.zone.today())?;
+    if stored.social_name.is_some() && fields.all("social").next().is_some() {
+        who.social_name.get_or_insert_default();
+    }
+    let is_as_stored = values(&who) == values(&stored);
+    // Keep the document that other programs stored with the patient.
+    let demographics = Some(v1::Demographics { document: stored.document, ..who });
+    let request =
+        v1::AmendPatientRequest { header: None, patient_id, seen_version: fields.parsed("versao")?, demographics };
+    match req.client.amend_patient(request).await {
+        // The form was sent twice.
+        Err(error) if error.code() == Some(code::STALE_VERSION) && is_as_stored => {}
+        other => _ = req.note_write(other?),
+    }
+    Ok(patients::href(fields, &id_text(&fields.id("id")?)) + "&salvo=1")
+}
+
+/// Merges a concurrent change of the registration into the form, which can then be saved again. In fields that both people
+/// changed, this person's input stays.
+async fn merge_concurrent_change(req: &mut StaffRequest) -> Result<Problem, Problem> {
+    let (id, seen_version) = (edited_id(&req.http.fields)?, req.http.fields.parsed("versao")?);
+    req.catch_up().await;
+    let current = patients::registration(req, id.clone(), 0).await?;
+    let seen = match patients::registration(req, id, seen_version).await {
+        // The node may no longer have a provisional version. The person is then shown every difference.
+        Err(_) if is_provisional(seen_version) => None,
+        seen => Some(values(&seen?.own())),
+    };
+    let (theirs, ours) = (values(&current.own()), values(&demographics_from_form(&req.http.fields)));
+    let before = seen.as_ref().unwrap_or(&ours);
+    let mut changes = Vec::new();
+    for (at, (name, label)) in FIELDS.into_iter().enumerate().filter(|(at, _)| theirs[*at] != before[*at]) {
+        changes.push(format!("{label} para “{}”", theirs[at]));
+        if seen.is_some() && ours[at] == before[at] {
+            req.http.fields.replace(name, &theirs[at]);
+        }
+    }
+    req.http.fields.replace("versao", current.stored.version);
+    let what = match changes.join(", ") {
+        changes if changes.is_empty() => "Alguém salvou este cadastro depois que você abriu".to_owned(),
+        changes => format!("Alguém mudou isto depois que você abriu: {changes}"),
+    };
+    let fix = "O que você digitou continua abaixo e ainda não foi salvo. Confira e clique em Salvar.";
+    Ok(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, &what, fix))
+}
+
+fn edited_id(fields: &FormFields) -> Result<Bytes, Problem> {
+    fields.id(if fields.has("cadastro") { "cadastro" } else { "id" })
+}
+
+fn values(who: &v1::Demographics) -> [String; FIELDS.len()] {
+    let digits = |text: &str| text.replace(|c: char| !c.is_ascii_digit(), "");
+    let phones: Vec<String> = who.phones.iter().map(|phone| digits(phone)).collect();
+    [
+        who.name.clone(),
+        who.social_name.clone().unwrap_or_default(),
+        who.birth_date.clone(),
+        readable::format_cpf(&digits(&who.cpf)),
+        words::phones(&phones),
+        who.email.clone(),
+    ]
+}
+
+fn demographics_from_form(fields: &FormFields) -> v1::Demographics {
+    let phones = fields.get("telefones").split([',', ';', '/']).map(str::trim).filter(|phone| !phone.is_empty());
+    let [name, cpf, email, birth_date] = ["nome", "cpf", "email", "nascimento"].map(|name| fields.get(name).to_owned());
+    let social_name = fields.has("social").then(|| fields.get("social").to_owned());
+    let phones = phones.map(str::to_owned).collect();
+    v1::Demographics { name, social_name, cpf, phones, email, birth_date, ..Default::default() }
+}
+
+/// Refuses typos that the node accepts because imports contain them. A value that is already stored may stay.
+fn check(who: &v1::Demographics, stored: &v1::Demographics, today: Date) -> Result<(), Problem> {
+    if who.birth_date != stored.birth_date && who.birth_date.parse().is_ok_and(|born: Date| born > today) {
+        return Err(Problem::invalid("A data de nascimento está no futuro."));
+    }
+    if who.phones.iter().any(|phone| phone.contains(char::is_alphabetic)) {
+        return Err(Problem::invalid("Em Telefones, digite só os números, separados por vírgula."));
+    }
+    if who.email != stored.email && !who.email.is_empty() && !is_email(&who.email) {
+        return Err(Problem::invalid("O e-mail está incompleto. Ele deve ser como maria@exemplo.com.br."));
+    }
+    Ok(())
+}
+
+fn is_email(text: &str) -> bool {
+    let Some((mailbox, domain)) = text.split_once('@') else { return false };
+    let is_domain = domain.contains('.') && !domain.contains('@') && domain.split('.').all(|label| !label.is_empty());
+    !mailbox.is_empty() && is_domain && !text.contains(char::is_whitespace)
+}
+
+/// Chooses the form field to prefill with a search text. Bare digits may be a CPF or part of a phone number, so they fill none.
+fn field_of_search(text: &str) -> Option<(&'static str, String)> {
+    let digits = text.matches(|c: char| c.is_ascii_digit()).count();
+    if text.contains('@') {
+        Some(("email", text.to_owned()))
+    } else if let Ok(born) = Date::strptime("%d/%m/%Y", text) {
+        Some(("nascimento", born.to_string()))
+    } else if (8..=10).contains(&digits) || digits == 11 && plantao_import_read::values::cpf(text).is_err() {
+        Some(("telefones", text.to_owned()))
+    } else {
+        (!text.contains(|c: char| c.is_ascii_digit())).then(|| ("nome", text.to_owned()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn new_typo_is_refused_and_stored_typo_does_not_block_a_correction() {
+        let who = |born: &str, email: &str| v1::Demographics {
+            birth_date: born.into(),
+            email: email.into(),
+            ..Default::default()
+        };
+        let today = jiff::civil::date(2026, 12, 4);
+        for wrong in [who("2085-01-01", ""), who("", "maria@"), who("", "maria@exemplo"), who("", "a b@c.d")] {
+            assert!(check(&wrong, &who("", ""), today).is_err() && check(&wrong, &wrong, today).is_ok(), "{wrong:?}");
+        }
+        assert!(check(&who("2026-12-04", "maria+1@exemplo.com.br"), &who("", ""), today).is_ok());
+    }
+}

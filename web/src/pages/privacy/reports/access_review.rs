@@ -1,0 +1,68 @@
+//! *Revisão de acessos*: lists who has access, lets the reviewer sign that list, and shows the reviews of earlier quarters.
+
+use crate::common::fields::FormFields;
+use crate::common::problem::Problem;
+use crate::pages::privacy::actors::Actors;
+use crate::pages::privacy::proof::SignedFiles;
+use crate::pages::privacy::{change, check_role, check_tick, freshest_read, page, problem, typed_text, words};
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use plantao_proto::public::v1;
+
+pub(crate) const PATH: &str = "/privacidade/revisao";
+
+#[derive(Template)]
+#[template(path = "privacy/review.html")]
+struct CurrentAccessPage<'a> {
+    req: &'a StaffRequest,
+    fields: &'a FormFields,
+    actors: Actors,
+    /// The number of people whose individual review on *Pessoas* is due.
+    unreviewed: usize,
+    reviews: Vec<v1::AccessReview>,
+}
+
+#[derive(Template)]
+#[template(path = "privacy/signed_review.html")]
+struct SignedReviewPage {
+    number: u32,
+    facts: Vec<(&'static str, String)>,
+    actors: Actors,
+    proof: Option<SignedFiles>,
+}
+
+pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
+    check_role(&req)?;
+    let number = if req.http.fields.has("id") { req.http.fields.parsed("id")? } else { 0 };
+    let request = v1::GetAccessReviewRequest { read: freshest_read(&req), number };
+    let answer = req.client.get_access_review(request).await.map_err(problem)?;
+    let actors = Actors::new(&answer.actors, answer.partial);
+    let Some(review) = answer.review else {
+        req.http.fields.suggest_new_id()?;
+        let unreviewed = answer.actors.iter().filter(|one| one.unreviewed).count();
+        let today =
+            CurrentAccessPage { req: &req, fields: &req.http.fields, actors, unreviewed, reviews: answer.reviews };
+        return page(&req, PATH, &today);
+    };
+    let mut facts = vec![("Assinada por", review.signed_by), ("Assinada em", req.zone.moment(review.signed_ms))];
+    facts.extend((!review.remarks.is_empty()).then_some(("Observações", review.remarks)));
+    let proof = SignedFiles::of(&req, format!("revisao-{number}"), answer.report.as_ref());
+    page(&req, PATH, &SignedReviewPage { number, facts, actors, proof })
+}
+
+pub(crate) async fn save(req: StaffRequest) -> PageResult {
+    match change(&req, sign(&req)).await {
+        Err(problem) => show(req.with_problem(problem)).await,
+        done => done,
+    }
+}
+
+async fn sign(req: &StaffRequest) -> Result<String, Problem> {
+    check_tick(req)?;
+    let fields = &req.http.fields;
+    let remarks = typed_text(fields.get("observacoes"), "Observações", 0..=500)?;
+    let request = v1::SignAccessReviewRequest { header: None, id: fields.id("novo")?, remarks };
+    let written = req.client.sign_access_review(request).await.map_err(problem)?;
+    Ok(format!("{PATH}?id={}", written.version))
+}

@@ -1,0 +1,137 @@
+//! *Países*: where each server and backup is, and the legal basis for each country other than Brazil (LGPD art. 33).
+
+use crate::common::fields::FormFields;
+use crate::common::problem::Problem;
+use crate::common::time::Zone;
+use crate::pages::privacy::{acts_as_officer, change_as_officer, check_role, page, problem, words};
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use data_encoding::HEXLOWER;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1::declare_country_request::Place;
+use plantao_proto::public::v1::{self, PlaceKind};
+
+pub(crate) const PATH: &str = "/privacidade/paises";
+const HOME_COUNTRY: &str = "BR";
+const BASIS_BYTES_MAX: usize = 200;
+/// The start of the field `lugar` for a node. For a copy, the field is its id in hexadecimal.
+const NODE: &str = "no-";
+
+#[derive(Template)]
+#[template(path = "privacy/countries.html")]
+struct Countries<'a> {
+    fields: &'a FormFields,
+    lines: Vec<CountryRow>,
+    bases: Vec<v1::TransferBasis>,
+    is_officer: bool,
+}
+
+pub(crate) struct CountryRow {
+    pub(crate) name: String,
+    pub(crate) about: String,
+    /// The label and CSS class of the location's state.
+    pub(crate) state: (String, &'static str),
+    /// The value of the field `lugar`.
+    key: String,
+    country: String,
+    is_confirmed: bool,
+}
+
+pub(crate) async fn show(req: StaffRequest) -> PageResult {
+    check_role(&req)?;
+    let answer = req.client.get_residency(v1::GetResidencyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
+    let lines = answer.places.iter().map(|place| line(&req.zone, place)).collect();
+    let is_officer = acts_as_officer(&req);
+    page(&req, PATH, &Countries { fields: &req.http.fields, lines, bases: answer.bases, is_officer })
+}
+
+pub(crate) async fn save(req: StaffRequest) -> PageResult {
+    match change_as_officer(&req, write(&req)).await {
+        Err(problem) => show(req.with_problem(problem)).await,
+        done => done,
+    }
+}
+
+async fn write(req: &StaffRequest) -> Result<String, Problem> {
+    let (fields, client) = (&req.http.fields, &req.client);
+    let set_basis = |country: String, basis: &str| {
+        let basis = Some(v1::TransferBasis { country, basis: basis.to_owned() });
+        client.set_transfer_basis(v1::SetTransferBasisRequest { header: None, basis })
+    };
+    match fields.get("acao") {
+        "confirmar" => {
+            let (place, country) = (Some(place(fields.get("lugar"))?), country(fields.get("pais"))?);
+            client.declare_country(v1::DeclareCountryRequest { header: None, place, country }).await
+        }
+        "registrar" => match (country(fields.get("destino"))?, fields.get("base")) {
+            (country, _) if country == HOME_COUNTRY => {
+                return Err(Problem::invalid("Dados guardados no Brasil não precisam de base para transferência."));
+            }
+            (_, "") => return Err(Problem::field("Base legal")),
+            (_, basis) if basis.len() > BASIS_BYTES_MAX => {
+                return Err(Problem::invalid("A base legal está longa demais. Use até 180 caracteres."));
+            }
+            (country, basis) => set_basis(country, basis).await,
+        },
+        "retirar" => set_basis(country(fields.get("pais"))?, "").await,
+        _ => return Err(Problem::not_found()),
+    }
+    .map_err(problem)?;
+    Ok(format!("{PATH}?salvo=1"))
+}
+
+fn place(key: &str) -> Result<Place, Problem> {
+    match key.strip_prefix(NODE) {
+        Some(id) => id.parse().ok().map(Place::NodeId),
+        None => HEXLOWER.decode(key.as_bytes()).ok().map(|id| Place::CopyId(id.into())),
+    }
+    .ok_or_else(|| Problem::field("lugar"))
+}
+
+fn country(typed: &str) -> Result<String, Problem> {
+    if typed.len() == 2 && typed.bytes().all(|letter| letter.is_ascii_alphabetic()) {
+        return Ok(typed.to_ascii_uppercase());
+    }
+    Err(Problem::invalid("Escreva o país com duas letras, como BR, PT ou US."))
+}
+
+pub(crate) fn line(zone: &Zone, place: &v1::Residence) -> CountryRow {
+    let (kind, key) = match place.kind() {
+        PlaceKind::Node => ("computador da rede", format!("{NODE}{}", place.node_id)),
+        PlaceKind::Disk => ("disco de backup", HEXLOWER.encode(&place.copy_id)),
+        PlaceKind::Bucket => ("backup na nuvem", HEXLOWER.encode(&place.copy_id)),
+        PlaceKind::Unspecified => ("outra cópia", HEXLOWER.encode(&place.copy_id)),
+    };
+    let (is_confirmed, is_home) = (place.confirmed_ms != 0, place.country == HOME_COUNTRY);
+    let name = if is_home { "Brasil" } else { &place.country };
+    let state = match is_confirmed {
+        false if name.is_empty() => ("País a confirmar".to_owned(), "warn"),
+        false => (format!("{name}, a confirmar"), "warn"),
+        true if !is_home && place.basis.is_empty() => (format!("{name}, sem base legal"), "bad"),
+        true => (name.to_owned(), "good"),
+    };
+    let mut about = vec![kind.to_owned()];
+    about.extend(is_confirmed.then(|| format!("confirmado em {}", zone.date(place.confirmed_ms))));
+    about.extend((!place.basis.is_empty()).then(|| place.basis.clone()));
+    CountryRow {
+        name: place.name.clone(),
+        about: about.join(" · "),
+        state,
+        key,
+        country: place.country.clone(),
+        is_confirmed,
+    }
+}
+
+impl Countries<'_> {
+    fn open(&self) -> usize {
+        self.lines.iter().filter(|line| line.state.1 != "good").count()
+    }
+
+    /// Returns the value typed for this location in a refused form, or else its country. Nothing is suggested for a copy, because
+    /// the officer has to ask where it is.
+    fn value<'a>(&'a self, line: &'a CountryRow) -> &'a str {
+        if self.fields.get("lugar") == line.key { self.fields.get("pais") } else { &line.country }
+    }
+}

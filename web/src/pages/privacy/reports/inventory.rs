@@ -1,0 +1,104 @@
+//! *Inventário*: the record of processing (LGPD art. 37). The node knows the facts, and `statement` asks for the rest.
+
+use super::countries;
+use crate::common::time;
+use crate::pages::privacy::actors::Actors;
+use crate::pages::privacy::proof::SignedFiles;
+use crate::pages::privacy::{acts_as_officer, check_role, freshest_read, page, problem, words};
+use crate::pages::shared::words::roles;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use plantao_messages::Lang;
+use plantao_privacy::theft::describe_state;
+use plantao_proto::public::v1::{self, DataClass, LockState};
+
+pub(crate) const PATH: &str = "/privacidade/inventario";
+
+#[derive(Template)]
+#[template(path = "privacy/inventory.html")]
+struct Inventory {
+    missing: usize,
+    issued: String,
+    /// The labels and values about the clinic. An empty value, here and in `Class`, is shown as missing.
+    clinic: [(&'static str, String); 3],
+    classes: Vec<Class>,
+    places: Vec<countries::CountryRow>,
+    computers: Vec<v1::ComputerLock>,
+    actors: Actors,
+    proof: Option<SignedFiles>,
+    is_officer: bool,
+}
+
+struct Class {
+    name: &'static str,
+    count: String,
+    facts: Vec<(&'static str, String)>,
+}
+
+pub(crate) async fn show(req: StaffRequest) -> PageResult {
+    check_role(&req)?;
+    let request = v1::GetInventoryRequest { read: freshest_read(&req), only_statement: false };
+    let answer = req.client.patiently().get_inventory(request).await.map_err(problem)?;
+    let stated = answer.statement.unwrap_or_default();
+    let inventory = Inventory {
+        missing: answer.missing as usize,
+        issued: req.zone.moment(time::now_ms()),
+        classes: answer.classes.iter().map(|facts| class(&stated.classes, facts)).collect(),
+        clinic: [
+            ("Controlador", stated.controller),
+            ("Encarregado de dados", stated.officer),
+            ("Operadores", stated.processors),
+        ],
+        places: answer.places.iter().map(|place| countries::line(&req.zone, place)).collect(),
+        computers: answer.computers,
+        actors: Actors::new(&answer.actors, answer.partial),
+        proof: SignedFiles::of(&req, format!("inventario-{}", req.zone.today()), answer.report.as_ref()),
+        is_officer: acts_as_officer(&req),
+    };
+    page(&req, PATH, &inventory)
+}
+
+/// Returns the CSS class, the name and the explanation of a server's lock.
+fn lock_of(computer: &v1::ComputerLock) -> (&'static str, String, String) {
+    let (word, meaning) = describe_state(Lang::PtBr, computer.state());
+    (if computer.state() == LockState::Locked { "good" } else { "warn" }, word, meaning)
+}
+
+fn class(statements: &[v1::ClassStatement], known: &v1::ClassFacts) -> Class {
+    let stated = statements.iter().find(|one| one.class == known.class).cloned().unwrap_or_default();
+    let or_none = |text: String| if text.is_empty() { "Nenhum".to_owned() } else { text };
+    let of_terms = if known.term_roles.is_empty() {
+        String::new()
+    } else {
+        format!(". Só os termos assinados: {}", roles(&known.term_roles))
+    };
+    let (name, one, many) = names(known.class());
+    Class {
+        name,
+        count: format!("{} {}", words::number(known.count), if known.count == 1 { one } else { many }),
+        facts: vec![
+            ("Finalidade", stated.purpose),
+            ("Base legal", stated.legal_basis),
+            ("Responsável", stated.owner),
+            ("Perfis que leem", or_none(roles(&known.roles)) + &of_terms),
+            ("Programas que leem", or_none(known.programs.join(", "))),
+            ("Prazo de guarda", known.retention.clone()),
+        ],
+    }
+}
+
+/// Returns the data class's name, and the singular and plural of the things that it counts.
+pub(crate) const fn names(class: DataClass) -> (&'static str, &'static str, &'static str) {
+    match class {
+        DataClass::Patients => ("Cadastros de pacientes", "cadastro", "cadastros"),
+        DataClass::Bookings => ("Agenda", "agendamento", "agendamentos"),
+        DataClass::Records => ("Prontuários", "registro", "registros"),
+        DataClass::Files => ("Fotos e documentos", "arquivo", "arquivos"),
+        DataClass::Consents => ("Termos de consentimento", "termo", "termos"),
+        DataClass::Staff => ("Equipe", "pessoa", "pessoas"),
+        DataClass::Trail => ("Histórico de acessos", "entrada", "entradas"),
+        DataClass::Backups => ("Backups de outros computadores", "computador", "computadores"),
+        DataClass::Unspecified => ("Outros dados", "item", "itens"),
+    }
+}

@@ -1,0 +1,91 @@
+//! *Prazos vencidos*: the patients whose retention period is over. The officer selects some, and `request` continues from there.
+
+use super::request;
+use crate::common::fields::id_text;
+use crate::common::problem::Problem;
+use crate::pages::privacy::{acts_as_officer, check_role, page, problem, requested_page, words};
+use crate::pages::shared::patient_list::PatientList;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use data_encoding::HEXLOWER;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+
+pub(crate) const PATH: &str = "/privacidade/vencidos";
+/// The node looks at a limited number of patients in each call, which takes a second or two, and may find nobody.
+const CALLS_MAX: usize = 5;
+
+#[derive(Template)]
+#[template(path = "privacy/expired.html")]
+struct ExpiredPage {
+    lines: Vec<RetentionRow>,
+    chooses: bool,
+    /// The value of `depois` for the next page; empty on the last one.
+    next: String,
+    is_first_page: bool,
+}
+
+/// One patient and their retention period.
+pub(crate) struct RetentionRow {
+    pub(crate) id: String,
+    pub(crate) name: String,
+    /// The details that tell namesakes apart.
+    pub(crate) about: String,
+    pub(crate) retention: String,
+    pub(super) on_hold: bool,
+    /// The undecided erasure that names the person; 0 for none.
+    pub(crate) erasure: u32,
+}
+
+pub(crate) async fn show(req: StaffRequest) -> PageResult {
+    check_role(&req)?;
+    let (mut token, mut retentions) = (requested_page(&req, 0)?.token, Vec::new());
+    let is_first_page = token.is_empty();
+    for _ in 0..CALLS_MAX {
+        let page = Some(v1::Page { size: (request::PEOPLE_MAX - retentions.len()) as u32, token });
+        let answer =
+            req.client.list_expired(v1::ListExpiredRequest { read: Some(LOCAL), page }).await.map_err(problem)?;
+        retentions.extend(answer.expired);
+        token = answer.next_page_token;
+        if token.is_empty() || retentions.len() >= request::PEOPLE_MAX {
+            break;
+        }
+    }
+    let mut lines = lines(&req, &retentions).await?;
+    lines.sort_by_cached_key(|line| plantao_net::normalize::fold(&line.name));
+    let chooses = acts_as_officer(&req) && lines.iter().any(RetentionRow::is_free);
+    page(&req, PATH, &ExpiredPage { lines, chooses, next: HEXLOWER.encode(&token), is_first_page })
+}
+
+pub(crate) async fn lines(req: &StaffRequest, retentions: &[v1::Retention]) -> Result<Vec<RetentionRow>, Problem> {
+    let main = |retention: &v1::Retention| retention.patient_ids.first().cloned().unwrap_or_default();
+    let patients = PatientList::read(req, retentions.iter().map(main).collect()).await?;
+    let line = |retention: &v1::Retention| {
+        let (id, zone) = (main(retention), &req.zone);
+        let (name, about) = name_and_birth(&patients, &id);
+        RetentionRow {
+            id: id_text(&id),
+            name,
+            about,
+            retention: words::last_entry(zone, retention.has_chart, retention.last_entry_ms),
+            on_hold: retention.on_hold,
+            erasure: retention.erasure,
+        }
+    };
+    Ok(retentions.iter().map(line).collect())
+}
+
+/// Returns a patient's name and details, or a placeholder: nobody can read the name of a patient whom a doubted erasure hides.
+pub(crate) fn name_and_birth(patients: &PatientList, id: &axum::body::Bytes) -> (String, String) {
+    match patients.get(id) {
+        Some(found) => (found.name.clone(), crate::pages::shared::words::about(&found.who)),
+        None => ("Paciente oculto".to_owned(), format!("código {}", id_text(id))),
+    }
+}
+
+impl RetentionRow {
+    const fn is_free(&self) -> bool {
+        !self.on_hold && self.erasure == 0
+    }
+}

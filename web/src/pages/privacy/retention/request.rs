@@ -1,0 +1,125 @@
+//! The officer reviews the chosen people and asks for their erasure.
+
+use super::expired::RetentionRow;
+use super::{erasure, expired, patient};
+use crate::common::problem::Problem;
+use crate::pages::privacy::{change, check_role, page, problem, refusal, words};
+use crate::pages::shared::patient_list::READS_AT_ONCE;
+use crate::pages::shared::patients;
+use crate::session::browser_request::PageResult;
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use axum::body::Bytes;
+use futures_util::future::try_join_all;
+use plantao_client::{Error, Id};
+use plantao_net::identity::Kind;
+use plantao_proto::public::v1::{self, ErasureBasis};
+use plantao_text::code;
+use std::collections::BTreeSet;
+
+/// The most patients that the node accepts in one erasure.
+pub(super) const PEOPLE_MAX: usize = 100;
+
+#[derive(Template)]
+#[template(path = "privacy/request.html")]
+struct Review {
+    lines: Vec<RetentionRow>,
+    /// The value of the field `motivo`.
+    reason: &'static str,
+    basis: &'static str,
+}
+
+pub(crate) async fn save(req: StaffRequest) -> PageResult {
+    check_role(&req)?;
+    if !req.has_role(Kind::Dpo) {
+        return Err(Problem::denied());
+    }
+    let ids = match chosen(&req) {
+        Ok(ids) => ids,
+        Err(problem) => return expired::show(req.with_problem(problem)).await,
+    };
+    if req.http.fields.get("acao") != "pedir" {
+        return review(req, &ids).await;
+    }
+    match change(&req, request(&req, &ids)).await {
+        Err(problem) => review(req.with_problem(problem), &ids).await,
+        done => done,
+    }
+}
+
+fn chosen(req: &StaffRequest) -> Result<Vec<Bytes>, Problem> {
+    let fields = &req.http.fields;
+    let field = if fields.get("acao") == "todos" { "listado" } else { "escolhido" };
+    let ids: Result<BTreeSet<Bytes>, _> = fields.all(field).map(|id| id.parse().map(Id::to_wire)).collect();
+    let ids = ids.map_err(|_| Problem::field("paciente"))?;
+    if !(1..=PEOPLE_MAX).contains(&ids.len()) {
+        return Err(Problem::invalid(&format!("Marque de 1 a {PEOPLE_MAX} pessoas.")));
+    }
+    Ok(ids.into_iter().collect())
+}
+
+/// The value of the field `motivo`, and its meaning.
+fn basis(req: &StaffRequest) -> (&'static str, ErasureBasis) {
+    match req.http.fields.get("motivo") {
+        "pedido" => ("pedido", ErasureBasis::Request),
+        _ => ("prazo", ErasureBasis::Expired),
+    }
+}
+
+async fn review(req: StaffRequest, ids: &[Bytes]) -> PageResult {
+    let mut retentions = Vec::new();
+    for some in ids.chunks(READS_AT_ONCE) {
+        let answers = try_join_all(some.iter().map(|id| patient::fetch_retention(&req, id.clone()))).await?;
+        retentions.extend(answers.into_iter().filter_map(|answer| answer.retention));
+    }
+    let mut lines = expired::lines(&req, &retentions).await?;
+    lines.sort_by_cached_key(|line| plantao_net::normalize::fold(&line.name));
+    let (reason, basis) = basis(&req);
+    let tab = if basis == ErasureBasis::Request { patient::PATH } else { expired::PATH };
+    page(&req, tab, &Review { lines, reason, basis: words::basis(basis) })
+}
+
+async fn request(req: &StaffRequest, ids: &[Bytes]) -> Result<String, Problem> {
+    let request = v1::RequestErasureRequest { header: None, patient_ids: ids.to_vec(), basis: basis(req).1.into() };
+    let error = match req.client.request_erasure(request).await {
+        Ok(written) => return Ok(erasure::href(written.version)),
+        Err(error) => error,
+    };
+    if error.code() == Some(code::ALREADY_REQUESTED)
+        && let Some(number) = same_request(req, ids).await
+    {
+        return Ok(erasure::href(number));
+    }
+    Err(explain(req, error).await)
+}
+
+/// Finds the erasure that an earlier submission of this form opened.
+async fn same_request(req: &StaffRequest, ids: &[Bytes]) -> Option<u32> {
+    req.catch_up().await;
+    let number = patient::fetch_retention(req, ids.first()?.clone()).await.ok()?.retention?.erasure;
+    let open = erasure::find(req, number).await.ok()?;
+    let has_all = ids.iter().all(|id| open.patients.iter().any(|one| one.patient_id == id));
+    (has_all && open.requested_by == req.person.id).then_some(number)
+}
+
+/// Words a refusal, naming the patient whom it concerns.
+async fn explain(req: &StaffRequest, error: Error) -> Problem {
+    let (what, fix) = match error.code() {
+        Some(code::STILL_KEPT) => ("O prazo de guarda ainda não terminou", "Desmarque essa pessoa."),
+        Some(code::LEGAL_HOLD) => ("Há um bloqueio legal", "Desmarque essa pessoa, ou retire antes o bloqueio."),
+        Some(code::ALREADY_REQUESTED) => ("Já existe outro pedido de eliminação", "Desmarque essa pessoa."),
+        Some(code::HAS_PENDING_ITEM) => {
+            ("Há uma pendência em aberto", "Desmarque essa pessoa, ou peça à unidade que resolva a pendência.")
+        }
+        Some(code::STILL_BOOKED) => ("Ainda há um agendamento por vir", "Peça à recepção que o cancele, e repita."),
+        _ => return problem(error),
+    };
+    let mut what = what.to_owned();
+    if let Error::Refused(refused) = &error
+        && let Some(id) = refused.existing_patient
+        && let Ok(found) = patients::get(req, id.to_wire()).await
+    {
+        what = format!("{what} para {}", found.name);
+    }
+    Problem { code: error.code(), ..refusal(&what, &format!("Nada foi pedido. {fix}")) }
+}

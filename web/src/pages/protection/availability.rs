@@ -1,0 +1,82 @@
+//! The last 30 days of one server's availability, as a bar and as a sentence. This module does no I/O.
+
+use crate::common::time;
+use crate::common::time::Zone;
+use plantao_messages::protection::duration;
+use plantao_proto::public::v1;
+use std::ops::Range;
+
+const DAYS: i8 = 30;
+/// Less downtime than this in one day is ignored as an election or a restart.
+const DOWNTIME_MS_MIN: i64 = 10_000;
+const LONG_MS: i64 = 3_600_000;
+
+pub(super) struct AvailabilityBar {
+    /// Each day's CSS class and caption, oldest first.
+    pub(super) days: Vec<(&'static str, String)>,
+    pub(super) summary: String,
+}
+
+/// Returns the time range of each day, oldest first. Today's range ends at `now_ms`.
+fn periods(zone: &Zone, now_ms: i64) -> impl Iterator<Item = Range<i64>> {
+    let days = (1 - DAYS..=0).filter_map(move |back| zone.days(time::add_days(zone.day(now_ms), back), 1).ok());
+    days.map(move |day| day.start..day.end.min(now_ms))
+}
+
+pub(super) fn first_day(zone: &Zone, report: &v1::GetProtectionResponse) -> String {
+    periods(zone, report.now_ms).next().map(|day| zone.short_day(day.start)).unwrap_or_default()
+}
+
+/// For each day, whether a restore reaches it.
+pub(super) fn restorable(zone: &Zone, report: &v1::GetProtectionResponse) -> Vec<bool> {
+    periods(zone, report.now_ms).map(|day| (1..=day.end).contains(&report.archived_since_ms)).collect()
+}
+
+impl AvailabilityBar {
+    pub(super) fn of(place: &v1::ProtectionPlace, zone: &Zone, now_ms: i64) -> Self {
+        let (mut days, mut total_ms, mut last) = (Vec::new(), 0, None);
+        for day in periods(zone, now_ms) {
+            let out_ms: i64 =
+                place.outages.iter().map(|one| (one.to_ms.min(day.end) - one.from_ms.max(day.start)).max(0)).sum();
+            let is_out_now = day.end == now_ms && place.outages.iter().any(|one| one.to_ms == now_ms);
+            let (tone, what) = if out_ms >= DOWNTIME_MS_MIN || is_out_now {
+                (total_ms, last) = (total_ms + out_ms, Some(day.start));
+                (if out_ms >= LONG_MS { "bad" } else { "warn" }, format!("{} fora da rede", duration(out_ms)))
+            } else if (place.known_from_ms..=place.known_to_ms).contains(&day.end) {
+                ("good", "funcionou".to_owned())
+            } else {
+                ("mute", "sem informação".to_owned())
+            };
+            days.push((tone, format!("{}: {what}", zone.short_day(day.start))));
+        }
+        let summary = match last {
+            _ if place.since_ms != 0 => format!("sem contato desde {}", zone.short_moment(place.since_ms)),
+            Some(ms) => format!("{} fora; última vez em {}", duration(total_ms), zone.short_day(ms)),
+            None if place.known_to_ms < now_ms => "sem informação recente".to_owned(),
+            None if days.iter().all(|(tone, _)| *tone == "good") => "sem paradas".to_owned(),
+            None => format!("sem paradas desde {}", zone.short_day(place.known_from_ms)),
+        };
+        Self { days, summary }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_day_is_green_only_if_it_is_known_and_an_outage_counts_on_each_of_its_days() {
+        // 19 April 2027 in São Paulo is day 0.
+        let at = |day: i64, minute: i64| 1_808_103_600_000 + day * 86_400_000 + minute * 60_000;
+        let place = v1::ProtectionPlace {
+            outages: vec![v1::protection_place::Outage { from_ms: at(-3, -5), to_ms: at(-3, 90) }],
+            known_from_ms: at(-5, 600),
+            known_to_ms: at(-1, 600),
+            ..Default::default()
+        };
+        let bar = AvailabilityBar::of(&place, &Zone::named("America/Sao_Paulo"), at(0, 600));
+        let tones = Vec::from_iter(bar.days.iter().map(|(tone, _)| *tone));
+        assert_eq!(tones[23..], ["mute", "good", "warn", "bad", "good", "mute", "mute"]);
+        assert!(bar.summary.starts_with("1 h 35 min fora; última vez em 16 abr"), "{}", bar.summary);
+    }
+}

@@ -1,0 +1,102 @@
+//! The gateway section of *Proteção*: whether each unit's staff could keep working if its server stopped, and in which browsers.
+
+use crate::common::problem::Problem;
+use crate::gateway::short_code;
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use axum::http::StatusCode;
+use data_encoding::HEXLOWER;
+use plantao_messages::gateway::UNPROVED;
+use plantao_net::identity::Kind;
+use plantao_proto::public::v1;
+
+#[derive(Template)]
+#[template(path = "protection_door.html")]
+pub(super) struct GatewaySection<'a> {
+    req: &'a StaffRequest,
+    units: Vec<v1::StaffedUnit>,
+    /// The known browsers, with the suspended ones first.
+    browsers: Vec<v1::Browser>,
+    devices: Vec<v1::Device>,
+}
+
+impl<'a> GatewaySection<'a> {
+    /// Returns `None` if the node does not answer.
+    pub(super) async fn of(req: &'a StaffRequest) -> Option<Self> {
+        let v1::ListBrowsersResponse { units, mut browsers, devices } =
+            req.client.list_browsers(v1::ListBrowsersRequest {}).await.ok()?;
+        browsers.sort_by(|one, other| {
+            let key = |browser: &v1::Browser| (!browser.suspended, browser.node_name.clone(), -browser.signed_in_ms);
+            key(one).cmp(&key(other))
+        });
+        Some(Self { req, units, browsers, devices })
+    }
+
+    /// Returns the browsers that use this server and must keep working in an outage.
+    pub(super) fn needed_at(&self, node: &str) -> impl Iterator<Item = &v1::Device> {
+        self.devices.iter().filter(move |device| device.node_name == node && !device.excused)
+    }
+
+    fn decides(&self) -> bool {
+        self.req.has_role(Kind::Manager)
+    }
+
+    /// A rehearsal can be started only from the web app of the unit that rehearses.
+    fn can_rehearse(&self) -> bool {
+        let http = &self.req.http;
+        let is_ready = self.units.iter().any(|unit| {
+            unit.node_name == http.cluster_view.name && ["", "unready-browser", UNPROVED].contains(&unit.lack.as_str())
+        });
+        self.decides() && is_ready && http.gateway_client().is_none() && !http.app.gateway.is_rehearsing()
+    }
+
+    fn suspended(&self) -> usize {
+        self.browsers.iter().filter(|browser| browser.suspended).count()
+    }
+}
+
+fn hexadecimal(id: &[u8]) -> String {
+    HEXLOWER.encode(id)
+}
+
+/// Handles this section's forms. Returns `None` if the form belongs to another section.
+pub(super) async fn change(req: &StaffRequest) -> Option<Result<String, Problem>> {
+    Some(match req.http.fields.get("acao") {
+        "ensaiar" => rehearse(req).await,
+        "dispensar" | "contar" => excuse(req).await,
+        "manter" => decide_on_browsers(req, true).await,
+        "encerrar" => decide_on_browsers(req, false).await,
+        _ => return None,
+    })
+}
+
+async fn rehearse(req: &StaffRequest) -> Result<String, Problem> {
+    if !GatewaySection::of(req).await.is_some_and(|section| section.can_rehearse()) {
+        return Err(Problem::new(
+            StatusCode::CONFLICT,
+            "O ensaio não pode começar agora.",
+            "Veja na linha desta unidade o que falta.",
+        ));
+    }
+    req.http.app.gateway.rehearse();
+    Ok("/protecao?ensaio=1".to_owned())
+}
+
+async fn excuse(req: &StaffRequest) -> Result<String, Problem> {
+    let (fields, gateway) = (&req.http.fields, &req.http.app.gateway);
+    let id = HEXLOWER.decode(fields.get("aparelho").as_bytes()).map_err(|_| Problem::field("aparelho"))?;
+    let excused = fields.get("acao") == "dispensar";
+    req.client.excuse_device(v1::ExcuseDeviceRequest { header: None, device: id.clone().into(), excused }).await?;
+    gateway.forget_device(&id);
+    Ok("/protecao?salvo=1".to_owned())
+}
+
+async fn decide_on_browsers(req: &StaffRequest, keep: bool) -> Result<String, Problem> {
+    let ids = req.http.fields.all("navegador").map(|id| HEXLOWER.decode(id.as_bytes()).ok().map(Into::into));
+    let browsers: Vec<_> = ids.collect::<Option<_>>().ok_or_else(|| Problem::field("navegador"))?;
+    if browsers.is_empty() {
+        return Err(Problem::invalid("Marque pelo menos um navegador."));
+    }
+    req.client.judge_browsers(v1::JudgeBrowsersRequest { header: None, browsers, keep }).await?;
+    Ok("/protecao?salvo=1".to_owned())
+}

@@ -1,0 +1,46 @@
+//! A manager extends provisional work. The form needs no session, so it works in any browser, with a single authenticator code.
+
+use crate::common::problem::Problem;
+use crate::common::time::Zone;
+use crate::session::browser_request::{BrowserRequest, PageResult};
+use askama::Template;
+use axum::response::{IntoResponse as _, Redirect};
+use plantao_proto::public::v1;
+
+#[derive(Template)]
+#[template(path = "extension.html")]
+struct Form<'a> {
+    http: &'a BrowserRequest,
+    until: String,
+    is_done: bool,
+}
+
+fn page(http: &BrowserRequest, is_done: bool) -> PageResult {
+    let (Some(until_ms), Some(outbox)) = (http.cluster_view.extension(), &http.cluster_view.outbox) else {
+        return Ok(Redirect::to("/").into_response());
+    };
+    http.page(
+        None,
+        "Prorrogar",
+        &Form { http, until: Zone::named(&outbox.time_zone).weekday_moment(until_ms), is_done },
+    )
+}
+
+pub(crate) async fn form(http: BrowserRequest) -> PageResult {
+    page(&http, false)
+}
+
+pub(crate) async fn save(mut http: BrowserRequest) -> PageResult {
+    if http.cluster_view.extension().is_some() {
+        http.problem = extend(&http).await.err();
+    }
+    page(&http, http.problem.is_none())
+}
+
+async fn extend(http: &BrowserRequest) -> Result<String, Problem> {
+    http.count_attempt()?;
+    let [login, password, code] = ["usuario", "senha", "codigo"].map(|name| http.fields.get(name).to_owned());
+    let request =
+        v1::SignInRequest { login, password, code, outside: http.is_outside(), extend: true, ..Default::default() };
+    Ok(http.cluster_view.client().sign_in(request).await?)
+}

@@ -1,0 +1,44 @@
+//! The steps that make a device trust the web app's certificate. They must open before it does, so plain HTTP serves them too.
+
+use crate::common::problem::Problem;
+use crate::session::browser_request::{BrowserRequest, PageResult};
+use askama::Template;
+use axum::response::IntoResponse as _;
+use data_encoding::BASE64;
+use plantao_client::images::sha256_of;
+use qrcode::QrCode;
+use qrcode::render::svg;
+
+#[derive(Template)]
+#[template(path = "trust.html")]
+struct TrustPage {
+    origin: String,
+    /// This page by plain HTTP, as text and as a QR code.
+    address: String,
+    picture: String,
+    fingerprint: String,
+}
+
+pub(crate) async fn show(http: BrowserRequest) -> PageResult {
+    let pem = http.root_pem()?;
+    let origin = http.origin_for_others();
+    let host = origin.trim_start_matches("https://").rsplit_once(':').map_or("", |(host, _)| host);
+    let address = format!("http://{host}:{}/certificado", http.app.options.http.port());
+    let code = QrCode::new(&address).map_err(|_| Problem::not_found())?;
+    let picture = code.render::<svg::Color<'_>>().module_dimensions(5, 5).build();
+    let picture = picture[picture.find("<svg").unwrap_or(0)..].to_owned();
+    http.page(None, "Confiar nesta página", &TrustPage { fingerprint: fingerprint(pem), origin, address, picture })
+}
+
+/// An iPhone offers to install a certificate only if it comes with this type.
+pub(crate) async fn root_for_iphone(http: BrowserRequest) -> PageResult {
+    let pem = http.root_pem()?.to_owned();
+    Ok(([("content-type", "application/x-x509-ca-cert")], pem).into_response())
+}
+
+/// SHA-256 of the certificate, as phones show it.
+fn fingerprint(pem: &str) -> String {
+    let encoded: String = pem.lines().filter(|line| !line.starts_with('-')).collect();
+    let digest = sha256_of(&BASE64.decode(encoded.as_bytes()).unwrap_or_default());
+    digest.map(|byte| format!("{byte:02X}")).join(" ")
+}

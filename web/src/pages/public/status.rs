@@ -1,0 +1,193 @@
+//! The status page *Posso atender?*, and the heartbeat that keeps open pages up to date.
+
+use crate::cluster::service_state::ServiceState;
+use crate::cluster::view::ClusterView;
+use crate::common::time;
+use crate::gateway;
+use crate::gateway::BrowserId;
+use crate::pages::chart::alerts::current_digest;
+use crate::pages::shared::claims::ClaimView;
+use crate::session::banner::Banner;
+use crate::session::browser_request::{BrowserRequest, Cookie, PageResult};
+use crate::session::staff_request::StaffRequest;
+use crate::session::unit_links;
+use askama::Template;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Response};
+use plantao_messages::Lang;
+use plantao_messages::claims::Claim;
+use plantao_proto::public::v1::{BackupDisk, CheckBrowserRequest, backup_progress::Step};
+use std::time::Duration;
+
+/// The longest wait of a heartbeat request. `live.js` treats ten seconds without a response as an outage.
+const HEARTBEAT_WAIT: Duration = Duration::from_secs(2);
+/// This timeout plus [`HEARTBEAT_WAIT`] must stay below the time that `live.js` waits for a response.
+const CHART_WAIT_MAX: Duration = Duration::from_secs(3);
+
+#[derive(Template)]
+#[template(path = "status.html")]
+struct StatusPage<'a> {
+    http: &'a BrowserRequest,
+    cluster_view: &'a ClusterView,
+    /// A sentence on whether this browser could keep working without this server. Empty while that is unknown.
+    readiness: String,
+}
+
+impl StatusPage<'_> {
+    /// Returns the claims that this server saves and that staff reach it. In an outage, the headline is newer and replaces them.
+    fn claims(&self) -> Vec<ClaimView> {
+        let is_shown =
+            self.cluster_view.works_fully() && self.http.gateway_client().is_none() && !self.http.is_outside();
+        let all = self.http.app.address.claims();
+        all.iter().filter(|claim| is_shown && claim.kind != Claim::Mail.name()).filter_map(ClaimView::of).collect()
+    }
+
+    /// Describes the progress of the running backup.
+    fn progress(&self) -> Option<String> {
+        let step = match self.cluster_view.progress.step() {
+            Step::Unspecified => return None,
+            Step::Rereading => "Conferindo o que o disco já tem",
+            Step::Copying => "Copiando",
+            Step::ReadingBack => "Conferindo o que foi copiado",
+            Step::Trial => return Some("Restaurando em teste.".to_owned()),
+        };
+        Some(format!("{step}: {} %.", self.cluster_view.progress.percent))
+    }
+
+    /// Returns the CSS class, the state and the advice for the backup disk.
+    fn disk(&self) -> Option<(&'static str, &'static str, &'static str)> {
+        Some(match self.cluster_view.disk {
+            _ if self.http.gateway_client().is_some() => return None,
+            BackupDisk::Unspecified => return None,
+            BackupDisk::Copying => ("warn", "Backup em andamento", "Não desconecte o disco."),
+            BackupDisk::Done if !self.cluster_view.works_fully() => (
+                "good",
+                "Backup desta unidade concluído",
+                "Ele tem o trabalho provisório daqui, mas não o que outras unidades fizeram sem contato. Pode desconectar o disco.",
+            ),
+            BackupDisk::Done => ("good", "Backup concluído", "Pode desconectar o disco e guardá-lo."),
+            BackupDisk::Failed => {
+                ("bad", "O backup falhou", "Desconecte o disco e conecte-o de novo. Se falhar outra vez, avise a TI.")
+            }
+            BackupDisk::Unconfirmed => (
+                "bad",
+                "O backup não foi feito",
+                "A rede foi restaurada, e a TI precisa confirmar este disco. Desconecte-o e avise a TI.",
+            ),
+            BackupDisk::InUse => ("warn", "Disco de backup em uso", "Não desconecte o disco sem falar com a TI."),
+        })
+    }
+}
+
+pub(crate) async fn show(http: BrowserRequest) -> PageResult {
+    http.page(
+        None,
+        "Posso atender?",
+        &StatusPage { http: &http, cluster_view: &http.cluster_view, readiness: readiness(&http).await },
+    )
+}
+
+/// Says whether this browser could fail over. A navigation lacks the service worker's secret, so `live.js` refetches the page.
+async fn readiness(http: &BrowserRequest) -> String {
+    const NOT_READY: &str = "Se o computador do Plantão parar, este navegador não continua";
+    if let Some(gateway_client) = http.gateway_client() {
+        return format!("Este navegador ({}) está usando outra unidade, pela internet.", gateway_client.code);
+    }
+    let unknown = format!("{NOT_READY}. Instale o certificado e entre uma vez em {}.", http.origin());
+    let browser = match (http.app.gateway.is_enabled(), BrowserId::of(&http.head.headers)) {
+        _ if http.cluster_view.service_state == ServiceState::Down || http.is_outside() => return String::new(),
+        (None, _) => return String::new(),
+        (Some(false), _) => return format!("{NOT_READY}: a TI não abriu o acesso de contingência."),
+        (Some(true), None) => return unknown,
+        (Some(true), Some(_)) if !gateway::service_worker::reaches_gateway(&http.head.headers) => {
+            return format!(
+                "{NOT_READY}: ele não alcança o acesso de contingência, ou não confia no certificado desse endereço. Avise a TI."
+            );
+        }
+        (Some(true), Some(browser)) => browser,
+    };
+    let request = CheckBrowserRequest { browser: browser.id() };
+    match gateway::own_node(&http.cluster_view, HEARTBEAT_WAIT).check_browser(request).await {
+        Err(_) => String::new(),
+        Ok(answer) if !answer.known => unknown,
+        Ok(answer) if answer.lack.is_empty() => {
+            format!(
+                "Se o computador do Plantão parar, este navegador ({}) continua por meio de outra unidade.",
+                gateway::short_code(&browser.id())
+            )
+        }
+        Ok(answer) => {
+            format!("{NOT_READY}: {}.", plantao_messages::gateway::problem_and_remedy(Lang::PtBr, &answer.lack).0)
+        }
+    }
+}
+
+pub(crate) async fn root(http: BrowserRequest) -> PageResult {
+    let headers = [("content-type", "application/x-pem-file"), ("content-disposition", "attachment")];
+    Ok((headers, http.root_pem()?.to_owned()).into_response())
+}
+
+pub(crate) async fn heartbeat(http: BrowserRequest) -> PageResult {
+    let cluster_view = next_cluster_view(&http, None).await;
+    Ok(json(&heartbeat_body(&http, &cluster_view.version(None), cluster_view.service_state)))
+}
+
+/// Answers the heartbeat of a signed-in page. The page must clear itself if its user has left or changed.
+pub(crate) async fn heartbeat_of_person(http: BrowserRequest) -> PageResult {
+    // No node can check the session now, and the open page may be the only agenda left.
+    if http.cluster_view.service_state == ServiceState::Down
+        && http.app.unlocked_sessions.get(http.cookie(Cookie::Ticket)).is_some()
+    {
+        return heartbeat(http).await;
+    }
+    let Some(mut req) = StaffRequest::authenticate(http).await?.filter(|req| req.id() == req.http.fields.get("pessoa"))
+    else {
+        return Ok(StatusCode::UNAUTHORIZED.into_response());
+    };
+    req.http.cluster_view = next_cluster_view(&req.http, Some(&req.unit.id)).await;
+    let version = req.http.cluster_view.current_version_of(Some(&req.unit.id), req.http.fields.get("versao"));
+    let mut heartbeat_body = heartbeat_body(&req.http, &version, req.service_state());
+    if req.service_state() != ServiceState::Down {
+        let banner = Banner::of(&req.http, Some(&req)).shown.iter().map(Template::render).collect::<Result<_, _>>()?;
+        heartbeat_body["banner"] = unit_links::in_page(banner, &req.unit.slug).into();
+        heartbeat_body["pending"] = req.pending().into();
+        heartbeat_body["privacy"] = req.privacy_tasks.into();
+        heartbeat_body["protection"] = req.handover_tasks.into();
+        heartbeat_body["copies"] = req.copy_tasks.into();
+        let version = req.http.fields.id("prontuario").ok().map(|id| req.http.cluster_view.chart_version(&id));
+        if let Some(version) = version.filter(|version| version.as_str() != req.http.fields.get("visto")) {
+            match tokio::time::timeout(CHART_WAIT_MAX, Box::pin(current_digest(&req))).await {
+                Ok(Ok(digest)) => heartbeat_body["chart"] = serde_json::json!({"digest": digest, "version": version}),
+                // Each refusal is audited, so the page must stop asking.
+                Ok(Err(problem)) if problem.status.is_client_error() => heartbeat_body["chart"] = serde_json::json!({}),
+                _ => {}
+            }
+        }
+    }
+    Ok(json(&heartbeat_body))
+}
+
+/// Waits for the cluster's next state, and returns as soon as the open page's version is outdated.
+async fn next_cluster_view(http: &BrowserRequest, unit: Option<&[u8]>) -> ClusterView {
+    let (mut cluster_view, seen) = (http.app.cluster_view.clone(), http.fields.get("versao"));
+    drop(
+        tokio::time::timeout(
+            HEARTBEAT_WAIT,
+            cluster_view.wait_for(|cluster_view| cluster_view.current_version_of(unit, seen) != seen),
+        )
+        .await,
+    );
+    cluster_view.borrow().clone()
+}
+
+fn heartbeat_body(http: &BrowserRequest, version: &str, service_state: ServiceState) -> serde_json::Value {
+    let gateway = http.app.gateway.is_enabled().filter(|_| !http.is_outside());
+    let unlocked =
+        http.gateway_client().is_some() && http.app.unlocked_sessions.get(http.cookie(Cookie::Ticket)).is_some();
+    let (tone, word) = (service_state.tone(), service_state.word());
+    serde_json::json!({"version": version, "tone": tone, "word": word, "door": gateway, "unlocked": unlocked})
+}
+
+fn json(heartbeat_body: &serde_json::Value) -> Response {
+    ([("content-type", "application/json")], heartbeat_body.to_string()).into_response()
+}

@@ -1,0 +1,136 @@
+//! The versions of one booking, and their descriptions.
+
+use super::directory::Directory;
+use super::words;
+use crate::session::staff_request::StaffRequest;
+use axum::body::Bytes;
+use plantao_client::Error;
+use plantao_proto::provisional::is_provisional;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Cancelled, Closed, NoShow, Unspecified};
+
+pub(crate) struct BookingHistory {
+    pub(crate) patient_id: Bytes,
+    pub(crate) now: v1::AppointmentVersion,
+    /// The earlier versions, newest first. `now` is not among them.
+    pub(crate) earlier: Vec<v1::AppointmentVersion>,
+}
+
+/// One version, as the booking's page lists it.
+pub(crate) struct VersionRow {
+    pub(crate) version: u32,
+    pub(crate) author: String,
+    pub(crate) describe_change: &'static str,
+    pub(crate) moment: String,
+    pub(crate) summary: String,
+    pub(crate) reason: String,
+    pub(crate) differs_from_now: bool,
+    pub(crate) is_provisional: bool,
+}
+
+impl BookingHistory {
+    /// Reads all versions of a booking in one audited read.
+    pub(crate) async fn read(req: &StaffRequest, appointment_id: Bytes, read: v1::ReadOptions) -> Result<Self, Error> {
+        let request = v1::ListAppointmentVersionsRequest { read: Some(read), appointment_id };
+        let found = req.client.list_appointment_versions(request).await?;
+        let mut versions = found.versions.into_iter();
+        let now = versions.next().ok_or(Error::Protocol("a booking without a version"))?;
+        Ok(Self { patient_id: found.patient_id, now, earlier: versions.collect() })
+    }
+
+    pub(crate) fn slot(&self) -> v1::Slot {
+        self.now.slot.clone().unwrap_or_default()
+    }
+
+    pub(super) fn versions(&self) -> impl Iterator<Item = &v1::AppointmentVersion> {
+        std::iter::once(&self.now).chain(&self.earlier)
+    }
+
+    pub(crate) fn slots(&self) -> Vec<&v1::Slot> {
+        self.versions().filter_map(|version| version.slot.as_ref()).collect()
+    }
+
+    /// When the patient, who is still in the clinic, checked in.
+    pub(crate) fn arrived_ms(&self) -> Option<i64> {
+        let since_arrival = self.versions().take_while(|version| matches!(version.state(), Arrived | Closed));
+        since_arrival.last().map(|version| version.at_ms).filter(|_| self.now.state() == Arrived)
+    }
+
+    /// Returns the earlier versions back to `since_ms`, each with a description of its change.
+    pub(crate) fn earlier_changes(
+        &self,
+        since_ms: i64,
+    ) -> impl Iterator<Item = (&v1::AppointmentVersion, &'static str)> {
+        let recent = self.earlier.iter().enumerate().take_while(move |(_, version)| version.at_ms >= since_ms);
+        recent.map(|(at, version)| (version, describe_change(version, self.earlier.get(at + 1))))
+    }
+
+    pub(crate) fn lines(&self, req: &StaffRequest, directory: &Directory) -> Vec<VersionRow> {
+        let now = summary(req, directory, &self.now);
+        let lines = self.versions().enumerate().map(|(at, version)| {
+            let summary = summary(req, directory, version);
+            VersionRow {
+                version: version.version,
+                author: author(version).to_owned(),
+                describe_change: describe_change(version, self.earlier.get(at)),
+                moment: req.zone.moment(version.at_ms),
+                differs_from_now: summary != now,
+                is_provisional: is_provisional(version.version),
+                summary,
+                reason: version.reason.clone(),
+            }
+        });
+        lines.collect()
+    }
+}
+
+pub(crate) fn author(version: &v1::AppointmentVersion) -> &str {
+    [&version.author_name, &version.author].into_iter().find(|name| !name.is_empty()).map_or("Alguém", String::as_str)
+}
+
+fn describe_change(version: &v1::AppointmentVersion, before: Option<&v1::AppointmentVersion>) -> &'static str {
+    let Some(before) = before else {
+        return if version.version == 1 || is_provisional(version.version) { "agendou" } else { "alterou" };
+    };
+    match version.state() {
+        _ if version.restored_version > 0 => "voltou a uma versão anterior",
+        state if state == before.state() => match (version.confirmed, before.confirmed) {
+            _ if (&version.slot, version.encaixe) != (&before.slot, before.encaixe) => "remarcou",
+            (true, false) => "anotou a confirmação",
+            (false, true) => "retirou a confirmação",
+            _ if version.service != before.service => "corrigiu o serviço",
+            _ => "alterou outros dados",
+        },
+        Arrived => "registrou a chegada",
+        Closed => "encerrou o atendimento",
+        Cancelled => "cancelou",
+        NoShow => "registrou a falta",
+        Booked if before.state() == Cancelled => "desfez o cancelamento",
+        Booked if before.state() == Arrived => "remarcou",
+        Booked | Unspecified => "desfez a falta",
+    }
+}
+
+/// "terça, 22 de dezembro, 11:00–11:30 · Eduardo Rocha · Sala 1 · Retorno · Chegou"
+pub(crate) fn summary(req: &StaffRequest, directory: &Directory, version: &v1::AppointmentVersion) -> String {
+    let place = place(req, directory, &version.slot.clone().unwrap_or_default());
+    let state =
+        if version.confirmed && version.state() == Booked { "Confirmou" } else { words::state(version.state()).0 };
+    let encaixe = if version.encaixe { words::encaixe(version.is_imported_encaixe) } else { "" };
+    join_parts(&[&place, &version.service, state, encaixe])
+}
+
+/// "terça, 22 de dezembro, 11:00–11:30 · Eduardo Rocha · Sala 1"
+pub(crate) fn place(req: &StaffRequest, directory: &Directory, slot: &v1::Slot) -> String {
+    join_parts(&[&time(req, slot), directory.name(&slot.practitioner_id), directory.name(&slot.room_id)])
+}
+
+/// "terça, 22 de dezembro, 11:00–11:30"
+pub(crate) fn time(req: &StaffRequest, slot: &v1::Slot) -> String {
+    format!("{}, {}", req.zone.spoken(req.zone.day(slot.start_ms)), req.zone.span(slot.start_ms, slot.end_ms))
+}
+
+/// Joins the non-empty parts.
+pub(crate) fn join_parts(parts: &[&str]) -> String {
+    parts.iter().copied().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" · ")
+}

@@ -1,0 +1,92 @@
+//! The professionals and rooms of the request's unit.
+
+use crate::common::fields::id_text;
+use crate::session::staff_request::StaffRequest;
+use futures_util::TryStreamExt as _;
+use plantao_client::Error;
+use plantao_client::services::LOCAL;
+use plantao_net::normalize::fold;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::ResourceKind;
+
+pub(crate) struct DirectoryEntry {
+    pub(crate) resource: v1::Resource,
+    pub(crate) id: String,
+    pub(crate) name: String,
+}
+
+impl DirectoryEntry {
+    pub(crate) fn has_id(&self, id: &str) -> bool {
+        self.id == id
+    }
+}
+
+/// Each list is sorted by name.
+#[derive(Default)]
+pub(crate) struct Directory {
+    pub(crate) professionals: Vec<DirectoryEntry>,
+    pub(crate) rooms: Vec<DirectoryEntry>,
+    /// Professionals and rooms that no form offers. They still give their names to the bookings of the past.
+    pub(super) retired: Vec<DirectoryEntry>,
+}
+
+impl Directory {
+    pub(crate) async fn of(req: &StaffRequest) -> Result<Self, Error> {
+        let (read, unit_id) = (Some(LOCAL), req.unit.id.clone());
+        let professionals =
+            req.client.practitioners(v1::ListPractitionersRequest { read, unit_id: unit_id.clone(), page: None });
+        let rooms = req.client.rooms(v1::ListRoomsRequest { read, unit_id, page: None });
+        let mut found = Self { professionals: Vec::new(), rooms: Vec::new(), retired: Vec::new() };
+        for one in professionals.try_collect::<Vec<_>>().await? {
+            let list = if one.retired_ms == 0 { &mut found.professionals } else { &mut found.retired };
+            list.push(entry(ResourceKind::Practitioner, one.id, one.name));
+        }
+        for one in rooms.try_collect::<Vec<_>>().await? {
+            let list = if one.retired_ms == 0 { &mut found.rooms } else { &mut found.retired };
+            list.push(entry(ResourceKind::Room, one.id, one.name));
+        }
+        for entries in [&mut found.professionals, &mut found.rooms, &mut found.retired] {
+            entries.sort_by_cached_key(|entry| fold(&entry.name));
+        }
+        Ok(found)
+    }
+
+    /// Adds the professionals of other units, and the retired professionals and rooms, that have one of these slots.
+    pub(crate) async fn add_guests(&mut self, req: &StaffRequest, slots: &[&v1::Slot]) -> Result<(), Error> {
+        let is_booked = |one: &mut DirectoryEntry| {
+            slots.iter().any(|slot| [&slot.practitioner_id, &slot.room_id].contains(&&one.resource.id))
+        };
+        for one in self.retired.extract_if(.., is_booked) {
+            let is_room = one.resource.kind() == ResourceKind::Room;
+            let list = if is_room { &mut self.rooms } else { &mut self.professionals };
+            list.push(one);
+        }
+        let mut guests: Vec<_> = slots.iter().map(|slot| &slot.practitioner_id).collect();
+        guests.retain(|id| self.find(id).is_none());
+        if !guests.is_empty() {
+            let all: Vec<_> = req
+                .client
+                .practitioners(v1::ListPractitionersRequest { read: Some(LOCAL), ..Default::default() })
+                .try_collect()
+                .await?;
+            self.professionals.extend(
+                all.into_iter()
+                    .filter(|one| guests.contains(&&one.id))
+                    .map(|one| entry(ResourceKind::Practitioner, one.id, one.name)),
+            );
+        }
+        Ok(())
+    }
+
+    pub(crate) fn find(&self, id: &[u8]) -> Option<&DirectoryEntry> {
+        self.professionals.iter().chain(&self.rooms).chain(&self.retired).find(|entry| entry.resource.id == id)
+    }
+
+    pub(crate) fn name(&self, id: &[u8]) -> &str {
+        self.find(id).map_or("", |entry| &entry.name)
+    }
+}
+
+fn entry(kind: ResourceKind, id: axum::body::Bytes, name: String) -> DirectoryEntry {
+    DirectoryEntry { id: id_text(&id), resource: v1::Resource { kind: kind.into(), id }, name }
+}

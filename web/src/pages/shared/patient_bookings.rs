@@ -1,0 +1,239 @@
+//! A patient's bookings in all units in which the person works, each in the time zone of its unit.
+
+use super::patient_list::READS_AT_ONCE;
+use super::units::UnitDirectory;
+use super::{booking_history, words};
+use crate::common::fields::id_text;
+use crate::common::problem::Problem;
+use crate::common::time;
+use crate::pages::agenda::pending;
+use crate::session::staff_request::StaffRequest;
+use axum::body::Bytes;
+use futures_util::TryStreamExt as _;
+use futures_util::future::try_join_all;
+use jiff::civil::Date;
+use plantao_client::patients::overlaps_another;
+use plantao_client::services::LOCAL;
+use plantao_client::{Cluster, Error};
+use plantao_fhir::readable;
+use plantao_fhir::readable::Fact;
+use plantao_proto::provisional::is_provisional;
+use plantao_proto::public::v1::{self, AppointmentState};
+
+/// A booking in a mistyped year must show up too, so that somebody can cancel it.
+const REACH_MS: i64 = 100 * 365 * 86_400_000;
+
+/// How many bookings a page shows. The service of each is an audited read.
+pub(crate) struct BookingLimits {
+    pub(crate) coming: usize,
+    pub(crate) past: usize,
+    pub(crate) has_cancelled: bool,
+}
+
+#[derive(Default)]
+pub(crate) struct PatientBookings {
+    /// The bookings from today on, nearest first.
+    pub(crate) coming: Vec<BookingRow>,
+    /// The past bookings, newest first.
+    pub(crate) past: Vec<BookingRow>,
+    /// The number of future bookings beyond those shown.
+    pub(crate) more_coming: usize,
+    /// The names of the person's units, if the cluster has other units too.
+    pub(crate) only_in: String,
+    /// The reason why some bookings may be missing.
+    pub(crate) gaps: Option<String>,
+    pub(crate) undecided: Vec<pending::PendingBooking>,
+    /// The URL of the page that cancels several bookings.
+    pub(crate) cancelling: Option<String>,
+}
+
+pub(crate) struct TodaysBooking {
+    /// "hoje às 09:00, Laser, chegou há 6 min"
+    pub(crate) line: String,
+    pub(super) printed_line: String,
+    pub(crate) address: String,
+    /// The booking's id, while it is this person's to finish.
+    pub(crate) unfinished: Option<String>,
+}
+
+pub(crate) struct BookingRow {
+    pub(crate) booking: v1::Appointment,
+    pub(crate) slot: v1::Slot,
+    pub(crate) address: String,
+    pub(crate) time: String,
+    /// The booking's time with its year, for printouts.
+    pub(crate) full_time: String,
+    pub(crate) service: String,
+    /// The extra columns that an import stored with the booking. Only the chart shows them.
+    pub(crate) kept: Vec<Fact>,
+    /// Professional and unit.
+    pub(crate) place: String,
+    pub(crate) state: &'static str,
+    pub(crate) tone: &'static str,
+    /// The patient has another booking at this time.
+    pub(crate) overlaps: bool,
+}
+
+impl PatientBookings {
+    pub(crate) async fn of(
+        req: &StaffRequest,
+        places: &UnitDirectory,
+        patient: &Bytes,
+        wanted: BookingLimits,
+    ) -> Result<Self, Problem> {
+        let lists = try_join_all(req.units.iter().map(|unit| in_unit(req, unit, patient)).collect::<Vec<_>>()).await?;
+        let mut all: Vec<v1::Appointment> = lists.into_iter().flatten().collect();
+        all.retain(|booking| wanted.has_cancelled || booking.state() != AppointmentState::Cancelled);
+        all.sort_by_key(start_ms);
+        let midnight = req.zone.instant(req.zone.today(), jiff::civil::Time::MIN)?;
+        let (past, coming) = all.split_at(all.partition_point(|booking| start_ms(booking) < midnight));
+        let shown: Vec<_> = coming.iter().take(wanted.coming).chain(past.iter().rev().take(wanted.past)).collect();
+
+        let mut professionals = Vec::new();
+        if !shown.is_empty() {
+            let request = v1::ListPractitionersRequest { read: Some(LOCAL), ..Default::default() };
+            professionals = req.client.practitioners(request).try_collect().await?;
+        }
+        let rows = shown.into_iter().map(|booking| BookingRow::of(req, places, &professionals, booking, coming));
+        let mut rows = try_join_all(rows.collect::<Vec<_>>()).await?;
+        let own_units = || req.units.iter().map(|unit| unit.name.as_str()).collect::<Vec<_>>().join(", ");
+        Ok(Self {
+            past: rows.split_off(coming.len().min(wanted.coming)),
+            coming: rows,
+            gaps: crate::session::gaps::of_other_units(req),
+            undecided: pending::bookings(req, |whose, _| whose == patient).await,
+            cancelling: (coming.len() > 1 && req.can_book())
+                .then(|| format!("/agendamento/cancelar?paciente={}", id_text(patient))),
+            more_coming: coming.len().saturating_sub(wanted.coming),
+            only_in: if req.units.len() < places.count() { own_units() } else { String::new() },
+        })
+    }
+
+    pub(crate) fn has_overlap(&self) -> bool {
+        self.coming.iter().any(|row| row.overlaps)
+    }
+
+    /// Removes and returns today's booking in this unit from `coming`. Of several, prefers the booking that the URL names.
+    pub(crate) async fn take_today(&mut self, req: &StaffRequest) -> Option<TodaysBooking> {
+        let is_today =
+            |row: &BookingRow| row.slot.unit_id == req.unit.id && req.zone.day(row.slot.start_ms) == req.zone.today();
+        let is_named = |row: &BookingRow| id_text(&row.booking.id) == req.http.fields.get("agendamento");
+        let is_own = |row: &BookingRow| is_named(row) || req.attends_for(&row.slot.practitioner_id);
+        let is_open =
+            |row: &BookingRow| matches!(row.booking.state(), AppointmentState::Booked | AppointmentState::Arrived);
+        let rank = |row: &BookingRow| {
+            (!is_named(row), !is_own(row), !is_open(row), row.booking.state() != AppointmentState::Arrived)
+        };
+        let (at, _) =
+            self.coming.iter().enumerate().filter(|(_, row)| is_today(row)).min_by_key(|(_, row)| rank(row))?;
+        let row = self.coming.remove(at);
+        let unfinished = (is_own(&row) && is_open(&row)).then(|| id_text(&row.booking.id));
+        let printed_line = booking_history::join_parts(&[&format!("horário em {}", row.full_time), &row.service]);
+        let state = match row.booking.state() {
+            AppointmentState::Booked => String::new(),
+            AppointmentState::Arrived => format!("chegou {}", waiting(req, &row.booking).await).trim().to_owned(),
+            _ => row.state.to_lowercase(),
+        };
+        let mut parts = vec![format!("hoje às {}", req.zone.clock(row.slot.start_ms)), row.service, state];
+        if is_provisional(row.booking.version) {
+            parts.push("a confirmar".to_owned());
+        }
+        parts.retain(|part| !part.is_empty());
+        Some(TodaysBooking { line: parts.join(", "), printed_line, address: row.address, unfinished })
+    }
+}
+
+impl BookingRow {
+    pub(crate) const fn is_provisional(&self) -> bool {
+        is_provisional(self.booking.version)
+    }
+
+    async fn of(
+        req: &StaffRequest,
+        places: &UnitDirectory,
+        professionals: &[v1::Practitioner],
+        booking: &v1::Appointment,
+        coming: &[v1::Appointment],
+    ) -> Result<Self, Error> {
+        let slot = booking.slot.clone().unwrap_or_default();
+        let unit = req.units.iter().find(|unit| unit.id == slot.unit_id).unwrap_or(&req.unit);
+        let zone = places.zone(&unit.id);
+        let mut time = zone.weekday_moment(slot.start_ms);
+        if zone.clock(slot.start_ms) != req.zone.clock(slot.start_ms) {
+            time.push_str(" (hora local)");
+        }
+        let professional = professionals.iter().find(|one| one.id == slot.practitioner_id).map_or("", |one| &one.name);
+        let (state, tone) = words::state(booking.state());
+        let content = with_content(&req.client_in(unit)?, booking).await?;
+        Ok(Self {
+            address: format!("/agendamento?id={}&unidade={}", id_text(&booking.id), unit.slug),
+            time,
+            full_time: zone.moment(slot.start_ms),
+            service: content.service,
+            kept: readable::extra_facts(&content.document),
+            place: format!("{professional} · {}", unit.name),
+            state,
+            tone,
+            overlaps: overlaps_another(booking, coming),
+            booking: booking.clone(),
+            slot,
+        })
+    }
+}
+
+/// The services for which the patient came on these days, in the person's units. Each is an audited read.
+pub(crate) async fn services_on(
+    req: &StaffRequest,
+    patient: &Bytes,
+    days: &[Date],
+) -> Result<Vec<(Date, String)>, Error> {
+    let mut reads = Vec::new();
+    for unit in &req.units {
+        for booking in in_unit(req, unit, patient).await? {
+            let day = req.zone.day(start_ms(&booking));
+            let is_missed = matches!(booking.state(), AppointmentState::Cancelled | AppointmentState::NoShow);
+            if days.contains(&day) && !is_missed {
+                reads.push((day, req.client_in(unit)?, booking));
+            }
+        }
+    }
+    reads.sort_by_key(|(day, ..)| std::cmp::Reverse(*day));
+    reads.truncate(READS_AT_ONCE);
+    let contents: Vec<_> = reads.iter().map(|(_, client, booking)| with_content(client, booking)).collect();
+    let contents = try_join_all(contents).await?;
+    Ok(reads.iter().zip(contents).map(|((day, ..), content)| (*day, content.service)).collect())
+}
+
+pub(crate) async fn in_unit(
+    req: &StaffRequest,
+    unit: &v1::SessionUnit,
+    patient: &Bytes,
+) -> Result<Vec<v1::Appointment>, Error> {
+    let now = time::now_ms();
+    let request = v1::ListAppointmentsRequest {
+        read: Some(LOCAL),
+        of: Some(v1::list_appointments_request::Of::PatientId(patient.clone())),
+        from_ms: now - REACH_MS,
+        to_ms: now + REACH_MS,
+        page: None,
+    };
+    req.client_in(unit)?.appointments(request).try_collect().await
+}
+
+async fn with_content(client: &Cluster, booking: &v1::Appointment) -> Result<v1::Appointment, Error> {
+    let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: booking.id.clone(), content: true };
+    Ok(client.get_appointment(request).await?.appointment.unwrap_or_default())
+}
+
+/// Returns the waiting time, such as "há 6 min". The text is optional, so a failure leaves it empty.
+async fn waiting(req: &StaffRequest, booking: &v1::Appointment) -> String {
+    let request = v1::ListAppointmentVersionsRequest { read: Some(LOCAL), appointment_id: booking.id.clone() };
+    let mut versions = req.client.list_appointment_versions(request).await.unwrap_or_default().versions;
+    versions.sort_by_key(|version| std::cmp::Reverse(version.version));
+    let since_arrival = versions.iter().take_while(|version| version.state() == AppointmentState::Arrived);
+    since_arrival.last().map(|arrival| time::ago(arrival.at_ms)).unwrap_or_default()
+}
+
+fn start_ms(booking: &v1::Appointment) -> i64 {
+    booking.slot.as_ref().map_or(0, |slot| slot.start_ms)
+}

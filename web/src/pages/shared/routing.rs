@@ -1,0 +1,55 @@
+//! Turns a page's handler into a route. axum instantiates its handler, service and futures again for each function that it is
+//! given, so this module gives it one boxed type for each kind of input.
+
+use crate::App;
+use axum::extract::FromRequest;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use axum::routing::{MethodFilter, MethodRouter};
+use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
+use std::sync::Arc;
+
+pub(crate) type Route = MethodRouter<Arc<App>>;
+
+/// The extractor that a page's handler takes, such as a [`crate::visit::StaffRequest`].
+pub(super) trait Input: FromRequest<Arc<App>> + Send + 'static {}
+
+impl<In: FromRequest<Arc<App>> + Send + 'static> Input for In {}
+
+/// A page's handler.
+pub(crate) trait Page<In>: Send + Sync + 'static {
+    fn answer(&self, input: In) -> BoxFuture<'static, Response>;
+}
+
+impl<In, F, Fut> Page<In> for F
+where
+    F: Fn(In) -> Fut + Send + Sync + 'static,
+    Fut: Future<Output: IntoResponse + 'static> + Send + 'static,
+{
+    fn answer(&self, input: In) -> BoxFuture<'static, Response> {
+        Box::pin(self(input).map(IntoResponse::into_response))
+    }
+}
+
+pub(crate) fn get<In: Input>(page: impl Page<In>) -> Route {
+    on(MethodFilter::GET, Arc::new(page))
+}
+
+pub(crate) fn post<In: Input>(page: impl Page<In>) -> Route {
+    on(MethodFilter::POST, Arc::new(page))
+}
+
+/// Returns a route that `show` answers for GET, and `save` for POST.
+pub(crate) fn get_post<Get: Input, Post: Input>(show: impl Page<Get>, save: impl Page<Post>) -> Route {
+    get(show).merge(post(save))
+}
+
+/// Wraps a handler that writes several times, so that it is not cancelled halfway if the person navigates away.
+pub(crate) fn uncancellable<In: Input>(page: impl Page<In>) -> impl Page<In> {
+    move |input: In| tokio::spawn(page.answer(input)).map(|ended| ended.map_err(|_| StatusCode::INTERNAL_SERVER_ERROR))
+}
+
+fn on<In: Input>(method: MethodFilter, page: Arc<dyn Page<In>>) -> Route {
+    axum::routing::on(method, move |input: In| page.answer(input))
+}

@@ -1,0 +1,65 @@
+//! Formats values for display in Portuguese.
+
+pub(crate) use plantao_fhir::readable::{format_cpf, format_phone};
+use plantao_messages::{Lang, say};
+use plantao_proto::public::v1::{AppointmentState, Demographics, Person};
+
+/// Translates the audit key of a role, an action or a kind of object.
+pub(crate) fn translate_audit_key(key: &str) -> String {
+    say!(Lang::PtBr, "audit-key", key)
+}
+
+/// "gestor, recepção e financeiro"
+pub(crate) fn roles(roles: &[String]) -> String {
+    let mut words: Vec<String> = roles.iter().map(|role| translate_audit_key(role)).collect();
+    let last = words.pop().unwrap_or_default();
+    if words.is_empty() { last.to_owned() } else { format!("{} e {last}", words.join(", ")) }
+}
+
+pub(crate) fn roles_of(person: &Person) -> String {
+    roles(plantao_client::services::roles_of(person))
+}
+
+/// Returns the label and CSS class of a booking's state.
+pub(crate) const fn state(state: AppointmentState) -> (&'static str, &'static str) {
+    match state {
+        AppointmentState::Unspecified | AppointmentState::Booked => ("Agendado", "booked"),
+        AppointmentState::Arrived => ("Chegou", "good"),
+        AppointmentState::Closed => ("Atendido", "mute"),
+        AppointmentState::Cancelled => ("Cancelado", "mute"),
+        AppointmentState::NoShow => ("Faltou", "bad"),
+    }
+}
+
+pub(crate) const fn encaixe(is_imported: bool) -> &'static str {
+    if is_imported { "Encaixe (importado)" } else { "Encaixe" }
+}
+
+pub(crate) fn phones(numbers: &[String]) -> String {
+    numbers.iter().map(|digits| format_phone(digits)).collect::<Vec<_>>().join(", ")
+}
+
+/// Formats a number for a `tel:` link. With the country code, a phone can dial it from any area.
+pub(crate) fn dialled(digits: &str) -> String {
+    match digits.len() {
+        10 | 11 if !digits.starts_with('0') => format!("+55{digits}"),
+        12 | 13 if digits.starts_with("55") => format!("+{digits}"),
+        _ => digits.to_owned(),
+    }
+}
+
+pub(crate) fn birth_date(who: &Demographics) -> String {
+    plantao_fhir::readable::format_date(&who.birth_date)
+}
+
+/// Returns the details that tell namesakes apart.
+pub(crate) fn about(who: &Demographics) -> String {
+    let mut parts = vec![plantao_fhir::readable::death(who).unwrap_or_default(), birth_date(who), phones(&who.phones)];
+    parts.retain(|part| !part.is_empty());
+    parts.join(" · ")
+}
+
+/// Marks a deceased patient's name in a list of people to telephone. The mark comes first, because a narrow card cuts the end.
+pub(crate) fn with_death(name: &str, has_died: bool) -> String {
+    if has_died { format!("(Óbito) {name}") } else { name.to_owned() }
+}

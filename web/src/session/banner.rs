@@ -1,0 +1,368 @@
+//! The one banner above a page. It shows the notice that matters most, with its next step, and folds the others.
+//!
+//! A browser cannot fetch a notice once the server has stopped. So each page carries those notices, *dormant*, and `banner.js`
+//! shows them. Red is for danger to a patient and for work that has stopped. A chart shows its gaps beside its allergies.
+
+use crate::cluster::service_state::ServiceState;
+use crate::cluster::view::{ClusterView, deadline_of};
+use crate::common::time;
+use crate::common::time::Zone;
+use crate::gateway::{GatewayClient, HomeServerState, MissingWork};
+use crate::lock;
+use crate::session::browser_request::{BrowserRequest, Cookie};
+use crate::session::gaps;
+use crate::session::staff_request::StaffRequest;
+use askama::Template;
+use plantao_proto::public::v1::OutboxCondition;
+
+/// The end of provisional work is announced this early: enough to call IT and print the next day's agenda, even overnight.
+const END_IS_NEAR_MS: i64 = 24 * 3_600_000;
+/// The notice that an outage has ended is shown for this long. Afterwards, only the menu's count of pending items remains.
+const OUTAGE_END_SHOWN_MS: i64 = 30 * 60_000;
+pub(crate) const CANNOT_SWITCH: &str =
+    "Este navegador não continua por outra unidade se o computador do Plantão parar.";
+pub(crate) const UPDATE_BROWSER: &str = "Ele é antigo ou está em modo privado. Atualize o navegador, ou use outro.";
+
+/// Each list has its most important notice first.
+pub(crate) struct Banner {
+    pub(crate) shown: Vec<Notice>,
+    pub(crate) dormant: Vec<Notice>,
+}
+
+#[derive(Template)]
+#[template(path = "notice.html")]
+pub(crate) struct Notice {
+    topic: NoticeTopic,
+    tone: &'static str,
+    title: String,
+    step: String,
+    /// The link's URL and caption.
+    link: Option<(&'static str, String)>,
+}
+
+/// The subject of a notice. Variants are ordered by importance, the most important first.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum NoticeTopic {
+    SessionLocked,
+    SessionIdle,
+    SaveUnknown,
+    SaveUnsent,
+    ServerLocked,
+    GatewayRefuses,
+    ClickUnsent,
+    Silent,
+    Down,
+    SaveAgain,
+    ProvisionalEnds,
+    StrandedWork,
+    WorkElsewhere,
+    ReadOnly,
+    WrongDay,
+    PerhapsElsewhere,
+    Provisional,
+    Gateway,
+    AgendaGaps,
+    OutageEnded,
+    Clock,
+    NoScripts,
+    NoWorker,
+    GatewayUnready,
+}
+
+impl Banner {
+    pub(crate) fn of(http: &BrowserRequest, req: Option<&StaffRequest>) -> Self {
+        let dormant = Notice::dormant(&http.cluster_view.contact);
+        let Some(req) = req else { return Self { shown: Vec::new(), dormant } };
+        let (cluster_view, zone, now_ms) = (&http.cluster_view, &req.zone, time::now_ms());
+        let (mut shown, elsewhere) = (Vec::new(), gaps::work_elsewhere(req));
+        // After the server was off, the node's cause may mislead: the internet link may have worked for most of that time.
+        let cause = if elsewhere.is_some() { "Sem contato com a rede" } else { cluster_view.cause() };
+        match (req.service_state(), http.gateway_client(), cluster_view.outbox_of(&req.unit.id)) {
+            (ServiceState::Works, Some(gateway_client), _) => shown.push(Notice::at_gateway(gateway_client)),
+            (ServiceState::Works, None, outbox) => {
+                shown.extend(outbox.and_then(|outbox| Notice::outage_ended(outbox, req.unit.pending, zone, now_ms)));
+            }
+            (ServiceState::Provisional, None, Some(outbox)) => {
+                shown.push(Notice::provisional(outbox, cause, zone));
+                shown.extend(Notice::provisional_ends(outbox, now_ms));
+            }
+            _ => shown.push(Notice::read_only(req)),
+        }
+        shown.extend(elsewhere.map(Notice::work_elsewhere));
+        shown.extend(Notice::clock(cluster_view));
+        if cluster_view.works_fully() && http.app.gateway.is_unready(http.cookie(Cookie::Device)) {
+            let link = Some(("/", "Ver o que falta".to_owned()));
+            shown.push(Notice { link, ..Notice::new(NoticeTopic::GatewayUnready, "mute", CANNOT_SWITCH, "") });
+        }
+        if !req.agenda_gaps.is_empty() {
+            let why = req.agenda_gaps.join(" ");
+            shown.push(Notice::new(NoticeTopic::AgendaGaps, "warn", "Esta agenda pode estar incompleta.", &why));
+        }
+        shown.sort_by_key(|notice| notice.topic.rank());
+        Self { shown, dormant }
+    }
+}
+
+impl NoticeTopic {
+    const fn rank(self) -> u8 {
+        self as u8
+    }
+
+    /// Returns the name of the condition under which `banner.js` shows the notice.
+    const fn script_condition(self) -> &'static str {
+        match self {
+            Self::SessionLocked => "locked",
+            Self::SessionIdle => "idle",
+            Self::SaveUnknown => "unknown",
+            Self::SaveUnsent => "unsaved",
+            Self::ServerLocked => "card",
+            Self::GatewayRefuses => "refused",
+            Self::ClickUnsent => "unsent",
+            Self::Silent => "silent",
+            Self::Down => "down",
+            Self::SaveAgain => "again",
+            Self::NoScripts => "plain",
+            Self::NoWorker => "unfit",
+            Self::AgendaGaps => "content",
+            Self::WorkElsewhere | Self::PerhapsElsewhere | Self::WrongDay => "always",
+            Self::ProvisionalEnds
+            | Self::StrandedWork
+            | Self::ReadOnly
+            | Self::Provisional
+            | Self::Gateway
+            | Self::OutageEnded
+            | Self::GatewayUnready
+            | Self::Clock => "answer",
+        }
+    }
+}
+
+impl Notice {
+    fn new(topic: NoticeTopic, tone: &'static str, title: &str, step: &str) -> Self {
+        Self { topic, tone, title: title.to_owned(), step: step.to_owned(), link: None }
+    }
+
+    fn dormant(contact: &str) -> Vec<Self> {
+        const KEEP_TAB: &str = "Não feche nem recarregue esta aba.";
+        const UNSENT: &str = "Isto não foi enviado: o computador da unidade não atende.";
+        let call_it = format!("{KEEP_TAB} {}", if contact.is_empty() { "Ligue para a TI." } else { contact });
+        let plain = "Ele não guarda rascunhos, não atualiza a tela e não continua por outra unidade.";
+        let all = [
+            (
+                NoticeTopic::SessionLocked,
+                "bad",
+                "Página bloqueada. O seu texto reaparece quando o computador da unidade voltar.",
+                KEEP_TAB,
+            ),
+            (
+                NoticeTopic::SessionIdle,
+                "warn",
+                "Esta página será bloqueada em menos de um minuto.",
+                "Clique nela para continuar.",
+            ),
+            (
+                NoticeTopic::SaveUnknown,
+                "warn",
+                "A confirmação não chegou.",
+                "Pode ter sido gravado: confira antes de repetir.",
+            ),
+            (NoticeTopic::SaveUnsent, "bad", UNSENT, KEEP_TAB),
+            (NoticeTopic::ServerLocked, "bad", "O computador desta unidade está trancado.", KEEP_TAB),
+            // The text is empty, because only the service worker knows why the gateway refused.
+            (NoticeTopic::GatewayRefuses, "bad", "", ""),
+            (NoticeTopic::ClickUnsent, "bad", UNSENT, KEEP_TAB),
+            (NoticeTopic::Silent, "bad", "Sem informação: o computador da unidade não responde.", &call_it),
+            (NoticeTopic::Down, "bad", "O sistema desta unidade não funciona. Anote em papel.", &call_it),
+            (
+                NoticeTopic::SaveAgain,
+                "warn",
+                "Isto ainda não foi salvo.",
+                "A página voltou a responder. Envie de novo.",
+            ),
+            (NoticeTopic::NoScripts, "mute", "Este navegador é antigo. Atualize-o, ou use outro.", plain),
+            (NoticeTopic::NoWorker, "mute", CANNOT_SWITCH, UPDATE_BROWSER),
+        ];
+        all.map(|(topic, tone, title, step)| Self::new(topic, tone, title, step)).into()
+    }
+
+    fn at_gateway(gateway_client: &GatewayClient) -> Self {
+        // From outside the clinic, a failed internet link looks the same as a stopped server.
+        let stopped = if gateway_client.is_away { "caiu da rede ou parou" } else { "parou" };
+        let (what, next) = match gateway_client.home_server {
+            HomeServerState::Stopped => (stopped, "Avise a TI."),
+            HomeServerState::Back => (stopped, "Ele já voltou, e a página volta sozinha."),
+            HomeServerState::Moved => ("não atende no endereço de sempre", "Avise a TI."),
+            HomeServerState::Locked => ("está trancado", ""),
+            HomeServerState::Replaced => ("foi trocado", "Peça à TI o certificado do computador novo."),
+            HomeServerState::Rehearsing => {
+                let step = "Tudo o que você fizer vale de verdade. Em poucos minutos a página volta sozinha.";
+                return Self::new(
+                    NoticeTopic::Gateway,
+                    "booked",
+                    "Ensaio: você está trabalhando por meio de outra unidade.",
+                    step,
+                );
+            }
+        };
+        let (topic, tone, how, step) =
+            match (gateway_client.last_heard.warning(), gateway_client.missing_work_warning()) {
+                (Some(missing), _) => (
+                    NoticeTopic::StrandedWork,
+                    "bad",
+                    ", com cuidado",
+                    format!("{missing} Confirme horários e alergias."),
+                ),
+                (None, Some(doubt)) => (NoticeTopic::Gateway, "warn", " trabalhando", format!("{doubt} {next}")),
+                (None, None) => (
+                    NoticeTopic::Gateway,
+                    "booked",
+                    " trabalhando",
+                    format!("Você está usando outra unidade, pela internet. {next}"),
+                ),
+            };
+        let link = (gateway_client.home_server == HomeServerState::Locked)
+            .then(|| (lock::UNLOCK_CODE_PATH, "Desbloquear com o código".to_owned()));
+        Self { topic, tone, title: format!("O computador desta unidade {what}. Pode continuar{how}."), step, link }
+    }
+
+    fn work_elsewhere((elsewhere, title): (MissingWork, String)) -> Self {
+        let step = "Isso aparece quando a conexão voltar. Até lá, confirme horários e alergias com cada paciente.";
+        match elsewhere {
+            MissingWork::Certainly => Self::new(NoticeTopic::WorkElsewhere, "bad", &title, step),
+            MissingWork::Possibly => Self::new(NoticeTopic::PerhapsElsewhere, "warn", &title, step),
+        }
+    }
+
+    fn clock(cluster_view: &ClusterView) -> Option<Self> {
+        let (what, step) = cluster_view.date_warning().split_once(". ")?;
+        let topic = if time::is_clock_behind() && !cluster_view.works_fully() {
+            NoticeTopic::WrongDay
+        } else {
+            NoticeTopic::Clock
+        };
+        Some(Self::new(topic, "warn", &format!("{what}."), step))
+    }
+
+    fn provisional(outbox: &OutboxCondition, cause: &str, zone: &Zone) -> Self {
+        let saved = match crate::cluster::view::waiting_count(outbox) {
+            0 => "O que você fizer fica salvo só nesta unidade e segue sozinho".to_owned(),
+            1 => "1 alteração está salva só nesta unidade e segue sozinha".to_owned(),
+            count => format!("{count} alterações estão salvas só nesta unidade e seguem sozinhas"),
+        };
+        let since = zone.recent_moment(outbox.cut_off_since_ms);
+        let title = format!("Pode trabalhar, em modo provisório. {cause} desde {since}.");
+        Self::new(NoticeTopic::Provisional, "warn", &title, &format!("{saved}. {}", deadline_of(outbox).1))
+    }
+
+    fn provisional_ends(outbox: &OutboxCondition, now_ms: i64) -> Option<Self> {
+        let ((end_ms, title), link) = (deadline_of(outbox), extension_link(outbox).filter(|_| outbox.full_ms == 0));
+        (end_ms - now_ms < END_IS_NEAR_MS).then(|| Self {
+            link,
+            ..Self::new(NoticeTopic::ProvisionalEnds, "warn", &title, "Imprima a agenda e avise a TI.")
+        })
+    }
+
+    /// `pending` counts the items that this person can resolve.
+    fn outage_ended(outbox: &OutboxCondition, pending: u32, zone: &Zone, now_ms: i64) -> Option<Self> {
+        let (waiting, confirmed) = (crate::cluster::view::waiting_count(outbox), outbox.confirmed);
+        let total = confirmed.saturating_add(outbox.held);
+        let title = match outbox.back_ms {
+            0 => "A conexão voltou.".to_owned(),
+            back_ms => format!("A conexão voltou às {}.", zone.clock(back_ms)),
+        };
+        if waiting > 0 {
+            let left = if waiting == 1 { "Falta 1".to_owned() } else { format!("Faltam {waiting}") };
+            let text = format!("Enviando as alterações salvas nesta unidade. {left}. Pode continuar trabalhando.");
+            return Some(Self::new(NoticeTopic::OutageEnded, "booked", &title, &text));
+        }
+        if total == 0 || now_ms - outbox.back_ms > OUTAGE_END_SHOWN_MS {
+            return None;
+        }
+        let text = match (confirmed, total) {
+            // The outbox's counts date from the delivery, and ignore the items that people have resolved since.
+            _ if pending == 0 && outbox.held > 0 => "O envio terminou. Não há pendências para você.".to_owned(),
+            (1, 1) => "A alteração feita aqui foi confirmada.".to_owned(),
+            (0, 1) => "A alteração feita aqui não foi confirmada.".to_owned(),
+            (1, _) => format!("1 de {total} alterações foi confirmada."),
+            _ if confirmed == total => format!("Todas as {total} alterações foram confirmadas."),
+            _ => format!("{confirmed} de {total} alterações foram confirmadas."),
+        };
+        let link = match pending {
+            0 => None,
+            1 => Some(("/pendencias", "Uma pendência precisa de você.".to_owned())),
+            count => Some(("/pendencias", format!("{count} pendências precisam de você."))),
+        };
+        Some(Self { link, ..Self::new(NoticeTopic::OutageEnded, "good", &title, &text) })
+    }
+
+    fn read_only(req: &StaffRequest) -> Self {
+        let cluster_view = &req.http.cluster_view;
+        let meaning = match cluster_view.service_state {
+            ServiceState::Provisional => {
+                "Sem contato com a rede, este computador só salva o trabalho da unidade em que ele fica.".to_owned()
+            }
+            _ => cluster_view.meaning(),
+        };
+        let title = format!(
+            "Só consulta. Dados de {}, {}.",
+            req.zone.recent_moment(cluster_view.data_ms),
+            time::ago(cluster_view.data_ms)
+        );
+        let link = cluster_view.outbox.as_ref().filter(|outbox| outbox.overdue).and_then(extension_link);
+        Self {
+            link,
+            ..Self::new(NoticeTopic::ReadOnly, "warn", &title, &format!("{meaning} {}", cluster_view.contact))
+        }
+    }
+}
+
+fn extension_link(outbox: &OutboxCondition) -> Option<(&'static str, String)> {
+    (outbox.extension_until_ms != 0).then(|| ("/prorrogar", "O gestor pode prorrogar.".to_owned()))
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    const HOUR_MS: i64 = 3_600_000;
+    /// 22 December 2026, 09:00 in São Paulo.
+    const NINE_MS: i64 = 1_797_940_800_000;
+
+    #[test]
+    fn the_end_of_provisional_work_is_announced_the_day_before() {
+        let outbox = OutboxCondition {
+            cut_off_since_ms: NINE_MS,
+            until_ms: NINE_MS + 72 * HOUR_MS,
+            requests: 36,
+            files: 1,
+            ..Default::default()
+        };
+        let shown = Notice::provisional(&outbox, "Sem internet", &Zone::named(""));
+        assert!(shown.title.ends_with("09:00.") && shown.step.starts_with("37 alterações"));
+        let after = |hours: i64| Notice::provisional_ends(&outbox, NINE_MS + hours * HOUR_MS);
+        assert!(
+            shown.step.contains("25 dez")
+                && after(47).is_none()
+                && after(49).unwrap().title.contains("até sexta, 25 dez")
+        );
+    }
+
+    #[test]
+    fn recovery_notice_turns_green_after_the_last_file_and_then_expires() {
+        let shown = |files, hours: i64| {
+            let outbox = OutboxCondition { back_ms: NINE_MS, confirmed: 36, held: 1, files, ..Default::default() };
+            Notice::outage_ended(&outbox, 1, &Zone::named(""), NINE_MS + hours * HOUR_MS)
+        };
+        assert_eq!([shown(1, 1).unwrap().tone, shown(0, 0).unwrap().tone], ["booked", "good"]);
+        assert!(shown(0, 1).is_none());
+        assert_eq!(shown(0, 0).unwrap().step, "36 de 37 alterações foram confirmadas.");
+    }
+
+    #[test]
+    fn resolved_items_are_not_counted_as_unconfirmed() {
+        let outbox = OutboxCondition { back_ms: NINE_MS, confirmed: 3, held: 2, ..Default::default() };
+        let banner = Notice::outage_ended(&outbox, 0, &Zone::named(""), NINE_MS).unwrap();
+        assert_eq!(banner.step, "O envio terminou. Não há pendências para você.");
+    }
+}

@@ -1,0 +1,54 @@
+//! The records that imports have left for the clinicians of a unit. The menu counts them beside *Importar*.
+
+use crate::session::staff_request::StaffRequest;
+use plantao_client::Error;
+use plantao_client::services::LOCAL;
+use plantao_proto::public::v1;
+use std::time::Duration;
+
+const PAGE_ITEMS: u32 = 500;
+/// Timeout for the menu's count, which is not worth a slow page.
+const TIMEOUT: Duration = Duration::from_secs(1);
+/// The menu's count reads this many pages of held items, because other units' items may come first.
+const COUNTED_PAGES: usize = 4;
+
+/// Returns one page of the items that imports have held back: those with a record, or those without.
+pub(crate) async fn page(req: &StaffRequest, with_record: bool, token: &[u8]) -> Result<v1::ListHeldResponse, Error> {
+    let page = Some(v1::Page { size: PAGE_ITEMS, token: token.to_vec().into() });
+    req.client.list_held(v1::ListHeldRequest { read: Some(LOCAL), source: None, with_record, page }).await
+}
+
+/// Returns the held items on the first `pages` pages, and whether there are more.
+pub(crate) async fn first(
+    req: &StaffRequest,
+    with_record: bool,
+    pages: usize,
+) -> Result<(Vec<v1::HeldItem>, bool), Error> {
+    let (mut items, mut token) = (Vec::new(), axum::body::Bytes::new());
+    for _ in 0..pages {
+        let answer = page(req, with_record, &token).await?;
+        items.extend(answer.items);
+        token = answer.next_page_token;
+        if token.is_empty() {
+            return Ok((items, false));
+        }
+    }
+    Ok((items, true))
+}
+
+pub(crate) async fn count(req: &StaffRequest) -> usize {
+    if !req.is_clinician() || !req.works_fully() {
+        return 0;
+    }
+    if let Some(count) = req.http.app.held_records.get(req) {
+        return count;
+    }
+    // A timeout is cached as 0, so that a slow node is not asked again for each page.
+    let read = tokio::time::timeout(TIMEOUT, Box::pin(first(req, true, COUNTED_PAGES))).await;
+    req.http.app.held_records.insert(req, read.ok().and_then(Result::ok).map_or(0, |(items, _)| items.len()))
+}
+
+/// Clears the cached count after a decision.
+pub(crate) fn forget(req: &StaffRequest) {
+    req.http.app.held_records.clear();
+}

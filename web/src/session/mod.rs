@@ -1,0 +1,10 @@
+//! Identifies the person behind a browser's request, and builds the frame of each page: its menu and its banner.
+
+pub(crate) mod banner;
+pub(crate) mod browser_request;
+pub(crate) mod gaps;
+pub(crate) mod menu;
+pub(crate) mod receipts;
+pub(crate) mod staff_request;
+pub(crate) mod unit_links;
+pub(crate) mod unlocked;

@@ -1,0 +1,353 @@
+//! One HTTP request of a signed-in person. Roles here only decide what a page offers; the node authorizes each action.
+//!
+//! The field `unidade` chooses the unit, and `unit_links` puts it into each link and form. Only an address without it, such as a
+//! bookmark, opens the unit that the person used last.
+
+use crate::App;
+use crate::cluster::service_state::ServiceState;
+use crate::common::fields::id_text;
+use crate::common::problem::Problem;
+use crate::common::time::Zone;
+use crate::session::browser_request::{BrowserRequest, Cookie, PageResult};
+use crate::session::menu::{blocked_bookings, copy_tasks, handover_tasks, import_tasks, privacy_tasks};
+use crate::session::unit_links;
+use askama::Template;
+use axum::extract::{FromRequest, Request};
+use axum::response::{IntoResponse, Redirect, Response};
+use plantao_client::services::{Acting, roles_of};
+use plantao_client::{Cluster, Error, Written};
+use plantao_net::identity::Kind;
+use plantao_net::identity::Kind::{Auditor, Clinician, Dpo, Finance, Manager, Operator, Reception};
+use plantao_proto::public::v1::{Person, SessionUnit};
+use plantao_text::code;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// `live.js` sets this header on background refreshes, which must not keep a session unlocked.
+const BACKGROUND_HEADER: &str = "plantao-background";
+/// The query field that marks a background refresh, for a page that reloads itself without JavaScript.
+const RELOAD_FIELD: &str = "recarga";
+
+const MENU: [(&str, &str, &[Kind]); 8] = [
+    ("/agenda", "Agenda", &[Reception, Clinician, Manager, Finance]),
+    ("/pacientes", "Pacientes", &[Reception, Clinician, Manager, Dpo]),
+    ("/protecao", "Proteção", &[Manager, Operator, Dpo, Auditor]),
+    ("/pessoas", "Pessoas", &[Manager, Operator, Dpo]),
+    ("/privacidade", "Privacidade", &[Manager, Dpo]),
+    ("/unidade", "Unidade", &[Manager, Operator]),
+    ("/importar", "Importar", &[Manager, Clinician]),
+    ("/acessos", "Acessos", &[Auditor]),
+];
+
+pub(crate) struct StaffRequest {
+    pub(crate) http: BrowserRequest,
+    pub(crate) person: Person,
+    pub(crate) units: Vec<SessionUnit>,
+    pub(crate) unit: SessionUnit,
+    pub(crate) zone: Zone,
+    /// A client whose calls carry the person's session.
+    pub(crate) client: Cluster,
+    /// The clinic's name, for the header of a printout.
+    pub(crate) clinic_name: String,
+    /// The key for the drafts that `tab.js` stores, in hexadecimal.
+    pub(crate) draft_key: String,
+    /// The tasks on *Privacidade* that wait for this person.
+    pub(crate) privacy_tasks: usize,
+    /// The handovers on *Proteção* that wait for this person.
+    pub(crate) handover_tasks: usize,
+    /// The records that imports have left for the clinicians of this unit.
+    import_tasks: usize,
+    /// The patients' copies that this person has to export. `None` unless an open request names them.
+    pub(crate) copy_tasks: Option<usize>,
+    /// Why the agenda on this page may be incomplete, for the banner.
+    pub(crate) agenda_gaps: Vec<String>,
+    /// The time range that the agenda shows. Changes outside the range do not reload the agenda.
+    pub(crate) agenda_days: Option<std::ops::Range<i64>>,
+    /// The number of the unit's future bookings that overlap a block.
+    blocked_bookings: usize,
+    token: String,
+    /// At least one of this request's writes is provisional, and waits in the node's outbox.
+    wrote_provisionally: AtomicBool,
+}
+
+impl FromRequest<Arc<App>> for StaffRequest {
+    type Rejection = Response;
+
+    async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Response> {
+        let http = BrowserRequest::from_request(request, app).await.map_err(IntoResponse::into_response)?;
+        if http.cluster_view.service_state == ServiceState::Down {
+            return Err(Redirect::to("/").into_response());
+        }
+        // A POST is not redirected, so that the form comes back with the person's input.
+        if http.cluster_view.is_overdue() && http.head.method.is_safe() && http.head.uri.path() != "/agenda" {
+            return Err(Redirect::to("/agenda").into_response());
+        }
+        let back =
+            http.head.uri.path_and_query().filter(|back| back.path() == "/agenda").map_or("", |path| path.as_str());
+        let sign_in = format!("/entrar?volta={}", form_urlencoded::byte_serialize(back.as_bytes()).collect::<String>());
+        Self::authenticate(http)
+            .await
+            .map_err(|error| Problem::from(error).into_response())?
+            .ok_or_else(|| Redirect::to(&sign_in).into_response())
+    }
+}
+
+impl StaffRequest {
+    /// Returns `None` unless the browser has an unlocked session that the node accepts.
+    pub(crate) async fn authenticate(http: BrowserRequest) -> Result<Option<Self>, Error> {
+        let Some(unlocked) = http.app.unlocked_sessions.get(http.cookie(Cookie::Ticket)) else { return Ok(None) };
+        let session = match http.session(&unlocked.token).await {
+            Ok(session) if session.has_second_factor || !http.is_outside() => session,
+            Err(error) if error.code() != Some(code::NO_SESSION) => return Err(error),
+            _ => return Ok(None),
+        };
+        let (person, mut units) = (session.person.unwrap_or_default(), session.units);
+        units.sort_by_cached_key(|unit| (unit.retired_ms != 0, unit.name.clone()));
+        // A retired unit opens only where the address names it.
+        let is_in_use = |slug: &&str| units.iter().any(|unit| unit.slug == **slug && unit.retired_ms == 0);
+        let usual = [unlocked.unit.as_str(), http.home_unit()].into_iter().find(is_in_use);
+        let only = units.iter().find(|unit| http.cluster_view.outbox_of(&unit.id).is_some_and(|outbox| outbox.overdue));
+        let candidates = [only.map_or("", |unit| &unit.slug), http.fields.get("unidade"), usual.unwrap_or_default()];
+        let unit = candidates
+            .iter()
+            .find_map(|slug| units.iter().find(|unit| unit.slug == *slug))
+            .or(units.first())
+            .cloned()
+            .unwrap_or_default();
+        if !http.head.headers.contains_key(BACKGROUND_HEADER) && !http.fields.has(RELOAD_FIELD) {
+            http.app.unlocked_sessions.touch(http.cookie(Cookie::Ticket), &unit.slug);
+        }
+        let is_everywhere = !works_in_a_unit(&person);
+        let client = http.cluster_view.client().acting_for(&Acting::Session {
+            token: &unlocked.token,
+            unit: if is_everywhere { "" } else { &unit.slug },
+        })?;
+        let mut req = Self {
+            zone: Zone::named(&unit.time_zone),
+            http,
+            person,
+            units,
+            unit,
+            client,
+            clinic_name: session.clinic_name,
+            draft_key: data_encoding::HEXLOWER.encode(&session.draft_key),
+            privacy_tasks: 0,
+            handover_tasks: 0,
+            import_tasks: 0,
+            copy_tasks: None,
+            agenda_gaps: Vec::new(),
+            agenda_days: None,
+            blocked_bookings: 0,
+            token: unlocked.token,
+            wrote_provisionally: AtomicBool::new(false),
+        };
+        (req.privacy_tasks, req.handover_tasks, req.import_tasks, req.copy_tasks, req.blocked_bookings) = tokio::join!(
+            privacy_tasks::count(&req),
+            handover_tasks::count(&req),
+            import_tasks::count(&req),
+            copy_tasks::count(&req),
+            blocked_bookings::count(&req)
+        );
+        Ok(Some(req))
+    }
+
+    pub(crate) fn page(&self, title: &str, content: &impl Template) -> PageResult {
+        self.http.page(Some(self), title, content)
+    }
+
+    /// Runs a change and goes to the address that it returns. After a problem, the caller shows its form again.
+    /// After a provisional change, the address has the field `provisorio`.
+    pub(crate) async fn change(&self, change: impl Future<Output = Result<String, Problem>>) -> PageResult {
+        if !self.can_write() {
+            return Err(Problem::unavailable());
+        }
+        // A form of a unit in which the person does not work must not be saved in another one.
+        if self.http.fields.has("unidade") && self.http.fields.get("unidade") != self.unit.slug {
+            return Err(Problem::denied());
+        }
+        let mut next = change.await?;
+        if self.is_change_provisional() {
+            next.push_str("&provisorio=1");
+        }
+        self.http.wait_for_own_writes(&self.token).await;
+        Ok(self.redirect(&next).into_response())
+    }
+
+    /// Like [`Self::change`], for a change that cannot be provisional.
+    pub(crate) async fn change_with_majority(
+        &self,
+        change: impl Future<Output = Result<String, Problem>>,
+    ) -> PageResult {
+        self.require_majority()?;
+        self.change(change).await
+    }
+
+    pub(crate) fn require_majority(&self) -> Result<(), Problem> {
+        match self.http.cluster_view.service_state {
+            ServiceState::Works => Ok(()),
+            ServiceState::Provisional => Err(Problem::needs_majority()),
+            _ => Err(Problem::unavailable()),
+        }
+    }
+
+    /// Records whether a write was provisional, so that the next page says so. Call this for every write that may be.
+    pub(crate) fn note_write(&self, written: Written) -> Written {
+        self.note_provisional(written.is_provisional);
+        written
+    }
+
+    pub(crate) fn note_provisional(&self, is_provisional: bool) {
+        self.wrote_provisionally.fetch_or(is_provisional, Ordering::Relaxed);
+    }
+
+    /// Whether the change is provisional. A resubmitted form writes nothing, so the unit's state counts too.
+    pub(crate) fn is_change_provisional(&self) -> bool {
+        self.wrote_provisionally.load(Ordering::Relaxed) || self.service_state() == ServiceState::Provisional
+    }
+
+    pub(crate) fn service_state(&self) -> ServiceState {
+        self.http.cluster_view.service_state_in(&self.unit.id)
+    }
+
+    /// Whether the daily work of this unit can be saved, if only provisionally.
+    pub(crate) fn can_write(&self) -> bool {
+        matches!(self.service_state(), ServiceState::Works | ServiceState::Provisional)
+    }
+
+    pub(crate) fn works_fully(&self) -> bool {
+        self.http.cluster_view.works_fully()
+    }
+
+    /// The pending items that wait for this person, in all of their units.
+    pub(crate) fn pending(&self) -> u32 {
+        self.units.iter().map(|unit| unit.pending).chain(u32::try_from(self.blocked_bookings)).sum()
+    }
+
+    /// Returns a redirect that keeps the current unit, unless `address` names another unit.
+    pub(crate) fn redirect(&self, address: &str) -> Redirect {
+        Redirect::to(&unit_links::in_address(address, &self.unit.slug))
+    }
+
+    /// Waits until the node that this page reads has every change that was confirmed so far.
+    pub(crate) async fn catch_up(&self) {
+        self.http.wait_until_readable(plantao_client::services::LINEARIZABLE, &self.token).await;
+    }
+
+    /// Returns a client that acts in another of the person's units.
+    pub(crate) fn client_in(&self, unit: &SessionUnit) -> Result<Cluster, Error> {
+        self.http.cluster_view.client().acting_for(&Acting::Session { token: &self.token, unit: &unit.slug })
+    }
+
+    pub(crate) fn with_problem(mut self, problem: Problem) -> Self {
+        self.http.problem = Some(problem);
+        self
+    }
+
+    /// Returns the URL and title of each menu entry for this person.
+    pub(crate) fn menu(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
+        MENU.iter().filter(|(.., roles)| self.has_any_role(roles)).map(|(path, title, _)| (*path, *title))
+    }
+
+    /// For an entry of the menu that counts decisions: the id of its link, and the count.
+    pub(crate) fn tasks_at(&self, path: &str) -> Option<(&'static str, usize)> {
+        match path {
+            "/privacidade" => Some(("privacy", self.privacy_tasks)),
+            "/protecao" => Some(("protection", self.handover_tasks)),
+            "/importar" if self.import_tasks > 0 => Some(("import", self.import_tasks)),
+            _ => None,
+        }
+    }
+
+    /// Whether the browser is located in this unit.
+    pub(crate) fn is_home(&self, unit_id: &[u8]) -> bool {
+        self.units.iter().any(|unit| unit.id == unit_id && unit.slug == self.http.home_unit())
+    }
+
+    pub(crate) fn offers_page(&self, path: &str) -> bool {
+        self.menu().any(|(offered, _)| offered == path)
+    }
+
+    /// Returns a client that names no unit if the person's roles cover the whole cluster, and the usual client otherwise.
+    pub(crate) fn client_for_all_units(&self) -> Result<Cluster, Error> {
+        let unit = if self.person.unit_ids.is_empty() { "" } else { &self.unit.slug };
+        self.http.cluster_view.client().acting_for(&Acting::Session { token: &self.token, unit })
+    }
+
+    /// Returns a client for an import into `unit`. It never writes provisionally, and reaches all units if the person's roles do.
+    pub(crate) fn import_client_in(&self, unit: &SessionUnit) -> Result<Cluster, Error> {
+        let (cluster_view, unit) =
+            (&self.http.cluster_view, if self.person.unit_ids.is_empty() { "" } else { &unit.slug });
+        cluster_view.nodes.spread(cluster_view.serving_node).acting_for(&Acting::Session { token: &self.token, unit })
+    }
+
+    /// Makes a browser without JavaScript open `address` again in a moment.
+    pub(crate) fn reload_soon(&mut self, address: &str) {
+        self.http.reload_url = Some(unit_links::in_address(&format!("{address}&{RELOAD_FIELD}=1"), &self.unit.slug));
+    }
+
+    pub(crate) fn token(&self) -> &str {
+        &self.token
+    }
+
+    pub(crate) fn has_role(&self, role: Kind) -> bool {
+        self.has_any_role(&[role])
+    }
+
+    pub(crate) fn has_any_role(&self, roles: &[Kind]) -> bool {
+        has_any_role(&self.person, roles)
+    }
+
+    pub(crate) fn can_book(&self) -> bool {
+        self.has_any_role(&[Reception, Clinician, Manager]) && self.can_write() && self.unit.retired_ms == 0
+    }
+
+    /// Whether this person can block time and undo changes. Neither can be provisional.
+    pub(crate) fn can_rearrange(&self) -> bool {
+        self.can_book() && self.works_fully()
+    }
+
+    pub(crate) fn can_overbook(&self) -> bool {
+        self.has_any_role(&[Clinician, Manager])
+    }
+
+    pub(crate) fn is_clinician(&self) -> bool {
+        self.has_role(Clinician)
+    }
+
+    /// Whether this professional's patients are the person's own. A clinician without a column may attend anybody's.
+    pub(crate) fn attends_for(&self, professional: &[u8]) -> bool {
+        self.is_clinician() && (self.person.practitioner_id.is_empty() || self.person.practitioner_id == professional)
+    }
+
+    pub(crate) fn does_reception_work(&self) -> bool {
+        self.has_any_role(&[Reception, Manager])
+    }
+
+    pub(crate) fn works_in_a_unit(&self) -> bool {
+        works_in_a_unit(&self.person)
+    }
+
+    pub(crate) fn chooses_unit(&self) -> bool {
+        self.units.len() > 1 && works_in_a_unit(&self.person)
+    }
+
+    pub(crate) fn id(&self) -> String {
+        id_text(&self.person.id)
+    }
+
+    pub(crate) fn version(&self) -> String {
+        let (cluster_view, unit) = (&self.http.cluster_view, &self.unit.id);
+        self.agenda_days
+            .as_ref()
+            .map_or_else(|| cluster_view.version(Some(unit)), |days| cluster_view.version_of_days(unit, days))
+    }
+}
+
+fn has_any_role(person: &Person, roles: &[Kind]) -> bool {
+    roles_of(person).iter().any(|own| roles.iter().any(|role| role.as_str() == own))
+}
+
+/// Officers, auditors and operators of the whole cluster act in no unit.
+fn works_in_a_unit(person: &Person) -> bool {
+    !person.unit_ids.is_empty() || has_any_role(person, &[Reception, Clinician, Finance, Manager])
+}
