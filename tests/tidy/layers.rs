@@ -4,9 +4,6 @@ use plantao_tidy::{assert_none, root, sources};
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
-/// The crates of the node, lowest first. Each may use those before it.
-const NODE_LAYERS: [&str; 6] = ["node/base", "node/store", "node/raft", "node/clinic", "node/ops", "node/app"];
-
 /// Modules, and the modules that each imports.
 type Imports = BTreeMap<String, BTreeSet<String>>;
 
@@ -21,62 +18,64 @@ fn members() -> BTreeMap<String, String> {
     folders.map(|folder| (manifest(&folder)["package"]["name"].as_str().unwrap().to_owned(), folder)).collect()
 }
 
-/// For each crate, the crates that it may use. The reasons are in `docs/contributing.md`.
-fn allowed_arrows() -> BTreeMap<&'static str, Vec<&'static str>> {
-    let node = [&NODE_LAYERS[..], &["node", "node/local"]].concat();
-    let mut allowed = BTreeMap::from([
-        ("proto", vec![]),
-        ("domain", vec![]),
-        ("text", vec![]),
-        ("lib/text", vec![]),
-        ("lib/messages/help", vec!["text"]),
-        ("lib/formats", vec![]),
-        ("lib/client", vec!["lib/formats", "proto"]),
-        ("lib/import/words", vec![]),
-        ("lib/import/read", vec!["lib/formats", "lib/import/words"]),
-        ("client", vec!["lib/client", "lib/import/read", "lib/import/words", "proto", "text"]),
-        ("node/local", vec!["lib/client", "proto"]),
-        (
-            "node",
-            [&NODE_LAYERS[..], &["node/local", "client", "domain", "proto", "text", "lib/messages/help"]].concat(),
-        ),
-        ("cli", vec!["client", "proto", "text", "lib/messages/help"]),
-        ("manual", vec![]),
-        ("web", vec!["client", "manual", "proto", "text"]),
-        ("chaos/apply", vec!["domain", "node/base", "node/store"]),
-        ("chaos/common", vec!["lib/client", "node/local", "proto"]),
-        ("chaos/measure", vec!["chaos/common", "client", "node/clinic", "node/local", "node/store", "proto"]),
-        ("chaos", [&node[..], &["chaos/common", "chaos/measure", "client", "domain", "proto"]].concat()),
-        ("tests/features", vec!["lib/client"]),
-        ("tests/needs", vec![]),
-        ("tests/tidy", vec![]),
-        ("tests", [&node[..], &["cli", "client", "lib/client", "domain", "proto", "text", "web"]].concat()),
-    ]);
-    for (at, layer) in NODE_LAYERS.into_iter().enumerate() {
-        // Never `client`: an edit in the importer must not rebuild the node. `text` embeds pages of the manual.
-        let text = (layer == "node/ops").then_some("text");
-        allowed.insert(
-            layer,
-            [&NODE_LAYERS[..at], &["lib/client", "lib/import/words", "domain", "proto"], text.as_slice()].concat(),
-        );
-    }
-    allowed
+/// The crates that each crate may use directly or through these. The reasons are in `docs/contributing.md`.
+const ARROWS: &[(&str, &str)] = &[
+    ("lib/text", ""),
+    ("lib/formats", ""),
+    ("lib/manual", ""),
+    ("lib/import/words", ""),
+    ("proto", "lib/text"),
+    ("lib/messages", "lib/text"),
+    ("lib/messages/help", "lib/messages"),
+    ("lib/net", "lib/formats proto"),
+    ("lib/client", "lib/net"),
+    ("lib/synthetic", "lib/client"),
+    ("lib/import/read", "lib/formats lib/import/words lib/text"),
+    ("lib/fhir", "lib/client lib/import/read lib/messages"),
+    ("lib/privacy", "lib/fhir"),
+    ("lib/import", "lib/fhir"),
+    // The replication core. Nothing here reaches the rules, or the client with its typed calls.
+    ("node/types", "lib/text"),
+    ("node/base", "node/types lib/net"),
+    ("node/store", "node/base"),
+    ("node/raft", "node/store"),
+    // The application. Nothing here reaches the importer, so an edit there compiles no layer of the node.
+    ("node/rules", "node/types"),
+    ("node/clinic", "node/raft node/rules lib/client lib/import/words lib/messages"),
+    ("node/ops", "node/clinic"),
+    ("node/app", "node/ops"),
+    ("node/local", "lib/client"),
+    ("node/demo", "node/local node/store lib/import lib/synthetic"),
+    ("node", "node/app node/demo lib/messages/help lib/privacy"),
+    // Neither of these two can open a node's data.
+    ("cli", "lib/import lib/messages/help lib/privacy lib/synthetic"),
+    ("web", "lib/import lib/manual lib/privacy"),
+    ("tests/features", "lib/net"),
+    ("tests/needs", ""),
+    ("tests/tidy", ""),
+    ("tests/harness", "node/app node/local tests/needs"),
+    ("tests", "cli node web tests/harness"),
+    ("chaos/apply", "node/clinic"),
+    ("chaos/measure", "lib/import lib/synthetic tests/harness"),
+    ("chaos", "chaos/measure node"),
+];
+
+fn may_use(folder: &str, used: &str) -> bool {
+    let below = ARROWS.iter().filter(|(name, _)| *name == folder).flat_map(|(_, below)| below.split_whitespace());
+    below.into_iter().any(|other| other == used || may_use(other, used))
 }
 
 #[test]
 fn arrows_between_crates_are_those_of_the_architecture() {
-    let (allowed, members) = (allowed_arrows(), members());
-    let folders: BTreeSet<&str> = members.values().map(String::as_str).collect();
-    assert_eq!(folders, allowed.keys().copied().collect(), "the members of the workspace");
-    let mut found = Vec::new();
-    for (folder, allowed) in allowed {
+    assert!(may_use("node/raft", "lib/net") && !may_use("node/raft", "node/rules"));
+    let (members, mut found) = (members(), Vec::new());
+    for folder in members.values() {
         let manifest = manifest(folder);
         for table in ["dependencies", "dev-dependencies", "build-dependencies"] {
             let names = manifest.get(table).and_then(toml::Value::as_table).into_iter().flat_map(toml::Table::keys);
             for used in names.filter_map(|name| members.get(name)) {
                 let is_for_tests = table == "dev-dependencies" && used.starts_with("tests/");
-                // Every crate may name a message.
-                if !is_for_tests && used != "lib/text" && !allowed.contains(&used.as_str()) {
+                if !is_for_tests && !may_use(folder, used) {
                     found.push(format!("{folder} → {used}"));
                 }
             }
@@ -109,6 +108,7 @@ fn testing_one_crate_compiles_no_dependency_again() {
         "plantao-text",
         "plantao-proto",
         "plantao-messages",
+        "plantao-node-types",
         "plantao-tidy",
     ];
     for name in members().keys().filter(|name| !apart.contains(&name.as_str())) {
@@ -124,77 +124,47 @@ fn the_tests_compile_no_dependency_of_the_demo_again() {
     assert_none("other features than in the tests; add them to tests/features", &Vec::from_iter(&demo - &tests));
 }
 
-/// The replication core, as `docs/architecture.md` draws it.
-const CORE: [&str; 3] = ["node/base/src/", "node/store/src/storage/", "node/raft/src/"];
-
-/// All that the core may take from `domain`. Nothing here knows a patient, a booking or a record.
-const CORE_IMPORTS: &str = "Changes ClusterId ClusterTime Command Envelope LogId MemView NodeId Outcome Overlay RequestId \
-                            Role View ViewFault apply bounds chain_at codec digest layout lead planted rows upgrade view";
-
-/// The commands that the core may look into. Both are about the cluster itself.
-const CORE_COMMANDS: &str = "CreateCluster RaiseLevel";
-
-fn beyond_the_border(code: &str) -> Vec<String> {
-    let code = code.split("mod tests {").next().unwrap_or_default();
-    let beyond = |(root, allowed): (&str, &'static str)| {
-        names_after(root, code).into_iter().filter(move |name| !allowed.split(' ').any(|it| it == name))
+/// The paths that the start of `tree` names, such as `a::b` and `a::c` for `a::{b, c}`, and the text after them.
+fn paths_at(tree: &str) -> (Vec<String>, &str) {
+    let tree = tree.trim_start();
+    let (prefix, rest) =
+        tree.split_at(tree.find(|c: char| !c.is_alphanumeric() && !"_:".contains(c)).unwrap_or(tree.len()));
+    let Some(mut rest) = rest.strip_prefix('{').filter(|_| prefix.ends_with("::")) else {
+        return (vec![prefix.to_owned()], rest);
     };
-    [("plantao_node_rules::", CORE_IMPORTS), ("Command::", CORE_COMMANDS)].into_iter().flat_map(beyond).collect()
-}
-
-#[test]
-fn the_replication_core_knows_nothing_of_a_clinic() {
-    assert_eq!(beyond_the_border("use plantao_node_rules::{NodeId, agenda::Slot}; Command::Book"), ["agenda", "Book"]);
-    let (sources, mut found) = (sources(), Vec::new());
-    for folder in CORE {
-        let files =
-            Vec::from_iter(sources.iter().filter(|(path, _)| path.starts_with(folder) && !path.contains("test")));
-        assert!(!files.is_empty(), "{folder} has no code");
-        for (path, code) in files {
-            found.extend(beyond_the_border(code).iter().map(|name| format!("{path}: {name}")));
-        }
+    let mut paths = Vec::new();
+    while !rest.starts_with('}') {
+        let (inner, after) = paths_at(rest.trim_start_matches(','));
+        paths.extend(inner.iter().map(|path| format!("{prefix}{path}")));
+        rest = &after[after.find([',', '}']).unwrap()..];
     }
-    assert_none("the core reaches into the clinic's application", &found);
+    (paths, &rest[1..])
 }
 
-/// The first name of each path that follows `root` in `code`, also in braces.
-fn names_after(root: &str, code: &str) -> BTreeSet<String> {
-    let name = |path: &str| path.trim_start().chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect();
-    let mut found = BTreeSet::new();
-    for (at, _) in code.match_indices(root) {
-        let path = &code[at + root.len()..];
-        let Some(group) = path.strip_prefix('{') else {
-            found.insert(name(path));
-            continue;
-        };
-        let mut depth = 0;
-        found.insert(name(group));
-        for (at, c) in group.char_indices() {
-            match c {
-                '{' => depth += 1,
-                '}' if depth == 0 => break,
-                '}' => depth -= 1,
-                ',' if depth == 0 => drop(found.insert(name(&group[at + 1..]))),
-                _ => {}
-            }
-        }
-    }
-    found.remove("");
-    found
-}
-
-/// The modules at the root of its crate that a file imports. `path` is relative to `src`.
-fn imports_of(path: &str, code: &str) -> BTreeSet<String> {
+/// The paths inside its crate that a module's code names, as folders: `crate::a::B` in `x/src/y` is `x/src/a/B`.
+fn imports_of(module: &str, code: &str) -> BTreeSet<String> {
     // Tests may use the modules above their own.
     let code = code.split("mod tests {").next().unwrap_or_default();
-    let depth = path.trim_end_matches("/mod.rs").split('/').count();
     // Inside an inline module, the first `super` refers to the file itself.
     let (mut is_inside, mut flat) = (false, String::new());
     for line in code.split_inclusive('\n') {
         is_inside = line != "}\n" && (is_inside || line.contains("mod ") && line.ends_with("{\n"));
-        flat += &line.replacen("super::", "", usize::from(is_inside));
+        flat += &line.replacen("super::", "", usize::from(is_inside)).replace("pub(in crate::", "");
     }
-    &names_after("crate::", code) | &names_after(&"super::".repeat(depth), &flat)
+    let starts = flat.match_indices("crate::").chain(flat.match_indices("super::"));
+    let paths = starts.filter(|(at, _)| !flat[..*at].ends_with("::")).flat_map(|(at, _)| paths_at(&flat[at..]).0);
+    let step = |at: String, name: &str| match name {
+        "crate" => format!("{}/src", module.split_once("/src/").unwrap().0),
+        "super" => at.rsplit_once('/').unwrap().0.to_owned(),
+        _ => format!("{at}/{name}"),
+    };
+    paths.map(|path| path.split("::").fold(module.to_owned(), step)).collect()
+}
+
+/// The two modules of one folder that hold `from` and `to`. There are none if one path contains the other.
+fn siblings(from: &str, to: &str) -> Option<[String; 2]> {
+    let depth = from.split('/').zip(to.split('/')).position(|(one, other)| one != other)?;
+    Some([from, to].map(|path| Vec::from_iter(path.split('/').take(depth + 1)).join("/")))
 }
 
 /// Returns the imports in cycles: those left after repeatedly removing each module that imports nothing or is not imported.
@@ -212,35 +182,41 @@ fn cycles(mut imports: Imports) -> Vec<String> {
     }
 }
 
-/// A module is a file or a folder directly below `src`, or below `src/monitoring`.
+/// Each module below a `src` folder, outside tests, with its code.
+fn modules() -> BTreeMap<String, String> {
+    let is_test = |path: &str| path.starts_with("tests/") || path.ends_with("tests.rs") || path.contains("/tests/");
+    let is_module = |path: &str| path.contains("/src/") && !is_test(path) && !path.ends_with("/lib.rs");
+    let files = sources().into_iter().filter(|(path, _)| is_module(path));
+    files.map(|(path, code)| (path.trim_end_matches(".rs").trim_end_matches("/mod").to_owned(), code)).collect()
+}
+
 #[test]
-fn modules_of_the_domain_and_of_the_node_import_each_other_in_no_cycle() {
+fn the_modules_of_a_folder_import_each_other_in_no_cycle() {
     let of = |names: &[&str]| names.iter().map(ToString::to_string).collect::<BTreeSet<String>>();
-    let code = "use crate::{a::{b, c}, d}; super::super::e::f(); use super::g; mod tests { use crate::h; }";
-    assert_eq!(imports_of("x/y.rs", code), of(&["a", "d", "e"]));
-    assert_eq!(imports_of("x/mod.rs", "use super::g;"), of(&["g"]));
-    assert_eq!(imports_of("x.rs", "mod y {\nuse super::A;\nuse super::super::b;\n}\nuse super::c;"), of(&["b", "c"]));
+    let code = "use crate::{a::{b, c}, d as e}; super::super::f::g(); use super::h; mod tests { use crate::i; }";
+    assert_eq!(imports_of("/src/x/y", code), of(&["/src/a/b", "/src/a/c", "/src/d", "/src/f/g", "/src/x/h"]));
+    assert_eq!(imports_of("/src/x", "mod y {\nuse super::A;\nuse super::super::b;\n}\n"), of(&["/src/b"]));
     let made_up = [("top", &["a"][..]), ("a", &["b"]), ("b", &["a", "ground"]), ("ground", &[])];
     assert_eq!(cycles(made_up.map(|(name, imports)| (name.to_owned(), of(imports))).into()), ["a → b", "b → a"]);
 
-    let sources = sources();
-    for folder in NODE_LAYERS.into_iter().chain(["node/local", "domain"]) {
-        let mut imports = Imports::new();
-        for (path, code) in &sources {
-            let Some(path) = path.strip_prefix(&format!("{folder}/src/")) else { continue };
-            let (path, code) =
-                (path.trim_start_matches("monitoring/"), &code.replace("crate::monitoring::", "crate::"));
-            if path != "lib.rs" && !path.ends_with("tests.rs") && !path.contains("/tests/") {
-                let name = path.split(['/', '.']).next().unwrap_or(path);
-                let others = imports_of(path, code).into_iter().filter(|other| other != name);
-                imports.entry(name.to_owned()).or_default().extend(others);
+    let (modules, mut imports) = (modules(), Imports::new());
+    for (module, code) in &modules {
+        for [from, to] in imports_of(module, code).iter().filter_map(|to| siblings(module, to)) {
+            if modules.contains_key(&to) {
+                imports.entry(from).or_default().insert(to);
             }
         }
-        assert!(!imports.is_empty(), "{folder} has no modules");
-        let lost = imports.iter().flat_map(|(name, of)| of.iter().map(move |of| (name, of)));
-        let lost = lost.filter(|(_, of)| !imports.contains_key(*of)).map(|(name, of)| format!("{name}: crate::{of}"));
-        let rule = format!("{folder}: import from the module that has it, not from the crate's root");
-        assert_none(&rule, &lost.collect::<Vec<_>>());
-        assert_none(&format!("{folder}: modules that import each other"), &cycles(imports));
     }
+    assert!(imports.len() > 100, "only {} modules import another", imports.len());
+    assert_none("modules that import each other", &cycles(imports));
+}
+
+#[test]
+fn a_folder_has_at_most_twenty_modules() {
+    let mut counts = BTreeMap::<String, usize>::new();
+    for module in modules().keys() {
+        *counts.entry(module.rsplit_once('/').unwrap().0.to_owned()).or_default() += 1;
+    }
+    counts.retain(|_, count| *count > 20);
+    assert_none("a folder with a second subject", &Vec::from_iter(counts.into_keys()));
 }

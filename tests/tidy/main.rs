@@ -8,3 +8,4 @@ mod layers;
 mod manual;
 mod source;
 mod terms;
+mod vocabulary;

@@ -66,10 +66,10 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("totp_rs", &["node/store/src/crypto/login_factors.rs"]),
     ("hkdf", &["node/store/src/crypto/"]),
     ("lettre", &["node/ops/src/notices/smtp.rs"]),
-    ("rustls", &["/transport/", "/transport.rs"]),
-    ("tokio_rustls", &["/transport/", "/transport.rs"]),
+    ("rustls", &["/transport/", "/transport.rs", "web/src/server/listener/"]),
+    ("tokio_rustls", &["/transport/", "/transport.rs", "web/src/server/listener/"]),
     ("rcgen", &["lib/net/src/pki/"]),
-    ("minicbor", &["domain/", "node/"]),
+    ("minicbor", &["node/"]),
     ("fuser", &["chaos/src/disk/"]),
     ("turmoil", &["chaos/src/sim/"]),
     ("mad_turmoil", &["chaos/src/sim_main.rs"]),
@@ -100,7 +100,7 @@ const NAME_BOTH: &[&str] = &["node/raft/src/consensus/forward/mod.rs"];
 fn only_convert_files_name_both_the_wire_and_the_rules() {
     let both: BTreeSet<String> = sources()
         .into_iter()
-        .filter(|(path, _)| path.starts_with("node/") || path.starts_with("client/") || path.starts_with("cli/"))
+        .filter(|(path, _)| path.starts_with("node/") || path.starts_with("lib/") || path.starts_with("cli/"))
         .filter(|(path, _)| !path.contains("convert") && !path.ends_with("peer_wire.rs"))
         .filter(|(path, _)| !path.contains("/tests") && !path.ends_with("_tests.rs"))
         .filter(|(_, code)| {
@@ -299,8 +299,7 @@ fn every_decision_that_is_named_has_a_page() {
 
 /// Returns the texts between backticks in `page` that look like paths in this tree.
 fn paths_in(page: &str) -> BTreeSet<&str> {
-    const FOLDERS: &[&str] =
-        &["chaos/", "cli/", "client/", "deploy/", "docs/", "domain/", "node/", "proto/", "tests/", "text/", "web/"];
+    const FOLDERS: &[&str] = &["chaos/", "cli/", "deploy/", "docs/", "lib/", "node/", "proto/", "tests/", "web/"];
     let is_path = |word: &&str| {
         let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '/' | '.' | '_' | '-');
         FOLDERS.iter().any(|folder| word.starts_with(folder)) && word.chars().all(plain)

@@ -2,11 +2,11 @@
 
 use plantao_tidy::{assert_none, outside_fences, strings_of, texts};
 
-const PRODUCT: [&str; 7] = ["cli/", "client/", "domain/", "node/", "proto/", "text/", "web/"];
+const PRODUCT: [&str; 5] = ["cli/", "lib/", "node/", "proto/", "web/"];
 const FOR_OPERATORS: [&str; 4] =
-    ["docs/operacao/", "docs/operations/", "text/messages/en/help", "text/messages/pt-BR/help"];
-/// This page is exempt, because it lists the former terms, which clinics have in print.
-const FORMER_WORDS: &str = "docs/integrate/compatibility.md";
+    ["docs/operacao/", "docs/operations/", "lib/messages/en/help", "lib/messages/pt-BR/help"];
+/// These files list the former terms, which clinics have in print and may search for.
+const FORMER_WORDS: [&str; 2] = ["docs/integrate/compatibility.md", "lib/manual/src/synonyms.txt"];
 
 /// The passages of a file that users read.
 fn passages(path: &str, text: &str) -> Vec<String> {
@@ -14,8 +14,9 @@ fn passages(path: &str, text: &str) -> Vec<String> {
         text.lines().filter(|line| !line.starts_with(start)).map(str::to_owned).collect()
     };
     let is_product = PRODUCT.iter().any(|start| path.starts_with(start)) && !path.contains("test");
-    let is_manual = (path.starts_with("docs/") || path.starts_with("README")) && path != FORMER_WORDS;
+    let is_manual = (path.starts_with("docs/") || path.starts_with("README"));
     match path.rsplit('.').next() {
+        _ if FORMER_WORDS.contains(&path) => Vec::new(),
         // This page's tables pair the terms with the names in the code, so they are skipped.
         _ if path == "docs/architecture.md" => lines_except(&outside_fences(text), "|"),
         // Ids, keys and selectors are names in the code.
@@ -95,7 +96,7 @@ fn one_concept_has_one_word() {
         let all = Vec::from_iter(passages(path, text).iter().map(|passage| prose(passage))).join("\n");
         for (word, term) in &former {
             let applies = match word.chars().next_back() {
-                Some('¹') => path.starts_with("text/"),
+                Some('¹') => path.starts_with("lib/messages/") || path.starts_with("lib/text/"),
                 Some('²') => FOR_OPERATORS.iter().any(|start| path.starts_with(start)),
                 _ => true,
             };

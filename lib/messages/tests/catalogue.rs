@@ -48,7 +48,7 @@ fn collect_inline_references(inline: &InlineExpression<&str>, found: &mut Refere
 
 fn messages(folder: &str) -> BTreeMap<String, References> {
     let mut all = BTreeMap::new();
-    for file in std::fs::read_dir(root().join("lib/messages/messages").join(folder)).unwrap() {
+    for file in std::fs::read_dir(root().join("lib/messages").join(folder)).unwrap() {
         let path = file.unwrap().path();
         let source = std::fs::read_to_string(&path).unwrap();
         let parsed = fluent_syntax::parser::parse(source.as_str());

@@ -8,7 +8,7 @@ use plantao_messages::{Lang, codes};
 const INTRODUCTION: &str = "\
 # Error codes
 
-> Generated from `lib/messages/messages/*/code.ftl` by `lib/messages/tests/errors.rs`. Do not edit this page.
+> Generated from `lib/messages/*/code.ftl` by `lib/messages/tests/errors.rs`. Do not edit this page.
 
 Every error, warning and event has a code of the form `PLT-nnnn`, which never changes its meaning.
 `plantao explain PLT-1204` prints the explanation in a terminal.
