@@ -1,8 +1,8 @@
 //! An invalid configuration is refused with exit code 2 before any port or directory is opened. All faults are reported at once,
 //! each with its key and line.
 
-use crate::support::world::PROGRAM;
 use plantao_net::pki::CertificateTerms;
+use plantao_test_harness::programs;
 use plantao_tidy::root;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -10,7 +10,7 @@ use std::path::Path;
 use std::process::{Command, Output};
 
 fn daemon(arguments: &[&str]) -> Output {
-    Command::new(PROGRAM).env("LC_ALL", "C").args(arguments).output().unwrap()
+    Command::new(programs::daemon()).env("LC_ALL", "C").args(arguments).output().unwrap()
 }
 
 fn good(directory: &Path) -> String {
@@ -107,7 +107,7 @@ fn key_file_readable_by_others_is_refused() {
     };
     ca.issue(&request, directory.path(), &"node".parse().unwrap(), now).unwrap();
     for key in ["storage.key", "root.key"] {
-        plantao_tests::cluster::write_key(&directory.path().join(key));
+        plantao_test_harness::cluster::write_key(&directory.path().join(key));
     }
     let (recovery, readable) = (directory.path().join("papel"), directory.path().join("root.key"));
     let init = || {
@@ -122,7 +122,7 @@ fn key_file_readable_by_others_is_refused() {
         fs::set_permissions(path, fs::Permissions::from_mode(0o600)).unwrap();
     }
     let output = init();
-    assert!(output.status.success(), "{}", plantao_tests::cluster::text(&output));
+    assert!(output.status.success(), "{}", plantao_test_harness::cluster::text(&output));
     // The recovery key is written once, readable only by its owner, and a second `init` does not overwrite it.
     assert_eq!(fs::metadata(&recovery).unwrap().permissions().mode() & 0o777, 0o600);
     let phrase = fs::read(&recovery).unwrap();

@@ -1,7 +1,7 @@
 //! Tests `plantaod demo` as a visitor uses it. `.ci/run demo` runs all its scenarios.
 
-use crate::first_day::OFFICE;
-use crate::first_day::site::Site;
+use plantao_test_harness::browser;
+use plantao_test_harness::site::{OFFICE, Site};
 
 #[test]
 fn a_node_that_ends_by_itself_ends_the_demo_with_its_reason() {
@@ -43,9 +43,6 @@ fn into_a_pipe_the_demo_prints_english_logins_and_commands_that_work() {
 #[ignore = "tier long"]
 fn each_button_of_the_control_room_does_to_the_nodes_what_it_says() {
     if plantao_test_needs::has_tools("node chromium playwright-core script curl ps") {
-        let (site, scenario) = (Site::new(), plantao_tidy::root().join("tests/browser/control_room.js"));
-        let mut playing = site.spawn(OFFICE, &format!("timeout 900 node '{}'", scenario.display()));
-        playing.wait();
-        playing.succeed();
+        browser::launch(&Site::new(), "control_room.js");
     }
 }

@@ -1,10 +1,11 @@
 //! Checks that the deployment files agree: alerts, their pages and the metrics; the dashboard; systemd units; images and
 //! manifests; packages. Standard tools (promtool, systemd-analyze) are used if installed, or the skip is reported.
 
-use crate::support::world::{CLI, PROGRAM, World};
 use plantao_node_clinic::metrics;
+use plantao_test_harness::clinic::world::World;
+use plantao_test_harness::programs;
+use plantao_test_harness::wait::until;
 use plantao_test_needs::has_tools;
-use plantao_tests::wait::until;
 use plantao_tidy::root;
 use std::collections::BTreeSet;
 use std::fs;
@@ -133,10 +134,10 @@ fn the_node_starts_the_backup_service_and_serves_its_socket() {
     assert!(node.contains("\nWants=plantao-backup.service\n"));
     assert!(assets("cli").iter().any(|asset| asset.ends_with("plantao-backup.service")));
     let socket = node.lines().find_map(|line| line.strip_prefix("Environment=PLANTAO_ARCHIVE_SOCKET=")).unwrap();
-    let help = Command::new(CLI).args(["backup", "auto", "--help"]).output().unwrap();
+    let help = Command::new(programs::cli()).args(["backup", "auto", "--help"]).output().unwrap();
     assert!(String::from_utf8_lossy(&help.stdout).contains(socket));
     let directory = tempfile::tempdir().unwrap();
-    let installed = unit.replace("/usr/bin/plantao ", &format!("{CLI} "));
+    let installed = unit.replace("/usr/bin/plantao ", &format!("{} ", programs::cli()));
     fs::write(directory.path().join("plantao-backup.service"), installed).unwrap();
     assert_succeeds("systemd-analyze", &["verify", "./plantao-backup.service"], directory.path());
 }
@@ -154,7 +155,7 @@ fn systemd_takes_the_nightly_renewal() {
     assert!(unit.contains("\nUser=plantao-authority\n"));
     assert!(read("deploy/sysusers/plantao-authority.conf").contains("\nu plantao-authority "));
     let directory = tempfile::tempdir().unwrap();
-    let installed = unit.replace("/usr/bin/plantao ", &format!("{CLI} "));
+    let installed = unit.replace("/usr/bin/plantao ", &format!("{} ", programs::cli()));
     assert_ne!(unit, installed);
     fs::write(directory.path().join("plantao-renew.service"), installed).unwrap();
     let timer = read("deploy/systemd/plantao-renew.timer");
@@ -206,7 +207,7 @@ fn a_pod_keeps_the_tls_files_that_its_node_wrote_until_the_secret_changes() {
 fn systemd_takes_the_unit() {
     let unit = read("deploy/systemd/plantaod.service");
     // Point the unit at a program that exists, so that any error comes from the unit itself.
-    let installed = unit.replace("/usr/bin/plantaod", PROGRAM);
+    let installed = unit.replace("/usr/bin/plantaod", programs::daemon());
     assert_ne!(unit, installed);
     let directory = tempfile::tempdir().unwrap();
     fs::write(directory.path().join("plantaod.service"), &installed).unwrap();
@@ -319,8 +320,10 @@ fn configurations_in_manifests_are_valid() {
         let text = text.replace("peer_address = \"centro:", "peer_address = \"centro.example:");
         let text = text.replace("peer_address = \"cofre:", "peer_address = \"cofre.example:");
         fs::write(&file, &text).unwrap();
-        let checked =
-            Command::new(PROGRAM).args(["check-config", "--config", file.to_str().unwrap()]).output().unwrap();
+        let checked = Command::new(programs::daemon())
+            .args(["check-config", "--config", file.to_str().unwrap()])
+            .output()
+            .unwrap();
         assert!(checked.status.success(), "{what}: {}", String::from_utf8_lossy(&checked.stderr));
         // The image's health check reads the metrics listener.
         assert!(text.contains("metrics = "), "{what} has no metrics, and so no health check");
@@ -392,7 +395,7 @@ pub(crate) fn no_node_takes_huge_pages(world: &World) {
 pub(crate) async fn a_probe_tells_a_node_that_runs_from_one_that_does_not(world: &World) {
     let probe = |configuration: &Path, more: &[&str]| {
         let arguments = ["probe", "--config", configuration.to_str().unwrap()];
-        Command::new(PROGRAM).env("LC_ALL", "C").args([&arguments[..], more].concat()).output().unwrap()
+        Command::new(programs::daemon()).env("LC_ALL", "C").args([&arguments[..], more].concat()).output().unwrap()
     };
     for node in world.cluster.nodes() {
         for more in [[].as_slice(), &["--leader"]] {

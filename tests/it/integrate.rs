@@ -2,12 +2,13 @@
 //! every example program. Their commands run against a real cluster, also when the first node of their list is lost.
 //! `.ci/run` puts the tools of each language on `PATH`; if one is missing, the test says so.
 
-use crate::cluster::quorum::commands;
-use crate::support::gallery::png;
-use crate::support::world::{CLI, World};
+use plantao_test_harness::clinic::gallery::png;
+use plantao_test_harness::clinic::world::World;
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::manual::commands;
+use plantao_test_harness::programs;
+use plantao_test_harness::wait::PATIENCE;
 use plantao_test_needs::{has_python, has_tools, skip};
-use plantao_tests::cluster::text;
-use plantao_tests::wait::PATIENCE;
 use plantao_tidy::root;
 use std::collections::BTreeSet;
 use std::env;
@@ -87,7 +88,7 @@ impl ExamplesFolder {
         // The watch example starts at the beginning of the log, so it need not be running when a change happens.
         fs::write(directory.join("position"), "0 1").unwrap();
         symlink(root().join("proto"), directory.join("proto")).unwrap();
-        symlink(CLI, directory.join("bin/plantao")).unwrap();
+        symlink(programs::cli(), directory.join("bin/plantao")).unwrap();
         symlink(world.cluster.directory().join("network/authority"), directory.join("autoridade")).unwrap();
         // The test's cluster has the same files as the one that `plantaod demo --dir demo` makes.
         symlink(world.cluster.directory().join("network"), directory.join("demo")).unwrap();

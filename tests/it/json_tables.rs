@@ -141,7 +141,7 @@ fn what_commands_without_a_cluster_print_is_as_the_schema_says() {
         let mut cli = Command::new(CLI);
         cli.env_clear().env("XDG_CONFIG_HOME", place.path()).args(["-o", "json", "--no-input"]);
         let output = cli.args(line.replace('@', place.path().to_str().unwrap()).split(' ')).output().unwrap();
-        assert!(output.status.success(), "{line}: {}", plantao_tests::cluster::text(&output));
+        assert!(output.status.success(), "{line}: {}", plantao_test_harness::cluster::text(&output));
         let document: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{line}: {error}"));
         assert_matches_schema(&document);
         seen.insert(document["kind"].as_str().unwrap().to_owned());

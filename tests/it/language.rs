@@ -1,7 +1,7 @@
 //! Both programs choose their language by `--lang`, then `PLANTAO_LANG`, then the locale, also into a pipe.
 
-use crate::support::world::{CLI, PROGRAM};
-use plantao_tests::cluster::text;
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::programs;
 use std::process::Command;
 
 /// The environment, the flag, and whether they give Portuguese.
@@ -28,12 +28,12 @@ const CASES: [(&str, &str, bool); 16] = [
 fn help_usage_errors_and_errors_follow_the_flag_then_the_variable_then_the_locale() {
     let empty = tempfile::tempdir().unwrap();
     for (program, line, english, portuguese) in [
-        (CLI, "--help", "Usage:", "Uso:"),
-        (CLI, "statsu", "unrecognized subcommand", "comando desconhecido"),
-        (CLI, "status", "error PLT-", "erro PLT-"),
-        (PROGRAM, "--help", "Usage:", "Uso:"),
-        (PROGRAM, "statsu", "unrecognized subcommand", "comando desconhecido"),
-        (PROGRAM, "demo --dir /dev/null/demo", "cannot ", "não foi possível "),
+        (programs::cli(), "--help", "Usage:", "Uso:"),
+        (programs::cli(), "statsu", "unrecognized subcommand", "comando desconhecido"),
+        (programs::cli(), "status", "error PLT-", "erro PLT-"),
+        (programs::daemon(), "--help", "Usage:", "Uso:"),
+        (programs::daemon(), "statsu", "unrecognized subcommand", "comando desconhecido"),
+        (programs::daemon(), "demo --dir /dev/null/demo", "cannot ", "não foi possível "),
     ] {
         for (environment, flag, is_portuguese) in CASES {
             let mut command = Command::new(program);

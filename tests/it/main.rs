@@ -27,7 +27,6 @@ mod privacy;
 mod public_paths;
 mod reference;
 mod status;
-mod support;
 
 use clinic::{access, agenda, audit_trail, bad_input, import, requests, secrecy, undo, unknown_fields};
 use cluster::{
@@ -35,7 +34,7 @@ use cluster::{
     quorum, rollbacks, server, starting, survivor, upgrade, wiped,
 };
 use images::{frozen_node, image_faults, image_keeping, image_refusals, proof, storing, upload_steps};
-use support::world::World;
+use plantao_test_harness::clinic::world::World;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_healthy_cluster_keeps_its_promises() {

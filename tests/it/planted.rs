@@ -1,7 +1,7 @@
 //! Planted bugs are only for `chaos`. No program that a clinic runs may contain them.
 
-use crate::support::world::{CLI, PROGRAM};
 use plantao_node_rules::base::planted::MARK;
+use plantao_test_harness::programs;
 use plantao_tidy::texts;
 use std::path::Path;
 
@@ -13,7 +13,7 @@ fn has_planted_bugs(program: &Path) -> bool {
 fn no_shipped_program_has_planted_bugs() {
     let this = std::env::current_exe().unwrap();
     assert!(has_planted_bugs(&this), "this test names the mark, so it has to be found here");
-    for program in [PROGRAM, CLI] {
+    for program in [programs::daemon(), programs::cli()] {
         assert!(!has_planted_bugs(Path::new(program)), "{program} was built with the feature `planted`");
     }
 }

@@ -1,11 +1,11 @@
 //! Generates `docs/reference`, except the page of errors, which `lib/messages/tests/errors.rs` writes. Each test fails when its page is
 //! stale. `PLANTAO_UPDATE_GOLDEN=1 cargo test -p plantao-tests --test it reference` rewrites the pages.
 
-use crate::support::world::PROGRAM;
 use plantao_messages::{Lang, gateway};
 use plantao_node_clinic::metrics;
 use plantao_node_ops::health::todo::table;
 use plantao_node_ops::signals::finding::{FindingKind, MailRule, Severity};
+use plantao_test_harness::programs;
 use plantao_tests::json_tables::{JsonSchema, SCHEMA};
 use plantao_text::Text;
 use plantao_tidy::{assert_current, assert_none, root};
@@ -56,13 +56,13 @@ fn the_page_of_commands_is_current() {
     let all = format!(
         "\n{}{}{}",
         read("cli/tests/golden/help.en.txt"),
-        help_pages(PROGRAM, "plantaod"),
-        help_pages(env!("CARGO_BIN_EXE_plantao-web-under-test"), "plantao-web")
+        help_pages(programs::daemon(), "plantaod"),
+        help_pages(programs::web_app(), "plantao-web")
     );
     assert!(all.contains("\n== plantaod restore\n"), "the list of commands was not understood");
     let mut body =
         "This page has the help of the CLI [`plantao`](#plantao), the node [`plantaod`](#plantaod) and the web app \
-        [`plantao-web`](#plantao-web).\n[Using the CLI](../cli.md) gives the rules that all commands share.\n"
+        [`plantao-web`](#plantao-web).\n[Using the programs::cli()](../cli.md) gives the rules that all commands share.\n"
             .to_owned();
     for page in all.split("\n== ").skip(1) {
         let (command, help) = page.split_once('\n').unwrap();
@@ -84,7 +84,7 @@ The column *value* shows the default, or an example if the setting has no defaul
 #[test]
 fn the_page_of_settings_is_current() {
     let mut body = SETTINGS.to_owned();
-    for part in output(PROGRAM, "plantaod check-config --reference").split("\n\n[").skip(1) {
+    for part in output(programs::daemon(), "plantaod check-config --reference").split("\n\n[").skip(1) {
         let (section, keys) = part.split_once("]\n").unwrap();
         body += &format!("\n## {section}\n{}", table_head(&["setting", "value", "meaning"]));
         for pair in Vec::from_iter(keys.lines()).chunks(2) {

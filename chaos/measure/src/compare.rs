@@ -12,11 +12,11 @@ use crate::alternation::{
     CONNECTIONS, ClientTarget, RunResult, SystemMedians, WARMUP, kind_label, medians, processor_seconds, ratio,
 };
 use crate::etcd::{BenchOperation, Etcd};
-use plantao_chaos_common::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal,
-};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use plantao_synthetic::bench::{BenchKind, BenchOptions};
+use plantao_test_harness::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal,
+};
 use serde::Serialize;
 use std::path::PathBuf;
 use std::process::ExitCode;

@@ -3,13 +3,14 @@
 
 use anyhow::{Context as _, ensure};
 use futures_util::future::try_join_all;
-use plantao_chaos_common::booking_client::BookingClient;
-use plantao_chaos_common::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal,
-};
-use plantao_chaos_common::operator::{command, resident_peak};
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
+use plantao_test_harness::clinic::booking_client::BookingClient;
+use plantao_test_harness::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal,
+};
+use plantao_test_harness::machine::usage::resident_peak;
+use plantao_test_harness::programs::prefixed;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -68,7 +69,7 @@ fn is_within_budget(figures: &BTreeMap<&str, u64>, path: &Path) -> anyhow::Resul
 async fn instructions_per_entry(workspace: &Workspace) -> anyhow::Result<u64> {
     let profile = workspace.directory.join("entry.callgrind");
     let output =
-        command(&callgrind(APPLY_FUNCTION, &profile), &workspace.program.with_file_name("chaos-apply")).output().await;
+        prefixed(&callgrind(APPLY_FUNCTION, &profile), workspace.program.with_file_name("chaos-apply")).output().await;
     let output = output.context("cannot start valgrind; install it")?;
     ensure!(output.status.success(), "chaos-apply failed: {}", String::from_utf8_lossy(&output.stderr));
     let entries: u64 = String::from_utf8(output.stdout)?.split(' ').next().unwrap_or_default().parse()?;

@@ -7,11 +7,11 @@ use crate::alternation::ClientTarget;
 use anyhow::{Context, bail};
 use bytes::Bytes;
 use http::uri::PathAndQuery;
-use plantao_chaos_common::command::{micros, percentile};
 use plantao_net::transport::{
     ChannelOptions, ClientTls, Credentials, CredentialsPaths, ExpectedServer, Target, TlsVersions, channel,
 };
 use plantao_node_local::local_cluster::{LocalCluster, Node};
+use plantao_test_harness::command::{micros, percentile};
 use rustix::process::{Pid, Signal, kill_process};
 use std::io;
 use std::net::{Ipv4Addr, TcpListener};

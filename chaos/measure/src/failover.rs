@@ -5,13 +5,13 @@
 
 use crate::etcd::{Etcd, NoEtcd};
 use anyhow::Context;
-use plantao_chaos_common::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, millis, pass_or_fail, print_line, until_signal,
-};
-use plantao_chaos_common::final_checks::FinalChecks;
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::load::{Load, LoadOptions};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
+use plantao_test_harness::clinic::final_checks::FinalChecks;
+use plantao_test_harness::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, millis, pass_or_fail, print_line, until_signal,
+};
 use rustix::process::{Pid, Signal, kill_process};
 use serde::Serialize;
 use std::path::PathBuf;

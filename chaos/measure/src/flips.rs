@@ -10,10 +10,6 @@
 //! ```
 
 use anyhow::{Context, bail, ensure};
-use plantao_chaos_common::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
-};
-use plantao_chaos_common::seed::SeededRng;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_node_local::local_cluster::checks::check_acknowledged;
@@ -21,6 +17,10 @@ use plantao_node_local::local_cluster::load::{Load, LoadFixture, LoadOptions, Wr
 use plantao_node_local::local_cluster::{ClusterOptions, Error, LocalCluster, Timers};
 use plantao_proto::public::v1;
 use plantao_synthetic::bench::ImageGenerator;
+use plantao_test_harness::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
+};
+use plantao_test_harness::seed::SeededRng;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

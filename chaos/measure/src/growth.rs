@@ -12,15 +12,15 @@ use crate::alternation::{ClientTarget, RunResult, SystemMedians, kind_label, med
 use crate::restarts::RestartReport;
 use crate::{alternation, restarts};
 use anyhow::Context;
-use plantao_chaos_common::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal,
-};
-use plantao_chaos_common::operator::resident_peak;
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use plantao_node_store::storage::fs::DataDir;
 use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions, BenchReport};
+use plantao_test_harness::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal,
+};
+use plantao_test_harness::machine::usage::resident_peak;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fs;

@@ -2,16 +2,17 @@
 //! each node's peak resident memory.
 
 use anyhow::{Context, bail};
-use plantao_chaos_common::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, find_program, millis, parse_bytes, pass_or_fail, print_line,
-    until_signal,
-};
-use plantao_chaos_common::operator::{OperatorCli, resident_peak};
 use plantao_client::images::{FileSource, ImageSource, digest};
 use plantao_client::{ConnectOptions, Id};
 use plantao_node_local::local_cluster::load::{LoadFixture, WriteMix};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use plantao_synthetic::bench::ImageGenerator;
+use plantao_test_harness::cli::CliRunner;
+use plantao_test_harness::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, find_program, millis, parse_bytes, pass_or_fail, print_line,
+    until_signal,
+};
+use plantao_test_harness::machine::usage::resident_peak;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -81,7 +82,7 @@ async fn measure(arguments: &LargeImage, workspace: &Workspace) -> anyhow::Resul
     let (sent, received) = (workspace.directory.join("sent.dcm"), workspace.directory.join("received"));
     write_test_image(&sent, arguments.bytes).with_context(|| format!("cannot make {}", sent.display()))?;
     std::fs::create_dir(&received)?;
-    let operator = OperatorCli::of(&local_cluster, &program);
+    let operator = CliRunner::of(&local_cluster, &program);
     let id = Id::random()?.to_string();
     let (patient, consent) = (patient.to_string(), consent.to_string());
     let path = |path: &Path| path.to_str().map(ToOwned::to_owned).context("a path that is not UTF-8");

@@ -3,15 +3,16 @@
 //! cluster is kept, and a later run adds only the missing chunks.
 
 use anyhow::{Context, bail};
-use plantao_chaos_common::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, find_program, median_and_worst, millis, parse_bytes, pass_or_fail,
-    print_line, until_signal,
-};
-use plantao_chaos_common::operator::{OperatorCli, read_bytes, resident_peak};
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_node_local::local_cluster::load::{LoadFixture, WriteMix};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use plantao_synthetic::bench::ImageGenerator;
+use plantao_test_harness::cli::CliRunner;
+use plantao_test_harness::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, find_program, median_and_worst, millis, parse_bytes, pass_or_fail,
+    print_line, until_signal,
+};
+use plantao_test_harness::machine::usage::{read_bytes, resident_peak};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -159,7 +160,7 @@ async fn measure(arguments: &ManyChunks, workspace: &Workspace) -> anyhow::Resul
     local_cluster.settle().await?;
     let (scrub, calm_after) = scrub(&local_cluster, arguments.scrub_rate).await?;
     print_line(&format!("reads are those of the scrub alone {} s after the start", calm_after.as_secs()));
-    let operator = OperatorCli::of(&local_cluster, &program);
+    let operator = CliRunner::of(&local_cluster, &program);
     let (mut status_ms, mut proof_ms, mut proof_codes) = (Vec::new(), Vec::new(), Vec::new());
     for _ in 0..STATUSES {
         status_ms.push(millis(operator.run_ok(&["-o", "json", "status"]).await?.took));

@@ -9,15 +9,15 @@
 //! the root key is checked for all acknowledged writes.
 
 use anyhow::{Context, bail, ensure};
-use plantao_chaos_common::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, find_program, millis, pass_or_fail, print_line, until_signal,
-};
-use plantao_chaos_common::operator::OperatorCli;
 use plantao_client::{AdminNode, Cluster, ConnectOptions};
 use plantao_node_local::local_cluster::checks::{AcknowledgedReport, OverlapReport, check_acknowledged, find_overlaps};
 use plantao_node_local::local_cluster::load::{Load, LoadFixture, LoadOptions, WriteLedger, WriteMix};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, NodeSpec, Timers};
 use plantao_proto::admin::v1::{self as admin, MemberChange};
+use plantao_test_harness::cli::CliRunner;
+use plantao_test_harness::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, find_program, millis, pass_or_fail, print_line, until_signal,
+};
 use serde::Serialize;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -111,7 +111,7 @@ async fn measure(arguments: &Nine, workspace: &Workspace) -> anyhow::Result<Exit
     let every = Duration::from_millis(arguments.every);
     let options = LoadOptions { work: WriteMix::Contended, every, in_flight_max: 512 };
     let load = Load::start(&cluster.connect(&ConnectOptions::default())?, &options).await?;
-    let operator = OperatorCli::of(&cluster, &cli);
+    let operator = CliRunner::of(&cluster, &cli);
     let leaders = LeaderPoller::watch(&cluster)?;
     let mut growing = ResizeRun { cluster, load, operator, leaders, gone: BTreeSet::new(), steps: Vec::new() };
     print_line("step                                  killed     led  took      no write for");
@@ -153,7 +153,7 @@ async fn measure(arguments: &Nine, workspace: &Workspace) -> anyhow::Result<Exit
 struct ResizeRun {
     cluster: LocalCluster,
     load: Load,
-    operator: OperatorCli,
+    operator: CliRunner,
     leaders: LeaderPoller,
     /// The positions of removed nodes, which are not restarted.
     gone: BTreeSet<usize>,

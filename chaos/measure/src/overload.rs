@@ -10,10 +10,6 @@ mod hostile;
 
 use anyhow::Context;
 use hostile::TargetNode;
-use plantao_chaos_common::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
-};
-use plantao_chaos_common::final_checks::FinalChecks;
 use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_net::transport::{ClientConnection, ClientTls, Credentials, CredentialsPaths, TlsVersions};
@@ -22,6 +18,10 @@ use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use plantao_proto::public::v1;
 use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions, ImageGenerator};
+use plantao_test_harness::clinic::final_checks::FinalChecks;
+use plantao_test_harness::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
+};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::process::ExitCode;

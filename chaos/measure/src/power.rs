@@ -5,19 +5,18 @@
 //! With `--lie`, every disk fakes its syncs. That run must fail, which shows that the checks detect lost writes.
 
 use anyhow::Context;
-use plantao_chaos_common::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, millis, print_line, until_signal,
-};
-use plantao_chaos_common::disks::{LossyDisk, missing_prerequisite};
-use plantao_chaos_common::final_checks;
-use plantao_chaos_common::final_checks::FinalChecks;
-use plantao_chaos_common::seed::SeededRng;
-use plantao_chaos_common::virtual_network::SetupError;
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::load::{Load, LoadOptions, WriteMix};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LossPolicy, replay, scratch_state};
 use plantao_node_store::crypto::RecoveryKey;
+use plantao_test_harness::clinic::final_checks::{self, FinalChecks};
+use plantao_test_harness::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, millis, print_line, until_signal,
+};
+use plantao_test_harness::machine::disks::{LossyDisk, missing_prerequisite};
+use plantao_test_harness::network::namespace::SetupError;
+use plantao_test_harness::seed::SeededRng;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fs;

@@ -2,11 +2,11 @@
 //! node verifies every row, but it votes, accepts entries and forwards requests before the verification ends.
 
 use anyhow::Context;
-use plantao_chaos_common::command::{millis, pass_or_fail, print_line};
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_proto::public::v1::{RegisterUnitRequest, Unit};
+use plantao_test_harness::command::{millis, pass_or_fail, print_line};
 use serde::Serialize;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;

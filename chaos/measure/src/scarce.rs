@@ -10,15 +10,15 @@ pub use crate::cgroup::CgroupsUnavailable;
 
 use crate::cgroup::Cgroup;
 use anyhow::Context;
-use plantao_chaos_common::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
-};
-use plantao_chaos_common::final_checks::FinalChecks;
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::load::{Load, LoadOptions};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Timers};
 use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions};
+use plantao_test_harness::clinic::final_checks::FinalChecks;
+use plantao_test_harness::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
+};
 use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 use serde::Serialize;
 use std::fs;

@@ -6,13 +6,13 @@
 //! ```
 
 use anyhow::Context;
-use plantao_chaos_common::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
-};
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Timers};
 use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions};
+use plantao_test_harness::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
+};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fs;

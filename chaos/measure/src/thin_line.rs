@@ -11,17 +11,17 @@
 //! ```
 
 use anyhow::{Context, bail};
-use plantao_chaos_common::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, micros, millis, parse_bytes, pass_or_fail,
-    percentile, print_line, until_signal,
-};
-use plantao_chaos_common::virtual_network::{LinkShape, VirtualNetwork};
 use plantao_client::{AdminNode, Cluster, ConnectOptions};
 use plantao_node_local::local_cluster::load::{
     AcknowledgedWrite, Load, LoadFixture, LoadOptions, ObjectKind, WriteLedger, WriteMix,
 };
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use plantao_synthetic::bench::ImageGenerator;
+use plantao_test_harness::command::{
+    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, micros, millis, parse_bytes, pass_or_fail,
+    percentile, print_line, until_signal,
+};
+use plantao_test_harness::network::virtual_network::{LinkShape, VirtualNetwork};
 use serde::Serialize;
 use std::fs::OpenOptions;
 use std::io::Write;

@@ -303,7 +303,7 @@ mod tests {
     // must match an exhaustive search over all orders.
     #[test]
     fn search_agrees_with_exhaustive_search() {
-        let mut rng = plantao_chaos_common::seed::SeededRng::new(3, 1);
+        let mut rng = plantao_test_harness::seed::SeededRng::new(3, 1);
         let (mut yes, mut no) = (0, 0);
         for _ in 0..3_000 {
             let calls: Vec<_> = (0..5)

@@ -9,12 +9,12 @@ use crate::faults::schedule::{Fault, FaultTarget};
 use crate::process::link_faults::LinkFaults;
 use crate::process::testbed::Testbed;
 use anyhow::Context;
-use plantao_chaos_common::command::{
-    CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
-};
-use plantao_chaos_common::final_checks::FinalChecks;
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::load::{Load, LoadOptions};
+use plantao_test_harness::clinic::final_checks::FinalChecks;
+use plantao_test_harness::command::{
+    CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
+};
 use serde::Serialize;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};

@@ -6,15 +6,15 @@ mod mutants;
 mod races;
 mod relayed;
 
-use crate::faults::delay_proxy;
 use crate::run;
 use clap::{Parser, Subcommand};
-use plantao_chaos_common::command::CommandRun;
-use plantao_chaos_common::{command, virtual_network};
 use plantao_chaos_measure::{
     compare, cost, etcd, failover, flips, growth, large_image, many_chunks, nine, overload, power, scale, scarce,
     straggler, thin_line,
 };
+use plantao_test_harness::command::{self, CommandRun};
+use plantao_test_harness::network::delay_proxy;
+use plantao_test_harness::network::namespace::SetupError;
 use std::process::ExitCode;
 
 /// Faults and thin lines against real processes, with figures.
@@ -131,10 +131,7 @@ pub async fn main() -> ExitCode {
 #[expect(clippy::print_stderr, reason = "the last word of a command")]
 fn report(error: &anyhow::Error) -> ExitCode {
     eprintln!("chaos: {error:#}");
-    if error.is::<virtual_network::SetupError>()
-        || error.is::<etcd::NoEtcd>()
-        || error.is::<scarce::CgroupsUnavailable>()
-    {
+    if error.is::<SetupError>() || error.is::<etcd::NoEtcd>() || error.is::<scarce::CgroupsUnavailable>() {
         ExitCode::from(command::EXIT_CANNOT_RUN)
     } else {
         ExitCode::FAILURE

@@ -5,19 +5,19 @@
 //! relayed   centro ── thin, late ──► cofre ── thin, late ──► this program
 //! ```
 
-use crate::faults::delay_proxy::DelayProxy;
 use crate::process::link_faults::LinkFaults;
 use crate::process::nat::RELAY_NODE;
 use crate::process::testbed::Testbed;
 use anyhow::Context as _;
-use plantao_chaos_common::command::{
-    CommonOptions, Workspace, exit_code, parse_bytes, pass_or_fail, print_line, until_signal,
-};
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_net::config::{Context, KnownNode};
 use plantao_node_local::local_cluster::load::{LoadFixture, WriteMix};
 use plantao_proto::public::v1::ReadImageRequest;
 use plantao_synthetic::bench::ImageGenerator;
+use plantao_test_harness::command::{
+    CommonOptions, Workspace, exit_code, parse_bytes, pass_or_fail, print_line, until_signal,
+};
+use plantao_test_harness::network::delay_proxy::DelayProxy;
 use serde::Serialize;
 use std::net::SocketAddr;
 use std::process::ExitCode;

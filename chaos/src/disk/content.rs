@@ -8,7 +8,7 @@
 //! ```
 
 use super::{PowerCutReport, SurvivalPolicy};
-use plantao_chaos_common::seed::SeededRng;
+use plantao_test_harness::seed::SeededRng;
 use rustix::io::Errno;
 use std::fs::{self, File, OpenOptions};
 use std::io;

@@ -9,7 +9,7 @@
 
 use super::content::FileContent;
 use super::{PowerCutReport, SurvivalPolicy};
-use plantao_chaos_common::seed::SeededRng;
+use plantao_test_harness::seed::SeededRng;
 use rustix::io::Errno;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};

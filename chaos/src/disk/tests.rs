@@ -5,7 +5,6 @@
 use super::mount::FuseDisk;
 use super::store::ROOT;
 use super::{Disk, PowerCutReport, SurvivalPolicy};
-use plantao_chaos_common::seed::SeededRng;
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::{Actor, ActorId, ClusterId, ClusterTime, JournalId, NodeId, Role};
@@ -20,6 +19,7 @@ use plantao_node_store::storage::state::{EngineKind, EntryId, StateBatch, StateS
 use plantao_node_store::storage::wal::watermark::LogIdentity;
 use plantao_node_store::storage::wal::{LogEntry, StoredVote, Wal, WalError, WalOptions};
 use plantao_node_store::storage::{open_state, wal};
+use plantao_test_harness::seed::SeededRng;
 use rustix::io::Errno;
 use std::collections::BTreeMap;
 use std::ffi::OsStr;

@@ -1,7 +1,7 @@
 //! Injects and detects bit rot in stored chunks. A chunk is a file named after its digest.
 
-use plantao_chaos_common::seed::SeededRng;
 use plantao_node_store::crypto::chunk_cipher::chunk_id;
+use plantao_test_harness::seed::SeededRng;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};

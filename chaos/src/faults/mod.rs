@@ -1,7 +1,6 @@
 //! The faults, their seeded schedule, and the means of injection and repair that real processes and the simulation share.
 
 pub(crate) mod bit_rot;
-pub(crate) mod delay_proxy;
 pub(crate) mod directories;
 pub(crate) mod reinit_command;
 pub(crate) mod schedule;

@@ -6,7 +6,7 @@
 //!                 ├──── pause ────┤                  everything healed ─► liveness: writes must flow, copies must agree
 //! ```
 
-use plantao_chaos_common::seed::SeededRng;
+use plantao_test_harness::seed::SeededRng;
 use serde::Serialize;
 use std::time::Duration;
 

@@ -11,9 +11,9 @@ use crate::faults::schedule::{DiskCall, Fault, FaultTarget, PlannedFault, Surviv
 use crate::run::FaultSpan;
 use crate::workload::World;
 use anyhow::Context;
-use plantao_chaos_common::seed::SeededRng;
 use plantao_client::ConnectOptions;
 use plantao_proto::admin::v1 as admin;
+use plantao_test_harness::seed::SeededRng;
 use rustix::process::{Pid, Signal, kill_process};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};

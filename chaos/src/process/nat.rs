@@ -6,8 +6,8 @@
 use super::testbed::Testbed;
 use crate::faults::schedule::Fault;
 use anyhow::Context;
-use plantao_chaos_common::virtual_network::VirtualNetwork;
 use plantao_proto::admin::v1::Link;
+use plantao_test_harness::network::virtual_network::VirtualNetwork;
 use std::time::{Duration, Instant};
 
 /// The position of the off-site node.

@@ -10,10 +10,10 @@ use crate::faults::schedule::FaultTarget;
 use crate::workload::World;
 use anyhow::Context;
 use futures_util::future::join_all;
-use plantao_chaos_common::command::find_program;
-use plantao_chaos_common::operator::OperatorCli;
 use plantao_proto::admin::v1 as admin;
 use plantao_proto::admin::v1::set_lead_policy_request::Change;
+use plantao_test_harness::cli::CliRunner;
+use plantao_test_harness::command::find_program;
 use rustix::process::Signal;
 use serde_json::Value;
 use std::fs;
@@ -190,7 +190,7 @@ impl Testbed {
     /// Runs the `reinit` command that a node printed, stops the node, sets its directory aside, and rejoins it with the token.
     async fn reinit_and_rejoin(&mut self, at: usize, reinit: &ReinitCommand) -> anyhow::Result<()> {
         self.cluster.write_node_list()?;
-        let operator = OperatorCli::of(&self.cluster, &find_program(None, "plantao", "building the whole workspace")?);
+        let operator = CliRunner::of(&self.cluster, &find_program(None, "plantao", "building the whole workspace")?);
         let (words, began) = ([&reinit.words[..], &["--output", "json"].map(str::to_owned)].concat(), Instant::now());
         let output = loop {
             match operator.run_ok(&words).await {

@@ -3,9 +3,10 @@
 
 use super::injector::signal;
 use super::testbed::Testbed;
-use crate::faults::delay_proxy::DelayProxy;
 use crate::faults::directories;
 use anyhow::Context;
+use plantao_test_harness::network::delay_proxy::DelayProxy;
+use plantao_test_harness::programs::prefixed;
 use rustix::process::Signal;
 use std::fs;
 use std::net::SocketAddr;
@@ -83,11 +84,9 @@ impl Testbed {
         let (ours, theirs) = (node.directory().display().to_string(), directory.display().to_string());
         let text = fs::read_to_string(node.config())?.replace(&ours, &theirs).replace(&listens(at), &listens(spare));
         fs::write(&config, text)?;
-        let words = virtual_network.command_prefix(spare);
-        let (first, rest) = words.split_first().context("no namespace")?;
         let log = fs::File::create(directory.join("twin.log"))?;
-        let mut command = Command::new(first);
-        command.args(rest).arg(&self.program).args(["run", "--config"]).arg(&config);
+        let mut command = prefixed(&virtual_network.command_prefix(spare), &self.program);
+        command.args(["run", "--config"]).arg(&config);
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).kill_on_drop(true);
         Ok(ClonedNode { process: command.spawn().context("cannot start a copy of a node")?, directory })
     }

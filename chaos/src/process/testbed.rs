@@ -4,15 +4,16 @@
 use super::link_faults::LinkFaults;
 use super::nat::NetworkLayout;
 use crate::faults::bit_rot;
-use crate::faults::delay_proxy::DelayProxy;
 use crate::faults::schedule::FaultKind;
 use anyhow::{Context, bail};
-use plantao_chaos_common::clocks;
-use plantao_chaos_common::command::Workspace;
-use plantao_chaos_common::disks::{self, LossyDisk};
-use plantao_chaos_common::seed::SeededRng;
-use plantao_chaos_common::virtual_network::{SetupError, VirtualNetwork};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Timers};
+use plantao_test_harness::command::Workspace;
+use plantao_test_harness::machine::clocks;
+use plantao_test_harness::machine::disks::{self, LossyDisk, Tmpfs};
+use plantao_test_harness::network::delay_proxy::DelayProxy;
+use plantao_test_harness::network::namespace::SetupError;
+use plantao_test_harness::network::virtual_network::VirtualNetwork;
+use plantao_test_harness::seed::SeededRng;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{Seek, SeekFrom, Write};
@@ -24,8 +25,6 @@ use std::process::{Command, Stdio};
 pub(super) const MEMORY_BYTES_MAX: u64 = 512 << 20;
 /// The peer port on which a node listens behind its delay proxy.
 const PORT_BEHIND_PROXY: u16 = 7_412;
-/// The size of each node's disk.
-const DISK_BYTES: u64 = 512 << 20;
 /// Reserves that suit the small disk, and intervals of seconds for work that takes days in a clinic.
 const SETTINGS: [&str; 4] = [
     "PLANTAO_STORAGE_RESERVE=16 MiB",
@@ -33,8 +32,6 @@ const SETTINGS: [&str; 4] = [
     "PLANTAO_CHUNKS_COMPARE_INTERVAL=10s",
     "PLANTAO_CHUNKS_SCRUB_INTERVAL=20s",
 ];
-/// The name of the file that fills a disk.
-const BALLAST: &str = "ballast";
 /// The `chaos-disk` command for a healthy disk. Syncs take a little time, so that a power cut can interrupt some.
 pub(crate) const HEALTHY_DISK_COMMAND: &str = "sync-ms 0 3";
 
@@ -287,7 +284,7 @@ impl Testbed {
         if !self.lossy.is_empty() {
             return self.command_disk(at, &format!("room {left}")).map(drop);
         }
-        self.disks.get(at).context("no disk")?.fill(left)
+        self.disks.get(at).context("no disk")?.fill(left).map(drop)
     }
 
     /// Frees the space that `fill` took on a node's disk.
@@ -325,50 +322,6 @@ impl Testbed {
     pub(crate) fn set_clock(&self, at: usize, offset_ms: i64) -> anyhow::Result<()> {
         let file = self.clocks.get(at).and_then(Option::as_ref).context("no clock")?;
         clocks::set_offset(file, offset_ms)
-    }
-}
-
-/// A small tmpfs, which a fault can fill.
-struct Tmpfs(PathBuf);
-
-impl Tmpfs {
-    fn mount(directory: &Path) -> anyhow::Result<Self> {
-        fs::create_dir_all(directory).with_context(|| format!("cannot make {}", directory.display()))?;
-        let size = format!("size={DISK_BYTES},mode=0700");
-        let mut command = Command::new("mount");
-        command.args(["-t", "tmpfs", "-o", &size, "chaos"]).arg(directory).stdin(Stdio::null());
-        let output = command.output().context("`mount` cannot be started")?;
-        if !output.status.success() {
-            bail!("cannot mount a disk in memory: {}", String::from_utf8_lossy(&output.stderr).trim());
-        }
-        Ok(Self(directory.to_owned()))
-    }
-
-    fn fill(&self, left: u64) -> anyhow::Result<()> {
-        let mut file = File::create(self.0.join(BALLAST))?;
-        let free = rustix::fs::statvfs(&self.0).context("cannot measure a disk")?;
-        // `fallocate` is instant, so the fault begins on time. The writes below take any space that was freed meanwhile.
-        let bytes = free.f_bavail.saturating_mul(free.f_frsize).saturating_sub(left);
-        let _ = rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, bytes.max(1));
-        if left > 0 {
-            return Ok(());
-        }
-        file.seek(SeekFrom::End(0))?;
-        for size in [1 << 16, 1] {
-            while file.write(&vec![0x5a_u8; size]).is_ok_and(|written| written > 0) {}
-        }
-        Ok(())
-    }
-
-    fn empty(&self) -> anyhow::Result<()> {
-        fs::remove_file(self.0.join(BALLAST)).context("cannot remove the ballast")
-    }
-}
-
-impl Drop for Tmpfs {
-    fn drop(&mut self) {
-        // `drop` cannot report a failed unmount.
-        let _ = Command::new("umount").arg("-l").arg(&self.0).stdin(Stdio::null()).output();
     }
 }
 

@@ -15,7 +15,7 @@ use crate::faults::schedule::{Fault, FaultKind, FaultProfile};
 use crate::process;
 use crate::process::nat::NetworkLayout;
 use crate::workload::history::Call;
-use plantao_chaos_common::command::{CommonOptions, EXIT_CANNOT_RUN, exit_code, print_line, until_signal};
+use plantao_test_harness::command::{CommonOptions, EXIT_CANNOT_RUN, exit_code, print_line, until_signal};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -5,7 +5,7 @@ use crate::run::{FaultSpan, RunArgs, RunTimeline, SeedResult, SeedVerdict, plot,
 use crate::workload::history;
 use crate::workload::history::{Call, Outcome};
 use anyhow::Context;
-use plantao_chaos_common::command::print_line;
+use plantao_test_harness::command::print_line;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fs;

@@ -4,7 +4,7 @@ use crate::faults::schedule::FaultProfile;
 use crate::run::RunArgs;
 use crate::sim::KINDS;
 use anyhow::{Context, bail, ensure};
-use plantao_chaos_common::command::{EXIT_CANNOT_RUN, exit_code, find_program, print_line};
+use plantao_test_harness::command::{EXIT_CANNOT_RUN, exit_code, find_program, print_line};
 use serde_json::Value;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};

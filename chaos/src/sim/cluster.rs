@@ -13,8 +13,7 @@ use crate::faults::bit_rot;
 use crate::faults::reinit_command::ReinitCommand;
 use crate::workload::WorkloadClinic;
 use anyhow::Context;
-use plantao_chaos_common::seed::SeededRng;
-use plantao_client::{Cluster as Way, ConnectOptions};
+use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::identity::{Identity, Kind, Scope, Slug};
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, Request};
 use plantao_net::transport::{ClientTls, Credentials, CredentialsPaths, Network, TlsVersions};
@@ -28,6 +27,7 @@ use plantao_node_rules::{View, rows};
 use plantao_node_store::chunks::FileObserver;
 use plantao_node_store::storage::log::ExternalLog;
 use plantao_node_store::storage::state::{EngineOpener, StateStore};
+use plantao_test_harness::seed::SeededRng;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use std::cell::{Cell, RefCell};
@@ -548,7 +548,7 @@ impl SimCluster {
     }
 
     /// Creates a client for all nodes; `nth` selects the node that it tries first. Must be called on a simulated host.
-    pub(crate) fn client(&self, kind: Kind, nth: u64) -> anyhow::Result<Way> {
+    pub(crate) fn client(&self, kind: Kind, nth: u64) -> anyhow::Result<Cluster> {
         let directory = self.options.directory.join("identities");
         let paths = CredentialsPaths {
             certificate: directory.join(format!("{}.crt", kind.as_str())),
@@ -559,7 +559,7 @@ impl SimCluster {
         let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13).with_network(sockets::network());
         let hosts = || self.servers.keys();
         let at = |port| -> Vec<String> { hosts().map(|id| self.address(*id, port)).collect() };
-        let client = Way::with_tls(&tls, &at(PUBLIC), &tls, &at(ADMIN), &options())?;
+        let client = Cluster::with_tls(&tls, &at(PUBLIC), &tls, &at(ADMIN), &options())?;
         Ok(client.spread(usize::try_from(nth).unwrap_or(0)))
     }
 

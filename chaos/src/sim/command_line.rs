@@ -156,6 +156,5 @@ pub fn main<Replaced>(replace: impl FnOnce(u64) -> Replaced) -> ExitCode {
 
 /// Whether a panic's source location is in the product or in openraft, and not in the harness.
 fn is_product_location(location: &str) -> bool {
-    ["node/", "domain/", "client/", "proto/"].iter().any(|ours| location.starts_with(ours))
-        || location.contains("/openraft-")
+    ["node/", "lib/", "proto/"].iter().any(|ours| location.starts_with(ours)) || location.contains("/openraft-")
 }

@@ -6,7 +6,7 @@ use crate::checks::Findings;
 use crate::faults::reinit_command::ReinitCommand;
 use anyhow::Context;
 use futures_util::future::join_all;
-use plantao_client::Cluster as Way;
+use plantao_client::Cluster;
 use plantao_net::identity::{Identity, Kind, Slug};
 use plantao_net::transport::CredentialsPaths;
 use plantao_node::bootstrap::init;
@@ -83,7 +83,7 @@ impl OperatorQueue {
     }
 
     /// Runs the queued tasks. Must be called on a simulated host.
-    pub(super) async fn work(&self, cluster: &SimCluster, operator: &Way, findings: &RefCell<Findings>) {
+    pub(super) async fn work(&self, cluster: &SimCluster, operator: &Cluster, findings: &RefCell<Findings>) {
         if self.0.borrow().is_watching {
             cluster.read_warnings(operator, findings).await;
         }
@@ -155,7 +155,7 @@ impl SimCluster {
     }
 
     /// Records which nodes report being rolled back, with the commands that they print.
-    async fn read_warnings(&self, operator: &Way, findings: &RefCell<Findings>) {
+    async fn read_warnings(&self, operator: &Cluster, findings: &RefCell<Findings>) {
         let asked = operator.admin_nodes().iter().map(|admin| tokio::time::timeout(STATUS_MAX, admin.get_status()));
         for status in join_all(asked).await.into_iter().flatten().flatten() {
             let Some(reinit) = ReinitCommand::from_status(&status) else { continue };
@@ -232,7 +232,7 @@ impl SimCluster {
 
     /// Pauses automatic leader changes and transfers leadership to a node that stalls. The stall begins once the log announces
     /// the transfer, because a leader never chooses a silent node. Returns `false` if the cluster has no leader afterwards.
-    async fn stalled_transfer(&self, operator: &Way, stall: Duration) -> bool {
+    async fn stalled_transfer(&self, operator: &Cluster, stall: Duration) -> bool {
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         let until = i64::try_from((now + PAUSE).as_millis()).unwrap_or(i64::MAX);
         if !set_policy(operator, Change::PauseUntilMs(until)).await {
@@ -290,7 +290,7 @@ impl SimCluster {
 }
 
 /// Changes the leadership policy, with retries. Returns `false` if no node accepted the change.
-async fn set_policy(operator: &Way, change: Change) -> bool {
+async fn set_policy(operator: &Cluster, change: Change) -> bool {
     for _ in 0..POLICY_ATTEMPTS_MAX {
         for admin in operator.admin_nodes() {
             let request = admin::SetLeadPolicyRequest { change: Some(change), reason: "caos".to_owned() };

@@ -7,10 +7,10 @@ use crate::checks::provisional::{BreakCause, OutboxBreak};
 use crate::workload::history::Recorder;
 use crate::workload::{PLAINTEXT_MARKER, clerk_at};
 use anyhow::{Context, bail};
-use plantao_chaos_common::command::nanos;
-use plantao_client::{AdminNode, Cluster as Way};
+use plantao_client::{AdminNode, Cluster};
 use plantao_node_rules::{RequestId, rows};
 use plantao_proto::admin::v1::{ImportOutboxRequest, ImportResult};
+use plantao_test_harness::command::nanos;
 use std::cell::RefCell;
 use std::fs;
 use std::io;
@@ -54,7 +54,7 @@ impl SimCluster {
     /// also imported while they wait and after their delivery, which must change nothing.
     pub(super) async fn import(
         &self,
-        operator: &Way,
+        operator: &Cluster,
         outbox: &Path,
         findings: &RefCell<Findings>,
     ) -> anyhow::Result<()> {

@@ -24,9 +24,9 @@ use crate::workload::{
 };
 use anyhow::Context;
 use futures_util::future::{join_all, select};
-use plantao_chaos_common::command::nanos;
-use plantao_client::Cluster as Way;
+use plantao_client::Cluster;
 use plantao_net::identity::Kind;
+use plantao_test_harness::command::nanos;
 use serde::Serialize;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -132,7 +132,7 @@ impl World for SimulatedWorld {
         i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
     }
 
-    fn cluster(&self, number: u32) -> Way {
+    fn cluster(&self, number: u32) -> Cluster {
         self.0.client(Kind::Integration, u64::from(number)).expect("the identity was issued when the hosts were made")
     }
 }

@@ -6,9 +6,9 @@
 
 use super::cluster::{SimCluster, SimOptions, simulation};
 use anyhow::{Context as _, anyhow};
-use plantao_chaos_common::booking_client::BookingClient;
-use plantao_chaos_common::command::{median_and_worst, millis};
 use plantao_net::identity::Kind;
+use plantao_test_harness::clinic::booking_client::BookingClient;
+use plantao_test_harness::command::{median_and_worst, millis};
 use serde::Serialize;
 use std::cell::RefCell;
 use std::rc::Rc;

@@ -3,10 +3,10 @@
 
 use super::{World, requests};
 use crate::workload::history::{Call, Operation, Outcome, Recorder, Slot, WriteDeadline};
-use plantao_chaos_common::command::nanos;
-use plantao_chaos_common::seed::SeededRng;
 use plantao_client::Id;
 use plantao_proto::public::v1;
+use plantao_test_harness::command::nanos;
+use plantao_test_harness::seed::SeededRng;
 use std::time::Duration;
 
 /// A marker in every name and document, which must never appear on a disk or in a log. It has only letters and digits, so that

@@ -5,11 +5,11 @@
 use super::clinic::PLAINTEXT_MARKER;
 use super::{WorkloadClinic, World};
 use bytes::Bytes;
-use plantao_chaos_common::command::nanos;
-use plantao_chaos_common::seed::SeededRng;
 use plantao_client::images::{NewDocument, NewImage, PutError, PutOptions, ReadError, upload_id};
 use plantao_client::{Cluster, Error, Id};
 use plantao_proto::public::v1;
+use plantao_test_harness::command::nanos;
+use plantao_test_harness::seed::SeededRng;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -20,11 +20,11 @@ pub(crate) use requests::{agenda_of, document_number, record_of, write};
 
 use crate::workload::history::{Booking, BookingState, Call, Operation, Outcome, PendingCall, Recorder, WriteDeadline};
 use crate::workload::model::refusal;
-use plantao_chaos_common::command::nanos;
-use plantao_chaos_common::seed::SeededRng;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1;
+use plantao_test_harness::command::nanos;
+use plantao_test_harness::seed::SeededRng;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -3,9 +3,9 @@
 use super::{BackupFixture, Process};
 use plantao_net::archive::DAY_MS;
 use plantao_net::time::{parse_rfc3339, unix_ms};
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::wait::until;
 use plantao_test_needs::skip;
-use plantao_tests::cluster::text;
-use plantao_tests::wait::until;
 use std::process::{Command, Stdio};
 use std::time::SystemTime;
 

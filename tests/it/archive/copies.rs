@@ -1,15 +1,14 @@
 //! `plantao backup` with disks.
 
 use super::{BackupFixture, RECORD_TEXT};
-use crate::cluster::quorum::commands;
-use crate::cluster::server::Tmpfs;
-use crate::support::manual::sections;
-use crate::support::world::PEOPLE;
 use plantao_net::archive::ArchiveSource as _;
+use plantao_test_harness::clinic::world::PEOPLE;
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::machine::disks::Tmpfs;
+use plantao_test_harness::manual::{commands, sections};
+use plantao_test_harness::scan::Scanner;
+use plantao_test_harness::wait::until;
 use plantao_test_needs::skip;
-use plantao_tests::cluster::text;
-use plantao_tests::scan::Scanner;
-use plantao_tests::wait::until;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
@@ -74,12 +73,12 @@ pub(crate) async fn only_operators_get_files_and_only_those_of_the_archive(clini
 
 pub(crate) async fn a_full_disk_keeps_what_it_had(clinic: &BackupFixture) {
     clinic.output(0, "mkdir pequeno");
-    let disk = match Tmpfs::over(&clinic.path("pequeno")) {
+    let disk = match Tmpfs::mount(&clinic.path("pequeno")) {
         Ok(disk) => disk,
         Err(why) => return skip(&format!("no small disk can be mounted here: {why}")),
     };
     clinic.output(0, "plantao backup attach pequeno");
-    let (before, filler) = (clinic.json(0, "plantao backup verify pequeno"), disk.fill());
+    let (before, filler) = (clinic.json(0, "plantao backup verify pequeno"), disk.fill(0).unwrap());
     clinic.add_records(20).await;
     clinic.assert_prints(1, "plantao backup attach pequeno --lang en", "No space left");
     clinic.assert_prints(1, &clinic.restore("pequeno/dados", "--from disco"), "No space left");

@@ -1,10 +1,10 @@
 //! Backup disks as loop devices: missing, cloned, foreign, and plugged in by somebody who has no terminal.
 
-use crate::cluster::server::{FAKETIME, has_faketime};
-use crate::first_day::site::{RunningCommand, Site};
 use crate::status::alerts::{expect, mail_server};
 use plantao_client::AdminNode;
 use plantao_proto::admin::v1;
+use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
+use plantao_test_harness::site::{RunningCommand, Site};
 use plantao_test_needs::{has_python, skip};
 use serde_json::Value;
 

@@ -1,13 +1,13 @@
 //! Documents from the command line: stored once, withdrawn or removed, and found again in an archive.
 
 use super::BackupFixture;
-use crate::support::gallery::{self, MIB};
-use crate::support::world::{SOFTWARE, id, refusal_code};
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
 use plantao_client::Id;
 use plantao_client::images::{NewDocument, Progress, PutOptions, is_new};
 use plantao_proto::public::v1::{self as wire, list_files_request::Of};
+use plantao_test_harness::clinic::gallery::{self, MIB};
+use plantao_test_harness::clinic::world::{SOFTWARE, id, refusal_code};
 use std::fs;
 use std::sync::Arc;
 use tokio::sync::Notify;

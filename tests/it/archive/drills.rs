@@ -1,9 +1,9 @@
 //! Drills that fail, and drills that start automatically.
 
 use super::BackupFixture;
-use crate::cluster::server::{FAKETIME, has_faketime};
 use plantao_proto::admin::v1::{DrillScenario, StartDrillRequest};
-use plantao_tests::wait::until_within;
+use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
+use plantao_test_harness::wait::until_within;
 use std::time::Duration;
 
 pub(crate) fn without_a_copy_there_is_no_ransomware_drill(clinic: &BackupFixture) {

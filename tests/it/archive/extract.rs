@@ -2,9 +2,10 @@
 
 use super::{BackupFixture, RECORD_TEXT, START};
 use crate::clinic::undo::{amend, shift};
-use crate::support::world::{DAY, PEOPLE, PROGRAM, SOFTWARE};
 use plantao_node_local::local_cluster::NodeSpec;
-use plantao_tests::cluster::TestCluster;
+use plantao_test_harness::clinic::world::{DAY, PEOPLE, SOFTWARE};
+use plantao_test_harness::cluster::TestCluster;
+use plantao_test_harness::programs;
 
 pub(crate) async fn an_extract_is_imported_into_another_cluster(clinic: &mut BackupFixture) {
     let software = clinic.world.client_of("centro");
@@ -33,7 +34,7 @@ pub(crate) async fn an_extract_is_imported_into_another_cluster(clinic: &mut Bac
     clinic.assert_prints(0, &format!("cat de-copia/records/{}.v1", clinic.record), RECORD_TEXT);
     assert_eq!(std::fs::read(clinic.path(&format!("de-copia/images/{}.dcm", clinic.image.0))).unwrap(), clinic.image.1);
 
-    let other = TestCluster::start(PROGRAM, vec![NodeSpec::unit("norte"), NodeSpec::unit("sul")], &[]).await;
+    let other = TestCluster::start(programs::daemon(), vec![NodeSpec::unit("norte"), NodeSpec::unit("sul")], &[]).await;
     let ((certificate, key), roots) = (other.credentials(SOFTWARE), other.roots());
     let cli = format!(
         "plantao --ca {} --cert {} --key {} --endpoint {}",

@@ -1,12 +1,12 @@
 //! After the loss of all nodes the clinic works before its images have arrived, and booked patients get theirs first.
 
 use super::BackupFixture;
-use crate::support::gallery;
-use crate::support::world::{DAY, booking, id};
 use plantao_proto::admin::v1::ListMissingChunksRequest;
 use plantao_proto::public::v1::{ListAccessesRequest, MediaType};
-use plantao_tests::cluster::text;
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::gallery;
+use plantao_test_harness::clinic::world::{DAY, booking, id};
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::wait::until;
 use std::time::SystemTime;
 
 #[tokio::test(flavor = "multi_thread")]

@@ -2,14 +2,15 @@
 
 use super::BackupFixture;
 use crate::clinic::undo::amend;
-use crate::support::world::{DAY, NOON, PEOPLE, PROGRAM, booking, id};
 use plantao_client::{Cluster, Id};
 use plantao_import::{ImportOptions, ImportReport, Importer, PatientDecision, UndoMode, undo_import};
 use plantao_net::id::{LabelKind, id_for_label};
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::public::v1::{self, find_patients_request::By};
-use plantao_tests::cluster::{TestCluster, text};
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::{DAY, NOON, PEOPLE, booking, id};
+use plantao_test_harness::cluster::{TestCluster, text};
+use plantao_test_harness::programs;
+use plantao_test_harness::wait::until;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -40,7 +41,7 @@ async fn import(client: &Cluster, folder: &Path, source: Option<&str>) -> Import
 
 async fn import_into_new_cluster(extract: &Path) -> TestCluster {
     let nodes = vec![NodeSpec::unit("centro"), NodeSpec::off_site("cofre")];
-    let cluster = TestCluster::start(PROGRAM, nodes, &[]).await;
+    let cluster = TestCluster::start(programs::daemon(), nodes, &[]).await;
     let software = cluster.client("rede/integration/mudanca", &["centro"]);
     // Files are refused until the second site has registered its store.
     until("the extract to go in", || async {

@@ -15,14 +15,14 @@ mod year;
 
 use crate::clinic::undo::book_day;
 use crate::cluster::quorum::OperatorTerminal;
-use crate::support::gallery::{self, MIB};
-use crate::support::world::{DAY, NOON, World, id};
 use bytes::Bytes;
 use plantao_client::Id;
 use plantao_proto::public::v1::MediaType;
-use plantao_tests::cluster::{CLUSTER, text};
+use plantao_test_harness::clinic::gallery::{self, MIB};
+use plantao_test_harness::clinic::world::{DAY, NOON, World, id};
+use plantao_test_harness::cluster::{CLUSTER, text};
+use plantao_test_harness::wait::until;
 use plantao_tests::json_tables::checked_json;
-use plantao_tests::wait::until;
 use serde_json::Value;
 use std::path::PathBuf;
 use std::process::{Child, Output};

@@ -3,9 +3,9 @@
 //! The promise: whenever `back_up` or `verify` exits with 0, a restore from that disk alone gives exactly the state that the
 //! command reported. `PLANTAO_MODEL_SEEDS=1..20` draws other sequences, and `PLANTAO_MODEL_PROGRAMS=DIR` tests other programs.
 
-use crate::first_day::site::Site;
-use crate::support::gallery;
 use plantao_net::time::{format_rfc3339, parse_rfc3339, unix_ms};
+use plantao_test_harness::clinic::gallery;
+use plantao_test_harness::site::Site;
 use rustix::process::Signal;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,7 +2,6 @@
 
 use super::{BackupFixture, START};
 use crate::clinic::undo::{cancel, now, shift};
-use crate::support::world::{DAY, MINUTE, PEOPLE, id};
 use plantao_net::archive::{ArchiveGrant, ArchiveLocation, Catalog, FileKind, Head, Signer, Survey};
 use plantao_net::time::parse_rfc3339;
 use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LossPolicy, replay, scratch_state};
@@ -10,7 +9,8 @@ use plantao_node_rules::{AppointmentId, rows};
 use plantao_node_store::crypto::RecoveryKey;
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
 use plantao_proto::public::v1::{Demographics, RegisterPatientRequest};
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::{DAY, MINUTE, PEOPLE, id};
+use plantao_test_harness::wait::until;
 use tokio::task::block_in_place;
 
 fn sources(clinic: &BackupFixture, place: &str) -> ArchiveSources {

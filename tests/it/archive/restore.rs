@@ -2,10 +2,6 @@
 
 use super::{BackupFixture, Process, RECORD_TEXT, START};
 use crate::clinic::undo::{agenda, amend, cancel, now, record};
-use crate::cluster::quorum::commands;
-use crate::support::gallery;
-use crate::support::manual::sections;
-use crate::support::world::PEOPLE;
 use futures_util::TryStreamExt as _;
 use plantao_client::services::LINEARIZABLE;
 use plantao_net::archive::{ArchiveGrant, ArchiveLocation, Catalog, Head, Signer, Survey};
@@ -13,7 +9,10 @@ use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_node_store::crypto::RecoveryKey;
 use plantao_proto::public::v1 as wire;
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::gallery;
+use plantao_test_harness::clinic::world::PEOPLE;
+use plantao_test_harness::manual::{commands, sections};
+use plantao_test_harness::wait::until;
 use std::process::Stdio;
 use std::time::Duration;
 

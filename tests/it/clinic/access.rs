@@ -1,8 +1,6 @@
 //! Access control over gRPC: checks every role against the table in `domain::access`, and checks that each port rejects
 //! certificates that are not meant for it.
 
-use crate::support::raw;
-use crate::support::world::{DAY, NOON, World, booking, id};
 use plantao_client::{Cluster, Error, Id};
 use plantao_net::identity::Kind;
 use plantao_net::pki::{CertificateAuthority, SignedLeaf, Signer, UncheckedLeaf, Usage};
@@ -13,8 +11,10 @@ use plantao_proto::admin::v1::GetStatusRequest;
 use plantao_proto::admin::v1::cluster_service_client::ClusterServiceClient;
 use plantao_proto::public::v1 as wire;
 use plantao_proto::public::v1::agenda_service_client::AgendaServiceClient;
-use plantao_tests::cluster::CLUSTER;
-use plantao_tests::transport::Probe;
+use plantao_test_harness::clinic::world::{DAY, NOON, World, booking, id};
+use plantao_test_harness::cluster::CLUSTER;
+use plantao_test_harness::probes::raw;
+use plantao_test_harness::probes::transport::Probe;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::time::{Duration, SystemTime};
@@ -40,7 +40,7 @@ struct Targets {
     patient: Id,
     record: Id,
     consent: Id,
-    place: crate::support::world::UnitFixture,
+    place: plantao_test_harness::clinic::world::UnitFixture,
 }
 
 /// One operation for each entry of the access table on the public plane. Each either fails harmlessly after the access check, or
@@ -91,7 +91,7 @@ fn some_demographics() -> wire::Demographics {
 
 async fn attempt(who: &Cluster, operation: (Module, Action), on: &Targets, n: i64) -> Result<(), Error> {
     let unit_id = on.unit.to_wire();
-    let slot = on.place.slot(1, NOON + 30 * DAY + n * 60 * crate::support::world::MINUTE, 30);
+    let slot = on.place.slot(1, NOON + 30 * DAY + n * 60 * plantao_test_harness::clinic::world::MINUTE, 30);
     match operation {
         (Module::Directory, _) => {
             let room = wire::Room {
@@ -547,7 +547,7 @@ pub(crate) async fn certificate_for_another_port_cluster_or_time_is_rejected(wor
     }
     assert!(handshake(None, &public).await.is_err(), "no certificate got through");
     // The probe must succeed with a valid certificate, or the refusals above would prove nothing.
-    let (certificate, key) = cluster.credentials(crate::support::world::SOFTWARE);
+    let (certificate, key) = cluster.credentials(plantao_test_harness::clinic::world::SOFTWARE);
     handshake(Some((&certificate, &key)), &public).await.unwrap();
 
     assert_eq!(world.listing().await, before, "and the node is well");

@@ -1,8 +1,8 @@
 //! No professional, room or patient is booked twice, through any node and in any unit.
 
-use crate::support::world::{DAY, MINUTE, NOON, World, appointments, booking, refusal_code};
 use plantao_client::{Error, Id};
 use plantao_proto::public::v1::{MoveAppointmentRequest, ResourceKind, Slot};
+use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, World, appointments, booking, refusal_code};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 

@@ -1,13 +1,13 @@
 //! Every change reaches watchers promptly and exactly once, and every action reaches the audit trail.
 
-use crate::support::raw;
-use crate::support::world::{DAY, NOON, World, booking, id};
 use futures_util::{StreamExt, TryStreamExt};
 use plantao_client::services::{WatchError, WatchEvent};
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1 as wire;
 use plantao_proto::public::v1::change_service_client::ChangeServiceClient;
-use plantao_tests::wait::{PATIENCE, until};
+use plantao_test_harness::clinic::world::{DAY, NOON, World, booking, id};
+use plantao_test_harness::probes::raw;
+use plantao_test_harness::wait::{PATIENCE, until};
 use tokio::time::timeout;
 
 /// The first `count` changes of the agenda of `unit` from `from_index` on.
@@ -29,8 +29,12 @@ pub(crate) async fn watcher_sees_each_booking_once_and_in_order(world: &World) {
     let (centro, jardins) = (world.client_of("centro"), world.client_of("jardins"));
     let start = NOON + 50 * DAY;
     let unit = world.jardins.unit;
-    let book =
-        |n: i64| booking(world.patients[0], world.jardins.slot(0, start + n * 60 * crate::support::world::MINUTE, 30));
+    let book = |n: i64| {
+        booking(
+            world.patients[0],
+            world.jardins.slot(0, start + n * 60 * plantao_test_harness::clinic::world::MINUTE, 30),
+        )
+    };
     let first = centro.book(book(0)).await.unwrap();
 
     // The watch is on one node, and the bookings go through the other.
@@ -130,11 +134,11 @@ pub(crate) async fn record_reads_are_audited(world: &World) {
     assert_eq!(&answer.document[..], &document[..], "to the byte");
     let denied = world.cluster.client("centro/reception/balcao", &["centro"]);
     let read = wire::GetRecordRequest { read: None, record_id: record.to_wire(), version: 0 };
-    assert_eq!(crate::support::world::refusal_code(denied.get_record(read).await), 1001);
+    assert_eq!(plantao_test_harness::clinic::world::refusal_code(denied.get_record(read).await), 1001);
 
     let auditor = world.cluster.client("rede/auditor/auditoria", &["jardins"]);
     let actor = |who: &str| {
-        let identity = format!("spiffe://{}/unit/{who}", plantao_tests::cluster::CLUSTER);
+        let identity = format!("spiffe://{}/unit/{who}", plantao_test_harness::cluster::CLUSTER);
         identity.parse::<plantao_net::identity::Identity>().unwrap().actor_id()
     };
     // Match on the version that was read, because a node that still had an older version has recorded that read too.
@@ -184,7 +188,7 @@ pub(crate) async fn all_records_of_a_patient_come_by_authored_time_and_each_is_i
     let read: Vec<_> = read.into_iter().filter(|one| written.contains(one)).collect();
     assert_eq!(read, written);
 
-    let identity = format!("spiffe://{}/unit/centro/clinician/consultorio-8", plantao_tests::cluster::CLUSTER);
+    let identity = format!("spiffe://{}/unit/centro/clinician/consultorio-8", plantao_test_harness::cluster::CLUSTER);
     let actor = identity.parse::<plantao_net::identity::Identity>().unwrap().actor_id();
     let auditor = world.cluster.client("rede/auditor/auditoria", &["jardins"]);
     until("every read in the trail", || async {
@@ -198,14 +202,14 @@ pub(crate) async fn all_records_of_a_patient_come_by_authored_time_and_each_is_i
 }
 
 pub(crate) async fn health_and_metrics_report_the_nodes_state(world: &World) {
-    let (certificate, key) = world.cluster.credentials(crate::support::world::SOFTWARE);
+    let (certificate, key) = world.cluster.credentials(plantao_test_harness::clinic::world::SOFTWARE);
     for node in world.cluster.nodes() {
-        let channel = crate::support::raw::with_files(&world.cluster, &certificate, &key, &node.public());
+        let channel = plantao_test_harness::probes::raw::with_files(&world.cluster, &certificate, &key, &node.public());
         // A node without the root key refuses every write and every record, so its health check must send programs elsewhere.
         let serves = if node.spec().keyed { 1 } else { 2 };
         let health = |service: &str| {
             let request = [&[10, service.len() as u8], service.as_bytes()].concat();
-            crate::support::raw::call(channel.clone(), "/grpc.health.v1.Health/Check", request.into())
+            plantao_test_harness::probes::raw::call(channel.clone(), "/grpc.health.v1.Health/Check", request.into())
         };
         for (service, expected) in
             [("", serves), ("plantao.public.v1.PatientService", serves), ("plantao.public.v1.AuditService", 1)]

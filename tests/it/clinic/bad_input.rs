@@ -1,12 +1,12 @@
 //! Bad input gets a clear refusal, changes no row or digest, and does not crash the node.
 
-use crate::support::raw;
-use crate::support::world::{DAY, NOON, SOFTWARE, World, booking, id, refusal_code};
 use bytes::Bytes;
 use plantao_client::Error;
 use plantao_client::error::CODE_KEY;
 use plantao_proto::public::v1 as wire;
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::{DAY, NOON, SOFTWARE, World, booking, id, refusal_code};
+use plantao_test_harness::probes::raw;
+use plantao_test_harness::wait::until;
 use prost::Message;
 use tonic::{Code, Status};
 
@@ -151,7 +151,10 @@ pub(crate) async fn refused_request_changes_only_the_audit_trail(world: &World) 
     assert_eq!(refusal_code(book(id(), slot(30)).await), 1201, "nobody's booking");
     let other_room = wire::Slot { room_id: world.jardins.rooms[0].to_wire(), ..slot(30) };
     assert_eq!(refusal_code(book(world.patients[0], other_room).await), 1210, "a room of another unit");
-    let twin = wire::Demographics { cpf: crate::support::world::PEOPLE[0].1.to_owned(), ..named("Outra Pessoa") };
+    let twin = wire::Demographics {
+        cpf: plantao_test_harness::clinic::world::PEOPLE[0].1.to_owned(),
+        ..named("Outra Pessoa")
+    };
     match centro.register_patient(patient(world, twin)).await {
         Err(Error::Refused(refusal)) => {
             assert_eq!((refusal.code, refusal.existing_patient), (1211, Some(world.patients[0])));

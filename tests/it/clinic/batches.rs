@@ -1,11 +1,11 @@
 //! Many writes in one call, through real nodes.
 
-use crate::support::world::{DAY, NOON, World, appointments, booking, id, refusal_code};
 use plantao_client::services::{LINEARIZABLE, Written};
 use plantao_client::{Cluster, Error, Id};
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::find_patients_request::By;
 use plantao_proto::public::v1::{self as wire, BatchMode, KeptContent};
+use plantao_test_harness::clinic::world::{DAY, NOON, World, appointments, booking, id, refusal_code};
 
 const START: i64 = NOON + 30 * DAY;
 
@@ -96,7 +96,7 @@ async fn each_write_has_its_own_answer_and_its_own_right(world: &World) {
     assert_eq!((again.changed, again.kept_content), (false, KeptContent::Different));
 
     let reception = world.cluster.client("centro/reception/balcao", &["centro"]);
-    let book = |place: crate::support::world::UnitFixture| {
+    let book = |place: plantao_test_harness::clinic::world::UnitFixture| {
         Write::Book(booking(world.patients[2], place.slot(1, START + 2 * DAY, 30)))
     };
     let writes = [Write::AddRecord(world.record(id(), world.patients[2])), book(world.jardins), book(world.centro)];

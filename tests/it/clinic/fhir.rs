@@ -1,9 +1,8 @@
 //! Tests `/fhir` as programs use it. The scenarios are in `tests/browser`; `first_day::gateway` runs the one with the gateway.
 
-use super::web_app::play_on;
-use crate::cluster::quorum::commands;
-use crate::first_day::OFFICE;
-use crate::first_day::site::Site;
+use plantao_test_harness::browser::play_on;
+use plantao_test_harness::manual::commands;
+use plantao_test_harness::site::{OFFICE, Site};
 use plantao_test_needs::{has_python, has_tools};
 use serde_json::json;
 

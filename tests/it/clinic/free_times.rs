@@ -1,8 +1,8 @@
 //! The free times that a node offers are exactly those that it would book, and every change of the agenda respects blocked times.
 
-use crate::support::world::{DAY, MINUTE, NOON, UnitFixture, World, booking, id};
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1::{self, AppointmentState, ResourceKind, Slot};
+use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, UnitFixture, World, booking, id};
 
 /// All random times and lengths are multiples of a quarter of an hour, so trying each quarter finds every free time.
 const QUARTER: i64 = 15 * MINUTE;

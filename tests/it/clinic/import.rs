@@ -1,10 +1,10 @@
 //! Imported patients on real nodes: an id does not reveal the source's label, and a chart stays with its own patient.
 
-use crate::support::world::{SOFTWARE, World};
 use plantao_client::services::LINEARIZABLE;
 use plantao_import::Importer;
 use plantao_net::id::{Id, LabelKind, id_for_label};
 use plantao_proto::public::v1::{Demographics, GetPatientRequest, ListRecordsRequest, RegisterPatientRequest};
+use plantao_test_harness::clinic::world::{SOFTWARE, World};
 use std::fs;
 use std::path::Path;
 
@@ -40,7 +40,10 @@ pub(crate) async fn patient_id_does_not_reveal_the_source_label(world: &World) {
     assert_eq!(software.patient_ids(&[public.to_string()], LINEARIZABLE).await.unwrap(), [public]);
     for bad in [Vec::new(), vec![String::new()], vec!["a\nb".to_owned()], vec!["x".repeat(161)]] {
         let request = plantao_proto::public::v1::ResolvePatientLabelsRequest { read: None, labels: bad };
-        assert_eq!(crate::support::world::refusal_code(software.resolve_patient_labels(request).await), 1401);
+        assert_eq!(
+            plantao_test_harness::clinic::world::refusal_code(software.resolve_patient_labels(request).await),
+            1401
+        );
     }
 }
 

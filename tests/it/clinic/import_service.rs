@@ -1,12 +1,12 @@
 //! The node's side of an import, through raw calls: comparing a source's items, marking imported items, and undoing an import.
 
-use crate::support::gallery::{dicom, image, put};
-use crate::support::world::{DAY, MINUTE, NOON, PEOPLE, World, appointments, booking, id, refusal_code};
 use bytes::Bytes;
 use plantao_client::images::sha256_of;
 use plantao_client::{Cluster, Id};
 use plantao_import::{ImportOptions, Importer};
 use plantao_proto::public::v1::{self as wire, AppointmentState, ItemKind, UndoStep};
+use plantao_test_harness::clinic::gallery::{dicom, image, put};
+use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, PEOPLE, World, appointments, booking, id, refusal_code};
 use std::collections::BTreeMap;
 
 const SOURCE: &str = "antigo";

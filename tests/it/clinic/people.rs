@@ -1,14 +1,13 @@
 //! Calls on behalf of a person, made without the web app.
 
-use crate::cluster::server::FAKETIME;
-use crate::first_day::site::Site;
-use crate::first_day::{OFFICE, program};
-use crate::support::world::{NOON, booking};
 use plantao_client::services::{Acting, LOCAL};
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_net::config::Contexts;
 use plantao_net::identity::Kind;
 use plantao_proto::public::v1;
+use plantao_test_harness::clinic::world::{NOON, booking};
+use plantao_test_harness::machine::clocks::FAKETIME;
+use plantao_test_harness::site::{OFFICE, Site, program};
 use rustix::process::Signal;
 
 fn connect(site: &Site, name: &str, flags: &str) -> Cluster {

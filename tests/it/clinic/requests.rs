@@ -1,8 +1,8 @@
 //! Retries are safe: a request id takes effect once, through any node, and cannot be reused for different content.
 
-use crate::support::world::{DAY, MINUTE, NOON, World, booking, refusal_code};
 use plantao_client::Id;
 use plantao_proto::public::v1::RequestHeader;
+use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, World, booking, refusal_code};
 use std::time::SystemTime;
 
 fn now_ms() -> i64 {

@@ -1,11 +1,11 @@
 //! Neither a thief of a disk nor the host of the off-site copy can read anything about a patient. The holder of the recovery key
 //! can read everything from that copy alone.
 
-use crate::support::world::{DAY, NOON, PEOPLE, World, booking, id};
 use plantao_client::Id;
 use plantao_proto::public::v1 as wire;
-use plantao_tests::cluster::text;
-use plantao_tests::scan::Scanner;
+use plantao_test_harness::clinic::world::{DAY, NOON, PEOPLE, World, booking, id};
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::scan::Scanner;
 use plantao_tidy::root;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -169,7 +169,8 @@ async fn fill(world: &World) -> (Scanner, Documents) {
     documents.insert(format!("consents/{consent}"), b"termo assinado na unidade".to_vec());
     scanner.add("termo assinado na unidade");
 
-    crate::support::gallery::store_identifying_image(world, patients[0], "fotografia do joelho esquerdo").await;
+    plantao_test_harness::clinic::gallery::store_identifying_image(world, patients[0], "fotografia do joelho esquerdo")
+        .await;
     scanner.add("fotografia do joelho esquerdo");
 
     let mut request = booking(patients[0], world.centro.slot(0, NOON + 60 * DAY, 30));

@@ -1,11 +1,12 @@
 //! A client with a valid certificate makes unwanted changes. An undo restores the earlier data exactly once, and keeps what
 //! others wrote since. `first_day/undo.rs` follows the runbook.
 
-use crate::support::world::{CLI, DAY, MINUTE, NOON, World, appointments, booking, id};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1::{self as wire, Appointment, AppointmentState, Slot};
-use plantao_tests::cluster::{CLUSTER, text};
+use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, World, appointments, booking, id};
+use plantao_test_harness::cluster::{CLUSTER, text};
+use plantao_test_harness::programs;
 use plantao_tests::json_tables::checked_json;
 use serde_json::Value;
 use std::process::{Command, Output};
@@ -22,13 +23,8 @@ fn run_cli(world: &World, who: &str, words: &[&str]) -> Output {
 }
 
 pub(crate) fn command(world: &World, who: &str, words: &[&str]) -> Command {
-    let (certificate, key) = world.cluster.credentials(who);
-    let endpoints = ["centro", "jardins"].map(|name| world.cluster.node(name).public()).join(",");
-    let mut run_cli = Command::new(CLI);
-    run_cli.env_clear().env("PLANTAO_CLUSTER", CLUSTER).env("PLANTAO_ENDPOINTS", endpoints);
-    run_cli.env("PLANTAO_CA", world.cluster.roots()).env("PLANTAO_CERT", certificate).env("PLANTAO_KEY", key);
-    run_cli.env("PLANTAO_LANG", "pt-br").args(words).args(["--no-input", "--timeout", "60"]);
-    run_cli
+    let cli = world.cluster.cli(who, &["centro", "jardins"], &[]).with_variable("PLANTAO_LANG", "pt-br");
+    cli.command(&[words, &["--no-input", "--timeout", "60"]].concat()).into_std()
 }
 
 fn json(world: &World, who: &str, code: i32, words: &[&str]) -> Value {

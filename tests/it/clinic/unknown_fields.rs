@@ -2,13 +2,13 @@
 //! and at every depth. Between nodes, unknown content is skipped, or a rolling upgrade would be impossible.
 
 use crate::clinic::bad_input::quiet_digest;
-use crate::support::raw;
-use crate::support::world::{NOON, SOFTWARE, World, booking, id};
 use bytes::Bytes;
 use plantao_client::error::{CODE_KEY, HELP_KEY, NOT_DONE, OUTCOME_KEY};
 use plantao_proto::admin::v1 as admin;
 use plantao_proto::peer::v1 as peer;
 use plantao_proto::public::v1 as wire;
+use plantao_test_harness::clinic::world::{NOON, SOFTWARE, World, booking, id};
+use plantao_test_harness::probes::raw;
 use prost::Message;
 use tonic::transport::Channel;
 use tonic::{Code, Status};
@@ -54,7 +54,7 @@ pub(crate) async fn unknown_fields_are_refused(world: &World) {
     let read = wire::ReadOptions::default();
     let good = wire::BookRequest {
         header: Some(header.clone()),
-        ..booking(world.patients[0], world.centro.slot(0, NOON + 90 * crate::support::world::DAY, 30))
+        ..booking(world.patients[0], world.centro.slot(0, NOON + 90 * plantao_test_harness::clinic::world::DAY, 30))
     };
 
     // Each case is a valid request with one extra field, at the top level or in a nested message.

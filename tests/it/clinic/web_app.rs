@@ -1,13 +1,10 @@
 //! The web apps of a cluster that was installed as the manual says. The scenarios are in `tests/browser`.
 
+use plantao_test_harness::browser::{BROWSER, WEBKIT, play_on};
 use plantao_test_needs::has_tools;
 use std::time::{Duration, Instant};
 
-use crate::first_day::site::Site;
-use crate::first_day::{OFFICE, program};
-
-pub(crate) const BROWSER: &str = "node chromium certutil playwright-core";
-pub(crate) const WEBKIT: &str = "node WebKitWebDriver xvfb-run xauth";
+use plantao_test_harness::site::{OFFICE, Site, program};
 
 fn play(scenario: &str, needs: &str) {
     if has_tools(needs) {
@@ -23,24 +20,6 @@ fn play_without_provisional_work(scenario: &str) {
         site.follow(include_str!("../scripts/install-direct.md"));
         play_on(site, scenario, serde_json::json!({}));
     }
-}
-
-/// Plays a browser scenario on `site`. `more` is added to the scenario's `world.json`.
-#[expect(clippy::print_stdout, reason = "a scene prints its figures")]
-pub(crate) fn play_on(mut site: Site, scenario: &str, more: serde_json::Value) {
-    let mut world = serde_json::json!({
-        "software": program(&site, "software", "--role integration").replace(" --timeout 5", ""),
-        "hosts": {"centro": site.address("centro"), "jardins": site.address("jardins")},
-        "nodes": site.nodes,
-        "unlockers": site.unlockers,
-        "pages": {"centro": site.web_apps[0], "jardins": site.web_apps[1]},
-    });
-    world.as_object_mut().unwrap().extend(serde_json::from_value::<serde_json::Map<_, _>>(more).unwrap());
-    std::fs::write(site.path(OFFICE).join("world.json"), world.to_string()).unwrap();
-    let script = plantao_tidy::root().join("tests/browser").join(scenario);
-    let mut playing = site.spawn(OFFICE, &format!("timeout 1800 node '{}'", script.display()));
-    playing.wait();
-    println!("{}", playing.succeed());
 }
 
 #[test]
@@ -130,7 +109,7 @@ fn links_use_the_address_that_the_operator_named_for_the_persons_unit() {
     for unit in ["centro", "jardins"] {
         site.run("centro", &format!("plantao unit add {unit} --name Unidade"));
         // A node learns its web app's address from the web app's first call, a moment after `join` has ended.
-        let deadline = Instant::now() + plantao_tests::wait::PATIENCE;
+        let deadline = Instant::now() + plantao_test_harness::wait::PATIENCE;
         for attempt in 0.. {
             let invite = format!("plantao person invite de.{unit}.{attempt} --name Ana --role reception --unit {unit}");
             let expected_text = site.run("centro", &invite);

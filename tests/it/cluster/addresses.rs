@@ -1,13 +1,13 @@
 //! Addresses change, and people mistype them. The cluster finds a node that starts with a new address, even when two nodes swap
 //! addresses and one of them was the leader. A new node learns that its address is wrong before its token is spent.
 
-use crate::support::world::{PROGRAM, World, id};
 use plantao_node_local::local_cluster::NodeSpec;
+use plantao_test_harness::benchmark::assert_within;
+use plantao_test_harness::clinic::world::{World, id};
+use plantao_test_harness::cluster::{TestCluster, address, text};
+use plantao_test_harness::programs;
+use plantao_test_harness::wait::until;
 use plantao_test_needs::has;
-use plantao_tests::benchmark::assert_within;
-use plantao_tests::cluster::{TestCluster, text};
-use plantao_tests::links::address;
-use plantao_tests::wait::until;
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{BufRead, BufReader};
@@ -158,7 +158,7 @@ pub(crate) async fn a_new_node_is_refused_with_its_token_unspent(world: &mut Wor
 
 /// Starts a node and reads its output until a line contains `words`.
 fn start_until_output(config: &Path, setting: &str, words: &str) -> std::process::Child {
-    let mut child = Command::new(PROGRAM)
+    let mut child = Command::new(programs::daemon())
         .args(["run", "--config", config.to_str().unwrap(), "--set", setting])
         .env("LC_ALL", "C")
         .stdout(Stdio::null())
@@ -240,7 +240,7 @@ pub(crate) async fn a_start_as_root_leaves_no_files_that_the_service_cannot_open
         }
     }
     let program = parent.join("plantaod");
-    fs::copy(PROGRAM, &program).unwrap();
+    fs::copy(programs::daemon(), &program).unwrap();
     let user = ["--reuid=65534", "--regid=65534", "--clear-groups"];
     let config = cluster.node("cofre").config().to_owned();
     let refused =

@@ -1,11 +1,13 @@
 //! `plantao bench` writes patients that nobody can delete, so it runs only if every node reports that the cluster is a trial.
 
-use crate::support::world::{CLI, SOFTWARE, World};
 use plantao_client::services::LINEARIZABLE;
 use plantao_net::config::{Context, Contexts};
 use plantao_proto::public::v1::ListUnitsRequest;
-use plantao_tests::cluster::CLUSTER;
-use plantao_tests::wait::until;
+use plantao_test_harness::cli::CliRunner;
+use plantao_test_harness::clinic::world::{SOFTWARE, World};
+use plantao_test_harness::cluster::CLUSTER;
+use plantao_test_harness::programs;
+use plantao_test_harness::wait::until;
 use std::process::Output;
 use std::time::Duration;
 use tokio::process::Command;
@@ -32,10 +34,9 @@ async fn bench(world: &World, nodes: &[&str], language: &str) -> Output {
     let file = directory.path().join("config.toml");
     let contexts = Contexts { current: Some("rede".to_owned()), contexts: [("rede".to_owned(), context)].into() };
     contexts.save(&file).unwrap();
-    let mut command = Command::new(CLI);
-    command.env_clear().arg("--config").arg(&file).args(["--lang", language, "bench", "write"]);
-    command.args(["--clients", "2", "--seconds", "1", "--warmup", "0", "--quiet"]).kill_on_drop(true);
-    timeout(Duration::from_secs(60), command.output()).await.unwrap().unwrap()
+    let settings = ["--config", file.to_str().unwrap(), "--lang", language];
+    let bench = ["bench", "write", "--clients", "2", "--seconds", "1", "--warmup", "0", "--quiet"];
+    CliRunner::under_test().output(&[&settings[..], &bench].concat()).await
 }
 
 async fn units(world: &World) -> usize {

@@ -1,15 +1,16 @@
 //! Certificates change while the cluster works: nodes renew them, a revocation takes effect within a minute, and the root changes
 //! without a lost or failed write. When all certificates have expired, the manual's procedure recovers the cluster.
 
-use crate::support::world::{CLI, SOFTWARE, World, id};
 use futures_util::future::join_all;
 use plantao_client::Id;
 use plantao_net::identity::Identity;
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, RenewWhen, Request};
 use plantao_proto::admin::v1::{GetCertificateRequest, GetCertificateResponse};
 use plantao_proto::public::v1::{Demographics, ListPatientsRequest, Page, RegisterPatientRequest};
-use plantao_tests::cluster::CLUSTER;
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::{SOFTWARE, World, id};
+use plantao_test_harness::cluster::CLUSTER;
+use plantao_test_harness::programs;
+use plantao_test_harness::wait::until;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
@@ -21,8 +22,6 @@ use tokio::time::timeout;
 
 const ALL: [&str; 3] = ["centro", "jardins", "cofre"];
 const OPERATOR: &str = "rede/operator/plantao";
-/// The timeout is long, because one run of the CLI waits for several nodes in turn.
-const CLI_PATIENCE: Duration = Duration::from_secs(120);
 
 fn ca_dir(world: &World) -> PathBuf {
     world.cluster.directory().join("network").join("authority")
@@ -35,25 +34,11 @@ fn ca(world: &World) -> CertificateAuthority {
 /// Runs `plantao pki …` as the operator, against every node's admin plane. Returns the exit code, the JSON document and the
 /// printed text.
 async fn pki(world: &World, arguments: &[&str]) -> (Option<i32>, Value, String) {
-    let (certificate, key) = world.cluster.credentials(OPERATOR);
-    let mut run_cli = Command::new(CLI);
-    run_cli.env_clear().arg("pki").args(arguments).arg("--dir").arg(ca_dir(world));
-    run_cli.args([
-        "-o",
-        "json",
-        "--no-input",
-        "--cluster",
-        CLUSTER,
-        "--endpoint",
-        &world.cluster.node("centro").public(),
-    ]);
-    for name in ALL {
-        run_cli.args(["--admin-endpoint", &world.cluster.node(name).admin()]);
-    }
-    run_cli.arg("--ca").arg(world.cluster.roots()).arg("--cert").arg(certificate).arg("--key").arg(key);
-    let output = timeout(CLI_PATIENCE, run_cli.kill_on_drop(true).output()).await.unwrap().unwrap();
+    let ca_dir = ca_dir(world);
+    let flags = ["--dir", ca_dir.to_str().unwrap(), "-o", "json", "--no-input"];
+    let output = world.cluster.cli(OPERATOR, &["centro"], &ALL).output(&[&["pki"], arguments, &flags].concat()).await;
     let document = plantao_tests::json_tables::checked_json(&output);
-    (output.status.code(), document, plantao_tests::cluster::text(&output))
+    (output.status.code(), document, plantao_test_harness::cluster::text(&output))
 }
 
 /// Retries `pki` until it succeeds. A node may be slow to respond, and finished steps are not undone.
@@ -376,7 +361,7 @@ pub(crate) async fn expired_certificates_on_all_nodes_stop_the_cluster_and_lose_
     world.cluster.kill("jardins").await;
     let refused = world.cluster.run("run", world.cluster.node("jardins"), &[]);
     assert!(!refused.status.success());
-    let expected_text = plantao_tests::cluster::text(&refused);
+    let expected_text = plantao_test_harness::cluster::text(&refused);
     assert!(expected_text.contains("expired"), "{expected_text}");
 
     for node in ALL {

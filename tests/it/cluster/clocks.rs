@@ -2,12 +2,12 @@
 //! read their hardware clock in the wrong zone.
 
 use crate::cluster::leadership::run_cli;
-use crate::cluster::server::{FAKETIME, has_faketime};
-use crate::support::gallery::{image, png, put};
-use crate::support::world::{MINUTE, World, id};
 use plantao_client::Id;
 use plantao_proto::public::v1::{GrantConsentRequest, MediaType, Purpose, RequestHeader};
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::gallery::{image, png, put};
+use plantao_test_harness::clinic::world::{MINUTE, World, id};
+use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
+use plantao_test_harness::wait::until;
 use std::time::SystemTime;
 
 const NODES: [&str; 3] = ["centro", "jardins", "cofre"];

@@ -3,11 +3,11 @@
 //! repaired, all data is there.
 
 use crate::cluster::members::leader;
-use crate::support::world::{DAY, MINUTE, NOON, SOFTWARE, World, booking};
 use plantao_client::services::LINEARIZABLE;
 use plantao_proto::public::v1::GetAppointmentRequest;
-use plantao_tests::cluster::{TestCluster, text};
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, SOFTWARE, World, booking};
+use plantao_test_harness::cluster::{TestCluster, text};
+use plantao_test_harness::wait::until;
 use std::fs;
 use std::path::PathBuf;
 

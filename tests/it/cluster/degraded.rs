@@ -1,12 +1,12 @@
 //! Nodes that run while their storage engine stalls or clients tie up memory. `chaos half-dead` covers disks, DNS and clocks.
 
-use crate::support::raw;
-use crate::support::world::{SOFTWARE, World, id};
 use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
 use http_body::Frame;
 use plantao_proto::public::v1::AddRecordRequest;
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::{SOFTWARE, World, id};
+use plantao_test_harness::probes::raw;
+use plantao_test_harness::wait::until;
 use std::fs;
 use std::pin::Pin;
 use std::process::Command;

@@ -1,11 +1,11 @@
 //! Nearly full disks: leadership moves to a node with space, writes stop before anything breaks, reads continue, and the cluster
 //! recovers by itself. The tests use this machine's disk, and vary how much space a node reserves.
 
-use crate::support::world::{SOFTWARE, World, id, refusal_code};
 use plantao_client::Error;
 use plantao_proto::admin::v1::{GetHistoryRequest, LeadCause, TransferLeadershipRequest};
 use plantao_proto::public::v1::GetRecordRequest;
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::{SOFTWARE, World, id, refusal_code};
+use plantao_test_harness::wait::until;
 use std::fs;
 
 /// A node's disk space, simulated by setting its reserve relative to the real free space.

@@ -1,10 +1,11 @@
 //! An operator's view of a real cluster through the CLI: health, doctor, events and status.
 
-use crate::support::world::{CLI, World};
 use plantao_client::services::{EventFollower, EventItem};
 use plantao_proto::admin::v1::{Check, CheckVerdict, Event, EventKind};
-use plantao_tests::cluster::TestCluster;
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::World;
+use plantao_test_harness::cluster::TestCluster;
+use plantao_test_harness::programs;
+use plantao_test_harness::wait::until;
 use std::collections::BTreeSet;
 use std::process::Output;
 use std::time::Duration;
@@ -15,16 +16,8 @@ const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
 
 /// Runs the CLI as an operator, against every node.
 async fn run_cli(cluster: &TestCluster, arguments: &[&str]) -> Output {
-    let (cert, key) = cluster.credentials("rede/operator/plantao");
-    let list =
-        |of: fn(&plantao_node_local::local_cluster::Node) -> String| NODES.map(|name| of(cluster.node(name))).join(",");
-    let mut command = Command::new(CLI);
-    command.args(arguments).env_clear().env("HOME", cluster.directory()).stdin(std::process::Stdio::null());
-    command.env("PLANTAO_CLUSTER", plantao_tests::cluster::CLUSTER).env("PLANTAO_CA", cluster.roots());
-    command.env("PLANTAO_CERT", cert).env("PLANTAO_KEY", key);
-    command.env("PLANTAO_ENDPOINTS", list(|node| node.public()));
-    command.env("PLANTAO_ADMIN_ENDPOINTS", list(|node| node.admin()));
-    timeout(Duration::from_secs(60), command.kill_on_drop(true).output()).await.unwrap().unwrap()
+    let cli = cluster.cli("rede/operator/plantao", &NODES, &NODES).with_variable("HOME", cluster.directory());
+    cli.output(arguments).await
 }
 
 fn code(output: &Output) -> i32 {

@@ -1,7 +1,6 @@
 //! Work continues without a link, a node or a key, and a node that must not start refuses to.
 
 use crate::clinic::secrecy::copy;
-use crate::support::world::{DAY, MINUTE, NOON, World, appointments, booking, id, refusal_code};
 use plantao_client::retry::RetryPolicy;
 use plantao_client::services::LOCAL;
 use plantao_client::{Error, Id};
@@ -9,8 +8,9 @@ use plantao_net::pki::RenewWhen;
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::admin::v1::NodeRole;
 use plantao_proto::public::v1 as wire;
-use plantao_tests::cluster::text;
-use plantao_tests::wait::{PATIENCE, until, until_within};
+use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, World, appointments, booking, id, refusal_code};
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::wait::{PATIENCE, until, until_within};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Output;
@@ -108,7 +108,7 @@ pub(crate) async fn a_node_that_was_away_catches_up_from_a_snapshot(world: &mut 
     world.cluster.kill("jardins").await;
     let cluster = &world.cluster;
     let away_since = cluster.status("centro").await.unwrap().applied_index;
-    let centro = cluster.client(crate::support::world::SOFTWARE, &["centro", "cofre"]);
+    let centro = cluster.client(plantao_test_harness::clinic::world::SOFTWARE, &["centro", "cofre"]);
     // Raft purges 1,024 entries at once, and a loaded machine writes them slowly.
     let kept = until_within(PATIENCE * 4, "the log to be purged past it", || async {
         for _ in 0..100 {
@@ -146,13 +146,13 @@ pub(crate) async fn a_unit_without_its_root_slot_votes_and_serves_no_content(wor
 
     let record = id();
     world.client_of("centro").add_record(world.record(record, world.patients[0])).await.unwrap();
-    let sealed = world.client_of("jardins").with_policy(crate::support::world::patient_retry_policy());
+    let sealed = world.client_of("jardins").with_policy(plantao_test_harness::clinic::world::patient_retry_policy());
     let request = wire::GetRecordRequest { read: None, record_id: record.to_wire(), version: 0 };
     assert_eq!(refusal_code(sealed.get_record(request).await), 2001);
     let request = wire::GetPatientRequest { read: None, patient_id: world.patients[0].to_wire(), version: 0 };
     assert_eq!(refusal_code(sealed.get_patient(request).await), 2001);
     // The off-site node, which never has the root key, refuses in the same way.
-    let off_site = world.client_of("cofre").with_policy(crate::support::world::patient_retry_policy());
+    let off_site = world.client_of("cofre").with_policy(plantao_test_harness::clinic::world::patient_retry_policy());
     let request = wire::GetRecordRequest { read: None, record_id: record.to_wire(), version: 0 };
     assert_eq!(refusal_code(off_site.get_record(request).await), 2001);
     appointments(&sealed, world.centro.unit).await;
@@ -183,7 +183,7 @@ fn start_load(world: &World, day: i64) -> Load {
     let (stop, done) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(0)));
     let writer = |n: usize| {
         let order = if n.is_multiple_of(2) { ["centro", "jardins"] } else { ["jardins", "centro"] };
-        let client = world.cluster.client(crate::support::world::SOFTWARE, &order);
+        let client = world.cluster.client(plantao_test_harness::clinic::world::SOFTWARE, &order);
         let (stop, done) = (Arc::clone(&stop), Arc::clone(&done));
         let (place, patient) = ([world.centro, world.jardins][n % 2], world.patients[n]);
         tokio::spawn(async move {
@@ -334,7 +334,8 @@ fn next_segment(journal: &Path) -> PathBuf {
 pub(crate) async fn a_call_does_not_wait_for_a_frozen_node(world: &World) {
     let (record, life) = (id(), Duration::from_secs(15));
     let policy = RetryPolicy { attempt_timeout: life, write_lifetime: life, ..RetryPolicy::default() };
-    let client = world.cluster.client(crate::support::world::SOFTWARE, &["jardins", "centro"]).with_policy(policy);
+    let client =
+        world.cluster.client(plantao_test_harness::clinic::world::SOFTWARE, &["jardins", "centro"]).with_policy(policy);
     assert_eq!(client.after_writes(), None);
     super::leadership::signal(&world.cluster, "jardins", rustix::process::Signal::STOP);
     let written = client.add_record(world.record(record, world.patients[0])).await;
@@ -389,8 +390,8 @@ pub(crate) async fn read_is_answered_only_after_it_is_journaled(world: &mut Worl
 pub(crate) async fn a_watch_goes_on_through_the_loss_of_its_node(world: &mut World) {
     let start = NOON + 85 * DAY;
     let unit = world.jardins.unit;
-    let watcher = world.cluster.client(crate::support::world::SOFTWARE, &["jardins", "centro"]);
-    let centro = world.cluster.client(crate::support::world::SOFTWARE, &["centro"]);
+    let watcher = world.cluster.client(plantao_test_harness::clinic::world::SOFTWARE, &["jardins", "centro"]);
+    let centro = world.cluster.client(plantao_test_harness::clinic::world::SOFTWARE, &["centro"]);
     let book = |n: i64| booking(world.patients[1], world.jardins.slot(1, start + n * 60 * MINUTE, 30));
     let mut wanted = vec![centro.book(book(0)).await.unwrap().index];
     let from = wanted[0];

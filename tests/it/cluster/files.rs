@@ -3,14 +3,16 @@
 
 use crate::cluster::members::{named, run_cli, voters};
 use crate::cluster::rollbacks::warning;
-use crate::first_day::site::Site;
-use crate::support::gallery::{assert_reads_back, chunk_files, consent, dicom, image, put, wait_for_copies};
-use crate::support::world::{World, id};
 use bytes::Bytes;
 use plantao_client::Id;
 use plantao_proto::admin::v1::{GetArchiveRequest, GetArchiveResponse, Standing};
 use plantao_proto::public::v1::{AddRecordRequest, MediaType};
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::gallery::{
+    assert_reads_back, chunk_files, consent, dicom, image, put, wait_for_copies,
+};
+use plantao_test_harness::clinic::world::{World, id};
+use plantao_test_harness::site::Site;
+use plantao_test_harness::wait::until;
 use serde_json::{Value, json};
 use std::fs;
 

@@ -1,14 +1,15 @@
 //! Leadership moves without losing writes, each change is recorded, and an unsafe move is refused.
 
-use crate::support::world::{CLI, UnitFixture, World, booking};
 use plantao_client::{Cluster, Error};
 use plantao_proto::admin::v1::set_lead_policy_request::Change;
 use plantao_proto::admin::v1::{
     GetHistoryRequest, LeadCause, LeadKind, LeadPolicy, LeadershipChange, NodeRole, Nothing, ScheduledSwitchover,
     SetLeadPolicyRequest, StandForElectionRequest, TransferLeadershipRequest, TransferLeadershipResponse,
 };
-use plantao_tests::cluster::{CLUSTER, TestCluster};
-use plantao_tests::wait::{PATIENCE, until, until_within};
+use plantao_test_harness::clinic::world::{UnitFixture, World, booking};
+use plantao_test_harness::cluster::{CLUSTER, TestCluster};
+use plantao_test_harness::programs;
+use plantao_test_harness::wait::{PATIENCE, until, until_within};
 use rustix::process::{Pid, Signal, kill_process};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -61,12 +62,13 @@ struct Writer {
 impl Writer {
     fn start(world: &World, place: UnitFixture, first_day_ms: i64) -> Self {
         let (stop, acknowledged) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
-        let cluster = world.cluster.client(crate::support::world::SOFTWARE, &["centro", "jardins"]);
+        let cluster = world.cluster.client(plantao_test_harness::clinic::world::SOFTWARE, &["centro", "jardins"]);
         let (stopping, count, patient) = (Arc::clone(&stop), Arc::clone(&acknowledged), world.patients[2]);
         let task = tokio::spawn(async move {
             let mut done = 0;
             while !stopping.load(Ordering::SeqCst) {
-                let start = first_day_ms + i64::try_from(done).unwrap() * 10 * crate::support::world::MINUTE;
+                let start =
+                    first_day_ms + i64::try_from(done).unwrap() * 10 * plantao_test_harness::clinic::world::MINUTE;
                 cluster.book(booking(patient, place.slot(1, start, 10))).await?;
                 done += 1;
                 count.store(done, Ordering::SeqCst);
@@ -95,8 +97,13 @@ impl Writer {
 
 pub(crate) async fn switchover_under_load_fails_no_write(world: &World) {
     let cluster = &world.cluster;
-    let before = crate::support::world::appointments(&world.client_of("centro"), world.jardins.unit).await.len();
-    let writer = Writer::start(world, world.jardins, crate::support::world::NOON + 90 * crate::support::world::DAY);
+    let before =
+        plantao_test_harness::clinic::world::appointments(&world.client_of("centro"), world.jardins.unit).await.len();
+    let writer = Writer::start(
+        world,
+        world.jardins,
+        plantao_test_harness::clinic::world::NOON + 90 * plantao_test_harness::clinic::world::DAY,
+    );
     let mut terms = BTreeSet::new();
     for to in ["jardins", "centro", "jardins"] {
         // If the target already leads, move leadership away first, because there would be no handover.
@@ -116,7 +123,8 @@ pub(crate) async fn switchover_under_load_fails_no_write(world: &World) {
         assert!(terms.insert(done.term), "a term of its own");
     }
     let written = writer.finish().await;
-    let after = crate::support::world::appointments(&world.client_of("jardins"), world.jardins.unit).await.len();
+    let after =
+        plantao_test_harness::clinic::world::appointments(&world.client_of("jardins"), world.jardins.unit).await.len();
     assert_eq!(after - before, usize::try_from(written).unwrap(), "each acknowledged write once");
     // The history has one row for each term, and is the same on every node.
     for node in NODES {
@@ -258,16 +266,10 @@ pub(crate) async fn failover_is_recorded_and_a_missing_leader_is_reported(world:
 
 /// Runs the CLI as an operator, and returns its exit code and output.
 pub(crate) async fn run_cli(cluster: &TestCluster, arguments: &[&str]) -> (i32, String) {
-    let (certificate, key) = cluster.credentials("rede/operator/plantao");
-    let admins: Vec<String> = NODES.iter().map(|node| cluster.node(node).admin()).collect();
-    let mut run_cli = tokio::process::Command::new(CLI);
-    run_cli.env_clear().args(arguments).args(["--cluster", CLUSTER, "--lang", "en", "--no-input", "-o", "json"]);
-    run_cli.args(["--endpoint", &cluster.node("centro").public(), "--admin-endpoint", &admins.join(",")]);
-    run_cli.arg("--ca").arg(cluster.roots()).arg("--cert").arg(certificate).arg("--key").arg(key);
-    run_cli.stdin(std::process::Stdio::null()).kill_on_drop(true);
-    let output = tokio::time::timeout(PATIENCE, run_cli.output()).await.unwrap().unwrap();
+    let cli = cluster.cli("rede/operator/plantao", &["centro"], &NODES);
+    let output = cli.output(&[arguments, &["--lang", "en", "--no-input", "-o", "json"]].concat()).await;
     plantao_tests::json_tables::checked_json(&output);
-    (output.status.code().unwrap_or(-1), plantao_tests::cluster::text(&output))
+    (output.status.code().unwrap_or(-1), plantao_test_harness::cluster::text(&output))
 }
 
 pub(crate) async fn cli_switches_over_and_shows_it(world: &World) {
@@ -319,10 +321,12 @@ async fn wait_until_leader(cluster: &TestCluster, node: &str) {
 }
 
 async fn serves(cluster: &TestCluster, node: &str, answer: [u8; 2]) {
-    let (certificate, key) = cluster.credentials(crate::support::world::SOFTWARE);
+    let (certificate, key) = cluster.credentials(plantao_test_harness::clinic::world::SOFTWARE);
     until("health to follow", || async {
-        let channel = crate::support::raw::with_files(cluster, &certificate, &key, &cluster.node(node).public());
-        let expected_text = crate::support::raw::call(channel, "/grpc.health.v1.Health/Check", Vec::new().into()).await;
+        let channel =
+            plantao_test_harness::probes::raw::with_files(cluster, &certificate, &key, &cluster.node(node).public());
+        let expected_text =
+            plantao_test_harness::probes::raw::call(channel, "/grpc.health.v1.Health/Check", Vec::new().into()).await;
         let expected_text = expected_text.map_err(|error| format!("{error:?}"))?;
         if expected_text[..] == answer { Ok(()) } else { Err(format!("{expected_text:?}")) }
     })
@@ -369,7 +373,7 @@ pub(crate) async fn leadership_follows_the_operators_policy(world: &World) {
 
     // A scheduled switchover runs when its time comes. One too far ahead is refused, and so is a second one.
     let now_ms = cluster.status("centro").await.unwrap().now_ms;
-    let day = crate::support::world::DAY;
+    let day = plantao_test_harness::clinic::world::DAY;
     let to_node_id = node_id(cluster, other).await;
     let at = |at_ms| Change::Schedule(ScheduledSwitchover { at_ms, to_node_id });
     assert_eq!(set_policy(cluster, at(now_ms + 31 * day)).await.unwrap_err().code(), Some(1702));
@@ -528,7 +532,8 @@ pub(crate) async fn in_a_pause_a_handover_that_fails_ends_with_a_leader(world: &
         }
         let who = world.cluster.leader().await;
         let place = if world.cluster.node("centro").pid().is_some() { "centro" } else { "jardins" };
-        let booked = crate::support::world::appointments(&world.client_of(place), world.jardins.unit).await;
+        let booked =
+            plantao_test_harness::clinic::world::appointments(&world.client_of(place), world.jardins.unit).await;
         assert!(!booked.is_empty(), "{mishap:?}: {who} answers");
         let _ = asked.await.unwrap();
         for node in ["centro", "jardins"] {

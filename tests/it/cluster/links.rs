@@ -1,9 +1,9 @@
 //! Every node reports a cut link between two nodes, in both directions, and only while it is cut.
 
-use crate::support::world::World;
 use plantao_proto::admin::v1::{GetStatusResponse, Link};
-use plantao_tests::cluster::TestCluster;
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::World;
+use plantao_test_harness::cluster::TestCluster;
+use plantao_test_harness::wait::until;
 
 const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
 

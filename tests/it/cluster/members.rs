@@ -2,10 +2,7 @@
 //! each change. A change applies only to the version that the operator saw. A destroyed unit is replaced by its runbook, and
 //! every removed node is refused.
 
-use crate::cluster::quorum::{OperatorTerminal, commands};
-use crate::support::gallery::{assert_reads_back, consent, dicom, get_image, image, put};
-use crate::support::raw;
-use crate::support::world::{CLI, SOFTWARE, World};
+use crate::cluster::quorum::OperatorTerminal;
 use bytes::Bytes;
 use plantao_client::{AdminNode, Error, Id};
 use plantao_node_local::local_cluster::NodeSpec;
@@ -14,8 +11,14 @@ use plantao_node_local::local_cluster::load::{Load, LoadOptions, WriteMix};
 use plantao_proto::admin::v1::{ChangeMembersRequest, GetMembersResponse, MemberChange, NodeStanding, Standing};
 use plantao_proto::peer::v1 as peer;
 use plantao_proto::public::v1::MediaType;
-use plantao_tests::cluster::{CLUSTER, TestCluster, text};
-use plantao_tests::wait::{PATIENCE, until, until_within};
+use plantao_test_harness::cli::CliRunner;
+use plantao_test_harness::clinic::gallery::{assert_reads_back, consent, dicom, get_image, image, put};
+use plantao_test_harness::clinic::world::{SOFTWARE, World};
+use plantao_test_harness::cluster::{CLUSTER, TestCluster, text};
+use plantao_test_harness::manual::commands;
+use plantao_test_harness::probes::raw;
+use plantao_test_harness::programs;
+use plantao_test_harness::wait::{PATIENCE, until, until_within};
 use prost::Message as _;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,7 +38,7 @@ const RETRY_EXIT_CODES: [i32; 3] = [5, 12, 124];
 /// Transient refusals on a slow machine, where nodes look silent or behind.
 const TRANSIENT_CODES: [&str; 6] = ["PLT-2621", "PLT-2622", "PLT-2623", "PLT-2624", "PLT-2631", "PLT-2641"];
 
-/// Retries a CLI command until it exits with `code` and prints `said`. Returns its JSON document.
+/// Retries a CLI command until it exits with `code` and prints `expected_text`. Returns its JSON document.
 pub(crate) async fn run_cli(
     cluster: &TestCluster,
     nodes: &[&str],
@@ -43,37 +46,20 @@ pub(crate) async fn run_cli(
     expected_text: &str,
     arguments: &[&str],
 ) -> Value {
-    run_cli_until(command_line(cluster, nodes, arguments), code, expected_text.to_owned()).await
+    run_cli_until(&operator_cli(cluster, nodes), arguments, code, expected_text).await
 }
 
-/// Builds the command line separately, so that the test can inject faults into the cluster while the CLI runs.
-fn command_line(cluster: &TestCluster, nodes: &[&str], arguments: &[&str]) -> Vec<OsString> {
-    let (certificate, key) = cluster.credentials("rede/operator/plantonista");
-    let mut line: Vec<OsString> = arguments.iter().map(OsString::from).collect();
-    line.extend(["-o", "json", "--no-input", "--timeout", "40", "--cluster", CLUSTER].map(OsString::from));
-    for name in nodes {
-        let (public, admin) = (cluster.node(name).public(), cluster.node(name).admin());
-        line.extend(["--endpoint", &public, "--admin-endpoint", &admin].map(OsString::from));
-    }
-    line.extend([
-        "--ca".into(),
-        cluster.roots().into(),
-        "--cert".into(),
-        certificate.into(),
-        "--key".into(),
-        key.into(),
-    ]);
-    line
+fn operator_cli(cluster: &TestCluster, nodes: &[&str]) -> CliRunner {
+    cluster.cli("rede/operator/plantonista", nodes, nodes)
 }
 
-async fn run_cli_until(arguments: Vec<OsString>, code: i32, expected_text: String) -> Value {
+async fn run_cli_until(cli: &CliRunner, arguments: &[&str], code: i32, expected_text: &str) -> Value {
+    let arguments = [arguments, &["-o", "json", "--no-input", "--timeout", "40"]].concat();
     let output = until(&format!("{arguments:?}"), || async {
-        let mut run_cli = Command::new(CLI);
-        run_cli.env_clear().args(&arguments);
-        let output = timeout(Duration::from_secs(120), run_cli.kill_on_drop(true).output()).await.unwrap().unwrap();
+        let output = cli.output(&arguments).await;
         let all = text(&output);
         let exit = output.status.code().unwrap();
-        if exit == code && all.contains(&expected_text) {
+        if exit == code && all.contains(expected_text) {
             return Ok(output);
         }
         let later = RETRY_EXIT_CODES.contains(&exit) || TRANSIENT_CODES.iter().any(|code| all.contains(code));
@@ -280,8 +266,12 @@ async fn leading_unit(cluster: &TestCluster, nodes: &[&str]) -> String {
 async fn change_members_during_crash(cluster: &mut TestCluster, nodes: &[&str], fallen: &str, arguments: &[&str]) {
     let (_, before) = until("a leader", || leading(cluster, nodes)).await;
     let up: Vec<&str> = nodes.iter().copied().filter(|name| *name != fallen).collect();
-    let typed = command_line(cluster, &up, arguments);
-    let at_work = tokio::spawn(run_cli_until(typed, 0, String::new()));
+    let cli = operator_cli(cluster, &up);
+    let typed = Vec::from_iter(arguments.iter().map(ToString::to_string));
+    let at_work = tokio::spawn(async move {
+        let arguments: Vec<&str> = typed.iter().map(String::as_str).collect();
+        run_cli_until(&cli, &arguments, 0, "").await
+    });
     until("the change to be decided", || async {
         let (_, members) = leading(cluster, nodes).await?;
         let decided = members.layout_version > before.layout_version;

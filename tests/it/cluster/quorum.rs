@@ -1,11 +1,13 @@
 //! A majority is permanently lost. Runs the runbook's commands on real processes, and checks what happens to the old members.
 
-use crate::support::world::{CLI, DAY, MINUTE, NOON, PROGRAM, SOFTWARE, World, appointments, booking};
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::admin::v1::NodeRole;
 use plantao_proto::public::v1 as wire;
-use plantao_tests::cluster::{CLUSTER, text};
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, SOFTWARE, World, appointments, booking};
+use plantao_test_harness::cluster::{CLUSTER, text};
+use plantao_test_harness::manual::commands;
+use plantao_test_harness::programs;
+use plantao_test_harness::wait::until;
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::PathBuf;
@@ -22,33 +24,6 @@ pub(crate) struct LostWrites {
     last: u64,
     /// A time just before the first lost booking was sent.
     since: SystemTime,
-}
-
-/// Returns the commands of a manual page, in order, with their continuation lines.
-pub(crate) fn commands(page: &str) -> Vec<String> {
-    let mut found = Vec::new();
-    let mut inside = false;
-    let mut open: Option<String> = None;
-    for line in page.lines() {
-        if let Some(fence) = line.strip_prefix("```") {
-            inside = fence == "console";
-            continue;
-        }
-        let Some(part) = (if open.is_some() { Some(line.trim()) } else { line.strip_prefix("$ ") }) else { continue };
-        if !inside {
-            continue;
-        }
-        let mut command = open.take().unwrap_or_default();
-        match part.strip_suffix('\\') {
-            Some(part) => open = Some(command + part),
-            None => {
-                command.push_str(part);
-                found.push(command);
-            }
-        }
-    }
-    assert_eq!(open, None, "a command that does not end");
-    found
 }
 
 #[test]
@@ -68,8 +43,8 @@ impl OperatorTerminal {
         let directory = world.cluster.directory().join("desk");
         let programs = directory.join("bin");
         fs::create_dir_all(&programs).unwrap();
-        symlink(PROGRAM, programs.join("plantaod")).unwrap();
-        symlink(CLI, programs.join("plantao")).unwrap();
+        symlink(programs::daemon(), programs.join("plantaod")).unwrap();
+        symlink(programs::cli(), programs.join("plantao")).unwrap();
         symlink(world.cluster.recovery(), directory.join("papel.txt")).unwrap();
         symlink(world.cluster.directory().join("network/authority"), directory.join("autoridade")).unwrap();
         Self { directory, endpoints: String::new() }

@@ -3,13 +3,14 @@
 
 use crate::cluster::members::run_cli;
 use crate::cluster::upgrade::{THREE, levels, nothing_was_lost, restart, start_load};
-use crate::support::world::{PROGRAM, World, id};
 use plantao_node_local::local_cluster::load::Load;
 use plantao_node_rules::ops::upgrade::{LEVEL_NEWEST, LEVEL_SERVED};
 use plantao_proto::admin::v1::TransferLeadershipRequest;
+use plantao_test_harness::clinic::world::{World, id};
+use plantao_test_harness::cluster::{CLUSTER, TestCluster};
+use plantao_test_harness::programs;
+use plantao_test_harness::wait::until;
 use plantao_test_needs::skip;
-use plantao_tests::cluster::{CLUSTER, TestCluster};
-use plantao_tests::wait::until;
 use rustix::process::{Pid, Signal, kill_process};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -97,7 +98,7 @@ async fn nodes_of_the_last_release_work_beside_new_ones() {
     let Some(old) = std::env::var_os("PLANTAO_RELEASED_PROGRAM") else {
         return skip("it needs the program that `.ci/run upgrade` builds");
     };
-    let (directory, old, new) = (tempfile::tempdir().unwrap(), Path::new(&old), Path::new(PROGRAM));
+    let (directory, old, new) = (tempfile::tempdir().unwrap(), Path::new(&old), Path::new(programs::daemon()));
     let installed = ProgramSymlink(directory.path().join("plantaod"));
     installed.set(old);
     let mut world = World::start_program(installed.0.to_str().unwrap(), &["raft.snapshot_entries=100"]).await;

@@ -3,12 +3,13 @@
 
 use crate::clinic::secrecy::copy;
 use crate::cluster::members::{leader, run_cli, voters};
-use crate::support::world::{PROGRAM, World, id};
 use plantao_client::Id;
 use plantao_client::retry::RetryPolicy;
 use plantao_proto::admin::v1::GetStatusResponse;
 use plantao_proto::public::v1 as wire;
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::{World, id};
+use plantao_test_harness::programs;
+use plantao_test_harness::wait::until;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -142,7 +143,9 @@ async fn cofre_alone_refuses(world: &mut World, old: &Path) {
     world.cluster.run_node("cofre").await;
     world.cluster.run_node("jardins").await;
     warning(world, "jardins", ROLLED_BACK).await;
-    let hasty = world.client_of("jardins").with_policy(RetryPolicy { ..crate::support::world::patient_retry_policy() });
+    let hasty = world
+        .client_of("jardins")
+        .with_policy(RetryPolicy { ..plantao_test_harness::clinic::world::patient_retry_policy() });
     let refused = tokio::time::timeout(Duration::from_secs(5), hasty.add_record(world.record(id(), world.patients[0])));
     assert!(!matches!(refused.await, Ok(Ok(_))), "two nodes without the newest entries took a write");
     world.cluster.run_node("centro").await;
@@ -241,7 +244,7 @@ impl ClonedNode {
         let ports = [("public", 7500), ("admin", 7501), ("peer", 7502), ("metrics", 7503)];
         let settings = ports.map(|(key, port)| format!("listen.{key}={ip}:{port}"));
         let others = [format!("node.data_dir={}", data.display()), format!("node.peer_address={ip}:7502")];
-        let mut clone = Command::new(PROGRAM);
+        let mut clone = Command::new(programs::daemon());
         clone.env("LC_ALL", "C").arg("run").arg("--config").arg(node.config());
         for setting in settings.iter().chain(&others) {
             clone.arg("--set").arg(setting);

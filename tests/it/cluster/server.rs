@@ -2,78 +2,24 @@
 //! reports the problem, and it is a normal member again after the repair.
 
 use crate::cluster::leadership::{run_cli, set_policy};
-use crate::support::world::{World, id};
 use plantao_proto::admin::v1::set_lead_policy_request::Change;
 use plantao_proto::admin::v1::{GetHistoryRequest, LeadCause, LeadKind, LeadershipChange};
+use plantao_test_harness::clinic::world::{World, id};
+use plantao_test_harness::cluster::TestCluster;
+use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
+use plantao_test_harness::machine::disks::Tmpfs;
+use plantao_test_harness::wait::{PATIENCE, until};
 use plantao_test_needs::{has, skip};
-use plantao_tests::cluster::TestCluster;
-use plantao_tests::wait::{PATIENCE, until};
 use std::fs;
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::time::{Duration, Instant};
 
-/// The disk holds about one and a half times a node's data.
-const SIZE: &str = "size=512m";
-/// Debian's package `faketime`.
-pub(crate) const FAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
-
-/// An in-memory file system mounted over a directory. Dropping the value unmounts it.
-pub(crate) struct Tmpfs(PathBuf);
-
-impl Tmpfs {
-    /// Mounts the file system, or returns why this machine does not allow that.
-    pub(crate) fn over(directory: &Path) -> Result<Self, String> {
-        let done = Command::new("mount").args(["-t", "tmpfs", "-o", SIZE, "plantao-test"]).arg(directory).output();
-        succeeded(done).map(|()| Self(directory.to_owned()))
-    }
-
-    fn writable(&self, writable: bool) {
-        let how = if writable { "remount,rw" } else { "remount,ro" };
-        succeeded(Command::new("mount").args(["-o", how]).arg(&self.0).output()).unwrap();
-    }
-
-    /// Fills all free space with one file, and returns its path.
-    pub(crate) fn fill(&self) -> PathBuf {
-        let path = self.0.join("cheio");
-        let mut file = fs::File::create(&path).unwrap();
-        for size in [1 << 20, 4 << 10, 1] {
-            loop {
-                match file.write_all(&vec![0; size]) {
-                    Ok(()) => {}
-                    Err(error) if error.kind() == ErrorKind::StorageFull => break,
-                    Err(error) => panic!("{error}"),
-                }
-            }
-        }
-        path
-    }
-}
-
-impl Drop for Tmpfs {
-    fn drop(&mut self) {
-        let _ = Command::new("umount").arg("-l").arg(&self.0).output();
-    }
-}
-
-fn succeeded(done: std::io::Result<Output>) -> Result<(), String> {
-    match done {
-        Ok(output) if output.status.success() => Ok(()),
-        Ok(output) => Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()),
-        Err(error) => Err(error.to_string()),
-    }
-}
-
-/// Whether clocks can be faked. Otherwise the check is left out.
-#[track_caller]
-pub(crate) fn has_faketime() -> bool {
-    has("faketime", Path::new(FAKETIME).exists())
-}
-
 /// Copies a directory's content, with subdirectories and modes, into an empty directory.
 fn copy(from: &Path, to: &Path) {
-    succeeded(Command::new("cp").arg("-a").arg(from.join(".")).arg(to).output()).unwrap();
+    let copied = Command::new("cp").arg("-a").arg(from.join(".")).arg(to).output().unwrap();
+    assert!(copied.status.success(), "{copied:?}");
 }
 
 /// Moves leadership to `node`, and waits until it leads.
@@ -117,7 +63,7 @@ pub(crate) async fn a_disk_that_is_full_or_cannot_be_written_costs_one_node(worl
     let kept = data.with_extension("antes");
     fs::rename(&data, &kept).unwrap();
     fs::create_dir(&data).unwrap();
-    let disk = match Tmpfs::over(&data) {
+    let disk = match Tmpfs::mount(&data) {
         Ok(disk) => disk,
         Err(why) => {
             skip(&format!("no file system can be mounted here: {why}"));
@@ -134,7 +80,7 @@ pub(crate) async fn a_disk_that_is_full_or_cannot_be_written_costs_one_node(worl
 
     // The leader cannot write another entry. Either a write fails first, and it exits so as not to acknowledge what it cannot
     // store, or its disk check runs first, and it hands over and stays up. The other nodes continue.
-    let filler = disk.fill();
+    let filler = disk.fill(0).unwrap();
     record_through(world, "centro").await;
     let fell = ended(world, "jardins").await;
     if fell {
@@ -158,13 +104,13 @@ pub(crate) async fn a_disk_that_is_full_or_cannot_be_written_costs_one_node(worl
 
     // The system makes a disk read-only after errors. The node then refuses to start, says why, and changes nothing.
     world.cluster.stop("jardins").await;
-    disk.writable(false);
+    disk.remount("ro").unwrap();
     let expected_text = world.cluster.run("run", world.cluster.node("jardins"), &[]);
-    let words = plantao_tests::cluster::text(&expected_text);
+    let words = plantao_test_harness::cluster::text(&expected_text);
     assert!(!expected_text.status.success() && words.contains("Read-only file system"), "{words}");
     assert!(words.contains("is mounted read-only") && words.contains("look for errors of the disk"), "{words}");
     record_through(world, "centro").await;
-    disk.writable(true);
+    disk.remount("rw").unwrap();
     world.cluster.run_node("jardins").await;
     world.cluster.digests_agree().await;
 

@@ -2,7 +2,6 @@
 //! node, and applies nothing. These tests have few rows, and a storage engine that blocks until the test releases it.
 
 use super::server::move_leadership_to;
-use crate::support::world::{DAY, MINUTE, NOON, SOFTWARE, World, appointments, booking, id};
 use plantao_node_app::app::{App, Platform, Storage};
 use plantao_node_app::config::{Config, Sources, load};
 use plantao_node_raft::consensus::RaftRole;
@@ -11,7 +10,8 @@ use plantao_node_rules::{PatientId, rows};
 use plantao_node_store::storage::state::engine::{Engine, EngineError, RawBatch, RawView, RowVisitor};
 use plantao_node_store::storage::state::{EngineOpener, default_engine_opener};
 use plantao_proto::public::v1 as wire;
-use plantao_tests::wait::{PATIENCE, until};
+use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, SOFTWARE, World, appointments, booking, id};
+use plantao_test_harness::wait::{PATIENCE, until};
 use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::path::Path;
@@ -143,9 +143,16 @@ const NOT_SERVING: [u8; 2] = [8, 2];
 
 async fn health(world: &World, node: &str) -> Vec<u8> {
     let (certificate, key) = world.cluster.credentials(SOFTWARE);
-    let channel =
-        crate::support::raw::with_files(&world.cluster, &certificate, &key, &world.cluster.node(node).public());
-    crate::support::raw::call(channel, "/grpc.health.v1.Health/Check", Vec::new().into()).await.unwrap().to_vec()
+    let channel = plantao_test_harness::probes::raw::with_files(
+        &world.cluster,
+        &certificate,
+        &key,
+        &world.cluster.node(node).public(),
+    );
+    plantao_test_harness::probes::raw::call(channel, "/grpc.health.v1.Health/Check", Vec::new().into())
+        .await
+        .unwrap()
+        .to_vec()
 }
 
 /// Books through this node only, and asserts that its agenda then shows the booking.

@@ -1,13 +1,13 @@
 //! A majority is permanently lost, and one command orders the running survivor to continue alone.
 
 use crate::cluster::members::run_cli;
-use crate::support::world::{DAY, MINUTE, NOON, World, appointments, booking};
 use plantao_client::Id;
 use plantao_net::identity::Identity;
 use plantao_proto::admin::v1::{NodeRole, RecoverQuorumRequest};
 use plantao_proto::public::v1 as wire;
-use plantao_tests::cluster::{CLUSTER, text};
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, World, appointments, booking};
+use plantao_test_harness::cluster::{CLUSTER, text};
+use plantao_test_harness::wait::until;
 
 const START: i64 = NOON + 230 * DAY;
 const THREE: [&str; 3] = ["centro", "jardins", "cofre"];

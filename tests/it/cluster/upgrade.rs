@@ -3,14 +3,14 @@
 //! report, refuse and stop as the older one would.
 
 use crate::cluster::members::run_cli;
-use crate::support::world::{SOFTWARE, World};
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_node_local::local_cluster::checks::{check_acknowledged, find_overlaps};
 use plantao_node_local::local_cluster::load::{Load, LoadOptions, WriteMix};
 use plantao_proto::admin::v1 as admin;
 use plantao_proto::public::v1 as wire;
-use plantao_tests::cluster::{CLUSTER, TestCluster, text};
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::{SOFTWARE, World};
+use plantao_test_harness::cluster::{CLUSTER, TestCluster, text};
+use plantao_test_harness::wait::until;
 use serde_json::json;
 use std::fs;
 use std::time::{Duration, Instant};

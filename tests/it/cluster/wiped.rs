@@ -3,11 +3,11 @@
 
 use crate::cluster::members::{hello_as, leader, named, run_cli, voters};
 use crate::cluster::upgrade::{nothing_was_lost, start_load};
-use crate::support::world::World;
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::admin::v1::Standing;
-use plantao_tests::cluster::text;
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::World;
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::wait::until;
 use std::fs;
 use std::path::PathBuf;
 

@@ -4,9 +4,9 @@ use super::ResticFixture;
 use crate::privacy::rotation::{propose, type_back};
 use crate::privacy::{People, wait_for_rotation};
 use plantao_proto::public::v1::{self as wire, RotationStage};
-use plantao_tests::cluster::text;
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::wait::until;
 use plantao_tests::json_tables::checked_json;
-use plantao_tests::wait::until;
 use serde_json::Value;
 use std::process::{Command, Output, Stdio};
 

@@ -2,8 +2,8 @@
 
 use super::{MIB, NO_MANAGER, ResticFixture, restics};
 use plantao_proto::public::v1::{self as wire, BackupState};
-use plantao_tests::cluster::text;
-use plantao_tests::wait::until;
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::wait::until;
 use serde_json::Value;
 
 fn one<'a>(list: &'a Value, field: &str, value: &str) -> &'a Value {

@@ -2,7 +2,7 @@
 
 use super::{Computer, MIB, NO_LINK, NO_MANAGER, ResticFixture, SMALL_DISK, restics};
 use plantao_proto::public::v1::BackupState;
-use plantao_tests::cluster::text;
+use plantao_test_harness::cluster::text;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]

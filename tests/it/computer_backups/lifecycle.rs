@@ -3,9 +3,9 @@
 use super::{Computer, MIB, NO_MANAGER, ResticFixture, restics};
 use crate::archive::Process;
 use plantao_proto::public::v1::{self as wire, BackupState};
-use plantao_tests::benchmark::is_full_size;
-use plantao_tests::cluster::text;
-use plantao_tests::wait::until;
+use plantao_test_harness::benchmark::is_full_size;
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::wait::until;
 use std::io::{BufRead as _, BufReader};
 use std::process::Stdio;
 

@@ -2,7 +2,7 @@
 
 use super::{Computer, FULL_DISK, MIB, NO_LINK, NO_MANAGER, ResticFixture, SMALL_DISK, restics};
 use plantao_proto::public::v1::BackupState;
-use plantao_tests::cluster::text;
+use plantao_test_harness::cluster::text;
 use std::fs;
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ async fn after_the_loss_of_a_pack_nothing_is_protected_until_the_index_is_repair
     computer.run_ok("backup dados");
     let checked = computer.command("check").output().unwrap();
     assert!(!checked.status.success(), "the new snapshot relies on the lost pack: {}", text(&checked));
-    let copied = plantao_tests::wait::until("the new snapshot at two sites", || async {
+    let copied = plantao_test_harness::wait::until("the new snapshot at two sites", || async {
         let found = fixture.state_of(&computer).await;
         if found.waiting_bytes == 0 { Ok(found) } else { Err(found) }
     })

@@ -16,15 +16,15 @@ use crate::archive::{BackupFixture, Process};
 use plantao_client::Cluster;
 use plantao_client::services::LINEARIZABLE;
 use plantao_proto::public::v1::{self as wire, BackupState};
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::programs;
+use plantao_test_harness::wait::{PATIENCE, until, until_within};
 use plantao_test_needs::has;
-use plantao_tests::cluster::text;
-use plantao_tests::wait::{PATIENCE, until, until_within};
 use std::fs;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-const WEB_APP: &str = env!("CARGO_BIN_EXE_plantao-web-under-test");
 const MIB: u64 = 1 << 20;
 /// A test's disk may have less free space than a clinic's.
 const SMALL_DISK: &str = "chunks.backup_reserve=0 MiB";
@@ -79,7 +79,7 @@ impl ResticFixture {
         let (cluster, https) = (&self.clinic.world.cluster, self.web_app(node));
         let directory = self.clinic.path(&format!("page-{}", https.ip()));
         cluster.issue(&format!("unit/rede/web/{node}"), &directory, "web");
-        let mut web_app = Command::new(WEB_APP);
+        let mut web_app = Command::new(programs::web_app());
         web_app.arg("--dir").arg(directory).args(["--node", &cluster.node(node).public()]);
         web_app.args(["--host", &https.ip().to_string(), "--https", &https.to_string()]);
         web_app.args(["--http", &format!("{}:7480", https.ip())]);

@@ -3,11 +3,11 @@
 use super::{Computer, FULL_DISK, MIB, ResticFixture};
 use crate::privacy::rotation::{propose, type_back};
 use crate::privacy::{People, wait_for_rotation};
-use crate::support::world::refusal_code;
 use plantao_proto::public::v1::{self as wire, RotationStage};
+use plantao_test_harness::clinic::world::refusal_code;
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::wait::until;
 use plantao_test_needs::has_tools;
-use plantao_tests::cluster::text;
-use plantao_tests::wait::until;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
@@ -45,7 +45,11 @@ async fn a_computer_needs_a_manager_keeps_to_its_own_repository_and_loses_its_ac
 
     // A full disk stops neither the clinic nor a restore.
     let world = &fixture.clinic.world;
-    world.client_of("centro").add_record(world.record(crate::support::world::id(), world.patients[0])).await.unwrap();
+    world
+        .client_of("centro")
+        .add_record(world.record(plantao_test_harness::clinic::world::id(), world.patients[0]))
+        .await
+        .unwrap();
     fixture.assert_response(&computer, &format!("--range 1048570-2097155 --output part {pack}"), 206, "");
     fixture.clinic.output(0, "tail -c +1048571 pack | head -c 1048586 | cmp - part");
     fixture.assert_response(&other, "--request POST failed", 507, "PLT-1905");

@@ -3,9 +3,9 @@
 use super::{NO_MANAGER, ResticFixture, restics};
 use crate::archive::Process;
 use plantao_proto::public::v1::{self as wire, BackupState};
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::wait::until;
 use plantao_test_needs::skip;
-use plantao_tests::cluster::text;
-use plantao_tests::wait::until;
 use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};

@@ -3,8 +3,8 @@
 #![allow(clippy::print_stdout, reason = "the figures of docs/performance.md")]
 
 use super::{Computer, NO_LINK, NO_MANAGER, ResticFixture, SMALL_DISK, restics};
-use crate::support::world::{DAY, MINUTE, NOON, booking};
 use plantao_proto::public::v1::BackupState;
+use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, booking};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 

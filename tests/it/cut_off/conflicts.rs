@@ -5,12 +5,12 @@ use super::{
     cut_off_client, demographics, discard, majority_client, moving, new_booking, new_patient, note, pending,
     provisional, reception, reconnect, record, registration, slot,
 };
-use crate::support::world::{World, booking, id, refusal_code};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Error, Id};
 use plantao_node_local::local_cluster::checks::find_overlaps;
 use plantao_proto::public::v1::{self as wire, AppointmentState, PendingAction, PendingTopic, ResultState};
-use plantao_tests::cluster::text;
+use plantao_test_harness::clinic::world::{World, booking, id, refusal_code};
+use plantao_test_harness::cluster::text;
 use serde_json::Value;
 use std::fs;
 

@@ -6,12 +6,12 @@ use super::{
     slot,
 };
 use crate::cluster::server::move_leadership_to;
-use crate::support::world::{World, booking, id, refusal_code};
 use plantao_client::Id;
 use plantao_client::retry::RetryPolicy;
 use plantao_proto::public::v1::{self as wire, AppointmentState, ResultState};
-use plantao_tests::benchmark::{assert_within, size};
-use plantao_tests::wait::until;
+use plantao_test_harness::benchmark::{assert_within, size};
+use plantao_test_harness::clinic::world::{World, booking, id, refusal_code};
+use plantao_test_harness::wait::until;
 use std::collections::BTreeSet;
 use std::time::Duration;
 

@@ -6,13 +6,13 @@ use super::{
     moving, new_booking, new_patient, note, outbox_directory, pending, provisional, reception, reconnect, record,
     report, restart, slot, wait_for_provisional_mode,
 };
-use crate::support::gallery::{MIB, assert_reads_back, consent, dicom, read_request};
-use crate::support::world::World;
 use plantao_client::{AdminNode, Id};
 use plantao_proto::admin::v1::{ImportOutboxRequest, ImportResult, MirrorState};
 use plantao_proto::public::v1::{self as wire, PendingTopic, ResultState};
-use plantao_tests::benchmark::size;
-use plantao_tests::wait::until;
+use plantao_test_harness::benchmark::size;
+use plantao_test_harness::clinic::gallery::{MIB, assert_reads_back, consent, dicom, read_request};
+use plantao_test_harness::clinic::world::World;
+use plantao_test_harness::wait::until;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -81,7 +81,7 @@ pub(super) async fn a_rescued_outbox_is_delivered_through_another_unit(world: &m
     let patient = new_patient(world).await;
     let agreed = consent(world, patient).await;
     cut(world).await;
-    let booked = crate::support::world::booking(patient, slot(world, 30, 0));
+    let booked = plantao_test_harness::clinic::world::booking(patient, slot(world, 30, 0));
     let first = provisional(reception(world).book(booked.clone()).await);
     provisional(reception(world).move_appointment(moving(&booked, first.version, slot(world, 30, 1))).await);
     let (image, bytes) = queue_photograph(world, &reception(world), (patient, agreed), dicom(3, MIB + 5)).await;
@@ -89,7 +89,7 @@ pub(super) async fn a_rescued_outbox_is_delivered_through_another_unit(world: &m
 
     let (copy, centro) = (copy_outbox(world, "rescued"), world.client_of("centro"));
     assert_eq!(import(&world.cluster.admin("centro"), &copy).await, [ImportResult::Taken; 3]);
-    until("the photograph", || crate::support::gallery::get(&centro, read_request(image))).await;
+    until("the photograph", || plantao_test_harness::clinic::gallery::get(&centro, read_request(image))).await;
     assert_reads_back(world, image, &bytes, &["centro"]).await;
 
     // The server is repaired after all, and delivers the same requests again.

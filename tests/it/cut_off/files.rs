@@ -5,14 +5,16 @@ use super::{
     majority_client, new_patient, note, outbox_directory, pending, provisional, reception, reconnect, record,
     registration,
 };
-use crate::support::gallery::{MIB, assert_reads_back, consent, dicom, get, get_image, image, put, read_request};
-use crate::support::world::{World, id};
 use bytes::Bytes;
 use plantao_client::images::{NewImage, provisional_request_id, sha256_of};
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1::{self as wire, MediaType, PendingTopic, ResultState};
-use plantao_tests::scan::Scanner;
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::gallery::{
+    MIB, assert_reads_back, consent, dicom, get, get_image, image, put, read_request,
+};
+use plantao_test_harness::clinic::world::{World, id};
+use plantao_test_harness::scan::Scanner;
+use plantao_test_harness::wait::until;
 use std::fs;
 
 const SECRET: &str = "Quitéria Albuquerque tem melasma";

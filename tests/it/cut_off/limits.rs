@@ -4,11 +4,11 @@ use super::{
     CUT_OFF_NODE, assert_nothing_pending, assert_results, cut, cut_links, impatient, new_patient, reception, reconnect,
     report, restart, slot, wait_for_provisional_mode,
 };
-use crate::support::world::{World, booking};
 use plantao_client::{Cluster, Error, Id};
 use plantao_proto::admin::v1::OutboxState;
 use plantao_proto::public::v1::{self as wire, ResultState};
-use plantao_tests::benchmark::size;
+use plantao_test_harness::benchmark::size;
+use plantao_test_harness::clinic::world::{World, booking};
 use std::ops::Range;
 use std::time::{Duration, Instant};
 

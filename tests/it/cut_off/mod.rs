@@ -13,13 +13,13 @@ mod ops;
 mod people;
 mod restore;
 
-use crate::support::world::{DAY, MINUTE, NOON, World, booking, id};
 use futures_util::TryStreamExt as _;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Error, Id, Written};
 use plantao_proto::public::v1::{self as wire, ResultState};
-use plantao_tests::benchmark::size;
-use plantao_tests::wait::{PATIENCE, until, until_within};
+use plantao_test_harness::benchmark::size;
+use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, World, booking, id};
+use plantao_test_harness::wait::{PATIENCE, until, until_within};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 

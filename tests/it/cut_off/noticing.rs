@@ -6,12 +6,12 @@ use super::{
 };
 use crate::cluster::faults::remove_root_slot;
 use crate::cluster::server::move_leadership_to;
-use crate::support::world::{NOON, World, booking, id, refusal_code};
 use plantao_client::Error;
 use plantao_client::services::{LINEARIZABLE, LOCAL};
 use plantao_proto::public::v1::{self as wire, ResultState};
-use plantao_tests::benchmark::assert_within;
-use plantao_tests::wait::until;
+use plantao_test_harness::benchmark::assert_within;
+use plantao_test_harness::clinic::world::{NOON, World, booking, id, refusal_code};
+use plantao_test_harness::wait::until;
 use std::time::{Duration, Instant};
 
 const NOTICED_WITHIN: Duration = Duration::from_secs(15);

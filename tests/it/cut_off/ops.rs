@@ -6,21 +6,20 @@ use super::{
 };
 use crate::clinic::secrecy::metrics;
 use crate::clinic::undo;
-use crate::support::gallery::{MIB, dicom};
-use crate::support::world::{UnitFixture, World, booking};
 use plantao_client::Id;
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::public::v1::AppointmentState;
-use plantao_tests::cluster::{CLUSTER, text};
+use plantao_test_harness::clinic::gallery::{MIB, dicom};
+use plantao_test_harness::clinic::world::{UnitFixture, World, booking};
+use plantao_test_harness::cluster::{CLUSTER, text};
+use plantao_test_harness::wait::until;
 use plantao_tests::json_tables::assert_matches_schema;
-use plantao_tests::wait::until;
 use serde_json::Value;
 use std::fs;
 use std::net::TcpListener;
 use std::process::{Output, Stdio};
 use tokio::process::Command;
 
-const CLI: &str = env!("CARGO_BIN_EXE_plantao-under-test");
 const OPERATOR: &str = "rede/operator/plantao";
 const SOFTWARE: &str = "rede/integration/script";
 const NOTICE_SOON: &str = "notices.after=1s";
@@ -290,17 +289,10 @@ fn script(world: &World) -> Cli<'_> {
 impl Cli<'_> {
     async fn run(&self, line: &str) -> Output {
         let cluster = &self.world.cluster;
-        let (cert, key) = cluster.credentials(self.who);
-        let admin = ["centro", CUT_OFF_NODE, "cofre"].map(|name| cluster.node(name).admin());
-        let mut command = Command::new(CLI);
-        command.args(line.split_whitespace().chain(self.flags.split_whitespace())).stdin(Stdio::null());
-        command.current_dir(cluster.directory()).env_clear().env("HOME", cluster.directory()).env("PLANTAO_LANG", "en");
-        command.env("PLANTAO_CLUSTER", CLUSTER).env("PLANTAO_CA", cluster.roots());
-        command.env("PLANTAO_CERT", cert).env("PLANTAO_KEY", key);
-        command
-            .env("PLANTAO_ENDPOINTS", cluster.node(self.node).public())
-            .env("PLANTAO_ADMIN_ENDPOINTS", admin.join(","));
-        command.kill_on_drop(true).output().await.unwrap()
+        let cli = cluster.cli(self.who, &[self.node], &["centro", CUT_OFF_NODE, "cofre"]);
+        let cli = cli.with_variable("HOME", cluster.directory()).with_variable("PLANTAO_LANG", "en");
+        let arguments = Vec::from_iter(line.split_whitespace().chain(self.flags.split_whitespace()));
+        cli.command(&arguments).current_dir(cluster.directory()).output().await.unwrap()
     }
 
     /// Runs the command, asserts the exit code `exit`, and returns all its output.

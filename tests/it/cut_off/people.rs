@@ -6,17 +6,17 @@ use super::{
     cut_off_client, discard, majority_client, new_booking, new_patient, note, pending, provisional, reception,
     reconnect, record, registration, restart, slot, wait_for_outbox, wait_for_provisional_mode,
 };
-use crate::cluster::server::{FAKETIME, has_faketime};
-use crate::support::gallery::{consent, dicom, get, read_request};
-use crate::support::raw;
-use crate::support::world::{MINUTE, SOFTWARE, World, booking, id, refusal_code};
 use bytes::Bytes;
 use plantao_client::services::{Acting, secret};
 use plantao_client::{Cluster, Error};
 use plantao_proto::provisional::{KEY, OPT_IN};
 use plantao_proto::public::v1::session_service_client::SessionServiceClient;
 use plantao_proto::public::v1::{self as wire, AppointmentState, PendingTopic, PersonState};
-use plantao_tests::wait::{PATIENCE, until};
+use plantao_test_harness::clinic::gallery::{consent, dicom, get, read_request};
+use plantao_test_harness::clinic::world::{MINUTE, SOFTWARE, World, booking, id, refusal_code};
+use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
+use plantao_test_harness::probes::raw;
+use plantao_test_harness::wait::{PATIENCE, until};
 use tonic::{Request, Status};
 
 const PAGE: &str = "rede/web/pagina";

@@ -5,10 +5,10 @@ use super::{
     provisional, reception, reconnect, record, results, slot,
 };
 use crate::cluster::quorum::OperatorTerminal;
-use crate::support::world::{World, booking};
 use plantao_proto::public::v1::{self as wire, PendingTopic, ResultState};
-use plantao_tests::cluster::text;
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::{World, booking};
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::wait::until;
 
 /// Leaves only `centro` running.
 pub(super) async fn open_items_and_results_come_back_from_the_archive(world: &mut World) {

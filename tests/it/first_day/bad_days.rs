@@ -1,9 +1,9 @@
 //! Procedures that must leave nothing half done: a failed installation, a change of the root certificate, and servers that leave.
 
-use super::site::{Site, eventually};
-use super::{OFFICE, program};
-use crate::cluster::server::FAKETIME;
 use plantao_net::transport::{Credentials, CredentialsPaths};
+use plantao_test_harness::machine::clocks::FAKETIME;
+use plantao_test_harness::site::{OFFICE, Site, program};
+use plantao_test_harness::wait::eventually;
 use rustix::process::Signal;
 use std::fs;
 use std::io::{Read as _, Write as _};

@@ -1,10 +1,11 @@
 //! Servers join with a request file and an answer file, and a join goes on when the leader dies.
 
 use super::repeated::{document, install, refused};
-use super::site::{Site, eventually};
-use crate::cluster::server::{FAKETIME, has_faketime};
 use plantao_net::pki::JoinFile as _;
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
+use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
+use plantao_test_harness::site::Site;
+use plantao_test_harness::wait::eventually;
 use rustix::process::Signal;
 use std::fs;
 

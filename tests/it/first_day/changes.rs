@@ -1,8 +1,7 @@
 //! A clinic chain with locked servers behind NAT moves a unit, sells it, loses a server that was off, and changes its operator.
 
-use super::OFFICE;
-use super::internet::{Internet, PRIVATE};
-use super::site::Site;
+use plantao_test_harness::network::internet::{Internet, PRIVATE};
+use plantao_test_harness::site::{OFFICE, Site};
 use plantao_test_needs::{has_tools, skip};
 use rustix::process::Signal;
 

@@ -1,9 +1,8 @@
 //! One unit's internet link fails while people work in its web app. The scenario is `tests/browser/cut_off.js`.
 
-use super::OFFICE;
-use super::internet::Internet;
-use super::site::Site;
-use crate::clinic::web_app::{BROWSER, play_on};
+use plantao_test_harness::browser::{BROWSER, play_on};
+use plantao_test_harness::network::internet::Internet;
+use plantao_test_harness::site::{OFFICE, Site};
 use plantao_test_needs::{has_tools, skip};
 
 #[test]

@@ -5,11 +5,11 @@
 //!            jardins ── router ──┴── internet ┴── acme 203.0.113.5: dnsmasq and Pebble
 //! ```
 
-use super::internet::{Internet, PRIVATE};
-use super::site::{RunningCommand, Site, transcript, web_app_program};
-use super::{OFFICE, program};
-use crate::clinic::web_app::{BROWSER, WEBKIT, play_on};
-use crate::status::alerts::SERVER;
+use plantao_test_harness::browser::{BROWSER, WEBKIT, play_on};
+use plantao_test_harness::manual::transcript;
+use plantao_test_harness::network::internet::{Internet, PRIVATE};
+use plantao_test_harness::programs;
+use plantao_test_harness::site::{OFFICE, RunningCommand, Site, program};
 use plantao_test_needs::{has_python, has_tools, skip};
 use rustix::process::Signal;
 use serde_json::json;
@@ -129,8 +129,7 @@ impl GatewayFixture {
 
     /// Starts a mail server on every node, because the leader sends e-mail, and only a local mail server may lack TLS.
     fn start_mail_servers(&self) -> [RunningCommand; 3] {
-        fs::write(self.site.path("acme/mail.py"), SERVER).unwrap();
-        ["centro", "jardins", "cofre"].map(|node| self.site.spawn(node, "cd ../acme && exec python3 mail.py 127.0.0.1"))
+        ["centro", "jardins", "cofre"].map(|node| self.site.start_mail_server(node, "../acme", "127.0.0.1"))
     }
 
     pub(super) fn play(mut self, scenario: &str) {
@@ -144,7 +143,7 @@ impl GatewayFixture {
         let servers = ["centro", "centro-router", "jardins", "cofre", "acme"];
         let namespaces =
             serde_json::Map::from_iter(servers.map(|one| (one.to_owned(), self.site.internet().namespace(one).into())));
-        let page = web_app_program();
+        let page = programs::web_app();
         let more = json!({"namespace": true, "namespaces": namespaces, "reachable": [PRIVATE, NAME, "127.0.0.1"], "roots": ["../acme/root.crt"], "page": page, "open": format!("{OPEN} {PEBBLE}")});
         play_on(self.site, scenario, more);
     }
@@ -299,7 +298,7 @@ fn a_stock_client_that_knows_only_the_gateway_loses_and_doubles_no_write_and_a_n
     fixture.site.internet().unplug(&serving_unit);
     writing.wait();
     let pause_ms: u64 = writing.succeed().split_once("longest pause ").unwrap().1.trim().parse().unwrap();
-    plantao_tests::benchmark::assert_within(
+    plantao_test_harness::benchmark::assert_within(
         "a program's pause",
         Duration::from_millis(pause_ms),
         Duration::from_secs(15),

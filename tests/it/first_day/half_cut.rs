@@ -1,11 +1,10 @@
 //! Only the link between the two units fails, in a network that has nothing but IPv6.
 
-use super::internet::Internet;
-use super::site::{Site, eventually};
-use super::{OFFICE, program};
-use crate::status::alerts::SERVER;
+use plantao_test_harness::benchmark::assert_within;
+use plantao_test_harness::network::internet::Internet;
+use plantao_test_harness::site::{OFFICE, Site, program};
+use plantao_test_harness::wait::eventually;
 use plantao_test_needs::{has_python, skip};
-use plantao_tests::benchmark::assert_within;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
@@ -23,10 +22,7 @@ fn both_units_work_through_a_half_cut_link_and_everything_names_it() {
     // Delay notices for longer than it takes to find the indirect route. Until then, the other unit does look silent.
     site.environment = vec![("PLANTAO_NOTICES_AFTER", "12s".into())];
     site.follow(include_str!("../scripts/install-direct.md"));
-    let _servers = UNITS.map(|unit| {
-        std::fs::write(site.path(unit).join("server.py"), SERVER).unwrap();
-        site.spawn(unit, "exec python3 server.py 127.0.0.1")
-    });
+    let _servers = UNITS.map(|unit| site.start_mail_server(unit, ".", "127.0.0.1"));
     site.run(OFFICE, "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example");
     let software = program(&site, "software", "--role integration");
     let term = || site.json(OFFICE, "plantao status")["term"].as_u64().unwrap();

@@ -1,15 +1,14 @@
 //! Locked units lose their power and are stolen. `tests/debian/locked.py` adds systemd, a real router and the raw disk.
 
 use super::nat::{BEHIND_NAT, both_work, set_up_clinic, with_spare_relay};
-use super::site::{Site, eventually};
-use super::{OFFICE, program};
-use crate::cluster::server::{FAKETIME, has_faketime};
 use crate::privacy::{People, runbooks::client};
-use crate::status::alerts::SERVER;
 use plantao_net::system::key_store::{KeyFolder, UnlockRequest};
 use plantao_net::transport::{ChannelOptions, ExpectedServer, Target, TimeFloor, channel};
 use plantao_node_ops::health::findings::{plain_swap, plain_swap_at_boot};
 use plantao_node_ops::lock::KeyStoreState;
+use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
+use plantao_test_harness::site::{OFFICE, Site, program};
+use plantao_test_harness::wait::eventually;
 use plantao_test_needs::{has, has_python};
 use prost::Message as _;
 use std::fs;
@@ -157,7 +156,7 @@ fn key_on_a_stolen_disk_can_only_request_unlocking(site: &mut Site) {
             let target = Target { address: format!("{unlock_server}:{port}"), expected: ExpectedServer::AnyNode };
             for method in &methods {
                 let channel = channel(&tls, &target, &ChannelOptions::default()).unwrap();
-                match crate::support::raw::call(channel, method, Vec::new().into()).await {
+                match plantao_test_harness::probes::raw::call(channel, method, Vec::new().into()).await {
                     Err(status) if status.code() == tonic::Code::PermissionDenied => {}
                     answer => answers.push((port, *method, answer.map_err(|status| status.to_string()))),
                 }
@@ -175,8 +174,7 @@ fn unlock_servers_count_silence_and_unlock_codes_need_no_relay_or_clock() {
     let mut site = install(site, BEHIND_NAT);
     let software = set_up_clinic(&site);
     site.run(OFFICE, "plantao unit add jardins --name Jardins");
-    fs::write(site.path("cofre/server.py"), SERVER).unwrap();
-    let _server = site.spawn("cofre", "exec python3 server.py 127.0.0.1");
+    let _server = site.start_mail_server("cofre", ".", "127.0.0.1");
     site.until(OFFICE, "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example; plantao digest", 0, "");
 
     set_clocks(&mut site, "+8h");

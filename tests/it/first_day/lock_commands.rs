@@ -1,9 +1,9 @@
 //! The operator's commands for locked servers, as the manual shows them.
 
-use super::OFFICE;
-use super::site::{Site, eventually};
-use crate::support::manual::sections;
 use plantao_net::system::key_store::KeyFolder;
+use plantao_test_harness::manual::sections;
+use plantao_test_harness::site::{OFFICE, Site};
+use plantao_test_harness::wait::eventually;
 use plantao_tests::json_tables::assert_matches_schema;
 use serde_json::{Value, json};
 
@@ -20,7 +20,7 @@ fn document(site: &Site, command: &str, code: i32) -> Value {
 /// Follows a page of the manual, with files in place of typed input.
 fn follow(site: &mut Site, page: &str) {
     let unlock_code = site.unlock_code("jardins").display().to_string();
-    for (server, command, _) in super::site::transcript(page) {
+    for (server, command, _) in plantao_test_harness::manual::transcript(page) {
         let line = match command {
             "plantaod lock" => {
                 format!("{command} --authority /media/autoridade --recovery-file papel.txt --card-file {unlock_code}")

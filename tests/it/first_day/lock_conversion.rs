@@ -1,9 +1,9 @@
 //! A unit that a released version installed is locked, and loses its power at each step.
 
 use super::lock::{can_lock, wait_for_key_store};
-use super::site::Site;
+use plantao_test_harness::site::Site;
+use plantao_test_harness::wait::PATIENCE;
 use plantao_test_needs::skip;
-use plantao_tests::wait::PATIENCE;
 use plantao_tidy::root;
 use std::net::TcpListener;
 use std::time::{Duration, Instant};

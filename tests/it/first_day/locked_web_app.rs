@@ -1,7 +1,7 @@
 //! How staff, a manager and the data protection officer see a locked server. The cluster is the one from `gateway`.
 
 use super::gateway::GatewayFixture;
-use crate::clinic::web_app::BROWSER;
+use plantao_test_harness::browser::BROWSER;
 use plantao_test_needs::has_tools;
 
 fn play(scenario: &str, locked: &[&'static str]) {

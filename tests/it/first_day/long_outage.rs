@@ -1,11 +1,11 @@
 //! The off-site server is suspended for ten days, while all units are behind NAT. `curl` on each unit's server plays its staff.
 
-use super::internet::{Internet, PRIVATE};
-use super::site::{RunningCommand, Site, eventually};
-use crate::cluster::server::{FAKETIME, has_faketime};
-use crate::status::alerts::SERVER;
-use crate::support::world::id;
 use plantao_node_store::crypto::login_factors;
+use plantao_test_harness::clinic::world::id;
+use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
+use plantao_test_harness::network::internet::{Internet, PRIVATE};
+use plantao_test_harness::site::{RunningCommand, Site};
+use plantao_test_harness::wait::eventually;
 use plantao_test_needs::{has_python, has_tools, skip};
 use rustix::process::Signal;
 use std::fs;
@@ -57,12 +57,7 @@ impl OutageFixture {
             }
             site.run("centro", &format!("plantao unit add {unit} --name {unit}"));
         }
-        fs::write(site.path("mail.py"), SERVER).unwrap();
-        let mail = units
-            .iter()
-            .chain(&["cofre"])
-            .map(|node| site.spawn(node, "cd .. && exec python3 mail.py 127.0.0.1"))
-            .collect();
+        let mail = units.iter().chain(&["cofre"]).map(|node| site.start_mail_server(node, "..", "127.0.0.1")).collect();
         site.run(
             "centro",
             "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example &&

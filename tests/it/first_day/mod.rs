@@ -6,7 +6,6 @@ mod changes;
 mod cut_off;
 mod gateway;
 mod half_cut;
-mod internet;
 mod lock;
 mod lock_commands;
 mod lock_conversion;
@@ -15,31 +14,23 @@ mod long_outage;
 mod moving_in;
 mod nat;
 mod repeated;
-pub(crate) mod site;
 mod undo;
 mod upkeep;
 
-use crate::cluster::server::{FAKETIME, has_faketime};
-use crate::support::manual::sections;
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, Error, Passphrase, Request};
+use plantao_test_harness::benchmark::assert_within;
+use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
+use plantao_test_harness::manual::{sections, transcript};
+use plantao_test_harness::site::{OFFICE, Site, program, with_direct_numbers};
 use plantao_test_needs::has_tools;
-use plantao_tests::benchmark::assert_within;
 use rustix::process::Signal;
-use site::{Site, transcript, with_direct_numbers};
 use std::fs;
 use std::time::{Duration, Instant, SystemTime};
 
-pub(crate) const OFFICE: &str = "escritorio";
 const BURNED: &str = include_str!("../../../docs/operations/server-lost.md");
 
 fn restore_runbook() -> String {
     sections(include_str!("../../../docs/operacao/tudo-perdido.md"), &["Restaure o cluster"])
-}
-
-/// Issues a certificate, and returns the start of a command line that uses it.
-pub(crate) fn program(site: &Site, name: &str, flags: &str) -> String {
-    site.run(OFFICE, &format!("plantao pki issue --name {name} --out . {flags}"));
-    format!("plantao --cert {name}.crt --key {name}.key --timeout 5")
 }
 
 #[test]

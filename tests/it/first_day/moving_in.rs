@@ -1,8 +1,7 @@
 //! A clinic follows the manual's page on imports: the first import, the nightly job, and the undo.
 
-use super::OFFICE;
-use super::site::Site;
-use crate::support::manual::sections;
+use plantao_test_harness::manual::sections;
+use plantao_test_harness::site::{OFFICE, Site};
 use std::fs;
 
 const PAGE: &str = include_str!("../../../docs/operacao/importar.md");

@@ -1,12 +1,11 @@
 //! Units that accept no incoming connections are installed as the manual says, and survive the usual failures.
 
-use super::internet::{Internet, PRIVATE};
-use super::site::{RunningCommand, Site};
-use super::{OFFICE, program, restore_runbook};
-use crate::status::alerts::SERVER;
-use crate::support::gallery::dicom;
+use super::restore_runbook;
+use plantao_test_harness::benchmark::assert_within;
+use plantao_test_harness::clinic::gallery::dicom;
+use plantao_test_harness::network::internet::{Internet, PRIVATE};
+use plantao_test_harness::site::{OFFICE, RunningCommand, Site, program};
 use plantao_test_needs::{has_python, skip};
-use plantao_tests::benchmark::assert_within;
 use rustix::process::Signal;
 use serde_json::json;
 use std::fs;
@@ -364,8 +363,7 @@ fn a_relay_from_a_snapshot_still_relays(site: &mut Site, software: &str) {
 
 /// Starts a mail server on each of these servers.
 fn send_mail(site: &Site, hosts: &[&str]) -> Vec<RunningCommand> {
-    fs::write(site.path("server.py"), SERVER).unwrap();
-    let servers = hosts.iter().map(|server| site.spawn(server, "exec python3 ../server.py 127.0.0.1")).collect();
+    let servers = hosts.iter().map(|server| site.start_mail_server(server, ".", "127.0.0.1")).collect();
     let set = "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example";
     site.until("centro", set, 0, "");
     servers

@@ -1,7 +1,6 @@
 //! A script runs the installation twice.
 
-use super::site::Site;
-use super::{OFFICE, program};
+use plantao_test_harness::site::{OFFICE, Site, program};
 use rustix::process::Signal;
 use serde_json::Value;
 

@@ -1,8 +1,7 @@
 //! An operator who has only what the installation left undoes a mistake, in a unit of another time zone.
 
-use super::site::Site;
-use super::{OFFICE, program};
 use jiff::{SignedDuration, Timestamp};
+use plantao_test_harness::site::{OFFICE, Site, program};
 use std::time::Duration;
 
 const RUNBOOK: &str = include_str!("../../../docs/operacao/desfazer.md");

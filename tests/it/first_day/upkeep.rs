@@ -1,12 +1,12 @@
 //! Routine work from the office, with both units behind NAT: the to-do list, logs, the support file and restarts.
 
-use super::OFFICE;
-use super::internet::{Internet, PRIVATE};
 use super::nat::{BEHIND_NAT, both_work, set_up_clinic};
-use super::site::{Site, eventually, web_app_program};
-use crate::support::world::PROGRAM;
+use plantao_test_harness::benchmark::assert_within;
+use plantao_test_harness::network::internet::{Internet, PRIVATE};
+use plantao_test_harness::programs;
+use plantao_test_harness::site::{OFFICE, Site};
+use plantao_test_harness::wait::eventually;
 use plantao_test_needs::skip;
-use plantao_tests::benchmark::assert_within;
 use plantao_tests::json_tables::JsonSchema;
 use rustix::process::Signal;
 use serde_json::Value;
@@ -44,7 +44,7 @@ fn the_office_upgrades_units_behind_nat_under_load_and_stops_at_a_broken_program
     install_packages(&site);
     assert_eq!(restart(&site, "centro", 6), ["refused", "untouched"], "it would cost the majority");
     // This web app reports once, and then exits.
-    install_script(&site, "plantao-web", &format!(r#"exec timeout 2.5 {} "$@""#, web_app_program()));
+    install_script(&site, "plantao-web", &format!(r#"exec timeout 2.5 {} "$@""#, programs::web_app()));
     assert_eq!(restart(&site, "centro --page --wait 5", 10), ["missing"]);
     site.until(OFFICE, "plantao todo --check", 4, "jardins não responde");
     site.until(OFFICE, "rm -f parte.json; plantao support --to parte.json", 3, "jardins/logs");
@@ -184,7 +184,7 @@ fn document(site: &Site, line: &str, code: i32) -> Value {
 
 /// Installs the programs as a package does, by replacing each file with a new one.
 fn install_packages(site: &Site) {
-    for (program, name) in [(PROGRAM.to_owned(), "plantaod"), (web_app_program(), "plantao-web")] {
+    for (program, name) in [(programs::daemon(), "plantaod"), (programs::web_app(), "plantao-web")] {
         site.run(OFFICE, &format!("cp {program} new && mv new ../{name}"));
     }
 }

@@ -3,15 +3,15 @@
 #![allow(clippy::print_stdout, reason = "the figures of docs/performance.md")]
 
 use super::upload_steps::{move_leadership_to, signal};
-use crate::support::gallery::{MIB, assert_reads_back, consent, dicom, image, put, read_request};
-use crate::support::world::{DAY, NOON, SOFTWARE, World, booking};
 use futures_util::StreamExt;
 use plantao_client::Cluster;
 use plantao_client::images::Progress;
 use plantao_client::services::WatchEvent;
 use plantao_proto::public::v1::{self as wire, MediaType};
-use plantao_tests::benchmark::assert_within;
-use plantao_tests::wait::until;
+use plantao_test_harness::benchmark::assert_within;
+use plantao_test_harness::clinic::gallery::{MIB, assert_reads_back, consent, dicom, image, put, read_request};
+use plantao_test_harness::clinic::world::{DAY, NOON, SOFTWARE, World, booking};
+use plantao_test_harness::wait::until;
 use rustix::process::Signal;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;

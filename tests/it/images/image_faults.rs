@@ -1,17 +1,17 @@
 //! When a node dies, stalls, is full or is unreachable, an acknowledged image survives and a started upload finishes. No image is
 //! acknowledged while only one site has it.
 
-use crate::support::gallery::{
-    MIB, assert_reads_back, begin, begin_request, chunk_files, chunks, client, consent, dicom, get, get_image, image,
-    number, put, read_request, send, wait_for_off_site_copy,
-};
-use crate::support::world::{SOFTWARE, World, id, refusal_code};
 use bytes::Bytes;
 use futures_util::StreamExt;
 use plantao_client::images::{Progress, PutOptions};
 use plantao_proto::public::v1::{self as wire, MediaType};
-use plantao_tests::benchmark::assert_within;
-use plantao_tests::wait::until;
+use plantao_test_harness::benchmark::assert_within;
+use plantao_test_harness::clinic::gallery::{
+    MIB, assert_reads_back, begin, begin_request, chunk_files, chunks, client, consent, dicom, get, get_image, image,
+    number, put, read_request, send, wait_for_off_site_copy,
+};
+use plantao_test_harness::clinic::world::{SOFTWARE, World, id, refusal_code};
+use plantao_test_harness::wait::until;
 use std::fs;
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,13 +1,15 @@
 //! A node regains the chunks that it should hold after bit rot, a removed file, a lost directory or days offline. Chunks that no
 //! image references are deleted.
 
-use crate::support::gallery::{assert_reads_back, begin, chunks, client, consent, dicom, image, put, send};
-use crate::support::world::World;
 use bytes::Bytes;
 use plantao_client::Id;
 use plantao_proto::admin::v1::{ImageCopies, NodeCopies};
 use plantao_proto::public::v1::MediaType;
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::gallery::{
+    assert_reads_back, begin, chunks, client, consent, dicom, image, put, send,
+};
+use plantao_test_harness::clinic::world::World;
+use plantao_test_harness::wait::until;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};

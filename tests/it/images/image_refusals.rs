@@ -1,15 +1,15 @@
 //! An invalid upload is refused and leaves nothing. Only permitted roles can read an image, and the audit trail records it.
 
-use crate::support::gallery::{
-    MIB, assert_reads_back, begin, chunk_files, chunks, client, consent, dicom, get, image, number, put, read_request,
-    send, wait_for_copies,
-};
-use crate::support::world::{World, id, refusal_code};
 use bytes::Bytes;
 use plantao_client::Id;
 use plantao_client::images::{NewImage, PutError, ReadError};
 use plantao_proto::public::v1::{self as wire, MediaType};
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::gallery::{
+    MIB, assert_reads_back, begin, chunk_files, chunks, client, consent, dicom, get, image, number, put, read_request,
+    send, wait_for_copies,
+};
+use plantao_test_harness::clinic::world::{World, id, refusal_code};
+use plantao_test_harness::wait::until;
 use tonic::Code;
 
 pub(crate) async fn invalid_upload_is_refused(world: &World) {

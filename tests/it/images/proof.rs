@@ -1,13 +1,14 @@
 //! The proof of 3-2-1: every node confirms it when it holds, and names the failing place when it does not.
 
-use crate::support::gallery::{chunk_files, consent, dicom, image, put};
-use crate::support::world::{CLI, World, id};
 use plantao_client::Id;
 use plantao_proto::admin::v1::list_copies_request::Of;
 use plantao_proto::admin::v1::{FindingKind, HolderAnswer, ListCopiesRequest, Proof, ProveRequest, Verdict};
 use plantao_proto::public::v1::MediaType;
-use plantao_tests::cluster::CLUSTER;
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::gallery::{chunk_files, consent, dicom, image, put};
+use plantao_test_harness::clinic::world::{World, id};
+use plantao_test_harness::cluster::CLUSTER;
+use plantao_test_harness::programs;
+use plantao_test_harness::wait::until;
 use serde_json::Value;
 use std::fs;
 use std::time::Duration;
@@ -50,15 +51,10 @@ async fn put_some(world: &World) -> Id {
 
 /// Runs `plantao compliance 321`, and returns its exit code and JSON output.
 async fn compliance(world: &World, node: &str) -> (Option<i32>, Value) {
-    let (certificate, key) = world.cluster.credentials("rede/operator/plantao");
-    let (node, roots) = (world.cluster.node(node), world.cluster.roots());
-    let mut cli = Command::new(CLI);
-    cli.env_clear().args(["compliance", "321", "-o", "json", "--quiet", "--cluster", CLUSTER]);
-    cli.args(["--endpoint", &node.public(), "--admin-endpoint", &node.admin()]);
-    cli.arg("--ca").arg(roots).arg("--cert").arg(certificate).arg("--key").arg(key).kill_on_drop(true);
-    let output = timeout(Duration::from_secs(60), cli.output()).await.unwrap().unwrap();
+    let cli = world.cluster.cli("rede/operator/plantao", &[node], &[node]);
+    let output = cli.output(&["compliance", "321", "-o", "json", "--quiet"]).await;
     let document = serde_json::from_slice(&output.stdout);
-    let document = document.unwrap_or_else(|error| panic!("{error}: {}", plantao_tests::cluster::text(&output)));
+    let document = document.unwrap_or_else(|error| panic!("{error}: {}", plantao_test_harness::cluster::text(&output)));
     plantao_tests::json_tables::assert_matches_schema(&document);
     (output.status.code(), document)
 }

@@ -1,16 +1,16 @@
 //! An acknowledged image is readable from each unit, byte for byte, and a read repairs a bad copy.
 
-use crate::support::gallery::{
-    MIB, assert_reads_back, begin_request, chunk_files, client, consent, dicom, get, get_image, image, number, png,
-    put, read_request, wait_for_copies, wait_for_off_site_copy,
-};
-use crate::support::world::{SOFTWARE, World, patient_retry_policy};
 use bytes::Bytes;
 use futures_util::StreamExt;
 use plantao_client::images::{PutError, ReadError};
 use plantao_node_rules::clinic::images::PART_CHUNKS_MAX;
 use plantao_proto::public::v1::{self as wire, ImageStatus, MediaType};
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::gallery::{
+    MIB, assert_reads_back, begin_request, chunk_files, client, consent, dicom, get, get_image, image, number, png,
+    put, read_request, wait_for_copies, wait_for_off_site_copy,
+};
+use plantao_test_harness::clinic::world::{SOFTWARE, World, patient_retry_policy};
+use plantao_test_harness::wait::until;
 use std::fs;
 use std::path::PathBuf;
 

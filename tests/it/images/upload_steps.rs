@@ -1,18 +1,18 @@
 //! Kills the node that receives an upload at each step of the commit. An image is visible only when two sites have its bytes, and
 //! an unacknowledged upload finishes through another node.
 
-use crate::support::gallery::{
-    MIB, assert_reads_back, begin, chunk_files, chunks, client, consent, dicom, get_image, image, put, send,
-    wait_for_copies,
-};
-use crate::support::world::{SOFTWARE, World};
 use bytes::Bytes;
 use plantao_client::Cluster;
 use plantao_client::images::{NewImage, sha256_of};
 use plantao_proto::admin::v1::{NodeRole, TransferLeadershipRequest};
 use plantao_proto::public::v1::image_service_client::ImageServiceClient;
 use plantao_proto::public::v1::{self as wire, MediaType};
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::gallery::{
+    MIB, assert_reads_back, begin, chunk_files, chunks, client, consent, dicom, get_image, image, put, send,
+    wait_for_copies,
+};
+use plantao_test_harness::clinic::world::{SOFTWARE, World};
+use plantao_test_harness::wait::until;
 use rustix::process::{Pid, Signal, kill_process};
 use std::time::Duration;
 use tokio::time::{sleep, timeout};

@@ -3,7 +3,7 @@
 use super::*;
 use plantao_import::PatientDecision;
 use plantao_synthetic::cpf;
-use plantao_tests::benchmark::is_full_size;
+use plantao_test_harness::benchmark::is_full_size;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 

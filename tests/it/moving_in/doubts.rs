@@ -4,7 +4,7 @@ use super::*;
 use plantao_client::services::LINEARIZABLE;
 use plantao_import::MissingBookings;
 use plantao_import_read::{Corrections, Export};
-use plantao_tests::wait::until;
+use plantao_test_harness::wait::until;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 use v1::GapKind::{AwaitsClinician, HeldImport};

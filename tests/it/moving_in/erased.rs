@@ -2,13 +2,13 @@
 
 use super::*;
 use crate::privacy::{People, QUICK, wait_for_report};
-use crate::support::world::refusal_code;
 use futures_util::StreamExt;
 use plantao_client::services::WatchEvent;
 use plantao_import::{PatientDecision, UndoMode, undo_import};
 use plantao_net::archive::{ErasedKey, ErasureList};
 use plantao_synthetic::cpf;
-use plantao_tests::wait::{PATIENCE, until};
+use plantao_test_harness::clinic::world::refusal_code;
+use plantao_test_harness::wait::{PATIENCE, until};
 
 const ERASED: u32 = 1212;
 /// These notes are old enough to allow an erasure.
@@ -46,7 +46,7 @@ async fn an_erased_patient_stays_erased() {
     })
     .await;
     until("the deletion of the rows", || async {
-        let left = crate::support::world::appointments(&software, world.centro.unit).await;
+        let left = plantao_test_harness::clinic::world::appointments(&software, world.centro.unit).await;
         if left.iter().any(|one| one.patient_id == anselmo.to_wire()) { Err("a booking is left") } else { Ok(()) }
     })
     .await;
@@ -121,7 +121,7 @@ async fn a_hidden_patient_counts_as_erased(
     .await;
     let note = v1::AddRecordRequest {
         unit_id: world.jardins.unit.to_wire(),
-        ..world.record(crate::support::world::id(), anselmo)
+        ..world.record(plantao_test_harness::clinic::world::id(), anselmo)
     };
     assert!(island.add_record(note).await.unwrap().is_provisional);
     let load = v1::LoadErasureListRequest { list: list.text().into() };
@@ -161,7 +161,7 @@ fn key_of_only_file(world: &World) -> Option<[u8; 16]> {
 }
 
 async fn register(world: &World, name: &str, cpf: String) -> Id {
-    let (id, birth_date) = (crate::support::world::id(), "1952-02-02".to_owned());
+    let (id, birth_date) = (plantao_test_harness::clinic::world::id(), "1952-02-02".to_owned());
     let demographics = Some(v1::Demographics { name: name.to_owned(), cpf, birth_date, ..Default::default() });
     let (patient_id, unit_id) = (id.to_wire(), world.centro.unit.to_wire());
     let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics };

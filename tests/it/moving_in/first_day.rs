@@ -1,11 +1,11 @@
 //! The first import: untidy values, an ordinary agenda, and old photographs.
 
 use super::*;
-use crate::support::gallery::png;
 use plantao_client::services::LINEARIZABLE;
 use plantao_import::{ImportError, IssueKind};
 use plantao_import_read::Export;
 use plantao_synthetic::cpf;
+use plantao_test_harness::clinic::gallery::png;
 use v1::AppointmentState::{Booked, Cancelled, Closed, NoShow};
 
 pub(super) async fn reception_spreadsheets_import_as_the_dry_run_predicted(world: &World) {
@@ -57,7 +57,7 @@ pub(super) async fn reception_spreadsheets_import_as_the_dry_run_predicted(world
 pub(super) async fn only_overlaps_within_one_source_become_encaixes_and_only_with_the_right(world: &World) {
     let (software, manager) = (world.client_of("centro"), world.cluster.client("centro/manager/gerencia", &["centro"]));
     let staffs = world.centro.slot(0, at("2077-03-01T11:00:00-03:00"), 30);
-    software.book(crate::support::world::booking(world.patients[0], staffs)).await.unwrap();
+    software.book(plantao_test_harness::clinic::world::booking(world.patients[0], staffs)).await.unwrap();
     let agenda = "Data;Início;Fim;Paciente;Profissional\n\
                   01/03/2077;09:00;09:30;Wanda Xavier;Profissional 0\n\
                   01/03/2077;09:15;09:45;Yuri Zanetti;Profissional 0\n\

@@ -13,11 +13,11 @@ mod pressure;
 mod rights;
 mod who_is_who;
 
-use crate::support::world::{DAY, World};
 use futures_util::TryStreamExt;
 use plantao_client::{Cluster, Id};
 use plantao_import::{ImportOptions, ImportReport, Importer, ItemCounts};
 use plantao_proto::public::v1::{self, find_patients_request::By};
+use plantao_test_harness::clinic::world::{DAY, World};
 use std::fs;
 use tempfile::TempDir;
 

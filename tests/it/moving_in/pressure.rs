@@ -1,10 +1,10 @@
 //! Concurrent imports, a folder that is still being written, and a million rows.
 
 use super::*;
-use crate::support::world::SOFTWARE;
 use plantao_import::{ImportProgress, Phase};
 use plantao_synthetic::cpf;
-use plantao_tests::benchmark::is_full_size;
+use plantao_test_harness::benchmark::is_full_size;
+use plantao_test_harness::clinic::world::SOFTWARE;
 use std::fmt::Write as _;
 use std::process::Stdio;
 use std::time::{Duration, Instant};

@@ -3,7 +3,7 @@
 use super::*;
 use futures_util::{StreamExt as _, stream};
 use plantao_synthetic::cpf;
-use plantao_tests::benchmark::size;
+use plantao_test_harness::benchmark::size;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 

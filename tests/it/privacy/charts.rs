@@ -1,13 +1,13 @@
 //! The patients of these tests, and the checks that both an erasure and a rotation must pass.
 
 use crate::archive::BackupFixture;
-use crate::support::gallery;
-use crate::support::world::{DAY, NOON, World, id};
 use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
 use plantao_client::images::NewImage;
 use plantao_client::{Cluster, Error, Id};
 use plantao_proto::public::v1::{self as wire, MediaType};
+use plantao_test_harness::clinic::gallery;
+use plantao_test_harness::clinic::world::{DAY, NOON, World, id};
 
 pub(super) const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
 pub(super) const UNITS: [&str; 2] = ["centro", "jardins"];

@@ -1,12 +1,11 @@
 //! Patients whom an unverified erasure list hides. This file makes the lists, and `tests/browser/doubted.js` decides them.
 
 use super::search::DecryptedArchive;
-use crate::clinic::web_app::{BROWSER, play_on};
-use crate::first_day::site::Site;
-use crate::first_day::{OFFICE, program};
 use plantao_client::Id;
 use plantao_net::archive::{ErasedKey, ErasureList, Signer};
 use plantao_net::time::unix_ms;
+use plantao_test_harness::browser::{BROWSER, play_on};
+use plantao_test_harness::site::{OFFICE, Site, program};
 use plantao_test_needs::has_tools;
 use serde_json::json;
 use std::time::SystemTime;

@@ -1,11 +1,11 @@
 //! The data protection officer's work on real nodes: alerts across a failover, an incident's patients, statistics and countries.
 
 use super::People;
-use crate::support::world::{DAY, MINUTE, NOON, World, booking, id, refusal_code};
 use plantao_client::{Cluster, Id};
 use plantao_proto::admin::v1::Mail;
 use plantao_proto::public::v1::{self as wire, AlertKind, DutyKind};
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, World, booking, id, refusal_code};
+use plantao_test_harness::wait::until;
 
 /// Patients with one record each. The first twenty are children, and the next seven are old.
 async fn with_charts(world: &World, count: usize) -> Vec<(Id, Id)> {

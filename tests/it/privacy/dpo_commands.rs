@@ -1,7 +1,8 @@
 //! The data protection officer's work through the real `plantao`, on a cluster that `plantaod setup` and `member add` install.
 //! Every JSON document is compared with `docs/reference/json.md`.
 
-use crate::first_day::site::{RunningCommand, Site, eventually};
+use plantao_test_harness::site::{RunningCommand, Site};
+use plantao_test_harness::wait::eventually;
 use plantao_test_needs::has_tools;
 use plantao_tests::json_tables::assert_matches_schema;
 use serde_json::{Value, json};

@@ -2,11 +2,11 @@
 
 use super::{PASSWORD, People, is_listed};
 use crate::archive::BackupFixture;
-use crate::support::world::{DAY, refusal_code};
 use plantao_client::services::Acting;
 use plantao_client::{Cluster, Error};
 use plantao_proto::public::v1 as wire;
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::{DAY, refusal_code};
+use plantao_test_harness::wait::until;
 
 const NO_LINK: u32 = 1803;
 const NEEDS_MANAGER: u32 = 1813;

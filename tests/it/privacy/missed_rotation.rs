@@ -3,8 +3,8 @@
 use super::charts::{self, SETTINGS};
 use super::{People, wait_for_rotation};
 use crate::archive::{BackupFixture, Process};
-use plantao_tests::cluster::text;
-use plantao_tests::wait::until;
+use plantao_test_harness::cluster::text;
+use plantao_test_harness::wait::until;
 use std::fs;
 
 #[tokio::test(flavor = "multi_thread")]

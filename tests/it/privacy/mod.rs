@@ -15,13 +15,13 @@ pub(crate) mod runbooks;
 mod search;
 
 use crate::archive::BackupFixture;
-use crate::support::world::World;
 use bytes::Bytes;
 use plantao_client::services::{Acting, LINEARIZABLE};
 use plantao_client::{Cluster, Id};
 use plantao_node_store::crypto::login_factors;
 use plantao_proto::public::v1::{self as wire, ErasureBasis, ErasureStage, RotationStage};
-use plantao_tests::wait::until;
+use plantao_test_harness::clinic::world::World;
+use plantao_test_harness::wait::until;
 use std::sync::Mutex;
 
 /// The setting with which seven days last about ten seconds.

@@ -2,11 +2,11 @@
 
 use super::charts::DRILLS;
 use super::{Login, People, wait_for_report, wait_for_rotation};
-use crate::first_day::site::Site;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::config::Contexts;
 use plantao_node_store::crypto::login_factors;
 use plantao_proto::public::v1::{self as wire, PlaceKind, PlaceState};
+use plantao_test_harness::site::Site;
 use plantao_test_needs::skip;
 use plantao_tidy::root;
 use std::fs;

@@ -8,8 +8,6 @@ use super::{People, wait_for_report, wait_for_rotation};
 use crate::archive::{BackupFixture, Process};
 use crate::clinic::undo::now;
 use crate::cut_off::report;
-use crate::support::gallery;
-use crate::support::world::{NOON, SOFTWARE, World, id};
 use plantao_client::{Cluster, Id};
 use plantao_import::{ImportOptions, ImportReport, Importer};
 use plantao_import_read::{Corrections, Export};
@@ -21,8 +19,10 @@ use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
 use plantao_node_store::crypto::{self, FrameContext, FrameOwner, Kind};
 use plantao_proto::admin::v1::{CheckPaperRequest, ProposeRotationRequest, ProposeRotationResponse};
 use plantao_proto::public::v1::{self as wire, PlaceKind, PlaceState, RotationStage};
-use plantao_tests::benchmark::{assert_within, size};
-use plantao_tests::wait::until;
+use plantao_test_harness::benchmark::{assert_within, size};
+use plantao_test_harness::clinic::gallery;
+use plantao_test_harness::clinic::world::{NOON, SOFTWARE, World, id};
+use plantao_test_harness::wait::until;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::Write as _;
@@ -162,7 +162,7 @@ impl RotationTrial {
         for is_reached in [|rotation: &wire::Rotation| rotation.stage() != RotationStage::Waiting, is_done] {
             let (operator, began) = (self.operator(), Instant::now());
             while !is_reached(&latest(&operator).await) {
-                assert!(began.elapsed() < plantao_tests::wait::PATIENCE, "{:?}", latest(&operator).await);
+                assert!(began.elapsed() < plantao_test_harness::wait::PATIENCE, "{:?}", latest(&operator).await);
             }
             self.cut_power().await;
         }

@@ -4,16 +4,16 @@
 //! `.ci/run privacy` sets `PLANTAO_FULL_SIZE`, which adds the loss of the CA drive alone.
 
 use super::{People, wait_for_erasure};
-use crate::first_day::site::{Site, eventually, transcript, with_direct_numbers};
-use crate::first_day::{OFFICE, program};
-use crate::support::manual::sections;
 use plantao_client::connect::ConnectOptions;
 use plantao_client::{Cluster, Id};
 use plantao_net::config::Context;
 use plantao_net::transport::{Credentials, CredentialsPaths};
 use plantao_proto::public::v1::ErasureStage;
+use plantao_test_harness::benchmark::is_full_size;
+use plantao_test_harness::manual::{sections, transcript};
+use plantao_test_harness::site::{OFFICE, Site, program, with_direct_numbers};
+use plantao_test_harness::wait::eventually;
 use plantao_test_needs::has_tools;
-use plantao_tests::benchmark::is_full_size;
 use rustix::process::Signal;
 use std::fs;
 use std::time::SystemTime;

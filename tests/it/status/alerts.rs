@@ -1,42 +1,14 @@
 //! Alerts reach each recipient, cover the web apps, and report changes that could hide a takeover.
 
 use super::leader;
-use crate::first_day::site::{RunningCommand, Site, eventually};
-use crate::first_day::{OFFICE, program};
+use plantao_test_harness::site::{OFFICE, RunningCommand, Site, program};
+use plantao_test_harness::wait::eventually;
 use plantao_test_needs::has_python;
 use rustix::process::{Pid, Signal, kill_process};
 
-/// Writes `RECIPIENT SUBJECT` to `mails`. While the file `full` exists, it defers `ti` at once and `rh` after the data.
-pub(crate) const SERVER: &str = r#"
-import email, email.policy, os, socketserver, sys
-class Session(socketserver.StreamRequestHandler):
-    def handle(self):
-        say, to = lambda text: self.wfile.write(text.encode() + b"\r\n"), []
-        say("220 x")
-        for line in self.rfile:
-            command, is_full = line.decode(), os.path.exists("full")
-            if command.startswith("RCPT") and "<ti@" in command and is_full:
-                say("452 mailbox full")
-            elif command.startswith("DATA"):
-                say("354 x")
-                data = b"".join(iter(self.rfile.readline, b".\r\n"))
-                if "rh" in to and is_full:
-                    say("451 later")
-                    continue
-                subject = email.message_from_bytes(data, policy=email.policy.default)["subject"]
-                with open("mails", "a", encoding="utf-8") as mails:
-                    mails.writelines(f"{one} {subject}\n" for one in to)
-                say("250 x")
-            else:
-                to += [command.split("<")[1].split("@")[0]] if command.startswith("RCPT") else []
-                say("250 x")
-socketserver.ThreadingTCPServer((sys.argv[1], 2525), Session).serve_forever()
-"#;
-
 /// Starts the test's mail server on `centro`.
 pub(crate) fn mail_server(site: &Site) -> RunningCommand {
-    std::fs::write(site.path("centro/server.py"), SERVER).unwrap();
-    site.spawn("centro", "exec python3 server.py 10.0.0.1")
+    site.start_mail_server("centro", ".", "10.0.0.1")
 }
 
 /// Returns the recipients of messages that contain `words`, in alphabetical order and with repeats.

@@ -2,11 +2,10 @@
 
 use super::alerts::mail_server;
 use super::leader;
-use crate::first_day::site::{RunningCommand, Site, eventually};
-use crate::first_day::{OFFICE, program};
-use crate::support::gallery::png;
+use plantao_test_harness::clinic::gallery::png;
+use plantao_test_harness::site::{OFFICE, RunningCommand, Site, program};
+use plantao_test_harness::wait::{PATIENCE, eventually};
 use plantao_test_needs::has_python;
-use plantao_tests::wait::PATIENCE;
 use rustix::process::Signal;
 use std::os::unix::net::UnixDatagram;
 use std::thread::sleep;

@@ -1,9 +1,9 @@
 //! E-mail, against a real SMTP server with STARTTLS or implicit TLS.
 
 use super::leader;
-use crate::cluster::server::{FAKETIME, has_faketime};
-use crate::first_day::OFFICE;
-use crate::first_day::site::{RunningCommand, Site, eventually};
+use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
+use plantao_test_harness::site::{OFFICE, RunningCommand, Site};
+use plantao_test_harness::wait::eventually;
 use plantao_test_needs::has_python;
 use rustix::process::Signal;
 use std::time::Duration;

@@ -2,8 +2,7 @@
 
 use super::alerts::{expect, kill_web_app, mail_server, recipients};
 use super::leader;
-use crate::first_day::OFFICE;
-use crate::first_day::site::Site;
+use plantao_test_harness::site::{OFFICE, Site};
 use plantao_test_needs::has_python;
 use rustix::process::Signal;
 

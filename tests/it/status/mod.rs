@@ -7,10 +7,10 @@ mod maintenance;
 mod pictures;
 mod reception;
 
-use crate::cluster::server::{FAKETIME, has_faketime};
-use crate::first_day::site::{Site, eventually};
-use crate::first_day::{OFFICE, program};
-use plantao_tests::benchmark::assert_within;
+use plantao_test_harness::benchmark::assert_within;
+use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
+use plantao_test_harness::site::{OFFICE, Site, program};
+use plantao_test_harness::wait::eventually;
 use rustix::process::Signal;
 use serde_json::Value;
 use std::time::{Duration, Instant};

@@ -1,7 +1,6 @@
 //! `image put` takes what cameras, scanners and CDs hold, with their dates, and keeps other people's exams out of a chart.
 
-use crate::first_day::OFFICE;
-use crate::first_day::site::Site;
+use plantao_test_harness::site::{OFFICE, Site};
 use serde_json::Value;
 
 /// A JPEG without pixels, whose EXIF says 15 March 2024, 10:20:30.
@@ -98,9 +97,12 @@ fn a_photograph_has_the_cameras_date_unless_it_is_stored_already(image_cli: &Ima
 }
 
 fn scanners_formats_go_in_and_others_get_advice(image_cli: &ImageCli<'_>) {
-    for (name, bytes) in
-        [("a.tif", TIFF), ("b.bmp", BMP), ("c.png", &crate::support::gallery::png(100)), ("d.gif", b"GIF89a....")]
-    {
+    for (name, bytes) in [
+        ("a.tif", TIFF),
+        ("b.bmp", BMP),
+        ("c.png", &plantao_test_harness::clinic::gallery::png(100)),
+        ("d.gif", b"GIF89a...."),
+    ] {
         image_cli.write(name, bytes);
     }
     image_cli.site.run(OFFICE, "touch -d 2026-01-01 a.tif; touch -d 2026-01-02 b.bmp; touch -d 2026-01-03 c.png");

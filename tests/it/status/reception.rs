@@ -1,7 +1,6 @@
 //! Finding people and times at reception.
 
-use crate::first_day::site::Site;
-use crate::first_day::{OFFICE, program};
+use plantao_test_harness::site::{OFFICE, Site, program};
 
 #[test]
 fn reception_finds_merges_and_books_in_the_units_time() {
@@ -54,7 +53,7 @@ fn reception_finds_merges_and_books_in_the_units_time() {
     for files in ["1", "2", "3", "4", "5", "3", "*"] {
         run(&format!("image put --patient maria --consent c --visit a --kind ct {files}.dcm"));
     }
-    let photo = crate::support::gallery::png(100);
+    let photo = plantao_test_harness::clinic::gallery::png(100);
     std::fs::write(site.path(OFFICE).join("half.png"), &photo[..photo.len() / 2]).unwrap();
     let (exit, expected_text) =
         site.spawn(OFFICE, &format!("{cli} image put --patient maria --consent c half.png")).end();

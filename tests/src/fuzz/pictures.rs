@@ -56,10 +56,10 @@ pub(super) mod end_of_image {
     pub(crate) fn run(data: &[u8]) {
         let is_cut =
             |bytes: &[u8]| plantao_client::images::is_truncated(&bytes::Bytes::copy_from_slice(bytes)).unwrap();
-        let (is_cut_short, kind) = (is_cut(data), ContentType::sniff(data));
-        assert!(!is_cut_short || kind.is_some(), "what is no image lacks its end");
+        let (is_truncated, kind) = (is_cut(data), ContentType::sniff(data));
+        assert!(!is_truncated || kind.is_some(), "what is no image lacks its end");
         // A Samsung panorama is recognised by its last bytes.
-        if matches!(kind, Some(ContentType::Jpeg | ContentType::Png)) && !is_cut_short && !data.ends_with(b"SEFT") {
+        if matches!(kind, Some(ContentType::Jpeg | ContentType::Png)) && !is_truncated && !data.ends_with(b"SEFT") {
             assert!(!is_cut(&[data, b"trailer"].concat()), "bytes after the end spoil a whole image");
         }
     }

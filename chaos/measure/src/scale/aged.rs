@@ -3,13 +3,13 @@
 
 use super::{clinic, create_cluster, discard, mebibytes, settle, wait_for_snapshot, weeks};
 use futures_util::future::try_join_all;
-use plantao_chaos_common::booking_client::BookingClient;
-use plantao_chaos_common::command::{Workspace, print_line};
-use plantao_chaos_common::operator::resident_peak;
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_proto::public::v1::Demographics;
+use plantao_test_harness::clinic::booking_client::BookingClient;
+use plantao_test_harness::command::{Workspace, print_line};
+use plantao_test_harness::machine::usage::resident_peak;
 use serde_json::{Map, Value, json};
 use std::time::{Duration, Instant};
 use tokio::time::sleep;

@@ -2,11 +2,11 @@
 
 use super::clinic::ClinicSize;
 use super::{create_cluster, discard, mebibytes, median, postgres};
-use plantao_chaos_common::booking_client::BookingClient;
-use plantao_chaos_common::command::{Workspace, micros, percentile, print_line};
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::{LocalCluster, Node};
 use plantao_node_store::storage::fs::DataDir;
+use plantao_test_harness::clinic::booking_client::BookingClient;
+use plantao_test_harness::command::{Workspace, micros, percentile, print_line};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::time::{Duration, Instant};

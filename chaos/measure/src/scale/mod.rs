@@ -18,11 +18,12 @@ mod search;
 mod weeks;
 
 use anyhow::{Context as _, ensure};
-use plantao_chaos_common::command;
-use plantao_chaos_common::command::{CommandRun, CommonOptions, Workspace, find_program, print_line, until_signal};
-use plantao_chaos_common::operator::OperatorCli;
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Timers};
 use plantao_node_store::storage::fs::DataDir;
+use plantao_test_harness::cli::CliRunner;
+use plantao_test_harness::command::{
+    self, CommandRun, CommonOptions, Workspace, find_program, print_line, until_signal,
+};
 use serde_json::{Map, Value, json};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
@@ -146,10 +147,10 @@ async fn units(sizes: &[u8], line_kbit: u64) -> anyhow::Result<Value> {
 }
 
 /// Creates a cluster of two units and an off-site node, and returns it with the CLI that is next to the measured `plantaod`.
-async fn create_cluster(workspace: &Workspace, name: &str) -> anyhow::Result<(LocalCluster, OperatorCli)> {
+async fn create_cluster(workspace: &Workspace, name: &str) -> anyhow::Result<(LocalCluster, CliRunner)> {
     let options = ClusterOptions::clinic(workspace.program.clone(), name.parse()?, Timers::Wan);
     let create_cluster = LocalCluster::create(&workspace.directory.join(name), &options).await?;
-    let operator = OperatorCli::of(&create_cluster, &workspace.program.with_file_name("plantao"));
+    let operator = CliRunner::of(&create_cluster, &workspace.program.with_file_name("plantao"));
     Ok((create_cluster, operator))
 }
 

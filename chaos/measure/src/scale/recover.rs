@@ -2,12 +2,12 @@
 
 use super::clinic::ClinicSize;
 use super::{create_cluster, discard, mebibytes, median, output_of, settle};
-use plantao_chaos_common::booking_client::BookingClient;
-use plantao_chaos_common::command::{Workspace, print_line};
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_node_local::local_cluster::{LocalCluster, Node};
 use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions};
+use plantao_test_harness::clinic::booking_client::BookingClient;
+use plantao_test_harness::command::{Workspace, print_line};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::time::{Duration, Instant};

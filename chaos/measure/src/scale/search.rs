@@ -3,11 +3,11 @@
 use super::clinic::{self, ClinicSize};
 use super::{create_cluster, discard, median, settle};
 use anyhow::ensure;
-use plantao_chaos_common::command::{Workspace, print_line};
-use plantao_chaos_common::operator::resident_peak;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_proto::public::v1::FindPatientsRequest;
 use plantao_proto::public::v1::find_patients_request::By;
+use plantao_test_harness::command::{Workspace, print_line};
+use plantao_test_harness::machine::usage::resident_peak;
 use serde_json::{Map, Value, json};
 use std::path::Path;
 use std::time::{Duration, Instant};

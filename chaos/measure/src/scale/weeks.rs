@@ -2,13 +2,13 @@
 
 use super::{mebibytes, settle};
 use anyhow::{Context as _, ensure};
-use plantao_chaos_common::booking_client::BookingClient;
-use plantao_chaos_common::clocks;
-use plantao_chaos_common::command::print_line;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::transport::{ClientTls, Credentials, CredentialsPaths, TimeFloor};
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_node_store::storage::fs::DataDir;
+use plantao_test_harness::clinic::booking_client::BookingClient;
+use plantao_test_harness::command::print_line;
+use plantao_test_harness::machine::clocks;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -32,7 +32,8 @@ pub(super) async fn play_intermittent_fault(
     // If another node's disk stores nothing, each outage stops the whole cluster, which is a different incident.
     if faults.iter().all(|other| !other.degradation.stops_storing()) {
         let topic = format!("silent-{}.", deployment.node_id(fault.at));
-        let mails = || Vec::from_iter(deployment.servers.mails().into_iter().filter(|id| id.starts_with(&topic)));
+        let mails =
+            || Vec::from_iter(deployment.mail_server.incidents().into_iter().filter(|id| id.starts_with(&topic)));
         // A server that another fault has switched off has already caused an e-mail on this topic.
         let is_alone = faults.iter().all(|other| *other == fault || other.at != fault.at);
         if !holds_within(PATIENCE, async || !mails().is_empty()).await || (is_alone && mails().len() > 1) {

@@ -1,20 +1,22 @@
 //! A cluster as a clinic runs it: nodes that connect by DNS name, a web app in each unit, an operator's computer and e-mail.
 
-use super::dns_and_mail::DnsAndMail;
 use super::faults::{Degradation, Fault, NODES};
 use super::views::Prometheus;
-use crate::faults::delay_proxy::DelayProxy;
 use crate::faults::schedule::FaultKind;
 use crate::process::link_faults::LinkFaults;
 use crate::process::testbed::{HEALTHY_DISK_COMMAND, Testbed};
 use anyhow::Context as _;
-use plantao_chaos_common::booking_client::BookingClient;
-use plantao_chaos_common::command::{Workspace, find_program};
-use plantao_chaos_common::operator::{OperatorCli, command};
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::identity;
 use plantao_net::identity::Scope;
+use plantao_test_harness::cli::CliRunner;
+use plantao_test_harness::clinic::booking_client::BookingClient;
+use plantao_test_harness::command::{Workspace, find_program};
+use plantao_test_harness::network::delay_proxy::DelayProxy;
+use plantao_test_harness::network::mail::MailServer;
+use plantao_test_harness::network::name_server::NameServer;
+use plantao_test_harness::programs::prefixed;
 use serde::Deserialize;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::fs::FileExt as _;
@@ -87,9 +89,10 @@ pub(super) struct Deployment {
     web_apps: [Option<Child>; 2],
     web_app_program: PathBuf,
     _mail_proxies: Vec<DelayProxy>,
-    pub(super) servers: DnsAndMail,
+    _name_server: NameServer,
+    pub(super) mail_server: MailServer,
     pub(super) prometheus: Prometheus,
-    pub(super) operator: OperatorCli,
+    pub(super) operator: CliRunner,
     booking_client: BookingClient,
     /// For each unit, a client that knows only that unit's node.
     unit_clients: Vec<Cluster>,
@@ -109,14 +112,14 @@ impl Deployment {
         .await?;
         let virtual_network = testbed.virtual_network()?;
         let zone = NODES.into_iter().enumerate().map(|(at, name)| (name, virtual_network.address(at))).collect();
-        let servers =
-            DnsAndMail::start(virtual_network.own_address(), zone).await.context("cannot serve names and mail")?;
+        let name_server = NameServer::start(virtual_network.own_address(), zone).await.context("cannot serve names")?;
+        let mail_server = MailServer::start(virtual_network.own_address()).await?;
         virtual_network.set_filter_rules(OPERATOR_HOST, DROP_LOOKUPS)?;
-        let relays =
-            (0..OPERATOR_HOST).map(|at| DelayProxy::start(&virtual_network.command_prefix(at), MAIL, servers.mail, 0));
+        let relays = (0..OPERATOR_HOST)
+            .map(|at| DelayProxy::start(&virtual_network.command_prefix(at), MAIL, mail_server.address, 0));
         let mail_proxies = relays.collect::<anyhow::Result<_>>()?;
         let scraped = virtual_network.endpoints(SCRAPED).metrics;
-        let operator = OperatorCli::of(&testbed.cluster, &plantao)
+        let operator = CliRunner::of(&testbed.cluster, &plantao)
             .with_prefix([virtual_network.command_prefix(OPERATOR_HOST), resolver(&testbed)].concat());
         set_name_servers(&testbed, &[true])?;
         restart_with_dns_names(&mut testbed, settings).await?;
@@ -134,7 +137,8 @@ impl Deployment {
             web_apps,
             web_app_program,
             _mail_proxies: mail_proxies,
-            servers,
+            _name_server: name_server,
+            mail_server,
             prometheus,
             operator,
             booking_client,
@@ -272,7 +276,7 @@ impl Deployment {
 
     fn start_web_app(&mut self, at: usize) -> anyhow::Result<()> {
         let (node, address) = (&self.testbed.cluster.nodes()[at], self.published_address(at)?);
-        let mut web_app = command(&self.testbed.command_prefixes[at], &self.web_app_program);
+        let mut web_app = prefixed(&self.testbed.command_prefixes[at], &self.web_app_program);
         web_app.arg("--dir").arg(node.directory().join("web"));
         web_app.arg("--identity").arg(self.testbed.cluster.context(WEB_APP_IDENTITY).cert);
         web_app.args(["--node", &node.public(), "--host", &address.to_string(), "--inside", "198.18.0.0/15"]);

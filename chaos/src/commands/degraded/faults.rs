@@ -1,7 +1,7 @@
 //! The ways in which a server can be degraded, and seeded pairs of such faults.
 
 use clap::ValueEnum;
-use plantao_chaos_common::seed::SeededRng;
+use plantao_test_harness::seed::SeededRng;
 use std::fmt;
 use std::ops::Range;
 use std::str::FromStr;

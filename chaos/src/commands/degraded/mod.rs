@@ -7,14 +7,13 @@
 
 mod claims;
 mod deployment;
-mod dns_and_mail;
 mod faults;
 mod trial;
 mod views;
 
 use deployment::Deployment;
 use faults::{Degradation, Fault};
-use plantao_chaos_common::command::{CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal};
+use plantao_test_harness::command::{CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal};
 use serde::Serialize;
 use std::process::ExitCode;
 use trial::TrialResult;

@@ -6,7 +6,7 @@ use super::{claims, views};
 use futures_util::StreamExt as _;
 use futures_util::future::join;
 use futures_util::stream::FuturesUnordered;
-use plantao_chaos_common::command::millis;
+use plantao_test_harness::command::millis;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -43,7 +43,7 @@ pub(super) async fn run_trial(deployment: &mut Deployment, faults: &[Fault]) -> 
     let before = wait_until_healthy(deployment)
         .await?
         .map_err(|seen| anyhow::anyhow!("the network is not well before any fault: {seen}"))?;
-    let mails = deployment.servers.mails();
+    let mails = deployment.mail_server.incidents();
     let (mut injected_at, mut broken) = (Instant::now(), Vec::new());
     for fault in faults {
         // Let the restart finish first: a server whose disk hangs during startup is dead, not degraded.
@@ -89,7 +89,7 @@ pub(super) async fn run_trial(deployment: &mut Deployment, faults: &[Fault]) -> 
         })
     {
         broken.extend(check_named_causes(faults, &status));
-        if !holds_within(PATIENCE, async || deployment.servers.mails() != mails).await {
+        if !holds_within(PATIENCE, async || deployment.mail_server.incidents() != mails).await {
             broken.push("no e-mail went out".to_owned());
         }
     }

@@ -6,10 +6,10 @@ use crate::workload::PLAINTEXT_MARKER;
 use anyhow::{Context, ensure};
 use bytes::Bytes;
 use futures_util::future::join_all;
-use plantao_chaos_common::seed::SeededRng;
 use plantao_client::services::LINEARIZABLE;
-use plantao_client::{Cluster as Way, Error, Id};
+use plantao_client::{Cluster, Error, Id};
 use plantao_proto::public::v1::{self, ErasureStage};
+use plantao_test_harness::seed::SeededRng;
 use std::cell::RefCell;
 use std::time::Duration;
 
@@ -169,7 +169,7 @@ impl Erasures {
 }
 
 /// Whether the patient and the record read back as they were written.
-async fn read(client: &Way, chart: &Chart) -> [Result<bool, Error>; 2] {
+async fn read(client: &Cluster, chart: &Chart) -> [Result<bool, Error>; 2] {
     let (read, patient_id, record_id) = (Some(LINEARIZABLE), chart.patient.to_wire(), chart.record.to_wire());
     let patient = client.get_patient(v1::GetPatientRequest { read, patient_id, version: 0 }).await;
     let record = client.get_record(v1::GetRecordRequest { read, record_id, version: 0 }).await;

@@ -20,9 +20,9 @@ use super::operator::OperatorQueue;
 use crate::checks::Findings;
 use erasures::Erasures;
 use people::People;
-use plantao_chaos_common::seed::SeededRng;
-use plantao_client::{Cluster as Way, Id};
+use plantao_client::{Cluster, Id};
 use plantao_net::identity::Kind;
+use plantao_test_harness::seed::SeededRng;
 use rotations::Rotations;
 use std::cell::RefCell;
 use std::time::Duration;
@@ -37,8 +37,8 @@ const STREAMS: u64 = 1 << 40;
 /// The clients and accounts that rotations and erasures share.
 struct PrivacyClients {
     cluster: SimCluster,
-    operator: Way,
-    software: Way,
+    operator: Cluster,
+    software: Cluster,
     people: People,
 }
 

@@ -3,7 +3,7 @@
 use super::now;
 use anyhow::ensure;
 use bytes::Bytes;
-use plantao_client::Cluster as Way;
+use plantao_client::Cluster;
 use plantao_client::services::{Acting, LINEARIZABLE};
 use plantao_node_store::crypto::login_factors;
 use plantao_proto::public::v1;
@@ -18,7 +18,7 @@ const CODE_EVERY: Duration = Duration::from_secs(30);
 const NO_SESSION: u32 = 1803;
 
 pub(super) struct People {
-    web_app: Way,
+    web_app: Cluster,
     officer: Login,
     manager: Login,
 }
@@ -33,7 +33,7 @@ struct Login {
 
 impl People {
     /// Creates both accounts: the operator invites them, and the manager confirms the officer.
-    pub(super) async fn create_accounts(web_app: Way, operator: &Way) -> anyhow::Result<Self> {
+    pub(super) async fn create_accounts(web_app: Cluster, operator: &Cluster) -> anyhow::Result<Self> {
         let login = |name| Login { name, token: None, used_codes: 0, next_code: now() + CODE_EVERY };
         let mut people = Self { web_app, officer: login("encarregada"), manager: login("gerente") };
         for (login, role) in [(people.manager.name, "manager"), (people.officer.name, "dpo")] {
@@ -58,18 +58,18 @@ impl People {
         Ok(people)
     }
 
-    pub(super) async fn officer(&mut self) -> anyhow::Result<Way> {
+    pub(super) async fn officer(&mut self) -> anyhow::Result<Cluster> {
         self.officer.session(&self.web_app).await
     }
 
-    pub(super) async fn manager(&mut self) -> anyhow::Result<Way> {
+    pub(super) async fn manager(&mut self) -> anyhow::Result<Cluster> {
         self.manager.session(&self.web_app).await
     }
 }
 
 impl Login {
     /// Returns a client that acts for this person. Signs in first, unless the last session is still valid.
-    async fn session(&mut self, web_app: &Way) -> anyhow::Result<Way> {
+    async fn session(&mut self, web_app: &Cluster) -> anyhow::Result<Cluster> {
         if let Some(token) = self.token.clone() {
             match web_app.get_session(v1::GetSessionRequest { read: Some(LINEARIZABLE), token }).await {
                 Err(error) if error.code() == Some(NO_SESSION) => self.token = None,

@@ -6,11 +6,11 @@ use crate::checks::Findings;
 use crate::sim::operator::OperatorQueue;
 use anyhow::{Context, ensure};
 use bytes::Bytes;
-use plantao_chaos_common::seed::SeededRng;
 use plantao_client::AdminNode;
 use plantao_client::services::LINEARIZABLE;
 use plantao_proto::admin::v1 as admin;
 use plantao_proto::public::v1::{self, RotationStage};
+use plantao_test_harness::seed::SeededRng;
 use std::cell::RefCell;
 use std::time::Duration;
 

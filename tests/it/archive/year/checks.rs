@@ -2,8 +2,8 @@
 
 use super::work::{ON_COMPUTER, SOFTWARE};
 use super::{Disk, RelayDisk, Year};
-use crate::first_day::site::eventually;
 use plantao_client::Id;
+use plantao_test_harness::wait::eventually;
 use serde_json::Value;
 use std::collections::BTreeSet;
 

@@ -70,7 +70,7 @@ impl Year {
         };
         assert!(!is_offline(), "the disk is still plugged in");
         self.unplug();
-        crate::first_day::site::eventually(|| if is_offline() { Ok(()) } else { Err("it is not offline".into()) });
+        plantao_test_harness::wait::eventually(|| if is_offline() { Ok(()) } else { Err("it is not offline".into()) });
         self.site.run(LAPTOP, "mv disk0 disk && mv disk1 disk0 && mv disk disk1");
         self.disks.swap(0, 1);
         self.plug_in();

@@ -11,9 +11,9 @@ mod servers;
 mod work;
 
 use super::model::{SeededRng, seeds, site_with_programs};
-use crate::cluster::server::has_faketime;
-use crate::first_day::site::Site;
 use crate::privacy::People;
+use plantao_test_harness::machine::clocks::has_faketime;
+use plantao_test_harness::site::Site;
 use plantao_test_needs::has_tools;
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::runtime::Runtime;

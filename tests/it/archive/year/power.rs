@@ -1,8 +1,8 @@
 //! Power cuts in the simulated year, and how the locked servers are unlocked afterwards.
 
 use super::{KeyStorage, Year};
-use crate::first_day::site::eventually;
 use plantao_net::system::key_store::KeyFolder;
+use plantao_test_harness::wait::eventually;
 use rustix::process::Signal;
 use serde_json::Value;
 

@@ -1,12 +1,12 @@
 //! Installs the servers of the simulated year, and injects their faults.
 
 use super::Year;
-use crate::cluster::server::FAKETIME;
 use crate::privacy::People;
 use plantao_client::Cluster;
 use plantao_client::connect::ConnectOptions;
 use plantao_net::config::Context;
 use plantao_net::transport::CredentialsPaths;
+use plantao_test_harness::machine::clocks::FAKETIME;
 use std::fs;
 use std::time::Duration;
 

@@ -1,9 +1,9 @@
 //! The clinic's work in the simulated year. Every acknowledged write goes into the ledger.
 
 use super::{Disk, Year};
-use crate::support::world::id;
 use plantao_client::Id;
 use plantao_proto::public::v1;
+use plantao_test_harness::clinic::world::id;
 
 use std::fs;
 

@@ -6,70 +6,72 @@
 //! cofre   203.0.113.3 ────────────────────────────────────────────┘
 //! ```
 
+use super::namespace::Namespace;
+use crate::programs::prefixed;
 use std::collections::BTreeMap;
-use std::fs;
-use std::path::Path;
 use std::process::{Child, Command};
 use std::time::Duration;
 
 /// Most routers hand out the same few addresses, so all units have this one.
-pub(crate) const PRIVATE: &str = "192.168.0.10";
+pub const PRIVATE: &str = "192.168.0.10";
 
 /// The address prefix of a server that has only IPv6.
-pub(crate) const IPV6: &str = "2001:db8::";
+pub const IPV6: &str = "2001:db8::";
 
 /// The address prefix of a server in the clinic's VPN, as in the manual.
-pub(crate) const VPN: &str = "10.0.0.";
+pub const VPN: &str = "10.0.0.";
 
-/// Where `ip netns exec` looks for the files of a namespace.
-const SETTINGS: &str = "/etc/netns";
-
-pub(crate) struct Internet {
+pub struct Internet {
     prefix: String,
-    namespaces: Vec<String>,
+    namespaces: BTreeMap<String, Namespace>,
     addresses: BTreeMap<String, String>,
     long_link: Option<Child>,
 }
 
 impl Internet {
     /// `None` without root, `ip`, `nft` or `conntrack`.
-    pub(crate) fn new() -> Option<Self> {
-        let has_clis = Command::new("bash").args(["-c", "hash ip nft conntrack"]).output().ok()?.status.success();
-        if !has_clis || !rustix::process::geteuid().is_root() {
+    pub fn new() -> Option<Self> {
+        let has_tools = Command::new("bash").args(["-c", "hash ip nft conntrack"]).output().ok()?.status.success();
+        if !has_tools || !rustix::process::geteuid().is_root() {
             return None;
         }
         let prefix = format!("nat{:08x}", getrandom::u32().unwrap());
-        let mut internet = Self { prefix, namespaces: Vec::new(), addresses: BTreeMap::new(), long_link: None };
+        let mut internet = Self { prefix, namespaces: BTreeMap::new(), addresses: BTreeMap::new(), long_link: None };
         internet.add("internet");
         internet.shell("internet", "ip link add br0 type bridge; ip link set br0 up");
         Some(internet)
     }
 
-    pub(crate) fn namespace(&self, server: &str) -> String {
+    pub fn namespace(&self, server: &str) -> String {
         format!("{}-{server}", self.prefix)
     }
 
-    pub(crate) fn address(&self, server: &str) -> &str {
+    /// Returns the command prefix that runs a program on `server`.
+    pub fn command_prefix(&self, server: &str) -> Vec<String> {
+        self.namespaces[server].command_prefix()
+    }
+
+    pub fn address(&self, server: &str) -> &str {
         &self.addresses[server]
     }
 
     /// Adds a server with the address 203.0.113.`host`.
-    pub(crate) fn public(&mut self, server: &str, host: u8) {
+    pub fn public(&mut self, server: &str, host: u8) {
         self.connect(server, host, format!("203.0.113.{host}"), "/24 dev wan");
     }
 
     /// Adds a server whose only address is 2001:db8::`host`.
-    pub(crate) fn only_ipv6(&mut self, server: &str, host: u8) {
+    pub fn only_ipv6(&mut self, server: &str, host: u8) {
         self.connect(server, host, format!("{IPV6}{host}"), "/64 dev wan nodad");
     }
 
     /// Adds a server with the address 10.0.0.`host`, which web apps count as inside the clinic.
-    pub(crate) fn private(&mut self, server: &str, host: u8) {
+    pub fn private(&mut self, server: &str, host: u8) {
         self.connect(server, host, format!("{VPN}{host}"), "/24 dev wan");
     }
 
-    /// Returns two commands for a scenario: one drops all IPv4 packets between `machine` and `others`, and one undoes that.
-    pub(crate) fn commands_that_cut(&self, server: &str, others: &[&str]) -> [String; 2] {
+    /// Returns two commands for a scenario: one drops all IPv4 packets between `server` and `others`, and one undoes that.
+    pub fn commands_that_cut(&self, server: &str, others: &[&str]) -> [String; 2] {
         let addresses = others.iter().map(|other| self.address(other)).collect::<Vec<_>>().join(", ");
         let table = format!(
             "table inet cut {{
@@ -82,19 +84,19 @@ impl Internet {
     }
 
     /// Drops all packets from `sender` to `receiver`.
-    pub(crate) fn drop_packets(&self, sender: &str, receiver: &str) {
+    pub fn drop_packets(&self, sender: &str, receiver: &str) {
         let chain = format!("type filter hook input priority 0; ip6 saddr {} drop;", self.address(sender));
         self.shell(receiver, &format!("nft 'table inet cut {{ chain arriving {{ {chain} }}; }}'"));
     }
 
     /// Disconnects the server silently: it sends and receives nothing, and closes no connection.
-    pub(crate) fn unplug(&self, server: &str) {
+    pub fn unplug(&self, server: &str) {
         let chains = "chain arriving { type filter hook input priority 0; iifname != lo drop; };
                       chain leaving { type filter hook output priority 0; oifname != lo drop; };";
         self.shell(server, &format!("nft 'table inet cut {{ {chains} }}'"));
     }
 
-    pub(crate) fn restore_packets(&self, receiver: &str) {
+    pub fn restore_packets(&self, receiver: &str) {
         self.shell(receiver, "nft delete table inet cut");
     }
 
@@ -113,7 +115,7 @@ impl Internet {
 
     /// Adds a server behind a router at 203.0.113.`host`, which forgets a connection after 30 s of silence, has no NAT loopback,
     /// and silently drops large packets. The server uses Debian's congestion control, whatever the host's is.
-    pub(crate) fn behind_nat(&mut self, server: &str, host: u8, address: &str) {
+    pub fn behind_nat(&mut self, server: &str, host: u8, address: &str) {
         let (router, inside) = (format!("{server}-router"), self.namespace(server));
         self.public(&router, host);
         self.add(server);
@@ -137,7 +139,7 @@ impl Internet {
     }
 
     /// Adds a second computer behind the router of `unit`. It stays online when the unit's server is unplugged.
-    pub(crate) fn beside(&mut self, server: &str, unit: &str, address: &str) {
+    pub fn beside(&mut self, server: &str, unit: &str, address: &str) {
         self.add(server);
         let inside = self.namespace(server);
         self.shell(
@@ -153,26 +155,23 @@ impl Internet {
     }
 
     /// Lets these servers behind NAT use the web: their routers drop large packets, which only our own connections avoid.
-    pub(crate) fn lower_mtu(&self, servers: &[&str]) {
+    pub fn lower_mtu(&self, servers: &[&str]) {
         servers.iter().for_each(|server| drop(self.shell(server, "ip link set eth0 mtu 1400")));
     }
 
-    /// Makes all existing servers use this name server, through the file that `ip netns exec` mounts for them.
-    pub(crate) fn use_name_server(&self, address: &str) {
-        for folder in self.namespaces.iter().map(|namespace| Path::new(SETTINGS).join(namespace)) {
-            fs::create_dir_all(&folder).unwrap();
-            fs::write(folder.join("resolv.conf"), format!("nameserver {address}\n")).unwrap();
-        }
+    /// Makes all existing servers use this name server.
+    pub fn use_name_server(&self, address: &str) {
+        self.namespaces.values().for_each(|namespace| namespace.use_name_server(address).unwrap());
     }
 
-    /// The provider gives the router of `machine` another address, and all its connections are lost.
-    pub(crate) fn renumber(&self, server: &str, host: u8) {
+    /// The provider gives the router of `server` another address, and all its connections are lost.
+    pub fn renumber(&self, server: &str, host: u8) {
         let script = format!("ip address flush dev wan; ip address add 203.0.113.{host}/24 dev wan; conntrack --flush");
         self.shell(&format!("{server}-router"), &script);
     }
 
     /// The provider gives the address of one public server to another.
-    pub(crate) fn move_address(&self, from: &str, to: &str) {
+    pub fn move_address(&self, from: &str, to: &str) {
         self.shell(from, "ip address flush dev wan");
         self.shell(to, &format!("ip address flush dev wan; ip address add {}/24 dev wan", self.address(from)));
         for server in self.addresses.keys() {
@@ -181,7 +180,7 @@ impl Internet {
     }
 
     /// Redirects the address of one public server to another, which also keeps its own.
-    pub(crate) fn redirect_address(&self, from: &str, to: &str) {
+    pub fn redirect_address(&self, from: &str, to: &str) {
         self.shell(from, "ip address flush dev wan");
         // A trial node listens only at its own address.
         let [former, own] = [from, to].map(|server| self.address(server));
@@ -192,18 +191,18 @@ impl Internet {
         );
     }
 
-    /// The router of `machine` forwards the port for nodes, and no other.
-    pub(crate) fn forward_port(&self, server: &str) {
+    /// The router of `server` forwards the port for nodes, and no other.
+    pub fn forward_port(&self, server: &str) {
         let rule =
             format!("nft add rule ip router forwarded iifname wan tcp dport 7402 dnat to {}", self.address(server));
         self.shell(&format!("{server}-router"), &rule);
     }
 
     /// Sets the round-trip time of the internet link of the server with the number `host`.
-    pub(crate) fn lengthen_link(&mut self, host: u8, round_trip: Duration) {
-        let (script, one_way) = (include_str!("long_line.py"), (round_trip / 2).as_secs_f64().to_string());
-        let words = ["netns", "exec", &self.namespace("internet"), "python3", "-c", script, &one_way];
-        self.long_link = Some(Command::new("ip").args(words).spawn().unwrap());
+    pub fn lengthen_link(&mut self, host: u8, round_trip: Duration) {
+        let one_way = (round_trip / 2).as_secs_f64().to_string();
+        let mut python = prefixed(&self.command_prefix("internet"), "python3").into_std();
+        self.long_link = Some(python.args(["-c", include_str!("long_link.py"), &one_way]).spawn().unwrap());
         self.shell(
             "internet",
             &format!(
@@ -214,9 +213,9 @@ impl Internet {
         );
     }
 
-    /// Runs `work` while the router of `machine` sends 4 Mbit/s and queues three seconds of data. Returns the median of that
+    /// Runs `work` while the router of `server` sends 4 Mbit/s and queues three seconds of data. Returns the median of that
     /// queue in milliseconds, over the time in which there was one.
-    pub(crate) fn queue_on_a_slow_link(&self, server: &str, work: impl FnOnce() + Send) -> u64 {
+    pub fn queue_on_a_slow_link(&self, server: &str, work: impl FnOnce() + Send) -> u64 {
         const BYTES_PER_MS: u64 = 500;
         let (router, mut queued) = (format!("{server}-router"), Vec::new());
         self.shell(&router, "tc qdisc add dev wan root tbf rate 4mbit burst 4kb latency 3s");
@@ -234,18 +233,11 @@ impl Internet {
     }
 
     fn add(&mut self, server: &str) {
-        assert!(Command::new("ip").args(["netns", "add", &self.namespace(server)]).status().unwrap().success());
-        self.namespaces.push(self.namespace(server));
-        self.shell(server, "ip link set lo up");
+        self.namespaces.insert(server.to_owned(), Namespace::create(self.namespace(server)).unwrap());
     }
 
     fn shell(&self, server: &str, script: &str) -> Vec<u8> {
-        let output = Command::new("ip")
-            .args(["netns", "exec", &self.namespace(server), "bash", "-ec", script])
-            .output()
-            .unwrap();
-        assert!(output.status.success(), "{script}: {}", String::from_utf8_lossy(&output.stderr));
-        output.stdout
+        self.namespaces[server].run(&["bash", "-ec", script], "").unwrap_or_else(|error| panic!("{error}"))
     }
 }
 
@@ -253,10 +245,6 @@ impl Drop for Internet {
     fn drop(&mut self) {
         if let Some(mut link) = self.long_link.take() {
             let _ = link.kill().and_then(|()| link.wait());
-        }
-        for namespace in &self.namespaces {
-            let _ = Command::new("ip").args(["netns", "delete", namespace]).status();
-            let _ = fs::remove_dir_all(Path::new(SETTINGS).join(namespace));
         }
     }
 }

@@ -1,12 +1,12 @@
-//! Disks that can lose unsynced writes. Each disk is a `chaos-disk` process, controlled by the line protocol in `disk/control.rs`.
-//! Callers decide which fault to inject and when.
+//! Disks for a node: a small one that can be filled, and one that can lose unsynced writes. Callers decide which fault to inject and
+//! when. Each lossy disk is a `chaos-disk` process, controlled by the line protocol in `chaos/src/disk/control.rs`.
 
 use crate::command::find_program;
-use crate::virtual_network::SetupError;
+use crate::network::namespace::SetupError;
 use anyhow::{Context, bail};
 use std::collections::BTreeMap;
-use std::fs::DirBuilder;
-use std::io::{BufRead, BufReader, Write};
+use std::fs::{self, DirBuilder, File};
+use std::io::{BufRead, BufReader, Seek, SeekFrom, Write};
 use std::os::unix::fs::DirBuilderExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
@@ -15,6 +15,10 @@ use std::time::{Duration, Instant};
 
 /// How long `chaos-disk` may take to write out its files and exit.
 const END_MAX: Duration = Duration::from_secs(20);
+/// A [`Tmpfs`] holds about one and a half times the data of a node under test.
+const TMPFS_BYTES: u64 = 512 << 20;
+/// The file that fills a [`Tmpfs`].
+const BALLAST: &str = "ballast";
 
 /// Returns the missing prerequisite for mounting a lossy disk on this machine, if any.
 pub fn missing_prerequisite() -> Option<&'static str> {
@@ -95,4 +99,57 @@ impl Drop for LossyDisk {
             std::thread::sleep(Duration::from_millis(5));
         }
     }
+}
+
+/// A small file system in memory, mounted over a directory. Dropping the value unmounts it.
+pub struct Tmpfs(PathBuf);
+
+impl Tmpfs {
+    pub fn mount(directory: &Path) -> anyhow::Result<Self> {
+        fs::create_dir_all(directory).with_context(|| format!("cannot make {}", directory.display()))?;
+        mount(&["-t", "tmpfs", "-o", &format!("size={TMPFS_BYTES},mode=0700"), "plantao-test"], directory)?;
+        Ok(Self(directory.to_owned()))
+    }
+
+    /// Changes an option of the mount, such as `ro` or `rw`.
+    pub fn remount(&self, option: &str) -> anyhow::Result<()> {
+        mount(&["-o", &format!("remount,{option}")], &self.0)
+    }
+
+    /// Takes all free space except `left` bytes with one file, and returns its path.
+    pub fn fill(&self, left: u64) -> anyhow::Result<PathBuf> {
+        let ballast = self.0.join(BALLAST);
+        let mut file = File::create(&ballast)?;
+        let free = rustix::fs::statvfs(&self.0).context("cannot measure a disk")?;
+        // `fallocate` is instant, so the fault begins on time. The writes below take any space that was freed meanwhile.
+        let bytes = free.f_bavail.saturating_mul(free.f_frsize).saturating_sub(left);
+        let _ = rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, bytes.max(1));
+        if left == 0 {
+            file.seek(SeekFrom::End(0))?;
+            for size in [1 << 16, 1] {
+                while file.write(&vec![0x5a_u8; size]).is_ok_and(|written| written > 0) {}
+            }
+        }
+        Ok(ballast)
+    }
+
+    /// Frees the space that [`Self::fill`] took.
+    pub fn empty(&self) -> anyhow::Result<()> {
+        fs::remove_file(self.0.join(BALLAST)).context("cannot remove the ballast")
+    }
+}
+
+impl Drop for Tmpfs {
+    fn drop(&mut self) {
+        // `drop` cannot report a failed unmount.
+        let _ = Command::new("umount").arg("-l").arg(&self.0).output();
+    }
+}
+
+fn mount(arguments: &[&str], directory: &Path) -> anyhow::Result<()> {
+    let output = Command::new("mount").args(arguments).arg(directory).output().context("`mount` cannot be started")?;
+    if !output.status.success() {
+        bail!("cannot mount a disk in memory: {}", String::from_utf8_lossy(&output.stderr).trim());
+    }
+    Ok(())
 }

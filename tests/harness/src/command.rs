@@ -1,4 +1,4 @@
-//! Helpers for every `chaos` command: finding programs, the directory for clusters, signals, printed output and the JSON results
+//! The parts that every command of `chaos` shares: finding programs, the directory for clusters, signals, printed output and the JSON results
 //! file. The measurements themselves are elsewhere.
 
 use anyhow::{Context, bail};

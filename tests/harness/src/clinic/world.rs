@@ -1,5 +1,8 @@
 //! The fixture of most tests: a cluster of three nodes and a small clinic with two units.
 
+use crate::cluster::TestCluster;
+use crate::programs;
+use crate::wait::until;
 use plantao_client::{Cluster, Error, Id};
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::public::v1::{
@@ -7,22 +10,17 @@ use plantao_proto::public::v1::{
     ListRecordsRequest, Practitioner, ReadOptions, RegisterPatientRequest, RegisterPractitionerRequest,
     RegisterRoomRequest, RegisterUnitRequest, Room, Slot, Unit, list_appointments_request,
 };
-use plantao_tests::cluster::TestCluster;
-use plantao_tests::wait::until;
 
-pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_plantaod-under-test");
-/// The path of the CLI under test.
-pub(crate) const CLI: &str = env!("CARGO_BIN_EXE_plantao-under-test");
 /// The identity of clinic software that may do everything except overbook, in both units.
-pub(crate) const SOFTWARE: &str = "rede/integration/software";
-pub(crate) const MINUTE: i64 = 60_000;
+pub const SOFTWARE: &str = "rede/integration/software";
+pub const MINUTE: i64 = 60_000;
 /// 1 March 2027, 12:00 UTC. Each test takes days of its own.
-pub(crate) const NOON: i64 = 1_803_902_400_000;
-pub(crate) const DAY: i64 = 24 * 60 * MINUTE;
+pub const NOON: i64 = 1_803_902_400_000;
+pub const DAY: i64 = 24 * 60 * MINUTE;
 const YEAR_9999_END: i64 = 253_402_300_799_000;
 
 /// Invented people, with valid CPF check digits.
-pub(crate) const PEOPLE: [(&str, &str, &str, &str); 3] = [
+pub const PEOPLE: [(&str, &str, &str, &str); 3] = [
     ("Zulmira Quitéria Bragança", "529.982.247-25", "+55 11 91234-5678", "zulmira.braganca@example.org"),
     ("Hermenegildo Vasconcelos", "111.444.777-35", "+55 21 98765-4321", "hermenegildo@example.org"),
     ("Iracema Tupinambá Furtado", "123.456.789-09", "+55 48 99876-1234", "iracema.furtado@example.org"),
@@ -30,25 +28,25 @@ pub(crate) const PEOPLE: [(&str, &str, &str, &str); 3] = [
 
 /// One of the two units.
 #[derive(Clone, Copy)]
-pub(crate) struct UnitFixture {
-    pub(crate) unit: Id,
-    pub(crate) practitioners: [Id; 2],
-    pub(crate) rooms: [Id; 2],
+pub struct UnitFixture {
+    pub unit: Id,
+    pub practitioners: [Id; 2],
+    pub rooms: [Id; 2],
 }
 
-pub(crate) struct World {
-    pub(crate) cluster: TestCluster,
-    pub(crate) centro: UnitFixture,
-    pub(crate) jardins: UnitFixture,
-    pub(crate) patients: [Id; 3],
+pub struct World {
+    pub cluster: TestCluster,
+    pub centro: UnitFixture,
+    pub jardins: UnitFixture,
+    pub patients: [Id; 3],
 }
 
-pub(crate) fn id() -> Id {
+pub fn id() -> Id {
     Id::random().unwrap()
 }
 
 /// Returns the error code of a refusal.
-pub(crate) fn refusal_code<T: std::fmt::Debug>(result: Result<T, Error>) -> u32 {
+pub fn refusal_code<T: std::fmt::Debug>(result: Result<T, Error>) -> u32 {
     match result {
         Err(error) => error.code().unwrap_or_else(|| panic!("a refusal without a number: {error}")),
         Ok(done) => panic!("not refused: {done:?}"),
@@ -56,12 +54,12 @@ pub(crate) fn refusal_code<T: std::fmt::Debug>(result: Result<T, Error>) -> u32 
 }
 
 impl World {
-    pub(crate) async fn start(settings: &[&str]) -> Self {
-        Self::start_program(PROGRAM, settings).await
+    pub async fn start(settings: &[&str]) -> Self {
+        Self::start_program(programs::daemon(), settings).await
     }
 
     /// Starts the fixture with another `plantaod` program.
-    pub(crate) async fn start_program(program: &str, settings: &[&str]) -> Self {
+    pub async fn start_program(program: &str, settings: &[&str]) -> Self {
         let nodes = vec![NodeSpec::unit("centro"), NodeSpec::unit("jardins"), NodeSpec::off_site("cofre")];
         let cluster = TestCluster::start(program, nodes, settings).await;
         let software = cluster.client(SOFTWARE, &["centro", "jardins"]);
@@ -101,12 +99,12 @@ impl World {
     }
 
     /// Returns a client of the clinic's software that uses only this node.
-    pub(crate) fn client_of(&self, node: &str) -> Cluster {
+    pub fn client_of(&self, node: &str) -> Cluster {
         self.cluster.client(SOFTWARE, &[node])
     }
 
     /// A small record of a patient, written in the first unit.
-    pub(crate) fn record(&self, record: Id, patient: Id) -> AddRecordRequest {
+    pub fn record(&self, record: Id, patient: Id) -> AddRecordRequest {
         AddRecordRequest {
             header: None,
             record_id: record.to_wire(),
@@ -119,7 +117,7 @@ impl World {
     }
 
     /// Lists everything that a refused request could have changed, as the public plane shows it.
-    pub(crate) async fn listing(&self) -> Vec<String> {
+    pub async fn listing(&self) -> Vec<String> {
         let software = self.client_of("centro");
         let mut lines = Vec::new();
         for place in [self.centro, self.jardins] {
@@ -138,7 +136,7 @@ impl World {
     }
 }
 
-pub(crate) async fn appointments(cluster: &Cluster, unit: Id) -> Vec<plantao_proto::public::v1::Appointment> {
+pub async fn appointments(cluster: &Cluster, unit: Id) -> Vec<plantao_proto::public::v1::Appointment> {
     let request = ListAppointmentsRequest {
         read: None::<ReadOptions>,
         of: Some(list_appointments_request::Of::UnitId(unit.to_wire())),
@@ -150,7 +148,7 @@ pub(crate) async fn appointments(cluster: &Cluster, unit: Id) -> Vec<plantao_pro
 }
 
 impl UnitFixture {
-    pub(crate) async fn register(software: &Cluster, name: &str) -> Self {
+    pub async fn register(software: &Cluster, name: &str) -> Self {
         let place = Self { unit: id(), practitioners: [id(), id()], rooms: [id(), id()] };
         let unit = Unit {
             id: place.unit.to_wire(),
@@ -183,7 +181,7 @@ impl UnitFixture {
         place
     }
 
-    pub(crate) fn slot(&self, n: usize, start_ms: i64, minutes: i64) -> Slot {
+    pub fn slot(&self, n: usize, start_ms: i64, minutes: i64) -> Slot {
         Slot {
             unit_id: self.unit.to_wire(),
             practitioner_id: self.practitioners[n].to_wire(),
@@ -194,7 +192,7 @@ impl UnitFixture {
     }
 }
 
-pub(crate) fn booking(patient: Id, slot: Slot) -> BookRequest {
+pub fn booking(patient: Id, slot: Slot) -> BookRequest {
     BookRequest {
         header: None,
         appointment_id: id().to_wire(),
@@ -207,7 +205,7 @@ pub(crate) fn booking(patient: Id, slot: Slot) -> BookRequest {
 
 /// A retry policy for calls that the only known node will refuse. Such a refusal is final, so the long deadline only allows for a
 /// slow machine.
-pub(crate) fn patient_retry_policy() -> plantao_client::retry::RetryPolicy {
-    let patience = plantao_tests::wait::PATIENCE;
+pub fn patient_retry_policy() -> plantao_client::retry::RetryPolicy {
+    let patience = crate::wait::PATIENCE;
     plantao_client::retry::RetryPolicy { read_deadline: patience, attempt_timeout: patience, ..Default::default() }
 }

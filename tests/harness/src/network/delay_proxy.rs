@@ -6,13 +6,14 @@
 //! ```
 //! The proxy runs as a separate process (`chaos relay`). It reads commands from stdin: `delay LEAST MOST`, in milliseconds.
 
+use crate::command::print_line;
+use crate::programs::prefixed;
+use crate::seed::SeededRng;
 use anyhow::{Context, bail};
 use bytes::{Bytes, BytesMut};
-use plantao_chaos_common::command::print_line;
-use plantao_chaos_common::seed::SeededRng;
 use std::io::{BufRead, Write};
 use std::net::SocketAddr;
-use std::process::{Child, ChildStdin, ChildStdout, Command, ExitCode, Stdio};
+use std::process::{Child, ChildStdin, ChildStdout, ExitCode, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -31,7 +32,7 @@ type DelayRange = [Duration; 2];
 
 /// The options of `chaos relay`.
 #[derive(Debug, clap::Args)]
-pub(crate) struct ProxyArgs {
+pub struct ProxyArgs {
     /// The address on which the proxy listens.
     #[arg(long)]
     listen: SocketAddr,
@@ -44,7 +45,7 @@ pub(crate) struct ProxyArgs {
 }
 
 /// Runs the proxy until stdin closes.
-pub(crate) async fn serve(arguments: &ProxyArgs) -> anyhow::Result<ExitCode> {
+pub async fn serve(arguments: &ProxyArgs) -> anyhow::Result<ExitCode> {
     let listener =
         TcpListener::bind(arguments.listen).await.with_context(|| format!("cannot listen on {}", arguments.listen))?;
     let (delay_sender, delay) = watch::channel([Duration::ZERO; 2]);
@@ -127,21 +128,21 @@ async fn pump(
 
 /// A running delay proxy. Dropping it kills the process and closes every connection through it.
 #[derive(Debug)]
-pub(crate) struct DelayProxy {
+pub struct DelayProxy {
     child: Child,
     commands: ChildStdin,
     responses: std::io::BufReader<ChildStdout>,
 }
 
 impl DelayProxy {
-    /// Starts a proxy with the command prefix `words`, such as `ip netns exec NAME`, and waits until it listens.
-    pub(crate) fn start(words: &[String], listen: SocketAddr, to: SocketAddr, seed: u64) -> anyhow::Result<Self> {
+    /// Starts a proxy with a command prefix, such as `ip netns exec NAME`, and waits until it listens.
+    pub fn start(prefix: &[String], listen: SocketAddr, to: SocketAddr, seed: u64) -> anyhow::Result<Self> {
         let program = std::env::current_exe().context("cannot find this program's own file")?;
-        let (first, rest) = words.split_first().context("no namespace")?;
-        let mut command = Command::new(first);
-        command.args(rest).arg(program).args(["relay", "--listen", &listen.to_string(), "--to", &to.to_string()]);
+        let mut command = prefixed(prefix, program).into_std();
+        command.args(["relay", "--listen", &listen.to_string(), "--to", &to.to_string()]);
         command.args(["--seed", &seed.to_string()]).stdin(Stdio::piped()).stdout(Stdio::piped());
-        let mut child = command.spawn().with_context(|| format!("cannot start `{first}`"))?;
+        let mut child =
+            command.spawn().with_context(|| format!("cannot start `{}`", command.get_program().display()))?;
         let commands = child.stdin.take().context("a relay without orders")?;
         let responses = std::io::BufReader::new(child.stdout.take().context("a relay without answers")?);
         let mut relay = Self { child, commands, responses };
@@ -150,7 +151,7 @@ impl DelayProxy {
     }
 
     /// Sets the minimum and maximum delay, in milliseconds.
-    pub(crate) fn delay(&mut self, [least, most]: [u64; 2]) -> anyhow::Result<()> {
+    pub fn delay(&mut self, [least, most]: [u64; 2]) -> anyhow::Result<()> {
         writeln!(self.commands, "delay {least} {most}").context("a relay takes no order")?;
         self.expect_response("ok")
     }

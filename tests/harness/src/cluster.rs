@@ -1,7 +1,15 @@
-//! Real nodes: a [`LocalCluster`] whose connections between nodes pass proxies, with clients of every identity, and with
-//! panics where a test cannot go on.
+//! One test's cluster on loopback: processes of the daemon, a fresh CA, clients of every identity, and faults on demand.
+//!
+//! ```text
+//! test ─► clients ─► 127.a.b.n:7400 public ┐
+//!                    127.a.b.n:7401 admin  ├ plantaod (a process)
+//! other nodes ─► proxy 127.a.b.n:7412 ─► 127.a.b.n:7402 peer ┘
+//! ```
+//! Each node has its own address in 127/8, derived from this process's id, so no free port is ever searched for and a restarted
+//! node keeps its address. Every connection between nodes passes through a proxy, which can cut the link between two of them.
+//! However a test ends, dropping the [`TestCluster`] kills its processes, and only those.
 
-use crate::links::address;
+use crate::cli::CliRunner;
 use crate::wait::{PATIENCE, until};
 use plantao_client::connect::ConnectOptions;
 use plantao_client::{AdminNode, Cluster};
@@ -13,6 +21,7 @@ use plantao_node_local::local_cluster::{
 use plantao_proto::admin::v1::GetStatusResponse;
 use std::fs::{self, OpenOptions};
 use std::io::Write;
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
@@ -25,6 +34,14 @@ static NEXT: AtomicU8 = AtomicU8::new(1);
 
 /// The cluster's name, which is the trust domain of its certificates.
 pub const CLUSTER: &str = "rede-teste";
+
+/// An address of its own for the `nth` node that this process starts.
+pub fn address(nth: u8, port: u16) -> SocketAddr {
+    let process = std::process::id();
+    let octet = |shift: u32| u8::try_from((process >> shift) & 0xff).unwrap();
+    // Avoid 127.0.0.0/16, which other programs on this machine may use.
+    SocketAddrV4::new(Ipv4Addr::new(127, 64 + (octet(8) & 0x3f), octet(0), nth), port).into()
+}
 
 /// Writes 32 random bytes to a file that only its owner can read.
 pub fn write_key(path: &Path) {
@@ -301,6 +318,21 @@ impl TestCluster {
         let mut options = ConnectOptions::default();
         options.retry.read_deadline = PATIENCE;
         Cluster::open(&context, &options).unwrap()
+    }
+
+    /// A CLI that is `who` (`unit/kind/name`), and knows the public planes of `public` and the admin planes of `admin`.
+    pub fn cli(&self, who: &str, public: &[&str], admin: &[&str]) -> CliRunner {
+        let (certificate, key) = self.credentials(who);
+        let list = |names: &[&str], address: fn(&Node) -> String| {
+            Vec::from_iter(names.iter().map(|name| address(self.node(name)))).join(",")
+        };
+        let cli = CliRunner::under_test()
+            .with_variable("PLANTAO_CLUSTER", CLUSTER)
+            .with_variable("PLANTAO_CA", self.roots())
+            .with_variable("PLANTAO_CERT", certificate)
+            .with_variable("PLANTAO_KEY", key)
+            .with_variable("PLANTAO_ENDPOINTS", list(public, Node::public));
+        if admin.is_empty() { cli } else { cli.with_variable("PLANTAO_ADMIN_ENDPOINTS", list(admin, Node::admin)) }
     }
 
     /// A node's admin plane, for an operator.

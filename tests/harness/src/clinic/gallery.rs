@@ -1,7 +1,8 @@
 //! Helpers for tests of images: sample images, consents, raw upload calls, and the resulting chunk files.
 
-use crate::support::raw;
-use crate::support::world::{DAY, NOON, SOFTWARE, World, id};
+use crate::clinic::world::{DAY, NOON, SOFTWARE, World, id};
+use crate::probes::raw;
+use crate::wait::until;
 use bytes::Bytes;
 use futures_util::stream;
 use plantao_client::error::CODE_KEY;
@@ -9,17 +10,16 @@ use plantao_client::images::{CHUNK_BYTES, NewImage, PutError, ReadError};
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1::image_service_client::ImageServiceClient;
 use plantao_proto::public::v1::{self as wire, ImageStatus, MediaType};
-use plantao_tests::wait::until;
 use std::fs;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tonic::transport::Channel;
 use tonic::{Request, Status};
 
-pub(crate) const MIB: usize = CHUNK_BYTES as usize;
+pub const MIB: usize = CHUNK_BYTES as usize;
 
 /// Generates bytes that start like a DICOM file, and differ for each `seed`.
-pub(crate) fn dicom(seed: u8, bytes: usize) -> Bytes {
+pub fn dicom(seed: u8, bytes: usize) -> Bytes {
     let mut image: Vec<u8> = (0..bytes).map(|at| (at * 31 / 7 + at / 4096 + usize::from(seed)) as u8).collect();
     image[..132].fill(0);
     image[128..132].copy_from_slice(b"DICM");
@@ -27,7 +27,7 @@ pub(crate) fn dicom(seed: u8, bytes: usize) -> Bytes {
 }
 
 /// Generates a valid, uncompressed grey PNG of `edge` by `edge` pixels.
-pub(crate) fn png(edge: u32) -> Bytes {
+pub fn png(edge: u32) -> Bytes {
     fn crc(bytes: &[u8]) -> u32 {
         !bytes.iter().fold(!0_u32, |crc, byte| {
             (0..8).fold(crc ^ u32::from(*byte), |crc, _| if crc & 1 == 1 { crc >> 1 ^ 0xedb8_8320 } else { crc >> 1 })
@@ -57,7 +57,7 @@ pub(crate) fn png(edge: u32) -> Bytes {
 }
 
 /// Records a patient's consent to clinical images.
-pub(crate) async fn consent(world: &World, patient: Id) -> Id {
+pub async fn consent(world: &World, patient: Id) -> Id {
     let consent = id();
     let request = wire::GrantConsentRequest {
         header: None,
@@ -73,7 +73,7 @@ pub(crate) async fn consent(world: &World, patient: Id) -> Id {
     consent
 }
 
-pub(crate) fn image(world: &World, patient: Id, consent_id: Id, media_type: MediaType) -> NewImage {
+pub fn image(world: &World, patient: Id, consent_id: Id, media_type: MediaType) -> NewImage {
     NewImage {
         upload_id: id(),
         image_id: id(),
@@ -89,15 +89,15 @@ pub(crate) fn image(world: &World, patient: Id, consent_id: Id, media_type: Medi
     }
 }
 
-pub(crate) async fn put(cluster: &Cluster, image: &NewImage, bytes: &Bytes) -> Result<wire::ImageCommitted, PutError> {
+pub async fn put(cluster: &Cluster, image: &NewImage, bytes: &Bytes) -> Result<wire::ImageCommitted, PutError> {
     cluster.put_image(image, Arc::new(bytes.clone()), |_| {}).await
 }
 
-pub(crate) fn read_request(image_id: Id) -> wire::ReadImageRequest {
+pub fn read_request(image_id: Id) -> wire::ReadImageRequest {
     wire::ReadImageRequest { image_id: image_id.to_wire(), ..Default::default() }
 }
 
-pub(crate) async fn get(
+pub async fn get(
     cluster: &Cluster,
     request: wire::ReadImageRequest,
 ) -> Result<(wire::ImageHeader, Vec<u8>), ReadError> {
@@ -111,7 +111,7 @@ pub(crate) async fn get(
     Ok((header, all))
 }
 
-pub(crate) async fn assert_reads_back(world: &World, image_id: Id, bytes: &Bytes, from: &[&str]) {
+pub async fn assert_reads_back(world: &World, image_id: Id, bytes: &Bytes, from: &[&str]) {
     for node in from {
         let (header, found) = get(&world.client_of(node), read_request(image_id)).await.unwrap();
         assert!(found == *bytes, "{node} gives other bytes");
@@ -119,18 +119,18 @@ pub(crate) async fn assert_reads_back(world: &World, image_id: Id, bytes: &Bytes
     }
 }
 
-pub(crate) async fn get_image(cluster: &Cluster, image_id: Id) -> wire::Image {
+pub async fn get_image(cluster: &Cluster, image_id: Id) -> wire::Image {
     let request = wire::GetImageRequest { read: None, image_id: image_id.to_wire() };
     cluster.get_image(request).await.unwrap().image.unwrap()
 }
 
-pub(crate) fn client(world: &World, node: &str) -> ImageServiceClient<Channel> {
+pub fn client(world: &World, node: &str) -> ImageServiceClient<Channel> {
     let (certificate, key) = world.cluster.credentials(SOFTWARE);
     ImageServiceClient::new(raw::with_files(&world.cluster, &certificate, &key, &world.cluster.node(node).public()))
 }
 
 /// Sends these chunks unchanged in one call.
-pub(crate) async fn send(
+pub async fn send(
     client: &mut ImageServiceClient<Channel>,
     upload: Id,
     chunks: Vec<(u32, Bytes)>,
@@ -143,16 +143,16 @@ pub(crate) async fn send(
     Ok(client.upload(Request::new(stream::iter(messages))).await?.into_inner().upload.unwrap())
 }
 
-pub(crate) fn chunks(bytes: &Bytes) -> Vec<(u32, Bytes)> {
+pub fn chunks(bytes: &Bytes) -> Vec<(u32, Bytes)> {
     let starts = (0..bytes.len()).step_by(MIB);
     (0..).zip(starts.map(|start| bytes.slice(start..bytes.len().min(start + MIB)))).collect()
 }
 
-pub(crate) async fn begin(world: &World, new: &NewImage, bytes: u64) -> Result<wire::Upload, plantao_client::Error> {
+pub async fn begin(world: &World, new: &NewImage, bytes: u64) -> Result<wire::Upload, plantao_client::Error> {
     world.client_of("centro").begin_upload(begin_request(new, bytes)).await
 }
 
-pub(crate) fn begin_request(new: &NewImage, bytes: u64) -> wire::BeginUploadRequest {
+pub fn begin_request(new: &NewImage, bytes: u64) -> wire::BeginUploadRequest {
     wire::BeginUploadRequest {
         header: None,
         document: Default::default(),
@@ -172,10 +172,10 @@ pub(crate) fn begin_request(new: &NewImage, bytes: u64) -> wire::BeginUploadRequ
     }
 }
 
-pub(crate) fn number(status: &Status) -> Option<&str> {
+pub fn number(status: &Status) -> Option<&str> {
     status.metadata().get(CODE_KEY)?.to_str().ok()
 }
-pub(crate) fn chunk_files(world: &World, node: &str) -> Vec<PathBuf> {
+pub fn chunk_files(world: &World, node: &str) -> Vec<PathBuf> {
     let root = world.cluster.node(node).data_dir().join("chunks");
     let mut files = Vec::new();
     for partition in fs::read_dir(&root).unwrap().map(|entry| entry.unwrap().path()) {
@@ -192,7 +192,7 @@ pub(crate) fn chunk_files(world: &World, node: &str) -> Vec<PathBuf> {
     files
 }
 /// Waits until each node has all chunks that are placed on it, after which no new files appear.
-pub(crate) async fn wait_for_copies(world: &World) {
+pub async fn wait_for_copies(world: &World) {
     until("every copy in its place", || async {
         let status = world.cluster.status("centro").await.map_err(|error| error.to_string())?;
         let nodes = status.images.map(|images| images.nodes).unwrap_or_default();
@@ -203,7 +203,7 @@ pub(crate) async fn wait_for_copies(world: &World) {
 }
 
 /// Waits for the copy that is off-site, the last of the three.
-pub(crate) async fn wait_for_off_site_copy(world: &World, image_id: Id) {
+pub async fn wait_for_off_site_copy(world: &World, image_id: Id) {
     until("the off-site copy", || async {
         let now = get_image(&world.client_of("centro"), image_id).await;
         if now.status() == ImageStatus::Protected { Ok(()) } else { Err(format!("{:?}", now.status())) }
@@ -212,7 +212,7 @@ pub(crate) async fn wait_for_off_site_copy(world: &World, image_id: Id) {
 }
 
 /// Stores an image whose bytes, name and remarks contain identifying text.
-pub(crate) async fn store_identifying_image(world: &World, patient: Id, text: &str) {
+pub async fn store_identifying_image(world: &World, patient: Id, text: &str) {
     let agreed = consent(world, patient).await;
     let mut bytes = dicom(5, MIB + 300).to_vec();
     bytes[200..200 + text.len()].copy_from_slice(text.as_bytes());

@@ -4,12 +4,21 @@ use anyhow::Context as _;
 use std::fs;
 use std::path::Path;
 
-/// The paths of libfaketime on Debian.
-const LIBRARIES: [&str; 2] =
-    ["/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1", "/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1"];
+/// The path of libfaketime on Debian.
+pub const FAKETIME: &str = if cfg!(target_arch = "aarch64") {
+    "/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1"
+} else {
+    "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
+};
 
 pub fn library() -> Option<&'static Path> {
-    LIBRARIES.into_iter().map(Path::new).find(|path| path.is_file())
+    Some(Path::new(FAKETIME)).filter(|path| path.is_file())
+}
+
+/// Whether a test can fake clocks. Otherwise its check is left out.
+#[track_caller]
+pub fn has_faketime() -> bool {
+    plantao_test_needs::has("faketime", library().is_some())
 }
 
 /// Returns a command prefix that makes a program read its clock offset from `file`. The monotonic clock is not faked, so timers

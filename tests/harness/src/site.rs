@@ -1,52 +1,56 @@
 //! Simulated servers (directories with a loopback address or network namespace), and a runner that follows the manual on them.
 
-use super::internet::{IPV6, Internet, VPN};
-use crate::support::world::{CLI, PROGRAM};
-use plantao_tests::wait::PATIENCE;
+use crate::manual::transcript;
+use crate::network::internet::{IPV6, Internet, VPN};
+use crate::network::mail;
+use crate::programs;
+use crate::wait::eventually;
 use rustix::process::{Pid, Signal, kill_process};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::process::{Child, Stdio};
+
+/// The operator's computer, which runs no node.
+pub const OFFICE: &str = "escritorio";
 
 /// The text that an installation prints before the process id of `plantaod unlock`.
 const UNLOCKER: &str = "de desbloqueio roda como processo";
 
-pub(crate) struct Site {
+pub struct Site {
     directory: tempfile::TempDir,
     /// The first three bytes of all addresses, with their dot.
     subnet: String,
     servers: Vec<String>,
-    pub(crate) nodes: BTreeMap<String, i32>,
+    pub nodes: BTreeMap<String, i32>,
     /// Environment variables for every process, such as those of a faked clock.
-    pub(crate) environment: Vec<(&'static str, String)>,
+    pub environment: Vec<(&'static str, String)>,
     /// The process ids of `plantao-web`.
-    pub(crate) web_apps: Vec<i32>,
+    pub web_apps: Vec<i32>,
     /// The `plantao-web` processes that an installation or [`Self::boot`] has started, by server.
     own_web_apps: BTreeMap<String, i32>,
     /// The process ids of `plantaod unlock`, by server.
-    pub(crate) unlockers: BTreeMap<String, i32>,
+    pub unlockers: BTreeMap<String, i32>,
     /// [`Self::follow`] installs these servers with a lock, and puts their unlock codes at [`Self::unlock_code`].
-    pub(crate) locked: Vec<&'static str>,
+    pub locked: Vec<&'static str>,
     /// The simulated internet. Without it, all servers share this computer's network.
     internet: Option<Internet>,
 }
 
 /// A command that may still run.
-pub(crate) struct RunningCommand {
+pub struct RunningCommand {
     child: Child,
     output: tempfile::NamedTempFile,
 }
 
 impl RunningCommand {
-    pub(crate) fn text(&self) -> String {
+    pub fn text(&self) -> String {
         fs::read_to_string(self.output.path()).unwrap()
     }
 
     /// Waits for `before` in the output, and returns the word after it.
-    pub(crate) fn word_after(&self, before: &str) -> String {
+    pub fn word_after(&self, before: &str) -> String {
         eventually(|| {
             let text = self.text();
             let word = text.split_once(before).and_then(|(_, rest)| rest.trim_start().split_once(char::is_whitespace));
@@ -54,29 +58,29 @@ impl RunningCommand {
         })
     }
 
-    pub(crate) fn answer(&mut self, lines: &str) {
+    pub fn answer(&mut self, lines: &str) {
         // A command that asks nothing may have ended.
         let _ = writeln!(self.child.stdin.take().unwrap(), "{lines}");
     }
 
-    pub(crate) fn end(&mut self) -> (i32, String) {
+    pub fn end(&mut self) -> (i32, String) {
         drop(self.child.stdin.take());
         let status = eventually(|| self.child.try_wait().unwrap().ok_or_else(|| self.text()));
         (status.code().unwrap(), self.text())
     }
 
     /// Kills the command, and returns its output so far.
-    pub(crate) fn kill(mut self) -> String {
+    pub fn kill(mut self) -> String {
         let _ = (self.child.kill(), self.child.wait());
         self.text()
     }
 
     /// Waits without a timeout, for a command that has its own time limit.
-    pub(crate) fn wait(&mut self) {
+    pub fn wait(&mut self) {
         self.child.wait().unwrap();
     }
 
-    pub(crate) fn succeed(&mut self) -> String {
+    pub fn succeed(&mut self) -> String {
         let (code, text) = self.end();
         assert_eq!(code, 0, "{text}");
         text
@@ -89,22 +93,11 @@ impl Drop for RunningCommand {
     }
 }
 
-#[track_caller]
-pub(crate) fn eventually<T>(mut condition: impl FnMut() -> Result<T, String>) -> T {
-    let until = Instant::now() + PATIENCE;
-    loop {
-        match condition() {
-            Ok(value) => return value,
-            Err(seen) => assert!(Instant::now() < until, "{seen}"),
-        }
-        std::thread::sleep(Duration::from_millis(50));
-    }
-}
-
 impl Site {
-    pub(crate) fn new() -> Self {
+    #[expect(clippy::new_without_default, reason = "it creates files")]
+    pub fn new() -> Self {
         let directory = tempfile::tempdir().unwrap();
-        for (program, name) in [(PROGRAM, "plantaod"), (CLI, "plantao")] {
+        for (program, name) in [(programs::daemon(), "plantaod"), (programs::cli(), "plantao")] {
             std::os::unix::fs::symlink(program, directory.path().join(name)).unwrap();
         }
         let [a, b, ..] = getrandom::u32().unwrap().to_le_bytes();
@@ -122,38 +115,38 @@ impl Site {
         }
     }
 
-    pub(super) fn on(internet: Internet) -> Self {
+    pub fn on(internet: Internet) -> Self {
         let mut site = Self::new();
         (site.internet, site.subnet) = (Some(internet), IPV6.to_owned());
         site
     }
 
-    pub(super) fn on_private(internet: Internet) -> Self {
+    pub fn on_private(internet: Internet) -> Self {
         let mut site = Self::on(internet);
         VPN.clone_into(&mut site.subnet);
         site
     }
 
-    pub(super) fn internet_mut(&mut self) -> &mut Internet {
+    pub fn internet_mut(&mut self) -> &mut Internet {
         self.internet.as_mut().unwrap()
     }
 
-    pub(super) fn internet(&self) -> &Internet {
+    pub fn internet(&self) -> &Internet {
         self.internet.as_ref().unwrap()
     }
 
     /// Installs three servers that reach each other, with one unit and an invited manager.
-    pub(crate) fn installed() -> Self {
+    pub fn installed() -> Self {
         let mut site = Self::new();
-        site.follow(include_str!("../scripts/install-direct.md"));
+        site.follow(include_str!("../../it/scripts/install-direct.md"));
         site
     }
 
-    pub(crate) fn path(&self, name: &str) -> PathBuf {
+    pub fn path(&self, name: &str) -> PathBuf {
         self.directory.path().join(name)
     }
 
-    pub(crate) fn address(&mut self, server: &str) -> String {
+    pub fn address(&mut self, server: &str) -> String {
         if let Some(internet) = &self.internet {
             return internet.address(server).to_owned();
         }
@@ -171,16 +164,14 @@ impl Site {
             .replace("papel.txt", &path("papel.txt"))
     }
 
-    pub(crate) fn spawn(&self, server: &str, line: &str) -> RunningCommand {
+    pub fn spawn(&self, server: &str, line: &str) -> RunningCommand {
         let (home, output) = (self.path(server), tempfile::NamedTempFile::new().unwrap());
         fs::create_dir_all(&home).unwrap();
         let file = File::options().append(true).open(output.path()).unwrap();
-        let mut shell = Command::new(if self.internet.is_some() { "ip" } else { "bash" });
-        if let Some(internet) = &self.internet {
-            shell.args(["netns", "exec", &internet.namespace(server), "bash"]);
-        }
+        let prefix = self.internet.as_ref().map(|internet| internet.command_prefix(server)).unwrap_or_default();
         // Under libfaketime no program may share the shell's semaphore, which the end of any subshell removes.
-        let child = shell
+        let child = programs::prefixed(&prefix, "bash")
+            .into_std()
             .args(["-c", &format!("unset FAKETIME_SHARED; {}", self.local(line))])
             .current_dir(&home)
             .env("PATH", format!("{}:{}", self.directory.path().display(), std::env::var("PATH").unwrap()))
@@ -198,13 +189,19 @@ impl Site {
         RunningCommand { child, output }
     }
 
-    pub(crate) fn run(&self, server: &str, line: &str) -> String {
+    /// Starts [the mail server](crate::network::mail) on `server`, at port 2525 of `address`. It keeps its files in `folder`, which is
+    /// relative to that server's directory.
+    pub fn start_mail_server(&self, server: &str, folder: &str, address: &str) -> RunningCommand {
+        self.spawn(server, &format!("cd {folder} && exec python3 '{}' {address}", mail::SCRIPT))
+    }
+
+    pub fn run(&self, server: &str, line: &str) -> String {
         self.spawn(server, line).succeed()
     }
 
-    /// Repeats a command until it exits with `code` and prints `said`.
+    /// Repeats a command until it exits with `code` and prints `expected_text`.
     #[track_caller]
-    pub(crate) fn until(&self, server: &str, line: &str, code: i32, expected_text: &str) -> String {
+    pub fn until(&self, server: &str, line: &str, code: i32, expected_text: &str) -> String {
         eventually(|| match self.spawn(server, line).end() {
             (ended, text) if ended == code && text.contains(expected_text) => Ok(text),
             (ended, text) => Err(format!("{line}: {ended}: {text}")),
@@ -212,15 +209,15 @@ impl Site {
     }
 
     /// Runs `join` with the invitation that `inviting` prints, up to the confirmation code.
-    pub(crate) fn apply(&mut self, inviting: &RunningCommand, server: &str, flags: &str) -> RunningCommand {
+    pub fn apply(&mut self, inviting: &RunningCommand, server: &str, flags: &str) -> RunningCommand {
         let mut joining =
             self.spawn(server, &format!("plantaod join {} {flags}", inviting.word_after("plantaod join")));
         joining.answer(&self.address(server));
         joining
     }
 
-    /// Joins `machine` to the cluster, and returns the output of both sides.
-    pub(crate) fn join(&mut self, mut inviting: RunningCommand, server: &str, flags: &str) -> String {
+    /// Joins `server` to the cluster, and returns the output of both sides.
+    pub fn join(&mut self, mut inviting: RunningCommand, server: &str, flags: &str) -> String {
         let mut joining = self.apply(&inviting, server, flags);
         inviting.answer(&joining.word_after("Código"));
         self.adopt(server, &mut joining);
@@ -228,13 +225,13 @@ impl Site {
     }
 
     /// Takes over the processes that an installation has started.
-    pub(crate) fn adopt(&mut self, server: &str, started: &mut RunningCommand) {
+    pub fn adopt(&mut self, server: &str, started: &mut RunningCommand) {
         eventually(|| self.note_processes(server, &started.text()).ok_or_else(|| started.text()));
         self.note_processes(server, &started.end().1);
     }
 
     /// Takes over the processes that this output names, and returns that of the node.
-    pub(crate) fn note_processes(&mut self, server: &str, output: &str) -> Option<i32> {
+    pub fn note_processes(&mut self, server: &str, output: &str) -> Option<i32> {
         let last_after = |text: &str, word: &str| {
             let number = |rest: &str| {
                 rest.trim_start().split_once(|letter: char| !letter.is_ascii_digit())?.0.parse::<i32>().ok()
@@ -252,7 +249,7 @@ impl Site {
     }
 
     /// Returns the file with the unlock code of a server in `locked`. The file is outside that server.
-    pub(crate) fn unlock_code(&self, server: &str) -> PathBuf {
+    pub fn unlock_code(&self, server: &str) -> PathBuf {
         self.path(&format!("cartao-{server}.txt"))
     }
 
@@ -265,7 +262,7 @@ impl Site {
     }
 
     /// Kills the node, the web app and the unlock service, and deletes the keys in memory.
-    pub(crate) fn cut_power(&mut self, server: &str) {
+    pub fn cut_power(&mut self, server: &str) {
         let all =
             [&mut self.unlockers, &mut self.nodes, &mut self.own_web_apps].map(|processes| processes.remove(server));
         self.web_apps.retain(|page| !all.contains(&Some(*page)));
@@ -275,20 +272,20 @@ impl Site {
     }
 
     /// Starts the server's node, web app and unlock service, as far as it has them, without waiting.
-    pub(crate) fn boot(&mut self, server: &str) {
+    pub fn boot(&mut self, server: &str) {
         if self.path(server).join("lock/memory").is_symlink() {
             let process = self.in_background(server, "plantaod unlock --config \"$PLANTAO_CONFIG_FILE\" >>unlock.log");
             self.unlockers.insert(server.to_owned(), process);
         }
         self.start(server);
         if self.path(server).join("web.env").exists() {
-            let page = self.in_background(server, &format!("set -a; . ./web.env; {} >>web.log", web_app_program()));
+            let page = self.in_background(server, &format!("set -a; . ./web.env; {} >>web.log", programs::web_app()));
             self.web_apps.push(page);
             self.own_web_apps.insert(server.to_owned(), page);
         }
     }
 
-    pub(crate) fn start(&mut self, server: &str) {
+    pub fn start(&mut self, server: &str) {
         self.nodes.insert(server.to_owned(), self.in_background(server, "plantaod run >>plantaod.log"));
     }
 
@@ -296,19 +293,19 @@ impl Site {
         self.run(server, &format!("{line} 2>&1 & echo $!")).trim().parse().unwrap()
     }
 
-    pub(crate) fn signal(&self, server: &str, signal: Signal) {
+    pub fn signal(&self, server: &str, signal: Signal) {
         let sent = kill_process(Pid::from_raw(self.nodes[server]).unwrap(), signal);
         assert!(sent.is_ok() || signal == Signal::KILL, "{server}: {sent:?}");
     }
 
-    pub(crate) fn stop(&mut self, server: &str, signal: Signal) {
+    pub fn stop(&mut self, server: &str, signal: Signal) {
         self.signal(server, signal);
         wait_for_end(self.nodes.remove(server).unwrap());
     }
 
     /// Runs each command of a page on the server that its prompt names, and finds the printed lines in the output.
     /// Returns all output.
-    pub(crate) fn follow(&mut self, page: &str) -> String {
+    pub fn follow(&mut self, page: &str) -> String {
         let (mut inviting, mut all) = (None, String::new());
         for (server, command, shown) in transcript(page) {
             let address = self.address(server);
@@ -357,7 +354,7 @@ impl Site {
         setup.succeed()
     }
 
-    pub(crate) fn json(&self, server: &str, line: &str) -> serde_json::Value {
+    pub fn json(&self, server: &str, line: &str) -> serde_json::Value {
         serde_json::from_str(&self.run(server, &format!("{line} -q -o json"))).unwrap()
     }
 }
@@ -377,8 +374,10 @@ impl Drop for Site {
     }
 }
 
-pub(crate) fn web_app_program() -> String {
-    PROGRAM.replace("plantaod-", "plantao-web-")
+/// Issues a certificate, and returns the start of a command line that uses it.
+pub fn program(site: &Site, name: &str, flags: &str) -> String {
+    site.run(OFFICE, &format!("plantao pki issue --name {name} --out . {flags}"));
+    format!("plantao --cert {name}.crt --key {name}.key --timeout 5")
 }
 
 fn kill(process: i32) {
@@ -406,21 +405,6 @@ fn forget_keys(home: &Path) {
 
 /// Adapts a page to [`Site::installed`], where `jardins` is node 2 and `cofre` is at 10.0.0.3. The manual installs
 /// `cofre` before `jardins`, and at a public address.
-pub(crate) fn with_direct_numbers(page: &str) -> String {
+pub fn with_direct_numbers(page: &str) -> String {
     page.replace(" 203.0.113.3", " 10.0.0.3").replace("revoke 3 ", "revoke 2 ").replace("--node 3 ", "--node 2 ")
-}
-
-/// Parses a page's console blocks into steps: the server, the command, and its expected output lines.
-pub(crate) fn transcript(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
-    let mut steps: Vec<(&str, &str, Vec<&str>)> = Vec::new();
-    for line in page.split("```console\n").skip(1).flat_map(|block| block.split("```").next().unwrap().lines()) {
-        match line.split_once("# ").filter(|(server, _)| !server.contains(' ')) {
-            Some((server, command)) => steps.push((server, command, Vec::new())),
-            // Only a terminal gets this question, and these servers have none. `privacy/dpo_commands.rs` answers it.
-            None if line.ends_with(" [BR]:") => {}
-            None => steps.last_mut().unwrap().2.push(line),
-        }
-    }
-    assert!(!steps.is_empty());
-    steps
 }

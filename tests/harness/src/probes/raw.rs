@@ -1,12 +1,12 @@
 //! Calls as a broken or hostile program makes them: with any certificate, any bytes, and no retry.
 
+use crate::cluster::TestCluster;
+use crate::wait::PATIENCE;
 use bytes::{Buf, BufMut, Bytes};
 use plantao_net::pki::SignedLeaf;
 use plantao_net::transport::{
     ChannelOptions, ClientTls, Credentials, CredentialsPaths, ExpectedServer, Target, TlsVersions, channel,
 };
-use plantao_tests::cluster::TestCluster;
-use plantao_tests::wait::PATIENCE;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -16,7 +16,7 @@ use tonic::transport::Channel;
 use tonic::{Request, Status};
 
 /// Opens a channel to `address` with this certificate and key.
-pub(crate) fn with_files(cluster: &TestCluster, certificate: &Path, key: &Path, address: &str) -> Channel {
+pub fn with_files(cluster: &TestCluster, certificate: &Path, key: &Path, address: &str) -> Channel {
     let paths = CredentialsPaths { certificate: certificate.into(), key: key.into(), roots: cluster.roots() };
     let credentials = Credentials::load(&paths, SystemTime::now()).unwrap();
     let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13);
@@ -27,7 +27,7 @@ pub(crate) fn with_files(cluster: &TestCluster, certificate: &Path, key: &Path, 
 }
 
 /// Writes a leaf and its key and gives their paths.
-pub(crate) fn write_leaf(directory: &Path, name: &str, leaf: &SignedLeaf) -> (std::path::PathBuf, std::path::PathBuf) {
+pub fn write_leaf(directory: &Path, name: &str, leaf: &SignedLeaf) -> (std::path::PathBuf, std::path::PathBuf) {
     use std::os::unix::fs::OpenOptionsExt;
     let (certificate, key) = (directory.join(format!("{name}.crt")), directory.join(format!("{name}.key")));
     std::fs::write(&certificate, &leaf.certificate_pem).unwrap();
@@ -37,7 +37,7 @@ pub(crate) fn write_leaf(directory: &Path, name: &str, leaf: &SignedLeaf) -> (st
 }
 
 /// Sends arbitrary bytes as the message of a unary call, and returns the bytes of the response.
-pub(crate) async fn call(channel: Channel, path: &'static str, body: Bytes) -> Result<Bytes, Status> {
+pub async fn call(channel: Channel, path: &'static str, body: Bytes) -> Result<Bytes, Status> {
     let mut grpc = Grpc::new(channel);
     grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
     let answer =

@@ -27,3 +27,16 @@ pub async fn until_within<T, E: Debug, F: Future<Output = Result<T, E>>>(
         }
     }
 }
+
+/// Like [`until`], for a test without a runtime.
+#[track_caller]
+pub fn eventually<T>(mut condition: impl FnMut() -> Result<T, String>) -> T {
+    let until = Instant::now() + PATIENCE;
+    loop {
+        match condition() {
+            Ok(value) => return value,
+            Err(seen) => assert!(Instant::now() < until, "{seen}"),
+        }
+        std::thread::sleep(Duration::from_millis(50));
+    }
+}
