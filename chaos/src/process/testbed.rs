@@ -15,8 +15,6 @@ use plantao_test_harness::network::namespace::SetupError;
 use plantao_test_harness::network::virtual_network::VirtualNetwork;
 use plantao_test_harness::seed::SeededRng;
 use std::collections::BTreeMap;
-use std::fs::{self, File};
-use std::io::{Seek, SeekFrom, Write};
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};

@@ -4,7 +4,7 @@ use plantao_test_harness::browser::{BROWSER, WEBKIT, play_on};
 use plantao_test_needs::has_tools;
 use std::time::{Duration, Instant};
 
-use plantao_test_harness::site::{OFFICE, Site, program};
+use plantao_test_harness::site::Site;
 
 fn play(scenario: &str, needs: &str) {
     if has_tools(needs) {

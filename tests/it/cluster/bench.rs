@@ -6,12 +6,8 @@ use plantao_proto::public::v1::ListUnitsRequest;
 use plantao_test_harness::cli::CliRunner;
 use plantao_test_harness::clinic::world::{SOFTWARE, World};
 use plantao_test_harness::cluster::CLUSTER;
-use plantao_test_harness::programs;
 use plantao_test_harness::wait::until;
 use std::process::Output;
-use std::time::Duration;
-use tokio::process::Command;
-use tokio::time::timeout;
 
 /// Runs `plantao bench` for one second against `nodes`, with both identities that it needs.
 async fn bench(world: &World, nodes: &[&str], language: &str) -> Output {

@@ -9,7 +9,6 @@ use plantao_proto::admin::v1::{GetCertificateRequest, GetCertificateResponse};
 use plantao_proto::public::v1::{Demographics, ListPatientsRequest, Page, RegisterPatientRequest};
 use plantao_test_harness::clinic::world::{SOFTWARE, World, id};
 use plantao_test_harness::cluster::CLUSTER;
-use plantao_test_harness::programs;
 use plantao_test_harness::wait::until;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -17,7 +16,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
-use tokio::process::Command;
 use tokio::time::timeout;
 
 const ALL: [&str; 3] = ["centro", "jardins", "cofre"];

@@ -4,12 +4,10 @@ use plantao_client::services::{EventFollower, EventItem};
 use plantao_proto::admin::v1::{Check, CheckVerdict, Event, EventKind};
 use plantao_test_harness::clinic::world::World;
 use plantao_test_harness::cluster::TestCluster;
-use plantao_test_harness::programs;
 use plantao_test_harness::wait::until;
 use std::collections::BTreeSet;
 use std::process::Output;
 use std::time::Duration;
-use tokio::process::Command;
 use tokio::time::timeout;
 
 const NODES: [&str; 3] = ["centro", "jardins", "cofre"];

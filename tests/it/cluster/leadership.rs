@@ -7,8 +7,7 @@ use plantao_proto::admin::v1::{
     SetLeadPolicyRequest, StandForElectionRequest, TransferLeadershipRequest, TransferLeadershipResponse,
 };
 use plantao_test_harness::clinic::world::{UnitFixture, World, booking};
-use plantao_test_harness::cluster::{CLUSTER, TestCluster};
-use plantao_test_harness::programs;
+use plantao_test_harness::cluster::TestCluster;
 use plantao_test_harness::wait::{PATIENCE, until, until_within};
 use rustix::process::{Pid, Signal, kill_process};
 use std::collections::BTreeSet;

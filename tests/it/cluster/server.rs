@@ -9,11 +9,10 @@ use plantao_test_harness::cluster::TestCluster;
 use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
 use plantao_test_harness::machine::disks::Tmpfs;
 use plantao_test_harness::wait::{PATIENCE, until};
-use plantao_test_needs::{has, skip};
+use plantao_test_needs::skip;
 use std::fs;
-use std::io::{ErrorKind, Write};
-use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::path::Path;
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 /// Copies a directory's content, with subdirectories and modes, into an empty directory.

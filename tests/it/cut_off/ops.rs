@@ -11,14 +11,13 @@ use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::public::v1::AppointmentState;
 use plantao_test_harness::clinic::gallery::{MIB, dicom};
 use plantao_test_harness::clinic::world::{UnitFixture, World, booking};
-use plantao_test_harness::cluster::{CLUSTER, text};
+use plantao_test_harness::cluster::text;
 use plantao_test_harness::wait::until;
 use plantao_tests::json_tables::assert_matches_schema;
 use serde_json::Value;
 use std::fs;
 use std::net::TcpListener;
-use std::process::{Output, Stdio};
-use tokio::process::Command;
+use std::process::Output;
 
 const OPERATOR: &str = "rede/operator/plantao";
 const SOFTWARE: &str = "rede/integration/script";

@@ -6,14 +6,9 @@ use plantao_proto::admin::v1::{FindingKind, HolderAnswer, ListCopiesRequest, Pro
 use plantao_proto::public::v1::MediaType;
 use plantao_test_harness::clinic::gallery::{chunk_files, consent, dicom, image, put};
 use plantao_test_harness::clinic::world::{World, id};
-use plantao_test_harness::cluster::CLUSTER;
-use plantao_test_harness::programs;
 use plantao_test_harness::wait::until;
 use serde_json::Value;
 use std::fs;
-use std::time::Duration;
-use tokio::process::Command;
-use tokio::time::timeout;
 
 const ALL: [&str; 3] = ["centro", "jardins", "cofre"];
 

@@ -12,7 +12,7 @@
 //! The addresses are those reserved for benchmarks (RFC 2544). Names contain this process's id, and dropping `VirtualNetwork` removes
 //! every namespace and link, also after a failure.
 
-pub use super::namespace::{Namespace, SetupError, ip};
+use super::namespace::{Namespace, SetupError, ip};
 use plantao_node_local::local_cluster::Endpoints;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
