@@ -6,7 +6,7 @@ use super::replay::{AuditedRecordReads, AuditedRequest, FinalState, Replay};
 use super::watch::{WatchedChange, WatchedChanges};
 use super::{FakedSyncPeriod, Findings, images, provisional, replay, watch};
 use crate::workload::history::{Call, Outcome};
-use crate::workload::model::refusal;
+use crate::workload::refusal;
 use crate::workload::{ImageLedger, WorkloadClinic, agenda_of, record_of};
 use anyhow::Context;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};

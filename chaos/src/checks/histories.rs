@@ -4,10 +4,11 @@
 //! A provisional call is checked once [`super::provisional::settle`] has resolved it. Until then its object is undecided.
 
 use super::linearizability::{SearchResult, Specification, TimedCall};
+use super::model::{AgendaDayModel, RecordModel, double_booking};
 use super::{Findings, linearizability};
 use crate::workload::day_of;
 use crate::workload::history::{Booking, Call, Operation, Outcome};
-use crate::workload::model::{AgendaDayModel, RecordModel, double_booking, refusal};
+use crate::workload::refusal;
 use plantao_client::Id;
 use plantao_proto::provisional::is_provisional;
 use std::collections::BTreeMap;

@@ -5,6 +5,7 @@ pub(crate) mod final_state;
 pub(crate) mod histories;
 pub(crate) mod images;
 pub(crate) mod linearizability;
+mod model;
 pub(crate) mod outboxes;
 pub(crate) mod plaintext;
 pub(crate) mod provisional;

@@ -11,9 +11,10 @@
 //! [`super::outboxes`] fetches the results from the cluster.
 
 use super::Findings;
+use super::model::is_request_level_refusal;
 use super::replay::{AuditedRequest, Replay};
 use crate::workload::history::{Call, Operation, OutboxResult, Outcome};
-use crate::workload::model::{is_request_level_refusal, refusal};
+use crate::workload::refusal;
 use plantao_client::Id;
 use plantao_proto::provisional::is_provisional;
 use serde::Serialize;

@@ -9,9 +9,10 @@
 //! reads and agendas                                      rows at each index ──────────────┴─ were shown so?
 //! ```
 
+use super::model::is_request_level_refusal;
 use super::{FakedSyncPeriod, Findings};
 use crate::workload::history::{Booking, BookingState, Call, Operation, Outcome, Slot, WriteDeadline};
-use crate::workload::model::{is_request_level_refusal, refusal};
+use crate::workload::refusal;
 use plantao_client::Id;
 use plantao_node_rules::clinic::agenda::Overlap;
 use plantao_node_rules::cluster::NodeDescription;
@@ -276,7 +277,7 @@ impl Replay {
         let expected = self.records.iter().filter_map(|(record, versions)| Some((*record, last(versions)?))).collect();
         compare_rows(&state.node, "record", &expected, &state.records, findings);
         let bookings: Vec<Booking> = state.bookings.values().copied().collect();
-        if let Some((one, other)) = crate::workload::model::double_booking(&bookings) {
+        if let Some((one, other)) = super::model::double_booking(&bookings) {
             findings.add("double booking", format!("{} has {} and {}", state.node, one.id, other.id));
         }
     }

@@ -5,8 +5,9 @@ mod links;
 mod mutants;
 mod races;
 mod relayed;
+mod run;
 
-use crate::run;
+use crate::run::RunArgs;
 use clap::{Parser, Subcommand};
 use plantao_chaos_measure::{
     compare, cost, etcd, failover, flips, growth, large_image, many_chunks, nine, overload, power, scale, scarce,
@@ -53,7 +54,7 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 cannot be measured here or the harness 
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Faults drawn from a seed under a workload whose every answer is checked
-    Run(run::RunArgs),
+    Run(RunArgs),
     /// Planted bugs, one at a time: which check catches each, and at which seed?
     Mutants(mutants::MutantsArgs),
     /// Degraded servers, which answer but cannot work: do `status`, the web apps and the e-mails tell the truth?

@@ -9,7 +9,7 @@
 use crate::process::link_faults::LinkFaults;
 use crate::process::testbed::Testbed;
 use crate::workload::history::{Booking, Operation, Outcome, Slot};
-use crate::workload::model::refusal;
+use crate::workload::refusal;
 use crate::workload::{AGENDA_START_MS, agenda_of, write};
 use anyhow::{Context, bail};
 use futures_util::stream::{self, StreamExt};

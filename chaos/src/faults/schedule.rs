@@ -182,6 +182,27 @@ pub(crate) enum FaultKind {
     NatFlush,
 }
 
+/// The kinds of fault that the simulation supports.
+pub(crate) const SIMULATED_KINDS: [FaultKind; 17] = [
+    FaultKind::Kill,
+    FaultKind::KillAll,
+    FaultKind::Pause,
+    FaultKind::Isolate,
+    FaultKind::OneWay,
+    FaultKind::Cut,
+    FaultKind::Flap,
+    FaultKind::Clock,
+    FaultKind::Rot,
+    FaultKind::Switchover,
+    FaultKind::RolledBack,
+    FaultKind::RolledBackPair,
+    FaultKind::Clone,
+    FaultKind::Clocks,
+    FaultKind::NewAddress,
+    FaultKind::SwappedAddresses,
+    FaultKind::StalledTransfer,
+];
+
 impl FaultKind {
     pub(crate) const ALL: [Self; 34] = [
         Self::Kill,

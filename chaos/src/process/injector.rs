@@ -2,13 +2,13 @@
 
 use super::RealWorld;
 use super::link_faults::LinkFaults;
-use super::nat::{self, NetworkLayout};
+use super::nat;
 use super::repair::{DirectoryCopy, RepairState};
 use super::server_faults::{ClonedNode, PeerEndpoint};
 use super::testbed::Testbed;
 use crate::checks::{FakedSyncPeriod, Findings};
 use crate::faults::schedule::{DiskCall, Fault, FaultTarget, PlannedFault, SurvivingWrites};
-use crate::run::FaultSpan;
+use crate::run::{FaultSpan, NetworkLayout};
 use crate::workload::World;
 use anyhow::Context;
 use plantao_client::ConnectOptions;

@@ -15,16 +15,6 @@ pub(crate) const RELAY_NODE: usize = 2;
 /// Timeout for the nodes to establish their reverse and relayed connections.
 const SETTLED_MAX: Duration = Duration::from_secs(60);
 
-/// The set of nodes that accept incoming connections.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, clap::ValueEnum)]
-pub(crate) enum NetworkLayout {
-    /// Every node accepts connections.
-    #[default]
-    Direct,
-    /// Only the off-site node; the units are behind NAT.
-    Nat,
-}
-
 impl Testbed {
     /// Moves both units and the spare server behind NAT, and waits until the units reach each other again.
     pub(crate) async fn move_behind_nat(&mut self) -> anyhow::Result<()> {

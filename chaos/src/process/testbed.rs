@@ -2,9 +2,9 @@
 //! value removes all of it, whatever happened.
 
 use super::link_faults::LinkFaults;
-use super::nat::NetworkLayout;
 use crate::faults::bit_rot;
 use crate::faults::schedule::FaultKind;
+use crate::run::NetworkLayout;
 use anyhow::{Context, bail};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Timers};
 use plantao_test_harness::command::Workspace;

@@ -1,10 +1,4 @@
-//! `chaos run`: for each seed, runs the workload under random faults, heals, runs every check and gives a verdict. The two
-//! worlds, real processes and the simulation, are in `process` and `sim`.
-//!
-//! ```text
-//! for each seed   make a cluster ─► programs and faults (safety) ─► heal ─► programs alone (liveness) ─► stop ─► checks ─► verdict
-//! ```
-//! A harness failure proves nothing. The output and the exit code distinguish it from both a pass and a violation.
+//! The options, the results and the reports of `chaos run`, which both worlds share. `commands/run.rs` runs the seeds.
 
 mod plot;
 pub(crate) mod report;
@@ -12,14 +6,11 @@ pub(crate) mod simulated;
 
 use crate::checks::Findings;
 use crate::faults::schedule::{Fault, FaultKind, FaultProfile};
-use crate::process;
-use crate::process::nat::NetworkLayout;
 use crate::workload::history::Call;
-use plantao_test_harness::command::{CommonOptions, EXIT_CANNOT_RUN, exit_code, print_line, until_signal};
+use plantao_test_harness::command::CommonOptions;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::process::ExitCode;
 
 /// Whether the cluster is real or simulated.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
@@ -30,12 +21,22 @@ pub(crate) enum WorldName {
     Sim,
 }
 
+/// The set of nodes that accept incoming connections.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, clap::ValueEnum)]
+pub(crate) enum NetworkLayout {
+    /// Every node accepts connections.
+    #[default]
+    Direct,
+    /// Only the off-site node; the units are behind NAT.
+    Nat,
+}
+
 /// The options of `chaos run`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct RunArgs {
     /// Whether the cluster is real or simulated.
     #[arg(long, value_enum, default_value_t = WorldName::Process)]
-    world: WorldName,
+    pub(crate) world: WorldName,
     /// The first seed; it decides faults and workload.
     #[arg(long, default_value_t = 1)]
     pub(crate) seed: u64,
@@ -136,48 +137,6 @@ impl SeedVerdict {
             Self::HarnessFailure => "harness failure",
         }
     }
-}
-
-pub(crate) async fn run(arguments: &RunArgs) -> anyhow::Result<ExitCode> {
-    match arguments.world {
-        WorldName::Process if arguments.profile == FaultProfile::Members => {
-            anyhow::bail!("the profile members needs --world sim")
-        }
-        WorldName::Process => until_signal(seeds(arguments)).await,
-        WorldName::Sim => until_signal(simulated::run(arguments)).await,
-    }
-}
-
-async fn seeds(arguments: &RunArgs) -> anyhow::Result<ExitCode> {
-    let mut reports = Vec::new();
-    for seed in (arguments.seed..).take(usize::try_from(arguments.seeds)?) {
-        let seed_report = match run_seed(arguments, seed).await {
-            Ok(result) => report::ProcessReport::of(arguments, seed, &result),
-            Err(error) => report::ProcessReport::failed(arguments, seed, format!("{error:#}")),
-        };
-        seed_report.print();
-        reports.push(seed_report);
-    }
-    let count = |verdict| reports.iter().filter(|report| report.verdict == verdict).count();
-    let (violations, failures) = (count(SeedVerdict::Violation), count(SeedVerdict::HarnessFailure));
-    let all = reports.len();
-    print_line(&format!(
-        "{all} seeds: {} pass, {violations} violations, {failures} harness failures",
-        count(SeedVerdict::Pass)
-    ));
-    arguments.common.write(&reports)?;
-    // For the exit code, a violation takes precedence over a harness failure in another seed.
-    Ok(if violations == 0 && failures > 0 { ExitCode::from(EXIT_CANNOT_RUN) } else { exit_code(violations == 0) })
-}
-
-async fn run_seed(arguments: &RunArgs, seed: u64) -> anyhow::Result<SeedResult> {
-    let workspace = arguments.common.workspace()?;
-    let result = Box::pin(process::run(arguments, seed, &workspace)).await?;
-    if let Some(directory) = arguments.directory(seed) {
-        report::write(&directory, seed, &report::ProcessReport::of(arguments, seed, &result), &result.timeline)?;
-        report::write_logs(&directory, &result.logs)?;
-    }
-    Ok(result)
 }
 
 /// The command that runs one seed again.

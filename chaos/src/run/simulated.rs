@@ -1,8 +1,7 @@
 //! `chaos run --world sim`: runs one `chaos-sim` process per seed, several at a time, and summarises their reports.
 
-use crate::faults::schedule::FaultProfile;
+use crate::faults::schedule::{FaultProfile, SIMULATED_KINDS};
 use crate::run::RunArgs;
-use crate::sim::KINDS;
 use anyhow::{Context, bail, ensure};
 use plantao_test_harness::command::{EXIT_CANNOT_RUN, exit_code, find_program, print_line};
 use serde_json::Value;
@@ -51,8 +50,8 @@ pub(crate) struct SeedReport {
 
 /// Runs all seeds.
 pub(crate) async fn run(arguments: &RunArgs) -> anyhow::Result<ExitCode> {
-    if let Some(other) = arguments.faults.iter().find(|kind| !KINDS.contains(kind)) {
-        let made: Vec<&str> = KINDS.iter().map(|kind| kind.name()).collect();
+    if let Some(other) = arguments.faults.iter().find(|kind| !SIMULATED_KINDS.contains(kind)) {
+        let made: Vec<&str> = SIMULATED_KINDS.iter().map(|kind| kind.name()).collect();
         bail!("the simulated world does not make {}; it makes {}", other.name(), made.join(", "));
     }
     let program = find_program(None, "chaos-sim", "building the whole workspace")?;

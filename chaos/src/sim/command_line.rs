@@ -1,10 +1,9 @@
 //! The command line and the output of `chaos-sim`.
 
 use super::cluster::SimOptions;
-use super::injector::KINDS;
 use super::members::{self, STEP_SECONDS};
 use super::run::{SimPlan, run};
-use crate::faults::schedule::{FaultKind, FaultProfile};
+use crate::faults::schedule::{FaultKind, FaultProfile, SIMULATED_KINDS};
 use clap::Parser;
 #[cfg(feature = "planted")]
 use plantao_node_rules::base::planted::Bug;
@@ -38,7 +37,7 @@ struct Arguments {
     #[arg(long, value_enum, default_value_t = FaultProfile::Standard)]
     profile: FaultProfile,
     /// Only these kinds of fault.
-    #[arg(long, value_enum, value_name = "KIND,…", value_delimiter = ',', default_values_t = KINDS)]
+    #[arg(long, value_enum, value_name = "KIND,…", value_delimiter = ',', default_values_t = SIMULATED_KINDS)]
     faults: Vec<FaultKind>,
     /// Every image client leaves most uploads unfinished, and comes back while their chunks are being deleted.
     #[arg(long)]

@@ -9,7 +9,7 @@
 use super::cluster::{SPARE, SimCluster, host};
 use super::operator::{OperatorQueue, OperatorTask};
 use super::server_faults::ServerSnapshot;
-use crate::faults::schedule::{Fault, FaultKind, FaultTarget, PlannedFault};
+use crate::faults::schedule::{Fault, FaultTarget, PlannedFault};
 use crate::run::FaultSpan;
 use crate::workload::history::Recorder;
 use plantao_test_harness::command::nanos;
@@ -18,27 +18,6 @@ use rand::rngs::StdRng;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use turmoil::Sim;
-
-/// The kinds of fault that the simulation supports.
-pub(crate) const KINDS: [FaultKind; 17] = [
-    FaultKind::Kill,
-    FaultKind::KillAll,
-    FaultKind::Pause,
-    FaultKind::Isolate,
-    FaultKind::OneWay,
-    FaultKind::Cut,
-    FaultKind::Flap,
-    FaultKind::Clock,
-    FaultKind::Rot,
-    FaultKind::Switchover,
-    FaultKind::RolledBack,
-    FaultKind::RolledBackPair,
-    FaultKind::Clone,
-    FaultKind::Clocks,
-    FaultKind::NewAddress,
-    FaultKind::SwappedAddresses,
-    FaultKind::StalledTransfer,
-];
 
 /// A node that lags by at most this many entries counts as caught up, because clients never stop writing.
 const BEHIND_MAX: u64 = 50;

@@ -27,5 +27,3 @@ mod server_faults;
 mod sockets;
 mod trace;
 mod uplink;
-
-pub(crate) use injector::KINDS;

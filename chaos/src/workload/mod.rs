@@ -10,7 +10,7 @@ mod clerk;
 mod clinic;
 pub(crate) mod history;
 mod images;
-pub(crate) mod model;
+pub(crate) mod refusal;
 mod requests;
 
 pub(crate) use clerk::{Clerk, clerk_at, node_of_clerk};
@@ -19,7 +19,6 @@ pub(crate) use images::{ImageClient, ImageLedger, ImageRead, OutboxFile, ReadRes
 pub(crate) use requests::{agenda_of, document_number, record_of, write};
 
 use crate::workload::history::{Booking, BookingState, Call, Operation, Outcome, PendingCall, Recorder, WriteDeadline};
-use crate::workload::model::refusal;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1;

@@ -1,25 +1,12 @@
 //! A minimal sequential model of records and agendas, for the linearizability check, which does not use the log. The model is
 //! written independently of `plantao_node_rules`, so that a bug there shows as a difference from the model.
 
-use crate::checks::linearizability::Specification;
+use super::linearizability::Specification;
 use crate::workload::history::{Booking, BookingState, Operation, Outcome, Slot};
+use crate::workload::refusal;
 use plantao_client::Id;
 use std::collections::BTreeMap;
 use std::rc::Rc;
-
-/// Refusal codes, as `docs/reference/errors.md` lists them.
-pub(crate) mod refusal {
-    pub(crate) const EXPIRED: u32 = 1101;
-    pub(crate) const REQUEST_ID_REUSED: u32 = 1102;
-    pub(crate) const LIFETIME_TOO_LONG: u32 = 1103;
-    pub(crate) const UNKNOWN: u32 = 1201;
-    pub(crate) const EXISTS: u32 = 1202;
-    pub(crate) const STALE_VERSION: u32 = 1203;
-    pub(crate) const SLOT_TAKEN: u32 = 1204;
-    pub(crate) const NOT_A_STEP: u32 = 1209;
-    pub(crate) const INVALID: u32 = 1401;
-    pub(crate) const DELIVERED_ALREADY: u32 = 1821;
-}
 
 /// Whether the refusal concerns the request itself, and so is possible in any state.
 pub(crate) const fn is_request_level_refusal(code: u32) -> bool {
