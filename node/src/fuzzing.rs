@@ -3,16 +3,17 @@
 //! logic of their own.
 
 use plantao_node_clinic::grpc;
+use plantao_node_clinic::journal;
 use plantao_node_raft::consensus;
 use plantao_node_rules::base::view::Row;
 use plantao_node_rules::clinic::audit::ReadNote;
 use plantao_node_store::chunks::directory::{check_times, layout};
 use plantao_node_store::crypto::JournalCipher;
+use plantao_node_store::storage;
 use plantao_node_store::storage::metadata::{identity as identities, recovery_markers};
 use plantao_node_store::storage::state::{EntryId, checkpoint, meta};
 use plantao_node_store::storage::wal::watermark as watermarks;
 use plantao_node_store::storage::{snapshot, two_slot_file, wal};
-use plantao_node_store::{journal, storage};
 
 pub use plantao_node_store::storage::snapshot::SnapshotId;
 

@@ -8,7 +8,7 @@ use anyhow::ensure;
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_rules::base::{codec, digest};
 use plantao_node_rules::ops::upgrade::LEVEL_NEWEST;
-use plantao_node_rules::{LogId, Outcome, Overlay};
+use plantao_node_rules::{LogId, Outcome, Overlay, rows};
 use plantao_node_store::crypto::{StorageCipher, StorageKey};
 use plantao_node_store::storage::metadata::level::FormatLevels;
 use plantao_node_store::storage::open_state;
@@ -40,8 +40,13 @@ fn open(directory: &Path) -> anyhow::Result<Arc<dyn StateStore>> {
     let (seal, owner) =
         (Arc::new(seal.with_levels(levels)), StateOwner { cluster: CLUSTER, incarnation: 1, node: NODE });
     let snapshots = SnapshotStore::open(&directory.join("snapshots"), seal.clone())?;
-    let options =
-        open_state::StateOptions { dir: directory.join("state"), owner, engine: EngineKind::Fjall, cipher: seal };
+    let options = open_state::StateOptions {
+        dir: directory.join("state"),
+        owner,
+        engine: EngineKind::Fjall,
+        cipher: seal,
+        schema: rows::SCHEMA,
+    };
     Ok(open_state::open(&options, &snapshots)?.store)
 }
 

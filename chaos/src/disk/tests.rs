@@ -6,10 +6,10 @@ use super::mount::FuseDisk;
 use super::store::ROOT;
 use super::{Disk, PowerCutReport, SurvivalPolicy};
 use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_clinic::journal::{self, Journal, JournalWriteError};
 use plantao_node_rules::clinic::audit::Object;
-use plantao_node_rules::{Actor, ActorId, ClusterId, ClusterTime, JournalId, NodeId, Role};
+use plantao_node_rules::{Actor, ActorId, ClusterId, ClusterTime, JournalId, NodeId, Role, rows};
 use plantao_node_store::crypto::{JournalCipher, StorageCipher, StorageKey};
-use plantao_node_store::journal::{self, Journal, JournalWriteError};
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::open_state::{StateOptions, StateOrigin};
 use plantao_node_store::storage::snapshot::SnapshotStore;
@@ -497,7 +497,13 @@ fn checkpointed_rows_survive_a_power_cut_in_both_engines() {
             let places = tempfile::tempdir().unwrap();
             let Some((disk, at, serving)) = mount(places.path(), seed) else { return };
             let owner = StateOwner { cluster: ClusterId::from_bytes([9; 16]), incarnation: 1, node: NodeId(3) };
-            let options = StateOptions { dir: at.join("state"), owner, engine, cipher: Arc::new(PlainSeal) };
+            let options = StateOptions {
+                dir: at.join("state"),
+                owner,
+                engine,
+                cipher: Arc::new(PlainSeal),
+                schema: rows::SCHEMA,
+            };
             let open = || {
                 let snapshots = SnapshotStore::open(&at.join("snapshots"), Arc::new(PlainSeal)).unwrap();
                 open_state::open(&options, &snapshots).unwrap()

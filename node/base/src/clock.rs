@@ -1,6 +1,6 @@
 //! The wall clock. Components take it as a constructor argument, so that tests and simulations can supply their own.
 
-use plantao_node_rules::ClusterTime;
+use plantao_node_types::ClusterTime;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::{SystemTime, UNIX_EPOCH};

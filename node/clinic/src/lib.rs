@@ -15,6 +15,7 @@ mod fuzzing;
 pub mod grpc;
 pub mod images;
 pub mod imports;
+pub mod journal;
 pub mod metrics;
 pub mod outbox;
 mod patients;
@@ -23,6 +24,8 @@ pub mod pipeline;
 pub mod privacy;
 pub mod programs;
 mod records;
+pub mod scan;
+pub mod state_machine;
 pub mod undo;
 
 #[cfg(test)]

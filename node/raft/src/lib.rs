@@ -8,5 +8,6 @@
 pub mod consensus;
 pub mod disk_probe;
 pub mod disk_space_monitor;
+pub mod machine;
 pub mod peer;
 pub mod transport;

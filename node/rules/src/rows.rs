@@ -7,8 +7,7 @@
 //! A versioned object has a head row (structure, current version) and one immutable row per version (content, author, reason).
 
 mod kinds;
-
-use crate::model::row::prefix_of;
+mod schema;
 
 pub use crate::clinic::agenda::rows::*;
 pub use crate::clinic::audit::rows::*;
@@ -38,22 +37,4 @@ pub use crate::security::rotation::rows::{
     rotation,
 };
 pub use kinds::{OnErasure, ROW_KINDS, Reencoded, RowKind, prefix};
-
-/// Whether a row with this key is never overwritten, within one command or a group of them, so that a store need not read the
-/// previous value. Such a row may still be deleted.
-pub fn is_never_overwritten(key: &[u8]) -> bool {
-    matches!(
-        prefix_of(key),
-        prefix::PATIENT_VERSION
-            | prefix::APPOINTMENT_VERSION
-            | prefix::RECORD_VERSION
-            | prefix::RECORD_BY_PATIENT
-            | prefix::CONSENT_VERSION
-            | prefix::CONSENT_BY_PATIENT
-            | prefix::CONSENT_UNDONE
-            | prefix::OUTCOME_EXPIRY
-            | prefix::AUDIT
-            | prefix::AUDIT_BY_PATIENT
-            | prefix::AUDIT_BY_DAY
-    )
-}
+pub use schema::{SCHEMA, is_never_overwritten};

@@ -8,7 +8,7 @@ use plantao_node_app::config::Config;
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_raft::consensus::log_store::proposal_of;
 use plantao_node_rules::base::codec;
-use plantao_node_rules::{ClusterId, LogId, Overlay};
+use plantao_node_rules::{ClusterId, LogId, Overlay, rows};
 use plantao_node_store::crypto::StorageCipher;
 use plantao_node_store::outbox::OutboxFileName;
 use plantao_node_store::storage::directory_lock::DirectoryLock;
@@ -64,6 +64,7 @@ impl NodeDirectory {
             owner: owner(&identity),
             engine: config.storage.engine,
             cipher: seal.clone(),
+            schema: rows::SCHEMA,
         };
         let state = open_state::open(&options, &snapshots).context(Phrase("server-state-cannot-opened"))?.store;
         Ok(Self { cluster: identity.cluster, identity, state, data, seal, _lock: lock, _owner: keep_owner })

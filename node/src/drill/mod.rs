@@ -12,6 +12,7 @@ use anyhow::Context;
 use plantao_net::archive::{DAY_MS, ErasedKey};
 use plantao_node_app::app::{App, Platform};
 use plantao_node_clinic::pipeline::handle::Plaintext;
+use plantao_node_clinic::scan::{ItemCounts, scan_rows};
 use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, ReadError};
 use plantao_node_ops::backup::drill::{
     BackupSample, RestoredSummary, Samples, SandboxFailure, SandboxRequest, ServedSamples, count_backup_files,
@@ -24,7 +25,6 @@ use plantao_node_rules::security::computers::FileArrival;
 use plantao_node_rules::{AppointmentId, ImageId, RecordId, View, ViewFault, rows};
 use plantao_node_store::crypto::RootKey;
 use plantao_node_store::crypto::keys::KEY_BYTES;
-use plantao_node_store::storage::scan::{ItemCounts, scan_rows};
 use plantao_text::{Phrase, Text, text};
 use server::DrillServer;
 use std::collections::BTreeMap;

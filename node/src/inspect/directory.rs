@@ -9,9 +9,9 @@ use plantao_net::archive;
 use plantao_net::archive::{ArchiveLocation, Recheck};
 use plantao_node_app::app::{log_identity, owner, storage_key};
 use plantao_node_base::entropy::SystemEntropy;
+use plantao_node_clinic::journal::{Journal, JournalOptions};
 use plantao_node_rules::{JournalId, rows};
 use plantao_node_store::crypto::{JournalCipher, StorageCipher};
-use plantao_node_store::journal::{Journal, JournalOptions};
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::open_state;
@@ -154,6 +154,7 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<InspectionReport> {
             owner: owner(&identity),
             engine: config.storage.engine,
             cipher: seal.clone(),
+            schema: rows::SCHEMA,
         };
         let opened = open_state::open(&options, &snapshots).context(Phrase("server-state-cannot-opened"));
         let state = opened.and_then(|opened| {

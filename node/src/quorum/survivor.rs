@@ -10,6 +10,7 @@ use plantao_node_raft::consensus::log_store::proposal_of;
 use plantao_node_raft::consensus::offline::{OfflineMembership, membership_of, membership_of_state};
 use plantao_node_rules::ClusterTime;
 use plantao_node_rules::base::codec;
+use plantao_node_rules::rows;
 use plantao_node_store::crypto::StorageCipher;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
@@ -90,6 +91,7 @@ impl Survivor {
             owner: owner(&identity),
             engine: config.storage.engine,
             cipher: seal.clone(),
+            schema: rows::SCHEMA,
         };
         let opened = open_state::open(&options, &snapshots)
             .context(Phrase("server-state-cannot-opened-2"))

@@ -3,11 +3,11 @@
 use anyhow::Context;
 use plantao_node_app::app::Platform;
 use plantao_node_app::config::Config;
+use plantao_node_clinic::scan::scan_rows;
 use plantao_node_ops::backup::archive::{ArchiveSources, chunks_of_image};
 use plantao_node_rules::rows::{ImageRow, prefix};
 use plantao_node_rules::{ChunkId, View};
 use plantao_node_store::chunks::{ChunkDirectory, DirectoryOptions};
-use plantao_node_store::storage::scan::scan_rows;
 use plantao_text::Phrase;
 
 /// Returns a callback that copies one chunk from the sources, and reports whether they have it.

@@ -12,6 +12,7 @@ use plantao_node_app::app::Platform;
 use plantao_node_app::config::Config;
 use plantao_node_clinic::outbox::lost_before_restore;
 use plantao_node_clinic::pipeline::handle::{node_actor, node_envelope};
+use plantao_node_clinic::scan::scan_rows;
 use plantao_node_ops::backup::archive::{ArchiveSources, ReplayResult, replay, scratch_state, tag_of_restore};
 use plantao_node_ops::upgrade::level::raise_command_for_restore;
 use plantao_node_raft::consensus::offline;
@@ -31,7 +32,6 @@ use plantao_node_rules::{
     Overlay, PatientId, View, layout, rows,
 };
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
-use plantao_node_store::storage::scan::scan_rows;
 use plantao_node_store::storage::state::{EntryId, StateBatch, StateStore};
 use plantao_text::{Phrase, text};
 use std::path::Path;

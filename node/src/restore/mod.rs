@@ -26,17 +26,17 @@ use plantao_net::identity::Identity;
 use plantao_net::time::format_rfc3339;
 use plantao_node_app::app::{Platform, certificates, log_identity, owner};
 use plantao_node_app::config::Config;
+use plantao_node_clinic::scan::ItemCounts;
 use plantao_node_ops::backup::archive::{ArchiveSources, ReplayResult, replay};
 use plantao_node_raft::transport::TlsReloader;
 use plantao_node_rules::ops::upgrade;
 use plantao_node_rules::security::computers;
-use plantao_node_rules::{ChunkId, NodeId, View};
+use plantao_node_rules::{ChunkId, NodeId, View, rows};
 use plantao_node_store::crypto::RecoveryKey;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::metadata::identity::{LevelMark, NodeIdentity};
 use plantao_node_store::storage::metadata::level::PROGRAM_VERSION;
 use plantao_node_store::storage::open_state;
-use plantao_node_store::storage::scan::ItemCounts;
 use plantao_node_store::storage::snapshot::SnapshotStore;
 use plantao_node_store::storage::state::StateStore;
 use plantao_node_store::storage::threads::Parallelism;
@@ -222,6 +222,7 @@ impl NewNode {
             owner: owner(&identity),
             engine: config.storage.engine,
             cipher: seal.clone(),
+            schema: rows::SCHEMA,
         };
         let state =
             open_state::open(&options, &snapshots).context(Phrase("server-node-database-cannot-created"))?.store;

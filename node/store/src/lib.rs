@@ -1,12 +1,11 @@
 //! The data that one node stores on its disk, and the keys that encrypt it.
 //!
 //! ```text
-//! outbox ─► chunks, journal ─► crypto ─► storage (log, rows, snapshots)
+//! outbox ─► chunks ─► crypto ─► storage (log, rows, snapshots)
 //! ```
-//! Nothing here opens a socket or knows another node.
+//! Nothing here opens a socket, knows another node or interprets a row. A `RowSchema` describes the rows to the store.
 
 pub mod chunks;
 pub mod crypto;
-pub mod journal;
 pub mod outbox;
 pub mod storage;

@@ -10,8 +10,8 @@
 
 use crate::chunks::FileObserver;
 use crate::storage::fs::{self, FsError, TEMPORARY_SUFFIX, io_error};
-use plantao_node_rules::base::planted::{Bug, planted};
-use plantao_node_rules::{ClusterTime, RequestId};
+use plantao_node_types::planted::{Bug, planted};
+use plantao_node_types::{ClusterTime, RequestId};
 use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;

@@ -315,7 +315,7 @@ async fn lone_node_serves_local_reads_but_no_writes(world: &mut World) -> Id {
     record
 }
 
-/// Returns the segment file that the journal of reads will create for its next note (`node/store/src/journal/segment.rs`: a
+/// Returns the segment file that the journal of reads will create for its next note (`node/clinic/src/journal/segment.rs`: a
 /// segment is named by its first sequence number, and each entry is a length, a checksum and a frame; unused space follows).
 fn next_segment(journal: &Path) -> PathBuf {
     let names = fs::read_dir(journal).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());

@@ -32,6 +32,7 @@ use plantao_node_clinic::images::maintenance::{ChunkMaintenance, MaintenanceOpti
 use plantao_node_clinic::images::{
     Bandwidth, ChunkPeers, DirectoryRegistration, Images, ImagesDependencies as ImageParts, LocalChunks,
 };
+use plantao_node_clinic::journal::{Journal, JournalOptions};
 use plantao_node_clinic::outbox::Outbox;
 use plantao_node_clinic::pipeline::handle::{Requests, RequestsDependencies as RequestParts, node_actor};
 use plantao_node_ops::backup::archive::{ArchivePeers, ArchiveSender, Archiver, ArchiverDependencies as ArchiveParts};
@@ -55,7 +56,6 @@ use plantao_node_rules::{JournalId, NodeId, rows};
 use plantao_node_store::chunks::DirectoryOptions;
 use plantao_node_store::chunks::scrub::ScrubOptions;
 use plantao_node_store::crypto::JournalCipher;
-use plantao_node_store::journal::{Journal, JournalOptions};
 use plantao_node_store::outbox::OutboxFiles;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::state::StateStore;

@@ -11,6 +11,7 @@ use plantao_net::system::key_store::KeyFolder;
 use plantao_net::transport::{CredentialsPaths, TlsVersions};
 use plantao_node_base::clock::SharedClock;
 use plantao_node_base::entropy::SharedEntropy;
+use plantao_node_clinic::state_machine::ClinicRules;
 use plantao_node_ops::keys::RootSlots;
 use plantao_node_ops::maintenance::{dns_cache, time_floor};
 use plantao_node_raft::consensus::clocks::PeerClocks;
@@ -246,6 +247,7 @@ impl Core {
         announce_start(&data, &state, &log, local_identity, levels.newest(), &rollback_detector, &channels).await?;
         let preferred = config.raft.prefer_leader && identity.keyed;
         let consensus = Consensus::start_node(RaftParts {
+            machine: &ClinicRules,
             node: identity.node.0,
             cluster_name: identity.cluster_name.clone(),
             timers: config.raft.timers,
@@ -417,7 +419,7 @@ async fn announce_start(
     let members = known.into_iter().chain(unapplied).flat_map(|membership| membership.members);
     let addresses: BTreeMap<u64, String> = members.map(|member| (member.id, member.member.peer_address)).collect();
     let members = Vec::from_iter(addresses);
-    let chains = &DigestComparer::new(local_identity.node, state);
+    let chains = &DigestComparer::new(local_identity.node, &ClinicRules, state);
     let announcement = Announcement {
         members: &members,
         identity: local_identity,

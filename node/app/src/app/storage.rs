@@ -15,6 +15,7 @@ use anyhow::Context;
 use plantao_node_base::work::TaskHandle;
 use plantao_node_raft::consensus::offline;
 use plantao_node_rules::ops::upgrade;
+use plantao_node_rules::rows;
 use plantao_node_store::crypto::StorageCipher;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::log::RaftLog;
@@ -78,7 +79,8 @@ pub(super) async fn open(
     rows: RowVerification,
 ) -> anyhow::Result<OpenedStorage> {
     let StorageLocation { parts, data, identity, seal } = place;
-    let options = StateOptions { dir: data.state(), owner: owner(&identity), engine, cipher: seal.clone() };
+    let options =
+        StateOptions { dir: data.state(), owner: owner(&identity), engine, cipher: seal.clone(), schema: rows::SCHEMA };
     let engines = parts.engines();
     let (can_wait, distrust) = match rows {
         RowVerification::BeforeRaft => (false, None),

@@ -120,10 +120,7 @@ pub fn caller_allowing_token<T>(request: &Request<T>) -> Result<Caller, Status> 
 }
 
 pub fn to_status(error: Error) -> Status {
-    if matches!(
-        error,
-        Error::State(_) | Error::Damaged | Error::Journal(plantao_node_store::journal::JournalWriteError::Broken)
-    ) {
+    if matches!(error, Error::State(_) | Error::Damaged | Error::Journal(crate::journal::JournalWriteError::Broken)) {
         tracing::error!(%error, code = error.code(), "a request failed on this node's own data");
     }
     convert::status(&error)

@@ -8,7 +8,7 @@ use super::queue::Queue;
 use super::settings::OutboxSettings;
 use super::time_limit::OutagePhase;
 use crate::pipeline::handle::{Error, Requests};
-use plantao_node_raft::consensus::is_removed;
+use crate::state_machine::is_removed;
 use plantao_node_rules::rows::{DeliveryResultRow, DeliveryState};
 use plantao_node_rules::{ClusterTime, RequestId, UnitId, rows};
 

@@ -1,8 +1,8 @@
 //! Why a request was not served. `grpc::convert` turns each error into a gRPC status.
 
+use crate::journal::JournalWriteError;
 use plantao_net::time::format_rfc3339;
 use plantao_node_rules::{ClusterTime, Rejection, ViewFault};
-use plantao_node_store::journal::JournalWriteError;
 use plantao_text::{Phrase, code, text};
 
 /// Why a request failed. Each variant calls for a different reaction from the caller.

@@ -1,12 +1,12 @@
 //! Proposals that a node makes by itself: audit entries for reads, and the steps of joining.
 
 use super::write::{RequestHeader, WriteResult, envelope};
+use crate::journal::{Journal, JournalError};
 use crate::pipeline::handle::{Error, Requests};
 use plantao_net::identity::Identity;
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_rules::command::{Envelope, Tag};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, Command, NodeId, Outcome, RequestId, Role, rows};
-use plantao_node_store::journal::{Journal, JournalError};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;

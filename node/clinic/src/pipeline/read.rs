@@ -2,6 +2,7 @@
 //! returns content.
 
 use super::content::{DemographicsContent, DirectoryContent};
+use crate::journal::ReadEvent;
 use crate::outbox::OutagePhase;
 use crate::people::default_if_erased;
 use crate::pipeline::deadline;
@@ -16,7 +17,6 @@ use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner, RecordCursor};
 use plantao_node_rules::{rows, *};
 use plantao_node_store::crypto::Kind;
-use plantao_node_store::journal::ReadEvent;
 use plantao_text::Phrase;
 
 /// How fresh an answer must be.

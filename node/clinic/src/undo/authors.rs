@@ -9,11 +9,11 @@
 use super::changed_objects;
 use crate::people::{PROFILE, Profile};
 use crate::pipeline::handle::{Error, Requests, role_of};
+use crate::scan::scan_rows;
 use plantao_client::Id;
 use plantao_net::identity::{Identity, Scope};
 use plantao_node_rules::rows::{PersonRow, prefix};
 use plantao_node_rules::{ActorId, Sealed, UnitId, View, rows};
-use plantao_node_store::storage::scan::scan_rows;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Limit on the people named by programs whom one search decrypts. It equals the limit on web app users.

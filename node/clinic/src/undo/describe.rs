@@ -2,9 +2,9 @@
 
 use super::UndoScope;
 use crate::pipeline::handle::{Error, Requests};
+use crate::scan::scan_rows;
 use plantao_node_rules::rows::{UnitRow, prefix};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, PatientId, UnitId, rows};
-use plantao_node_store::storage::scan::scan_rows;
 
 /// More units than any cluster has.
 const UNITS_MAX: usize = 1_000;

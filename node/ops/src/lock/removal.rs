@@ -16,7 +16,7 @@ use plantao_net::transport::ClientTls;
 use plantao_node_base::work::blocking;
 use plantao_node_clinic::board::PostedFact;
 use plantao_node_clinic::pipeline::handle::Error;
-use plantao_node_raft::consensus::is_removed;
+use plantao_node_clinic::state_machine::is_removed;
 use plantao_node_rules::{ClusterTime, NodeId, View, ViewFault, rows};
 use std::sync::atomic::Ordering;
 use std::time::Duration;

@@ -6,7 +6,7 @@ use plantao_node_clinic::board::PostedFact;
 use plantao_node_clinic::grpc::{caller, to_status};
 use plantao_node_clinic::people::convert::may_see_protection;
 use plantao_node_clinic::pipeline::handle::{Caller, Error};
-use plantao_node_raft::consensus::is_removed;
+use plantao_node_clinic::state_machine::is_removed;
 use plantao_node_rules::security::privacy::KeyHolder;
 use plantao_node_rules::{Actor, NodeId, Role, rows};
 use plantao_proto::public::v1;

@@ -5,7 +5,7 @@ use super::ledger_file::LockState;
 use super::{Locks, Secret};
 use anyhow::ensure;
 use plantao_messages::lock::{LockReason, mail};
-use plantao_node_raft::consensus::is_removed;
+use plantao_node_clinic::state_machine::is_removed;
 use plantao_node_rules::ops::lock::rows::lock;
 use plantao_node_rules::ops::notices::Notice;
 use plantao_node_rules::{ClusterTime, NodeId, ViewFault};

@@ -3,7 +3,7 @@
 //! Only this folder names openraft. Other modules get our own types, byte strings and indexes.
 //!
 //! ```text
-//! write: forward ─► proposal_batch ─► the leader's handle ─► adapter: log ─► peers ─► state machine ─► domain::apply
+//! write: forward ─► proposal_batch ─► the leader's handle ─► adapter: log ─► peers ─► StateMachine::apply
 //! read:  forward ─► read_index ─► wait until that index is applied
 //! ```
 //! `leadership`, `hello`, `links`, `disk`, `time` and `identity` keep that path working on real servers.
@@ -53,13 +53,12 @@ pub use adapter::state_machine::AppliedProgress;
 pub(crate) use disk::timer::SLOW_PROBES_MIN;
 pub use forward::{ForwardError, Forwarder, LinearizeError};
 pub use identity::peer_memory::{CallerConnection, Objection};
-pub use identity::removed::is_removed;
 pub use identity::suspension::Suspension;
 pub use leadership::leader_tasks::{ClockWarning, HandoverDriver, HandoverPlan, LeaderTasks};
 pub use leadership::tenure::{Tenure, TenureWatcher};
 pub(crate) use links::abridge;
 pub use links::reachability::{Link, Reachability};
-use plantao_node_rules::base::planted::{Bug, planted};
+use plantao_node_types::planted::{Bug, planted};
 pub use read_index::ReadIndexError;
 pub use settings::RaftSettings;
 pub use status::{MemberStatus, RaftRole, RaftStatus};

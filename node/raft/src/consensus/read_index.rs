@@ -7,7 +7,7 @@
 //! A round may only serve readers that arrived before it began. Several rounds may be in flight, so that a reader
 //! seldom waits for a round that cannot serve it.
 
-use plantao_node_rules::base::planted::{Bug, planted};
+use plantao_node_types::planted::{Bug, planted};
 use plantao_text::Phrase;
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
@@ -22,7 +22,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
 
-use super::state_machine::StateMachine;
+use super::state_machine::StateMachineAdapter;
 use super::types::Raft;
 use crate::transport::RoundTrips;
 use plantao_node_base::work;
@@ -73,7 +73,11 @@ impl ReadIndexBatcher {
 
     /// Starts the leader's heartbeat rounds. The timeout grows by two round trips: a round waits for the heartbeat in flight,
     /// then for its own.
-    pub(super) fn start_on_leader(raft: Raft<StateMachine>, round_max: Duration, round_trips: RoundTrips) -> Self {
+    pub(super) fn start_on_leader(
+        raft: Raft<StateMachineAdapter>,
+        round_max: Duration,
+        round_trips: RoundTrips,
+    ) -> Self {
         Self::start(move || {
             let raft = raft.clone();
             let round_max = round_max + round_trips.longest() * 2;
@@ -130,7 +134,7 @@ async fn run(
     }
 }
 
-async fn confirm_leadership(raft: &Raft<StateMachine>, round_max: Duration) -> ReadIndexResult {
+async fn confirm_leadership(raft: &Raft<StateMachineAdapter>, round_max: Duration) -> ReadIndexResult {
     // This check is cheaper than a request to openraft's core, and followers are asked often.
     if let Err(forward) = raft.as_leader() {
         return Err(ReadIndexError::NotLeader { leader: forward.leader_id });

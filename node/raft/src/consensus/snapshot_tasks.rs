@@ -156,8 +156,8 @@ fn work_in_entries(entries: u64, rows_then: u64, rows_now: u64) -> u64 {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use plantao_node_rules::{Changes, ClusterTime};
     use plantao_node_store::storage::testing::{ENGINES, TestStorage, batch};
+    use plantao_node_types::{Changes, ClusterTime};
 
     #[test]
     fn checkpoint_distance_counts_a_batch_by_its_rows() {

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use plantao_proto::peer::v1::PeerHeader;
 use tonic::{Request, Status};
 
-use crate::consensus::{self, CallerConnection, Consensus, HeaderError, LocalIdentity, incarnations};
+use crate::consensus::{CallerConnection, Consensus, HeaderError, LocalIdentity, incarnations};
 use crate::transport::peer_identity;
 use plantao_node_store::storage::state::StateStore;
 
@@ -39,9 +39,8 @@ impl PeerAuthorizer {
         Self { rows: Some(rows), ..self }
     }
 
-    /// A read error counts as "not removed", because the applier stops the node if rows are unreadable.
     fn is_removed(&self, from: u64) -> bool {
-        self.rows.as_ref().is_some_and(|rows| consensus::is_removed(&**rows, from))
+        self.rows.as_ref().is_some_and(|rows| self.consensus.machine().is_removed(&**rows, from))
     }
 
     /// Admits a call, and returns the caller's node id. `header` must be the header of the caller's request.

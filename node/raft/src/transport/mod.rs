@@ -44,7 +44,7 @@ pub use settings::TlsSettings;
 pub use tls::{ServerTls, ServerTlsError};
 pub use tunnels::{Port as TunnelPort, RouteKind, TunnelMap, TunnelTargets, Tunnels, splice};
 
-use plantao_node_rules::ClusterTime;
+use plantao_node_types::ClusterTime;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// Converts cluster time to `SystemTime`, which the certificate code uses.

@@ -62,7 +62,7 @@ impl RoundTrips {
         let mut table = self.table();
         let now = Instant::now();
         table.retain(|_, (_, at)| now < *at + MEASUREMENT_TTL);
-        if table.len() < plantao_node_rules::model::limits::MEMBERS_MAX || table.contains_key(&peer) {
+        if table.len() < plantao_node_types::limits::MEMBERS_MAX || table.contains_key(&peer) {
             let (trips, at) = table.entry(peer).or_insert((PeerRoundTrips::default(), now));
             change(trips);
             *at = now;

@@ -1,9 +1,5 @@
-//! Generic building blocks: ids, cluster time, read access to rows, encodings, digests and the planted bugs.
+//! Generic building blocks: the encodings of envelopes and outcomes, and the types that the rules share with the replication core.
 
-pub mod cbor;
 pub mod codec;
-pub mod digest;
-pub mod id;
-pub mod planted;
-pub mod time;
-pub mod view;
+
+pub use plantao_node_types::{cbor, digest, id, planted, time, view};

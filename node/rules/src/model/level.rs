@@ -27,17 +27,11 @@ use crate::model::outcome::Rejection;
 use crate::model::row::{Edit, key, prefix, read};
 use minicbor::{Decode, Encode};
 
-/// The level of a cluster whose level was never raised. Such a cluster has no level row.
-pub const LEVEL_FIRST: u32 = 1;
-/// The newest level that this binary reads and writes. A new level needs a new version (`node/rules/tests/levels.golden`).
-pub const LEVEL_NEWEST: u32 = 8;
-/// The oldest level that a node serves. A node raises older data to this level first, so only the rules and the store see lower
-/// ones.
-pub const LEVEL_SERVED: u32 = 7;
+pub use plantao_node_types::level::{LEVEL_6, LEVEL_FIRST, LEVEL_NEWEST, LEVEL_SERVED};
+
 pub(crate) const LEVEL_3: u32 = 3;
 pub const LEVEL_4: u32 = 4;
 pub const LEVEL_5: u32 = 5;
-pub const LEVEL_6: u32 = 6;
 pub const LEVEL_7: u32 = 7;
 pub(crate) const LEVEL_8: u32 = 8;
 

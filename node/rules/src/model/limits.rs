@@ -4,11 +4,10 @@ use crate::base::time::ClusterTime;
 use crate::model::outcome::{Field, Rejection};
 use crate::model::values::{Sealed, Tag};
 
+pub use plantao_node_types::limits::MEMBERS_MAX;
+
 /// Limits encrypted content so that it fits into one log entry together with the rest of its command.
 pub const CONTENT_BYTES_MAX: usize = 60 * 1024;
-/// The most members at one time, enough for 50 units and their off-site nodes. It also bounds a recovery's list and a node's
-/// peers.
-pub const MEMBERS_MAX: usize = 64;
 /// Limits a plaintext reason. Such a reason is for operators, and must not contain a person's name.
 pub const REASON_BYTES_MAX: usize = 200;
 

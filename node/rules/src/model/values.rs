@@ -3,37 +3,8 @@
 
 use crate::base::id::{ActorId, UnitId};
 use minicbor::{Decode, Encode};
-use std::fmt;
 
-/// An encrypted frame (`docs/formats.md`, "PLT1"). It is opaque here, and bounded by the log entry that carries it.
-#[derive(Clone, Default, PartialEq, Eq, Encode, Decode)]
-#[cbor(transparent)]
-pub struct Sealed(
-    #[n(0)]
-    #[cbor(with = "minicbor::bytes")]
-    pub Vec<u8>,
-);
-
-impl fmt::Debug for Sealed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Sealed({} bytes)", self.0.len())
-    }
-}
-
-/// A keyed digest, stored in plaintext: a search token, a content tag, or the digest of a join token.
-#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
-#[cbor(transparent)]
-pub struct Tag(
-    #[n(0)]
-    #[cbor(with = "minicbor::bytes")]
-    pub [u8; 32],
-);
-
-impl fmt::Debug for Tag {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Tag(..)")
-    }
-}
+pub use plantao_node_types::keys::{Sealed, Tag};
 
 /// A caller's role, which decides its permissions. The role comes from the caller's certificate.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode, Decode)]

@@ -9,6 +9,7 @@ use plantao_import::{CarriedLine, possible_labels};
 use plantao_import_read::CARRIED_FILE;
 use plantao_net::id::{LabelKind, id_for_label};
 use plantao_node_clinic::pipeline::handle::DemographicsContent;
+use plantao_node_clinic::scan::scan_rows;
 use plantao_node_rules::clinic::agenda;
 use plantao_node_rules::clinic::imports::{
     ImportSubject, VersionAndMark, all_label_notes, current_subject, is_erased_or_hidden, label_targets,
@@ -17,7 +18,6 @@ use plantao_node_rules::clinic::imports::{
 use plantao_node_rules::model::outcome::Resource;
 use plantao_node_rules::rows::{ImportMark, PatientRow, prefix};
 use plantao_node_rules::{ClusterTime, Interval, PatientId, UnitId, rows};
-use plantao_node_store::storage::scan::scan_rows;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The search for labels tries this many numbers beyond a source's highest one, and at most `NUMBERS_MAX` in total.

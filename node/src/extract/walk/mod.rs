@@ -17,6 +17,7 @@ use plantao_net::id::{LabelKind, id_for_label};
 use plantao_net::time::TIME_MS_MIN;
 use plantao_node_clinic::imports::ImportedBooking;
 use plantao_node_clinic::pipeline::handle::{DemographicsContent, Error, Plaintext};
+use plantao_node_clinic::scan::{ItemCounts, scan_rows};
 use plantao_node_rules::clinic::imports::ImportSubject;
 use plantao_node_rules::command::{AppointmentState, Sealed};
 use plantao_node_rules::model::outcome::Resource;
@@ -25,7 +26,6 @@ use plantao_node_rules::rows::{
 };
 use plantao_node_rules::{rows, *};
 use plantao_node_store::crypto::Kind;
-use plantao_node_store::storage::scan::{ItemCounts, scan_rows};
 use plantao_text::{Phrase, text};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};

@@ -8,9 +8,9 @@ use data_encoding::HEXLOWER;
 use plantao_client::Id;
 use plantao_net::identity::Identity;
 use plantao_node_clinic::grpc::convert::{audit_entry, role};
+use plantao_node_clinic::scan::scan_rows;
 use plantao_node_rules::rows::{PAGE_ROWS_MAX, prefix};
 use plantao_node_rules::{ActorId, Sealed, rows};
-use plantao_node_store::storage::scan::scan_rows;
 use plantao_text::text;
 use serde_json::{Value, json};
 

@@ -7,11 +7,11 @@ use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_import::{CarriedLine, label_by_content};
 use plantao_node_clinic::imports::essence_in_chart;
+use plantao_node_clinic::scan::scan_rows;
 use plantao_node_rules::clinic::agenda;
 use plantao_node_rules::clinic::imports::{ImportSubject, MarkDetail, current_subject};
 use plantao_node_rules::rows::{ImportMark, ImportRow, prefix};
 use plantao_node_rules::{AppointmentId, ConsentId, ImageId, PatientId, RecordId, rows};
-use plantao_node_store::storage::scan::scan_rows;
 
 impl Extractor<'_> {
     /// Writes out a withdrawn record. If its source gave it no id, the next cluster recognises it only by a digest of its

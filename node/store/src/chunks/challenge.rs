@@ -11,7 +11,7 @@
 use super::directory::ChunkDirectory;
 use super::error::GetError;
 use super::store::ChunkStore;
-use plantao_node_rules::ChunkId;
+use plantao_node_types::ChunkId;
 use plantao_text::text;
 use std::collections::{BTreeMap, BTreeSet};
 

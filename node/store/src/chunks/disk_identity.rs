@@ -8,7 +8,7 @@
 //! Two partitions or logical volumes of one disk are the same disk. Where the system hides its disks (a container, a
 //! network file system), the server's machine id and the file system identify the disk.
 
-use plantao_node_rules::DiskId;
+use plantao_node_types::DiskId;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io;

@@ -3,7 +3,7 @@
 
 use crate::storage::directory_lock::LockError;
 use crate::storage::fs::FsError;
-use plantao_node_rules::ChunkId;
+use plantao_node_types::ChunkId;
 use plantao_text::{Phrase, text};
 use std::io;
 

@@ -15,7 +15,7 @@ use sha2::{Digest, Sha256};
 use std::ops::Range;
 use zeroize::Zeroizing;
 
-pub use plantao_node_rules::clinic::images::IMAGE_BYTES_MAX;
+pub use plantao_node_types::limits::IMAGE_BYTES_MAX;
 /// Bytes of each chunk but the last.
 pub const CHUNK_PLAINTEXT_BYTES: u64 = CHUNK_PLAINTEXT_BYTES_MAX as u64;
 

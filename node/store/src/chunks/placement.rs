@@ -10,14 +10,14 @@
 //! were not chosen. When a node leaves, only its own copies move. If a rule cannot be kept, the function returns that
 //! rule instead of fewer copies. The caller leaves out unreachable nodes.
 
-use plantao_node_rules::NodeId;
+use plantao_node_types::NodeId;
 use std::collections::BTreeSet;
 
 /// Maximum number of copies of a chunk. It keeps the search small: 64 nodes have 635,376 sets of four.
 pub const COPIES_MAX: usize = 4;
 pub const CANDIDATES_MAX: usize = 64;
 /// Two sites must hold a chunk before the cluster reports it as safe.
-pub const SITES_MIN: usize = plantao_node_rules::clinic::images::SITES_MIN as usize;
+pub const SITES_MIN: usize = plantao_node_types::limits::SITES_MIN as usize;
 
 /// A node that may hold copies.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -11,7 +11,7 @@
 use super::bandwidth::token_bucket::TokenBucket;
 use super::directory::ChunkDirectory;
 use super::error::{ChunkFault, GetError};
-use plantao_node_rules::ChunkId;
+use plantao_node_types::ChunkId;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -6,7 +6,7 @@
 //! ```
 //! A sum can be forged. Challenges, not this digest, catch a node that lies about its chunks.
 
-use plantao_node_rules::ChunkId;
+use plantao_node_types::ChunkId;
 use std::fmt;
 
 /// How many partitions there are: one for each first byte of an id.

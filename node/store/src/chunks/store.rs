@@ -11,7 +11,7 @@
 use super::directory::{ChunkDirectory, Receipt, RemovalFacts, RemovalOutcome};
 use super::error::{GetError, PutError, RemoveError};
 use bytes::Bytes;
-use plantao_node_rules::ChunkId;
+use plantao_node_types::ChunkId;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 

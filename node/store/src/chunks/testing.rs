@@ -4,7 +4,7 @@
 use super::directory::{ChunkDirectory, DirectoryOptions};
 use plantao_node_base::clock::{ScriptedClock, SharedClock};
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_rules::ChunkId;
+use plantao_node_types::ChunkId;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 

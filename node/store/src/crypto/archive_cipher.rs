@@ -13,7 +13,7 @@ use super::keys::{RootKey, StorageKey};
 use hkdf::Hkdf;
 use plantao_net::archive::Signer;
 use plantao_node_base::entropy::{Entropy, random};
-use plantao_node_rules::ClusterId;
+use plantao_node_types::ClusterId;
 use sha2::Sha256;
 use x25519_dalek::{X25519_BASEPOINT_BYTES, x25519};
 use zeroize::Zeroizing;

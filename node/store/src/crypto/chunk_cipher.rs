@@ -12,7 +12,7 @@
 
 use super::frame::{DataKey, DecryptError, FrameContext, FrameOwner, Kind, OVERHEAD_BYTES, open_in_place, seal};
 use bytes::Bytes;
-use plantao_node_rules::{ChunkId, ClusterId};
+use plantao_node_types::{ChunkId, ClusterId};
 
 /// Longest plaintext of a chunk: images are cut into pieces of this size, the last one shorter.
 pub const CHUNK_PLAINTEXT_BYTES_MAX: usize = 1 << 20;

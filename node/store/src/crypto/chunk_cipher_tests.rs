@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
-use plantao_node_rules::PatientId;
+use plantao_node_types::PatientId;
 use std::collections::BTreeMap;
 use zeroize::Zeroizing;
 

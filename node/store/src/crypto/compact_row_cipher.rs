@@ -10,7 +10,7 @@
 use super::aead::{self, TAG_BYTES};
 use super::frame::DataKey;
 use crate::storage::state::row_cipher::RowDecryptError;
-use plantao_node_rules::{ClusterId, NodeId};
+use plantao_node_types::{ClusterId, NodeId};
 use zeroize::Zeroizing;
 
 /// The first byte of a compact row. A full frame begins with `P` instead.

@@ -4,7 +4,7 @@ use super::*;
 use crate::crypto::keys::{FIRST_EPOCH, NewClusterKeys};
 use crate::crypto::{FrameOwner, Kind};
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_rules::{PatientId, UnitId};
+use plantao_node_types::{PatientId, UnitId};
 
 const CLUSTER: ClusterId = ClusterId::from_bytes([0xc1; 16]);
 

@@ -11,8 +11,8 @@
 
 use super::frame::{DataKey, DecryptError, FrameContext, FrameOwner, Kind, open, seal};
 use plantao_node_base::entropy::{Entropy, random};
-use plantao_node_rules::rows::{KeyOwner, WrappedKey};
-use plantao_node_rules::{ClusterId, KeyId, Sealed};
+use plantao_node_types::keys::{KeyOwner, Sealed, WrappedKey};
+use plantao_node_types::{ClusterId, KeyId};
 use zeroize::Zeroizing;
 
 /// The epoch of a new cluster.

@@ -3,7 +3,7 @@
 use super::*;
 use crate::crypto::{Keyring, PassphraseCost, RecoveryKey, Slot};
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_rules::{PatientId, RecordId};
+use plantao_node_types::{PatientId, RecordId};
 use std::sync::Arc;
 
 const CLUSTER: ClusterId = ClusterId::from_bytes([0xc1; 16]);

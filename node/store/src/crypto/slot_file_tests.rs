@@ -5,7 +5,7 @@ use crate::crypto::keys::RootKey;
 use crate::crypto::slot_source::SlotSecret;
 use crate::crypto::slots::{PassphraseCost, SlotOwner};
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_rules::{ClusterId, NodeId};
+use plantao_node_types::{ClusterId, NodeId};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use zeroize::Zeroizing;

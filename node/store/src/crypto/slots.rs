@@ -21,7 +21,7 @@ use super::slot_source::SlotSecret;
 use argon2::{Algorithm, Argon2, Params, Version};
 use hkdf::Hkdf;
 use plantao_node_base::entropy::{Entropy, random};
-use plantao_node_rules::{ClusterId, NodeId};
+use plantao_node_types::{ClusterId, NodeId};
 use plantao_text::Phrase;
 use sha2::Sha256;
 use zeroize::Zeroizing;

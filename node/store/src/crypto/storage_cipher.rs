@@ -21,8 +21,8 @@ use crate::storage::state::row_cipher::RowCipher;
 use crate::storage::wal::payload_cipher;
 use crate::storage::wal::payload_cipher::PayloadCipher;
 use plantao_node_base::entropy::Entropy;
-use plantao_node_rules::ops::upgrade::LEVEL_6;
-use plantao_node_rules::{ClusterId, JournalId, NodeId};
+use plantao_node_types::level::LEVEL_6;
+use plantao_node_types::{ClusterId, JournalId, NodeId};
 use std::sync::Arc;
 
 /// The format of payloads, rows and journal entries is versioned by their own codecs.

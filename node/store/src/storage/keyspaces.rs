@@ -1,4 +1,4 @@
-//! The prefixes of all stored keys. Only `plantao_node_rules::rows` interprets domain rows. This module separates their
+//! The prefixes of all stored keys. Only the state machine interprets domain rows. This module separates their
 //! keys from the store's own, so that they cannot collide.
 //!
 //! ```text

@@ -6,7 +6,6 @@ pub mod keyspaces;
 pub mod log;
 pub mod metadata;
 pub mod open_state;
-pub mod scan;
 mod settings;
 pub mod snapshot;
 pub mod state;

@@ -21,8 +21,8 @@ use super::state::{
     EngineKind, EntryId, Error, RowSource, RowsVerification, StateMeta, StateStore, checkpoint, instance, rows,
 };
 use super::threads::Parallelism;
-use plantao_node_rules::ops::upgrade;
-use plantao_node_rules::{Changes, ClusterId, MemView, NodeId};
+use plantao_node_types::schema::RowSchema;
+use plantao_node_types::{ClusterId, NodeId};
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -47,6 +47,8 @@ pub struct StateOptions {
     pub engine: EngineKind,
     /// Encrypts rows with the node's storage key.
     pub cipher: Arc<dyn RowCipher>,
+    /// Describes the state machine's rows.
+    pub schema: &'static RowSchema,
 }
 
 /// An open state store, and how the start obtained it.
@@ -288,11 +290,9 @@ impl UnverifiedState {
     /// # Errors
     /// The row is damaged, so the state is too.
     pub fn level(&self) -> Result<u32, Error> {
-        let key = plantao_node_rules::rows::level_key();
+        let key = (self.options.schema.level_key)();
         let value = rows::get(self.instance.engine(), &*self.options.cipher, &key)?;
-        let mut view = MemView::default();
-        view.write(&Changes::from([(key.clone(), value)]));
-        upgrade::level(&view).map_err(|_| Error::Damaged { prefix: key[0] })
+        self.options.schema.level_of_row(value).map_err(|_| Error::Damaged { prefix: key[0] })
     }
 
     /// Lets [`Self::verify`] leave out the history and the snapshot. The caller then runs [`StateStore::check_history`] and
@@ -322,14 +322,15 @@ impl UnverifiedState {
     fn read_rows(&self, verification: &RowsVerification, meta: &StateMeta) -> Result<(), RebuildReason> {
         let engine = self.instance.engine();
         let cipher = &*self.options.cipher;
+        let schema = self.options.schema;
         let failed = |error| rebuild_reason(&error);
         if self.defers_history
-            && let Some(written) = scan_without_history(engine, cipher, meta, verification).map_err(failed)?
+            && let Some(written) = scan_without_history(engine, cipher, schema, meta, verification).map_err(failed)?
         {
             *self.instance.checksum() = written;
             return self.state.history().begin(&self.instance, cipher).map_err(failed);
         }
-        let found = scan(engine, cipher, meta, verification).map_err(failed)?;
+        let found = scan(engine, cipher, schema, meta, verification).map_err(failed)?;
         *self.instance.checksum() = found.checksum;
         check_scan_against_meta(&found, meta)
     }
@@ -470,10 +471,11 @@ impl StateOpener<'_> {
         let options = self.options;
         record_open_attempt(&options.dir)?;
         let dir = generation_dir(&options.dir, record.generation);
-        let opened = EngineInstance::open(&self.engines, record.engine, dir, &*options.cipher).and_then(|instance| {
-            let meta = read_meta(instance.engine(), &*options.cipher)?;
-            Ok((instance, meta))
-        });
+        let opened = EngineInstance::open(&self.engines, record.engine, dir, &*options.cipher, options.schema)
+            .and_then(|instance| {
+                let meta = read_meta(instance.engine(), &*options.cipher)?;
+                Ok((instance, meta))
+            });
         let (instance, meta) = match opened {
             Ok(opened) => opened,
             Err(Error::Busy) => {
@@ -542,16 +544,9 @@ impl StateOpener<'_> {
         let generation = highest.saturating_add(1);
         let options = self.options;
         let dir = generation_dir(&options.dir, generation);
-        let instance = instance::fill_new_engine(
-            &self.engines,
-            options.engine,
-            dir,
-            &*options.cipher,
-            meta,
-            rows,
-            Parallelism::Several,
-        )
-        .map_err(OpenStateError::Rebuild)?;
+        let instance = EngineInstance::create(&self.engines, options.engine, dir, &*options.cipher, options.schema)
+            .and_then(|empty| empty.fill(&*options.cipher, meta, rows, Parallelism::Several))
+            .map_err(OpenStateError::Rebuild)?;
         let record = CheckpointRecord {
             owner: options.owner,
             engine: options.engine,
@@ -572,11 +567,12 @@ impl StateOpener<'_> {
         meta: StateMeta,
         verification: RowsVerification,
     ) -> EncryptedState {
-        let StateOptions { dir, engine, cipher, .. } = self.options;
+        let StateOptions { dir, engine, cipher, schema, .. } = self.options;
         EncryptedState::new(
             dir,
             *engine,
             Arc::clone(cipher),
+            schema,
             Arc::clone(&self.engines),
             file,
             (instance, meta, verification),

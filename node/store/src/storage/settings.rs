@@ -3,7 +3,7 @@
 use super::state::EngineKind;
 use plantao_node_base::config::parsers::{SettingParser, bytes, word};
 use plantao_node_base::config::{SettingValue, settings};
-use plantao_node_rules::ops::upgrade::{LEVEL_NEWEST, LEVEL_SERVED};
+use plantao_node_types::level::{LEVEL_NEWEST, LEVEL_SERVED};
 
 settings! {
     /// How the node stores its log and rows.

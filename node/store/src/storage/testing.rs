@@ -8,12 +8,26 @@ use crate::storage::open_state::{OpenStateError, OpenedState, StateOptions, Stat
 use crate::storage::snapshot::SnapshotStore;
 use crate::storage::state::checkpoint::StateOwner;
 use crate::storage::state::row_cipher::{RowCipher, RowDecryptError as SealError};
-use plantao_node_rules::{Changes, ClusterId, NodeId};
+use plantao_node_types::level::LEVEL_FIRST;
+use plantao_node_types::schema::RowSchema;
+use plantao_node_types::{Changes, ClusterId, NodeId};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 pub const ENGINES: [EngineKind; 2] = [EngineKind::Fjall, EngineKind::Sled];
+
+/// Has a history and rows that are never overwritten. The format level is the one byte of its row.
+pub const TEST_SCHEMA: &RowSchema = &RowSchema {
+    is_never_overwritten: |key| matches!(key.first(), Some(0x51 | 0x61 | 0x70)),
+    owner_key: |_| None,
+    window_bytes: |_| None,
+    history_kinds: &[0x51, 0x70],
+    audit_trail_kind: 0x70,
+    recent_audit_trail: |_| Ok(vec![0x70]),
+    level_key: || vec![0x1b],
+    level: |view| Ok(view.get(&[0x1b])?.map_or(LEVEL_FIRST, |value| value[0].into())),
+};
 
 /// A test cipher that detects changes: a BLAKE3 key stream, and a keyed tag over row key, nonce and text.
 pub struct TestRowCipher {
@@ -84,7 +98,8 @@ impl TestStorage {
     pub fn new(root: &Path, engine: EngineKind) -> Self {
         let cipher = TestRowCipher::shared(3);
         let owner = StateOwner { cluster: ClusterId::from_bytes([9; 16]), incarnation: 1, node: NodeId(3) };
-        let options = StateOptions { dir: root.join("state"), owner, engine, cipher: Arc::clone(&cipher) };
+        let options =
+            StateOptions { dir: root.join("state"), owner, engine, cipher: Arc::clone(&cipher), schema: TEST_SCHEMA };
         Self { root: root.to_owned(), cipher, options }
     }
 

@@ -49,7 +49,7 @@ pub fn status(error: &Error) -> Status {
         Error::Sealed | Error::DisksFull { .. } => Code::FailedPrecondition,
         Error::NeedsMajority | Error::OutboxFull { .. } | Error::CutOffTooLong => Code::FailedPrecondition,
         Error::Unavailable { .. } | Error::TooStale { .. } | Error::Indexing => Code::Unavailable,
-        Error::Busy | Error::Journal(plantao_node_store::journal::JournalWriteError::Full) => Code::ResourceExhausted,
+        Error::Busy | Error::Journal(crate::journal::JournalWriteError::Full) => Code::ResourceExhausted,
         Error::Unknown => Code::DeadlineExceeded,
         Error::Journal(_) | Error::State(_) => Code::Internal,
         Error::Damaged => Code::DataLoss,

@@ -1,7 +1,8 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
-use plantao_node_raft::consensus::steady::{RequestDeadline, SteadyClock, TimestampInputs};
+use crate::state_machine::request_deadline;
+use plantao_node_raft::consensus::steady::{SteadyClock, TimestampInputs};
 use plantao_node_rules::cluster::NodeDescription;
 use plantao_node_rules::command::{Actor, Sealed, Tag};
 use plantao_node_rules::rows::WrappedKey;
@@ -125,8 +126,7 @@ impl ModelCluster {
         let last_ms = self.nodes[0].time.max(START - HOUR);
         let clocks =
             TimestampInputs { clock_ms: self.now + self.clock_offset, last_ms, skew_max: Duration::from_secs(5) };
-        entry.proposed_at =
-            time(self.steady.next_timestamp(self.instant(), clocks, RequestDeadline::from_envelope(&entry)));
+        entry.proposed_at = time(self.steady.next_timestamp(self.instant(), clocks, request_deadline(&entry)));
         let applied = self.nodes[0].apply(&entry);
         if applied.audit.iter().any(|entry| is_decision(entry.refusal)) {
             *self.decided.entry(entry.request_id).or_default() += 1;

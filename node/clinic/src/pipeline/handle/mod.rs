@@ -28,6 +28,7 @@ pub use crate::records::chart::{Chart, ChartRecord};
 pub use crate::records::gaps::Gap;
 
 use super::clock_ahead;
+use crate::journal::Journal;
 use crate::outbox;
 use crate::patients::search::index;
 use crate::people::sessions;
@@ -41,7 +42,6 @@ use plantao_node_rules::cluster::NodeRow;
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::{Actor, ActorId, NodeId, Role, UnitId, rows};
 use plantao_node_store::crypto::Keyring;
-use plantao_node_store::journal::Journal;
 use plantao_node_store::storage::state::StateStore;
 use std::sync::Arc;
 use std::time::Duration;

@@ -42,7 +42,7 @@ impl ArchivedKeys {
     pub(super) fn add(&mut self, file: RowsFile) -> Changes {
         let mut others = Changes::new();
         for (row, value) in file.into_rows() {
-            match (KeyOwner::from_row_key(&row), codec::decode_row::<WrappedKey>(&value)) {
+            match (rows::data_key_owner(&row), codec::decode_row::<WrappedKey>(&value)) {
                 (Some(KeyOwner::Patient(_) | KeyOwner::Unit(_)), Ok(key)) => {
                     self.frames.entry(key.key_id).or_default().push(key);
                 }
@@ -83,8 +83,7 @@ impl ArchivedKeys {
         at: ClusterTime,
     ) -> Result<KeyRestoration, ReadError> {
         let (mut rows, mut lost, held) = (Overlay::new(view), 0, rows::key_rows(view)?);
-        let is_owned =
-            |row: &[u8]| matches!(KeyOwner::from_row_key(row), Some(KeyOwner::Patient(_) | KeyOwner::Unit(_)));
+        let is_owned = |row: &[u8]| matches!(rows::data_key_owner(row), Some(KeyOwner::Patient(_) | KeyOwner::Unit(_)));
         let mut epoch = rows::cluster(view)?.map_or(1, |row| row.epoch);
         if self.cluster_keys.rows().is_empty() {
             rows.write(Changes::from([(rows::data_key_key(KeyOwner::FormerEpoch), None)]));
@@ -105,7 +104,7 @@ impl ArchivedKeys {
         for (row, value) in held.into_iter().filter(|(row, _)| is_owned(row)) {
             let fault = || ViewFault::Row { prefix: prefix::DATA_KEY };
             let (owner, own) = (
-                KeyOwner::from_row_key(&row).ok_or_else(fault)?,
+                rows::data_key_owner(&row).ok_or_else(fault)?,
                 codec::decode_row::<WrappedKey>(&value).map_err(|_| fault())?,
             );
             let (archived, is_listed) =

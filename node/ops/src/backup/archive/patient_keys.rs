@@ -16,7 +16,7 @@ use plantao_node_store::storage::state::digest;
 const MAGIC: &[u8; 4] = b"PLTK";
 
 pub(super) fn is_destroyable(row: &[u8]) -> bool {
-    KeyOwner::from_row_key(row).is_some_and(KeyOwner::is_destroyable)
+    rows::data_key_owner(row).is_some_and(KeyOwner::is_destroyable)
 }
 
 /// If the row holds a destroyable key, replaces its value with a placeholder and returns the original value.

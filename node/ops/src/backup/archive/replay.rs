@@ -56,8 +56,13 @@ pub fn scratch_state(
     let owner = StateOwner { cluster, incarnation: 1, node: NodeId(1) };
     let seal = Arc::new(StorageCipher::new(StorageKey::generate(&SystemEntropy), cluster, owner.node, &SystemEntropy));
     let snapshots = SnapshotStore::open(&directory.join("snapshots"), seal.clone())?;
-    let options =
-        open_state::StateOptions { dir: directory.join("state"), owner, engine: EngineKind::Fjall, cipher: seal };
+    let options = open_state::StateOptions {
+        dir: directory.join("state"),
+        owner,
+        engine: EngineKind::Fjall,
+        cipher: seal,
+        schema: rows::SCHEMA,
+    };
     Ok(open_state::open(&options, &snapshots)?.store)
 }
 

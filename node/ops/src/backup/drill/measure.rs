@@ -2,6 +2,7 @@
 
 use super::DrillError;
 use super::sandbox::RestoredSummary;
+use plantao_node_clinic::scan::ItemCounts;
 use plantao_node_rules::base::{codec, digest};
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::ops::backup::DrillMeasurement;
@@ -9,7 +10,6 @@ use plantao_node_rules::rows::AuditStart;
 use plantao_node_rules::security::computers;
 use plantao_node_rules::security::privacy::ErasureProgress;
 use plantao_node_rules::{ClusterTime, View, ViewFault, rows};
-use plantao_node_store::storage::scan::ItemCounts;
 use plantao_text::{Phrase, text};
 use std::collections::BTreeMap;
 

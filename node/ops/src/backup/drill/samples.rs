@@ -5,13 +5,13 @@ use minicbor::Decode;
 use plantao_net::archive::{Digest, sha256};
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_clinic::pipeline::handle::{Error, Plaintext};
+use plantao_node_clinic::scan::scan_rows;
 use plantao_node_rules::clinic::images;
 use plantao_node_rules::rows::{AppointmentRow, ImageRow, RecordRow, prefix};
 use plantao_node_rules::security::computers;
 use plantao_node_rules::security::computers::{ComputerRow, FileArrival};
 use plantao_node_rules::{ChunkId, ClusterTime, ImageId, RecordId, View, ViewFault, rows};
 use plantao_node_store::crypto::Kind;
-use plantao_node_store::storage::scan::scan_rows;
 use serde::{Deserialize, Serialize};
 
 /// Samples per kind of item. Digests cover all rows; samples show that the keys decrypt them and that a client can read them.

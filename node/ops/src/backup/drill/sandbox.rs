@@ -7,8 +7,8 @@
 
 use super::DrillError;
 use super::samples::Samples;
+use plantao_node_clinic::scan::ItemCounts;
 use plantao_node_store::crypto::Keyring;
-use plantao_node_store::storage::scan::ItemCounts;
 use plantao_proto::refusal::{decode_text, encode_text, received_text};
 use plantao_text::{Phrase, Text};
 use serde::{Deserialize, Serialize};

@@ -15,7 +15,7 @@ use bytes::{BufMut, Bytes, BytesMut};
 use futures_util::{Stream, stream};
 use openraft::OptionalSend;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
-use plantao_node_rules::base::planted::{Bug, planted};
+use plantao_node_types::planted::{Bug, planted};
 
 use super::types::{Entry, EntryPayload, LeaderId, LogId, Membership, Proposal, TypeConfig, Vote};
 use plantao_node_store::storage::log::RaftLog;

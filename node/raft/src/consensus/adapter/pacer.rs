@@ -20,7 +20,7 @@ use tokio::time::{Instant, timeout};
 
 use super::learner_heartbeats::LearnerHeartbeats;
 use super::raft_config::Timers;
-use super::state_machine::StateMachine;
+use super::state_machine::StateMachineAdapter;
 use super::types::{Raft, TypeConfig};
 use crate::consensus::disk::timer::DiskTimer;
 use crate::transport::RoundTrips;
@@ -63,7 +63,7 @@ impl ReplicationPacer {
         Self { round_trips, ..Self::default() }
     }
 
-    pub(in crate::consensus) fn observe_raft(&self, raft: &Raft<StateMachine>, timers: Timers) {
+    pub(in crate::consensus) fn observe_raft(&self, raft: &Raft<StateMachineAdapter>, timers: Timers) {
         let metrics = raft.metrics();
         let age_max = timers.heartbeat() * 12 / 5;
         let answers = move || metrics.borrow_watched().last_quorum_acked.is_some_and(|at| at.elapsed() <= age_max);

@@ -1,9 +1,9 @@
-//! Implements openraft's state machine: it turns committed entries into rows, answers and snapshots. `domain`
-//! interprets the commands and `storage` stores the rows. This module decides nothing.
+//! Implements openraft's state machine: it turns committed entries into rows, answers and snapshots. A [`StateMachine`]
+//! interprets the entries and the store keeps the rows. This module decides nothing.
 //!
 //! ```text
-//! openraft ─► apply(stream) ─► groups ─► applier thread: decode ─► domain::apply over one overlay ─► one StateStore::apply
-//!                                                                  └► publish progress ─► answer the proposers
+//! openraft ─► apply(stream) ─► groups ─► applier thread: StateMachine::apply over one overlay ─► one StateStore::apply
+//!                                                        └► publish progress ─► answer the proposers
 //! ```
 //! The node applies nothing until its rows are verified. After a start with many rows, openraft waits in its first
 //! `apply`, while it already votes and accepts entries. The applier thread makes every write to the state, so no async
@@ -19,18 +19,18 @@ use bytes::Bytes;
 use futures_util::{Stream, StreamExt};
 use openraft::OptionalSend;
 use openraft::storage::{ApplyResponder, EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
-use plantao_node_rules::base::planted::{Bug, planted};
-use plantao_node_rules::base::{codec, digest};
-use plantao_node_rules::ops::upgrade;
-use plantao_node_rules::{Changes, ClusterTime, Command, Envelope, MemView, Outcome, Overlay, View, ViewFault, rows};
-use plantao_node_store::storage::metadata::level::{FormatLevels, LevelError};
+use plantao_node_store::storage::metadata::level::FormatLevels;
 use plantao_node_store::storage::state::throttled_scan::ThrottledScan;
+use plantao_node_types::planted::{Bug, planted};
+use plantao_node_types::schema::RowSchema;
+use plantao_node_types::{Changes, ClusterTime, Overlay, View, digest};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::types::{
     ApplyResponse, Entry, EntryPayload, LeaderId, LogId, Snapshot, SnapshotMeta, StoredMembership, TypeConfig,
 };
-use plantao_node_base::work::QueueWorker as Work;
+use crate::machine::{ApplyError, CommittedEntry, StateMachine};
+use plantao_node_base::work::QueueWorker;
 use plantao_node_store::storage::fs::FsError;
 use plantao_node_store::storage::snapshot::{self, SnapshotStore, VerifiedSnapshot};
 use plantao_node_store::storage::state::{
@@ -67,56 +67,6 @@ impl AppliedProgress {
     }
 }
 
-/// Why entries could not be applied. Each of these errors stops the node.
-#[derive(Debug, thiserror::Error)]
-pub enum ApplyError {
-    /// The entry does not decode: a newer version wrote it, or it is damaged in spite of every check.
-    #[error("entry {index} of the log cannot be decoded")]
-    Entry {
-        index: u64,
-        #[source]
-        source: codec::DecodeError,
-    },
-    /// This program cannot read the cluster's format level, or cannot record that level on disk.
-    #[error("entry {index} of the log cannot be applied by this program (PLT-{})", source.code())]
-    Level {
-        index: u64,
-        #[source]
-        source: LevelError,
-    },
-    /// The rows that a rule needs cannot be read.
-    #[error("entry {index} of the log cannot be applied")]
-    View {
-        index: u64,
-        #[source]
-        source: ViewFault,
-    },
-    /// The state store refused or failed.
-    #[error("the state cannot be written")]
-    State(#[source] state::Error),
-    /// A snapshot could not be made or read.
-    #[error("the snapshot cannot be made or read")]
-    Snapshot(#[source] snapshot::Error),
-    /// The state holds a membership that does not parse.
-    #[error("the membership in the state cannot be parsed")]
-    Membership(#[source] serde_json::Error),
-    /// The applier thread has ended, after a panic or at shutdown.
-    #[error("the thread that applies entries has stopped")]
-    Stopped,
-}
-
-impl From<ApplyError> for io::Error {
-    fn from(error: ApplyError) -> Self {
-        let kind = match error {
-            ApplyError::Entry { .. } | ApplyError::Level { .. } | ApplyError::Membership(_) => {
-                io::ErrorKind::InvalidData
-            }
-            _ => io::ErrorKind::Other,
-        };
-        Self::new(kind, error)
-    }
-}
-
 type Reply<T> = oneshot::Sender<Result<T, ApplyError>>;
 type EntryGroup = Vec<EntryResponder<TypeConfig>>;
 
@@ -129,17 +79,17 @@ enum ApplierJob {
 }
 
 /// openraft's handle of the applier thread. The thread ends when this handle and all its snapshot builders are dropped.
-pub struct StateMachine {
+pub struct StateMachineAdapter {
     jobs: mpsc::Sender<ApplierJob>,
     store: Arc<dyn StateStore>,
     snapshots: Arc<SnapshotStore>,
 }
 
-/// The node's handle of the applier thread, which it keeps after openraft has taken the [`StateMachine`].
+/// The node's handle of the applier thread, which it keeps after openraft has taken the [`StateMachineAdapter`].
 #[derive(Clone)]
 pub struct Applier {
     progress: watch::Receiver<AppliedProgress>,
-    worker: Work,
+    worker: QueueWorker,
     snapshots: Arc<SnapshotStore>,
 }
 
@@ -157,20 +107,23 @@ impl Applier {
     }
 }
 
-impl StateMachine {
+impl StateMachineAdapter {
     /// Starts the applier on an open state.
     ///
     /// # Errors
     /// The operating system cannot start the thread.
     pub fn start(
+        machine: &'static dyn StateMachine,
         store: Arc<dyn StateStore>,
         snapshots: Arc<SnapshotStore>,
         levels: Arc<FormatLevels>,
     ) -> io::Result<(Self, Applier)> {
         let (jobs, queue) = mpsc::channel(JOBS_MAX);
         let (published, progress) = watch::channel(AppliedProgress::from_meta(&store.meta()));
-        let worker = ApplierThread { store: Arc::clone(&store), snapshots: Arc::clone(&snapshots), published, levels };
-        let worker = Work::start("applier", queue, 1, move |jobs| jobs.drain(..).for_each(|job| worker.run(job)))?;
+        let worker =
+            ApplierThread { machine, store: Arc::clone(&store), snapshots: Arc::clone(&snapshots), published, levels };
+        let worker =
+            QueueWorker::start("applier", queue, 1, move |jobs| jobs.drain(..).for_each(|job| worker.run(job)))?;
         let applier = Applier { progress, worker, snapshots: Arc::clone(&snapshots) };
         Ok((Self { jobs, store, snapshots }, applier))
     }
@@ -195,6 +148,7 @@ async fn run_job<T>(
 }
 
 struct ApplierThread {
+    machine: &'static dyn StateMachine,
     store: Arc<dyn StateStore>,
     snapshots: Arc<SnapshotStore>,
     published: watch::Sender<AppliedProgress>,
@@ -246,7 +200,7 @@ impl ApplierThread {
                 continue;
             }
             let index = log_id.index;
-            let at = plantao_node_rules::LogId { term: log_id.leader_id.term, index };
+            let at = plantao_node_types::LogId { term: log_id.leader_id.term, index };
             let mut outcome = Vec::new();
             let mut proposal = Bytes::new();
             match payload {
@@ -257,23 +211,22 @@ impl ApplierThread {
                 }
                 EntryPayload::Normal(normal) => {
                     proposal = normal.payload;
-                    let mut envelope =
-                        codec::decode_envelope(&proposal).map_err(|source| ApplyError::Entry { index, source })?;
-                    self.levels
-                        .check(upgrade::level_needed(&envelope.command))
-                        .map_err(|source| ApplyError::Level { index, source })?;
-                    // Cluster time never goes back, whichever leader stamped the entry.
-                    last_time = last_time.max(envelope.proposed_at.millis());
-                    envelope.proposed_at = ClusterTime::saturating_from_millis(last_time);
                     let view: &dyn View = if planted(Bug::GroupSeesOldRows) { &*self.store } else { &overlay };
-                    let (decision, changes) = self.apply_envelope(view, at, &envelope)?;
-                    bytes += size_in_bytes(&changes);
+                    let not_before = ClusterTime::saturating_from_millis(last_time);
+                    let entry = CommittedEntry { id: at, proposal: &proposal, not_before };
+                    let effects = self.machine.apply(view, entry, &self.levels)?;
+                    if let Some(level) = effects.new_level {
+                        // The level reaches the disk before any row does, to keep out a program that cannot read the rows.
+                        self.levels.mark_reached(level).map_err(|source| ApplyError::Level { index, source })?;
+                    }
+                    last_time = effects.time.millis();
+                    bytes += size_in_bytes(&effects.changes);
                     let is_left_out =
                         planted(Bug::ConfirmedNotWritten) || planted(Bug::FollowerSkips) && responder.is_none();
                     if !(is_left_out && index.is_multiple_of(64)) {
-                        overlay.write(changes);
+                        overlay.write(effects.changes);
                     }
-                    outcome = codec::encode_outcome(&decision);
+                    outcome = effects.outcome;
                 }
             }
             chain = digest::chain(&chain, at, &proposal, &outcome);
@@ -286,30 +239,6 @@ impl ApplierThread {
         let changes = overlay.into_changes();
         let batch = applied.map(|applied| StateBatch { changes, applied, membership, chain, last_time });
         Ok((batch, answers))
-    }
-
-    /// Runs the rules on one envelope. If the command raises the format level, records that level on disk before any row is
-    /// written, to keep out a program that cannot read the rows.
-    fn apply_envelope(
-        &self,
-        view: &dyn View,
-        at: plantao_node_rules::LogId,
-        envelope: &Envelope,
-    ) -> Result<(Outcome, Changes), ApplyError> {
-        let index = at.index;
-        let result =
-            plantao_node_rules::apply(view, at, envelope).map_err(|source| ApplyError::View { index, source })?;
-        let level = match &envelope.command {
-            Command::RaiseLevel { to, .. } => Some(*to),
-            Command::CreateCluster { level, .. } => *level,
-            _ => None,
-        };
-        if let Some(level) = level
-            && matches!(result.outcome, Outcome::Confirmed { changed: true, .. })
-        {
-            self.levels.mark_reached(level).map_err(|source| ApplyError::Level { index, source })?;
-        }
-        Ok((result.outcome, result.changes))
     }
 
     fn publish(&self) {
@@ -325,7 +254,7 @@ impl ApplierThread {
         // Record the format level before the file and the rows. After a crash, that keeps out a program that cannot read them.
         let index = snapshot.meta().applied.map_or(0, |entry| entry.index);
         self.levels
-            .mark_reached(snapshot_format_level(snapshot)?)
+            .mark_reached(snapshot_format_level(snapshot, self.store.schema())?)
             .map_err(|source| ApplyError::Level { index, source })?;
         if self.snapshots.current().is_none_or(|current| current.id() != snapshot.id()) {
             self.store_snapshot(snapshot).map_err(ApplyError::Snapshot)?;
@@ -354,20 +283,17 @@ fn size_in_bytes(changes: &Changes) -> usize {
 }
 
 /// Reads the format level from a snapshot's rows. The rows are in key order, so the scan stops at the level's row.
-fn snapshot_format_level(snapshot: &Arc<VerifiedSnapshot>) -> Result<u32, ApplyError> {
-    let key = rows::level_key();
+fn snapshot_format_level(snapshot: &Arc<VerifiedSnapshot>, schema: &RowSchema) -> Result<u32, ApplyError> {
+    let level_key = (schema.level_key)();
     let mut source = snapshot.rows().map_err(ApplyError::Snapshot)?;
-    let mut found = MemView::default();
-    loop {
+    let value = loop {
         let part = source.next_rows().map_err(ApplyError::State)?;
-        let Some(is_last) = part.last().map(|(last, _)| *last >= key) else { break };
-        found.write(&part.into_iter().filter(|(at, _)| *at == key).map(|(at, value)| (at, Some(value))).collect());
-        if is_last {
-            break;
+        if part.last().is_none_or(|(last, _)| *last >= level_key) {
+            break part.into_iter().find(|(key, _)| *key == level_key).map(|(_, value)| value);
         }
-    }
+    };
     let index = snapshot.meta().applied.map_or(0, |entry| entry.index);
-    upgrade::level(&found).map_err(|source| ApplyError::View { index, source })
+    schema.level_of_row(value).map_err(|source| ApplyError::View { index, source })
 }
 
 pub(in crate::consensus) fn entry_id(id: &LogId) -> EntryId {
@@ -394,7 +320,7 @@ fn with_meta(snapshot: Arc<VerifiedSnapshot>) -> Result<Snapshot<Arc<VerifiedSna
     Ok(Snapshot { meta: snapshot_meta(snapshot.meta())?, snapshot })
 }
 
-impl RaftStateMachine<TypeConfig> for StateMachine {
+impl RaftStateMachine<TypeConfig> for StateMachineAdapter {
     type SnapshotData = Arc<VerifiedSnapshot>;
     type SnapshotBuilder = SnapshotBuilder;
 

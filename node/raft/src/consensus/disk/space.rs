@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use plantao_node_rules::model::limits::MEMBERS_MAX;
+use plantao_node_types::limits::MEMBERS_MAX;
 
 /// The disk counts as full when the free space is below the reserve divided by this number.
 const FULL_DIVISOR: u64 = 4;

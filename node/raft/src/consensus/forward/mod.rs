@@ -21,9 +21,9 @@ use crate::consensus::links::call_pool::{CallPool, StreamingMethod};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use plantao_net::transport::{ConnectError, MESSAGE_BYTES_MAX};
-use plantao_node_rules::RequestId;
-use plantao_node_rules::base::codec;
-use plantao_node_rules::base::planted::{Bug, planted};
+use plantao_node_types::RequestId;
+use plantao_node_types::cbor::DecodeError;
+use plantao_node_types::planted::{Bug, planted};
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::peer::v1::forward_service_client::ForwardServiceClient;
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
@@ -32,7 +32,7 @@ use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status, Streaming};
 
 use super::convert::{self, LocalIdentity};
-use super::handle::{Consensus, NotApplied, ProposeError, decode_proposal};
+use super::handle::{Consensus, NotApplied, ProposeError};
 use super::read_index::{ReadIndexBatcher, ReadIndexError};
 use super::state_machine::AppliedProgress;
 use super::types::ApplyResponse;
@@ -60,7 +60,7 @@ pub enum ForwardError {
     Busy,
     /// Certainly not proposed: the bytes are not a valid envelope. A retry cannot succeed.
     #[error("the proposal is not a whole envelope")]
-    Malformed(#[source] codec::DecodeError),
+    Malformed(#[source] DecodeError),
     /// The envelope may have been proposed. Retry with the same request id, and never assume that it had no effect.
     #[error("it is not known whether the proposal takes effect")]
     Unknown,
@@ -205,7 +205,7 @@ impl Forwarder {
     pub fn propose(&self, envelope: Bytes, deadline: Instant) -> BoxFuture<'_, Result<ApplyResponse, ForwardError>> {
         Box::pin(async move {
             // Validate locally, because a remote node's refusal could not be told apart from other failures.
-            decode_proposal(&envelope).map_err(ForwardError::Malformed)?;
+            self.router.caller.consensus.validate(&envelope).map_err(ForwardError::Malformed)?;
             let mut leader_request = LeaderRequest::Propose(envelope);
             let mut may_be_proposed = false;
             let mut pause = PAUSE_MIN;
@@ -249,9 +249,9 @@ impl Forwarder {
     /// Plants [`Bug::RetryUnderNewId`]: gives the proposal a new request id.
     fn with_new_request_id(&self, leader_request: LeaderRequest) -> LeaderRequest {
         let LeaderRequest::Propose(envelope) = &leader_request else { return leader_request };
-        let Ok(mut decoded) = codec::decode_envelope(envelope) else { return leader_request };
-        decoded.request_id = RequestId::from_bytes(random(&*self.entropy));
-        LeaderRequest::Propose(codec::encode_envelope(&decoded).into())
+        let id = RequestId::from_bytes(random(&*self.entropy));
+        let renamed = self.router.caller.consensus.machine().with_request_id(envelope, id);
+        renamed.map_or(leader_request, |envelope| LeaderRequest::Propose(envelope.into()))
     }
 
     /// Asks the leader for the index that a linearizable read on this node must wait for. Concurrent readers share one request.

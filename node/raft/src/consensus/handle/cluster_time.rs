@@ -23,11 +23,12 @@ use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
 use crate::consensus::time::clock_skew::{ClockVerdict, compare_clocks};
-use crate::consensus::time::steady::{RequestDeadline, TimestampInputs};
+use crate::consensus::time::steady::TimestampInputs;
+use crate::machine::RequestDeadline;
 use openraft::async_runtime::WatchReceiver;
 use plantao_net::time::unix_ms;
 use plantao_net::transport::TimeFloor;
-use plantao_node_rules::ClusterTime;
+use plantao_node_types::ClusterTime;
 use tokio::time::Instant;
 
 use crate::consensus::handle::Consensus;

@@ -2,13 +2,14 @@
 //! speaks only for itself, that the caller was not rolled back, and that its entries do not conflict with those committed here.
 
 use crate::consensus::adapter::log_store::entry_id;
-use crate::consensus::adapter::state_machine::{ApplyError, snapshot_meta};
+use crate::consensus::adapter::state_machine::snapshot_meta;
 use crate::consensus::adapter::types::{LogId, Snapshot, TypeConfig, Vote};
 use crate::consensus::convert::ConvertError;
 use crate::consensus::disk::space::DiskSpace;
 use crate::consensus::handle::quorum_tracker::QuorumTracker;
 use crate::consensus::identity::rollback_detector::NodeSuspended;
 use crate::consensus::{Bug, convert, planted};
+use crate::machine::ApplyError;
 use plantao_text::Phrase;
 use std::sync::Arc;
 

@@ -25,9 +25,8 @@ use crate::consensus::links::heartbeat_delays::HeartbeatDelays;
 use cluster_time::Timekeeper;
 use fitness::LeaderFitness;
 use leader_transfer::TransferState;
-use plantao_node_rules::Envelope;
-use plantao_node_rules::base::codec;
 use plantao_node_store::storage::metadata::level::FormatLevels;
+use plantao_node_types::cbor::DecodeError;
 use plantao_text::{Phrase, text};
 use row_verification::RowVerification;
 use std::collections::BTreeMap;
@@ -54,11 +53,11 @@ use super::membership::{LeaderPreference, TransferError};
 use super::network::PeerNetwork;
 use super::reachability::Reachability;
 use super::read_index::{ReadIndexBatcher, ReadIndexError};
-use super::state_machine::{AppliedProgress, Applier, StateMachine};
+use super::state_machine::{AppliedProgress, Applier, StateMachineAdapter};
 use super::status::RaftStatus;
-use super::steady::RequestDeadline;
 use super::types::{ApplyResponse, LogId, Member, PROPOSAL_BYTES_MAX, Proposal, Raft, TypeConfig};
 use crate::consensus::leadership::tenure::METRICS_POLL_INTERVAL;
+use crate::machine::{RequestDeadline, StateMachine};
 use crate::transport::RoundTrips;
 use plantao_node_base::clock::SharedClock;
 use plantao_node_store::storage::snapshot::{SnapshotStore, VerifiedSnapshot};
@@ -98,6 +97,8 @@ pub struct ConsensusParts<L, N> {
     pub log: L,
     /// Calls to peers.
     pub network: N,
+    /// The rules that interpret entries.
+    pub machine: &'static dyn StateMachine,
     /// The rows.
     pub store: Arc<dyn StateStore>,
     pub snapshots: Arc<SnapshotStore>,
@@ -133,7 +134,7 @@ pub enum ProposeError {
     Busy,
     /// Certainly not proposed: the envelope is invalid, and would stop every node that applied it.
     #[error("the proposal is not a whole envelope")]
-    Malformed(#[source] codec::DecodeError),
+    Malformed(#[source] DecodeError),
     /// The proposal's outcome is unknown: it may be applied, now or later. Retry with the same request id.
     #[error("it is not known whether the proposal takes effect")]
     Unknown,
@@ -158,7 +159,7 @@ pub struct RaftStopped {
 }
 
 pub struct ConsensusState {
-    pub(super) raft: Raft<StateMachine>,
+    pub(super) raft: Raft<StateMachineAdapter>,
     pub(super) timers: Timers,
     pub(super) clocks: PeerClocks,
     reachability: Reachability,
@@ -172,6 +173,7 @@ pub struct ConsensusState {
     incarnations: NewestIncarnation,
     /// One membership change at a time.
     pub(super) membership_lock: Mutex<()>,
+    machine: &'static dyn StateMachine,
     applier: Applier,
     read_rounds: ReadIndexBatcher,
     pub(super) timekeeper: Timekeeper,
@@ -208,9 +210,10 @@ impl Consensus {
         N::Network: NetSnapshot<TypeConfig, SnapshotData = Arc<VerifiedSnapshot>>,
     {
         let row_verification = RowVerification::new(parts.store.verification());
-        let digest_comparer = DigestComparer::new(parts.node, &parts.store);
+        let digest_comparer = DigestComparer::new(parts.node, parts.machine, &parts.store);
         let (state_machine, applier) =
-            StateMachine::start(parts.store, parts.snapshots, Arc::clone(&parts.levels)).map_err(StartError::Thread)?;
+            StateMachineAdapter::start(parts.machine, parts.store, parts.snapshots, Arc::clone(&parts.levels))
+                .map_err(StartError::Thread)?;
         let config = raft_config::config(&parts.cluster_name, parts.timers, parts.priority, parts.snapshot_entries);
         let raft = Raft::new(parts.node, config, parts.network, parts.log, state_machine)
             .await
@@ -236,6 +239,7 @@ impl Consensus {
             digest_comparer,
             incarnations: NewestIncarnation::new(),
             membership_lock: Mutex::default(),
+            machine: parts.machine,
             applier,
             timekeeper: Timekeeper::new(parts.clock),
             skew_max: parts.skew_max,
@@ -415,6 +419,18 @@ impl Consensus {
         &self.0.incarnations
     }
 
+    pub(crate) fn machine(&self) -> &'static dyn StateMachine {
+        self.0.machine
+    }
+
+    /// Refuses an envelope that a node could not apply, and returns the deadline of any other.
+    pub(super) fn validate(&self, envelope: &[u8]) -> Result<RequestDeadline, DecodeError> {
+        if envelope.len() > PROPOSAL_BYTES_MAX {
+            return Err(DecodeError::TooLong { bytes: envelope.len() });
+        }
+        self.0.machine.validate(envelope)
+    }
+
     /// Stamps an encoded envelope with the time, proposes it, and waits until it is applied here. This node must be the leader.
     /// If the future is dropped, the proposal continues, and counts as in flight until it ends.
     ///
@@ -423,7 +439,7 @@ impl Consensus {
     pub fn propose(&self, envelope: Bytes, deadline: Instant) -> BoxFuture<'_, Result<ApplyResponse, ProposeError>> {
         Box::pin(async move {
             let permit = Arc::clone(&self.0.in_flight).try_acquire_owned().map_err(|_| ProposeError::Busy)?;
-            let limit = RequestDeadline::from_envelope(&decode_proposal(&envelope).map_err(ProposeError::Malformed)?);
+            let limit = self.validate(&envelope).map_err(ProposeError::Malformed)?;
             // A suspended node must not propose: as the only voter, it would commit the entry by itself.
             self.0.rollback_detector.check_not_suspended().map_err(|_| ProposeError::NotLeader { leader: None })?;
             if let Err(forward) = self.0.raft.as_leader() {
@@ -431,7 +447,7 @@ impl Consensus {
             }
             self.wait_for_peer_clocks().await;
             let mut payload = BytesMut::from(envelope);
-            codec::stamp(&mut payload, self.next_timestamp(limit)).map_err(ProposeError::Malformed)?;
+            self.0.machine.stamp(&mut payload, self.next_timestamp(limit)).map_err(ProposeError::Malformed)?;
             let (responder, answer) = ProgressResponder::complete_only();
             let answer = InFlightProposal { answer: Some((answer, permit)), runtime: self.0.runtime.clone() };
             let proposal = Proposal { payload: payload.freeze() };
@@ -533,14 +549,6 @@ impl Consensus {
             tracing::warn!("the applier did not stop in time");
         }
     }
-}
-
-/// Decodes an envelope, and refuses any that a node could not apply.
-pub(super) fn decode_proposal(envelope: &[u8]) -> Result<Envelope, codec::DecodeError> {
-    if envelope.len() > PROPOSAL_BYTES_MAX {
-        return Err(codec::DecodeError::TooLong { bytes: envelope.len() });
-    }
-    codec::decode_envelope(envelope)
 }
 
 /// A proposal that openraft may still hold. It keeps its permit until it ends, even if the caller has gone. Otherwise a

@@ -19,6 +19,7 @@ use plantao_proto::peer::v1::{ChainLink, ChainVerdict, HelloResponse};
 use tokio::time::Instant;
 
 use super::local_digests::LocalDigests;
+use crate::machine::StateMachine;
 
 /// A voter that has fallen silent may be rolled back meanwhile, so its agreement counts only this long.
 const AGREEMENT_TTL: Duration = Duration::from_secs(6);
@@ -58,8 +59,11 @@ struct DigestDifference {
 }
 
 impl DigestComparer {
-    pub fn new(node: u64, rows: &Arc<dyn StateStore>) -> Self {
-        Self { own: LocalDigests::new(rows), peers: Mutex::new(PeerComparisons { node, ..PeerComparisons::default() }) }
+    pub fn new(node: u64, machine: &'static dyn StateMachine, rows: &Arc<dyn StateStore>) -> Self {
+        Self {
+            own: LocalDigests::new(machine, rows),
+            peers: Mutex::new(PeerComparisons { node, ..PeerComparisons::default() }),
+        }
     }
 
     /// Sets the voters, and forgets the nodes that are no longer members.

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
+use crate::machine::StateMachine;
 use plantao_node_base::work::blocking;
-use plantao_node_rules::base::planted::{Bug, planted};
-use plantao_node_rules::chain_at;
 use plantao_node_store::storage::state::StateStore;
+use plantao_node_types::planted::{Bug, planted};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
@@ -17,6 +17,7 @@ const READ_TIME_MAX: Duration = Duration::from_millis(200);
 const DIGESTS_KEPT: usize = 64;
 
 pub(super) struct LocalDigests {
+    machine: &'static dyn StateMachine,
     /// Weak, because a node that has stopped must release its files while handles of it still exist.
     rows: Weak<dyn StateStore>,
     /// Allows one read at a time, so that a hanging disk blocks only one thread.
@@ -25,8 +26,8 @@ pub(super) struct LocalDigests {
 }
 
 impl LocalDigests {
-    pub(crate) fn new(rows: &Arc<dyn StateStore>) -> Self {
-        Self { rows: Arc::downgrade(rows), reading: Arc::new(Semaphore::new(1)), digests: Mutex::default() }
+    pub(crate) fn new(machine: &'static dyn StateMachine, rows: &Arc<dyn StateStore>) -> Self {
+        Self { machine, rows: Arc::downgrade(rows), reading: Arc::new(Semaphore::new(1)), digests: Mutex::default() }
     }
 
     /// The last applied index, which is also the last index with a digest.
@@ -45,7 +46,8 @@ impl LocalDigests {
         let read = async {
             let permit = Arc::clone(&self.reading).acquire_owned().await.ok()?;
             let rows = self.rows.upgrade().filter(|rows| rows.verification().is_verified())?;
-            blocking(move || (chain_at(&*rows, index), permit).0).await.ok()?.ok()?
+            let machine = self.machine;
+            blocking(move || (machine.digest_at(&*rows, index), permit).0).await.ok()?
         };
         let known = digests().get(&index).copied();
         if known.is_some() {

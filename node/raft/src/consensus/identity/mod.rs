@@ -6,6 +6,5 @@ mod local_digests;
 pub(super) mod log_conflict;
 pub mod peer_memory;
 pub(super) mod peer_progress;
-pub(super) mod removed;
 pub mod rollback_detector;
 pub(super) mod suspension;

@@ -35,7 +35,7 @@ use plantao_node_store::storage::two_slot_file::TwoSlotFile;
 use plantao_node_store::storage::wal::{EntryId, StoredVote};
 
 /// Limit on the remembered peers, so that forged node ids cannot fill the memory.
-const PEERS_MAX: usize = plantao_node_rules::model::limits::MEMBERS_MAX;
+const PEERS_MAX: usize = plantao_node_types::limits::MEMBERS_MAX;
 /// A peer that is silent for this long counts as disconnected, even if its connection looks open. Hellos come every second.
 const CONNECTED_TTL: Duration = Duration::from_secs(3);
 /// How long a start without a Hello connection counts as connected, after the leader accepted it or it reported a leader. Both

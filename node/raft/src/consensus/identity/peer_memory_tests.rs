@@ -1,6 +1,6 @@
 use super::*;
 use crate::consensus::identity::peer_progress::DiskProgress;
-use plantao_node_rules::ClusterId;
+use plantao_node_types::ClusterId;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 const LOCAL_IDENTITY: LocalIdentity =

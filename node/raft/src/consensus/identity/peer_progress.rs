@@ -3,7 +3,7 @@
 use std::sync::{Mutex, OnceLock, PoisonError};
 
 use crate::consensus::adapter::log_store::{ballot, entry_id};
-use crate::consensus::adapter::state_machine::StateMachine;
+use crate::consensus::adapter::state_machine::StateMachineAdapter;
 use crate::consensus::adapter::types::Raft;
 use plantao_node_store::storage::log::RaftLog;
 use plantao_node_store::storage::wal::{EntryId, StoredVote, WalState};
@@ -88,7 +88,7 @@ impl OwnProgress {
     }
 
     /// Makes `raft` the source of this node's progress.
-    pub(in crate::consensus) fn observe_raft(&self, raft: &Raft<StateMachine>) {
+    pub(in crate::consensus) fn observe_raft(&self, raft: &Raft<StateMachineAdapter>) {
         let log = raft.watch_log_progress();
         let vote = raft.watch_vote_progress();
         let committed = raft.watch_commit_progress();

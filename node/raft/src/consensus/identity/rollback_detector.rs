@@ -21,7 +21,7 @@ use super::log_conflict::{conflicts_with_committed, entry_at};
 use super::peer_memory::{CallerConnection, Objection, PeerHistory, PeerMemory, PeersFile, RefusedServer};
 use super::peer_progress::{DiskProgress, NodeStart, OwnProgress, PeerProgress};
 use super::suspension::{PeerVerdict, Suspension, SuspensionTracker};
-use crate::consensus::adapter::state_machine::StateMachine;
+use crate::consensus::adapter::state_machine::StateMachineAdapter;
 use crate::consensus::adapter::types::Raft;
 use crate::consensus::convert;
 use crate::consensus::convert::LocalIdentity;
@@ -211,7 +211,7 @@ impl RollbackDetector {
     }
 
     /// Makes `raft` the source of this node's progress.
-    pub(in crate::consensus) fn observe_raft(&self, raft: &Raft<StateMachine>) {
+    pub(in crate::consensus) fn observe_raft(&self, raft: &Raft<StateMachineAdapter>) {
         self.0.progress.observe_raft(raft);
     }
 

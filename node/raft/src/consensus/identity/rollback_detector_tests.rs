@@ -1,8 +1,8 @@
 use super::*;
 use bytes::Bytes;
-use plantao_node_rules::{ClusterId, NodeId};
 use plantao_node_store::storage::metadata::starts::RollbackEvidence;
 use plantao_node_store::storage::wal::{LogEntry, testing};
+use plantao_node_types::{ClusterId, NodeId};
 use std::path::Path;
 
 fn local_identity(node: u64) -> LocalIdentity {

@@ -18,7 +18,7 @@ use std::future::Future;
 use std::time::Duration;
 
 use crate::consensus::handle::membership::{LeaderPreference, TransferError};
-use plantao_node_rules::ops::leadership::LeaderChangeCause;
+use plantao_node_types::leadership::LeaderChangeCause;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 

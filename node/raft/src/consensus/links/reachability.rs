@@ -28,7 +28,7 @@ pub const CUT_AFTER: Duration = Duration::from_secs(5);
 pub const REPORT_AGE_MAX: Duration = Duration::from_secs(15);
 /// Limit on the reports, and the peers per report, that are stored or read from a message, so that forged reports cannot fill
 /// memory.
-pub(super) const NODES_MAX: usize = plantao_node_rules::model::limits::MEMBERS_MAX;
+pub(super) const NODES_MAX: usize = plantao_node_types::limits::MEMBERS_MAX;
 /// Timeout of one call. A report's age omits the transit time, so the age may be too low by this much.
 pub(in crate::consensus) const CALL_TIME_MAX: Duration = Duration::from_secs(2);
 

@@ -3,38 +3,33 @@
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::{Duration, SystemTime};
 
 use crate::consensus::raft_config::{ElectionPriority, Timers};
-use bytes::Bytes;
 use plantao_net::identity::Identity;
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, Request as Wanted};
 use plantao_net::transport::{CredentialsPaths, TlsVersions};
-use plantao_node_rules::base::codec;
-use plantao_node_rules::cluster::NodeDescription;
-use plantao_node_rules::command::{Command, Tag};
-use plantao_node_rules::rows::WrappedKey;
-use plantao_node_rules::{
-    Actor, ActorId, ClusterId, ClusterTime, Envelope, KeyId, NodeId, Outcome, RequestId, Role, Sealed, UnitId,
-};
 use plantao_node_store::storage::open_state;
 use plantao_node_store::storage::state::checkpoint::StateOwner;
+use plantao_node_store::storage::testing::TEST_SCHEMA;
 use plantao_node_store::storage::wal::watermark::LogIdentity;
+use plantao_node_types::{ClusterId, NodeId};
 use plantao_proto::rpc::{Router, peer};
 use tempfile::TempDir;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::machine::{NumberSet, add_number, number_key};
 use super::proxy::Proxy;
 use crate::consensus::log_store::LogStore;
 use crate::consensus::types::Member;
 use crate::consensus::*;
 use crate::peer::{PeerAuthorizer, PeerForwardService, PeerRaftService, PeerSuccessionService};
 use crate::transport::{Acceptor, AcceptorOptions, PeerChannels, Plane, PlaneLayer, ServerLimits, TlsReloader, server};
-use plantao_node_base::clock::{Clock, SystemClock};
-use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_base::clock::SystemClock;
+use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_store::crypto::{StorageCipher, StorageKey};
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::snapshot::SnapshotStore;
@@ -86,7 +81,6 @@ pub(super) struct TestCluster {
     _directory: TempDir,
     persistent_nodes: BTreeMap<u64, PersistentNode>,
     pub(super) nodes: BTreeMap<u64, TestNode>,
-    requests: AtomicU64,
 }
 
 impl TestCluster {
@@ -134,8 +128,7 @@ impl TestCluster {
             persistent_nodes.get_mut(&from).unwrap().routes.insert(to, proxy.address.to_string());
             proxy
         });
-        let mut cluster =
-            Self { _directory: directory, persistent_nodes, nodes: BTreeMap::new(), requests: AtomicU64::new(0) };
+        let mut cluster = Self { _directory: directory, persistent_nodes, nodes: BTreeMap::new() };
         for (node, acceptor) in acceptors {
             let site = &cluster.persistent_nodes[&node];
             let identity = LogIdentity { cluster: CLUSTER, node: NodeId(node) };
@@ -144,8 +137,8 @@ impl TestCluster {
             cluster.nodes.insert(node, running);
         }
         cluster.nodes[&1].consensus.initialize(cluster.members()).await.unwrap();
-        let created = cluster.propose(1, create_cluster()).await.unwrap();
-        assert!(matches!(created.0, Outcome::Confirmed { changed: true, .. }), "{created:?}");
+        // A first write waits until the cluster has a leader.
+        cluster.write(1, u32::MAX).await;
         (cluster, proxies)
     }
 
@@ -166,6 +159,7 @@ impl TestCluster {
             owner: StateOwner { cluster: CLUSTER, incarnation: 1, node: NodeId(node) },
             engine: site.engine,
             cipher: site.cipher.clone(),
+            schema: TEST_SCHEMA,
         };
         let store = open_state::open(&options, &snapshots).unwrap().store;
         let channels = PeerChannels::new(site.tls.client()).with_routes(site.routes.clone());
@@ -193,6 +187,7 @@ impl TestCluster {
             ),
             pacer: pace,
             rollback_detector,
+            machine: &NumberSet,
             store: store.clone(),
             snapshots: snapshots.clone(),
             levels: super::levels(),
@@ -261,45 +256,16 @@ impl TestCluster {
         self.persistent_nodes[&node].address.to_string()
     }
 
-    /// Builds an envelope with a unique request id.
-    pub(super) fn envelope(&self, role: Role, command: Command) -> Bytes {
-        let mut id = [0; 16];
-        id[8..].copy_from_slice(&(self.requests.fetch_add(1, Ordering::SeqCst) + 1).to_be_bytes());
-        let now = SystemClock.now().millis();
-        let envelope = Envelope {
-            request_id: RequestId::from_bytes(id),
-            content_tag: Tag([1; 32]),
-            actor: Actor { id: ActorId::from_bytes([8; 16]), role, unit: None, via_program: None },
-            via: NodeId(1),
-            not_after: ClusterTime::saturating_from_millis(now + Envelope::LIFETIME_MS / 2),
-            proposed_at: ClusterTime::default(),
-            command,
-        };
-        codec::encode_envelope(&envelope).into()
-    }
-
-    pub(super) async fn propose(
-        &self,
-        at: u64,
-        (role, command): (Role, Command),
-    ) -> Result<(Outcome, u64), ForwardError> {
-        let envelope = self.envelope(role, command);
-        let applied = self.nodes[&at].forwarder.propose(envelope, deadline()).await?;
-        Ok((codec::decode_outcome(&applied.outcome).unwrap(), applied.index))
-    }
-
-    /// Registers unit `number` through node `at`, and returns the log index.
+    /// Adds `number` through node `at`, and returns the log index.
     pub(super) async fn write(&self, at: u64, number: u32) -> u64 {
-        let (outcome, index) = self.propose(at, register_unit(number)).await.unwrap();
-        assert!(matches!(outcome, Outcome::Confirmed { .. }), "{outcome:?}");
-        index
+        self.nodes[&at].forwarder.propose(add_number(number), deadline()).await.unwrap().index
     }
 
-    /// Whether a linearizable read on node `at` finds unit `number`.
+    /// Whether a linearizable read on node `at` finds `number`.
     pub(super) async fn read(&self, at: u64, number: u32) -> bool {
         let node = &self.nodes[&at];
         node.forwarder.linearize(deadline()).await.unwrap();
-        plantao_node_rules::rows::unit(&*node.store, unit(number)).unwrap().is_some()
+        node.store.get(&number_key(number)).unwrap().is_some()
     }
 
     /// Waits until a running node reports that it leads, and returns its id.
@@ -390,51 +356,4 @@ fn credentials(directory: &TempDir, ca: &CertificateAuthority, node: u64) -> Arc
     ca.issue(&wanted, &into, &"node".parse().unwrap(), SystemTime::now()).unwrap();
     let paths = CredentialsPaths::in_directory(&into, "node");
     TlsReloader::start(paths, TlsVersions::Only13, Arc::new(SystemClock)).unwrap()
-}
-
-fn sealed(text: &str) -> Sealed {
-    Sealed(text.as_bytes().to_vec())
-}
-
-fn wrapped(number: u8) -> WrappedKey {
-    WrappedKey { key_id: KeyId::from_bytes([number; 16]), epoch: 1, frame: sealed("frame") }
-}
-
-fn create_cluster() -> (Role, Command) {
-    let first_node = NodeDescription {
-        name: "centro".to_owned(),
-        site: "sp".to_owned(),
-        country: "BR".to_owned(),
-        medium: "ssd".to_owned(),
-        peer_address: "127.0.0.1:7000".to_owned(),
-        keyed: true,
-        voter: true,
-    };
-    let command = Command::CreateCluster {
-        cluster_id: CLUSTER,
-        name: "rede".to_owned(),
-        recovery_slot: sealed("slot"),
-        epoch_key: sealed("epoch"),
-        search_key: wrapped(1),
-        tag_key: wrapped(2),
-        first_node,
-        level: None,
-    };
-    (Role::Node, command)
-}
-
-pub(super) fn unit(number: u32) -> UnitId {
-    let mut id = [1; 16];
-    id[..4].copy_from_slice(&number.to_be_bytes());
-    UnitId::from_bytes(id)
-}
-
-pub(super) fn register_unit(number: u32) -> (Role, Command) {
-    let command = Command::RegisterUnit {
-        unit: unit(number),
-        slug: format!("unidade-{number}"),
-        key: wrapped(3),
-        content: Sealed(random::<64>(&SystemEntropy).to_vec()),
-    };
-    (Role::Manager, command)
 }

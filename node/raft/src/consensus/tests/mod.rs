@@ -4,21 +4,21 @@
 
 mod cluster;
 mod failover;
+mod machine;
 mod membership;
 mod proxy;
 
 use std::sync::Arc;
 
 use super::raft_config::Timers;
-use cluster::{TestCluster, deadline, eventually, local_identity, register_unit};
+use cluster::{TestCluster, deadline, eventually, local_identity};
+use machine::{NumberSet, add_number};
 use openraft::storage::RaftStateMachine;
 use openraft::testing::log::{StoreBuilder, Suite};
-use plantao_node_rules::base::codec;
-use plantao_node_rules::ops::upgrade::LevelRow;
-use plantao_node_rules::{ActorId, Changes, ClusterId, ClusterTime, NodeId};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::metadata::level::{FormatLevels, LEVEL_NEWEST};
-use plantao_node_store::storage::testing::{TestStorage, batch};
+use plantao_node_store::storage::testing::{TEST_SCHEMA, TestStorage, batch};
+use plantao_node_types::{Changes, ClusterId, NodeId};
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::peer::v1::raft_service_client::RaftServiceClient;
 use tempfile::TempDir;
@@ -26,7 +26,7 @@ use tonic::Code;
 
 use super::handle::IN_FLIGHT_MAX;
 use super::log_store::LogStore;
-use super::state_machine::{Applier, StateMachine};
+use super::state_machine::{Applier, StateMachineAdapter};
 use super::types::TypeConfig;
 use super::*;
 use crate::transport::{Lane, PeerChannels};
@@ -41,12 +41,15 @@ fn levels() -> Arc<FormatLevels> {
 
 struct TestStoreBuilder(EngineKind);
 
-impl StoreBuilder<TypeConfig, LogStore, StateMachine, (TempDir, Applier)> for TestStoreBuilder {
-    async fn build(&self) -> Result<((TempDir, Applier), LogStore, StateMachine), openraft::StorageError<TypeConfig>> {
+impl StoreBuilder<TypeConfig, LogStore, StateMachineAdapter, (TempDir, Applier)> for TestStoreBuilder {
+    async fn build(
+        &self,
+    ) -> Result<((TempDir, Applier), LogStore, StateMachineAdapter), openraft::StorageError<TypeConfig>> {
         let directory = tempfile::tempdir().unwrap();
         let place = TestStorage::new(directory.path(), self.0);
         let (store, _) = place.open();
-        let (server, applier) = StateMachine::start(store, Arc::new(place.snapshots()), levels()).unwrap();
+        let (server, applier) =
+            StateMachineAdapter::start(&NumberSet, store, Arc::new(place.snapshots()), levels()).unwrap();
         let log = LogStore::new(testing::create(&directory.path().join("raft")));
         Ok(((directory, applier), log, server))
     }
@@ -81,7 +84,7 @@ async fn acknowledged_writes_survive_leader_failure_and_replicas_match_on_both_e
         if number >= 30 {
             cluster.write(survivor, number).await;
         }
-        assert!(cluster.read(survivor, number).await, "unit {number} was acknowledged");
+        assert!(cluster.read(survivor, number).await, "number {number} was acknowledged");
     }
     cluster.restart(leader).await;
     assert!(cluster.read(leader, 59).await, "the old leader catches up");
@@ -150,7 +153,7 @@ async fn follower_behind_the_purged_log_gets_a_snapshot() {
     }
     cluster.restart(away).await;
     for number in 0..50 {
-        assert!(cluster.read(away, number).await, "unit {number}");
+        assert!(cluster.read(away, number).await, "number {number}");
     }
     assert!(cluster.nodes[&away].snapshots.current().is_some(), "it came as a snapshot");
     cluster.assert_replicas_equal().await;
@@ -293,8 +296,7 @@ async fn another_voter_forwards_when_the_link_to_the_leader_is_cut() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_repeated_request_is_applied_once_and_gets_the_same_answer() {
     let cluster = TestCluster::start(&MIXED_ENGINES).await;
-    let (role, command) = register_unit(1);
-    let envelope = cluster.envelope(role, command);
+    let envelope = add_number(1);
     let first = cluster.nodes[&1].forwarder.propose(envelope.clone(), deadline()).await.unwrap();
     // Node 1 may lag if another node leads.
     cluster.nodes[&1].consensus.wait_applied(first.index, deadline()).await.unwrap();
@@ -346,8 +348,7 @@ async fn proposals_beyond_the_in_flight_limit_are_refused_at_once() {
         let all = in_flight.acquire_many_owned(room).await.unwrap();
         let mut answers = Vec::new();
         for (nth, node) in (1..).zip(cluster.nodes.values()) {
-            let (role, command) = register_unit(10 * attempt + nth);
-            let envelope = cluster.envelope(role, command);
+            let envelope = add_number(10 * attempt + nth);
             answers.push(node.forwarder.propose(envelope, deadline()).await);
         }
         drop(all);
@@ -404,7 +405,8 @@ async fn empty_state_machine_reports_no_state_and_its_thread_ends_on_drop() {
     let directory = tempfile::tempdir().unwrap();
     let place = TestStorage::new(directory.path(), EngineKind::Fjall);
     let (store, _) = place.open();
-    let (mut server, applier) = StateMachine::start(store, Arc::new(place.snapshots()), levels()).unwrap();
+    let (mut server, applier) =
+        StateMachineAdapter::start(&NumberSet, store, Arc::new(place.snapshots()), levels()).unwrap();
     assert_eq!(server.applied_state().await.unwrap().0, None);
     assert!(server.get_current_snapshot().await.unwrap().is_none());
     assert_eq!(*applier.progress().borrow(), AppliedProgress { index: 0, ..AppliedProgress::default() });
@@ -419,14 +421,8 @@ async fn snapshot_of_an_unsupported_format_level_leaves_nothing_behind() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (sender, receiver) =
         (TestStorage::new(from.path(), EngineKind::Fjall), TestStorage::new(to.path(), EngineKind::Fjall));
-    let row = LevelRow {
-        level: LEVEL_NEWEST,
-        raised_at: ClusterTime::saturating_from_millis(1),
-        by: ActorId::from_bytes([1; 16]),
-        reason: "todos na versão nova".to_owned(),
-    };
     let mut changes: Changes = (0..=u8::MAX).map(|last| (vec![0x12, last], Some(vec![1; 64]))).collect();
-    changes.insert(plantao_node_rules::rows::level_key(), Some(codec::encode_row(&row)));
+    changes.insert((TEST_SCHEMA.level_key)(), Some(vec![LEVEL_NEWEST.try_into().unwrap()]));
     let (store, _) = sender.open();
     store.apply(batch(5, changes)).unwrap();
     let snapshot = sender.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
@@ -450,13 +446,15 @@ async fn snapshot_of_an_unsupported_format_level_leaves_nothing_behind() {
     let snapshots = Arc::new(receiver.snapshots());
     let before = std::fs::read(&identity).unwrap();
     let (mut older, _) =
-        StateMachine::start(Arc::clone(&store), Arc::clone(&snapshots), levels(LEVEL_NEWEST - 1)).unwrap();
+        StateMachineAdapter::start(&NumberSet, Arc::clone(&store), Arc::clone(&snapshots), levels(LEVEL_NEWEST - 1))
+            .unwrap();
     older.install_snapshot(&meta, Arc::clone(&snapshot)).await.unwrap_err();
     assert_eq!((store.meta().applied, store.count()), (None, 0));
     assert!(snapshots.current().is_none(), "the file is there");
     assert_eq!(std::fs::read(&identity).unwrap(), before);
 
-    let (mut newer, _) = StateMachine::start(Arc::clone(&store), snapshots, levels(LEVEL_NEWEST)).unwrap();
+    let (mut newer, _) =
+        StateMachineAdapter::start(&NumberSet, Arc::clone(&store), snapshots, levels(LEVEL_NEWEST)).unwrap();
     newer.install_snapshot(&meta, snapshot).await.unwrap();
     assert_eq!(store.count(), 257);
     assert_eq!(NodeIdentity::load(&identity).unwrap().level(), LEVEL_NEWEST);

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use super::steady::SteadyClock;
 use plantao_node_base::clock::SharedClock;
-use plantao_node_rules::base::planted::{Bug, planted};
-use plantao_node_rules::model::limits::MEMBERS_MAX;
+use plantao_node_types::limits::MEMBERS_MAX;
+use plantao_node_types::planted::{Bug, planted};
 
 /// Older measurements are ignored.
 pub const SAMPLE_TTL: Duration = Duration::from_secs(60);

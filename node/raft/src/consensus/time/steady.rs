@@ -11,8 +11,8 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use plantao_node_rules::base::planted::{Bug, planted};
-use plantao_node_rules::{Envelope, Role};
+use crate::machine::RequestDeadline;
+use plantao_node_types::planted::{Bug, planted};
 use tokio::time::Instant;
 
 /// The steady time moves towards the wall clocks by 1 ms in this many. That is twice the fastest correction of time services (500
@@ -52,33 +52,20 @@ pub struct TimestampInputs {
     pub skew_max: Duration,
 }
 
-/// The deadline of a request, and whether a client's clock set it.
-#[derive(Clone, Copy, Debug)]
-pub struct RequestDeadline {
-    not_after_ms: i64,
-    /// Nodes date their own and operators' requests by cluster time, so only clients' deadlines are evidence of another time.
-    is_set_by_client: bool,
-}
-
 impl RequestDeadline {
-    pub fn from_envelope(envelope: &Envelope) -> Self {
-        let is_set_by_client = !matches!(envelope.actor.role, Role::Node | Role::Operator);
-        Self { not_after_ms: envelope.not_after.millis(), is_set_by_client }
-    }
-
     fn left_ms(self, now_ms: i64) -> i64 {
         self.not_after_ms.saturating_sub(now_ms)
     }
 
     /// Whether a client whose clock shows `now_ms` could have set this deadline.
     fn is_plausible_at(self, now_ms: i64) -> bool {
-        self.is_set_by_client && (0..=Envelope::AHEAD_MS_MAX).contains(&self.left_ms(now_ms))
+        self.is_set_by_client && (0..=self.ahead_ms_max).contains(&self.left_ms(now_ms))
     }
 
     /// If the deadline is too far ahead of `usual` to be accepted, returns the earliest of `clocks` after `usual` by which a
     /// client could have set it.
     fn explained_by(self, usual_ms: i64, clocks: [i64; 2]) -> Option<i64> {
-        let is_too_far = self.left_ms(usual_ms) > Envelope::AHEAD_MS_MAX;
+        let is_too_far = self.left_ms(usual_ms) > self.ahead_ms_max;
         clocks.into_iter().filter(|now| is_too_far && *now > usual_ms && self.is_plausible_at(*now)).min()
     }
 }
@@ -160,15 +147,13 @@ impl SteadyClock {
 
 #[cfg(test)]
 mod tests {
-    use plantao_node_rules::{ActorId, ClusterTime};
-
     use super::*;
 
     const HOUR_MS: i64 = 3_600_000;
     const SKEW: Duration = Duration::from_secs(5);
 
     fn until(not_after_ms: i64) -> RequestDeadline {
-        RequestDeadline { not_after_ms, is_set_by_client: true }
+        RequestDeadline { not_after_ms, ahead_ms_max: 660_000, is_set_by_client: true }
     }
 
     fn seconds(count: u64) -> Duration {
@@ -262,7 +247,7 @@ mod tests {
         assert_eq!(next_timestamp(2 * HOUR_MS, until(60_000)), 5_000, "the clocks alone");
         assert_eq!(next_timestamp(0, until(2 * HOUR_MS)), 0, "a program alone");
         assert_eq!(next_timestamp(2 * HOUR_MS, until(5 * HOUR_MS)), 5_000, "each on its own");
-        let node = RequestDeadline { not_after_ms: 2 * HOUR_MS + 60_000, is_set_by_client: false };
+        let node = RequestDeadline { is_set_by_client: false, ..until(2 * HOUR_MS + 60_000) };
         assert_eq!(next_timestamp(2 * HOUR_MS, node), 5_000, "nodes have no clocks of their own to offer");
     }
 
@@ -278,27 +263,5 @@ mod tests {
         assert_eq!(next_timestamp(0, 0), 8 * HOUR_MS);
         assert_eq!(next_timestamp(9 * HOUR_MS, 0), 9 * HOUR_MS);
         assert_eq!(next_timestamp(9 * HOUR_MS, 3 * HOUR_MS), 9 * HOUR_MS + 5_000);
-    }
-
-    #[test]
-    fn deadlines_of_nodes_and_operators_are_no_evidence_of_the_time() {
-        let role = |role| {
-            let actor =
-                plantao_node_rules::Actor { id: ActorId::from_bytes([1; 16]), role, unit: None, via_program: None };
-            let envelope = Envelope {
-                request_id: plantao_node_rules::RequestId::from_bytes([1; 16]),
-                content_tag: plantao_node_rules::command::Tag([0; 32]),
-                actor,
-                via: plantao_node_rules::NodeId(1),
-                not_after: ClusterTime::default(),
-                proposed_at: ClusterTime::default(),
-                command: plantao_node_rules::Command::ExpireIntents,
-            };
-            RequestDeadline::from_envelope(&envelope).is_set_by_client
-        };
-        assert_eq!(
-            [Role::Reception, Role::Integration, Role::Node, Role::Operator].map(role),
-            [true, true, false, false]
-        );
     }
 }

@@ -5,8 +5,8 @@ use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
 use crate::model::values::Sealed;
 
-/// The number of sites on which each part must be durable before an image is committed. It must never be 1.
-pub const SITES_MIN: u32 = 2;
+pub use plantao_node_types::limits::SITES_MIN;
+
 /// The number of copies that an image should have, if there are that many nodes.
 pub const COPIES_WANTED: u32 = 3;
 /// The most uploads that can be open at once in the whole cluster.

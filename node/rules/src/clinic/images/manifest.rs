@@ -10,16 +10,14 @@
 use crate::base::id::{ChunkId, PartDigest, UploadId};
 use minicbor::{Decode, Encode};
 
+pub use plantao_node_types::limits::{IMAGE_BYTES_MAX, THUMBNAIL_BYTES_MAX};
+
 /// The plaintext bytes in one chunk. Only an image's last chunk has fewer.
 pub const CHUNK_BYTES: u32 = 1024 * 1024;
 /// The bytes that encryption adds to a chunk (`docs/formats.md`, "Sealed frames").
 pub const FRAME_BYTES: u32 = 106;
 /// The chunks in one part. Only an image's last part has fewer.
 pub const PART_CHUNKS_MAX: usize = 512;
-/// The largest image: 2 GiB. An empty image is rejected.
-pub const IMAGE_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
-/// The largest thumbnail, before encryption.
-pub const THUMBNAIL_BYTES_MAX: u32 = 256 * 1024;
 /// The number of the part that holds the thumbnail.
 pub const PART_OF_THUMBNAIL: u32 = u32::MAX;
 

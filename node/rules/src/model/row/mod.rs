@@ -172,16 +172,6 @@ pub(crate) fn delete(changes: &mut Changes, key: Vec<u8>) {
 /// The rows as a rule has changed them so far, for rules whose steps read what earlier steps wrote.
 pub(crate) type Edit<'a> = Overlay<'a, dyn View + 'a>;
 
-impl Edit<'_> {
-    pub(crate) fn put<T: Encode<()>>(&mut self, key: Vec<u8>, value: &T) {
-        self.write(Changes::from([(key, Some(cbor::encode_row(value)))]));
-    }
-
-    pub(crate) fn delete(&mut self, key: Vec<u8>) {
-        self.write(Changes::from([(key, None)]));
-    }
-}
-
 /// A callback that receives the key and the value of a row.
 pub(crate) type RowVisitor<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> Result<(), ViewFault>;
 

@@ -8,103 +8,13 @@
 //! e9 epoch u32                        NetworkKeys, from the first rotation on
 //! ```
 
-use crate::base::id::{KeyId, PatientId, UnitId};
+use crate::base::id::{PatientId, UnitId};
 use crate::base::view::{Order, Row, View, ViewFault};
 use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read, read_range};
-use crate::model::values::{Sealed, Tag};
+use crate::model::values::Sealed;
 use minicbor::bytes::ByteVec;
-use minicbor::{Decode, Encode};
 
-/// The owner of a data key.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
-pub enum KeyOwner {
-    /// One patient.
-    #[n(0)]
-    Patient(#[n(0)] PatientId),
-    /// One unit, for data that belongs to no patient.
-    #[n(1)]
-    Unit(#[n(0)] UnitId),
-    /// The cluster's search key (tokens of CPF and telephone).
-    #[n(2)]
-    Search,
-    /// The cluster's tag key (content tags of requests).
-    #[n(3)]
-    ContentTag,
-    /// The secret that the rotation to this epoch added to the key of every patient and unit.
-    #[n(4)]
-    Generation(#[n(0)] u32),
-    /// The secret that decrypts the archive files of this past epoch.
-    #[n(5)]
-    Archive(#[n(0)] u32),
-    /// The key of the epoch before the current one, until no key is wrapped under it.
-    #[n(6)]
-    FormerEpoch,
-}
-
-impl KeyOwner {
-    /// The inverse of [`data_key_key`]; `None` for the key of any other row.
-    pub fn from_row_key(row: &[u8]) -> Option<Self> {
-        let (kind, id) = row.strip_prefix(&[prefix::DATA_KEY.byte()])?.split_first()?;
-        let id: [u8; 16] = id.try_into().ok()?;
-        let epoch = u32::try_from(u128::from_be_bytes(id)).ok();
-        Some(match kind {
-            0 => Self::Patient(PatientId::from_bytes(id)),
-            1 => Self::Unit(UnitId::from_bytes(id)),
-            2 => Self::Search,
-            3 => Self::ContentTag,
-            4 => Self::Generation(epoch?),
-            5 => Self::Archive(epoch?),
-            6 => Self::FormerEpoch,
-            _ => return None,
-        })
-    }
-
-    /// Whether the cluster may destroy this key. Such a key must stay out of immutable files.
-    pub const fn is_destroyable(self) -> bool {
-        matches!(self, Self::Patient(_) | Self::FormerEpoch)
-    }
-}
-
-/// The cluster's public signing keys before and after the rotation to one epoch.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct ClusterSigningKeys {
-    /// Derived from the former root key.
-    #[n(0)]
-    pub before: Tag,
-    /// Derived from the new root key.
-    #[n(1)]
-    pub after: Tag,
-}
-
-/// A data key wrapped by the epoch's key-encryption key.
-#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct WrappedKey {
-    /// The id of the wrapped key.
-    #[n(0)]
-    pub key_id: KeyId,
-    /// The epoch whose key-encryption key wraps this key.
-    #[n(1)]
-    pub epoch: u32,
-    /// The encrypted key material.
-    #[n(2)]
-    pub frame: Sealed,
-}
-
-impl WrappedKey {
-    /// A placeholder that is shorter than any real encrypted frame, so it cannot be mistaken for one.
-    const ERASED: &[u8] = b"erased";
-
-    /// Replaces the key material with a placeholder, and keeps the id and the epoch.
-    #[must_use]
-    pub fn erased(self) -> Self {
-        Self { frame: Sealed(Self::ERASED.to_vec()), ..self }
-    }
-
-    /// Whether the key is erased, so that nobody can decrypt its owner's content any more.
-    pub fn is_erased(&self) -> bool {
-        self.frame.0 == Self::ERASED
-    }
-}
+pub use plantao_node_types::keys::{ClusterSigningKeys, KeyOwner, WrappedKey};
 
 /// The prefix that [`data_key_key`] gives to the row keys of all patients' data keys.
 pub const PATIENT_KEYS: [u8; 2] = [prefix::DATA_KEY.byte(), 0];
@@ -142,6 +52,23 @@ pub fn data_key_key(owner: KeyOwner) -> Vec<u8> {
     key(prefix::DATA_KEY, &[&[kind], &id])
 }
 
+/// The inverse of [`data_key_key`]; `None` for the key of any other row.
+pub fn data_key_owner(row: &[u8]) -> Option<KeyOwner> {
+    let (kind, id) = row.strip_prefix(&[prefix::DATA_KEY.byte()])?.split_first()?;
+    let id: [u8; 16] = id.try_into().ok()?;
+    let epoch = u32::try_from(u128::from_be_bytes(id)).ok();
+    Some(match kind {
+        0 => KeyOwner::Patient(PatientId::from_bytes(id)),
+        1 => KeyOwner::Unit(UnitId::from_bytes(id)),
+        2 => KeyOwner::Search,
+        3 => KeyOwner::ContentTag,
+        4 => KeyOwner::Generation(epoch?),
+        5 => KeyOwner::Archive(epoch?),
+        6 => KeyOwner::FormerEpoch,
+        _ => return None,
+    })
+}
+
 /// The wrapped data key of a patient or unit, or one of the cluster's own.
 pub fn data_key(view: &dyn View, owner: KeyOwner) -> Result<Option<WrappedKey>, ViewFault> {
     read(view, &data_key_key(owner))
@@ -151,7 +78,7 @@ pub fn data_key(view: &dyn View, owner: KeyOwner) -> Result<Option<WrappedKey>, 
 pub fn data_keys(view: &dyn View, from: &[u8], limit: usize) -> Result<Vec<(KeyOwner, WrappedKey)>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::DATA_KEY, &[]));
     let found = view.range(from.max(&range.from), &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    let owner = |row: &[u8]| KeyOwner::from_row_key(row).ok_or(ViewFault::Row { prefix: prefix::DATA_KEY.byte() });
+    let owner = |row: &[u8]| data_key_owner(row).ok_or(ViewFault::Row { prefix: prefix::DATA_KEY.byte() });
     found.iter().map(|(row, value)| Ok((owner(row)?, decode(row, value)?))).collect()
 }
 

@@ -13,6 +13,8 @@ use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 
+pub use plantao_node_types::leadership::LeaderChangeCause;
+
 /// A scheduled switchover is still attempted this long after its time. After that, it counts as missed.
 pub const SCHEDULE_WINDOW_MS: i64 = 10 * 60 * 1000;
 
@@ -32,42 +34,6 @@ pub enum LeaderChangeKind {
     /// An operator made a node start an election.
     #[n(3)]
     Forced,
-}
-
-/// Why the leader changed.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
-#[cbor(index_only)]
-pub enum LeaderChangeCause {
-    /// The previous leader stopped answering.
-    #[n(0)]
-    Silence,
-    /// The new leader had not heard from any leader since it started.
-    #[n(1)]
-    Start,
-    /// The previous leader handed over on its own, for example at shutdown.
-    #[n(2)]
-    HandedOver,
-    /// An operator's switchover.
-    #[n(3)]
-    Switchover,
-    /// A scheduled switchover.
-    #[n(4)]
-    Scheduled,
-    /// An operator moved leadership back to the preferred node.
-    #[n(5)]
-    Failback,
-    /// Leadership moved automatically: back to the preferred node, or away from a node without keys.
-    #[n(6)]
-    Preferred,
-    /// The previous leader was drained.
-    #[n(7)]
-    Drain,
-    /// The leader's clock disagreed with a majority.
-    #[n(8)]
-    Clock,
-    /// An operator's failover.
-    #[n(9)]
-    Failover,
 }
 
 /// A new leader's report of how it became the leader. Durations are measured on the new leader's own clock.

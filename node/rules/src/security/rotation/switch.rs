@@ -21,31 +21,10 @@ use crate::ops::purge;
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 
+pub use plantao_node_types::keys::SwitchKeys;
+
 /// This many wrapped keys fit into one log entry.
 pub const REWRAP_KEYS_MAX: usize = 256;
-
-/// A unit that holds both root keys puts the new one into use. Each key here is wrapped under the new epoch.
-#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct SwitchKeys {
-    /// The id of the new root key, which identifies the rotation.
-    #[n(0)]
-    pub root: KeyId,
-    /// The new epoch's key, encrypted with the new root key.
-    #[n(1)]
-    pub epoch_key: Sealed,
-    /// See [`KeyOwner::FormerEpoch`].
-    #[n(2)]
-    pub former_epoch: WrappedKey,
-    /// See [`KeyOwner::Generation`].
-    #[n(3)]
-    pub generation: WrappedKey,
-    /// See [`KeyOwner::Archive`].
-    #[n(4)]
-    pub archive: WrappedKey,
-    /// The cluster's keys for nodes and disks that have no root key.
-    #[n(5)]
-    pub signing_keys: ClusterSigningKeys,
-}
 
 impl Rule for SwitchKeys {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {

@@ -8,7 +8,7 @@
 //! backup    a file of a restic repository                                              oldest first
 //! ```
 
-use plantao_node_rules::{ChunkId, ClusterTime};
+use plantao_node_types::{ChunkId, ClusterTime};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The priority of a chunk.

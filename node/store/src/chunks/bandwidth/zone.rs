@@ -4,7 +4,7 @@ use super::calendar::DayMinute;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use plantao_net::time::find_zone;
-use plantao_node_rules::ClusterTime;
+use plantao_node_types::ClusterTime;
 use std::fmt;
 
 /// A time zone of the IANA database.

@@ -10,7 +10,7 @@
 
 use super::index::UnixSeconds;
 use crate::chunks::set_digest::partition_of;
-use plantao_node_rules::ChunkId;
+use plantao_node_types::ChunkId;
 
 const MAGIC: [u8; 8] = *b"PLTCHEK1";
 const HEAD_BYTES: usize = 13;

@@ -51,7 +51,7 @@ fn a_stored_chunk_is_readable_listed_and_private_to_its_user() {
     let held = StoredChunk {
         id: receipt.id,
         bytes: 10_000,
-        checked_at: plantao_node_rules::ClusterTime::from_millis(testing::NOW).unwrap(),
+        checked_at: plantao_node_types::ClusterTime::from_millis(testing::NOW).unwrap(),
     };
     assert_eq!(directory.list(None, 10), [held]);
     assert_eq!(directory.held(&receipt.id), Some(held));

@@ -8,7 +8,7 @@
 //! A hundred thousand chunks (100 GB) take 4.4 MB.
 
 use crate::chunks::set_digest::{PARTITIONS, SetDigest, partition_of};
-use plantao_node_rules::{ChunkId, ClusterTime};
+use plantao_node_types::{ChunkId, ClusterTime};
 use std::ops::Bound;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};

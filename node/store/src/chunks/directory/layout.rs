@@ -18,7 +18,7 @@ use crate::chunks::error::OpenStoreError;
 use crate::storage::directory_lock::DirectoryLock;
 use crate::storage::fs::{FsError, create_dir_durably, read_bounded, sync_dir, write_durably};
 use plantao_node_base::entropy::{Entropy, random};
-use plantao_node_rules::{ChunkId, StoreIncarnation};
+use plantao_node_types::{ChunkId, StoreIncarnation};
 use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder};
 use std::io;

@@ -7,7 +7,7 @@
 //! The child gets no key and no environment. It limits its own memory and CPU time before it reads a byte.
 
 use super::{ContentType, EDGE_PIXELS_MAX, SOURCE_BYTES_MAX, ThumbnailError, thumbnail, thumbnail_of_upright_png};
-use plantao_node_rules::clinic::images::THUMBNAIL_BYTES_MAX;
+use plantao_node_types::limits::THUMBNAIL_BYTES_MAX;
 use procfs_core::FromRead as _;
 use procfs_core::process::Status;
 use rustix::fs::{MemfdFlags, memfd_create};

@@ -4,8 +4,8 @@
 //! The file is one line of JSON and one line with its BLAKE3, for a person to read and a program to check.
 
 use crate::storage::fs::{FsError, read_bounded, write_durably};
-use plantao_node_rules::ops::upgrade::LEVEL_FIRST;
-use plantao_node_rules::{ClusterId, NodeId};
+use plantao_node_types::level::LEVEL_FIRST;
+use plantao_node_types::{ClusterId, NodeId};
 use plantao_text::{Phrase, text};
 use serde::{Deserialize, Serialize};
 use std::path::Path;

@@ -4,7 +4,7 @@
 //! The node writes the mark *before* it applies the entry that raises the level. The mark changes the format of the
 //! identity file, so a program that predates levels also refuses the directory.
 
-pub use plantao_node_rules::ops::upgrade::{LEVEL_FIRST, LEVEL_NEWEST, LEVEL_SERVED};
+pub use plantao_node_types::level::{LEVEL_FIRST, LEVEL_NEWEST, LEVEL_SERVED};
 
 use super::identity::{IdentityError, LevelMark, NodeIdentity};
 use plantao_text::{Phrase, code, text};
@@ -151,7 +151,7 @@ impl FormatLevels {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use plantao_node_rules::{ClusterId, NodeId};
+    use plantao_node_types::{ClusterId, NodeId};
 
     #[test]
     fn a_program_refuses_a_directory_marked_with_an_unsupported_level() {

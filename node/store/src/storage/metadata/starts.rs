@@ -159,7 +159,7 @@ impl StartsFile {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use plantao_node_rules::{ClusterId, NodeId};
+    use plantao_node_types::{ClusterId, NodeId};
 
     fn identity(incarnation: u32) -> NodeIdentity {
         NodeIdentity {

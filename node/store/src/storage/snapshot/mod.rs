@@ -21,7 +21,7 @@ use parts::{
     END, HEADER, PART_BYTES, PartVerifier, ROWS, decode_header, decode_rows, digest_part, end_part, header_part,
     rows_part,
 };
-use plantao_node_rules::base::view::Row;
+use plantao_node_types::view::Row;
 use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};

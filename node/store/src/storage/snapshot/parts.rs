@@ -11,7 +11,7 @@
 
 use crate::storage::state::meta::{FieldReader, META_BYTES};
 use crate::storage::state::{EntryId, StateMeta, digest, instance, meta};
-use plantao_node_rules::base::view::Row;
+use plantao_node_types::view::Row;
 
 const VERSION: u8 = 1;
 pub(super) const HEADER: u8 = 0;

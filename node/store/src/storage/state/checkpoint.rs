@@ -12,7 +12,7 @@
 use super::meta::{FieldReader, META_BYTES};
 use super::{EngineKind, StateMeta, meta};
 use crate::storage::fs::{FsError, read_bounded, write_durably};
-use plantao_node_rules::{ClusterId, NodeId};
+use plantao_node_types::{ClusterId, NodeId};
 use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::unix::fs::FileExt;

@@ -8,11 +8,11 @@
 //! The checksum can only confirm rows. If it is missing or differs, the start decrypts every row and checks the content digest.
 
 use super::engine::{RawBatch, RawView, catch_panic};
-use super::history_check::is_history;
 use super::meta::FieldReader;
 use super::{Error, StateMeta, rows};
 use crate::storage::keyspaces::CHECKSUM;
 use crate::storage::state::row_cipher::RowCipher;
+use plantao_node_types::schema::RowSchema;
 use siphasher::sip128::{Hasher128 as _, SipHasher13};
 use std::hash::Hasher as _;
 
@@ -20,6 +20,7 @@ use std::hash::Hasher as _;
 #[derive(Clone, Copy)]
 pub(crate) struct StoredRowsChecksum {
     hasher_key: SipHasher13,
+    schema: &'static RowSchema,
     /// The sum over all rows outside the history, and over the parts of all long rows.
     sum: u128,
     history: u128,
@@ -27,8 +28,8 @@ pub(crate) struct StoredRowsChecksum {
 
 impl StoredRowsChecksum {
     /// Returns the checksum of an empty engine.
-    pub(crate) fn new(cipher: &dyn RowCipher) -> Self {
-        Self { hasher_key: SipHasher13::new_with_key(&cipher.checksum_key()), sum: 0, history: 0 }
+    pub(crate) fn new(cipher: &dyn RowCipher, schema: &'static RowSchema) -> Self {
+        Self { hasher_key: SipHasher13::new_with_key(&cipher.checksum_key()), schema, sum: 0, history: 0 }
     }
 
     fn hash_row(&self, key: &[u8], stored: &[u8]) -> u128 {
@@ -48,7 +49,7 @@ impl StoredRowsChecksum {
     }
 
     fn add_to_sum(&mut self, key: &[u8], by: u128) {
-        let sum = if is_history(key) { &mut self.history } else { &mut self.sum };
+        let sum = if self.schema.is_history(key) { &mut self.history } else { &mut self.sum };
         *sum = sum.wrapping_add(by);
     }
 
@@ -98,13 +99,18 @@ impl StoredRowsChecksum {
     }
 
     /// The checksum that was written with `meta`, if the engine has it.
-    pub(crate) fn read(raw: &dyn RawView, cipher: &dyn RowCipher, meta: &StateMeta) -> Result<Option<Self>, Error> {
+    pub(crate) fn read(
+        raw: &dyn RawView,
+        cipher: &dyn RowCipher,
+        schema: &'static RowSchema,
+        meta: &StateMeta,
+    ) -> Result<Option<Self>, Error> {
         let value = catch_panic("read", || raw.get(CHECKSUM))?
             .and_then(|ciphertext| cipher.decrypt(CHECKSUM, &ciphertext).ok());
         Ok(value.and_then(|value| {
             let mut sums = FieldReader(value.strip_prefix(&meta.content)?);
             let [sum, history] = [sums.take()?, sums.take()?].map(u128::from_be_bytes);
-            Some(Self { sum, history, ..Self::new(cipher) })
+            Some(Self { sum, history, ..Self::new(cipher, schema) })
         }))
     }
 }

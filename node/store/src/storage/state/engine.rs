@@ -2,7 +2,7 @@
 //! written once, above it. An engine does not encrypt, count or decide, and the store verifies what it returns.
 
 use super::Error;
-use plantao_node_rules::base::view::Order;
+use plantao_node_types::view::Order;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// Why an engine failed.

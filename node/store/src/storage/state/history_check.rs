@@ -1,5 +1,5 @@
-//! Checks the *history* while the node works: the audit trail, and the versions of records and bookings. After some years these
-//! are nine tenths of the rows, and a start does not wait for them (docs/decisions/storage.md).
+//! Checks the *history* while the node works: the audit trail, and the other kinds of rows that the schema names. After some years
+//! these are nine tenths of the rows, and a start does not wait for them (docs/decisions/storage.md).
 //!
 //! ```text
 //! a row that is found          it is authenticated, and history is never overwritten   ─► answer
@@ -13,24 +13,14 @@ use super::engine::{RawBatch, catch_panic};
 use super::instance::EngineInstance;
 use super::{Error, rows};
 use crate::storage::state::row_cipher::RowCipher;
-use plantao_node_rules::base::view::{Order, Row};
-use plantao_node_rules::rows::{AuditPosition, PAGE_ROWS_MAX, audit_head, audit_key, audit_newest, prefix, successor};
-use plantao_node_rules::{View, ViewFault};
+use plantao_node_types::schema::RowSchema;
+use plantao_node_types::view::{Order, Row};
+use plantao_node_types::{View, ViewFault};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-const AUDIT_TRAIL: u8 = prefix::AUDIT;
-/// The row kinds that make up the history, in key order.
-const HISTORY_KINDS: [u8; 4] =
-    [prefix::APPOINTMENT_VERSION, prefix::RECORD_VERSION, AUDIT_TRAIL, prefix::AUDIT_BY_PATIENT];
 /// Bytes checked in one step. A write may wait for one step, which takes about a millisecond on an SSD.
 const STEP_BYTES: usize = 256 * 1024;
-/// A start checks this many pages at the end of the audit trail. Open agendas and watching programs resume from there.
-const RECENT_PAGES: usize = 10;
-
-pub(super) fn is_history(key: &[u8]) -> bool {
-    key.first().is_some_and(|kind| HISTORY_KINDS.contains(kind))
-}
 
 /// The rows that the check has not reached.
 struct UncheckedHistory {
@@ -40,9 +30,9 @@ struct UncheckedHistory {
     checksum: StoredRowsChecksum,
 }
 
-/// The background check of the history in one directory. The default value has nothing left to check.
-#[derive(Default)]
+/// The background check of the history in one directory.
 pub(crate) struct HistoryCheck {
+    schema: &'static RowSchema,
     is_pending: AtomicBool,
     /// The audit trail is complete from this key on.
     recent_from: OnceLock<Vec<u8>>,
@@ -52,14 +42,25 @@ pub(crate) struct HistoryCheck {
 }
 
 impl HistoryCheck {
+    /// Returns a check that has nothing left to do until [`Self::begin`] is called.
+    pub(super) fn new(schema: &'static RowSchema) -> Self {
+        Self {
+            schema,
+            is_pending: AtomicBool::new(false),
+            recent_from: OnceLock::new(),
+            queue: Mutex::default(),
+            unchecked: Mutex::default(),
+        }
+    }
+
     /// Call this before anything reads or writes the rows. All other rows of `instance` must be verified.
     pub(crate) fn begin(&self, instance: &Arc<EngineInstance>, cipher: &dyn RowCipher) -> Result<(), Error> {
-        let recent =
-            recent_audit_trail(&EngineView { instance, cipher }).map_err(|_| Error::Damaged { prefix: AUDIT_TRAIL })?;
-        self.recent_from.get_or_init(|| audit_key(recent));
+        let recent = (self.schema.recent_audit_trail)(&EngineView { instance, cipher })
+            .map_err(|_| Error::Damaged { prefix: self.schema.audit_trail_kind })?;
+        self.recent_from.get_or_init(|| recent);
         *self.lock() = Some(UncheckedHistory {
             instance: Arc::clone(instance),
-            from: vec![HISTORY_KINDS[0]],
+            from: vec![self.schema.history_kinds[0]],
             checksum: *instance.checksum(),
         });
         self.is_pending.store(true, Ordering::Release);
@@ -95,16 +96,18 @@ impl HistoryCheck {
                 is_ordered = key >= from.as_slice() && key[0] == kind;
                 if is_ordered {
                     checksum.remove(key, stored);
-                    (*from, bytes) = (successor(key), bytes + key.len() + stored.len());
+                    // The smallest key after `key`.
+                    *from = [key, &[0]].concat();
+                    bytes += key.len() + stored.len();
                 }
                 is_ordered && bytes < STEP_BYTES
             })
         })?;
-        match HISTORY_KINDS.into_iter().find(|next| *next > kind) {
+        match self.schema.history_kinds.iter().copied().find(|next| *next > kind) {
             _ if !is_ordered => return Err(Error::Damaged { prefix: kind }),
             _ if bytes >= STEP_BYTES => {}
             Some(next) => *from = vec![next],
-            None if checksum.has_history() => return Err(Error::Damaged { prefix: AUDIT_TRAIL }),
+            None if checksum.has_history() => return Err(Error::Damaged { prefix: self.schema.audit_trail_kind }),
             None => {
                 *unchecked = None;
                 self.is_pending.store(false, Ordering::Release);
@@ -117,7 +120,7 @@ impl HistoryCheck {
     pub(super) fn write(&self, instance: &EngineInstance, batch: RawBatch) -> Result<(), Error> {
         let mut unchecked = self.lock();
         if let Some(UncheckedHistory { from, checksum, .. }) = &mut *unchecked {
-            for (key, stored) in batch.iter().filter(|(key, _)| is_history(key) && key >= from) {
+            for (key, stored) in batch.iter().filter(|(key, _)| self.schema.is_history(key) && key >= from) {
                 stored.iter().for_each(|stored| checksum.add(key, stored));
             }
         }
@@ -127,27 +130,11 @@ impl HistoryCheck {
     /// Whether the engine may have lost a row with `from <= key < to` unnoticed.
     pub(super) fn may_lack_rows(&self, from: &[u8], to: &[u8]) -> bool {
         let overlaps = |kind: u8| {
-            let recent = self.recent_from.get().filter(|_| kind == AUDIT_TRAIL);
+            let recent = self.recent_from.get().filter(|_| kind == self.schema.audit_trail_kind);
             [kind].as_slice() < to && recent.map_or(from < [kind + 1].as_slice(), |recent| from < recent.as_slice())
         };
-        self.is_pending() && HISTORY_KINDS.into_iter().any(overlaps)
+        self.is_pending() && self.schema.history_kinds.iter().copied().any(overlaps)
     }
-}
-
-/// Returns the position from which the audit trail's sequence numbers are found to run up to its head without a gap.
-fn recent_audit_trail(view: &dyn View) -> Result<AuditPosition, ViewFault> {
-    let head = audit_head(view)?;
-    let mut oldest = AuditPosition { index: head.index + 1, ordinal: 0 };
-    let mut wanted = head.sequence;
-    for _ in 0..RECENT_PAGES {
-        for (position, entry) in audit_newest(view, Some(oldest), PAGE_ROWS_MAX)? {
-            if entry.sequence != wanted {
-                return Ok(oldest);
-            }
-            (oldest, wanted) = (position, wanted.saturating_sub(1));
-        }
-    }
-    Ok(oldest)
 }
 
 struct EngineView<'a> {

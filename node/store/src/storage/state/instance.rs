@@ -10,7 +10,8 @@ use crate::storage::fs::{FsError, create_dir_durably, sync_dir};
 use crate::storage::keyspaces::{self, is_domain_key};
 use crate::storage::state::row_cipher::RowCipher;
 use crate::storage::threads::Parallelism;
-use plantao_node_rules::base::view::Row;
+use plantao_node_types::schema::RowSchema;
+use plantao_node_types::view::Row;
 use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -54,6 +55,7 @@ impl EngineInstance {
         kind: EngineKind,
         dir: PathBuf,
         cipher: &dyn RowCipher,
+        schema: &'static RowSchema,
     ) -> Result<Self, Error> {
         let started = Instant::now();
         let engine = loop {
@@ -65,9 +67,41 @@ impl EngineInstance {
         Ok(Self {
             engine: Some(engine),
             dir,
-            checksum: Mutex::new(StoredRowsChecksum::new(cipher)),
+            checksum: Mutex::new(StoredRowsChecksum::new(cipher, schema)),
             retired: AtomicBool::new(false),
         })
+    }
+
+    /// Opens an empty engine in `dir`, after removing what that directory held.
+    pub(crate) fn create(
+        open: &EngineOpener,
+        kind: EngineKind,
+        dir: PathBuf,
+        cipher: &dyn RowCipher,
+        schema: &'static RowSchema,
+    ) -> Result<Self, Error> {
+        if dir.exists() {
+            fs::remove_dir_all(&dir).map_err(|source| FsError::Io {
+                operation: "remove",
+                path: dir.clone(),
+                source,
+            })?;
+        }
+        create_dir_durably(&dir)?;
+        Self::open(open, kind, dir, cipher, schema)
+    }
+
+    /// Fills a newly created engine from `source`, and syncs it. The directory is removed after an error, and if the rows do not
+    /// match the count and digest in `state`.
+    pub(crate) fn fill(
+        self,
+        cipher: &dyn RowCipher,
+        state: &StateMeta,
+        source: &mut dyn RowSource,
+        threads: Parallelism,
+    ) -> Result<Self, Error> {
+        fill_engine(&self, cipher, state, source, threads).inspect_err(|_| self.retire())?;
+        Ok(self)
     }
 
     pub(crate) fn engine(&self) -> &dyn Engine {
@@ -155,31 +189,6 @@ pub(crate) fn check_row(key: &[u8], value: Option<&[u8]>) -> Result<(), Error> {
     }
 }
 
-/// Fills a new engine in `dir` from `source`, and syncs it. The directory is removed after an error, and if the rows do not match
-/// the count and digest in `state`.
-pub(crate) fn fill_new_engine(
-    open: &EngineOpener,
-    kind: EngineKind,
-    dir: PathBuf,
-    cipher: &dyn RowCipher,
-    state: &StateMeta,
-    source: &mut dyn RowSource,
-    threads: Parallelism,
-) -> Result<EngineInstance, Error> {
-    if dir.exists() {
-        fs::remove_dir_all(&dir).map_err(|source| FsError::Io { operation: "remove", path: dir.clone(), source })?;
-    }
-    create_dir_durably(&dir)?;
-    let instance = EngineInstance::open(open, kind, dir, cipher)?;
-    match fill_engine(&instance, cipher, state, source, threads) {
-        Ok(()) => Ok(instance),
-        Err(error) => {
-            instance.retire();
-            Err(error)
-        }
-    }
-}
-
 /// Runs a pipeline of three steps: read and count the rows, encrypt them, and load them into the engine.
 fn fill_engine(
     instance: &EngineInstance,
@@ -189,7 +198,7 @@ fn fill_engine(
     threads: Parallelism,
 ) -> Result<(), Error> {
     let engine = instance.engine();
-    let mut checksum = StoredRowsChecksum::new(cipher);
+    let mut checksum = *instance.checksum();
     let mut tally = RowTally::default();
     let mut read = Ok(());
     let parts = std::iter::from_fn(|| {

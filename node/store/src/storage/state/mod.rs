@@ -13,8 +13,9 @@ pub mod row_cipher;
 pub mod throttled_scan;
 
 use super::fs::FsError;
-use plantao_node_rules::base::view::Row;
-use plantao_node_rules::{Changes, View};
+use plantao_node_types::schema::RowSchema;
+use plantao_node_types::view::Row;
+use plantao_node_types::{Changes, View};
 use std::sync::Arc;
 
 mod checksum;
@@ -175,6 +176,9 @@ pub trait StateStore: View + Send + Sync {
 
     /// Returns the applied log position and the digests of the rows.
     fn meta(&self) -> Arc<StateMeta>;
+
+    /// Returns the schema with which the store was opened.
+    fn schema(&self) -> &'static RowSchema;
 
     /// Whether the rows are verified. Until they are, everything but [`StateStore::meta`] and [`StateStore::checkpointed`] is
     /// refused.

@@ -13,8 +13,8 @@ use super::meta::FieldReader;
 use super::{Error, ROW_BYTES_MAX};
 use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, part_key};
 use crate::storage::state::row_cipher::RowCipher;
-use plantao_node_rules::ViewFault;
-use plantao_node_rules::base::view::{Order, Row};
+use plantao_node_types::ViewFault;
+use plantao_node_types::view::{Order, Row};
 
 /// The plaintext size of one part. With up to 256 bytes of encryption overhead, a stored value stays within 4 KiB, the size that
 /// both engines were measured with.

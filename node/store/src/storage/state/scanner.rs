@@ -7,12 +7,12 @@
 
 use super::checksum::StoredRowsChecksum;
 use super::engine::{Engine, catch_panic};
-use super::history_check::is_history;
 use super::{Error, RowsVerification, StateMeta, digest, rows};
 use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, PART};
 use crate::storage::state::row_cipher::RowCipher;
 use plantao_net::system::work::is_inline;
-use plantao_node_rules::base::view::Order;
+use plantao_node_types::schema::RowSchema;
+use plantao_node_types::view::Order;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
@@ -33,11 +33,12 @@ pub(crate) struct ScanResult {
 pub(crate) fn scan(
     engine: &dyn Engine,
     cipher: &dyn RowCipher,
+    schema: &'static RowSchema,
     meta: &StateMeta,
     verification: &RowsVerification,
 ) -> Result<ScanResult, Error> {
-    let scanner = |depth| Scanner { engine, cipher, verification, depth };
-    if let Some(written) = StoredRowsChecksum::read(engine, cipher, meta)? {
+    let scanner = |depth| Scanner { engine, cipher, schema, verification, depth };
+    if let Some(written) = StoredRowsChecksum::read(engine, cipher, schema, meta)? {
         let found = scanner(ScanDepth::StoredBytes).scan()?;
         if found.checksum == written && found.rows == meta.rows {
             return Ok(ScanResult { content: meta.content, ..found });
@@ -51,11 +52,12 @@ pub(crate) fn scan(
 pub(crate) fn scan_without_history(
     engine: &dyn Engine,
     cipher: &dyn RowCipher,
+    schema: &'static RowSchema,
     meta: &StateMeta,
     verification: &RowsVerification,
 ) -> Result<Option<StoredRowsChecksum>, Error> {
-    let Some(written) = StoredRowsChecksum::read(engine, cipher, meta)? else { return Ok(None) };
-    let found = Scanner { engine, cipher, verification, depth: ScanDepth::WithoutHistory }.scan()?;
+    let Some(written) = StoredRowsChecksum::read(engine, cipher, schema, meta)? else { return Ok(None) };
+    let found = Scanner { engine, cipher, schema, verification, depth: ScanDepth::WithoutHistory }.scan()?;
     if found.checksum == written.without_history() {
         return Ok(Some(written));
     }
@@ -76,6 +78,7 @@ enum ScanDepth {
 struct Scanner<'a> {
     engine: &'a dyn Engine,
     cipher: &'a dyn RowCipher,
+    schema: &'static RowSchema,
     verification: &'a RowsVerification,
     depth: ScanDepth,
 }
@@ -84,11 +87,14 @@ impl Scanner<'_> {
     /// Scans on several threads. Each thread takes one row kind at a time.
     fn scan(&self) -> Result<ScanResult, Error> {
         let next = AtomicUsize::new(0);
-        let is_wanted = |kind: &u8| self.depth != ScanDepth::WithoutHistory || !is_history(&[*kind]);
+        let is_wanted = |kind: &u8| self.depth != ScanDepth::WithoutHistory || !self.schema.is_history(&[*kind]);
         let kinds: Vec<u8> = (DOMAIN_FROM[0]..DOMAIN_TO[0]).chain([PART]).filter(is_wanted).collect();
         let work = || {
-            let mut found =
-                ScanResult { rows: 0, content: digest::EMPTY, checksum: StoredRowsChecksum::new(self.cipher) };
+            let mut found = ScanResult {
+                rows: 0,
+                content: digest::EMPTY,
+                checksum: StoredRowsChecksum::new(self.cipher, self.schema),
+            };
             while let Some(kind) = kinds.get(next.fetch_add(1, Ordering::Relaxed)) {
                 if let Err(error) = self.scan_kind(*kind, &mut found) {
                     // Stop the other threads after their current kind.

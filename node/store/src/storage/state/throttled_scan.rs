@@ -2,7 +2,7 @@
 //! locks and disk bandwidth from the requests that people wait for.
 
 use super::{Error, FrozenView, StateMeta};
-use plantao_node_rules::base::view::Row;
+use plantao_node_types::view::Row;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 

@@ -13,7 +13,7 @@ use super::engine::RawView;
 use super::{Error, rows};
 use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, TREE_RANGE_STARTS};
 use crate::storage::state::row_cipher::RowCipher;
-use plantao_node_rules::base::view::{Order, Row};
+use plantao_node_types::view::{Order, Row};
 use std::collections::{BTreeMap, HashSet};
 
 /// The size limit of one view's undo buffer, including keys and marks.

@@ -2,15 +2,14 @@
 //! entries near its time, and so short a range query costs the engine as much as writing many rows.
 //!
 //! ```text
-//! window = all agenda rows whose keys share a prefix; the domain sets the prefix length (rows::window_bytes)
+//! window = all rows whose keys share a prefix; the schema sets the prefix length (RowSchema::window_bytes)
 //! ```
 //! The cache matches what a reader sees, including rows in the write buffer. Readers fill windows under the shared lock
 //! of one index, and each apply changes them under the exclusive lock. The cache never calls an engine itself.
 
 use foldhash::fast::RandomState;
 use plantao_node_base::memory;
-use plantao_node_rules::base::view::{Order, Row};
-use plantao_node_rules::rows::window_bytes;
+use plantao_node_types::view::{Order, Row};
 use quick_cache::Weighter;
 use quick_cache::sync::{Cache, DefaultLifecycle};
 use std::ops::Range;
@@ -78,17 +77,21 @@ impl Weighter<Vec<u8>, KeySuffixes> for ByteWeighter {
     }
 }
 
-pub(super) struct WindowCache(Cache<Vec<u8>, KeySuffixes, ByteWeighter, RandomState>);
+pub(super) struct WindowCache {
+    cached: Cache<Vec<u8>, KeySuffixes, ByteWeighter, RandomState>,
+    window_bytes: fn(&[u8]) -> Option<usize>,
+}
 
 impl WindowCache {
-    pub(crate) fn new() -> Self {
-        Self(Cache::with(
+    pub(crate) fn new(window_bytes: fn(&[u8]) -> Option<usize>) -> Self {
+        let cached = Cache::with(
             WINDOWS,
             memory::scale_to_memory_limit(CACHE_BYTES),
             ByteWeighter,
             RandomState::default(),
             DefaultLifecycle::default(),
-        ))
+        );
+        Self { cached, window_bytes }
     }
 
     /// Answers a short range search from the cache, and fetches each missing window with `load`. Returns `None` if the cache
@@ -101,8 +104,8 @@ impl WindowCache {
         mut load: impl FnMut(Range<&[u8]>, usize) -> Result<Vec<Row>, E>,
     ) -> Option<Result<Vec<Row>, E>> {
         let mut rows = Vec::new();
-        for window in windows(&bounds)? {
-            let suffixes = match self.0.get(&window) {
+        for window in windows(&bounds, self.window_bytes)? {
+            let suffixes = match self.cached.get(&window) {
                 Some(suffixes) => suffixes,
                 None => {
                     let found = match load(&window..&next_window(&window)?, KEYS_MAX + 1) {
@@ -113,7 +116,7 @@ impl WindowCache {
                         return None;
                     }
                     let suffixes = KeySuffixes::of(found.iter().filter_map(|(key, _)| key.get(window.len()..)))?;
-                    self.0.insert(window.clone(), suffixes.clone());
+                    self.cached.insert(window.clone(), suffixes.clone());
                     suffixes
                 }
             };
@@ -136,25 +139,25 @@ impl WindowCache {
     /// Applies `changes` to the windows that are cached.
     pub(super) fn write<'a>(&self, changes: impl IntoIterator<Item = (&'a Vec<u8>, &'a Option<Vec<u8>>)>) {
         for (key, value) in changes {
-            let Some((window, suffix)) = window_bytes(key).and_then(|bytes| key.split_at_checked(bytes)) else {
+            let Some((window, suffix)) = (self.window_bytes)(key).and_then(|bytes| key.split_at_checked(bytes)) else {
                 continue;
             };
-            let Some(suffixes) = self.0.peek(window) else { continue };
+            let Some(suffixes) = self.cached.peek(window) else { continue };
             match suffixes.with_change(suffix, value.is_some()) {
-                Some(suffixes) => self.0.insert(window.to_vec(), suffixes),
-                None => drop(self.0.remove(window)),
+                Some(suffixes) => self.cached.insert(window.to_vec(), suffixes),
+                None => drop(self.cached.remove(window)),
             }
         }
     }
 
     /// Empties the cache after all rows were replaced.
     pub(super) fn clear(&self) {
-        self.0.clear();
+        self.cached.clear();
     }
 }
 
 /// Returns the windows that a range touches, in order, or `None` if they are too many.
-fn windows(bounds: &Range<&[u8]>) -> Option<Vec<Vec<u8>>> {
+fn windows(bounds: &Range<&[u8]>, window_bytes: fn(&[u8]) -> Option<usize>) -> Option<Vec<Vec<u8>>> {
     let window_of = |key: &[u8]| key.get(..window_bytes(key)?).map(<[u8]>::to_vec);
     let (mut window, last) = (window_of(bounds.start)?, window_of(bounds.end)?);
     if window.len() != last.len() || window > last {
@@ -189,26 +192,26 @@ fn next_window(window: &[u8]) -> Option<Vec<u8>> {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use plantao_node_rules::base::view::{Changes, MemView};
-    use plantao_node_rules::rows::{AgendaOwner, LengthClass, Occupancy, agenda_key, agenda_range};
-    use plantao_node_rules::{AppointmentId, ClusterTime, Interval, RoomId, View};
+    use plantao_node_types::view::{Changes, MemView};
+    use plantao_node_types::{ClusterTime, View};
     use proptest::prelude::*;
     use std::cell::Cell;
     use std::collections::BTreeSet;
 
     const MINUTE_MS: i64 = 60_000;
 
-    fn room(n: u8) -> AgendaOwner {
-        AgendaOwner::Room(RoomId::from_bytes([n; 16]))
+    /// A key is `0x41 | room u32 | start[8] | id u32`. Its window ends with the start's fifth byte, and spans about 4.5 hours.
+    fn window_bytes(key: &[u8]) -> Option<usize> {
+        (key.len() >= 10).then_some(10)
     }
 
-    fn interval(start_min: i64, length_min: i64) -> Interval {
-        let at = |minute: i64| ClusterTime::saturating_from_millis(minute * MINUTE_MS);
-        Interval { start: at(start_min), end: at(start_min + length_min) }
+    fn bound(room: u32, minute: i64) -> Vec<u8> {
+        let start = ClusterTime::saturating_from_millis(minute * MINUTE_MS);
+        [&[0x41][..], &room.to_be_bytes(), &start.to_key()].concat()
     }
 
-    fn booked(of: AgendaOwner, start_min: i64, length_min: i64, id: u8) -> Vec<u8> {
-        agenda_key(of, Occupancy::Held, interval(start_min, length_min), AppointmentId::from_bytes([id; 16]))
+    fn booked(room: u32, start_min: i64, id: u32) -> Vec<u8> {
+        [bound(room, start_min).as_slice(), &id.to_be_bytes()].concat()
     }
 
     /// Searches the cache, or the engine if the cache declines. Returns the rows and the number of window loads.
@@ -233,12 +236,12 @@ mod tests {
 
     #[test]
     fn a_window_is_loaded_once_and_updated_by_writes() {
-        let (cache, mut engine) = (WindowCache::new(), MemView::default());
-        let near = agenda_range(room(1), Occupancy::Held, LengthClass::Hour, interval(600, 15));
-        let bounds = || near.from.as_slice()..near.to.as_slice();
+        let (cache, mut engine) = (WindowCache::new(window_bytes), MemView::default());
+        let near = bound(1, 540)..bound(1, 615);
+        let bounds = || near.start.as_slice()..near.end.as_slice();
         let (rows, loads) = search(&cache, &engine, bounds(), Order::Ascending, 9);
         assert!(rows.is_empty() && loads > 0);
-        let key = booked(room(1), 600, 15, 1);
+        let key = booked(1, 600, 1);
         for value in [Some(Vec::new()), None] {
             let changes = Changes::from([(key.clone(), value.clone())]);
             engine.write(&changes);
@@ -252,34 +255,23 @@ mod tests {
 
     #[test]
     fn crowded_windows_and_long_lists_are_left_to_the_engine_and_memory_is_bounded() {
-        let (cache, mut engine) = (WindowCache::new(), MemView::default());
+        let (cache, mut engine) = (WindowCache::new(window_bytes), MemView::default());
         let load = |_: Range<&[u8]>, limit| engine.range(&[0x41], &[0x42], Order::Ascending, limit);
-        let month = agenda_range(room(1), Occupancy::Held, LengthClass::Hour, interval(0, 30 * 24 * 60));
-        assert!(cache.range(&month.from..&month.to, Order::Ascending, 9, load).is_none());
+        let month = bound(1, 0)..bound(1, 30 * 24 * 60);
+        assert!(cache.range(&month.start..&month.end, Order::Ascending, 9, load).is_none());
         assert!(cache.range(&[0x41]..&[0x42], Order::Ascending, 9, load).is_none());
-        let crowd: Changes = (0..=KEYS_MAX as u32)
-            .map(|n| {
-                let id = AppointmentId::from_bytes([&[0; 12], &n.to_be_bytes()[..]].concat().try_into().unwrap());
-                (agenda_key(room(1), Occupancy::Held, interval(600, 15), id), Some(Vec::new()))
-            })
-            .collect();
-        let near = agenda_range(room(1), Occupancy::Held, LengthClass::Hour, interval(600, 15));
-        assert!(search(&cache, &engine, &near.from..&near.to, Order::Ascending, 9).0.is_empty());
+        let crowd: Changes = (0..=KEYS_MAX as u32).map(|id| (booked(1, 600, id), Some(Vec::new()))).collect();
+        let near = bound(1, 540)..bound(1, 615);
+        assert!(search(&cache, &engine, &near.start..&near.end, Order::Ascending, 9).0.is_empty());
         engine.write(&crowd);
         cache.write(&crowd);
-        let (rows, loads) = search(&cache, &engine, &near.from..&near.to, Order::Ascending, 1_000);
+        let (rows, loads) = search(&cache, &engine, &near.start..&near.end, Order::Ascending, 1_000);
         assert_eq!((rows.len(), loads), (KEYS_MAX + 1, 1), "it was dropped, asked for, and not kept");
-        for n in 0..100_000_u32 {
-            let id: [u8; 16] = [&[0; 12], &n.to_be_bytes()[..]].concat().try_into().unwrap();
-            let near = agenda_range(
-                AgendaOwner::Room(RoomId::from_bytes(id)),
-                Occupancy::Held,
-                LengthClass::Hour,
-                interval(600, 15),
-            );
-            drop(search(&cache, &MemView::default(), &near.from..&near.to, Order::Ascending, 9));
+        for room in 0..100_000 {
+            let near = bound(room, 540)..bound(room, 615);
+            drop(search(&cache, &MemView::default(), &near.start..&near.end, Order::Ascending, 9));
         }
-        assert!(cache.0.weight() <= CACHE_BYTES);
+        assert!(cache.cached.weight() <= CACHE_BYTES);
     }
 
     #[derive(Clone, Debug)]
@@ -319,7 +311,7 @@ mod tests {
         /// After any sequence of bookings, cancellations and searches, the cache returns the same rows as the engine.
         #[test]
         fn cached_searches_match_the_engine(steps in prop::collection::vec(steps(), 1..120)) {
-            let (cache, mut engine) = (WindowCache::new(), MemView::default());
+            let (cache, mut engine) = (WindowCache::new(window_bytes), MemView::default());
             let mut held: BTreeSet<Vec<u8>> = BTreeSet::new();
             for step in steps {
                 match step {
@@ -327,8 +319,8 @@ mod tests {
                         let all: Vec<_> = held.iter().cloned().collect();
                         let freed = freed.iter().filter(|_| !all.is_empty()).map(|one| (one.get(&all).clone(), None));
                         let mut changes: Changes = freed.collect();
-                        changes.extend(new.into_iter().map(|(of, start, length, id)| {
-                            (booked(room(of), start, length, id), Some(Vec::new()))
+                        changes.extend(new.into_iter().map(|(of, start, _, id)| {
+                            (booked(of.into(), start, id.into()), Some(Vec::new()))
                         }));
                         for (key, value) in &changes {
                             if value.is_some() { held.insert(key.clone()) } else { held.remove(key) };
@@ -337,11 +329,10 @@ mod tests {
                         cache.write(&changes);
                     }
                     Operation::Search { of, start_min, length_min, limit, order } => {
-                        for class in LengthClass::ALL {
-                            let near =
-                                agenda_range(room(of), Occupancy::Held, class, interval(start_min, length_min));
-                            let (rows, _) = search(&cache, &engine, &near.from..&near.to, order, limit);
-                            prop_assert_eq!(rows, engine.range(&near.from, &near.to, order, limit).unwrap());
+                        for lookback_min in [60, 240, 1_440] {
+                            let near = bound(of.into(), start_min - lookback_min)..bound(of.into(), start_min + length_min);
+                            let (rows, _) = search(&cache, &engine, &near.start..&near.end, order, limit);
+                            prop_assert_eq!(rows, engine.range(&near.start, &near.end, order, limit).unwrap());
                         }
                     }
                 }

@@ -14,8 +14,8 @@ use super::checksum::StoredRowsChecksum;
 use super::engine::{RawBatch, RawView, catch_panic};
 use super::{Error, StateMeta, instance, rows};
 use crate::storage::state::row_cipher::RowCipher;
-use plantao_node_rules::Changes;
-use plantao_node_rules::base::view::Order;
+use plantao_node_types::Changes;
+use plantao_node_types::view::Order;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -173,9 +173,9 @@ mod tests {
     use super::super::engine::{EngineError, RowVisitor};
     use super::super::tests::Random;
     use super::*;
-    use crate::storage::testing::TestRowCipher;
-    use plantao_node_rules::base::view::MemView;
-    use plantao_node_rules::{Changes, View};
+    use crate::storage::testing::{TEST_SCHEMA, TestRowCipher};
+    use plantao_node_types::view::MemView;
+    use plantao_node_types::{Changes, View};
 
     /// An engine's rows, in memory.
     #[derive(Default)]
@@ -205,7 +205,7 @@ mod tests {
             let mut random = Random(seed);
             let cipher = TestRowCipher::shared(1);
             let (mut raw, mut model, mut waiting) = (MemoryRows::default(), MemView::default(), WriteBuffer::default());
-            let mut checksum = StoredRowsChecksum::new(&*cipher);
+            let mut checksum = StoredRowsChecksum::new(&*cipher, TEST_SCHEMA);
             for round in 0..60_u32 {
                 let key = |random: &mut Random| {
                     let number =
@@ -264,7 +264,10 @@ mod tests {
             }
             let left: Vec<_> = raw.0.keys().filter(|key| key[0] != 0).collect();
             assert!(left.is_empty(), "seed {seed}: {left:?}");
-            assert!(checksum == StoredRowsChecksum::new(&*cipher), "seed {seed}: the checksum is not that of no rows");
+            assert!(
+                checksum == StoredRowsChecksum::new(&*cipher, TEST_SCHEMA),
+                "seed {seed}: the checksum is not that of no rows"
+            );
         }
         assert!(known > 1_000 && absent > 100, "{known}, {absent}");
     }

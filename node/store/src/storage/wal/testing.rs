@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::storage::wal::payload_cipher::{PayloadCipher, PayloadDecryptError};
 use crate::storage::wal::watermark::LogIdentity;
-use plantao_node_rules::{ClusterId, NodeId};
+use plantao_node_types::{ClusterId, NodeId};
 
 use super::{Wal, WalOptions};
 use crate::storage::fs::DataDir;

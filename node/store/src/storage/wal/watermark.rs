@@ -12,7 +12,7 @@
 
 use super::{EntryId, StoredVote};
 use crate::storage::fs::{FsError, read_bounded, write_durably};
-use plantao_node_rules::{ClusterId, NodeId};
+use plantao_node_types::{ClusterId, NodeId};
 use plantao_text::text;
 use std::fs::{File, OpenOptions};
 use std::io;

@@ -10,7 +10,7 @@ use crate::storage::state::engine::{Engine, EngineError, RawBatch, RawView, RowV
 use fjall::compaction::Leveled;
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, PersistMode};
 use plantao_node_base::memory;
-use plantao_node_rules::base::view::Order;
+use plantao_node_types::view::Order;
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;

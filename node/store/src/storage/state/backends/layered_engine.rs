@@ -10,7 +10,7 @@
 use super::fjall_engine::FjallEngine;
 use super::sled_base::SledBase;
 use crate::storage::state::engine::{Engine, EngineError, RawBatch, RawView, RowVisitor};
-use plantao_node_rules::base::view::Order;
+use plantao_node_types::view::Order;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 

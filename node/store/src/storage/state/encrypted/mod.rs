@@ -18,7 +18,7 @@ mod views;
 
 use self::views::HistoryCheckedView;
 use super::engine::catch_panic;
-use super::history_check::{HistoryCheck, is_history};
+use super::history_check::HistoryCheck;
 use super::instance::{EngineInstance, EngineOpener};
 use super::row_cache::RowCache;
 use super::undo_buffer::{UNDO_BUFFER_BYTES_MAX, UndoBuffer};
@@ -34,10 +34,10 @@ use crate::storage::state::row_cipher::RowCipher;
 use crate::storage::threads::Parallelism;
 use parking_lot::{RwLock, RwLockReadGuard};
 use plantao_node_base::work::may_block;
-use plantao_node_rules::View;
-use plantao_node_rules::base::planted::{Bug, planted};
-use plantao_node_rules::base::view::Row;
-use plantao_node_rules::rows::{is_never_overwritten, owner_key};
+use plantao_node_types::View;
+use plantao_node_types::planted::{Bug, planted};
+use plantao_node_types::schema::RowSchema;
+use plantao_node_types::view::Row;
 use std::collections::{BTreeSet, VecDeque};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -120,6 +120,7 @@ pub(crate) struct EncryptedState {
     dir: PathBuf,
     kind: EngineKind,
     cipher: Arc<dyn RowCipher>,
+    schema: &'static RowSchema,
     open: EngineOpener,
     poison: Arc<StoreHealth>,
     /// Held while the next directory is filled, by an installation or a rewrite.
@@ -135,7 +136,7 @@ pub(crate) struct EncryptedState {
     /// Caches rows that were read from the engine. Readers fill it under the shared lock of `live`; writes need the exclusive
     /// lock.
     cache: RowCache,
-    /// Caches the agenda rows that searches for overlapping bookings read, including rows in the write buffer.
+    /// Caches the index rows that short range searches read, including rows in the write buffer.
     windows: WindowCache,
 }
 
@@ -145,6 +146,7 @@ impl EncryptedState {
         dir: &Path,
         kind: EngineKind,
         cipher: Arc<dyn RowCipher>,
+        schema: &'static RowSchema,
         open: EngineOpener,
         checkpoint: CheckpointFile,
         (instance, meta, verification): (Arc<EngineInstance>, StateMeta, RowsVerification),
@@ -153,12 +155,13 @@ impl EncryptedState {
             dir: dir.to_owned(),
             kind,
             cipher,
+            schema,
             open,
             poison: Arc::new(StoreHealth {
                 is_poisoned: AtomicBool::new(false),
                 distrust_marker: dir.join(DISTRUST),
                 verification,
-                history: HistoryCheck::default(),
+                history: HistoryCheck::new(schema),
             }),
             generations: Mutex::default(),
             checkpoints: Mutex::default(),
@@ -168,7 +171,7 @@ impl EncryptedState {
             live: Arc::new(RwLock::new(LiveState::new(instance, meta))),
             is_write_slow: AtomicBool::new(false),
             cache: RowCache::new(),
-            windows: WindowCache::new(),
+            windows: WindowCache::new(schema.window_bytes),
         }
     }
 
@@ -219,8 +222,11 @@ impl EncryptedState {
         };
         let mut changes = Vec::with_capacity(batch.changes.len());
         for (key, value) in batch.changes {
-            let old =
-                if value.is_some() && is_never_overwritten(&key) { None } else { self.current_value(live, &key)? };
+            let old = if value.is_some() && (self.schema.is_never_overwritten)(&key) {
+                None
+            } else {
+                self.current_value(live, &key)?
+            };
             if old == value {
                 continue;
             }
@@ -244,8 +250,8 @@ impl EncryptedState {
         if let Some(known) = self.value_in_memory(live, key) {
             return Ok(known);
         }
-        // An agenda row cannot exist without its booking. This saves the lookups in four agendas for each new booking.
-        if owner_key(key).is_some_and(|owner| self.value_in_memory(live, &owner) == Some(None)) {
+        // A row cannot exist without its owner. This saves the lookups of all index rows of a new owner.
+        if (self.schema.owner_key)(key).is_some_and(|owner| self.value_in_memory(live, &owner) == Some(None)) {
             return Ok(None);
         }
         rows::get(live.instance.engine(), &*self.cipher, key)
@@ -301,9 +307,12 @@ impl EncryptedState {
         }
         let (generation, dir) = self.next_generation();
         // A failure while filling the new directory leaves the old rows untouched, so it does not poison the store.
-        let instance =
-            instance::fill_new_engine(&self.open, self.kind, dir, &*self.cipher, meta, source, Parallelism::Several)?;
+        let instance = self.create_engine(dir)?.fill(&*self.cipher, meta, source, Parallelism::Several)?;
         self.switch_generation(generation, instance, meta)
+    }
+
+    fn create_engine(&self, dir: PathBuf) -> Result<EngineInstance, Error> {
+        EngineInstance::create(&self.open, self.kind, dir, &*self.cipher, self.schema)
     }
 
     /// The caller holds `generations`.
@@ -336,7 +345,7 @@ impl EncryptedState {
 impl StateStore for EncryptedState {
     fn apply(&self, batch: StateBatch) -> Result<(), Error> {
         self.poison.check()?;
-        if batch.changes.iter().any(|(key, value)| value.is_none() && is_history(key)) {
+        if batch.changes.iter().any(|(key, value)| value.is_none() && self.schema.is_history(key)) {
             self.check_history()?;
         }
         let _applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
@@ -372,6 +381,10 @@ impl StateStore for EncryptedState {
 
     fn meta(&self) -> Arc<StateMeta> {
         Arc::clone(&self.published.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    fn schema(&self) -> &'static RowSchema {
+        self.schema
     }
 
     fn verification(&self) -> RowsVerification {

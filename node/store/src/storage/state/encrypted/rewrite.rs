@@ -10,7 +10,7 @@ use crate::storage::state::instance::EngineInstance;
 use crate::storage::state::throttled_scan::ThrottledScan;
 use crate::storage::state::{Error, RowSource, StateStore as _, instance, rows};
 use crate::storage::threads::Parallelism;
-use plantao_node_rules::base::view::Row;
+use plantao_node_types::view::Row;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::PoisonError;
@@ -38,7 +38,7 @@ impl EncryptedState {
             let meta = frozen.meta().clone();
             let mut scan = ThrottledScan::new(frozen, plantao_node_base::work::sleep_blocking);
             let mut source = CancellableRows { rows: FrozenRows::new(&mut scan, PART_BYTES), should_continue };
-            instance::fill_new_engine(&self.open, self.kind, dir, &*self.cipher, &meta, &mut source, Parallelism::One)?
+            self.create_engine(dir)?.fill(&*self.cipher, &meta, &mut source, Parallelism::One)?
         };
         // After an error here, the next rewrite or the next start removes the new directory.
         for _ in 0..ROUNDS_MAX {

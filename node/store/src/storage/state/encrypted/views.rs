@@ -1,11 +1,10 @@
 //! Reads rows, from memory where possible. A result that could lack a lost history row waits for the history check.
 
 use super::{EncryptedState, LiveState};
-use crate::storage::state::history_check::is_history;
 use crate::storage::state::rows::{self, view_fault};
 use plantao_node_base::work::may_block;
-use plantao_node_rules::base::view::{Order, Row, range_over};
-use plantao_node_rules::{View, ViewFault};
+use plantao_node_types::view::{Order, Row, range_over};
+use plantao_node_types::{View, ViewFault};
 use std::ops::Range;
 
 impl View for EncryptedState {
@@ -39,7 +38,7 @@ impl View for HistoryCheckedView<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
         let value = self.read(|view| view.get(key))?;
         // An empty value is not authenticated, so it needs the check just as a missing row does.
-        if is_history(key) && value.as_ref().is_none_or(Vec::is_empty) {
+        if self.store.schema.is_history(key) && value.as_ref().is_none_or(Vec::is_empty) {
             self.store.poison.check_history().map_err(view_fault)?;
         }
         Ok(value)

@@ -84,6 +84,7 @@ fn rows_without_a_checksum_are_decrypted_once_and_then_get_one() {
             engine,
             storage.generation(),
             &*storage.cipher,
+            TEST_SCHEMA,
         )
         .unwrap();
         raw.engine().write(vec![(CHECKSUM.to_vec(), None)]).unwrap();
@@ -101,8 +102,10 @@ fn rows_without_a_checksum_are_decrypted_once_and_then_get_one() {
 fn a_digest_mismatch_found_by_a_snapshot_causes_a_rebuild() {
     let root = tempfile::tempdir().unwrap();
     let storage = TestStorage::new(root.path(), EngineKind::Fjall);
-    let (store, key) =
-        (storage.open().0, (0x10..0xF0).map(|kind| vec![kind, 1]).find(|key| is_never_overwritten(key)).unwrap());
+    let (store, key) = (
+        storage.open().0,
+        (0x10..0xF0).map(|kind| vec![kind, 1]).find(|key| (TEST_SCHEMA.is_never_overwritten)(key)).unwrap(),
+    );
     // The store does not look up the old value of a put-once row, so the digest counts both writes.
     for index in [1, 2] {
         store.apply(batch(index, Changes::from([(key.clone(), Some(vec![index as u8]))]))).unwrap();

@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::storage::state::{Error, FrozenView};
-use plantao_node_rules::base::view::{Order, Row};
-use plantao_node_rules::{Overlay, View};
+use plantao_node_types::view::{Order, Row};
+use plantao_node_types::{Overlay, View};
 
 fn check(store: &dyn StateStore, model: &MemView, at: u64) {
     let (count, content) = count_and_digest(model);
@@ -259,7 +259,7 @@ fn put_once_rows_are_counted_without_a_lookup() {
         let (store, _) = storage.open();
         let mut model = MemView::default();
         let key = |number: u64| [&[0x61_u8], number.to_be_bytes().as_slice()].concat();
-        assert!(is_never_overwritten(&key(1)));
+        assert!((TEST_SCHEMA.is_never_overwritten)(&key(1)));
         for at in 1..=50_u64 {
             let mut changes = Changes::from([(key(at), Some(at.to_be_bytes().to_vec()))]);
             if at > 10 {

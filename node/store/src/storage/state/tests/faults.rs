@@ -4,7 +4,7 @@ use super::*;
 use crate::storage::open_state::RebuildReason;
 use crate::storage::state::engine::{Engine, EngineError, RawBatch, RawView, RowVisitor};
 use crate::storage::state::{Error, instance};
-use plantao_node_rules::base::view::Order;
+use plantao_node_types::view::Order;
 use std::sync::atomic::{AtomicBool, AtomicI64};
 
 /// The faults to inject into the wrapped engine.
@@ -250,6 +250,7 @@ fn rows_that_were_lost_moved_or_rolled_back_are_found_at_the_start() {
                 kind,
                 storage.generation(),
                 &*storage.cipher,
+                TEST_SCHEMA,
             )
             .unwrap();
             let engine = instance.engine();

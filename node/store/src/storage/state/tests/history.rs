@@ -3,7 +3,7 @@
 use super::*;
 use crate::storage::open_state::{OpenedUnverified, RebuildReason};
 use crate::storage::state::instance::{EngineInstance, default_engine_opener};
-use plantao_node_rules::base::view::Order;
+use plantao_node_types::view::Order;
 
 const HEAD: u8 = 0x50;
 const VERSION: u8 = 0x51;
@@ -21,9 +21,14 @@ fn add_records(store: &dyn StateStore, batches: u64) {
 }
 
 fn delete_row_from_engine(storage: &TestStorage, key: Vec<u8>) {
-    let raw =
-        EngineInstance::open(&default_engine_opener(), storage.options.engine, storage.generation(), &*storage.cipher)
-            .unwrap();
+    let raw = EngineInstance::open(
+        &default_engine_opener(),
+        storage.options.engine,
+        storage.generation(),
+        &*storage.cipher,
+        TEST_SCHEMA,
+    )
+    .unwrap();
     raw.engine().write(vec![(key, None)]).unwrap();
     raw.engine().sync().unwrap();
 }

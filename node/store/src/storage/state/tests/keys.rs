@@ -4,7 +4,7 @@ use super::Random;
 use crate::storage::state::backends::fjall_engine::FjallEngine;
 use crate::storage::state::backends::layered_engine::LayeredEngine;
 use crate::storage::state::engine::Engine;
-use plantao_node_rules::base::view::Order;
+use plantao_node_types::view::Order;
 use std::collections::BTreeMap;
 
 /// A row of this length fills one of sled's values, so that a dozen rows make a page.

@@ -14,9 +14,8 @@ use super::instance::EngineOpener;
 use super::{EngineKind, StateBatch, StateMeta, StateStore, digest};
 use crate::storage::open_state;
 use crate::storage::open_state::{OpenStateError, StateOrigin};
-use crate::storage::testing::{ENGINES, TestRowCipher, TestStorage, batch};
-use plantao_node_rules::rows::is_never_overwritten;
-use plantao_node_rules::{Changes, ClusterId, MemView, NodeId};
+use crate::storage::testing::{ENGINES, TEST_SCHEMA, TestRowCipher, TestStorage, batch};
+use plantao_node_types::{Changes, ClusterId, MemView, NodeId};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -56,7 +55,7 @@ impl Random {
                 let mut key = vec![0x10 + (number % 0xE0) as u8];
                 key.extend_from_slice(&(number as u32).to_be_bytes()[..1 + number % 4]);
                 key.extend_from_slice(&(number as u32).to_be_bytes());
-                if is_never_overwritten(&key) {
+                if (TEST_SCHEMA.is_never_overwritten)(&key) {
                     key[0] = 0x10;
                 }
                 let value = (self.below(4) > 0).then(|| self.value());
@@ -77,7 +76,7 @@ pub(crate) fn count_and_digest(model: &MemView) -> (u64, [u8; 32]) {
 
 /// All rows of a store.
 pub(crate) fn rows(store: &dyn StateStore) -> Vec<(Vec<u8>, Vec<u8>)> {
-    use plantao_node_rules::base::view::Order;
+    use plantao_node_types::view::Order;
     store.range(&[0x10], &[0xF0], Order::Ascending, usize::MAX).unwrap()
 }
 

@@ -4,7 +4,7 @@ use super::*;
 use crate::storage::snapshot::{Error, PART_BYTES_MAX, SnapshotReceiver, SnapshotStore, VerifiedSnapshot};
 use crate::storage::state::{Error as StateError, FrozenView};
 use crate::storage::wal::{EntryId, WalState};
-use plantao_node_rules::base::view::Row;
+use plantao_node_types::view::Row;
 
 /// Builds a state and a snapshot of it that has several parts.
 fn source(root: &Path) -> (TestStorage, Arc<dyn StateStore>, Arc<VerifiedSnapshot>) {

@@ -183,7 +183,7 @@ async fn a_wiped_directory_is_refused_under_the_same_identity() {
     drop(wal);
     assert!(matches!(Wal::create(&data, identity(), cipher(), small_options()), Err(OpenWalError::Exists { .. })));
 
-    let other = LogIdentity { node: plantao_node_rules::NodeId(3), ..identity() };
+    let other = LogIdentity { node: plantao_node_types::NodeId(3), ..identity() };
     let refused = Wal::open(&data, other, cipher(), small_options());
     assert!(matches!(refused, Err(OpenWalError::WrongIdentity { .. })));
     let refused = Wal::open(&data, identity(), Arc::new(TestPayloadCipher([8; 32])), small_options());

@@ -2,7 +2,7 @@
 
 use super::bundle::{self, KeyedBundle};
 use crate::storage::state::engine::{EngineError, RowVisitor};
-use plantao_node_rules::base::view::Order;
+use plantao_node_types::view::Order;
 
 /// An ordered map from keys to bundles.
 pub(super) trait BundleMap {

@@ -13,7 +13,7 @@ use bundle::{Bundler, KeyedBundle};
 use bundle_map::BundleMap;
 use filter::KeyFilter;
 use plantao_node_base::memory;
-use plantao_node_rules::base::view::Order;
+use plantao_node_types::view::Order;
 use seek_hints::SeekHints;
 use std::fs::File;
 use std::path::{Path, PathBuf};

@@ -11,9 +11,9 @@
 pub mod segment;
 mod writer;
 
-use crate::crypto::JournalCipher;
 use plantao_node_rules::clinic::audit::{Object, ReadNote};
 use plantao_node_rules::{Actor, ClusterTime, JournalId, PatientId};
+use plantao_node_store::crypto::JournalCipher;
 use plantao_text::Phrase;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,8 +1,8 @@
 #![allow(clippy::unwrap_used)]
 use super::*;
-use crate::crypto::{StorageCipher, StorageKey};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_rules::{ActorId, ClusterId, NodeId, Role};
+use plantao_node_store::crypto::{StorageCipher, StorageKey};
 use std::path::Path;
 
 fn options(directory: &Path, bytes_max: u64) -> JournalOptions {

@@ -17,14 +17,14 @@
 //! Trying the id on the notes cannot replace the checksum, because a journal may be empty.
 
 use super::ReadEvent;
-use crate::crypto::JournalCipher;
-use crate::storage::fs::{
-    FsError, create_dir_durably, overwrite_in_place, read_bounded, remove_durably, rename_durably, sync_dir,
-    write_durably,
-};
 use plantao_node_rules::JournalId;
 use plantao_node_rules::base::codec;
 use plantao_node_rules::clinic::audit::ReadNote;
+use plantao_node_store::crypto::JournalCipher;
+use plantao_node_store::storage::fs::{
+    FsError, create_dir_durably, overwrite_in_place, read_bounded, remove_durably, rename_durably, sync_dir,
+    write_durably,
+};
 use std::collections::VecDeque;
 use std::fs::{File, OpenOptions};
 use std::io;

@@ -2,7 +2,7 @@
 
 use minicbor::{Decode, Encode};
 
-/// Milliseconds since 1970-01-01T00:00:00Z, within the years 1900 to 9999. Never read from a clock inside this crate.
+/// Milliseconds since 1970-01-01T00:00:00Z, within the years 1900 to 9999. The rules never read it from a clock.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode)]
 #[cbor(transparent)]
 pub struct ClusterTime(#[n(0)] i64);

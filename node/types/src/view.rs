@@ -1,5 +1,7 @@
 //! How rules read rows, and how they describe writes: ordered bytes, so that any engine can hold them.
 
+use crate::cbor::encode_row;
+use minicbor::Encode;
 use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
 
@@ -62,7 +64,7 @@ pub enum Order {
 pub type Changes = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
 /// Puts `later` on top of `changes`. Usually `changes` is empty, and then no key needs to be inserted again.
-pub(crate) fn merge(changes: &mut Changes, later: Changes) {
+pub fn merge(changes: &mut Changes, later: Changes) {
     if changes.is_empty() { *changes = later } else { changes.extend(later) }
 }
 
@@ -122,6 +124,7 @@ pub struct Overlay<'a, V: ?Sized> {
 }
 
 /// Two kinds may share a bit, which only costs a search.
+#[inline]
 fn kind_bit(key: &[u8]) -> u128 {
     1 << (key.first().copied().unwrap_or_default() % 128)
 }
@@ -135,6 +138,15 @@ impl<'a, V: View + ?Sized> Overlay<'a, V> {
     pub fn write(&mut self, changes: Changes) {
         changes.keys().for_each(|key| self.kinds |= kind_bit(key));
         merge(&mut self.changes, changes);
+    }
+
+    /// Encodes `value`, and puts it as one row.
+    pub fn put<T: Encode<()>>(&mut self, key: Vec<u8>, value: &T) {
+        self.write(Changes::from([(key, Some(encode_row(value)))]));
+    }
+
+    pub fn delete(&mut self, key: Vec<u8>) {
+        self.write(Changes::from([(key, None)]));
     }
 
     /// Returns all changes written so far.

@@ -55,13 +55,15 @@ impl minicbor::encode::Write for VecWriter {
     }
 }
 
-pub(crate) fn append<T: Encode<()>>(bytes: Vec<u8>, value: &T) -> Vec<u8> {
+/// Appends the CBOR of `value` to `bytes`.
+pub fn append<T: Encode<()>>(bytes: Vec<u8>, value: &T) -> Vec<u8> {
     let mut encoder = minicbor::Encoder::new(VecWriter(bytes));
     encoder.encode(value).expect("writing to a vector cannot fail");
     encoder.into_writer().0
 }
 
-pub(crate) fn parse<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, DecodeError> {
+/// Decodes exactly one CBOR value.
+pub fn parse<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, DecodeError> {
     let mut decoder = minicbor::Decoder::new(bytes);
     let value = decoder.decode().map_err(|fault: minicbor::decode::Error| {
         if fault.is_end_of_input() { DecodeError::Truncated } else { DecodeError::Malformed }
@@ -70,7 +72,8 @@ pub(crate) fn parse<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, Decode
 }
 
 /// Checks the length and the version byte, and returns the bytes after the version.
-pub(crate) fn strip_version(bytes: &[u8], version: u8, bytes_max: usize) -> Result<&[u8], DecodeError> {
+#[inline]
+pub fn strip_version(bytes: &[u8], version: u8, bytes_max: usize) -> Result<&[u8], DecodeError> {
     if bytes.len() > bytes_max {
         return Err(DecodeError::TooLong { bytes: bytes.len() });
     }

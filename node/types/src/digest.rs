@@ -1,7 +1,7 @@
 //! Unkeyed digests: the chain of applied log entries, which replicas compare to detect divergence, and the digest of an audit
 //! entry. Keyed digests (tokens and tags) are computed in the crates that hold the keys.
 
-use crate::base::id::LogId;
+use crate::id::LogId;
 
 /// The chain's value before the first entry.
 pub const CHAIN_START: [u8; 32] = [0; 32];
