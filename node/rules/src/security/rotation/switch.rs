@@ -2,7 +2,6 @@
 
 use super::decision::proposed;
 use super::rows::{self, RotationCause, RotationRow, RotationStage};
-use crate::base::id::KeyId;
 use crate::base::planted::{Bug, planted};
 use crate::base::view::{View, ViewFault};
 use crate::clinic::people;
@@ -12,9 +11,8 @@ use crate::model::limits::{check_contents, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{Edit, PAGE_ROWS_MAX};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
-use crate::model::values::Sealed;
 use crate::ops::keys::rows as keys;
-use crate::ops::keys::rows::{ClusterSigningKeys, KeyOwner, WrappedKey};
+use crate::ops::keys::rows::{KeyOwner, WrappedKey};
 use crate::ops::members::rows::{ClusterRow, cluster, cluster_key};
 use crate::ops::notices::{SensitiveKind, announce_in_edit};
 use crate::ops::purge;
