@@ -12,5 +12,6 @@ mod setting;
 mod values;
 
 pub use node::{LimitSettings, ListenSettings, NodeSettings};
-pub use setting::{Presence, SettingKey, settings};
-pub use values::{ConfigFault, SettingValue, SettingValues, ValueOrigin};
+pub use parsers::SettingValue;
+pub use setting::settings;
+pub use values::{ConfigFault, Presence, SettingKey, SettingValues, ValueOrigin};

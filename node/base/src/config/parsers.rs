@@ -1,19 +1,70 @@
 //! The kinds of values that settings take. Each form has a parser and a description for error messages. Components
 //! combine forms for their keys.
 
-use super::values::SettingValue;
 use bytesize::ByteSize;
 use std::fmt::Debug;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use toml::de::DeValue;
 
 /// The longest duration that a setting accepts: one leap year.
 pub const YEAR: Duration = Duration::from_secs(366 * 86_400);
 
 /// Parses a value. The error lists the specific faults, and is empty if the value simply does not have the expected form.
 type ParseFn<T> = Box<dyn Fn(&SettingValue) -> Result<T, Vec<String>>>;
+
+/// A setting's value as a TOML type, before a form parses it.
+#[derive(Clone, Debug)]
+pub enum SettingValue {
+    Text(String),
+    Integer(u64),
+    Boolean(bool),
+    /// An inline table with one string, such as `{ key = "text" }`.
+    InlineTable(String, String),
+    /// A TOML value that no key accepts.
+    Unsupported,
+}
+
+impl SettingValue {
+    pub(super) fn from_toml(value: &DeValue<'_>) -> Self {
+        match value {
+            DeValue::String(text) => Self::Text(text.to_string()),
+            DeValue::Boolean(value) => Self::Boolean(*value),
+            DeValue::Integer(number) => match u64::from_str_radix(number.as_str(), number.radix()) {
+                Ok(number) => Self::Integer(number),
+                Err(_) => Self::Unsupported,
+            },
+            DeValue::Table(table) if table.len() == 1 => match table.iter().next() {
+                Some((name, inner)) => match inner.get_ref() {
+                    DeValue::String(text) => Self::InlineTable(name.get_ref().to_string(), text.to_string()),
+                    _ => Self::Unsupported,
+                },
+                None => Self::Unsupported,
+            },
+            DeValue::Float(_) | DeValue::Datetime(_) | DeValue::Array(_) | DeValue::Table(_) => Self::Unsupported,
+        }
+    }
+
+    /// Parses the value of a flag or an environment variable: as TOML if possible, otherwise as plain text.
+    pub(super) fn from_text(text: &str) -> Self {
+        match text {
+            "true" => return Self::Boolean(true),
+            "false" => return Self::Boolean(false),
+            _ => {}
+        }
+        if let Ok(number) = text.parse() {
+            return Self::Integer(number);
+        }
+        if text.starts_with('{')
+            && let Ok(value) = DeValue::parse(text)
+        {
+            return Self::from_toml(value.get_ref());
+        }
+        Self::Text(text.to_string())
+    }
+}
 
 /// A parser of setting values into `T`, with a description of the accepted values.
 pub struct SettingParser<T> {

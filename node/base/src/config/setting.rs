@@ -14,44 +14,6 @@
 //! ```
 //! The struct belongs to the module of its component. `config::Config` lists all of them.
 
-/// Whether a key is required, has a default or is optional.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Presence {
-    Required,
-    /// The key's example is its default value.
-    Default,
-    Optional,
-}
-
-/// The declaration of one configuration key.
-#[derive(Clone, Copy, Debug)]
-pub struct SettingKey {
-    /// `section.key`.
-    pub name: &'static str,
-    pub presence: Presence,
-    /// TOML text, for the reference configuration.
-    pub example: &'static str,
-    /// The key's description in the reference configuration.
-    pub meaning: &'static str,
-}
-
-impl SettingKey {
-    /// Declares a required key.
-    pub const fn given(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
-        Self { name, presence: Presence::Required, example, meaning }
-    }
-
-    /// Declares a key whose example is its default value.
-    pub const fn default(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
-        Self { name, presence: Presence::Default, example, meaning }
-    }
-
-    /// Declares a key that may be absent.
-    pub const fn optional(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
-        Self { name, presence: Presence::Optional, example, meaning }
-    }
-}
-
 /// Declares the settings of a component. The module comment shows the syntax.
 #[macro_export]
 #[doc(hidden)]

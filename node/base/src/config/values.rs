@@ -1,11 +1,48 @@
 //! Collects the given values by key: first the file, then the environment, then flags. It records every fault, not only
 //! the first.
 
-use super::parsers::SettingParser;
-use super::setting::{Presence, SettingKey};
+use super::parsers::{SettingParser, SettingValue};
 use std::collections::BTreeMap;
 use std::fmt;
 use toml::de::{DeTable, DeValue};
+
+/// Whether a key is required, has a default or is optional.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Presence {
+    Required,
+    /// The key's example is its default value.
+    Default,
+    Optional,
+}
+
+/// The declaration of one configuration key.
+#[derive(Clone, Copy, Debug)]
+pub struct SettingKey {
+    /// `section.key`.
+    pub name: &'static str,
+    pub presence: Presence,
+    /// TOML text, for the reference configuration.
+    pub example: &'static str,
+    /// The key's description in the reference configuration.
+    pub meaning: &'static str,
+}
+
+impl SettingKey {
+    /// Declares a required key.
+    pub const fn given(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
+        Self { name, presence: Presence::Required, example, meaning }
+    }
+
+    /// Declares a key whose example is its default value.
+    pub const fn default(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
+        Self { name, presence: Presence::Default, example, meaning }
+    }
+
+    /// Declares a key that may be absent.
+    pub const fn optional(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
+        Self { name, presence: Presence::Optional, example, meaning }
+    }
+}
 
 /// Where a value came from.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -44,57 +81,6 @@ pub struct ConfigFault {
 impl fmt::Display for ConfigFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} ({}): {}", self.key, self.origin, self.message)
-    }
-}
-
-/// A setting's value as a TOML type, before a form parses it.
-#[derive(Clone, Debug)]
-pub enum SettingValue {
-    Text(String),
-    Integer(u64),
-    Boolean(bool),
-    /// An inline table with one string, such as `{ key = "text" }`.
-    InlineTable(String, String),
-    /// A TOML value that no key accepts.
-    Unsupported,
-}
-
-impl SettingValue {
-    fn from_toml(value: &DeValue<'_>) -> Self {
-        match value {
-            DeValue::String(text) => Self::Text(text.to_string()),
-            DeValue::Boolean(value) => Self::Boolean(*value),
-            DeValue::Integer(number) => match u64::from_str_radix(number.as_str(), number.radix()) {
-                Ok(number) => Self::Integer(number),
-                Err(_) => Self::Unsupported,
-            },
-            DeValue::Table(table) if table.len() == 1 => match table.iter().next() {
-                Some((name, inner)) => match inner.get_ref() {
-                    DeValue::String(text) => Self::InlineTable(name.get_ref().to_string(), text.to_string()),
-                    _ => Self::Unsupported,
-                },
-                None => Self::Unsupported,
-            },
-            DeValue::Float(_) | DeValue::Datetime(_) | DeValue::Array(_) | DeValue::Table(_) => Self::Unsupported,
-        }
-    }
-
-    /// Parses the value of a flag or an environment variable: as TOML if possible, otherwise as plain text.
-    fn from_text(text: &str) -> Self {
-        match text {
-            "true" => return Self::Boolean(true),
-            "false" => return Self::Boolean(false),
-            _ => {}
-        }
-        if let Ok(number) = text.parse() {
-            return Self::Integer(number);
-        }
-        if text.starts_with('{')
-            && let Ok(value) = DeValue::parse(text)
-        {
-            return Self::from_toml(value.get_ref());
-        }
-        Self::Text(text.to_string())
     }
 }
 

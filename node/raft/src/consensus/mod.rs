@@ -25,6 +25,7 @@ pub mod status;
 mod time;
 
 pub use adapter::pacer::ReplicationPacer;
+pub use adapter::types::ProposeError;
 pub use adapter::{log_store, offline, pacer, raft_config, state_machine, types};
 pub use convert::{HeaderError, LocalIdentity};
 pub use disk::space;
@@ -34,7 +35,7 @@ pub use handle::cluster_time::TimeAhead;
 pub use handle::fitness::DiskFault;
 pub use handle::inbound::InboundError;
 pub use handle::membership::{LeaderPreference, MembershipChangeError, TransferError};
-pub use handle::{Consensus, ConsensusParts, NotApplied, ProposeError, RaftStopped, StartError, membership};
+pub use handle::{Consensus, ConsensusParts, NotApplied, RaftStopped, StartError, membership};
 pub use hello::announcement::{Announcement, announce_stop};
 pub use hello::link_probe::{PeerAddresses, watch_links};
 pub use hello::versions::{NodeVersion, fetch_versions};
@@ -58,7 +59,6 @@ pub use leadership::leader_tasks::{ClockWarning, HandoverDriver, HandoverPlan, L
 pub use leadership::tenure::{Tenure, TenureWatcher};
 pub(crate) use links::abridge;
 pub use links::reachability::{Link, Reachability};
-use plantao_node_types::planted::{Bug, planted};
 pub use read_index::ReadIndexError;
 pub use settings::RaftSettings;
 pub use status::{MemberStatus, RaftRole, RaftStatus};

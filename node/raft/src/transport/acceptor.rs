@@ -7,16 +7,13 @@
 //! tunnel ─┘                                                                   └► asks for a tunnel ─► `tunnels`
 //! ```
 
+use super::identity::{PeerIdentity, PresentedChain};
 use super::plane::Plane;
 use super::quota::{QuotaPermit, Quotas};
 use super::tls::ServerTls;
-use plantao_net::identity::Identity;
 use plantao_net::transport::tunnel::ALPN_TUNNEL;
-use plantao_net::transport::{
-    ALPN_H2, CoalescingStream, Fingerprint, Leaf, Listener, Network, RevocableStream, Socket, Stream,
-};
+use plantao_net::transport::{ALPN_H2, CoalescingStream, Leaf, Listener, Network, RevocableStream, Socket, Stream};
 use plantao_text::text;
-use rustls::pki_types::CertificateDer;
 use std::fmt;
 use std::io::{self, IoSlice};
 use std::net::{IpAddr, SocketAddr};
@@ -230,46 +227,6 @@ impl futures_util::Stream for Incoming {
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         self.connections.poll_recv(context).map(|connection| connection.map(Ok))
     }
-}
-
-/// The caller's identity, read from its certificate. It is in the extensions of each request on the connection.
-#[derive(Clone)]
-pub struct PeerIdentity {
-    pub identity: Identity,
-    /// The cached [`Identity::actor_id`], which every request needs.
-    pub actor_id: [u8; 16],
-    /// The last second in which the certificate is valid, in Unix time.
-    pub not_after: i64,
-    pub fingerprint: Fingerprint,
-    /// The caller's parsed certificate.
-    pub leaf: Arc<Leaf>,
-    /// The caller's address, which is no evidence of its identity.
-    pub remote_addr: SocketAddr,
-    pub(super) presented_chain: Arc<PresentedChain>,
-    pub(super) open: Weak<()>,
-}
-
-impl PeerIdentity {
-    /// Returns a function that reports whether the connection is still open.
-    pub fn is_open(&self) -> impl Fn() -> bool + Send + Sync + use<> {
-        let open = Weak::clone(&self.open);
-        move || open.strong_count() > 0
-    }
-}
-
-impl fmt::Debug for PeerIdentity {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("PeerIdentity")
-            .field("identity", &self.identity)
-            .field("fingerprint", &self.fingerprint)
-            .finish_non_exhaustive()
-    }
-}
-
-/// The chain that was presented, and the generation of the roots that it was checked under.
-pub(super) struct PresentedChain {
-    pub(super) chain: Vec<CertificateDer<'static>>,
-    pub(super) generation: AtomicU64,
 }
 
 /// A connection that has finished its handshake. It closes when the caller's certificate is revoked, and at the end of its

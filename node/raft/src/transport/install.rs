@@ -8,6 +8,7 @@
 //! ```
 //! This module knows nothing of callers or RPCs.
 
+use super::pending_files::{finish_interrupted_replacement, pending_path, sync_directory};
 use super::reload::{ReloadError, ReloadPart, TlsReloader};
 use super::tls::prepare;
 use plantao_net::pki::KeyRequest;
@@ -16,7 +17,7 @@ use plantao_net::transport::{
     Credentials, CredentialsError, CredentialsPaths, Leaf, RevocationError, RevocationList, Revocations, unix_seconds,
 };
 use plantao_text::{Phrase, code, text};
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt, fchown};
 use std::path::{Path, PathBuf};
@@ -186,36 +187,6 @@ pub fn replace_credentials(paths: &CredentialsPaths, key: &[u8], certificate: &[
     rename(&certificate_next, &paths.certificate)
 }
 
-/// Completes or rolls back a replacement of key and certificate that a crash interrupted.
-pub(super) fn finish_interrupted_replacement(paths: &CredentialsPaths) -> io::Result<()> {
-    let (key_next, certificate_next) = (pending_path(&paths.key), pending_path(&paths.certificate));
-    let (key, certificate) = (key_next.try_exists()?, certificate_next.try_exists()?);
-    match (key, certificate) {
-        (false, false) => Ok(()),
-        (false, true) => {
-            // A key store must hold the new key before the new certificate takes effect.
-            sync_directory(&key_next)?;
-            fs::rename(&certificate_next, &paths.certificate)?;
-            sync_directory(&paths.certificate)
-        }
-        (true, certificate) => {
-            // Remove the certificate first, so that a crash between the two removals does not look like the case above.
-            if certificate {
-                fs::remove_file(&certificate_next)?;
-                sync_directory(&certificate_next)?;
-            }
-            fs::remove_file(&key_next)?;
-            sync_directory(&key_next)
-        }
-    }
-}
-
-fn pending_path(path: &Path) -> PathBuf {
-    let mut name = key_store::write_path(path).into_os_string();
-    name.push(".next");
-    PathBuf::from(name)
-}
-
 fn read(path: &Path) -> Result<Vec<u8>, InstallError> {
     fs::read(path).map_err(|source| InstallError::Read { path: path.to_owned(), source })
 }
@@ -246,10 +217,4 @@ fn rename(from: &Path, to: &Path) -> Result<(), InstallError> {
         sync_directory(to)
     };
     renaming().map_err(|source| InstallError::Write { path: to.to_owned(), source })
-}
-
-fn sync_directory(path: &Path) -> io::Result<()> {
-    let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    File::open(directory)?.sync_all()?;
-    key_store::save(path)
 }

@@ -6,17 +6,18 @@
 //!                       └► ClientTls ─► PeerChannels: one connection per (node, lane) ─► Tunnels: the route
 //! ```
 //! Every listener uses TLS. A caller's identity comes only from its certificate, is parsed once per connection, and
-//! travels with each request as [`PeerIdentity`]. `domain::access` decides what the caller may do inside its plane.
+//! travels with each request as [`PeerIdentity`]. The rules decide what the caller may do inside its plane.
 
 mod acceptor;
 mod admissions;
 mod budget;
+mod identity;
 mod install;
 mod limits;
 mod peer_channels;
+mod pending_files;
 mod plane;
 mod quota;
-mod relayed_identity;
 mod reload;
 mod round_trips;
 mod settings;
@@ -28,11 +29,12 @@ mod tunnels;
 mod tests;
 
 pub use acceptor::{
-    Acceptor, AcceptorCounts, AcceptorMeter, AcceptorOptions, BindError, ConnectionSender, Incoming, PeerIdentity,
-    TlsConnection, TunnelCall,
+    Acceptor, AcceptorCounts, AcceptorMeter, AcceptorOptions, BindError, ConnectionSender, Incoming, TlsConnection,
+    TunnelCall,
 };
 pub use admissions::Admissions;
 pub use budget::{BudgetLimits, RequestMemoryBudget};
+pub use identity::PeerIdentity;
 pub use install::{InstallError, replace_credentials};
 pub use limits::{ServerLimits, server};
 pub use peer_channels::{Lane, PeerChannels};

@@ -2,7 +2,7 @@
 //! because only a gRPC status can tell it what to do. The layer then refuses each of its requests before a service sees
 //! it.
 
-use super::acceptor::PeerIdentity;
+use super::identity::PeerIdentity;
 use super::system_time;
 use super::tls::ServerTls;
 use futures_util::future::{Either, Ready, ready};

@@ -6,6 +6,7 @@
 //!                     revocation list ─► trusted, current, not older? ─► in force     ┘ when its new file is bad
 //! ```
 
+use super::pending_files::finish_interrupted_replacement;
 use super::system_time;
 use super::tls::{PreparedServerTls, ServerTls, ServerTlsError, prepare};
 use plantao_net::identity::Identity;
@@ -168,7 +169,7 @@ impl TlsReloader {
         versions: TlsVersions,
         clock: SharedClock,
     ) -> Result<Arc<Self>, ReloadError> {
-        super::install::finish_interrupted_replacement(&paths).map_err(ReloadError::Installation)?;
+        finish_interrupted_replacement(&paths).map_err(ReloadError::Installation)?;
         let (credentials, now, confirmed) =
             Credentials::load_after(confirmed, &paths, system_time(clock.now())).map_err(ReloadError::Credentials)?;
         let credentials = Arc::new(credentials);

@@ -3,7 +3,7 @@
 //! included.
 
 use super::Admissions;
-use super::acceptor::{PeerIdentity, PresentedChain};
+use super::identity::{PeerIdentity, PresentedChain};
 use plantao_net::identity::Slug;
 use plantao_net::transport::tunnel::ALPN_TUNNEL;
 use plantao_net::transport::{ALPN_H2, Credentials, GatewayKey, Leaf, LeafError, Revocations, TlsVersions, provider};

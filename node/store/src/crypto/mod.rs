@@ -1,7 +1,7 @@
 //! Keys and encryption: the key hierarchy, the one sealing primitive, and the slots that protect the top-level keys.
 //!
 //! Only this folder calls the AEAD. It must never put a secret or personal data into a log, a file name or an error. It does not
-//! decide who may read what; `domain::access` does.
+//! decide who may read what; the rules do.
 //!
 //! ```text
 //! slot (passphrase | key file | credential | recovery key) ─ root key ─ epoch keys ─ data keys ─ messages

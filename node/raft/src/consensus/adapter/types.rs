@@ -3,6 +3,8 @@
 use std::fmt;
 
 use bytes::Bytes;
+use plantao_node_types::cbor::DecodeError;
+use plantao_text::Phrase;
 use serde::{Deserialize, Serialize};
 
 openraft::declare_raft_types!(
@@ -52,6 +54,26 @@ impl fmt::Debug for ApplyResponse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Applied({} bytes at {})", self.outcome.len(), self.index)
     }
+}
+
+/// Why a proposal has no outcome here.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum ProposeError {
+    /// Certainly not proposed: this node is not the leader.
+    #[error("{}", Phrase("raft-propose-not-leader"))]
+    NotLeader {
+        /// The current leader, if this node knows it.
+        leader: Option<u64>,
+    },
+    /// Certainly not proposed: `IN_FLIGHT_MAX` proposals are in flight.
+    #[error("too many proposals are under way")]
+    Busy,
+    /// Certainly not proposed: the envelope is invalid, and would stop every node that applied it.
+    #[error("the proposal is not a whole envelope")]
+    Malformed(#[source] DecodeError),
+    /// The proposal's outcome is unknown: it may be applied, now or later. Retry with the same request id.
+    #[error("it is not known whether the proposal takes effect")]
+    Unknown,
 }
 
 /// A node's data in the membership. It is replicated unencrypted, so it must hold no personal data and no secret.

@@ -32,10 +32,10 @@ use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status, Streaming};
 
 use super::convert::{self, LocalIdentity};
-use super::handle::{Consensus, NotApplied, ProposeError};
+use super::handle::{Consensus, NotApplied};
 use super::read_index::{ReadIndexBatcher, ReadIndexError};
 use super::state_machine::AppliedProgress;
-use super::types::ApplyResponse;
+use super::types::{ApplyResponse, ProposeError};
 use crate::transport::{Lane, PeerChannels};
 use plantao_node_base::entropy::{SharedEntropy, random};
 

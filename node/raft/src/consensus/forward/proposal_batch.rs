@@ -16,8 +16,7 @@ use futures_util::stream::FuturesUnordered;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::AbortHandle;
 
-use crate::consensus::adapter::types::ApplyResponse;
-use crate::consensus::handle::ProposeError;
+use crate::consensus::adapter::types::{ApplyResponse, ProposeError};
 use plantao_node_base::work;
 
 /// Limit on the proposals in one call. At up to 64 KiB each, they fill half of the largest message.

@@ -4,12 +4,12 @@
 use crate::consensus::adapter::log_store::entry_id;
 use crate::consensus::adapter::state_machine::snapshot_meta;
 use crate::consensus::adapter::types::{LogId, Snapshot, TypeConfig, Vote};
-use crate::consensus::convert::ConvertError;
+use crate::consensus::convert::{self, ConvertError};
 use crate::consensus::disk::space::DiskSpace;
 use crate::consensus::handle::quorum_tracker::QuorumTracker;
 use crate::consensus::identity::rollback_detector::NodeSuspended;
-use crate::consensus::{Bug, convert, planted};
 use crate::machine::ApplyError;
+use plantao_node_types::planted::{Bug, planted};
 use plantao_text::Phrase;
 use std::sync::Arc;
 

@@ -24,7 +24,6 @@ use tokio::time::{Instant, timeout, timeout_at};
 use super::membership::TransferError;
 use crate::consensus::adapter::types::{LeaderId, LogId, Metrics, TypeConfig, Vote};
 use crate::consensus::handle::Consensus;
-use crate::consensus::leadership::tenure::TermInstant;
 use plantao_node_base::work;
 
 /// What this node remembers of terms that ended by a transfer or by the leader's exit, rather than by a timeout.
@@ -35,6 +34,19 @@ pub(in crate::consensus) struct TransferState {
     end_events: Mutex<LeadershipEndEvents>,
     /// This node is stopping.
     is_stopping: AtomicBool,
+}
+
+/// The instant of an event, and the term that it belongs to.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(in crate::consensus) struct TermInstant {
+    pub(in crate::consensus) term: u64,
+    pub(in crate::consensus) at: Instant,
+}
+
+impl TermInstant {
+    pub(in crate::consensus) fn now(term: u64) -> Self {
+        Self { term, at: Instant::now() }
+    }
 }
 
 /// The ways in which this node saw a leadership end, with the latest event of each kind.

@@ -27,7 +27,7 @@ use fitness::LeaderFitness;
 use leader_transfer::TransferState;
 use plantao_node_store::storage::metadata::level::FormatLevels;
 use plantao_node_types::cbor::DecodeError;
-use plantao_text::{Phrase, text};
+use plantao_text::text;
 use row_verification::RowVerification;
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -55,8 +55,7 @@ use super::reachability::Reachability;
 use super::read_index::{ReadIndexBatcher, ReadIndexError};
 use super::state_machine::{AppliedProgress, Applier, StateMachineAdapter};
 use super::status::RaftStatus;
-use super::types::{ApplyResponse, LogId, Member, PROPOSAL_BYTES_MAX, Proposal, Raft, TypeConfig};
-use crate::consensus::leadership::tenure::METRICS_POLL_INTERVAL;
+use super::types::{ApplyResponse, LogId, Member, PROPOSAL_BYTES_MAX, Proposal, ProposeError, Raft, TypeConfig};
 use crate::machine::{RequestDeadline, StateMachine};
 use crate::transport::RoundTrips;
 use plantao_node_base::clock::SharedClock;
@@ -67,6 +66,9 @@ use plantao_node_store::storage::state::StateStore;
 pub const IN_FLIGHT_MAX: usize = 4096;
 /// How long openraft may take to end its tasks before the process goes on without it.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
+/// The shortest interval between two polls of the metrics. openraft publishes them for every batch of entries, and a
+/// task that only waits for a change of state would otherwise wake up for each batch.
+pub(super) const METRICS_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 type WriteResult = Result<openraft::raft::ClientWriteResponse<TypeConfig>, ClientWriteError<TypeConfig>>;
 
@@ -118,26 +120,6 @@ pub enum StartError {
     /// The cluster exists already.
     #[error("this node belongs to a cluster already")]
     AlreadyInitialized,
-}
-
-/// Why a proposal has no outcome here.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum ProposeError {
-    /// Certainly not proposed: this node is not the leader.
-    #[error("{}", Phrase("raft-propose-not-leader"))]
-    NotLeader {
-        /// The current leader, if this node knows it.
-        leader: Option<u64>,
-    },
-    /// Certainly not proposed: [`IN_FLIGHT_MAX`] proposals are in flight.
-    #[error("too many proposals are under way")]
-    Busy,
-    /// Certainly not proposed: the envelope is invalid, and would stop every node that applied it.
-    #[error("the proposal is not a whole envelope")]
-    Malformed(#[source] DecodeError),
-    /// The proposal's outcome is unknown: it may be applied, now or later. Retry with the same request id.
-    #[error("it is not known whether the proposal takes effect")]
-    Unknown,
 }
 
 /// This node did not apply the log up to the wanted index in time.

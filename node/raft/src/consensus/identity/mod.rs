@@ -1,5 +1,6 @@
-//! Checks that a node is the member that it claims to be, and not a clone, a rolled-back node or a removed member.
+//! Checks that a node is the member that it claims to be, and not a clone or a rolled-back node.
 
+mod convert;
 pub(super) mod digest_comparison;
 pub mod incarnations;
 mod local_digests;

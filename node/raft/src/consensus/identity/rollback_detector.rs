@@ -16,6 +16,7 @@ use std::time::Duration;
 use plantao_proto::peer::v1 as wire;
 use tokio::time::{Instant, timeout};
 
+use super::convert;
 use super::digest_comparison::DigestComparer;
 use super::log_conflict::{conflicts_with_committed, entry_at};
 use super::peer_memory::{CallerConnection, Objection, PeerHistory, PeerMemory, PeersFile, RefusedServer};
@@ -23,8 +24,7 @@ use super::peer_progress::{DiskProgress, NodeStart, OwnProgress, PeerProgress};
 use super::suspension::{PeerVerdict, Suspension, SuspensionTracker};
 use crate::consensus::adapter::state_machine::StateMachineAdapter;
 use crate::consensus::adapter::types::Raft;
-use crate::consensus::convert;
-use crate::consensus::convert::LocalIdentity;
+use crate::consensus::convert::{LocalIdentity, stored_id, wire_stored_id};
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_store::storage::fs::{DataDir, FsError};
 use plantao_node_store::storage::log::RaftLog;
@@ -306,7 +306,7 @@ impl RollbackDetector {
     /// Prepares a Hello to `node`. `hears_leader` says whether this node hears a leader.
     pub(in crate::consensus) fn prepare_hello(&self, node: u64, hears_leader: bool) -> HelloExchange {
         let progress_report = self.hello_report(hears_leader);
-        let held = progress_report.as_ref().and_then(|progress_report| progress_report.held).map(convert::stored_id);
+        let held = progress_report.as_ref().and_then(|progress_report| progress_report.held).map(stored_id);
         let objection = self.0.peers.objection(node, Instant::now()).filter(|_| {
             let is_diverged = self.0.forked_peers.lock().unwrap_or_else(PoisonError::into_inner).contains(&node);
             self.check_not_suspended().is_ok() && (hears_leader || !is_diverged)
@@ -401,7 +401,7 @@ impl RollbackDetector {
         let held = caller?.held.as_ref()?;
         // An uncommitted entry may still be replaced, so it proves no conflict.
         let ours = self.0.progress.current().committed_entry.filter(|ours| held.index <= ours.index)?;
-        entry_at(self.0.progress.log(), ours, held.index).await.map(convert::wire_stored_id)
+        entry_at(self.0.progress.log(), ours, held.index).await.map(wire_stored_id)
     }
 
     /// Handles the response to a Hello, which has the peer's progress and any objection to this node.
@@ -423,7 +423,7 @@ impl RollbackDetector {
         if self.0.suspensions.is_permanent() {
             return;
         }
-        let peer_entry = answer.in_place.take().map(convert::stored_id);
+        let peer_entry = answer.in_place.take().map(stored_id);
         let committed_pair = exchange.held.zip(peer_entry).filter(|(held, theirs)| held.index == theirs.index);
         // Check for a conflict even if this node is refused as a clone, because it may hold the only copy of some entries.
         if self.is_forked(peer, &report, committed_pair).await {

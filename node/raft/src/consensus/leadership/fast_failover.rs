@@ -24,11 +24,11 @@ use plantao_proto::rpc;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
-use super::tenure::TermInstant;
 use crate::consensus::adapter::types::{LogId, TypeConfig, Vote};
 use crate::consensus::convert;
 use crate::consensus::convert::LocalIdentity;
 use crate::consensus::handle::Consensus;
+use crate::consensus::handle::leader_transfer::TermInstant;
 use crate::consensus::handle::membership::LeaderPreference;
 use crate::consensus::links::heartbeat_delays::HeartbeatDeadline;
 use crate::transport::{Lane, PeerChannels};

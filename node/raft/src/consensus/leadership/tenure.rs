@@ -18,8 +18,8 @@ use openraft::async_runtime::WatchReceiver;
 use tokio::time::{Instant, sleep};
 
 use crate::consensus::adapter::types::Metrics;
-use crate::consensus::handle::Consensus;
-use crate::consensus::handle::leader_transfer::LeadershipEndEvents;
+use crate::consensus::handle::leader_transfer::{LeadershipEndEvents, TermInstant};
+use crate::consensus::handle::{Consensus, METRICS_POLL_INTERVAL};
 
 /// A term in which this node leads, from its first committed entry on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -34,23 +34,6 @@ pub struct Tenure {
     /// The time until an entry of this term was committed. It starts at the request to take over, at the previous leader's last
     /// message, or at this node's own failed transfer.
     pub write_gap: Option<Duration>,
-}
-
-/// The shortest interval between two polls of the metrics. openraft publishes them for every batch of entries, and a
-/// task that only waits for a change of state would otherwise wake up for each batch.
-pub(in crate::consensus) const METRICS_POLL_INTERVAL: Duration = Duration::from_millis(5);
-
-/// The instant of an event, and the term that it belongs to.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(in crate::consensus) struct TermInstant {
-    pub(in crate::consensus) term: u64,
-    pub(in crate::consensus) at: Instant,
-}
-
-impl TermInstant {
-    pub(in crate::consensus) fn now(term: u64) -> Self {
-        Self { term, at: Instant::now() }
-    }
 }
 
 /// The part of openraft's metrics that this module needs, at one instant.

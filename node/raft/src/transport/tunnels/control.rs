@@ -2,7 +2,7 @@
 
 use super::Tunnels;
 use super::callbacks::Registration;
-use super::server::TunnelTargets;
+use super::targets::TunnelTargets;
 use plantao_net::transport::{ClientConnection, ConnectError, ExpectedServer, Socket, Stream, tunnel};
 use plantao_proto::peer::v1::control::CallBack;
 use plantao_proto::peer::v1::tunnel_request::{Answer, Listen, Purpose};

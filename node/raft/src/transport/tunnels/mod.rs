@@ -15,10 +15,11 @@ mod callbacks;
 mod control;
 mod server;
 pub(super) mod splice;
+mod targets;
 
 pub use plantao_proto::peer::v1::Port;
-pub use server::TunnelTargets;
 pub use splice::splice;
+pub use targets::TunnelTargets;
 
 use super::RoundTrips;
 use callbacks::Callbacks;

@@ -7,10 +7,12 @@
 //!
 //! A request names a member by its number and never an address. The port at the far end checks the caller once more.
 
-use super::super::acceptor::{ConnectionSender, PeerIdentity, TunnelCall};
+use super::super::acceptor::TunnelCall;
+use super::super::identity::PeerIdentity;
 use super::super::plane::PlaneLayer;
 use super::super::quota::Quotas;
 use super::splice::splice;
+use super::targets::TunnelTargets;
 use super::{DETOUR_TIME_MIN, Tunnels, control};
 use plantao_net::identity::{Identity, Kind};
 use plantao_net::transport::{Socket, Stream, tunnel};
@@ -29,30 +31,6 @@ const TUNNELS_MAX: usize = 2_048;
 const TUNNELS_PER_CALLER_MAX: usize = 384;
 /// How often an open tunnel is checked against the caller's certificate and the membership.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(2);
-
-/// The ports of this node that tunnels may reach.
-#[derive(Clone, Debug)]
-pub struct TunnelTargets {
-    /// `None` if the public port is closed to other hosts.
-    pub public: Option<ConnectionSender>,
-    /// `None` if the admin port is closed to other hosts.
-    pub admin: Option<ConnectionSender>,
-    pub peer: ConnectionSender,
-    /// The web app, for the gateway's visitors. `None` on a node that only relays.
-    pub web_app: Option<ConnectionSender>,
-}
-
-impl TunnelTargets {
-    pub(super) fn for_port(&self, port: Port) -> Option<&ConnectionSender> {
-        match port {
-            Port::Public => self.public.as_ref(),
-            Port::Admin => self.admin.as_ref(),
-            Port::Peer => Some(&self.peer),
-            Port::Page => self.web_app.as_ref(),
-            Port::Unspecified => None,
-        }
-    }
-}
 
 impl Tunnels {
     /// Serves the `calls` of the peer port, which `layer` guards, and keeps this node's own control connections. Dropping the

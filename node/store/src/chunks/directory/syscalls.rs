@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 /// A kind of system call.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Syscall {
+pub(in crate::chunks) enum Syscall {
     Create,
     Write,
     SyncFile,

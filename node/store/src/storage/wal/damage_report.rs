@@ -7,8 +7,8 @@
 //!           └ applied in order: append, cut, purge, checkpoint ─► whole entries by index
 //! ```
 
-use super::engine::read_record;
-use super::{EntryId, LogEntry, PayloadCipher, SyncedPosition};
+use super::engine::{RecordEffect, read_record};
+use super::{EntryId, PayloadCipher, SyncedPosition};
 use crate::storage::fs::{FsError, read_bounded};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -20,25 +20,6 @@ use std::path::{Path, PathBuf};
 const FILE_BYTES_MAX: u64 = 64 << 20;
 /// An error message lists at most this many ranges. A report lists all.
 const RANGES_SHOWN_MAX: usize = 8;
-
-/// The effect of one record on the log.
-pub(super) enum RecordEffect {
-    /// Entries of one leader, from `first` up to, not including, `end`.
-    Append {
-        first: EntryId,
-        end: u64,
-        /// `None` if the entries fail to decrypt.
-        entries: Option<Vec<LogEntry>>,
-    },
-    TruncateAfter(Option<EntryId>),
-    PurgeUpTo(EntryId),
-    Commit(EntryId),
-    Checkpoint {
-        last: Option<EntryId>,
-        purged: Option<EntryId>,
-    },
-    Nothing,
-}
 
 /// Passes each intact record of the log in `directory` to `apply_effect`, in order. Returns the number of bytes outside such records.
 pub(super) fn read_record_effects(

@@ -15,10 +15,9 @@ use raft_log::api::raft_log_writer::RaftLogWriter;
 use raft_log::codeq::{Decode, Encode};
 use raft_log::{DumpApi, RaftLogAction, WALRecord};
 
-use super::damage_report::RecordEffect;
 use super::record::{EntryRun, RecordPosition, RecordSlice, damaged};
 use super::spans::RecordSpans;
-use super::{EntryId, PayloadCipher, StoredVote, WalOptions, WalState};
+use super::{EntryId, LogEntry, PayloadCipher, StoredVote, WalOptions, WalState};
 
 /// The buffer for reading a log file when the log opens. The engine's default is 64 MiB.
 const READ_BUFFER_BYTES: usize = 1024 * 1024;
@@ -276,6 +275,25 @@ fn spans(log: &raft_log::RaftLog<LogTypes>) -> io::Result<RecordSpans> {
         Ok(())
     })?;
     Ok(spans)
+}
+
+/// The effect of one record on the log.
+pub(super) enum RecordEffect {
+    /// Entries of one leader, from `first` up to, not including, `end`.
+    Append {
+        first: EntryId,
+        end: u64,
+        /// `None` if the entries fail to decrypt.
+        entries: Option<Vec<LogEntry>>,
+    },
+    TruncateAfter(Option<EntryId>),
+    PurgeUpTo(EntryId),
+    Commit(EntryId),
+    Checkpoint {
+        last: Option<EntryId>,
+        purged: Option<EntryId>,
+    },
+    Nothing,
 }
 
 /// Decodes the record at the start of `bytes`, and returns it with its length. `None` unless the record passes every check.

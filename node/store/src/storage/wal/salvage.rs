@@ -1,6 +1,7 @@
 //! Reads the entries of a log that may be damaged, or that was copied during a write. No node ever votes with such a log.
 
-use super::damage_report::{RecordEffect, read_record_effects};
+use super::damage_report::read_record_effects;
+use super::engine::RecordEffect;
 use super::{EntryId, LogEntry, PayloadCipher, SyncedPosition};
 use std::collections::BTreeMap;
 use std::io;

@@ -7,8 +7,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::damage_report::RecordEffect;
-use super::engine::read_record;
+use super::engine::{RecordEffect, read_record};
 use super::{EntryId, PayloadCipher};
 use crate::storage::fs::{FsError, overwrite_in_place, read_bounded};
 
