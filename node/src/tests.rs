@@ -9,6 +9,7 @@ use plantao_node_base::entropy::random;
 use plantao_node_clinic::pipeline::handle::propose_as_node;
 use plantao_node_ops::tasks::{FailurePolicy, PanicSwitch, Task, TaskReport};
 use plantao_node_rules::command::Tag;
+use plantao_node_rules::ops::members::{CreateJoinToken, RedeemJoinToken};
 use plantao_node_rules::ops::upgrade::LEVEL_NEWEST;
 use plantao_node_rules::{ClusterTime, Command, NodeId, Outcome};
 use plantao_node_store::storage::fs::DataDir;
@@ -84,9 +85,9 @@ async fn the_two_hundred_and_first_node_is_known_like_the_first() {
     for n in 2..=201_u64 {
         let token = Tag(*blake3::hash(&n.to_be_bytes()).as_bytes());
         let not_after = ClusterTime::saturating_from_millis(app.consensus().cluster_time().millis() + 60_000);
-        let invited = Command::CreateJoinToken { token, not_after, keyed: true, voter: false };
+        let invited = Command::CreateJoinToken(CreateJoinToken { token, not_after, keyed: true, voter: false });
         app.requests().propose_once(operator, invited).await.unwrap();
-        let joins = Command::RedeemJoinToken { token, node: node.clone(), level: Some(LEVEL_NEWEST) };
+        let joins = Command::RedeemJoinToken(RedeemJoinToken { token, node: node.clone(), level: Some(LEVEL_NEWEST) });
         let joined = propose_as_node(app.requests(), &identity, joins).await.unwrap();
         assert!(matches!(joined.outcome, Outcome::Confirmed { node: Some(NodeId(id)), .. } if id == n), "{joined:?}");
     }

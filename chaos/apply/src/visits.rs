@@ -1,9 +1,13 @@
 //! Builds the Raft log of a clinic whose agenda columns interleave their visits. The log's bytes are the same in every run.
 
-use plantao_node_rules::clinic::agenda::{Overlap, Slot};
-use plantao_node_rules::clinic::audit::{Object, ReadNote};
+use plantao_node_rules::clinic::agenda::{Book, ChangeAppointmentState, Overlap, Slot};
+use plantao_node_rules::clinic::audit::{NoteReads, Object, ReadNote};
+use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterRoom, RegisterUnit};
+use plantao_node_rules::clinic::patients::RegisterPatient;
+use plantao_node_rules::clinic::records::AddRecord;
 use plantao_node_rules::cluster::NodeDescription;
 use plantao_node_rules::command::{AppointmentState, Tag};
+use plantao_node_rules::ops::members::CreateCluster;
 use plantao_node_rules::ops::upgrade::LEVEL_NEWEST;
 use plantao_node_rules::rows::WrappedKey;
 use plantao_node_rules::*;
@@ -50,7 +54,7 @@ impl LogBuilder {
     fn create_cluster(&mut self) {
         let [name, site, country, medium, peer_address] =
             ["centro", "sp", "BR", "ssd", "centro:7402"].map(String::from);
-        let create = Command::CreateCluster {
+        let create = Command::CreateCluster(CreateCluster {
             cluster_id: CLUSTER,
             name: "clinica".into(),
             recovery_slot: fake_ciphertext(32),
@@ -59,10 +63,14 @@ impl LogBuilder {
             tag_key: self.key(),
             first_node: NodeDescription { name, site, country, medium, peer_address, keyed: true, voter: true },
             level: Some(LEVEL_NEWEST),
-        };
+        });
         self.append(Role::Node, create);
-        let unit =
-            Command::RegisterUnit { unit: UNIT, slug: "centro".into(), key: self.key(), content: fake_ciphertext(256) };
+        let unit = Command::RegisterUnit(RegisterUnit {
+            unit: UNIT,
+            slug: "centro".into(),
+            key: self.key(),
+            content: fake_ciphertext(256),
+        });
         self.append(Role::Manager, unit);
     }
 
@@ -70,9 +78,16 @@ impl LogBuilder {
         let (practitioner, room) = (PractitionerId::from_bytes(self.id()), RoomId::from_bytes(self.id()));
         self.append(
             Role::Manager,
-            Command::RegisterPractitioner { practitioner, unit: UNIT, content: fake_ciphertext(256) },
+            Command::RegisterPractitioner(RegisterPractitioner {
+                practitioner,
+                unit: UNIT,
+                content: fake_ciphertext(256),
+            }),
         );
-        self.append(Role::Manager, Command::RegisterRoom { room, unit: UNIT, content: fake_ciphertext(256) });
+        self.append(
+            Role::Manager,
+            Command::RegisterRoom(RegisterRoom { room, unit: UNIT, content: fake_ciphertext(256) }),
+        );
         (practitioner, room)
     }
 
@@ -81,7 +96,13 @@ impl LogBuilder {
         let tokens = vec![Tag(base::digest::of_bytes(patient.as_bytes()))];
         self.append(
             Role::Reception,
-            Command::RegisterPatient { patient, unit: UNIT, key, tokens, content: fake_ciphertext(256) },
+            Command::RegisterPatient(RegisterPatient {
+                patient,
+                unit: UNIT,
+                key,
+                tokens,
+                content: fake_ciphertext(256),
+            }),
         );
         patient
     }
@@ -89,24 +110,40 @@ impl LogBuilder {
     /// Returns the commands of one visit: booking, arrival, chart reads, a note, and closing.
     fn visit(&mut self, patient: PatientId, slot: Slot) -> [(Role, Command); 5] {
         let (appointment, record) = (AppointmentId::from_bytes(self.id()), RecordId::from_bytes(self.id()));
-        let change = |seen_version, state| Command::ChangeAppointmentState {
-            appointment,
-            seen_version,
-            state,
-            reason: Sealed::default(),
+        let change = |seen_version, state| {
+            Command::ChangeAppointmentState(ChangeAppointmentState {
+                appointment,
+                seen_version,
+                state,
+                reason: Sealed::default(),
+            })
         };
         let reads = [(); READS_OF_VISIT].map(|()| self.read(patient)).into();
         let (kind, authored_at, overlap) = ("Observation".into(), self.now(), Overlap::Refuse);
         [
             (
                 Role::Reception,
-                Command::Book { appointment, patient, slot, overlap, content: fake_ciphertext(256), tokens: None },
+                Command::Book(Book {
+                    appointment,
+                    patient,
+                    slot,
+                    overlap,
+                    content: fake_ciphertext(256),
+                    tokens: None,
+                }),
             ),
             (Role::Reception, change(1, AppointmentState::Arrived)),
-            (Role::Node, Command::NoteReads { node: NODE, journal: JournalId::from_bytes([3; 16]), reads }),
+            (Role::Node, Command::NoteReads(NoteReads { node: NODE, journal: JournalId::from_bytes([3; 16]), reads })),
             (
                 Role::Clinician,
-                Command::AddRecord { record, patient, unit: UNIT, kind, authored_at, content: fake_ciphertext(768) },
+                Command::AddRecord(AddRecord {
+                    record,
+                    patient,
+                    unit: UNIT,
+                    kind,
+                    authored_at,
+                    content: fake_ciphertext(768),
+                }),
             ),
             (Role::Clinician, change(2, AppointmentState::Closed)),
         ]

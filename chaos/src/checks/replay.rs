@@ -14,9 +14,13 @@ use super::{FakedSyncPeriod, Findings};
 use crate::workload::history::{Booking, BookingState, Call, Operation, Outcome, Slot, WriteDeadline};
 use crate::workload::refusal;
 use plantao_client::Id;
-use plantao_node_rules::clinic::agenda::Overlap;
+use plantao_node_rules::clinic::agenda::{Book, ChangeAppointmentState, MoveAppointment, Overlap};
+use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterRoom, RegisterUnit};
+use plantao_node_rules::clinic::patients::RegisterPatient;
+use plantao_node_rules::clinic::records::{AddRecord, AmendRecord};
 use plantao_node_rules::cluster::NodeDescription;
 use plantao_node_rules::command::{AppointmentState, Tag};
+use plantao_node_rules::ops::members::CreateCluster;
 use plantao_node_rules::rows::WrappedKey;
 use plantao_node_rules::{
     Actor, ActorId, AppointmentId, ClusterId, ClusterTime, Command, Envelope, Interval, KeyId, LogId, MemView, NodeId,
@@ -439,7 +443,7 @@ impl ModelCluster {
             keyed: true,
             voter: true,
         };
-        let command = Command::CreateCluster {
+        let command = Command::CreateCluster(CreateCluster {
             cluster_id: ClusterId::from_bytes([1; 16]),
             name: "caos".to_owned(),
             recovery_slot: fake_ciphertext(),
@@ -448,7 +452,7 @@ impl ModelCluster {
             tag_key: fake_wrapped_key(2),
             first_node: node,
             level: None,
-        };
+        });
         let beginning = AuditedRequest {
             index: Self::FIRST_INDEX,
             at_ms: 0,
@@ -548,59 +552,59 @@ fn to_command(operation: &Operation) -> Option<Command> {
     let unit_of = |id: &Id| UnitId::from_bytes(*id.as_bytes());
     let number = |value: &u64| Sealed(value.to_be_bytes().to_vec());
     Some(match operation {
-        Operation::RegisterUnit { unit, slug } => Command::RegisterUnit {
+        Operation::RegisterUnit { unit, slug } => Command::RegisterUnit(RegisterUnit {
             unit: unit_of(unit),
             slug: slug.clone(),
             key: fake_wrapped_key(3),
             content: fake_ciphertext(),
-        },
-        Operation::RegisterPractitioner { practitioner, unit } => Command::RegisterPractitioner {
+        }),
+        Operation::RegisterPractitioner { practitioner, unit } => Command::RegisterPractitioner(RegisterPractitioner {
             practitioner: PractitionerId::from_bytes(*practitioner.as_bytes()),
             unit: unit_of(unit),
             content: fake_ciphertext(),
-        },
-        Operation::RegisterRoom { room, unit } => Command::RegisterRoom {
+        }),
+        Operation::RegisterRoom { room, unit } => Command::RegisterRoom(RegisterRoom {
             room: RoomId::from_bytes(*room.as_bytes()),
             unit: unit_of(unit),
             content: fake_ciphertext(),
-        },
-        Operation::RegisterPatient { patient, unit } => Command::RegisterPatient {
+        }),
+        Operation::RegisterPatient { patient, unit } => Command::RegisterPatient(RegisterPatient {
             patient: PatientId::from_bytes(*patient.as_bytes()),
             unit: unit_of(unit),
             key: fake_wrapped_key(4),
             tokens: Vec::new(),
             content: fake_ciphertext(),
-        },
-        Operation::AddRecord { record, patient, unit, value } => Command::AddRecord {
+        }),
+        Operation::AddRecord { record, patient, unit, value } => Command::AddRecord(AddRecord {
             record: RecordId::from_bytes(*record.as_bytes()),
             patient: PatientId::from_bytes(*patient.as_bytes()),
             unit: unit_of(unit),
             kind: "Observation".to_owned(),
             authored_at: ClusterTime::saturating_from_millis(0),
             content: number(value),
-        },
-        Operation::AmendRecord { record, seen, value } => Command::AmendRecord {
+        }),
+        Operation::AmendRecord { record, seen, value } => Command::AmendRecord(AmendRecord {
             record: RecordId::from_bytes(*record.as_bytes()),
             seen_version: *seen,
             reason: fake_ciphertext(),
             content: number(value),
             authored_at: None,
-        },
-        Operation::Book { appointment, patient, slot } => Command::Book {
+        }),
+        Operation::Book { appointment, patient, slot } => Command::Book(Book {
             appointment: AppointmentId::from_bytes(*appointment.as_bytes()),
             patient: PatientId::from_bytes(*patient.as_bytes()),
             slot: place(slot),
             overlap: Overlap::Refuse,
             content: fake_ciphertext(),
             tokens: None,
-        },
-        Operation::Move { appointment, seen, slot } => Command::MoveAppointment {
+        }),
+        Operation::Move { appointment, seen, slot } => Command::MoveAppointment(MoveAppointment {
             appointment: AppointmentId::from_bytes(*appointment.as_bytes()),
             seen_version: *seen,
             slot: place(slot),
             overlap: Overlap::Refuse,
-        },
-        Operation::Change { appointment, seen, to } => Command::ChangeAppointmentState {
+        }),
+        Operation::Change { appointment, seen, to } => Command::ChangeAppointmentState(ChangeAppointmentState {
             appointment: AppointmentId::from_bytes(*appointment.as_bytes()),
             seen_version: *seen,
             state: match to {
@@ -611,7 +615,7 @@ fn to_command(operation: &Operation) -> Option<Command> {
                 BookingState::NoShow => AppointmentState::NoShow,
             },
             reason: Sealed(Vec::new()),
-        },
+        }),
         Operation::ReadRecord { .. } | Operation::ListAgenda { .. } => return None,
     })
 }

@@ -1,6 +1,8 @@
 //! Connects the clinic's rules to Raft, which sees envelopes and outcomes only as bytes.
 
 use plantao_node_raft::machine::{AppliedEntry, ApplyError, CommittedEntry, RequestDeadline, StateMachine};
+use plantao_node_rules::ops::members::{CreateCluster};
+use plantao_node_rules::ops::upgrade::{RaiseLevel};
 use plantao_node_rules::base::codec::{self, DecodeError};
 use plantao_node_rules::ops::upgrade;
 use plantao_node_rules::{ClusterTime, Command, Envelope, NodeId, Outcome, RequestId, Role, View, chain_at, layout};
@@ -70,14 +72,15 @@ pub(crate) fn request_deadline(envelope: &Envelope) -> RequestDeadline {
 
 fn level_set_by(command: &Command) -> Option<u32> {
     match command {
-        Command::RaiseLevel { to, .. } => Some(*to),
-        Command::CreateCluster { level, .. } => *level,
+        Command::RaiseLevel(RaiseLevel { to, .. }) => Some(*to),
+        Command::CreateCluster(CreateCluster { level, .. }) => *level,
         _ => None,
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use plantao_node_rules::clinic::images::{ExpireIntents};
     use super::*;
     use plantao_node_rules::command::Tag;
     use plantao_node_rules::{Actor, ActorId};
@@ -93,7 +96,7 @@ mod tests {
                 via: NodeId(1),
                 not_after: ClusterTime::default(),
                 proposed_at: ClusterTime::default(),
-                command: Command::ExpireIntents,
+                command: Command::ExpireIntents(ExpireIntents),
             };
             request_deadline(&envelope).is_set_by_client
         };

@@ -18,7 +18,15 @@ pub use crate::clinic::erasure_rows::{
     holds, is_hidden, open_erasures, outbox_drained, privacy_head, stolen_at, undecided_erasure_of,
 };
 pub use crate::clinic::images::rows::*;
+pub use crate::clinic::imports::held::{
+    HeldKey, HeldList, HeldReason, HeldRecord, HeldRow, WaitingItem, held, held_of_patient, waiting_items,
+};
 pub use crate::clinic::imports::rows::*;
+pub use crate::clinic::imports::source_state::{
+    ImportShortfall, NON_CLINICAL_TITLES_MAX, SOURCES_MAX, SourceNotes, SourceState, TITLE_BYTES_MAX, source_state,
+    source_states,
+};
+pub use crate::clinic::imports::sources::{RegularSource, StoredSource, regular_sources};
 pub use crate::clinic::patients::rows::*;
 pub use crate::clinic::people::rows::*;
 pub use crate::clinic::provisional::rows::*;

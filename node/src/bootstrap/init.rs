@@ -16,6 +16,7 @@ use plantao_node_raft::consensus::types::Member;
 use plantao_node_rules::base::codec;
 use plantao_node_rules::cluster::NodeDescription;
 use plantao_node_rules::command::Sealed;
+use plantao_node_rules::ops::members::CreateCluster;
 use plantao_node_rules::{ClusterId, Command, NodeId, Outcome};
 use plantao_node_store::crypto::slots::SlotOwner;
 use plantao_node_store::crypto::{NewClusterKeys, RecoveryKey, RootKey, Slot, SlotFile, StorageCipher, StorageKey};
@@ -123,7 +124,7 @@ pub(crate) async fn create_cluster_with(
     core.consensus.initialize(BTreeMap::from([(1, member)])).await.context(Phrase("server-raft-group-cannot-begin"))?;
     let deadline = Instant::now() + BEGIN_TIME_MAX;
     core.consensus.wait_for_leader(deadline).await.context(Phrase("server-first-node-did-not-become"))?;
-    let command = Command::CreateCluster {
+    let command = Command::CreateCluster(CreateCluster {
         cluster_id: identity.cluster,
         name: cluster.to_owned(),
         recovery_slot: Sealed(recovery.encode()),
@@ -132,7 +133,7 @@ pub(crate) async fn create_cluster_with(
         tag_key: keys.tag_key,
         first_node: description,
         level: Some(core.consensus.levels().newest()),
-    };
+    });
     let actor = node_actor(&Identity::Node { cluster: cluster.parse()?, id: 1 });
     let envelope = node_envelope(identity.node, actor, command, clock.now(), entropy);
     let proposal = Bytes::from(codec::encode_envelope(&envelope));

@@ -334,16 +334,14 @@ fn plan(
     let highest = terms.into_iter().flatten().max().unwrap_or_default();
     let incarnation = identity.incarnation.checked_add(1).context(Phrase("server-incarnation-numbers-exhausted"))?;
     let dropped = survivor.membership.voters().into_iter().filter(|voter| *voter != us).map(NodeId);
-    let command = Command::NoteRecovery {
-        recovery: Recovery {
-            incarnation,
-            kept: vec![identity.node],
-            last_term: survivor.last.map_or(0, |last| last.term),
-            last_index: survivor.last.map_or(0, |last| last.index),
-            dropped_voters: dropped.collect(),
-            reason: Tag(*blake3::hash(asked.reason.trim().as_bytes()).as_bytes()),
-        },
-    };
+    let command = Command::NoteRecovery(Recovery {
+        incarnation,
+        kept: vec![identity.node],
+        last_term: survivor.last.map_or(0, |last| last.term),
+        last_index: survivor.last.map_or(0, |last| last.index),
+        dropped_voters: dropped.collect(),
+        reason: Tag(*blake3::hash(asked.reason.trim().as_bytes()).as_bytes()),
+    });
     // Cluster time never goes back, whatever this server's clock says.
     let at = survivor.last_time.map_or(now, |last| last.max(now));
     let us_by_certificate = Identity::Node { cluster: identity.cluster_name.parse()?, id: us };

@@ -216,7 +216,7 @@ fn the_plan_uses_a_term_above_every_vote_and_names_the_dropped_nodes() {
     let envelope = codec::decode_envelope(&proposal).unwrap();
     assert_eq!(envelope.proposed_at.millis(), 5_000, "cluster time does not go back with this clock");
     assert!(envelope.not_after > envelope.proposed_at);
-    let Command::NoteRecovery { recovery } = envelope.command else { panic!("another command") };
+    let Command::NoteRecovery(recovery) = envelope.command else { panic!("another command") };
     assert_eq!((recovery.last_term, recovery.last_index), (7, 918));
     assert_eq!((recovery.kept, recovery.dropped_voters), (vec![NodeId(US)], vec![NodeId(1), NodeId(2)]));
     assert!(plan(&survivor, &asked("  "), early, &SystemEntropy).is_err());

@@ -18,6 +18,7 @@ use plantao_node_ops::upgrade::level::raise_command_for_restore;
 use plantao_node_raft::consensus::offline;
 use plantao_node_rules::base::digest;
 use plantao_node_rules::clinic::audit::{Action, Object};
+use plantao_node_rules::clinic::consents::RevokeConsent;
 use plantao_node_rules::clinic::people;
 use plantao_node_rules::layout::DesiredRole;
 use plantao_node_rules::ops::backup::{
@@ -85,7 +86,8 @@ impl Later {
         for found in scan_rows::<ConsentRow>(restored, prefix::CONSENT) {
             let (consent, row) = found.map(|(id, row)| (ConsentId::from_bytes(id), row))?;
             if let Some(step) = rows::consent_version(&newest, consent, row.version + 1)?.filter(|step| step.revokes) {
-                let command = Command::RevokeConsent { consent, seen_version: row.version, reason: step.content };
+                let command =
+                    Command::RevokeConsent(RevokeConsent { consent, seen_version: row.version, reason: step.content });
                 later.revocations.push((revoker(&newest, row.patient, consent)?, command));
             }
         }
@@ -202,7 +204,7 @@ pub(super) fn begin_incarnation(
     let mut applied =
         EntryId { term: replayed.last.term + 1, node: node.0, ..state.meta().applied.unwrap_or_default() };
     let raise = raise_command_for_restore(us, node, level(&rows)?);
-    let first = [(us, Command::NoteRecovery { recovery })].into_iter().chain(raise);
+    let first = [(us, Command::NoteRecovery(recovery))].into_iter().chain(raise);
     let lost_outboxes = lost_outboxes.into_iter().map(|command| (us, command));
     for (actor, command) in first.chain(lost_outboxes).chain(later.revocations) {
         applied.index += 1;

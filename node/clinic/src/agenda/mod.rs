@@ -3,5 +3,6 @@
 pub mod booked_service;
 pub(crate) mod convert;
 pub mod days;
+pub mod details;
 mod service;
 pub mod vacancies;

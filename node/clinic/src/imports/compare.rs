@@ -2,6 +2,7 @@
 
 use super::write::ImportedBooking;
 use super::{ItemKind, RoleActors};
+use crate::agenda::details::BookingDetails;
 use crate::people::default_if_erased;
 use crate::pipeline::handle::{DemographicsContent, Error, Requests};
 use crate::pipeline::hidden_fields::hide_columns;
@@ -433,8 +434,9 @@ impl Comparer {
         wanted: &ImportedBooking,
     ) -> Result<bool, Error> {
         let Some(kept) = rows::appointment_version(self.view(), id, version)? else { return Ok(false) };
-        Ok((kept.slot, kept.state, kept.confirmed_at.is_some()) == (wanted.slot, wanted.state, wanted.is_confirmed)
-            && self.requests.service_of(id, row, kept.service.as_ref())? == wanted.service)
+        Ok((kept.slot, kept.state) == (wanted.slot, wanted.state)
+            && BookingDetails::of_version(&kept)
+                .matches(&wanted.details, |text| self.requests.service_of(id, row, text))?)
     }
 
     /// Whether the source has changed the details of a booking. If staff have also changed the booking, no update applies the

@@ -5,6 +5,7 @@ use super::{
     ItemToCompare, RecordWithoutId, UndoPart, UndoResult,
 };
 use crate::agenda::booked_service::SERVICE_CHARS_MAX;
+use crate::agenda::details::BookingDetails;
 use crate::grpc::convert;
 use crate::grpc::convert::{Checked, invalid, optional, parse_id_bytes, wire};
 use crate::grpc::validate::{REASON_CHARS_MAX, cpf, document, line};
@@ -68,8 +69,10 @@ fn booking(booking: Option<&v1::Booking>) -> Checked<ImportedBooking> {
         patient: convert::patient_id("booking.patient_id", &booking.patient_id)?,
         slot: convert::slot(booking.slot.as_ref())?,
         state: convert::state(booking.state)?,
-        is_confirmed: booking.confirmed,
-        service: line("booking.service", &booking.service, 0, SERVICE_CHARS_MAX)?,
+        details: BookingDetails {
+            service: line("booking.service", &booking.service, 0, SERVICE_CHARS_MAX)?,
+            is_confirmed: booking.confirmed,
+        },
     })
 }
 

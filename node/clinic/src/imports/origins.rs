@@ -1,6 +1,7 @@
 //! Records from which sources another cluster had imported the items that move to this cluster (docs/decisions/application.md).
 
 use super::write::ImportedBooking;
+use crate::agenda::details::BookingDetails;
 use crate::pipeline::handle::{Error, Requests};
 use data_encoding::HEXLOWER;
 use plantao_node_rules::base::codec;
@@ -32,7 +33,8 @@ pub struct ErasedElsewhere<'a> {
 impl ImportedBooking {
     /// Returns a digest of everything that a source says about the booking. It is the same in every cluster.
     pub fn digest(&self) -> [u8; 32] {
-        Sha256::digest(codec::encode_row(&(self.slot, self.state, self.is_confirmed, &self.service))).into()
+        let BookingDetails { service, is_confirmed } = &self.details;
+        Sha256::digest(codec::encode_row(&(self.slot, self.state, is_confirmed, service))).into()
     }
 }
 

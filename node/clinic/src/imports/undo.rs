@@ -10,7 +10,7 @@ use crate::pipeline::handle::{Draft, Error, Requests};
 use plantao_node_base::work;
 use plantao_node_rules::clinic::agenda::RestoreTarget;
 use plantao_node_rules::clinic::audit::Object;
-use plantao_node_rules::clinic::images::FileCategory;
+use plantao_node_rules::clinic::images::{AbandonUpload, FileCategory};
 use plantao_node_rules::clinic::imports::{
     BeginUndo, HeldVerdict, ImportAction, ImportSubject, KeepReason, SettleHeld, UndoAction, UndoPlanner,
     WithdrawPatient,
@@ -241,7 +241,7 @@ impl Undoer {
         let (requests, reason) = (&self.requests, REASON.to_owned());
         let draft = match fate {
             UndoAction::Nothing | UndoAction::Leave(_) => return Ok(None),
-            UndoAction::AbandonUpload(upload) => return Ok(Some(Command::AbandonUpload { upload })),
+            UndoAction::AbandonUpload(upload) => return Ok(Some(Command::AbandonUpload(AbandonUpload { upload }))),
             UndoAction::WithdrawFile(id) => Draft::WithdrawFile(id, reason),
             UndoAction::ReturnBookings { unit, items } => Draft::Plain(
                 requests.restore_bookings_command(self.restore_id(), (unit, REASON), self.begun_at, items).await?,

@@ -1,6 +1,6 @@
 //! Encrypts the writes that only an import makes.
 
-use crate::agenda::booked_service::service_in_document;
+use crate::agenda::details::{BookingDetails, ChangedDetails};
 use crate::pipeline::encrypt::patient_binding;
 use crate::pipeline::handle::{Caller, Draft, Error, RequestHeader, Requests, WriteResult};
 use plantao_node_rules::clinic::agenda::{BlockTime, PutAppointment, Slot};
@@ -21,8 +21,7 @@ pub struct ImportedBooking {
     pub patient: PatientId,
     pub slot: Slot,
     pub state: AppointmentState,
-    pub is_confirmed: bool,
-    pub service: String,
+    pub details: BookingDetails,
 }
 
 /// A validated request that needs an import. Unlike a [`Draft`], it never waits in an outbox.
@@ -96,16 +95,17 @@ impl Requests {
         }
         match draft {
             ImportDraft::Put { id, seen_version, booking, encaixe_reason, document } => {
-                let ImportedBooking { patient, slot, state, is_confirmed, service } = booking;
+                let ImportedBooking { patient, slot, state, details } = booking;
                 let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
                 let binding = |version| patient_binding(patient, id.as_bytes(), version, Kind::Appointment);
                 let is_new = seen_version == 0;
                 let kept = if is_new {
-                    Some(service_in_document(&document))
+                    Some(BookingDetails::of_new_booking(&document))
                 } else {
-                    self.seen_service(id, seen_version).await?
+                    self.seen_details(id, seen_version).await?
                 };
-                let is_other = kept.is_none_or(|kept| kept != service);
+                let changed = kept.map_or(ChangedDetails::ALL, |kept| kept.diff(&details));
+                let BookingDetails { service, is_confirmed } = details;
                 let is_first = is_new && !document.is_empty();
                 let is_later = !is_new && !document.is_empty() && !self.has_document(id, &document)?;
                 let next = binding(seen_version.saturating_add(1));
@@ -116,7 +116,7 @@ impl Requests {
                     slot,
                     state,
                     is_confirmed,
-                    service: is_other.then(|| self.encrypt_text(&key, next, &service)),
+                    service: changed.service.then(|| self.encrypt_text(&key, next, &service)),
                     overlap: self.overlap(slot.unit, id, encaixe_reason).await?,
                     tokens: if is_first || is_later { self.tokens_of(&document)? } else { None },
                     content: if is_first { self.encrypt(&key, binding(1), &document) } else { Sealed::default() },
@@ -146,10 +146,11 @@ impl Requests {
         rows::appointment(self.view(), id)?.map_or(Ok(false), |row| Ok(self.document_of(id, &row)? == document))
     }
 
-    /// Returns a booking's service at `version`, or `None` if there is no such version. The rules then reject the write.
-    async fn seen_service(&self, id: AppointmentId, version: u32) -> Result<Option<String>, Error> {
+    /// Returns a booking's details at `version`, or `None` if there is no such version. The rules then reject the write.
+    async fn seen_details(&self, id: AppointmentId, version: u32) -> Result<Option<BookingDetails>, Error> {
         let seen = self.seen_row(version, |view, version| rows::appointment_version(view, id, version)).await?;
         let both = seen.zip(rows::appointment(self.view(), id)?);
-        both.map(|(seen, row)| self.service_of(id, &row, seen.service.as_ref())).transpose()
+        both.map(|(seen, row)| BookingDetails::of_version(&seen).decrypt(|text| self.service_of(id, &row, text)))
+            .transpose()
     }
 }

@@ -9,6 +9,7 @@ use crate::pipeline::handle::{Caller, DeadlineTimes, Draft, Error, Requests};
 use crate::pipeline::write::{RequestHeader, WriteResult, envelope};
 use plantao_node_base::work;
 use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::clinic::patients::RegisterPatient;
 use plantao_node_rules::clinic::people::{AuthStep, Authenticate};
 use plantao_node_rules::clinic::provisional::{RequestOrigin, VERSION_MIN};
 use plantao_node_rules::command::Tag;
@@ -157,7 +158,11 @@ impl Requests {
             not_after: request.not_after,
             since_index,
             after,
-            key: if let Command::RegisterPatient { key, .. } = request.command { Some(key) } else { None },
+            key: if let Command::RegisterPatient(RegisterPatient { key, .. }) = request.command {
+                Some(key)
+            } else {
+                None
+            },
             answer,
             work: OutboxWork::Request(Box::new(draft)),
         };

@@ -129,52 +129,67 @@ mod tests {
     use super::*;
     use crate::samples::sample_commands;
     use plantao_node_rules::clinic::agenda::BookingAmendment;
+    use plantao_node_rules::clinic::agenda::{Book, ChangeAppointmentState, MoveAppointment};
+    use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
+    use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterRoom, RegisterUnit};
+    use plantao_node_rules::clinic::patients::{AmendPatient, RegisterPatient};
     use plantao_node_rules::clinic::records::WithdrawRecord;
+    use plantao_node_rules::clinic::records::{AddRecord, AmendRecord};
     use std::collections::BTreeSet;
 
     /// Returns the draft that would produce this command, with empty content.
     fn draft_of(command: Command) -> Draft {
         let (reason, document, encaixe_reason) = (String::new(), Vec::new(), None);
         match command {
-            Command::RegisterUnit { unit: id, slug, .. } => Draft::Unit { id, slug, content: Default::default() },
-            Command::RegisterPractitioner { practitioner: id, unit, .. } => {
+            Command::RegisterUnit(RegisterUnit { unit: id, slug, .. }) => {
+                Draft::Unit { id, slug, content: Default::default() }
+            }
+            Command::RegisterPractitioner(RegisterPractitioner { practitioner: id, unit, .. }) => {
                 Draft::Practitioner { id, unit, content: Default::default() }
             }
-            Command::RegisterRoom { room: id, unit, .. } => Draft::Room { id, unit, content: Default::default() },
-            Command::RegisterPatient { patient: id, unit, .. } => {
+            Command::RegisterRoom(RegisterRoom { room: id, unit, .. }) => {
+                Draft::Room { id, unit, content: Default::default() }
+            }
+            Command::RegisterPatient(RegisterPatient { patient: id, unit, .. }) => {
                 Draft::Patient { id, unit, content: Default::default() }
             }
-            Command::AmendPatient { patient: id, seen_version, .. } => {
+            Command::AmendPatient(AmendPatient { patient: id, seen_version, .. }) => {
                 Draft::AmendPatient { id, seen_version, content: Default::default(), reason }
             }
-            Command::Book { appointment: id, patient, slot, .. } => {
+            Command::Book(Book { appointment: id, patient, slot, .. }) => {
                 Draft::Book { id, patient, slot, encaixe_reason, document }
             }
-            Command::MoveAppointment { appointment: id, seen_version, slot, .. } => {
+            Command::MoveAppointment(MoveAppointment { appointment: id, seen_version, slot, .. }) => {
                 Draft::Move { id, seen_version, slot, encaixe_reason }
             }
-            Command::ChangeAppointmentState { appointment: id, seen_version, state, .. } => {
-                Draft::State { id, seen_version, state, reason }
-            }
+            Command::ChangeAppointmentState(ChangeAppointmentState {
+                appointment: id, seen_version, state, ..
+            }) => Draft::State { id, seen_version, state, reason },
             Command::AmendAppointment(amend) if matches!(amend.amendment, BookingAmendment::Service(_)) => {
                 Draft::Service { id: amend.appointment, seen_version: amend.seen_version, service: String::new() }
             }
             Command::AmendAppointment(amend) if matches!(amend.amendment, BookingAmendment::Document(..)) => {
                 Draft::BookingDocument { id: amend.appointment, seen_version: amend.seen_version, document }
             }
-            Command::AddRecord { record: id, patient, unit, kind, authored_at, .. } => {
+            Command::AddRecord(AddRecord { record: id, patient, unit, kind, authored_at, .. }) => {
                 Draft::Record { id, patient, unit, kind, authored_at, document }
             }
-            Command::AmendRecord { record: id, seen_version, .. } => {
+            Command::AmendRecord(AmendRecord { record: id, seen_version, .. }) => {
                 Draft::AmendRecord { id, seen_version, reason, document, authored_at: None }
             }
             Command::WithdrawRecord(WithdrawRecord { record: id, seen_version, undo, .. }) => {
                 Draft::WithdrawRecord { id, seen_version, reason, undo, document_of: seen_version }
             }
-            Command::GrantConsent { consent: id, patient, unit, purposes, valid_from, valid_until, .. } => {
-                Draft::Consent { id, patient, unit, purposes, valid_from, valid_until, document }
-            }
-            Command::RevokeConsent { consent: id, seen_version, .. } => {
+            Command::GrantConsent(GrantConsent {
+                consent: id,
+                patient,
+                unit,
+                purposes,
+                valid_from,
+                valid_until,
+                ..
+            }) => Draft::Consent { id, patient, unit, purposes, valid_from, valid_until, document },
+            Command::RevokeConsent(RevokeConsent { consent: id, seen_version, .. }) => {
                 Draft::RevokeConsent { id, seen_version, reason }
             }
             Command::WithdrawFile(withdraw) => Draft::WithdrawFile(withdraw.image, reason),

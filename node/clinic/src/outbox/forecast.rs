@@ -11,6 +11,7 @@ use crate::pipeline::write::{RequestHeader, envelope};
 use plantao_node_rules::base::view::{Order, Row, range_over};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::provisional::VERSION_MIN;
+use plantao_node_rules::command::Deliver;
 use plantao_node_rules::rows::{DeliveryState, prefix};
 use plantao_node_rules::{
     Changes, ClusterTime, Command, Envelope, Outcome, PatientId, RequestId, View, ViewFault, predict, rows,
@@ -293,7 +294,7 @@ impl Requests {
             }
             other => self.command(other).await?,
         };
-        let delivery = Command::Deliver { origin: entry.origin.clone(), command: Box::new(command) };
+        let delivery = Command::Deliver(Deliver { origin: entry.origin.clone(), command: Box::new(command) });
         let header = RequestHeader { request_id: entry.origin.request, not_after };
         Ok(envelope(self.node(), header, entry.origin.tag, entry.actor, delivery))
     }

@@ -150,7 +150,7 @@ impl Requests {
             let base = draft.dependencies().find_map(|object| bases.get(&object).copied());
             let is_programs_patient = matches!(
                 (&caller.person, &single.command),
-                (Some(CallerCredential::Program(_)), Command::RegisterPatient { .. })
+                (Some(CallerCredential::Program(_)), Command::RegisterPatient(_))
             );
             if let Some(object) = draft.object().filter(|object| last_need[object] > usize::from(at)) {
                 match scratch.apply_to_scratch(&single)? {

@@ -3,8 +3,12 @@
 use super::content::{self, DemographicsContent, DirectoryContent, SCHEMA};
 use crate::people::EMERGENCY_VERSION;
 use crate::pipeline::handle::{Draft, Error, Requests};
-use plantao_node_rules::clinic::agenda::Overlap;
+use plantao_node_rules::clinic::agenda::{Book, ChangeAppointmentState, MoveAppointment, Overlap};
+use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
+use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterRoom, RegisterUnit};
+use plantao_node_rules::clinic::patients::{AmendPatient, RegisterPatient};
 use plantao_node_rules::clinic::people::BreakGlass;
+use plantao_node_rules::clinic::records::{AddRecord, AmendRecord};
 use plantao_node_rules::command::{Command, Sealed, Tag};
 use plantao_node_rules::model::limits::NO_TOKEN;
 use plantao_node_rules::model::outcome::ObjectKind;
@@ -235,17 +239,17 @@ impl Requests {
                 // A unit that is registered again keeps its key, because the frame must be decryptable with the key in the state.
                 let (key, wrapped) = self.key_to_register(KeyOwner::Unit(id), None)?;
                 let content = self.encrypt_directory(&key, id, id.as_bytes(), &content);
-                Command::RegisterUnit { unit: id, slug, key: wrapped, content }
+                Command::RegisterUnit(RegisterUnit { unit: id, slug, key: wrapped, content })
             }
             Draft::Practitioner { id, unit, content } => {
                 let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
                 let content = self.encrypt_directory(&key, unit, id.as_bytes(), &content);
-                Command::RegisterPractitioner { practitioner: id, unit, content }
+                Command::RegisterPractitioner(RegisterPractitioner { practitioner: id, unit, content })
             }
             Draft::Room { id, unit, content } => {
                 let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
                 let content = self.encrypt_directory(&key, unit, id.as_bytes(), &content);
-                Command::RegisterRoom { room: id, unit, content }
+                Command::RegisterRoom(RegisterRoom { room: id, unit, content })
             }
             Draft::Patient { id, unit, content } => self.register_patient_command(id, unit, content, None)?,
             Draft::AmendPatient { id, seen_version, mut content, reason } => {
@@ -262,7 +266,13 @@ impl Requests {
                 let content = self.encrypt_demographics(&key, id, version, &content);
                 let binding = patient_binding(id, id.as_bytes(), version, Kind::Reason);
                 let reason = (!reason.is_empty()).then(|| self.encrypt_text(&key, binding, &reason));
-                Command::AmendPatient { patient: id, seen_version, tokens: search_tokens, content, reason }
+                Command::AmendPatient(AmendPatient {
+                    patient: id,
+                    seen_version,
+                    tokens: search_tokens,
+                    content,
+                    reason,
+                })
             }
             Draft::Book { id, patient, slot, encaixe_reason, document } => {
                 let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
@@ -270,18 +280,25 @@ impl Requests {
                 let content =
                     if document.is_empty() { Sealed::default() } else { self.encrypt(&key, binding, &document) };
                 let overlap = self.overlap(slot.unit, id, encaixe_reason).await?;
-                Command::Book { appointment: id, patient, slot, overlap, content, tokens: self.tokens_of(&document)? }
+                Command::Book(Book {
+                    appointment: id,
+                    patient,
+                    slot,
+                    overlap,
+                    content,
+                    tokens: self.tokens_of(&document)?,
+                })
             }
             Draft::Move { id, seen_version, slot, encaixe_reason } => {
                 let overlap = self.overlap(slot.unit, id, encaixe_reason).await?;
-                Command::MoveAppointment { appointment: id, seen_version, slot, overlap }
+                Command::MoveAppointment(MoveAppointment { appointment: id, seen_version, slot, overlap })
             }
             Draft::State { id, seen_version, state, reason } => {
                 let row = self.existing_row(ObjectKind::Appointment, |view| rows::appointment(view, id)).await?;
                 let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
                 let binding = patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Reason);
                 let reason = self.encrypt_text(&key, binding, &reason);
-                Command::ChangeAppointmentState { appointment: id, seen_version, state, reason }
+                Command::ChangeAppointmentState(ChangeAppointmentState { appointment: id, seen_version, state, reason })
             }
             Draft::Service { id, seen_version, service } => {
                 self.amend_booking((id, seen_version), service.as_bytes(), clinic::agenda::BookingAmendment::Service)
@@ -297,7 +314,7 @@ impl Requests {
             Draft::Record { id, patient, unit, kind, authored_at, document } => {
                 let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
                 let content = self.encrypt(&key, patient_binding(patient, id.as_bytes(), 1, Kind::Record), &document);
-                Command::AddRecord { record: id, patient, unit, kind, authored_at, content }
+                Command::AddRecord(AddRecord { record: id, patient, unit, kind, authored_at, content })
             }
             Draft::AmendRecord { id, seen_version, reason, document, authored_at } => {
                 let row = self.existing_row(ObjectKind::Record, |view| rows::record(view, id)).await?;
@@ -306,7 +323,7 @@ impl Requests {
                 let binding = |kind| patient_binding(row.patient, id.as_bytes(), version, kind);
                 let reason = self.encrypt_text(&key, binding(Kind::Reason), &reason);
                 let content = self.encrypt(&key, binding(Kind::Record), &document);
-                Command::AmendRecord { record: id, seen_version, reason, content, authored_at }
+                Command::AmendRecord(AmendRecord { record: id, seen_version, reason, content, authored_at })
             }
             Draft::WithdrawRecord { id, seen_version, reason, undo, document_of } => {
                 let row = self.existing_row(ObjectKind::Record, |view| rows::record(view, id)).await?;
@@ -334,14 +351,26 @@ impl Requests {
             Draft::Consent { id, patient, unit, purposes, valid_from, valid_until, document } => {
                 let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
                 let content = self.encrypt(&key, patient_binding(patient, id.as_bytes(), 1, Kind::Consent), &document);
-                Command::GrantConsent { consent: id, patient, unit, purposes, valid_from, valid_until, content }
+                Command::GrantConsent(GrantConsent {
+                    consent: id,
+                    patient,
+                    unit,
+                    purposes,
+                    valid_from,
+                    valid_until,
+                    content,
+                })
             }
             Draft::WithdrawFile(image, reason) => self.withdraw_file_command(image, &reason).await?,
             Draft::RevokeConsent { id, seen_version, reason } => {
                 let row = self.existing_row(ObjectKind::Consent, |view| rows::consent(view, id)).await?;
                 let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
                 let binding = patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Reason);
-                Command::RevokeConsent { consent: id, seen_version, reason: self.encrypt_text(&key, binding, &reason) }
+                Command::RevokeConsent(RevokeConsent {
+                    consent: id,
+                    seen_version,
+                    reason: self.encrypt_text(&key, binding, &reason),
+                })
             }
         })
     }
@@ -371,7 +400,13 @@ impl Requests {
         let (key, wrapped) = self.key_to_register(KeyOwner::Patient(id), made)?;
         let search_tokens = self.search_tokens(&content)?;
         let content = self.encrypt_demographics(&key, id, 1, &content);
-        Ok(Command::RegisterPatient { patient: id, unit, key: wrapped, tokens: search_tokens, content })
+        Ok(Command::RegisterPatient(RegisterPatient {
+            patient: id,
+            unit,
+            key: wrapped,
+            tokens: search_tokens,
+            content,
+        }))
     }
 
     pub(crate) fn encrypt_directory(

@@ -5,6 +5,7 @@ use crate::journal::{Journal, JournalError};
 use crate::pipeline::handle::{Error, Requests};
 use plantao_net::identity::Identity;
 use plantao_node_base::entropy::{Entropy, random};
+use plantao_node_rules::clinic::audit::NoteReads;
 use plantao_node_rules::command::{Envelope, Tag};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, Command, NodeId, Outcome, RequestId, Role, rows};
 use std::sync::Arc;
@@ -103,7 +104,7 @@ async fn submit_batch(requests: &Requests, identity: &Identity) -> Result<(), Er
     let Some(last) = reads.last().map(|note| note.sequence) else {
         return run_blocking(journal, move |journal| journal.mark_submitted_through(from)).await;
     };
-    let command = Command::NoteReads { node: requests.node(), journal: journal.id(), reads };
+    let command = Command::NoteReads(NoteReads { node: requests.node(), journal: journal.id(), reads });
     let written = propose_as_node(requests, identity, command).await?;
     if matches!(written.outcome, Outcome::Rejected(_)) {
         return Err(Error::Denied);

@@ -13,7 +13,7 @@ use super::plan::{PlanItem, UndoPlan, UndoSubject};
 use super::scope::UndoScope;
 use crate::pipeline::handle::{Caller, Consistency, Draft, Error, RequestHeader, Requests, WriteResult};
 use crate::pipeline::write::{envelope, tag};
-use plantao_node_rules::clinic::agenda::BookingToRestore;
+use plantao_node_rules::clinic::agenda::{BookingToRestore, ReturnAppointments};
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::command::Envelope;
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
@@ -99,7 +99,7 @@ impl Requests {
     ) -> Result<Command, Error> {
         let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
         let reason = self.encrypt(&key, reason_of(&restore, unit), reason.as_bytes());
-        Ok(Command::ReturnAppointments { restore, unit, reason, at, items })
+        Ok(Command::ReturnAppointments(ReturnAppointments { restore, unit, reason, at, items }))
     }
 
     /// Builds a new version of a record, with the document and the withdrawal state of version `to`.

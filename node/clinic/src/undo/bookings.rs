@@ -7,6 +7,7 @@ use super::plan::{
     find_target,
 };
 use super::scope::UndoScope;
+use crate::agenda::details::BookingDetails;
 use plantao_node_rules::clinic::agenda::{
     BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget, is_retired, restore_conflicts,
 };
@@ -49,8 +50,8 @@ pub(super) fn compare(
         UndoTarget::Version { to, later } => {
             let kept = rows::appointment_version(view, id, to)?;
             let is_amended = kept.as_ref().is_some_and(|kept| {
-                (&kept.service, &kept.document) != (&row.service, &row.document)
-                    || kept.confirmed_at.is_some() != row.confirmed_at.is_some()
+                let changed = BookingDetails::of_version(kept).diff(&BookingDetails::of_row(&row));
+                !changed.is_empty() || kept.document != row.document
             });
             match kept.as_ref().map(BookingState::from) {
                 None => (UndoStep::Leave(UndoObstacle::NotKept), None, None),

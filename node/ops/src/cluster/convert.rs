@@ -9,6 +9,7 @@ use plantao_node_clinic::pipeline::handle::{Error, Requests, WriteResult};
 use plantao_node_raft::consensus::MemberStatus;
 use plantao_node_raft::transport::peer_identity;
 use plantao_node_rules::cluster::NodeDescription;
+use plantao_node_rules::ops::members::CreateJoinToken;
 use plantao_node_rules::{ClusterTime, Command, Outcome};
 use plantao_proto::admin::v1 as admin;
 use plantao_proto::refusal::{coded_status, localized_status};
@@ -46,8 +47,12 @@ pub(crate) fn join_token(
     let bytes: [u8; 20] = random(entropy);
     let token = format!("plt-{}", data_encoding::HEXLOWER.encode(&bytes));
     let not_after = ClusterTime::saturating_from_millis(now.millis().saturating_add(lifetime_ms));
-    let command =
-        Command::CreateJoinToken { token: token_digest(&token), not_after, keyed: request.keyed, voter: request.voter };
+    let command = Command::CreateJoinToken(CreateJoinToken {
+        token: token_digest(&token),
+        not_after,
+        keyed: request.keyed,
+        voter: request.voter,
+    });
     Ok(NewJoinToken { token, not_after_ms: not_after.millis(), command })
 }
 

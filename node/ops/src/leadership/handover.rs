@@ -9,7 +9,7 @@
 use super::Error;
 use plantao_node_clinic::pipeline::handle::Requests;
 use plantao_node_raft::consensus::TransferError;
-use plantao_node_rules::ops::leadership::LeaderChangeCause;
+use plantao_node_rules::ops::leadership::{BeginHandover, LeaderChangeCause};
 use plantao_node_rules::{Actor, Command, NodeId, Outcome};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -74,12 +74,12 @@ pub async fn hand_over(
     if to == status.node {
         return Ok(HandoverOutcome { from: to, to, gap: Duration::ZERO, term: status.term });
     }
-    let command = Command::BeginHandover {
+    let command = Command::BeginHandover(BeginHandover {
         to: NodeId(to),
         term: status.term,
         cause: wanted.cause,
         reason: wanted.reason.clone(),
-    };
+    });
     let written = requests.propose_once(actor, command).await?;
     if let Outcome::Rejected(rejection) = written.outcome {
         return Err(Error::Rejected(rejection));

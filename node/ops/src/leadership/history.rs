@@ -4,7 +4,7 @@
 use plantao_net::identity::Identity;
 use plantao_node_clinic::pipeline::handle::{Requests, propose_as_node};
 use plantao_node_raft::consensus::{Tenure, TenureWatcher};
-use plantao_node_rules::ops::leadership::{LeaderChangeCause, LeaderChangeKind, LeaderChangeReport};
+use plantao_node_rules::ops::leadership::{BeginHandover, LeaderChangeCause, LeaderChangeKind, LeaderChangeReport};
 use plantao_node_rules::{Actor, Command, NodeId, Outcome};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -63,12 +63,12 @@ pub async fn record_leader_changes(
 
 /// Records who forced the election in the audit trail. This comes afterwards, because nothing can be written without a leader.
 async fn audit_forced_election(requests: &Requests, actor: Actor, change: &LeaderChangeReport, reason: String) {
-    let command = Command::BeginHandover {
+    let command = Command::BeginHandover(BeginHandover {
         to: change.to,
         term: change.term.saturating_sub(1),
         cause: LeaderChangeCause::Failover,
         reason,
-    };
+    });
     match requests.propose_once(actor, command).await.map(|written| written.outcome) {
         Ok(Outcome::Rejected(rejection)) => {
             warn!(term = change.term, %rejection, "a failover has no reason in the trail")

@@ -3,7 +3,7 @@
 
 use super::Error;
 use plantao_node_clinic::pipeline::handle::Requests;
-use plantao_node_rules::ops::leadership::LeadershipPolicyChange;
+use plantao_node_rules::ops::leadership::{LeadershipPolicyChange, SetLeadershipPolicy};
 use plantao_node_rules::{Actor, Command, NodeId, Outcome, rows};
 
 /// Changes the policy for `actor`, whom the caller has authorized. Returns `false` if the policy was already as requested.
@@ -26,7 +26,10 @@ pub async fn change_policy(
             return Err(Error::LastVoter { node: node.0 });
         }
     }
-    let outcome = requests.propose_once(actor, Command::SetLeadershipPolicy { change, reason }).await?.outcome;
+    let outcome = requests
+        .propose_once(actor, Command::SetLeadershipPolicy(SetLeadershipPolicy { change, reason }))
+        .await?
+        .outcome;
     // This read's heartbeats carry the commit to the voters, so the change holds even if the leader stops right after responding.
     let _ = requests.catch_up_committed().await;
     match outcome {

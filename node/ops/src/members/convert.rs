@@ -11,6 +11,7 @@ use plantao_node_clinic::pipeline::handle::{Error, WriteResult};
 use plantao_node_raft::consensus::RaftStatus as Seen;
 use plantao_node_rules::layout::{DesiredRole, MemberChange};
 use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::ops::members::{CreateJoinToken, PlanReplacement};
 use plantao_node_rules::{ClusterTime, Command, NodeId, Outcome, View, layout, rows};
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::coded_status;
@@ -90,11 +91,15 @@ pub(super) fn replacement(
 ) -> Result<NewJoinToken, Status> {
     let any = v1::CreateJoinTokenRequest { keyed: false, voter: false, lifetime_ms: value.lifetime_ms };
     let new = join_token(&any, now, entropy)?;
-    let Command::CreateJoinToken { token, not_after, .. } = new.command else {
+    let Command::CreateJoinToken(CreateJoinToken { token, not_after, .. }) = new.command else {
         return Err(status(&Error::Damaged));
     };
-    let command =
-        Command::PlanReplacement { token, not_after, node: NodeId(value.node_id), reason: value.reason.clone() };
+    let command = Command::PlanReplacement(PlanReplacement {
+        token,
+        not_after,
+        node: NodeId(value.node_id),
+        reason: value.reason.clone(),
+    });
     Ok(NewJoinToken { command, ..new })
 }
 

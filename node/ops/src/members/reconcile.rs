@@ -14,6 +14,7 @@ use plantao_node_clinic::images::maintenance::{ChunkMaintenance, FilesAtRisk};
 use plantao_node_clinic::pipeline::handle::{Error, Requests, node_actor, propose_as_node};
 use plantao_node_raft::consensus::{MembershipChangeError, RaftStatus, TransferError};
 use plantao_node_rules::layout::{DesiredRole, MemberChange, MembershipPreview, ReleaseMember};
+use plantao_node_rules::ops::members::{ChangeMembers, SucceedMember};
 use plantao_node_rules::ops::upgrade;
 use plantao_node_rules::{Command, NodeId, Outcome, layout, rows};
 use plantao_text::Phrase;
@@ -149,7 +150,7 @@ impl Members {
             // The node must wait as one that is leaving. The rules refuse that until the upgrade is finalized.
             changes.iter_mut().filter(|it| it.to == DesiredRole::Removed).for_each(|it| it.to = DesiredRole::Leaving);
         }
-        let command = Command::ChangeMembers { changes, version, reason, allow_fewer_voters };
+        let command = Command::ChangeMembers(ChangeMembers { changes, version, reason, allow_fewer_voters });
         upgrade::check_level(view, &command)?.map_err(MembershipRefusal::Rules)?;
 
         let answering = verdict.voters.iter().filter(|id| is_responding(&status, **id)).count();
@@ -272,7 +273,8 @@ impl Members {
                 info!("this leader is to go; another one leads now");
             }
             MembershipStep::RecordReplacement { old, new, keep_old } => {
-                self.propose(Command::SucceedMember { old: NodeId(old), new: NodeId(new), keep_old }).await?;
+                self.propose(Command::SucceedMember(SucceedMember { old: NodeId(old), new: NodeId(new), keep_old }))
+                    .await?;
                 info!(old, new, keep_old, "a node takes the place of another");
             }
             // The file count is outdated, so wait for the next one.

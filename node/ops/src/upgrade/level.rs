@@ -18,7 +18,7 @@ use plantao_node_raft::transport::PeerChannels;
 use plantao_node_rules::cluster::NodeRow;
 use plantao_node_rules::layout::DesiredRole;
 use plantao_node_rules::ops::upgrade;
-use plantao_node_rules::ops::upgrade::{LEVEL_SERVED, LevelRow, NodeCapability};
+use plantao_node_rules::ops::upgrade::{LEVEL_SERVED, LevelRow, NodeCapability, RaiseLevel};
 use plantao_node_rules::{Actor, Command, NodeId, Outcome, Rejection, Role, layout, rows};
 use plantao_node_store::storage::metadata::level::{LEVEL_FIRST, PROGRAM_VERSION};
 use plantao_proto::refusal::error_status;
@@ -178,7 +178,7 @@ impl Upgrades {
         if is_dry_run {
             return Ok((status.level, false));
         }
-        let command = Command::RaiseLevel { seen, to, programs, reason };
+        let command = Command::RaiseLevel(RaiseLevel { seen, to, programs, reason });
         let WriteResult { outcome, .. } = self.requests.propose_once(actor, command).await?;
         match outcome {
             Outcome::Confirmed { version, changed, .. } => Ok((version, changed)),
@@ -222,8 +222,9 @@ fn as_operator(node: Actor) -> Actor {
 /// Returns the command with which `node`, the only member of a restored cluster, raises `level` to a served level, if needed.
 pub fn raise_command_for_restore(actor: Actor, node: NodeId, level: u32) -> Option<(Actor, Command)> {
     let (to, programs) = (LEVEL_SERVED, vec![NodeCapability { node, newest: LEVEL_SERVED }]);
-    (level < to)
-        .then(|| (as_operator(actor), Command::RaiseLevel { seen: level, to, programs, reason: OWN_REASON.into() }))
+    (level < to).then(|| {
+        (as_operator(actor), Command::RaiseLevel(RaiseLevel { seen: level, to, programs, reason: OWN_REASON.into() }))
+    })
 }
 
 kinds! {

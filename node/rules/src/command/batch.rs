@@ -13,7 +13,8 @@ use crate::model::values::{Actor, Role, Tag};
 use minicbor::decode::Error;
 use minicbor::{Decode, Decoder, Encode};
 
-/// Each part is decided and audited as if it had an entry of its own, and sees what the parts before it wrote.
+/// Carries many commands in one log entry. Each part is decided and audited as if it had an entry of its own, and sees what the
+/// parts before it wrote.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Batch {
     #[n(0)]

@@ -1,14 +1,22 @@
 //! A small cluster for testing the rules: two units (1, 2), three professionals, three rooms (1 and 2 in unit 1, 3 in unit 2),
 //! four patients.
 
-use plantao_node_rules::clinic::agenda::{Overlap, Slot};
-use plantao_node_rules::clinic::audit::{Object, ReadNote};
+use plantao_node_rules::clinic::agenda::{Book, ChangeAppointmentState, MoveAppointment, Overlap, Slot};
+use plantao_node_rules::clinic::audit::{NoteReads, Object, ReadNote};
+use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
+use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterRoom, RegisterUnit};
 use plantao_node_rules::clinic::images::{
-    CHUNK_BYTES, ChunkEntry, ChunkEpoch, FRAME_BYTES, ManifestPart, MediaType, NewImage, PART_OF_THUMBNAIL, Receipt,
-    part_digest,
+    AbandonUpload, CHUNK_BYTES, ChunkEntry, ChunkEpoch, CommitUpload, DropPart, ExpireIntents, FRAME_BYTES, FinishGc,
+    ManifestPart, MediaType, NewImage, OpenUpload, PART_OF_THUMBNAIL, PutManifestPart, PutReceipts, PutTombstones,
+    RePlace, Receipt, RenewIntent, part_digest,
 };
+use plantao_node_rules::clinic::patients::{AmendPatient, RegisterPatient};
+use plantao_node_rules::clinic::records::{AddRecord, AmendRecord};
 use plantao_node_rules::cluster::NodeDescription;
-use plantao_node_rules::command::{AppointmentState, Tag};
+use plantao_node_rules::command::{AppointmentState, Deliver, Tag};
+use plantao_node_rules::ops::members::{
+    CreateCluster, CreateJoinToken, NoteRootHanded, RedeemJoinToken, RegisterStore, RetireStore,
+};
 use plantao_node_rules::rows::{Purpose, WrappedKey};
 use plantao_node_rules::*;
 
@@ -89,7 +97,7 @@ pub(crate) fn node_description(name: &str) -> NodeDescription {
 }
 
 pub(crate) fn create_cluster() -> Command {
-    Command::CreateCluster {
+    Command::CreateCluster(CreateCluster {
         cluster_id: ClusterId::from_bytes(id(12, 1)),
         name: "rede".into(),
         recovery_slot: sealed("slot"),
@@ -98,13 +106,13 @@ pub(crate) fn create_cluster() -> Command {
         tag_key: wrapped(2),
         first_node: node_description("centro"),
         level: None,
-    }
+    })
 }
 
 /// Returns the first command of a cluster that starts at this level.
 pub(crate) fn create_cluster_at(begins: u32) -> Command {
     let mut command = create_cluster();
-    if let Command::CreateCluster { level, .. } = &mut command {
+    if let Command::CreateCluster(CreateCluster { level, .. }) = &mut command {
         *level = Some(begins);
     }
     command
@@ -112,22 +120,22 @@ pub(crate) fn create_cluster_at(begins: u32) -> Command {
 
 pub(crate) fn book(n: u8, whom: u8, slot: Slot, overlap: Overlap) -> Command {
     let content = sealed("service");
-    Command::Book { appointment: appointment(n), patient: patient(whom), slot, overlap, content, tokens: None }
+    Command::Book(Book { appointment: appointment(n), patient: patient(whom), slot, overlap, content, tokens: None })
 }
 
 pub(crate) fn add_record(n: u8, whom: u8, at: u8) -> Command {
-    Command::AddRecord {
+    Command::AddRecord(AddRecord {
         record: record(n),
         patient: patient(whom),
         unit: unit(at),
         kind: "Observation".into(),
         authored_at: time(START + i64::from(n) * HOUR),
         content: sealed("document"),
-    }
+    })
 }
 
 pub(crate) fn grant(n: u8, whom: u8, at: u8) -> Command {
-    Command::GrantConsent {
+    Command::GrantConsent(GrantConsent {
         consent: consent(n),
         patient: patient(whom),
         unit: unit(at),
@@ -135,16 +143,21 @@ pub(crate) fn grant(n: u8, whom: u8, at: u8) -> Command {
         valid_from: time(START),
         valid_until: Some(time(START + 1000 * HOUR)),
         content: sealed("signed"),
-    }
+    })
 }
 
 pub(crate) fn register_patient(n: u8, at: u8, tokens: Vec<Tag>) -> Command {
     let content = sealed("demographics");
-    Command::RegisterPatient { patient: patient(n), unit: unit(at), key: wrapped(n), tokens, content }
+    Command::RegisterPatient(RegisterPatient { patient: patient(n), unit: unit(at), key: wrapped(n), tokens, content })
 }
 
 pub(crate) fn state(n: u8, seen_version: u32, state: AppointmentState) -> Command {
-    Command::ChangeAppointmentState { appointment: appointment(n), seen_version, state, reason: sealed("") }
+    Command::ChangeAppointmentState(ChangeAppointmentState {
+        appointment: appointment(n),
+        seen_version,
+        state,
+        reason: sealed(""),
+    })
 }
 
 pub(crate) fn note(sequence: u64) -> ReadNote {
@@ -185,26 +198,27 @@ pub(crate) fn computer_actor() -> Actor {
 pub(crate) fn entitled_actor(command: &Command) -> Actor {
     use Command::*;
     let role = match command {
-        CreateCluster { .. } | RedeemJoinToken { .. } | NoteRootHanded { .. } | NoteReads { .. } => Role::Node,
-        NoteRecovery { .. } => Role::Node,
-        CreateJoinToken { .. } | RetireStore { .. } => Role::Operator,
-        ChangeMembers { .. } | StageLayout { .. } | PlanReplacement { .. } | RaiseLevel { .. } => Role::Operator,
-        SucceedMember { .. } | ReleaseMember(_) => Role::Node,
-        RegisterStore { .. } | RenewIntent { .. } | RePlace { .. } | PutManifestPart { .. } => Role::Node,
-        PutReceipts { .. } | ExpireIntents | DropPart { .. } | PutTombstones { .. } | FinishGc { .. } => Role::Node,
+        CreateCluster(_) | RedeemJoinToken(_) | NoteRootHanded(_) | NoteReads(_) => Role::Node,
+        NoteRecovery(_) => Role::Node,
+        CreateJoinToken(_) | RetireStore(_) => Role::Operator,
+        ChangeMembers(_) | StageLayout(_) | PlanReplacement(_) | RaiseLevel(_) => Role::Operator,
+        SucceedMember(_) | ReleaseMember(_) => Role::Node,
+        RegisterStore(_) | RenewIntent(_) | RePlace(_) | PutManifestPart(_) => Role::Node,
+        PutReceipts(_) | ExpireIntents(_) | DropPart(_) | PutTombstones(_) | FinishGc(_) => Role::Node,
         NoteLeadership(_) | EndDrill(_) | NoteCertificateUse(_) => Role::Node,
         ReportCopy(report) if report.is_unattended => Role::Node,
         ReportCopy(_) => Role::Operator,
         NoteCopy(_) | BeginDrill(_) | AdmitCertificate(_) | RevokeCertificates(_) => Role::Operator,
-        BeginHandover { .. } | SetLeadershipPolicy { .. } => Role::Operator,
-        RegisterUnit { .. } | RegisterPractitioner { .. } | RegisterRoom { .. } => Role::Manager,
+        BeginHandover(_) | SetLeadershipPolicy(_) => Role::Operator,
+        RegisterUnit(_) | RegisterPractitioner(_) | RegisterRoom(_) => Role::Manager,
         NoteOutage(_) | QueueNotice(_) | NoteSent(_) | NoteServed(_) => Role::Node,
         InvitePerson(_) | ManagePerson(_) | ReviewEmergency(_) => Role::Manager,
         Authenticate(_) | NoteName(_) | NoteDelivery(_) | ServeUnit(_) => Role::Node,
-        Deliver { command, .. } | Import { command, .. } => return entitled_actor(command),
+        Deliver(delivery) => return entitled_actor(&delivery.command),
+        Import(import) => return entitled_actor(&import.command),
         BreakGlass(_) => return signed_in(9, Role::Clinician),
         SetMail(_) | EndImageWait(_) | GiveUpChunks(_) | DeclareStolen(_) => Role::Operator,
-        OpenUpload { image, .. } if image.patient.is_none() => Role::Integration,
+        OpenUpload(open) if open.image.patient.is_none() => Role::Integration,
         WithdrawFile(_) | ReinstateFile(_) => Role::Integration,
         MergePatients(_) | TellApart(_) | SetUnitZone(_) => Role::Manager,
         Rename(_) | Retire(_) | AmendPerson(_) | SettleDuties(_) => Role::Manager,
@@ -255,9 +269,9 @@ pub(crate) fn confirmed(version: u32, changed: bool) -> Outcome {
 /// Returns the sending node. A command about one node's own state comes from that node.
 fn sender(command: &Command) -> NodeId {
     match command {
-        Command::RegisterStore { node, .. } | Command::PutTombstones { node, .. } | Command::FinishGc { node, .. } => {
-            *node
-        }
+        Command::RegisterStore(RegisterStore { node, .. })
+        | Command::PutTombstones(PutTombstones { node, .. })
+        | Command::FinishGc(FinishGc { node, .. }) => *node,
         Command::NoteLeadership(told) => told.to,
         _ => NodeId(1),
     }
@@ -366,12 +380,21 @@ pub(crate) fn setup_commands() -> Vec<Command> {
     let mut commands = vec![create_cluster()];
     for (n, slug) in [(1, "centro"), (2, "jardins")] {
         let content = sealed("unit");
-        commands.push(Command::RegisterUnit { unit: unit(n), slug: slug.into(), key: wrapped(100 + n), content });
+        commands.push(Command::RegisterUnit(RegisterUnit {
+            unit: unit(n),
+            slug: slug.into(),
+            key: wrapped(100 + n),
+            content,
+        }));
     }
     for (n, at) in [(1, 1), (2, 1), (3, 2)] {
         let content = sealed("name");
-        commands.push(Command::RegisterRoom { room: room(n), unit: unit(at), content: content.clone() });
-        commands.push(Command::RegisterPractitioner { practitioner: practitioner(n), unit: unit(at), content });
+        commands.push(Command::RegisterRoom(RegisterRoom { room: room(n), unit: unit(at), content: content.clone() }));
+        commands.push(Command::RegisterPractitioner(RegisterPractitioner {
+            practitioner: practitioner(n),
+            unit: unit(at),
+            content,
+        }));
     }
     for n in 1..=4 {
         commands.push(register_patient(n, 1 + n % 2, vec![tag(n), tag(200)]));
@@ -395,37 +418,51 @@ pub(crate) fn command_of(raw: [u8; 8]) -> Command {
     let version = u32::from(1 + g % 3);
     match kind % 20 {
         0..=5 => book(a % 16, 1 + b / 3 % 4, slot, overlap),
-        6 | 7 => Command::MoveAppointment { appointment: appointment(a % 16), seen_version: version, slot, overlap },
+        6 | 7 => Command::MoveAppointment(MoveAppointment {
+            appointment: appointment(a % 16),
+            seen_version: version,
+            slot,
+            overlap,
+        }),
         8..=10 => {
             use AppointmentState::*;
             let to = [Booked, Arrived, Closed, Cancelled, NoShow][usize::from(c % 5)];
             state(a % 16, version, to)
         }
         11 => add_record(a % 8, 1 + b % 5, 1 + c % 3),
-        12 => Command::AmendRecord {
+        12 => Command::AmendRecord(AmendRecord {
             record: record(a % 8),
             seen_version: version,
             reason: sealed(if b % 4 == 0 { "" } else { "why" }),
             content: sealed("corrected"),
             authored_at: None,
-        },
+        }),
         13 => grant(a % 8, 1 + b % 5, 1 + c % 2),
-        14 => Command::RevokeConsent { consent: consent(a % 8), seen_version: version, reason: sealed("") },
+        14 => {
+            Command::RevokeConsent(RevokeConsent { consent: consent(a % 8), seen_version: version, reason: sealed("") })
+        }
         15 => register_patient(a % 8, 1 + b % 2, vec![tag(c % 8), tag(d % 8)]),
-        16 => Command::AmendPatient {
+        16 => Command::AmendPatient(AmendPatient {
             patient: patient(a % 8),
             seen_version: version,
             tokens: vec![tag(c % 8), tag(201)],
             content: sealed("new"),
             reason: None,
-        },
-        17 => Command::NoteReads {
+        }),
+        17 => Command::NoteReads(NoteReads {
             node: NodeId(1),
             journal: journal(1 + a % 2),
             reads: (0..b % 4).map(|n| note(u64::from(1 + c % 8 + n))).collect(),
-        },
-        18 => Command::CreateJoinToken { token: tag(a % 4), not_after: time(START + HOUR), keyed: true, voter: false },
-        _ => Command::RedeemJoinToken { token: tag(a % 4), node: node_description("novo"), level: None },
+        }),
+        18 => Command::CreateJoinToken(CreateJoinToken {
+            token: tag(a % 4),
+            not_after: time(START + HOUR),
+            keyed: true,
+            voter: false,
+        }),
+        _ => {
+            Command::RedeemJoinToken(RedeemJoinToken { token: tag(a % 4), node: node_description("novo"), level: None })
+        }
     }
 }
 
@@ -441,7 +478,7 @@ pub(crate) fn from_outbox(n: u64, command: Command) -> Command {
     let (request, made_at) = (request(n), time(START));
     let origin =
         clinic::provisional::RequestOrigin { request, tag: tag(1), unit: unit(1), made_at, certificate: String::new() };
-    Command::Deliver { origin, command: Box::new(command) }
+    Command::Deliver(Deliver { origin, command: Box::new(command) })
 }
 
 /// Returns one sample of every command.
@@ -449,39 +486,53 @@ pub(crate) fn samples() -> Vec<Command> {
     let content = sealed("content");
     vec![
         create_cluster(),
-        Command::CreateJoinToken { token: tag(9), not_after: time(START + HOUR), keyed: true, voter: false },
-        Command::RedeemJoinToken { token: tag(9), node: node_description("cofre"), level: None },
-        Command::NoteRootHanded { node: NodeId(2) },
-        Command::RegisterUnit { unit: unit(3), slug: "moema".into(), key: wrapped(103), content: content.clone() },
-        Command::RegisterPractitioner { practitioner: practitioner(4), unit: unit(1), content: content.clone() },
-        Command::RegisterRoom { room: room(4), unit: unit(2), content: content.clone() },
+        Command::CreateJoinToken(CreateJoinToken {
+            token: tag(9),
+            not_after: time(START + HOUR),
+            keyed: true,
+            voter: false,
+        }),
+        Command::RedeemJoinToken(RedeemJoinToken { token: tag(9), node: node_description("cofre"), level: None }),
+        Command::NoteRootHanded(NoteRootHanded { node: NodeId(2) }),
+        Command::RegisterUnit(RegisterUnit {
+            unit: unit(3),
+            slug: "moema".into(),
+            key: wrapped(103),
+            content: content.clone(),
+        }),
+        Command::RegisterPractitioner(RegisterPractitioner {
+            practitioner: practitioner(4),
+            unit: unit(1),
+            content: content.clone(),
+        }),
+        Command::RegisterRoom(RegisterRoom { room: room(4), unit: unit(2), content: content.clone() }),
         register_patient(5, 1, vec![tag(5), tag(200)]),
-        Command::AmendPatient {
+        Command::AmendPatient(AmendPatient {
             patient: patient(5),
             seen_version: 1,
             tokens: vec![tag(5)],
             content: content.clone(),
             reason: None,
-        },
+        }),
         book(1, 1, slot(1, 1, 1, hours(1, 2)), encaixe()),
-        Command::MoveAppointment {
+        Command::MoveAppointment(MoveAppointment {
             appointment: appointment(1),
             seen_version: 1,
             slot: slot(2, 1, 3, hours(3, 4)),
             overlap: Overlap::Refuse,
-        },
+        }),
         state(1, 2, AppointmentState::Arrived),
         add_record(1, 1, 1),
-        Command::AmendRecord {
+        Command::AmendRecord(AmendRecord {
             record: record(1),
             seen_version: 1,
             reason: sealed("why"),
             content: content.clone(),
             authored_at: None,
-        },
+        }),
         grant(1, 1, 1),
-        Command::RevokeConsent { consent: consent(1), seen_version: 1, reason: sealed("") },
-        Command::NoteReads { node: NodeId(1), journal: journal(1), reads: vec![note(1), note(2)] },
+        Command::RevokeConsent(RevokeConsent { consent: consent(1), seen_version: 1, reason: sealed("") }),
+        Command::NoteReads(NoteReads { node: NodeId(1), journal: journal(1), reads: vec![note(1), note(2)] }),
         // This booking is long enough to count as a long booking.
         book(2, 2, slot(2, 2, 3, hours(60, 63)), Overlap::Refuse),
     ]
@@ -497,9 +548,14 @@ pub(crate) fn image_world() -> World {
 pub(crate) fn with_stores(mut world: World) -> World {
     let level = rows::level(&world.rows).unwrap().map(|row| row.level);
     for (n, site, keyed) in [(2, "rj", true), (3, "cofre", false), (4, "sp", true)] {
-        world.send(Command::CreateJoinToken { token: tag(n), not_after: time(START + 9 * HOUR), keyed, voter: false });
+        world.send(Command::CreateJoinToken(CreateJoinToken {
+            token: tag(n),
+            not_after: time(START + 9 * HOUR),
+            keyed,
+            voter: false,
+        }));
         let node = NodeDescription { site: site.into(), ..node_description("novo") };
-        world.send(Command::RedeemJoinToken { token: tag(n), node, level });
+        world.send(Command::RedeemJoinToken(RedeemJoinToken { token: tag(n), node, level }));
     }
     for n in 1..=4 {
         assert_eq!(world.send(register_store(n, n)), confirmed(0, true));
@@ -511,17 +567,17 @@ pub(crate) fn with_stores(mut world: World) -> World {
 }
 
 pub(crate) fn register_store(node: u8, directory: u8) -> Command {
-    Command::RegisterStore {
+    Command::RegisterStore(RegisterStore {
         node: NodeId(node.into()),
         incarnation: incarnation(directory),
         disk: DiskId::from_bytes([directory; 32]),
         medium: "ssd".into(),
-    }
+    })
 }
 
 /// Opens an upload of two chunks, the second of one byte, for patient `whom`.
 pub(crate) fn open_upload(n: u8, becomes: u8, whom: u8) -> Command {
-    Command::OpenUpload {
+    Command::OpenUpload(OpenUpload {
         upload: upload(n),
         image: NewImage {
             image: image(becomes),
@@ -538,7 +594,7 @@ pub(crate) fn open_upload(n: u8, becomes: u8, whom: u8) -> Command {
         },
         placement: vec![NodeId(3), NodeId(1), NodeId(2)],
         lease_ms: 600_000,
-    }
+    })
 }
 
 /// Returns the two chunks of an upload from `open_upload`.
@@ -548,7 +604,7 @@ pub(crate) fn two_chunks(first: u8, second: u8) -> Vec<ChunkEntry> {
 }
 
 pub(crate) fn put_part(n: u8, chunks: Vec<ChunkEntry>) -> Command {
-    Command::PutManifestPart { upload: upload(n), part: 0, chunks }
+    Command::PutManifestPart(PutManifestPart { upload: upload(n), part: 0, chunks })
 }
 
 pub(crate) fn receipt(n: u8, chunks: &[ChunkEntry], node: u8, directory: u8, gc_epoch: u64) -> Receipt {
@@ -563,11 +619,11 @@ pub(crate) fn receipt(n: u8, chunks: &[ChunkEntry], node: u8, directory: u8, gc_
 }
 
 pub(crate) fn put_receipts(receipts: &[Receipt]) -> Command {
-    Command::PutReceipts { receipts: receipts.to_vec() }
+    Command::PutReceipts(PutReceipts { receipts: receipts.to_vec() })
 }
 
 pub(crate) fn commit_upload(n: u8) -> Command {
-    Command::CommitUpload { upload: upload(n), extracted: None, parts: vec![], receipts: vec![] }
+    Command::CommitUpload(CommitUpload { upload: upload(n), extracted: None, parts: vec![], receipts: vec![] })
 }
 
 /// Derives a command from random bytes, about images or anything else.
@@ -584,25 +640,25 @@ pub(crate) fn mixed_command_of(raw: [u8; 8]) -> Command {
         13..=16 => put_receipts(&[receipt(n, &chunks, node, node, u64::from(d % 8 == 0))]),
         17 => commit_upload(n),
         18 => commit_whole(n, chunks.clone(), vec![receipt(n, &chunks, 1, 1, 0), receipt(n, &chunks, node, node, 0)]),
-        19 => Command::AbandonUpload { upload: upload(n) },
-        20 if c % 2 == 0 => Command::ExpireIntents,
-        20 => Command::RenewIntent { upload: upload(n), lease_ms: 600_000 },
-        21 => Command::DropPart { upload: upload(n), part: 0 },
+        19 => Command::AbandonUpload(AbandonUpload { upload: upload(n) }),
+        20 if c % 2 == 0 => Command::ExpireIntents(ExpireIntents),
+        20 => Command::RenewIntent(RenewIntent { upload: upload(n), lease_ms: 600_000 }),
+        21 => Command::DropPart(DropPart { upload: upload(n), part: 0 }),
         22 if c % 2 == 0 => register_store(node, 1 + d % 12),
-        22 => Command::RePlace { upload: upload(n), placement: vec![NodeId(1), NodeId(node.into())] },
-        23 if c % 2 == 0 => Command::PutTombstones { node: NodeId(node.into()), chunks: vec![of] },
-        _ => Command::FinishGc { node: NodeId(node.into()), chunks: vec![of] },
+        22 => Command::RePlace(RePlace { upload: upload(n), placement: vec![NodeId(1), NodeId(node.into())] }),
+        23 if c % 2 == 0 => Command::PutTombstones(PutTombstones { node: NodeId(node.into()), chunks: vec![of] }),
+        _ => Command::FinishGc(FinishGc { node: NodeId(node.into()), chunks: vec![of] }),
     }
 }
 
 /// Returns a commit that carries its own chunk list and receipts.
 pub(crate) fn commit_whole(n: u8, chunks: Vec<ChunkEntry>, receipts: Vec<Receipt>) -> Command {
-    Command::CommitUpload {
+    Command::CommitUpload(CommitUpload {
         upload: upload(n),
         extracted: None,
         parts: vec![ManifestPart { part: 0, chunks }],
         receipts,
-    }
+    })
 }
 
 /// Returns one sample of every image command, in an order in which each succeeds after [`image_world`].
@@ -616,27 +672,39 @@ pub(crate) fn image_samples() -> Vec<Command> {
     };
     vec![
         register_store(4, 44),
-        Command::RetireStore { node: NodeId(4), incarnation: incarnation(44) },
+        Command::RetireStore(RetireStore { node: NodeId(4), incarnation: incarnation(44) }),
         open_upload(1, 1, 1),
-        Command::RenewIntent { upload: upload(1), lease_ms: 900_000 },
+        Command::RenewIntent(RenewIntent { upload: upload(1), lease_ms: 900_000 }),
         put_part(1, chunks.clone()),
-        Command::PutManifestPart { upload: upload(1), part: PART_OF_THUMBNAIL, chunks: thumbnail.clone() },
+        Command::PutManifestPart(PutManifestPart {
+            upload: upload(1),
+            part: PART_OF_THUMBNAIL,
+            chunks: thumbnail.clone(),
+        }),
         put_receipts(&[receipt(1, &chunks, 1, 1, 0), receipt(1, &chunks, 2, 2, 0), of_thumbnail(1), of_thumbnail(2)]),
-        Command::CommitUpload { upload: upload(1), extracted: Some(sealed("found")), parts: vec![], receipts: vec![] },
-        Command::RePlace { upload: upload(1), placement: vec![NodeId(1), NodeId(2)] },
+        Command::CommitUpload(CommitUpload {
+            upload: upload(1),
+            extracted: Some(sealed("found")),
+            parts: vec![],
+            receipts: vec![],
+        }),
+        Command::RePlace(RePlace { upload: upload(1), placement: vec![NodeId(1), NodeId(2)] }),
         open_upload(2, 2, 2),
         put_part(2, other.clone()),
         put_receipts(&[receipt(2, &other, 1, 1, 0)]),
-        Command::AbandonUpload { upload: upload(2) },
-        Command::DropPart { upload: upload(2), part: 0 },
-        Command::PutTombstones { node: NodeId(2), chunks: vec![ChunkEpoch { chunk: chunk(7), epoch: 0 }] },
-        Command::FinishGc { node: NodeId(2), chunks: vec![ChunkEpoch { chunk: chunk(7), epoch: 2 }] },
+        Command::AbandonUpload(AbandonUpload { upload: upload(2) }),
+        Command::DropPart(DropPart { upload: upload(2), part: 0 }),
+        Command::PutTombstones(PutTombstones {
+            node: NodeId(2),
+            chunks: vec![ChunkEpoch { chunk: chunk(7), epoch: 0 }],
+        }),
+        Command::FinishGc(FinishGc { node: NodeId(2), chunks: vec![ChunkEpoch { chunk: chunk(7), epoch: 2 }] }),
         open_upload(3, 3, 3),
         put_part(3, two_chunks(5, 6)),
         put_receipts(&[receipt(3, &two_chunks(5, 6), 1, 1, 2)]),
-        Command::AbandonUpload { upload: upload(3) },
+        Command::AbandonUpload(AbandonUpload { upload: upload(3) }),
         open_upload(4, 4, 3),
-        Command::ExpireIntents,
+        Command::ExpireIntents(ExpireIntents),
         commit_whole(4, last.clone(), vec![receipt(4, &last, 1, 1, 2), receipt(4, &last, 2, 2, 2)]),
         open_upload(5, 5, 2),
     ]

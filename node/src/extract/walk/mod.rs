@@ -15,6 +15,7 @@ use minicbor::Decode;
 use plantao_import::{CLUSTER_LABEL, CarriedLine, fingerprint, is_fhir_id};
 use plantao_net::id::{LabelKind, id_for_label};
 use plantao_net::time::TIME_MS_MIN;
+use plantao_node_clinic::agenda::details::BookingDetails;
 use plantao_node_clinic::imports::ImportedBooking;
 use plantao_node_clinic::pipeline::handle::{DemographicsContent, Error, Plaintext};
 use plantao_node_clinic::scan::{ItemCounts, scan_rows};
@@ -344,10 +345,9 @@ impl<'a> Extractor<'a> {
         if let Some(imported) = self.imported(ImportSubject::Booking(appointment))?
             && let Some(then) = rows::appointment_version(view, appointment, imported.0.imported_version())?
         {
-            let (is_confirmed, service) =
-                (then.confirmed_at.is_some(), self.plain.service(appointment, row, then.service.as_ref())?);
-            let imported_digests =
-                ImportedBooking { patient, slot: then.slot, state: then.state, is_confirmed, service }.digest();
+            let details =
+                BookingDetails::of_version(&then).decrypt(|text| self.plain.service(appointment, row, text))?;
+            let imported_digests = ImportedBooking { patient, slot: then.slot, state: then.state, details }.digest();
             self.origin(ImportSubject::Booking(appointment), imported, None, &[imported_digests])?;
         }
         for version in self.version_range(row.version) {

@@ -136,9 +136,14 @@ fn pick_nodes(image: ImageId, candidates: &[PlacementCandidate]) -> Vec<NodeId> 
 mod tests {
     use super::*;
     use crate::images::maintenance::testing::{Rows, at, incarnation, patient, upload};
+    use plantao_node_rules::clinic::consents::GrantConsent;
+    use plantao_node_rules::clinic::directory::RegisterUnit;
+    use plantao_node_rules::clinic::images::OpenUpload;
     use plantao_node_rules::clinic::images::{MediaType, NewImage};
+    use plantao_node_rules::clinic::patients::RegisterPatient;
     use plantao_node_rules::cluster::NodeDescription;
     use plantao_node_rules::command::{Actor, Sealed, Tag};
+    use plantao_node_rules::ops::members::{CreateCluster, SucceedMember};
 
     use plantao_node_rules::rows::{Purpose, WrappedKey};
     use plantao_node_rules::{ActorId, ClusterId, Command, ConsentId, Envelope, KeyId, LogId, RequestId, Role, UnitId};
@@ -249,7 +254,7 @@ mod tests {
             keyed: true,
             voter: true,
         };
-        let create = Command::CreateCluster {
+        let create = Command::CreateCluster(CreateCluster {
             cluster_id: ClusterId::from_bytes([1; 16]),
             name: "rede".to_owned(),
             recovery_slot: sealed(),
@@ -258,8 +263,8 @@ mod tests {
             tag_key: key(2),
             first_node,
             level: None,
-        };
-        let grant = Command::GrantConsent {
+        });
+        let grant = Command::GrantConsent(GrantConsent {
             consent: ConsentId::from_bytes([1; 16]),
             patient: patient(1),
             unit,
@@ -267,10 +272,12 @@ mod tests {
             valid_from: at(NOW),
             valid_until: None,
             content: sealed(),
-        };
+        });
         let (tokens, content) = (vec![Tag([1; 32])], sealed());
-        let register = Command::RegisterPatient { patient: patient(1), unit, key: key(4), tokens, content };
-        let unit = Command::RegisterUnit { unit, slug: "centro".to_owned(), key: key(3), content: sealed() };
+        let register =
+            Command::RegisterPatient(RegisterPatient { patient: patient(1), unit, key: key(4), tokens, content });
+        let unit =
+            Command::RegisterUnit(RegisterUnit { unit, slug: "centro".to_owned(), key: key(3), content: sealed() });
         let mut rows = Rows::default();
         for (number, role, command) in [
             (1, Role::Node, create),
@@ -301,7 +308,7 @@ mod tests {
             content: Sealed(vec![1]),
             tokens: None,
         };
-        Command::OpenUpload { upload: upload(1), image, placement: placement.to_vec(), lease_ms: 60_000 }
+        Command::OpenUpload(OpenUpload { upload: upload(1), image, placement: placement.to_vec(), lease_ms: 60_000 })
     }
 
     /// Node 2 has rejoined as node 4, and the node that receives the upload has not applied that yet.
@@ -311,7 +318,7 @@ mod tests {
         let lagging = clinic();
         let mut log = lagging.clone();
         log.holder(4, "site-2", true, incarnation(4));
-        let succeed = Command::SucceedMember { old: NodeId(2), new: NodeId(4), keep_old: false };
+        let succeed = Command::SucceedMember(SucceedMember { old: NodeId(2), new: NodeId(4), keep_old: false });
         assert!(matches!(decide(&mut log, 5, Role::Node, succeed), Outcome::Confirmed { changed: true, .. }));
 
         let outdated = choose_nodes(&lagging.0, image, |_| false).unwrap();

@@ -10,6 +10,7 @@ use plantao_net::identity::Identity;
 use plantao_node_base::clock::SharedClock;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_base::work::blocking;
+use plantao_node_rules::ops::members::RegisterStore;
 use plantao_node_rules::{Command, Outcome, Rejection, ViewFault, rows};
 use plantao_node_store::chunks::{
     ChunkDirectory, ChunkStore, DirectoryOptions, FileObserver, OpenStoreError, disk_identity,
@@ -117,7 +118,7 @@ impl DirectoryRegistration {
         if rows::node(view, node)?.is_none() {
             return Err(Error::Unavailable { why: Phrase("request-node-not-registered") }.into());
         }
-        let command = Command::RegisterStore { node, incarnation, disk, medium: self.medium.clone() };
+        let command = Command::RegisterStore(RegisterStore { node, incarnation, disk, medium: self.medium.clone() });
         match propose_as_node(&self.requests, &self.identity, command).await?.outcome {
             // Another directory was registered since, so this one's receipts are void. Repair reverifies its chunks.
             Outcome::Rejected(Rejection::StoreRefused) if !plantao_node_rules::layout::is_removed(view, node)? => {

@@ -17,7 +17,9 @@ use super::{ChunkMaintenance, chunk_log_field};
 use crate::pipeline::handle::{Consistency, Error};
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::clinic::images;
-use plantao_node_rules::clinic::images::{ChunkEpoch, PART_CHUNKS_MAX, UPLOAD_MS_MAX, may_unlink};
+use plantao_node_rules::clinic::images::{
+    ChunkEpoch, FinishGc, PART_CHUNKS_MAX, PutTombstones, UPLOAD_MS_MAX, may_unlink,
+};
 use plantao_node_rules::rows::{PAGE_ROWS_MAX, StoreRef, TombstoneRow};
 use plantao_node_rules::{ChunkId, ClusterTime, Command, Outcome, View, ViewFault, rows};
 use plantao_node_store::chunks::{ChunkStore, RemovalFacts, RemovalOutcome};
@@ -177,7 +179,7 @@ async fn unlink_due(maintenance: &ChunkMaintenance, epochs: &EpochTimes) -> Resu
         }
     }
     for chunks in finished.chunks(PART_CHUNKS_MAX) {
-        let command = Command::FinishGc { node: own_store.node, chunks: chunks.to_vec() };
+        let command = Command::FinishGc(FinishGc { node: own_store.node, chunks: chunks.to_vec() });
         if let Outcome::Rejected(rejection) = maintenance.propose(command).await? {
             warn!(%rejection, "unlinked chunks were not taken note of");
         }
@@ -243,7 +245,7 @@ async fn tombstone_orphans(maintenance: &ChunkMaintenance) -> Result<(), Error> 
     let looking = plantao_node_base::work::blocking(move || find_orphans(&*state, &store, own_store, written_before));
     let find_orphans = looking.await.map_err(|_| Error::Unknown)??;
     for chunks in find_orphans.chunks(PART_CHUNKS_MAX) {
-        let command = Command::PutTombstones { node: own_store.node, chunks: chunks.to_vec() };
+        let command = Command::PutTombstones(PutTombstones { node: own_store.node, chunks: chunks.to_vec() });
         match maintenance.propose(command).await? {
             Outcome::Rejected(rejection) => warn!(%rejection, "left-over chunks were not taken note of"),
             _ => info!(chunks = chunks.len(), "chunks that no image names are deleted after some days"),

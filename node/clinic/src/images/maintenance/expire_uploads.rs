@@ -6,6 +6,7 @@
 
 use super::ChunkMaintenance;
 use crate::pipeline::handle::Error;
+use plantao_node_rules::clinic::images::{DropPart, ExpireIntents};
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
 use plantao_node_rules::{Command, Outcome, Rejection, UploadId, View, ViewFault, rows};
 use std::time::Duration;
@@ -41,18 +42,18 @@ async fn expire_once(maintenance: &ChunkMaintenance) -> Result<(), Error> {
     let now = maintenance.requests.consensus().cluster_time();
     let state = maintenance.requests.state();
     if !rows::expired_uploads(&**state, now, 1)?.is_empty() {
-        maintenance.propose(Command::ExpireIntents).await?;
+        maintenance.propose(Command::ExpireIntents(ExpireIntents)).await?;
         info!("uploads that nobody went on with were ended");
     } else if rows::images_head(&**state)?.tombstones > 0 {
         // Tombstones wait for days of cluster time, which stands still while nobody writes. This entry expires no upload and only
         // advances the time.
         let behind_ms = u64::try_from(now.millis().saturating_sub(progress.time.millis())).unwrap_or(0);
         if Duration::from_millis(behind_ms) >= STANDSTILL_MAX.min(maintenance.options.delete_after) {
-            maintenance.propose(Command::ExpireIntents).await?;
+            maintenance.propose(Command::ExpireIntents(ExpireIntents)).await?;
         }
     }
     for (upload, part) in parts_to_drop(&**state)? {
-        match maintenance.propose(Command::DropPart { upload, part }).await? {
+        match maintenance.propose(Command::DropPart(DropPart { upload, part })).await? {
             // Somebody began an upload for this patient meanwhile, so a later pass retries.
             Outcome::Rejected(Rejection::StillInUse | Rejection::Unknown { .. }) => {}
             Outcome::Rejected(rejection) => warn!(%rejection, "a part of an ended upload was not dropped"),

@@ -7,7 +7,7 @@
 use super::ChunkMaintenance;
 use crate::images::chunks::placement::complete_placement;
 use crate::pipeline::handle::Error;
-use plantao_node_rules::clinic::images::{COPIES_WANTED, ChunkHolder, ChunkHolders, SITES_MIN};
+use plantao_node_rules::clinic::images::{COPIES_WANTED, ChunkHolder, ChunkHolders, RePlace, SITES_MIN};
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
 use plantao_node_rules::{Command, NodeId, Outcome, UploadId, View, ViewFault, rows};
 use std::collections::BTreeSet;
@@ -58,7 +58,7 @@ async fn rebalance_once(
     let found = walk.await.map_err(|_| Error::Unknown)??;
     let mut placed = 0;
     for (upload, placement) in &found {
-        let command = Command::RePlace { upload: *upload, placement: placement.clone() };
+        let command = Command::RePlace(RePlace { upload: *upload, placement: placement.clone() });
         match maintenance.propose(command).await? {
             Outcome::Rejected(rejection) => warn!(%rejection, "an image keeps too few places"),
             _ => placed += 1,

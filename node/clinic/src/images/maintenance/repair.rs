@@ -15,7 +15,7 @@ use super::{ChunkMaintenance, booked, chunk_log_field};
 use crate::images::ChunkReceipt;
 use crate::pipeline::handle::Error;
 use plantao_node_base::work::blocking_in;
-use plantao_node_rules::clinic::images::{RECEIPTS_MAX, Receipt};
+use plantao_node_rules::clinic::images::{PutReceipts, RECEIPTS_MAX, Receipt};
 use plantao_node_rules::rows::{ChunkTotals, PartId, StoreRow};
 use plantao_node_rules::{ChunkId, ClusterTime, Command, Outcome, PartDigest, StoreIncarnation, ViewFault, rows};
 use plantao_node_store::chunks::ChunkFault;
@@ -497,7 +497,8 @@ impl Repair {
         let receipts: Vec<Receipt> = self.receipts.drain(..count).collect();
         let maintenance = self.maintenance.clone();
         self.jobs.spawn(async move {
-            let on_proposed = maintenance.propose(Command::PutReceipts { receipts: receipts.clone() }).await;
+            let on_proposed =
+                maintenance.propose(Command::PutReceipts(PutReceipts { receipts: receipts.clone() })).await;
             if on_proposed.is_err() {
                 // Most likely there is no leader, so pause before the retry.
                 tokio::time::sleep(CHECK_INTERVAL).await;

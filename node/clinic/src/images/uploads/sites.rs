@@ -8,7 +8,7 @@ use crate::images::chunks::placement;
 use crate::images::error::Error;
 use crate::pipeline::handle::WriteResult;
 use plantao_node_rules::base::planted::{Bug, planted};
-use plantao_node_rules::clinic::images::{ChunkHolders, SITES_MIN};
+use plantao_node_rules::clinic::images::{ChunkHolders, PutReceipts, RePlace, SITES_MIN};
 use plantao_node_rules::{Command, NodeId, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -78,7 +78,7 @@ impl Images {
         }
         nodes.sort_unstable();
         nodes.dedup();
-        let command = Command::RePlace { upload: session.upload, placement: nodes.clone() };
+        let command = Command::RePlace(RePlace { upload: session.upload, placement: nodes.clone() });
         match self.propose(command).await {
             Ok(WriteResult { outcome: Outcome::Confirmed { .. }, .. }) => self.set_target_nodes(session, &nodes),
             Ok(_) => {}
@@ -118,7 +118,7 @@ pub(super) async fn replicate_remaining(images: Images, session: Arc<UploadSessi
         if receipts.is_empty() {
             break;
         }
-        match images.propose(Command::PutReceipts { receipts: receipts.clone() }).await {
+        match images.propose(Command::PutReceipts(PutReceipts { receipts: receipts.clone() })).await {
             Ok(_) => session.update_copies(|copies| copies.mark_logged(&receipts)),
             Err(error) => {
                 tracing::debug!(%error, "receipts of further copies wait");

@@ -23,7 +23,10 @@ use crate::pipeline::handle::{
 use bytes::Bytes;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::audit::Action;
-use plantao_node_rules::clinic::images::{ManifestPart, NewImage, PART_CHUNKS_MAX, SITES_MIN, chunk_count};
+use plantao_node_rules::clinic::images::{
+    AbandonUpload, CommitUpload, ManifestPart, NewImage, OpenUpload, PART_CHUNKS_MAX, PutManifestPart, RenewIntent,
+    SITES_MIN, chunk_count,
+};
 use plantao_node_rules::command::Envelope;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{ImageRow, UploadRow, UploadState};
@@ -268,7 +271,7 @@ impl Images {
         image.content = self.requests().encrypt_image_metadata(&key, image.owner(), image.image, content);
         image.tokens = self.requests().tokens_of(content.document())?;
         let placement = self.choose_nodes(image.image)?;
-        Ok(Command::OpenUpload { upload, image, placement, lease_ms: LEASE_MS })
+        Ok(Command::OpenUpload(OpenUpload { upload, image, placement, lease_ms: LEASE_MS }))
     }
 
     /// The nodes for an image, by the rows of this node.
@@ -302,7 +305,7 @@ impl Images {
         let mut written = rejection_as_outcome(requests.write_request(build_intent).await.map_err(Error::from))?;
         let mut moved_to = None;
         for _ in 0..PLACEMENT_RETRIES_MAX {
-            let Command::OpenUpload { image, placement, .. } = command.inner_mut() else { break };
+            let Command::OpenUpload(OpenUpload { image, placement, .. }) = command.inner_mut() else { break };
             if !placement::is_placement_rejected(&written.outcome) {
                 break;
             }
@@ -430,7 +433,7 @@ impl Images {
             let written = self.commit(&session, actor, found.clone()).await?;
             match &written.outcome {
                 Outcome::Rejected(Rejection::LeaseOver) => {
-                    self.propose(Command::RenewIntent { upload, lease_ms: LEASE_MS }).await?;
+                    self.propose(Command::RenewIntent(RenewIntent { upload, lease_ms: LEASE_MS })).await?;
                 }
                 Outcome::Rejected(
                     Rejection::TooFewSites { .. } | Rejection::ReceiptRefused | Rejection::StoreRefused,
@@ -463,7 +466,7 @@ impl Images {
     ) -> Result<WriteResult, Error> {
         let requests = self.requests();
         let actor = requests.caller(caller).await?;
-        let command = Command::AbandonUpload { upload };
+        let command = Command::AbandonUpload(AbandonUpload { upload });
         let request = requests.envelope_for(actor, header, "AbandonUpload", canonical, command)?;
         let written = requests.write_request(request).await?;
         if matches!(written.outcome, Outcome::Confirmed { .. })
@@ -529,7 +532,7 @@ impl Images {
         session.touch();
         if session.is_renewal_due(RENEW_INTERVAL) {
             // A failure is harmless: the next chunk retries, and a commit renews an expired lease.
-            let command = Command::RenewIntent { upload: session.upload, lease_ms: LEASE_MS };
+            let command = Command::RenewIntent(RenewIntent { upload: session.upload, lease_ms: LEASE_MS });
             if let Err(error) = self.propose(command).await {
                 tracing::debug!(%error, "a lease was not renewed");
             }
@@ -550,14 +553,15 @@ impl Images {
             parts
         } else {
             for ManifestPart { part, chunks } in parts {
-                let written = self.propose(Command::PutManifestPart { upload, part, chunks }).await?;
+                let written = self.propose(Command::PutManifestPart(PutManifestPart { upload, part, chunks })).await?;
                 if matches!(written.outcome, Outcome::Rejected(_)) {
                     return Ok(written);
                 }
             }
             Vec::new()
         };
-        let command = Command::CommitUpload { upload, extracted: Some(found), parts, receipts: receipts.clone() };
+        let command =
+            Command::CommitUpload(CommitUpload { upload, extracted: Some(found), parts, receipts: receipts.clone() });
         let written = self.requests().propose_once(actor, command).await?;
         if matches!(written.outcome, Outcome::Confirmed { .. }) {
             session.update_copies(|copies| copies.mark_logged(&receipts));

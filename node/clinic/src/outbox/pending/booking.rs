@@ -1,16 +1,16 @@
 //! Resolves a pending booking: the state that the unit wanted, the conflict that prevents it, and the requests that reach it.
 
-use crate::agenda::booked_service::service_in_document;
+use crate::agenda::details::{BookingDetails, ChangedDetails};
 use crate::outbox::derived_id;
 use crate::outbox::entry::OutboxEntry;
 use crate::people::default_if_erased;
 use crate::pipeline::handle::{Draft, Error, Requests};
 use plantao_node_rules::clinic::agenda;
-use plantao_node_rules::clinic::agenda::{AmendAppointment, BookingAmendment, Slot};
+use plantao_node_rules::clinic::agenda::Slot;
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::model::outcome::Resource;
 use plantao_node_rules::rows::{AppointmentRow, Occupancy, PendingRow};
-use plantao_node_rules::{AppointmentId, ClusterTime, Command, PatientId, RequestId, rows};
+use plantao_node_rules::{AppointmentId, ClusterTime, PatientId, RequestId, rows};
 
 /// The state of a booking after all requests of its pending item.
 #[derive(Clone)]
@@ -20,8 +20,7 @@ pub struct RequestedBooking {
     pub slot: Slot,
     pub state: AppointmentState,
     pub encaixe_reason: Option<String>,
-    pub service: String,
-    pub is_confirmed: bool,
+    pub details: BookingDetails,
     document: Vec<u8>,
     state_reason: String,
     /// The fields that the requests have set. The other fields stay as the cluster has them.
@@ -32,8 +31,7 @@ pub struct RequestedBooking {
 struct ChangedFields {
     slot: bool,
     state: bool,
-    service: bool,
-    confirmation: bool,
+    details: ChangedDetails,
 }
 
 /// The booking or block that occupies a wanted slot.
@@ -55,19 +53,13 @@ impl RequestedBooking {
                 {
                     (self.state, self.changed.state) = (AppointmentState::Booked, false);
                 }
-                self.is_confirmed &= self.slot.interval.start == slot.interval.start;
+                self.details.is_confirmed &= self.slot.interval.start == slot.interval.start;
                 (self.slot, self.encaixe_reason, self.changed.slot) = (*slot, encaixe_reason.clone(), true);
             }
             Draft::State { state, reason, .. } => {
                 (self.state, self.state_reason, self.changed.state) = (*state, reason.clone(), true)
             }
-            Draft::Service { service, .. } => (self.service, self.changed.service) = (service.clone(), true),
-            Draft::Plain(Command::AmendAppointment(AmendAppointment {
-                amendment: BookingAmendment::Confirmed(is),
-                ..
-            })) => {
-                (self.is_confirmed, self.changed.confirmation) = (*is, true);
-            }
+            Draft::Service { .. } | Draft::Plain(..) => self.details.apply(draft, &mut self.changed.details),
             Draft::Unit { .. }
             | Draft::Practitioner { .. }
             | Draft::Room { .. }
@@ -79,7 +71,6 @@ impl RequestedBooking {
             | Draft::Consent { .. }
             | Draft::RevokeConsent { .. }
             | Draft::WithdrawFile(..)
-            | Draft::Plain(..)
             | Draft::Invite(..)
             | Draft::AmendPerson(..)
             | Draft::Rename(..)
@@ -97,7 +88,7 @@ impl RequestedBooking {
     /// Whether the wanted state is tied to its slot. An arrival, a no-show and a confirmation refer to one time, so they never
     /// follow a move that the cluster made meanwhile.
     fn concerns_its_slot(&self) -> bool {
-        (self.changed.slot || self.changed.state || self.changed.confirmation)
+        (self.changed.slot || self.changed.state || self.changed.details.confirmation)
             && self.state != AppointmentState::Cancelled
     }
 
@@ -108,7 +99,7 @@ impl RequestedBooking {
             let is_near = |slot: Slot| agenda::is_same_visit(slot.interval.start, now);
             let is_waiting = self.state == AppointmentState::Arrived && is_near(slot) && is_near(self.slot);
             if slot.interval.start != self.slot.interval.start && !is_waiting {
-                (self.state, self.is_confirmed, self.changed.state) = (AppointmentState::Booked, false, false);
+                (self.state, self.details.is_confirmed, self.changed.state) = (AppointmentState::Booked, false, false);
             }
             (self.slot, self.encaixe_reason, self.changed.slot) = (slot, None, true);
         }
@@ -141,17 +132,13 @@ impl RequestedBooking {
         } else if self.concerns_its_slot() {
             drafts.push(Draft::Move { id, seen_version, slot, encaixe_reason });
         }
-        if self.changed.service || (is_replaced && self.service != service_in_document(&self.document)) {
-            drafts.push(Draft::Service { id, seen_version, service: self.service.clone() });
+        let mut changed = self.changed.details;
+        if is_replaced {
+            changed = changed.union(self.details.diff(&BookingDetails::of_new_booking(&self.document)));
         }
-        if self.changed.confirmation && self.state == AppointmentState::Booked {
-            let amendment = BookingAmendment::Confirmed(self.is_confirmed);
-            drafts.push(Draft::Plain(Command::AmendAppointment(AmendAppointment {
-                appointment: id,
-                seen_version,
-                amendment,
-            })));
-        }
+        // A confirmation is sent only if the unit recorded it, and only while the patient is still expected.
+        changed.confirmation = self.changed.details.confirmation && self.state == AppointmentState::Booked;
+        drafts.extend(self.details.into_drafts(id, seen_version, changed));
         if self.changed.state && self.state == AppointmentState::Closed {
             drafts.push(Draft::State { id, seen_version, state: AppointmentState::Arrived, reason: String::new() });
         }
@@ -175,8 +162,7 @@ impl Requests {
             slot,
             state: AppointmentState::Booked,
             encaixe_reason: None,
-            service: service_in_document(&document),
-            is_confirmed: false,
+            details: BookingDetails::of_new_booking(&document),
             document,
             state_reason: String::new(),
             changed: ChangedFields::default(),
@@ -190,8 +176,7 @@ impl Requests {
                     let document = default_if_erased(self.document_of(id, &row))?;
                     RequestedBooking {
                         state: seen.state,
-                        service: self.service_of(id, &row, seen.service.as_ref())?,
-                        is_confirmed: seen.confirmed_at.is_some(),
+                        details: BookingDetails::of_version(&seen).decrypt(|text| self.service_of(id, &row, text))?,
                         ..new(row.patient, seen.slot, document)
                     }
                 }

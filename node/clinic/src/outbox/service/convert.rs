@@ -211,8 +211,8 @@ fn wanted(wanted: RequestedBooking) -> v1::Appointment {
         slot: Some(common::wire_slot(&wanted.slot)),
         state: common::appointment_state(wanted.state).into(),
         encaixe: wanted.encaixe_reason.is_some(),
-        confirmed: wanted.is_confirmed,
-        service: wanted.service,
+        confirmed: wanted.details.is_confirmed,
+        service: wanted.details.service,
         ..v1::Appointment::default()
     }
 }

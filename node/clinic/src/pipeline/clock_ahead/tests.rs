@@ -3,8 +3,11 @@
 use super::*;
 use crate::state_machine::request_deadline;
 use plantao_node_raft::consensus::steady::{SteadyClock, TimestampInputs};
+use plantao_node_rules::clinic::directory::RegisterUnit;
+use plantao_node_rules::clinic::images::ExpireIntents;
 use plantao_node_rules::cluster::NodeDescription;
 use plantao_node_rules::command::{Actor, Sealed, Tag};
+use plantao_node_rules::ops::members::CreateCluster;
 use plantao_node_rules::rows::WrappedKey;
 use plantao_node_rules::{ActorId, ClusterId, Command, KeyId, LogId, MemView, NodeId, Role, UnitId};
 use proptest::prelude::*;
@@ -34,12 +37,12 @@ fn envelope(request_id: RequestId, not_after: i64, role: Role, command: Command)
 }
 
 fn register(number: u8, not_after: i64) -> Envelope {
-    let command = Command::RegisterUnit {
+    let command = Command::RegisterUnit(RegisterUnit {
         unit: UnitId::from_bytes([number + 1; 16]),
         slug: format!("unidade-{number}"),
         key: wrapped(),
         content: Sealed(vec![number]),
-    };
+    });
     envelope(request(number), not_after, Role::Manager, command)
 }
 
@@ -91,7 +94,7 @@ impl ModelCluster {
             keyed: true,
             voter: true,
         };
-        let create = Command::CreateCluster {
+        let create = Command::CreateCluster(CreateCluster {
             cluster_id: ClusterId::from_bytes([1; 16]),
             name: "rede".into(),
             recovery_slot: Sealed(vec![1]),
@@ -100,7 +103,7 @@ impl ModelCluster {
             tag_key: wrapped(),
             first_node,
             level: None,
-        };
+        });
         let mut world = Self {
             now: START,
             clock_offset: 0,
@@ -142,7 +145,12 @@ impl ModelCluster {
             let mut id = [200; 16];
             id[..8].copy_from_slice(&self.fillers.to_be_bytes());
             let until = self.nodes[0].time.max(self.now + self.clock_offset) + 5 * MINUTE;
-            self.append_as_leader(envelope(RequestId::from_bytes(id), until, Role::Node, Command::ExpireIntents));
+            self.append_as_leader(envelope(
+                RequestId::from_bytes(id),
+                until,
+                Role::Node,
+                Command::ExpireIntents(ExpireIntents),
+            ));
         }
     }
 

@@ -2,10 +2,15 @@
 
 use super::super::changed_objects;
 use super::*;
-use plantao_node_rules::clinic::agenda::{Overlap, Slot};
+use plantao_node_rules::clinic::agenda::{
+    Book, ChangeAppointmentState, MoveAppointment, Overlap, ReturnAppointments, Slot,
+};
 use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterRoom, RegisterUnit};
+use plantao_node_rules::clinic::patients::RegisterPatient;
 use plantao_node_rules::cluster::NodeDescription;
 use plantao_node_rules::command::{Actor, AppointmentState, Envelope, Role, Sealed, Tag};
+use plantao_node_rules::ops::members::CreateCluster;
 use plantao_node_rules::rows::WrappedKey;
 use plantao_node_rules::{
     ActorId, ClusterId, Command, Interval, KeyId, LogId, MemView, NodeId, Outcome, PatientId, PractitionerId,
@@ -48,7 +53,7 @@ impl Clinic {
         };
         clinic.done(
             Role::Node,
-            Command::CreateCluster {
+            Command::CreateCluster(CreateCluster {
                 cluster_id: ClusterId::from_bytes([1; 16]),
                 name: "rede".into(),
                 recovery_slot: Sealed(vec![1]),
@@ -57,24 +62,29 @@ impl Clinic {
                 tag_key: wrapped(),
                 first_node,
                 level: Some(plantao_node_rules::ops::upgrade::LEVEL_NEWEST),
-            },
+            }),
         );
         let content = || Sealed(vec![1]);
         for unit in [0_u8, 1] {
             let id = UnitId::from_bytes([unit + 1; 16]);
             let slug = format!("unidade-{unit}");
-            clinic.done(Role::Manager, Command::RegisterUnit { unit: id, slug, key: wrapped(), content: content() });
+            clinic.done(
+                Role::Manager,
+                Command::RegisterUnit(RegisterUnit { unit: id, slug, key: wrapped(), content: content() }),
+            );
             for who in [0, 1] {
                 let Slot { practitioner, room, .. } = slot(unit, who, 0);
-                let practitioner = Command::RegisterPractitioner { practitioner, unit: id, content: content() };
+                let practitioner =
+                    Command::RegisterPractitioner(RegisterPractitioner { practitioner, unit: id, content: content() });
                 clinic.done(Role::Manager, practitioner);
-                clinic.done(Role::Manager, Command::RegisterRoom { room, unit: id, content: content() });
+                clinic.done(Role::Manager, Command::RegisterRoom(RegisterRoom { room, unit: id, content: content() }));
             }
         }
         for nth in 0..PATIENTS {
             let (patient, unit) = (patient(nth), UnitId::from_bytes([1; 16]));
             let tokens = vec![Tag([nth + 1; 32])];
-            let register = Command::RegisterPatient { patient, unit, key: wrapped(), tokens, content: content() };
+            let register =
+                Command::RegisterPatient(RegisterPatient { patient, unit, key: wrapped(), tokens, content: content() });
             clinic.done(Role::Manager, register);
         }
         clinic
@@ -132,7 +142,8 @@ impl Clinic {
         for entry in &plan.entries {
             let items = entry.iter().filter_map(|at| booking_to_restore(&plan.items[*at])).collect();
             let (restore, unit) = (RestoreId::from_bytes([restore; 16]), UnitId::from_bytes([1; 16]));
-            let command = Command::ReturnAppointments { restore, unit, reason: Sealed(vec![1]), at, items };
+            let command =
+                Command::ReturnAppointments(ReturnAppointments { restore, unit, reason: Sealed(vec![1]), at, items });
             let outcome = self.ask(7, Role::Reception, command);
             assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{outcome:?}\n{plan:#?}");
         }
@@ -191,15 +202,22 @@ impl Clinic {
         let command = match rows::appointment(&self.view, id).unwrap().map(|row| row.version) {
             None => {
                 let patient = patient(operation.booking);
-                Command::Book { appointment: id, patient, slot, overlap, content: Sealed::default(), tokens: None }
+                Command::Book(Book {
+                    appointment: id,
+                    patient,
+                    slot,
+                    overlap,
+                    content: Sealed::default(),
+                    tokens: None,
+                })
             }
             Some(seen_version) if operation.what < 6 => {
-                Command::MoveAppointment { appointment: id, seen_version, slot, overlap }
+                Command::MoveAppointment(MoveAppointment { appointment: id, seen_version, slot, overlap })
             }
             Some(seen_version) => {
                 let state = if operation.what == 6 { AppointmentState::Cancelled } else { AppointmentState::Arrived };
                 let reason = Sealed(vec![1]);
-                Command::ChangeAppointmentState { appointment: id, seen_version, state, reason }
+                Command::ChangeAppointmentState(ChangeAppointmentState { appointment: id, seen_version, state, reason })
             }
         };
         self.ask(operation.by, Role::Manager, command);

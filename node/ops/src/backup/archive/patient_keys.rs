@@ -9,6 +9,7 @@
 
 use plantao_node_rules::base::codec;
 use plantao_node_rules::base::view::Row;
+use plantao_node_rules::clinic::patients::RegisterPatient;
 use plantao_node_rules::rows::{KeyOwner, WrappedKey};
 use plantao_node_rules::{Command, Sealed, rows};
 use plantao_node_store::storage::state::digest;
@@ -39,7 +40,9 @@ pub(super) fn extract_keys_from_envelope(bytes: &[u8]) -> Result<(Vec<u8>, Vec<R
     let mut carried = Vec::new();
     for command in envelope.command.all_inner_mut() {
         match command {
-            Command::RegisterPatient { patient, key, .. } => carried.push((KeyOwner::Patient(*patient), key)),
+            Command::RegisterPatient(RegisterPatient { patient, key, .. }) => {
+                carried.push((KeyOwner::Patient(*patient), key))
+            }
             Command::SwitchKeys(switch) => carried.push((KeyOwner::FormerEpoch, &mut switch.former_epoch)),
             Command::RewrapKeys(rewrap) => carried.extend(rewrap.0.iter_mut().map(|(owner, key)| (*owner, key))),
             _ => {}
@@ -89,7 +92,7 @@ mod tests {
         let mut carriers = 0;
         for command in sample_commands().filter(|command| format!("{command:?}").contains("WrappedKey")) {
             let has_only_lasting_keys = match &command {
-                Command::CreateCluster { .. } | Command::RegisterUnit { .. } => true,
+                Command::CreateCluster(_) | Command::RegisterUnit(_) => true,
                 Command::RewrapKeys(rewrap) => rewrap.0.iter().all(|(owner, _)| !owner.is_destroyable()),
                 _ => false,
             };
@@ -102,12 +105,14 @@ mod tests {
 
     #[test]
     fn no_key_of_a_patient_stays_in_an_archived_batch() {
-        let register = |n: u8| Command::RegisterPatient {
-            patient: PatientId::from_bytes([n; 16]),
-            unit: UnitId::default(),
-            key: WrappedKey { key_id: KeyId::from_bytes([n; 16]), epoch: 1, frame: Sealed(b"secret".to_vec()) },
-            tokens: Vec::new(),
-            content: Sealed::default(),
+        let register = |n: u8| {
+            Command::RegisterPatient(RegisterPatient {
+                patient: PatientId::from_bytes([n; 16]),
+                unit: UnitId::default(),
+                key: WrappedKey { key_id: KeyId::from_bytes([n; 16]), epoch: 1, frame: Sealed(b"secret".to_vec()) },
+                tokens: Vec::new(),
+                content: Sealed::default(),
+            })
         };
         let parts = vec![
             BatchPart::write(envelope(register(1)), None),

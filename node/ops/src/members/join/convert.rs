@@ -7,6 +7,7 @@ use plantao_node_clinic::pipeline::handle::{Requests, WriteResult};
 use plantao_node_raft::consensus::RaftStatus as Seen;
 use plantao_node_rules::cluster::{NODES_MAX, NodeDescription, NodeRow};
 use plantao_node_rules::command::{Sealed, Tag};
+use plantao_node_rules::ops::members::{NoteRootHanded, RedeemJoinToken};
 use plantao_node_rules::{ClusterId, Command, NodeId, Outcome, Rejection, View, ViewFault, rows};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::metadata::level::PROGRAM_VERSION;
@@ -117,7 +118,11 @@ pub(crate) fn redeem_command(request: &v1::JoinRequest) -> Result<Command, Statu
         keyed: true,
         voter: true,
     };
-    Ok(Command::RedeemJoinToken { token: token_digest(&request.token), node, level: Some(request.format_max) })
+    Ok(Command::RedeemJoinToken(RedeemJoinToken {
+        token: token_digest(&request.token),
+        node,
+        level: Some(request.format_max),
+    }))
 }
 
 /// Returns the node id that spending the token assigned.
@@ -196,7 +201,7 @@ pub(crate) fn rotated_root(requests: &Requests, node: u64, root_id: &[u8]) -> Re
 
 /// Builds the command that records the handover of the root key to `node`.
 pub(crate) fn note_root_handed(node: u64) -> Command {
-    Command::NoteRootHanded { node: NodeId(node) }
+    Command::NoteRootHanded(NoteRootHanded { node: NodeId(node) })
 }
 
 /// Whether the write changed anything. Only the first record of a root key's handover does.

@@ -40,7 +40,7 @@ impl Block {
     }
 }
 
-/// Adds or removes a block.
+/// Blocks or unblocks time in the agenda of a professional or room.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct BlockTime {
     /// A professional or a room.

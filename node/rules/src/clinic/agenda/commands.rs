@@ -14,53 +14,63 @@ use crate::model::limits::{check_contents, check_ids};
 use crate::model::outcome::{ObjectKind, Rejection};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::{AppointmentState, Sealed};
+use minicbor::{Decode, Encode};
 
 /// Creates a booking. Repeating the command with the same patient, slot and overlap kind changes nothing while the booking holds
 /// its slot. Contents are not compared, because their ciphertext differs each time.
-pub(crate) struct Book<'a> {
-    pub(crate) appointment: &'a AppointmentId,
-    pub(crate) patient: &'a PatientId,
-    pub(crate) slot: &'a Slot,
-    pub(crate) overlap: &'a Overlap,
-    pub(crate) content: &'a Sealed,
-    pub(crate) tokens: &'a IdentifierTokens,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct Book {
+    #[n(0)]
+    pub appointment: AppointmentId,
+    #[n(1)]
+    pub patient: PatientId,
+    #[n(2)]
+    pub slot: Slot,
+    #[n(3)]
+    pub overlap: Overlap,
+    /// The service and remarks, encrypted under the patient's key.
+    #[n(4)]
+    pub content: Sealed,
+    /// Search tokens of the identifiers in `content`.
+    #[n(5)]
+    pub tokens: IdentifierTokens,
 }
 
-impl Rule for Book<'_> {
+impl Rule for Book {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right {
             unit: Some(self.slot.unit),
-            patient: Some(*self.patient),
-            ..booking_right(action_for_overlap(self.overlap, Action::Create), *self.appointment)
+            patient: Some(self.patient),
+            ..booking_right(action_for_overlap(&self.overlap, Action::Create), self.appointment)
         })
     }
 
     fn level(&self) -> u32 {
-        identifiers::level(self.tokens)
+        identifiers::level(&self.tokens)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_ids(&[self.appointment.is_nil()])?;
-        check_contents(&[self.content])?;
-        slot::check_slot(self.slot, self.overlap)
+        check_contents(&[&self.content])?;
+        slot::check_slot(&self.slot, &self.overlap)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let (id, patient) = (*self.appointment, *self.patient);
+        let (id, patient) = (self.appointment, self.patient);
         if let Some(row) = rows::appointment(context.view, id)? {
             let same = row.patient == patient
-                && row.slot == *self.slot
+                && row.slot == self.slot
                 && row.encaixe.is_some() == self.overlap.reason().is_some()
                 && Occupancy::of(row.state) == Occupancy::Held;
             let exists = Rejection::Exists { what: ObjectKind::Appointment };
             return if same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
         }
-        check_directory_entries(context.view, self.slot)?;
+        check_directory_entries(context.view, &self.slot)?;
         patients::check_active(context.view, patient)?;
-        check_vacancy(context.view, self.slot, patient, self.overlap, None)?;
+        check_vacancy(context.view, &self.slot, patient, &self.overlap, None)?;
         let row = AppointmentRow {
             patient,
-            slot: *self.slot,
+            slot: self.slot,
             encaixe: self.overlap.reason().cloned(),
             state: AppointmentState::Booked,
             version: 1,
@@ -75,52 +85,58 @@ impl Rule for Book<'_> {
             document: None,
         };
         let mut changes = rows::write_booking(context, id, None, &row)?;
-        identifiers::add(&mut changes, patient, id.as_bytes(), self.tokens)?;
+        identifiers::add(&mut changes, patient, id.as_bytes(), &self.tokens)?;
         Ok(Effects::changed(row.version, changes))
     }
 }
 
 /// Moves an unfinished booking to another place or time. The booking never conflicts with its own former slot.
-pub(crate) struct MoveAppointment<'a> {
-    pub(crate) appointment: &'a AppointmentId,
-    pub(crate) seen_version: &'a u32,
-    pub(crate) slot: &'a Slot,
-    pub(crate) overlap: &'a Overlap,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct MoveAppointment {
+    #[n(0)]
+    pub appointment: AppointmentId,
+    /// The version that the caller saw.
+    #[n(1)]
+    pub seen_version: u32,
+    #[n(2)]
+    pub slot: Slot,
+    #[n(3)]
+    pub overlap: Overlap,
 }
 
-impl Rule for MoveAppointment<'_> {
+impl Rule for MoveAppointment {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        let row = rows::appointment(view, *self.appointment)?;
+        let row = rows::appointment(view, self.appointment)?;
         Ok(Right {
             unit: Some(row.as_ref().map_or(self.slot.unit, |row| row.slot.unit)),
             second_unit: Some(self.slot.unit),
             patient: row.map(|row| row.patient),
-            ..booking_right(action_for_overlap(self.overlap, Action::Move), *self.appointment)
+            ..booking_right(action_for_overlap(&self.overlap, Action::Move), self.appointment)
         })
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        slot::check_slot(self.slot, self.overlap)
+        slot::check_slot(&self.slot, &self.overlap)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = *self.appointment;
-        let before = load_at_version(context.view, id, *self.seen_version)?;
+        let id = self.appointment;
+        let before = load_at_version(context.view, id, self.seen_version)?;
         if !matches!(before.state, AppointmentState::Booked | AppointmentState::Arrived) {
             return Err(Rejection::InvalidTransition { from: before.state, to: AppointmentState::Booked }.into());
         }
-        if before.slot == *self.slot && before.encaixe.is_some() == self.overlap.reason().is_some() {
+        if before.slot == self.slot && before.encaixe.is_some() == self.overlap.reason().is_some() {
             return Ok(Effects::unchanged(before.version));
         }
-        check_directory_entries(context.view, self.slot)?;
-        check_vacancy(context.view, self.slot, before.patient, self.overlap, Some(id))?;
+        check_directory_entries(context.view, &self.slot)?;
+        check_vacancy(context.view, &self.slot, before.patient, &self.overlap, Some(id))?;
         // A move to another visit undoes the check-in.
         let is_other_visit = level(context.view)? >= LEVEL_8
             && !super::is_same_visit(before.slot.interval.start, self.slot.interval.start);
         // The patient confirmed a time, so a move to another time drops the confirmation.
         let keeps_time = before.slot.interval.start == self.slot.interval.start;
         let after = AppointmentRow {
-            slot: *self.slot,
+            slot: self.slot,
             state: if is_other_visit { AppointmentState::Booked } else { before.state },
             encaixe: self.overlap.reason().cloned(),
             confirmed_at: if keeps_time { before.confirmed_at } else { None },
@@ -133,30 +149,38 @@ impl Rule for MoveAppointment<'_> {
     }
 }
 
-pub(crate) struct ChangeAppointmentState<'a> {
-    pub(crate) appointment: &'a AppointmentId,
-    pub(crate) seen_version: &'a u32,
-    pub(crate) state: &'a AppointmentState,
-    pub(crate) reason: &'a Sealed,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ChangeAppointmentState {
+    #[n(0)]
+    pub appointment: AppointmentId,
+    /// The version that the caller saw.
+    #[n(1)]
+    pub seen_version: u32,
+    /// The new state.
+    #[n(2)]
+    pub state: AppointmentState,
+    /// Encrypted under the patient's key. May be empty.
+    #[n(3)]
+    pub reason: Sealed,
 }
 
-impl Rule for ChangeAppointmentState<'_> {
+impl Rule for ChangeAppointmentState {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        let row = rows::appointment(view, *self.appointment)?;
+        let row = rows::appointment(view, self.appointment)?;
         Ok(Right {
             unit: row.as_ref().map(|row| row.slot.unit),
             patient: row.map(|row| row.patient),
-            ..booking_right(Action::ChangeState, *self.appointment)
+            ..booking_right(Action::ChangeState, self.appointment)
         })
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_contents(&[self.reason])
+        check_contents(&[&self.reason])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let (id, state) = (*self.appointment, *self.state);
-        let before = load_at_version(context.view, id, *self.seen_version)?;
+        let (id, state) = (self.appointment, self.state);
+        let before = load_at_version(context.view, id, self.seen_version)?;
         if before.state == state {
             return Ok(Effects::unchanged(before.version));
         }

@@ -25,16 +25,16 @@ mod unit_blocks;
 mod vacancy;
 
 pub(crate) use blocks::block;
-pub(crate) use commands::{Book, ChangeAppointmentState, MoveAppointment};
-pub(crate) use restore::ReturnAppointments;
 pub(crate) use rights::scope;
-pub(crate) use unit_blocks::{RegisterRoomWithBlocks, copy_unit_blocks};
+pub(crate) use unit_blocks::copy_unit_blocks;
 
 pub use amend::{AmendAppointment, BookingAmendment};
 pub use arrival::{check_in, is_same_visit};
 pub use blocks::{Block, BlockTime, blocks};
-pub use commands::is_allowed_transition;
-pub use put::{PutAppointment, takes_slot};
-pub use restore::{ArchivedBookingVersion, BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget};
+pub use commands::{Book, ChangeAppointmentState, MoveAppointment, is_allowed_transition};
+pub use put::PutAppointment;
+pub use restore::{ArchivedBookingVersion, BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget, ReturnAppointments};
 pub use slot::{LENGTH_MS_MAX, Overlap, Slot};
-pub use vacancy::{SlotConflict, first_conflict, first_overlap, free_starts, is_retired, restore_conflicts};
+pub use vacancy::{
+    SlotConflict, first_conflict, first_overlap, free_starts, is_retired, restore_conflicts, takes_slot,
+};

@@ -2,9 +2,9 @@
 //! cycle is not enforced, because the source system already went through its steps.
 
 use super::amend::SERVICE_BYTES_MAX;
-use super::rows::{self, AppointmentRow, Correction, Occupancy};
+use super::rows::{self, AppointmentRow, Correction};
 use super::slot::{self, Overlap, Slot};
-use super::vacancy::{check_directory_entries, check_vacancy};
+use super::vacancy::{check_directory_entries, check_vacancy, takes_slot};
 use crate::base::id::{AppointmentId, PatientId};
 use crate::base::view::{View, ViewFault};
 use crate::clinic::identifiers::IdentifierTokens;
@@ -52,25 +52,18 @@ pub struct PutAppointment {
     pub document: Option<Sealed>,
 }
 
-/// Whether the change makes the booking hold a slot that it does not hold yet. Only then must the slot be free.
-pub fn takes_slot(before: Option<&AppointmentRow>, slot: &Slot, state: AppointmentState) -> bool {
-    let holds_it =
-        before.is_some_and(|next_row| next_row.slot == *slot && Occupancy::of(next_row.state) == Occupancy::Held);
-    Occupancy::of(state) == Occupancy::Held && !holds_it
-}
-
 impl Rule for PutAppointment {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        let next_row = rows::appointment(view, self.appointment)?;
-        let action = match &next_row {
-            _ if self.overlap != Overlap::Refuse && self.kept_encaixe(next_row.as_ref()).is_none() => Action::Encaixe,
+        let row = rows::appointment(view, self.appointment)?;
+        let action = match &row {
+            _ if self.overlap != Overlap::Refuse && self.kept_encaixe(row.as_ref()).is_none() => Action::Encaixe,
             Some(_) => Action::Restore,
             None => Action::Create,
         };
         Ok(Right {
-            unit: Some(next_row.as_ref().map_or(self.slot.unit, |next_row| next_row.slot.unit)),
+            unit: Some(row.as_ref().map_or(self.slot.unit, |row| row.slot.unit)),
             second_unit: Some(self.slot.unit),
-            patient: Some(next_row.map_or(self.patient, |next_row| next_row.patient)),
+            patient: Some(row.map_or(self.patient, |row| row.patient)),
             ..Right::new(Module::Agenda, action, Object::Appointment(self.appointment))
         })
     }
@@ -95,19 +88,19 @@ impl Rule for PutAppointment {
         match &before {
             None if self.seen_version != 0 => return Err(Rejection::Unknown { what: ObjectKind::Appointment }.into()),
             None => {}
-            Some(next_row) if self.changes_nothing(next_row, &after) => {
-                return Ok(Effects::unchanged(next_row.version));
+            Some(row) if self.changes_nothing(row, &after) => {
+                return Ok(Effects::unchanged(row.version));
             }
-            Some(next_row) if self.seen_version == 0 || next_row.patient != self.patient => {
+            Some(row) if self.seen_version == 0 || row.patient != self.patient => {
                 return Err(Rejection::Exists { what: ObjectKind::Appointment }.into());
             }
-            Some(next_row) if next_row.version != self.seen_version => {
-                return Err(Rejection::StaleVersion { current: next_row.version }.into());
+            Some(row) if row.version != self.seen_version => {
+                return Err(Rejection::StaleVersion { current: row.version }.into());
             }
             Some(_) => {}
         }
         let takes_slot = takes_slot(before.as_ref(), &self.slot, self.state);
-        if takes_slot || before.as_ref().is_none_or(|next_row| next_row.slot != self.slot) {
+        if takes_slot || before.as_ref().is_none_or(|row| row.slot != self.slot) {
             check_directory_entries(context.view, &self.slot)?;
         }
         patients::check_active(context.view, self.patient)?;
@@ -128,43 +121,39 @@ impl Rule for PutAppointment {
 
 impl PutAppointment {
     fn kept_encaixe<'a>(&self, before: Option<&'a AppointmentRow>) -> Option<&'a Sealed> {
-        before.filter(|next_row| next_row.slot == self.slot)?.encaixe.as_ref()
+        before.filter(|row| row.slot == self.slot)?.encaixe.as_ref()
     }
 
     /// Ciphertexts cannot be compared, so a repeated creation counts as unchanged whatever its service is.
     fn changes_nothing(&self, before: &AppointmentRow, after: &AppointmentRow) -> bool {
-        let shape = |next_row: &AppointmentRow| {
-            (next_row.patient, next_row.slot, next_row.state, next_row.confirmed_at, next_row.encaixe.is_some())
-        };
+        let shape = |row: &AppointmentRow| (row.patient, row.slot, row.state, row.confirmed_at, row.encaixe.is_some());
         let has_no_text = self.service.is_none() && self.document.is_none();
         let keeps_texts = self.seen_version == 0 || (self.seen_version == before.version && has_no_text);
         keeps_texts && shape(before) == shape(after)
     }
 
     fn next_row(&self, context: &RuleContext<'_>, before: Option<&AppointmentRow>) -> AppointmentRow {
-        let version = before.map_or(0, |next_row| next_row.version).saturating_add(1);
+        let version = before.map_or(0, |row| row.version).saturating_add(1);
         let [service, document] =
             [&self.service, &self.document].map(|text| text.clone().map(|text| Correction { version, text }));
-        let same_start_row = before.filter(|next_row| next_row.slot.interval.start == self.slot.interval.start);
+        let same_start_row = before.filter(|row| row.slot.interval.start == self.slot.interval.start);
         AppointmentRow {
             patient: self.patient,
             slot: self.slot,
             encaixe: self.kept_encaixe(before).or(self.overlap.reason()).cloned(),
             state: self.state,
             version,
-            booked_at: before.map_or(context.at, |next_row| next_row.booked_at),
-            booked_by: before.map_or(context.actor.id, |next_row| next_row.booked_by),
+            booked_at: before.map_or(context.at, |row| row.booked_at),
+            booked_by: before.map_or(context.actor.id, |row| row.booked_by),
             changed_at: context.at,
             changed_by: context.actor.id,
-            content: before.map_or(&self.content, |next_row| &next_row.content).clone(),
-            document: document.or_else(|| before.and_then(|next_row| next_row.document.clone())),
-            state_reason: before
-                .filter(|next_row| next_row.state == self.state)
-                .and_then(|next_row| next_row.state_reason.clone()),
-            service: service.or_else(|| before.and_then(|next_row| next_row.service.clone())),
+            content: before.map_or(&self.content, |row| &row.content).clone(),
+            document: document.or_else(|| before.and_then(|row| row.document.clone())),
+            state_reason: before.filter(|row| row.state == self.state).and_then(|row| row.state_reason.clone()),
+            service: service.or_else(|| before.and_then(|row| row.service.clone())),
             confirmed_at: self
                 .is_confirmed
-                .then(|| same_start_row.and_then(|next_row| next_row.confirmed_at).unwrap_or(context.at)),
+                .then(|| same_start_row.and_then(|row| row.confirmed_at).unwrap_or(context.at)),
         }
     }
 }

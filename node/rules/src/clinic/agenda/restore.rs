@@ -73,13 +73,24 @@ pub struct ArchivedBookingVersion {
     pub reason: Option<Sealed>,
 }
 
-/// Restores a list of bookings to earlier versions, all or none.
-pub(crate) struct ReturnAppointments<'a> {
-    pub(crate) restore: &'a RestoreId,
-    pub(crate) unit: &'a UnitId,
-    pub(crate) reason: &'a Sealed,
-    pub(crate) at: &'a ClusterTime,
-    pub(crate) items: &'a [BookingToRestore],
+/// Restores bookings to earlier versions, all or none. A booking may leave a final state, and an *encaixe* is restored as one.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ReturnAppointments {
+    /// Identifies the restore, which may span several log entries.
+    #[n(0)]
+    pub restore: RestoreId,
+    /// The unit whose key encrypts the reason.
+    #[n(1)]
+    pub unit: UnitId,
+    /// Must not be empty. Only the reason in a restore's first entry is stored.
+    #[n(2)]
+    pub reason: Sealed,
+    /// The point in time that the bookings are restored to.
+    #[n(3)]
+    pub at: ClusterTime,
+    /// 1 to [`RESTORE_BOOKINGS_MAX`], each booking once.
+    #[n(4)]
+    pub items: Vec<BookingToRestore>,
 }
 
 /// A booking whose current slot has been freed, with the version that it will be restored to.
@@ -89,10 +100,10 @@ struct FreedBooking {
     target: AppointmentVersionRow,
 }
 
-impl Rule for ReturnAppointments<'_> {
+impl Rule for ReturnAppointments {
     /// Checks only the command's unit. [`Self::decide`] checks the right in each booking's units.
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right { unit: Some(*self.unit), ..Right::new(Module::Agenda, Action::Restore, Object::Many) })
+        Ok(Right { unit: Some(self.unit), ..Right::new(Module::Agenda, Action::Restore, Object::Many) })
     }
 
     fn level(&self) -> u32 {
@@ -103,8 +114,8 @@ impl Rule for ReturnAppointments<'_> {
         let distinct: BTreeSet<_> = self.items.iter().map(|item| item.appointment).collect();
         check_ids(&[self.restore.is_nil(), distinct.len() != self.items.len()])?;
         require((1..=RESTORE_BOOKINGS_MAX).contains(&self.items.len()), Field::Size)?;
-        check_times(&[*self.at])?;
-        check_contents(&[self.reason])?;
+        check_times(&[self.at])?;
+        check_contents(&[&self.reason])?;
         if self.reason.0.is_empty() {
             return Err(Rejection::ReasonMissing);
         }
@@ -120,7 +131,7 @@ impl Rule for ReturnAppointments<'_> {
         let restore = self.check_restore(context)?;
         let mut after = Overlay::new(context.view);
         let mut freed = Vec::new();
-        for item in self.items {
+        for item in &self.items {
             let id = item.appointment;
             let before = load_at_version(context.view, id, item.seen_version)?;
             let target = target_version(context.view, id, &before, &item.to)?;
@@ -170,7 +181,7 @@ impl Rule for ReturnAppointments<'_> {
             let mut versions = Changes::new();
             rows::ensure_version_row(context.view, &mut versions, id, &before)?;
             let version =
-                AppointmentVersionRow { at: context.at, by: context.actor.id, restore: Some(*self.restore), ..target };
+                AppointmentVersionRow { at: context.at, by: context.actor.id, restore: Some(self.restore), ..target };
             put(&mut versions, rows::appointment_version_key(id, row.version), &version);
             after.write(versions);
             // When a booking moves between units, the screens of both units must be notified.
@@ -182,20 +193,20 @@ impl Rule for ReturnAppointments<'_> {
         }
         let mut changes = after.into_changes();
         if let Some(restore) = restore {
-            put(&mut changes, rows::restore_key(*self.restore), &restore);
+            put(&mut changes, rows::restore_key(self.restore), &restore);
         }
         Ok(Effects { affected: about, ..Effects::changed(0, changes) })
     }
 }
 
-impl ReturnAppointments<'_> {
+impl ReturnAppointments {
     /// Returns the row to store for a new restore, or `None` if this command continues one. Only the actor who began a restore
     /// can continue it.
     fn check_restore(&self, context: &RuleContext<'_>) -> Result<Option<RestoreRow>, RuleError> {
         let by = context.actor.id;
-        let to = *self.at;
-        let unit = *self.unit;
-        match rows::restore(context.view, *self.restore)? {
+        let to = self.at;
+        let unit = self.unit;
+        match rows::restore(context.view, self.restore)? {
             Some(row) if row.by == by && row.to == to => Ok(None),
             Some(_) => Err(Rejection::Invalid { field: Field::Id }.into()),
             None if directory::rows::unit(context.view, unit)?.is_none() => {

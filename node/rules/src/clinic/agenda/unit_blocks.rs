@@ -7,27 +7,28 @@ use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Changes, View, ViewFault};
 use crate::clinic::directory;
 use crate::clinic::directory::rows::rooms;
+use crate::model::audit_entry::Object;
 use crate::model::level::{LEVEL_5, level};
+use crate::model::limits::{check_contents, check_ids};
 use crate::model::outcome::{Rejection, Resource};
 use crate::model::row::{PAGE_ROWS_MAX, put, read};
 use crate::model::rule::{Right, Rule, RuleContext, RuleResult};
 
 /// Registers a room with the directory's rule, and copies the unit-wide blocks to the new room.
-pub(crate) struct RegisterRoomWithBlocks<'a>(pub(crate) directory::RegisterRoom<'a>);
-
-impl Rule for RegisterRoomWithBlocks<'_> {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        self.0.right(view)
+impl Rule for directory::RegisterRoom {
+    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(directory::right_in(self.unit, Object::Room(self.room)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        self.0.check_limits()
+        check_ids(&[self.room.is_nil()])?;
+        check_contents(&[&self.content])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let mut effects = self.0.decide(context)?;
+        let mut effects = self.register(context)?;
         if effects.changed && level(context.view)? >= LEVEL_5 {
-            copy_unit_blocks(context, *self.0.unit, *self.0.room, &mut effects.changes)?;
+            copy_unit_blocks(context, self.unit, self.room, &mut effects.changes)?;
         }
         Ok(effects)
     }

@@ -1,6 +1,6 @@
 //! Checks that a slot's unit, professional and room exist and are free.
 
-use super::rows::{self, AgendaCursor, AgendaEntry, AppointmentVersionRow, Occupancy};
+use super::rows::{self, AgendaCursor, AgendaEntry, AppointmentRow, AppointmentVersionRow, Occupancy};
 use super::slot::{Overlap, Slot};
 use crate::base::id::{AppointmentId, PatientId};
 use crate::base::planted::{Bug, planted};
@@ -11,6 +11,7 @@ use crate::clinic::patients;
 use crate::model::level::{LEVEL_8, level};
 use crate::model::outcome::{Rejection, Resource};
 use crate::model::rule::RuleError;
+use crate::model::values::AppointmentState;
 
 /// Free times are offered on the half hour, and wherever a gap begins.
 const STEP_MS: i64 = 30 * MINUTE_MS;
@@ -177,7 +178,7 @@ pub fn restore_conflicts(
     let Slot { practitioner, room, interval, .. } = target.slot;
     let mut found = Vec::new();
     let is_new_slot =
-        level(view)? >= LEVEL_8 && super::takes_slot(rows::appointment(view, id)?.as_ref(), &target.slot, target.state);
+        level(view)? >= LEVEL_8 && takes_slot(rows::appointment(view, id)?.as_ref(), &target.slot, target.state);
     let registrations = if is_new_slot { patients::rows::merged_registrations(view, patient)? } else { vec![patient] };
     let shared = [Resource::Practitioner(practitioner), Resource::Room(room)];
     for resource in shared.into_iter().chain(registrations.into_iter().map(Resource::Patient)) {
@@ -207,4 +208,10 @@ pub fn restore_conflicts(
         }
     }
     Ok(found)
+}
+
+/// Whether the change makes the booking hold a slot that it does not hold yet. Only then must the slot be free.
+pub fn takes_slot(before: Option<&AppointmentRow>, slot: &Slot, state: AppointmentState) -> bool {
+    let holds_it = before.is_some_and(|row| row.slot == *slot && Occupancy::of(row.state) == Occupancy::Held);
+    Occupancy::of(state) == Occupancy::Held && !holds_it
 }

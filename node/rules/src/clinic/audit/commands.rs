@@ -87,15 +87,21 @@ fn module_of(object: Object, patient: Option<PatientId>) -> Module {
 
 /// Adds reads that a node served to the audit trail. Reads that are already there are skipped, and the rest are added up to the
 /// first gap in their sequence. The node then resumes from the last recorded sequence.
-pub(crate) struct NoteReads<'a> {
-    pub(crate) node: &'a NodeId,
-    pub(crate) journal: &'a JournalId,
-    pub(crate) reads: &'a [ReadNote],
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteReads {
+    /// The node that served the reads.
+    #[n(0)]
+    pub node: NodeId,
+    #[n(1)]
+    pub journal: JournalId,
+    /// At most 256.
+    #[n(2)]
+    pub reads: Vec<ReadNote>,
 }
 
-impl Rule for NoteReads<'_> {
+impl Rule for NoteReads {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Audit, Action::Create, Object::Node(*self.node)))
+        Ok(Right::new(Module::Audit, Action::Create, Object::Node(self.node)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -105,7 +111,7 @@ impl Rule for NoteReads<'_> {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let (node, journal) = (*self.node, *self.journal);
+        let (node, journal) = (self.node, self.journal);
         if node != context.via {
             return Err(Rejection::Invalid { field: Field::Node }.into());
         }
@@ -115,7 +121,7 @@ impl Rule for NoteReads<'_> {
         let before = rows::last_journal_sequence(context.view, node, journal)?;
         let mut last = before;
         let mut entries = Vec::new();
-        for read in self.reads {
+        for read in &self.reads {
             if read.sequence <= last {
                 continue;
             }

@@ -14,11 +14,10 @@ pub(crate) mod rows;
 mod run;
 
 pub(crate) use chain::AuditAppender;
-pub(crate) use commands::NoteReads;
 pub(crate) use rights::scope;
 
 pub use crate::model::audit_entry::{Action, AuditEntry, Module, Object};
 pub use by_patient::{OPENED_AGENDA_MS_MAX, visit_patient_audit};
 pub use chain::{ChainFault, entry_digest, verify_chain};
-pub use commands::{READS_MAX, ReadNote};
+pub use commands::{NoteReads, READS_MAX, ReadNote};
 pub use run::AuditRun;

@@ -13,6 +13,7 @@ use crate::model::row::{mark, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::Sealed;
+use minicbor::{Decode, Encode};
 
 /// The most purposes in one consent, not counting the purposes that later format levels added.
 pub const PURPOSES_MAX: usize = 5;
@@ -37,22 +38,34 @@ pub fn covers_now(view: &dyn View, row: &ConsentRow, purpose: Purpose, at: Clust
 
 /// Creates a consent. A repeat that differs only in the encrypted document changes nothing, and is rejected if the consent was
 /// revoked.
-pub(crate) struct GrantConsent<'a> {
-    pub(crate) consent: &'a ConsentId,
-    pub(crate) patient: &'a PatientId,
-    pub(crate) unit: &'a UnitId,
-    pub(crate) purposes: &'a [Purpose],
-    pub(crate) valid_from: &'a ClusterTime,
-    pub(crate) valid_until: &'a Option<ClusterTime>,
-    pub(crate) content: &'a Sealed,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct GrantConsent {
+    #[n(0)]
+    pub consent: ConsentId,
+    #[n(1)]
+    pub patient: PatientId,
+    /// The unit that obtained the consent.
+    #[n(2)]
+    pub unit: UnitId,
+    /// Must not be empty.
+    #[n(3)]
+    pub purposes: Vec<Purpose>,
+    #[n(4)]
+    pub valid_from: ClusterTime,
+    /// `None` if the consent does not expire.
+    #[n(5)]
+    pub valid_until: Option<ClusterTime>,
+    /// The signed document.
+    #[n(6)]
+    pub content: Sealed,
 }
 
-impl Rule for GrantConsent<'_> {
+impl Rule for GrantConsent {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right {
-            unit: Some(*self.unit),
-            patient: Some(*self.patient),
-            ..Right::new(Module::Consents, Action::Create, Object::Consent(*self.consent))
+            unit: Some(self.unit),
+            patient: Some(self.patient),
+            ..Right::new(Module::Consents, Action::Create, Object::Consent(self.consent))
         })
     }
 
@@ -71,17 +84,17 @@ impl Rule for GrantConsent<'_> {
         let most = PURPOSES_MAX
             + [Purpose::Publication, Purpose::Privacy].iter().filter(|it| self.purposes.contains(it)).count();
         require((1..=most).contains(&self.purposes.len()), Field::Purposes)?;
-        check_times(&[*self.valid_from, self.valid_until.unwrap_or_default()])?;
-        require(self.valid_until.is_none_or(|until| until > *self.valid_from), Field::ValidUntil)?;
-        check_contents(&[self.content])
+        check_times(&[self.valid_from, self.valid_until.unwrap_or_default()])?;
+        require(self.valid_until.is_none_or(|until| until > self.valid_from), Field::ValidUntil)?;
+        check_contents(&[&self.content])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = *self.consent;
-        let patient = *self.patient;
-        let unit = *self.unit;
-        let valid_from = *self.valid_from;
-        let valid_until = *self.valid_until;
+        let id = self.consent;
+        let patient = self.patient;
+        let unit = self.unit;
+        let valid_from = self.valid_from;
+        let valid_until = self.valid_until;
         if let Some(row) = rows::consent(context.view, id)? {
             let same = row.patient == patient
                 && row.unit == unit
@@ -98,7 +111,7 @@ impl Rule for GrantConsent<'_> {
             return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
         }
         patients::check_active(context.view, patient)?;
-        let purposes = self.purposes.to_vec();
+        let purposes = self.purposes.clone();
         let row = ConsentRow { patient, unit, purposes, valid_from, valid_until, revoked_at: None, version: 1 };
         let step =
             ConsentVersionRow { at: context.at, by: context.actor.id, revokes: false, content: self.content.clone() };
@@ -112,29 +125,35 @@ impl Rule for GrantConsent<'_> {
 
 /// Revokes a consent, in any unit that the patient asks. A revocation is final: to consent again, the patient gives a new
 /// consent.
-pub(crate) struct RevokeConsent<'a> {
-    pub(crate) consent: &'a ConsentId,
-    pub(crate) seen_version: &'a u32,
-    pub(crate) reason: &'a Sealed,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RevokeConsent {
+    #[n(0)]
+    pub consent: ConsentId,
+    /// The version that the caller saw.
+    #[n(1)]
+    pub seen_version: u32,
+    /// The reason in the patient's words. May be empty.
+    #[n(2)]
+    pub reason: Sealed,
 }
 
-impl Rule for RevokeConsent<'_> {
+impl Rule for RevokeConsent {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        let row = rows::consent(view, *self.consent)?;
+        let row = rows::consent(view, self.consent)?;
         Ok(Right {
             unit: row.as_ref().map(|row| row.unit),
             patient: row.map(|row| row.patient),
             is_for_any_unit: level(view)? >= LEVEL_6,
-            ..Right::new(Module::Consents, Action::Revoke, Object::Consent(*self.consent))
+            ..Right::new(Module::Consents, Action::Revoke, Object::Consent(self.consent))
         })
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_contents(&[self.reason])
+        check_contents(&[&self.reason])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = *self.consent;
+        let id = self.consent;
         let row = rows::consent(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Consent })?;
         if !context.actor.may_see_chart_of(row.unit) {
             return Err(Rejection::Denied.into());
@@ -142,7 +161,7 @@ impl Rule for RevokeConsent<'_> {
         if row.revoked_at.is_some() {
             return Err(Rejection::Revoked.into());
         }
-        if row.version != *self.seen_version {
+        if row.version != self.seen_version {
             return Err(Rejection::StaleVersion { current: row.version }.into());
         }
         let next = row.version.saturating_add(1);

@@ -5,9 +5,8 @@ mod objection;
 mod rights;
 pub(crate) mod rows;
 
-pub(crate) use commands::{GrantConsent, RevokeConsent};
 pub use rights::may_record_revocation;
 pub(crate) use rights::scope;
 
-pub use commands::{PURPOSES_MAX, covers, covers_now};
+pub use commands::{GrantConsent, PURPOSES_MAX, RevokeConsent, covers, covers_now};
 pub use objection::NoteObjection;

@@ -15,35 +15,44 @@ use crate::ops::keys::rows::{KeyOwner, WrappedKey};
 use minicbor::{Decode, Encode};
 
 /// Registers a unit. A slug that another unit has is rejected with `Exists`.
-pub(crate) struct RegisterUnit<'a> {
-    pub(crate) unit: &'a UnitId,
-    pub(crate) slug: &'a str,
-    pub(crate) key: &'a WrappedKey,
-    pub(crate) content: &'a Sealed,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RegisterUnit {
+    #[n(0)]
+    pub unit: UnitId,
+    /// A unique name of 1 to 32 lowercase letters, digits and hyphens. It appears in certificates, so it must hold no
+    /// personal data.
+    #[n(1)]
+    pub slug: String,
+    /// The unit's data key.
+    #[n(2)]
+    pub key: WrappedKey,
+    /// The unit's name, address and other details.
+    #[n(3)]
+    pub content: Sealed,
 }
 
-impl Rule for RegisterUnit<'_> {
+impl Rule for RegisterUnit {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(right_in(*self.unit, Object::Unit(*self.unit)))
+        Ok(right_in(self.unit, Object::Unit(self.unit)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_ids(&[self.unit.is_nil(), self.key.key_id.is_nil()])?;
-        require(is_name(self.slug), Field::Slug)?;
-        check_contents(&[&self.key.frame, self.content])
+        require(is_name(&self.slug), Field::Slug)?;
+        check_contents(&[&self.key.frame, &self.content])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = *self.unit;
+        let id = self.unit;
         if let Some(row) = rows::unit(context.view, id)? {
             return unchanged_if(row.slug == self.slug, ObjectKind::Unit);
         }
-        if rows::unit_by_slug(context.view, self.slug)?.is_some() {
+        if rows::unit_by_slug(context.view, &self.slug)?.is_some() {
             return Err(Rejection::Exists { what: ObjectKind::Unit }.into());
         }
-        keys::check_wrapped(context.view, self.key)?;
+        keys::check_wrapped(context.view, &self.key)?;
         let row = UnitRow {
-            slug: self.slug.to_owned(),
+            slug: self.slug.clone(),
             registered_at: context.at,
             registered_by: context.actor.id,
             content: self.content.clone(),
@@ -51,30 +60,36 @@ impl Rule for RegisterUnit<'_> {
         };
         let mut changes = Changes::new();
         put(&mut changes, rows::unit_key(id), &row);
-        put(&mut changes, rows::unit_slug_key(self.slug), &id);
-        keys::store_data_key(context.view, &mut changes, KeyOwner::Unit(id), self.key)?;
+        put(&mut changes, rows::unit_slug_key(&self.slug), &id);
+        keys::store_data_key(context.view, &mut changes, KeyOwner::Unit(id), &self.key)?;
         Ok(Effects::changed(1, changes))
     }
 }
 
-pub(crate) struct RegisterPractitioner<'a> {
-    pub(crate) practitioner: &'a PractitionerId,
-    pub(crate) unit: &'a UnitId,
-    pub(crate) content: &'a Sealed,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RegisterPractitioner {
+    #[n(0)]
+    pub practitioner: PractitionerId,
+    /// The unit in which the professional mainly works.
+    #[n(1)]
+    pub unit: UnitId,
+    /// The professional's name and council number.
+    #[n(2)]
+    pub content: Sealed,
 }
 
-impl Rule for RegisterPractitioner<'_> {
+impl Rule for RegisterPractitioner {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(right_in(*self.unit, Object::Practitioner(*self.practitioner)))
+        Ok(right_in(self.unit, Object::Practitioner(self.practitioner)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_ids(&[self.practitioner.is_nil()])?;
-        check_contents(&[self.content])
+        check_contents(&[&self.content])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let (id, unit) = (*self.practitioner, *self.unit);
+        let (id, unit) = (self.practitioner, self.unit);
         if let Some(row) = rows::practitioner(context.view, id)? {
             return unchanged_if(row.unit == unit, ObjectKind::Practitioner);
         }
@@ -92,24 +107,21 @@ impl Rule for RegisterPractitioner<'_> {
     }
 }
 
-pub(crate) struct RegisterRoom<'a> {
-    pub(crate) room: &'a RoomId,
-    pub(crate) unit: &'a UnitId,
-    pub(crate) content: &'a Sealed,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RegisterRoom {
+    #[n(0)]
+    pub room: RoomId,
+    #[n(1)]
+    pub unit: UnitId,
+    /// The room's name.
+    #[n(2)]
+    pub content: Sealed,
 }
 
-impl Rule for RegisterRoom<'_> {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(right_in(*self.unit, Object::Room(*self.room)))
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.room.is_nil()])?;
-        check_contents(&[self.content])
-    }
-
-    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let (id, unit) = (*self.room, *self.unit);
+impl RegisterRoom {
+    /// Decides the directory's part of the command. The whole rule is in `agenda`, because a new room also gets blocks.
+    pub(crate) fn register(&self, context: &RuleContext<'_>) -> RuleResult {
+        let (id, unit) = (self.room, self.unit);
         if let Some(row) = rows::room(context.view, id)? {
             return unchanged_if(row.unit == unit, ObjectKind::Room);
         }
@@ -151,7 +163,7 @@ impl Rule for SetUnitZone {
     }
 }
 
-fn right_in(unit: UnitId, object: Object) -> Right {
+pub(crate) fn right_in(unit: UnitId, object: Object) -> Right {
     Right { unit: Some(unit), ..Right::new(Module::Directory, Action::Create, object) }
 }
 

@@ -7,8 +7,8 @@ mod entry;
 mod rights;
 pub(crate) mod rows;
 
-pub(crate) use commands::{RegisterPractitioner, RegisterRoom, RegisterUnit};
+pub(crate) use commands::right_in;
 pub(crate) use rights::scope;
 
-pub use commands::SetUnitZone;
+pub use commands::{RegisterPractitioner, RegisterRoom, RegisterUnit, SetUnitZone};
 pub use entry::{DirectoryEntry, DirectoryEntryId, Rename};

@@ -19,18 +19,28 @@ use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{delete, mark, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::Sealed;
+use minicbor::{Decode, Encode};
 
-/// Applies the parts and receipts in the command, then commits the upload. Either all of it takes effect or none.
-pub(crate) struct CommitUpload<'a> {
-    pub(crate) upload: &'a UploadId,
-    pub(crate) extracted: &'a Option<Sealed>,
-    pub(crate) parts: &'a [ManifestPart],
-    pub(crate) receipts: &'a [Receipt],
+/// Makes the image visible, once each part is on at least two sites. The command may carry `parts` and `receipts`, which are
+/// applied first in that order, so that a small image needs only one entry after its intent. A rejected commit stores neither.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct CommitUpload {
+    #[n(0)]
+    pub upload: UploadId,
+    /// Metadata that the node extracted from the bytes, encrypted under the patient's key. At most 4 KiB.
+    #[n(1)]
+    pub extracted: Option<Sealed>,
+    /// Parts as in [`PutManifestPart`](super::PutManifestPart): at most 8, of at most 512 chunks together.
+    #[n(2)]
+    pub parts: Vec<ManifestPart>,
+    /// Receipts of this upload, as in [`PutReceipts`](super::PutReceipts). May be empty.
+    #[n(3)]
+    pub receipts: Vec<Receipt>,
 }
 
-impl Rule for CommitUpload<'_> {
+impl Rule for CommitUpload {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        right_on_upload(view, *self.upload, Action::Commit)
+        right_on_upload(view, self.upload, Action::Commit)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -41,8 +51,8 @@ impl Rule for CommitUpload<'_> {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = *self.upload;
-        let receipts = self.receipts;
+        let id = self.upload;
+        let receipts = &self.receipts;
         if receipts.iter().any(|receipt| receipt.upload != id) {
             return Err(Rejection::Invalid { field: Field::Receipts }.into());
         }
@@ -51,7 +61,7 @@ impl Rule for CommitUpload<'_> {
             return Ok(Effects::unchanged(1));
         }
         let mut before = Overlay::new(context.view);
-        for ManifestPart { part, chunks } in self.parts {
+        for ManifestPart { part, chunks } in &self.parts {
             let effects = put_part(&RuleContext { view: &before, ..*context }, id, *part, chunks)?;
             before.write(effects.changes);
         }

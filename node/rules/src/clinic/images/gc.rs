@@ -82,14 +82,17 @@ impl TombstoneBatch {
 }
 
 /// Deletes a closed upload's part and its receipts. The upload's row is deleted with its last part.
-pub(crate) struct DropPart<'a> {
-    pub(crate) upload: &'a UploadId,
-    pub(crate) part: &'a u32,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct DropPart {
+    #[n(0)]
+    pub upload: UploadId,
+    #[n(1)]
+    pub part: u32,
 }
 
-impl Rule for DropPart<'_> {
+impl Rule for DropPart {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        right_on_upload(view, *self.upload, Action::Expire)
+        right_on_upload(view, self.upload, Action::Expire)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -97,13 +100,13 @@ impl Rule for DropPart<'_> {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = *self.upload;
+        let id = self.upload;
         let view = context.view;
         let row = rows::upload(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
         if row.state != UploadState::Closed || rows::is_uploading(view, row.patient)? {
             return Err(Rejection::StillInUse.into());
         }
-        let item = PartId { upload: id, part: *self.part };
+        let item = PartId { upload: id, part: self.part };
         let part_row = rows::part(view, item)?.ok_or(Rejection::Unknown { what: ObjectKind::Part })?;
         let mut batch = TombstoneBatch::new(context, row.patient)?;
         let chunks: BTreeSet<ChunkId> = part_row.chunks.iter().map(|entry| entry.chunk).collect();
@@ -120,7 +123,7 @@ impl Rule for DropPart<'_> {
             delete(&mut batch.changes, rows::receipt_key(item, node));
         }
         delete(&mut batch.changes, rows::part_key(item));
-        if rows::parts(view, id, None, 2)?.iter().all(|(other, _)| other == self.part) {
+        if rows::parts(view, id, None, 2)?.iter().all(|(other, _)| *other == self.part) {
             delete(&mut batch.changes, rows::upload_key(id));
             delete(&mut batch.changes, rows::upload_closed_key(id));
         }
@@ -130,22 +133,28 @@ impl Rule for DropPart<'_> {
 
 /// Creates tombstones for unreferenced chunks that a node found. `epoch` identifies the tombstone that the node saw, so that two
 /// nodes that find the same chunk do not keep restarting its grace period.
-pub(crate) struct PutTombstones<'a> {
-    pub(crate) node: &'a NodeId,
-    pub(crate) chunks: &'a [ChunkEpoch],
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PutTombstones {
+    /// The node that sends this.
+    #[n(0)]
+    pub node: NodeId,
+    /// 1 to 512 chunks, each with the epoch of the tombstone that the node saw (0 for none). A chunk is skipped if a part
+    /// references it, or if its tombstone has another epoch.
+    #[n(1)]
+    pub chunks: Vec<ChunkEpoch>,
 }
 
-impl Rule for PutTombstones<'_> {
+impl Rule for PutTombstones {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(right_of_node(*self.node))
+        Ok(right_of_node(self.node))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_count(self.chunks)
+        check_count(&self.chunks)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        check_sender(context, *self.node)?;
+        check_sender(context, self.node)?;
         let mut batch = TombstoneBatch::new(context, None)?;
         let distinct: BTreeMap<ChunkId, u64> = self.chunks.iter().map(|item| (item.chunk, item.epoch)).collect();
         for (chunk, seen) in distinct {
@@ -159,22 +168,27 @@ impl Rule for PutTombstones<'_> {
 }
 
 /// Records that a node does not have these chunks any more. A tombstone is deleted once no live store remains to wait for.
-pub(crate) struct FinishGc<'a> {
-    pub(crate) node: &'a NodeId,
-    pub(crate) chunks: &'a [ChunkEpoch],
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct FinishGc {
+    /// The node that sends this.
+    #[n(0)]
+    pub node: NodeId,
+    /// 1 to 512 chunks. A chunk is skipped if it has no tombstone of the given epoch.
+    #[n(1)]
+    pub chunks: Vec<ChunkEpoch>,
 }
 
-impl Rule for FinishGc<'_> {
+impl Rule for FinishGc {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(right_of_node(*self.node))
+        Ok(right_of_node(self.node))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_count(self.chunks)
+        check_count(&self.chunks)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let node = *self.node;
+        let node = self.node;
         check_sender(context, node)?;
         let stores: BTreeMap<NodeId, _> = stores(context.view, None, PAGE_ROWS_MAX)?.into_iter().collect();
         let waits = |item: &StoreRef| {

@@ -31,23 +31,20 @@ mod status;
 mod upload;
 mod withdrawal;
 
-pub(crate) use commit::CommitUpload;
 pub(crate) use erasure::{discard_upload, erase_file, erase_upload};
-pub(crate) use gc::{DropPart, FinishGc, PutTombstones};
-pub(crate) use placement::RePlace;
-pub(crate) use receipts::PutReceipts;
 pub(crate) use restic_file::store_backup;
 pub(crate) use rights::{document_scope, scope, unit_document_scope};
-pub(crate) use upload::{AbandonUpload, ExpireIntents, OpenUpload, PutManifestPart, RenewIntent};
 
 pub use category::{CONSENT_FORM_KIND, FileCategory};
+pub use commit::CommitUpload;
 pub use consent::{needs_consent, read_rejection};
-pub use gc::{ChunkEpoch, gc_epoch, may_unlink};
+pub use gc::{ChunkEpoch, DropPart, FinishGc, PutTombstones, gc_epoch, may_unlink};
 pub use limits::*;
 pub use manifest::*;
-pub use receipts::Receipt;
+pub use placement::RePlace;
+pub use receipts::{PutReceipts, Receipt};
 pub use restic_file::BackupUpload;
 pub use rights::{is_limited_to_consent_forms, may_read_consent_form};
 pub use status::{ChunkHolder, ChunkHolders, CopyCounts, ImageStatus};
-pub use upload::NewImage;
+pub use upload::{AbandonUpload, ExpireIntents, NewImage, OpenUpload, PutManifestPart, RenewIntent};
 pub use withdrawal::{RESTORABLE_MS, ReinstateFile, WithdrawFile};

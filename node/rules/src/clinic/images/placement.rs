@@ -14,6 +14,7 @@ use crate::model::row::{PAGE_ROWS_MAX, delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::ops::members;
 use crate::ops::members::rows::{ChunkTotals, StoreRow};
+use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Checks that the nodes have registered stores on at least two sites, and returns them sorted. `check_limits` has checked the
@@ -37,29 +38,33 @@ fn check_sites(view: &dyn View, placement: &[NodeId], sites_min: u32) -> Result<
 }
 
 /// Changes the placement of an open or committed upload. It does not delete copies on nodes that leave the placement.
-pub(crate) struct RePlace<'a> {
-    pub(crate) upload: &'a UploadId,
-    pub(crate) placement: &'a [NodeId],
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RePlace {
+    #[n(0)]
+    pub upload: UploadId,
+    /// As in [`OpenUpload`](super::OpenUpload), but from format level 8 on, one site is enough for a committed upload.
+    #[n(1)]
+    pub placement: Vec<NodeId>,
 }
 
-impl Rule for RePlace<'_> {
+impl Rule for RePlace {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        right_on_upload(view, *self.upload, Action::Amend)
+        right_on_upload(view, self.upload, Action::Amend)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_placement(self.placement)
+        check_placement(&self.placement)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = *self.upload;
+        let id = self.upload;
         let row = rows::upload(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
         if row.state == UploadState::Closed {
             return Err(Rejection::UploadClosed.into());
         }
         // A cluster with one site must be able to move its files to a new server.
         let sites_min = if row.is_committed() && level(context.view)? >= LEVEL_8 { 1 } else { SITES_MIN };
-        let placement = check_sites(context.view, self.placement, sites_min)?;
+        let placement = check_sites(context.view, &self.placement, sites_min)?;
         if row.placement == placement {
             return Ok(Effects::unchanged(0));
         }

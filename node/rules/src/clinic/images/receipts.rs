@@ -38,12 +38,16 @@ pub struct Receipt {
     pub gc_epoch: u64,
 }
 
-/// Records that parts are durable on nodes: before a commit, and later for repaired and additional copies.
-pub(crate) struct PutReceipts<'a> {
-    pub(crate) receipts: &'a [Receipt],
+/// Records that parts are durable on nodes: before a commit, and later for repaired and additional copies. Invalid receipts are
+/// skipped. If none is valid, the command is rejected with the first receipt's reason.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PutReceipts {
+    /// 1 to 256.
+    #[n(0)]
+    pub receipts: Vec<Receipt>,
 }
 
-impl Rule for PutReceipts<'_> {
+impl Rule for PutReceipts {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         match self.receipts.first() {
             Some(first) if self.receipts.iter().all(|receipt| receipt.upload == first.upload) => {
@@ -58,7 +62,7 @@ impl Rule for PutReceipts<'_> {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        put_receipts(context, self.receipts)
+        put_receipts(context, &self.receipts)
     }
 }
 

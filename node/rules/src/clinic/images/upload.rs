@@ -107,18 +107,26 @@ fn lease_end(at: ClusterTime, lease_ms: u32, opened_at: ClusterTime) -> ClusterT
     ClusterTime::saturating_from_millis(end.min(opened_at.millis().saturating_add(UPLOAD_MS_MAX)))
 }
 
-/// Opens an upload. A repeat that differs only in content, placement or lease changes nothing while the upload is open or
-/// committed.
-pub(crate) struct OpenUpload<'a> {
-    pub(crate) upload: &'a UploadId,
-    pub(crate) image: &'a NewImage,
-    pub(crate) placement: &'a [NodeId],
-    pub(crate) lease_ms: &'a u32,
+/// Declares the intent to upload an image, which is not visible before its commit. A repeat that differs only in content,
+/// placement or lease changes nothing while the upload is open or committed.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct OpenUpload {
+    /// Identifies this attempt, and is never reused.
+    #[n(0)]
+    pub upload: UploadId,
+    #[n(1)]
+    pub image: NewImage,
+    /// The nodes that should hold the image: 2 to 16 nodes with registered stores, on at least two sites.
+    #[n(2)]
+    pub placement: Vec<NodeId>,
+    /// How long the intent lives without a renewal: 10,000 (ten seconds) to 3,600,000 (an hour).
+    #[n(3)]
+    pub lease_ms: u32,
 }
 
-impl Rule for OpenUpload<'_> {
+impl Rule for OpenUpload {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        let new = self.image;
+        let new = &self.image;
         Ok(right_on_file(new.category(), new.image, new.patient, new.unit, Action::Create))
     }
 
@@ -134,13 +142,13 @@ impl Rule for OpenUpload<'_> {
     fn check_limits(&self) -> Result<(), Rejection> {
         check_ids(&[self.upload.is_nil()])?;
         self.image.check_limits()?;
-        check_placement(self.placement)?;
-        check_lease(*self.lease_ms)
+        check_placement(&self.placement)?;
+        check_lease(self.lease_ms)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = *self.upload;
-        let new = self.image;
+        let id = self.upload;
+        let new = &self.image;
         let view = context.view;
         require(!new.lacks_consent() || context.import.is_some(), Field::Id)?;
         if let Some(row) = rows::upload(view, id)? {
@@ -159,7 +167,7 @@ impl Rule for OpenUpload<'_> {
             return Err(Rejection::Exists { what: ObjectKind::Image }.into());
         }
         check_new_file(view, context.at, new)?;
-        let placement = placement::check_two_sites(view, self.placement)?;
+        let placement = placement::check_two_sites(view, &self.placement)?;
         let mut head = rows::images_head(view)?;
         if head.open_uploads >= OPEN_UPLOADS_MAX {
             return Err(Rejection::TooManyUploads.into());
@@ -179,7 +187,7 @@ impl Rule for OpenUpload<'_> {
             placement,
             opened_at: context.at,
             opened_by: context.actor.id,
-            lease_until: lease_end(context.at, *self.lease_ms, context.at),
+            lease_until: lease_end(context.at, self.lease_ms, context.at),
             state: UploadState::Open,
         };
         let mut changes = Changes::new();
@@ -196,24 +204,28 @@ impl Rule for OpenUpload<'_> {
 }
 
 /// Extends an upload's lease, and never shortens it. An expired lease can be renewed until the upload is closed.
-pub(crate) struct RenewIntent<'a> {
-    pub(crate) upload: &'a UploadId,
-    pub(crate) lease_ms: &'a u32,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RenewIntent {
+    #[n(0)]
+    pub upload: UploadId,
+    /// As in [`OpenUpload`].
+    #[n(1)]
+    pub lease_ms: u32,
 }
 
-impl Rule for RenewIntent<'_> {
+impl Rule for RenewIntent {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        right_on_upload(view, *self.upload, Action::Amend)
+        right_on_upload(view, self.upload, Action::Amend)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_lease(*self.lease_ms)
+        check_lease(self.lease_ms)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = *self.upload;
+        let id = self.upload;
         let row = load_open_upload(context.view, id)?;
-        let lease_until = lease_end(context.at, *self.lease_ms, row.opened_at).max(row.lease_until);
+        let lease_until = lease_end(context.at, self.lease_ms, row.opened_at).max(row.lease_until);
         if lease_until == row.lease_until {
             return Ok(Effects::unchanged(0));
         }
@@ -226,15 +238,21 @@ impl Rule for RenewIntent<'_> {
 }
 
 /// Adds a part to an open upload's manifest. Repeating the command changes nothing.
-pub(crate) struct PutManifestPart<'a> {
-    pub(crate) upload: &'a UploadId,
-    pub(crate) part: &'a u32,
-    pub(crate) chunks: &'a [ChunkEntry],
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PutManifestPart {
+    #[n(0)]
+    pub upload: UploadId,
+    /// From 0, or [`PART_OF_THUMBNAIL`](super::PART_OF_THUMBNAIL).
+    #[n(1)]
+    pub part: u32,
+    /// The part's chunks in order. Their number and lengths must match the image's size (`images::fits`).
+    #[n(2)]
+    pub chunks: Vec<ChunkEntry>,
 }
 
-impl Rule for PutManifestPart<'_> {
+impl Rule for PutManifestPart {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        right_on_upload(view, *self.upload, Action::Amend)
+        right_on_upload(view, self.upload, Action::Amend)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -242,18 +260,20 @@ impl Rule for PutManifestPart<'_> {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        put_part(context, *self.upload, *self.part, self.chunks)
+        put_part(context, self.upload, self.part, &self.chunks)
     }
 }
 
 /// Closes an upload that its sender gave up.
-pub(crate) struct AbandonUpload<'a> {
-    pub(crate) upload: &'a UploadId,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct AbandonUpload {
+    #[n(0)]
+    pub upload: UploadId,
 }
 
-impl Rule for AbandonUpload<'_> {
+impl Rule for AbandonUpload {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        right_on_upload(view, *self.upload, Action::Discard)
+        right_on_upload(view, self.upload, Action::Discard)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -261,7 +281,7 @@ impl Rule for AbandonUpload<'_> {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = *self.upload;
+        let id = self.upload;
         let row = rows::upload(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
         match row.state {
             UploadState::Closed => Ok(Effects::unchanged(0)),
@@ -277,8 +297,16 @@ impl Rule for AbandonUpload<'_> {
     }
 }
 
-/// Closes uploads whose lease has expired, earliest expiry first. Each gets an audit entry.
-pub(crate) struct ExpireIntents;
+/// Closes up to 32 uploads whose lease has expired, earliest expiry first. Each gets an audit entry. The leader proposes it.
+#[derive(Clone, PartialEq, Eq, Debug, Encode)]
+pub struct ExpireIntents;
+
+/// Accepts any value in place of the fields, as released programs do. A derived decoder would require an array.
+impl<C> Decode<'_, C> for ExpireIntents {
+    fn decode(decoder: &mut minicbor::Decoder<'_>, _: &mut C) -> Result<Self, minicbor::decode::Error> {
+        decoder.skip().map(|()| Self)
+    }
+}
 
 impl Rule for ExpireIntents {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {

@@ -15,7 +15,7 @@ use super::rows;
 use crate::base::id::{ImportId, PatientId, RecordId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Order, View, ViewFault};
-use crate::clinic::records::AddRecord;
+use crate::clinic::records::{AddRecord, check_new_record};
 use crate::clinic::{patients, records};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::LEVEL_6;
@@ -134,7 +134,8 @@ impl Rule for HoldItem {
         check_ids(&[self.key.item.is_nil(), self.row.import.is_nil()])?;
         let may_have_content = matches!(self.row.reason, Meaning | OtherVersion | Clinician);
         require(!self.row.is_dismissed && (may_have_content || self.row.record.is_none()), Field::Kind)?;
-        self.row.as_record(&self.key).map_or(Ok(()), |record| record.check_limits())
+        let Some(record) = &self.row.record else { return Ok(()) };
+        check_new_record(self.key.item, &record.kind, record.authored_at, &record.content)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -214,7 +215,10 @@ impl Rule for SettleHeld {
                 put(&mut changes, held_key(self.key), &HeldRow { record: None, is_dismissed: true, ..row });
             }
             HeldVerdict::Approved => {
-                let record = row.as_record(&self.key).ok_or(Rejection::Unknown { what: ObjectKind::Record })?;
+                let HeldRecord { kind, authored_at, content } =
+                    row.record.ok_or(Rejection::Unknown { what: ObjectKind::Record })?;
+                let HeldKey { patient, item } = self.key;
+                let record = AddRecord { record: item, patient, unit: row.unit, kind, authored_at, content };
                 changes.extend(record.decide(context)?.changes);
             }
         }
@@ -231,11 +235,6 @@ impl HeldRow {
 
     const fn list(&self) -> HeldList {
         if self.record.is_some() { HeldList::Records } else { HeldList::Markers }
-    }
-
-    fn as_record<'a>(&'a self, key: &'a HeldKey) -> Option<AddRecord<'a>> {
-        let HeldRecord { kind, authored_at, content } = self.record.as_ref()?;
-        Some(AddRecord { record: &key.item, patient: &key.patient, unit: &self.unit, kind, authored_at, content })
     }
 }
 

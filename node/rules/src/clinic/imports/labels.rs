@@ -5,7 +5,8 @@
 //! the data for that search, and an import without the patient table never has it. So the importer stores a note, which holds
 //! only ids.
 
-use super::rows::{self, HeldKey, HeldReason, ImportSubject};
+use super::held::{HeldKey, HeldReason, held};
+use super::rows::{self, ImportSubject};
 use crate::base::id::{ImportId, PatientId, RecordId};
 use crate::base::view::{Changes, Order, View, ViewFault};
 use crate::clinic::{erasure_rows, patients};
@@ -101,7 +102,7 @@ pub fn label_targets(view: &dyn View, label: PatientId) -> Result<LabelTargets, 
     };
     let is_erased_elsewhere = own.is_none() && view.get(&label_note_key(label, label))?.is_some();
     let is_erased = own.map_or(visible.len() < all.len() || is_erased_elsewhere, |own| !visible.contains(&own));
-    let is_in_doubt = rows::held(view, HeldKey { patient: label, item: RecordId::from_bytes(*label.as_bytes()) })?
+    let is_in_doubt = held(view, HeldKey { patient: label, item: RecordId::from_bytes(*label.as_bytes()) })?
         .is_some_and(|row| row.reason == HeldReason::Number);
     Ok(LabelTargets { others, is_erased, is_shared, is_in_doubt })
 }

@@ -4,6 +4,7 @@
 //! one.
 
 use super::rows::{self, ImportRow};
+use super::source_state::is_source_name;
 use super::sources;
 use crate::base::id::ImportId;
 use crate::base::time::ClusterTime;
@@ -18,13 +19,6 @@ use minicbor::{Decode, Encode};
 
 /// The longest interval in which a source can be expected: 366 days.
 pub const EVERY_MS_MAX: i64 = 366 * 24 * 60 * 60 * 1_000;
-
-const SOURCE_BYTES_MAX: usize = 32;
-
-/// Whether `name` consists of up to 32 letters, digits, hyphens and dots. It may be empty.
-pub fn is_source_name(name: &str) -> bool {
-    name.len() <= SOURCE_BYTES_MAX && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte))
-}
 
 /// Announces an import, or reports its end. The first such command fixes the import's source and whether it is an update.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]

@@ -8,11 +8,9 @@ use crate::base::id::ImportId;
 use crate::base::view::{Overlay, View, ViewFault};
 use crate::clinic::agenda::BlockTime;
 use crate::clinic::{agenda, consents};
-use crate::model::level::LEVEL_5;
-use crate::model::limits::require;
-use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::outcome::{ObjectKind, Rejection};
 use crate::model::row::{delete, mark, put};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleError, RuleResult};
 use minicbor::{Decode, Encode};
 
 /// The role of a command within an import.
@@ -39,6 +37,7 @@ pub(crate) struct ImportTarget {
     pub(crate) replaces_content: bool,
 }
 
+/// Decides a command of an import. It sees the command only as a rule, because the list of commands stands above this area.
 pub(crate) struct ImportedCommand<'a> {
     pub(crate) import: ImportId,
     pub(crate) action: ImportAction,
@@ -47,23 +46,8 @@ pub(crate) struct ImportedCommand<'a> {
     pub(crate) targets: Vec<ImportTarget>,
 }
 
-impl Rule for ImportedCommand<'_> {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        self.rule.right(view)
-    }
-
-    // For the same reason as in `provisional::Deliver`.
-    #[inline(never)]
-    fn level(&self) -> u32 {
-        self.rule.level().max(LEVEL_5)
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        require(!self.targets.is_empty(), Field::Kind)?;
-        self.rule.check_limits()
-    }
-
-    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+impl ImportedCommand<'_> {
+    pub(crate) fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let context = &RuleContext { import: Some(self.import), ..*context };
         let row = rows::import(context.view, self.import)?.ok_or(Rejection::ImportClosed)?;
         if row.undone_at.is_some() != (self.action == ImportAction::Undo) {
@@ -75,9 +59,7 @@ impl Rule for ImportedCommand<'_> {
             _ => Err(Rejection::Denied.into()),
         }
     }
-}
 
-impl ImportedCommand<'_> {
     fn write(&self, context: &RuleContext<'_>, mut row: ImportRow, target: &ImportTarget) -> RuleResult {
         let subject = target.subject;
         let is_retraction = self.action == ImportAction::Retract;

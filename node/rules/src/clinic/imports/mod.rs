@@ -10,14 +10,14 @@
 //! next import then writes to the id's *successor*, a new id derived from the old one.
 
 mod erasure;
-mod held;
+pub(crate) mod held;
 mod labels;
 mod lifecycle;
 mod marking;
 mod origins;
 pub(crate) mod rows;
-mod source_state;
-mod sources;
+pub(crate) mod source_state;
+pub(crate) mod sources;
 mod undo;
 mod versions;
 mod withdrawal;
@@ -30,11 +30,11 @@ pub(crate) use origins::load_own_import;
 
 pub use held::{HeldVerdict, HoldItem, SettleHeld};
 pub use labels::{LabelTargets, NoteLabel, is_erased_or_hidden, label_targets};
-pub use lifecycle::{BeginUndo, EVERY_MS_MAX, NoteImport, is_source_name};
+pub use lifecycle::{BeginUndo, EVERY_MS_MAX, NoteImport};
 pub use marking::ImportAction;
 pub use origins::{NoteErasedLabel, NoteOrigin, all_label_notes, patient_of_label};
 pub use rows::{ImportOrigin, ImportSubject, MarkDetail};
-pub use source_state::NoteSource;
+pub use source_state::{NoteSource, is_source_name};
 pub use undo::{KeepReason, UndoAction, UndoPlanner};
 pub use versions::{VersionAndMark, block_version_and_mark, current_subject, version_and_mark};
 pub use withdrawal::WithdrawPatient;

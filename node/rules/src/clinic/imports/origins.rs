@@ -7,8 +7,8 @@
 //! The cluster accepts an origin only for an item that the same caller has just imported.
 
 use super::labels::{label_note_key, stored_label_notes};
-use super::lifecycle::is_source_name;
 use super::rows::{self, ImportMark, ImportOrigin, ImportRow, ImportSubject};
+use super::source_state::is_source_name;
 use super::versions::version_and_mark;
 use crate::base::id::{ImportId, PatientId};
 use crate::base::view::{View, ViewFault};

@@ -18,14 +18,6 @@ use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_id, prefix, p
 use crate::model::values::{Actor, Tag};
 use minicbor::{Decode, Encode};
 
-pub use super::held::{
-    HeldKey, HeldList, HeldReason, HeldRecord, HeldRow, WaitingItem, held, held_of_patient, waiting_items,
-};
-pub use super::source_state::{
-    ImportShortfall, NON_CLINICAL_TITLES_MAX, SourceNotes, SourceState, TITLE_BYTES_MAX, source_state, source_states,
-};
-pub use super::sources::{RegularSource, SOURCES_MAX, StoredSource, regular_sources};
-
 /// One run of an importer.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ImportRow {

@@ -7,8 +7,6 @@
 //! The web app reads the titles of non-clinical columns whenever it shows a registration. So declaring a column non-clinical also
 //! applies to earlier imports, without changing any stored document.
 
-use super::lifecycle::is_source_name;
-use super::sources::SOURCES_MAX;
 use crate::base::id::UnitId;
 use crate::base::view::{Changes, Order, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
@@ -19,6 +17,11 @@ use crate::model::row::{KeyRange, decode, key, prefix, put, read};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
+
+/// The most sources that the cluster remembers. A new source evicts the oldest one that is not expected again.
+pub const SOURCES_MAX: usize = 256;
+
+const SOURCE_BYTES_MAX: usize = 32;
 
 /// The most non-clinical columns of one source. A table of patients has a few dozen columns.
 pub const NON_CLINICAL_TITLES_MAX: usize = 200;
@@ -132,4 +135,9 @@ pub fn source_states(view: &dyn View) -> Result<Vec<(String, SourceState)>, View
     let found = view.range(&range.from, &range.to, Order::Ascending, SOURCES_MAX)?;
     let name = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();
     found.iter().map(|(key, value)| Ok((name(key), decode(key, value)?))).collect()
+}
+
+/// Whether `name` consists of up to 32 letters, digits, hyphens and dots. It may be empty.
+pub fn is_source_name(name: &str) -> bool {
+    name.len() <= SOURCE_BYTES_MAX && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte))
 }

@@ -1,7 +1,7 @@
 //! Named import sources, and when each source's next export is expected.
 
 use super::rows::ImportRow;
-use super::source_state::source_state_key;
+use super::source_state::{SOURCES_MAX, source_state_key};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Order, View, ViewFault};
 use crate::model::limits::require;
@@ -9,9 +9,6 @@ use crate::model::outcome::Field;
 use crate::model::row::{KeyRange, decode, delete, key, prefix, put, read};
 use crate::model::rule::{RuleContext, RuleError};
 use minicbor::{Decode, Encode};
-
-/// The most sources that the cluster remembers. A new source evicts the oldest one that is not expected again.
-pub const SOURCES_MAX: usize = 256;
 
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 /// Days are counted in Brasília time, because the rules have no time zone data.

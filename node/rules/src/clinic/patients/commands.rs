@@ -14,6 +14,7 @@ use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResul
 use crate::model::values::{Sealed, Tag};
 use crate::ops::keys;
 use crate::ops::keys::rows::{KeyOwner, WrappedKey};
+use minicbor::{Decode, Encode};
 
 /// The limit on search tokens for one patient.
 pub const TOKENS_MAX: usize = 16;
@@ -22,62 +23,89 @@ const SCAN_ROWS: usize = 64;
 
 /// Registers a patient. Repeating the registration with the unit and tokens of version 1 changes nothing, even if the
 /// demographics were amended since, so that an import can be repeated.
-pub(crate) struct RegisterPatient<'a> {
-    pub(crate) patient: &'a PatientId,
-    pub(crate) unit: &'a UnitId,
-    pub(crate) key: &'a WrappedKey,
-    pub(crate) tokens: &'a [Tag],
-    pub(crate) content: &'a Sealed,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RegisterPatient {
+    #[n(0)]
+    pub patient: PatientId,
+    /// The unit that registered the patient.
+    #[n(1)]
+    pub unit: UnitId,
+    /// The patient's data key.
+    #[n(2)]
+    pub key: WrappedKey,
+    /// Up to 16 search tokens of the CPF and telephone numbers.
+    #[n(3)]
+    pub tokens: Vec<Tag>,
+    /// Demographics.
+    #[n(4)]
+    pub content: Sealed,
 }
 
-impl Rule for RegisterPatient<'_> {
+impl Rule for RegisterPatient {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right { unit: Some(*self.unit), ..right(Action::Create, *self.patient) })
+        Ok(Right { unit: Some(self.unit), ..right(Action::Create, self.patient) })
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_ids(&[self.patient.is_nil(), self.key.key_id.is_nil()])?;
         require(self.tokens.len() <= TOKENS_MAX, Field::Tokens)?;
-        check_contents(&[&self.key.frame, self.content])
+        check_contents(&[&self.key.frame, &self.content])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let (id, unit) = (*self.patient, *self.unit);
+        self.register(context, &self.tokens)
+    }
+}
+
+impl RegisterPatient {
+    /// Decides the command with these search tokens in place of its own.
+    pub(crate) fn register(&self, context: &RuleContext<'_>, tokens: &[Tag]) -> RuleResult {
+        let (id, unit) = (self.patient, self.unit);
         if let Some(row) = rows::patient(context.view, id)? {
             check_in_use(&row)?;
             let first = rows::patient_version(context.view, id, 1)?;
-            let same = row.unit == unit && first.is_some_and(|first| first.tokens == self.tokens);
+            let same = row.unit == unit && first.is_some_and(|first| first.tokens == tokens);
             let exists = Rejection::Exists { what: ObjectKind::Patient };
             return if same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
         }
         if directory::rows::unit(context.view, unit)?.is_none() {
             return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
         }
-        keys::check_wrapped(context.view, self.key)?;
-        check_unique(context.view, id, self.tokens)?;
+        keys::check_wrapped(context.view, &self.key)?;
+        check_unique(context.view, id, tokens)?;
         let row = PatientRow { unit, version: 1, registered_at: context.at, withdrawn_at: None, erased_at: None };
         let mut changes = Changes::new();
         put(&mut changes, rows::patient_key(id), &row);
-        put(&mut changes, rows::patient_version_key(id, 1), &version(context, self.tokens, self.content));
-        keys::store_data_key(context.view, &mut changes, KeyOwner::Patient(id), self.key)?;
-        write_tokens(&mut changes, id, &[], self.tokens);
+        put(&mut changes, rows::patient_version_key(id, 1), &version(context, tokens, &self.content));
+        keys::store_data_key(context.view, &mut changes, KeyOwner::Patient(id), &self.key)?;
+        write_tokens(&mut changes, id, &[], tokens);
         Ok(Effects::changed(1, changes))
     }
 }
 
 /// Writes a new version of a patient's demographics. The old version stays.
-pub(crate) struct AmendPatient<'a> {
-    pub(crate) patient: &'a PatientId,
-    pub(crate) seen_version: &'a u32,
-    pub(crate) tokens: &'a [Tag],
-    pub(crate) content: &'a Sealed,
-    pub(crate) reason: &'a Option<Sealed>,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct AmendPatient {
+    #[n(0)]
+    pub patient: PatientId,
+    /// The version that the author saw.
+    #[n(1)]
+    pub seen_version: u32,
+    /// Replaces the patient's search tokens.
+    #[n(2)]
+    pub tokens: Vec<Tag>,
+    /// Demographics.
+    #[n(3)]
+    pub content: Sealed,
+    /// Encrypted under the patient's key. Set from format level 3 on.
+    #[n(4)]
+    pub reason: Option<Sealed>,
 }
 
-impl Rule for AmendPatient<'_> {
+impl Rule for AmendPatient {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        let unit = rows::patient(view, *self.patient)?.map(|row| row.unit);
-        Ok(Right { unit, is_for_any_unit: level(view)? >= LEVEL_4, ..right(Action::Amend, *self.patient) })
+        let unit = rows::patient(view, self.patient)?.map(|row| row.unit);
+        Ok(Right { unit, is_for_any_unit: level(view)? >= LEVEL_4, ..right(Action::Amend, self.patient) })
     }
 
     fn level(&self) -> u32 {
@@ -86,24 +114,25 @@ impl Rule for AmendPatient<'_> {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.tokens.len() <= TOKENS_MAX, Field::Tokens)?;
-        check_contents(&[self.content])?;
+        check_contents(&[&self.content])?;
         self.reason.as_ref().map_or(Ok(()), |reason| check_contents(&[reason]))
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = *self.patient;
+        let id = self.patient;
         let row = check_active(context.view, id)?;
-        if row.version != *self.seen_version {
+        if row.version != self.seen_version {
             return Err(Rejection::StaleVersion { current: row.version }.into());
         }
-        check_unique(context.view, id, self.tokens)?;
+        check_unique(context.view, id, &self.tokens)?;
         let before = rows::patient_version(context.view, id, row.version)?;
         let next = row.version.saturating_add(1);
         let mut changes = Changes::new();
         put(&mut changes, rows::patient_key(id), &PatientRow { version: next, ..row });
-        let version = PatientVersionRow { reason: self.reason.clone(), ..version(context, self.tokens, self.content) };
+        let version =
+            PatientVersionRow { reason: self.reason.clone(), ..version(context, &self.tokens, &self.content) };
         put(&mut changes, rows::patient_version_key(id, next), &version);
-        write_tokens(&mut changes, id, before.as_ref().map_or(&[], |row| &row.tokens), self.tokens);
+        write_tokens(&mut changes, id, before.as_ref().map_or(&[], |row| &row.tokens), &self.tokens);
         Ok(Effects::changed(next, changes))
     }
 }

@@ -16,7 +16,7 @@ use minicbor::{Decode, Encode};
 /// The limit on merged registrations of one person, because each list of a patient reads all of them.
 const REGISTRATIONS_MAX: usize = 8;
 
-/// Links `duplicate` to `main`, or separates it again.
+/// Merges two registrations of the same person by linking `duplicate` to `main`, or separates them again.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct MergePatients {
     /// The registration that searches stop showing.

@@ -10,11 +10,11 @@ mod merge;
 mod rights;
 pub(crate) mod rows;
 
-pub(crate) use commands::{AmendPatient, RegisterPatient, check_active, withdraw};
+pub(crate) use commands::{check_active, withdraw};
 pub(crate) use distinct::distinct_key;
 pub(crate) use merge::check_separable;
 pub(crate) use rights::scope;
 
-pub use commands::TOKENS_MAX;
+pub use commands::{AmendPatient, RegisterPatient, TOKENS_MAX};
 pub use distinct::{TellApart, distinct_registrations};
 pub use merge::MergePatients;

@@ -6,10 +6,8 @@
 use super::approval::{OtherParty, check_another_person};
 use super::duties::{Duties, DutiesProposal};
 use super::is_staff;
-use super::manage::{
-    check_oversees, check_units, has_other_manager, invitation_ticket, is_only_manager, load_active_person,
-};
-use super::rows::{self, Credentials, PersonRow};
+use super::manage::{check_oversees, check_units, has_other_manager, is_only_manager, load_active_person};
+use super::rows::{self, Credentials, PersonRow, invitation_ticket};
 use super::takeover::{check_manager_agrees, needs_more_than_operator};
 use crate::base::id::{ActorId, PractitionerId};
 use crate::base::view::{View, ViewFault};

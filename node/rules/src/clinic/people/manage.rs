@@ -3,10 +3,9 @@
 use super::approval::{OtherParty, check_another_person, check_first_approver};
 use super::duties::{Duties, includes_units};
 use super::is_staff;
-use super::rows::{self, Credentials, PEOPLE_MAX, PersonRow, Ticket, add_ms};
+use super::rows::{self, Credentials, PEOPLE_MAX, PersonRow, invitation_ticket};
 use super::takeover::{self, RESTORE_APPROVER};
 use crate::base::id::{ActorId, UnitId};
-use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::clinic::directory;
 use crate::model::audit_entry::{Action, Module, Object};
@@ -18,9 +17,6 @@ use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResul
 use crate::model::values::{Actor, Role, Sealed, Tag};
 use crate::ops::notices::{SensitiveKind, announce_in_edit};
 use minicbor::{Decode, Encode};
-
-/// An invitation stays valid long enough to outlast a weekend.
-pub(super) const INVITATION_MS: i64 = 3 * 86_400_000;
 
 /// Invites a new person or, from format level 5 on, a person who had left.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -90,7 +86,7 @@ impl Rule for InvitePerson {
     }
 }
 
-/// A change of a person's access.
+/// Confirms, resets, keeps or ends a person's access.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ManagePerson(#[n(0)] pub ActorId, #[n(1)] pub AccessChange);
 
@@ -288,10 +284,6 @@ pub(super) fn load_active_person(view: &dyn View, id: ActorId) -> Result<PersonR
 
 fn may_return(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
     Ok(row.ended_at.is_some() && level(view)? >= LEVEL_5)
-}
-
-pub(super) fn invitation_ticket(invitation: Tag, now: ClusterTime) -> Ticket {
-    Ticket { digest: invitation, until: add_ms(now, INVITATION_MS), has_second_factor: false }
 }
 
 /// Returns the row with a new invitation. The holder of the link can become this person, so a reset needs the same approval as an

@@ -213,7 +213,7 @@ pub(crate) fn mark_secrets_exposed(edit: &mut Edit<'_>, former_manager: ActorId)
     Ok(())
 }
 
-/// A person's decision about a program.
+/// Registers, confirms, changes or ends a client program's access.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ManageProgram(#[n(0)] pub ActorId, #[n(1)] pub ProgramStep);
 

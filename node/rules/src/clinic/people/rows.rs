@@ -13,6 +13,9 @@ use crate::model::row::{KeyRange, PAGE_ROWS_MAX, key, prefix, read, read_range};
 use crate::model::values::{Actor, Role, Sealed, Tag};
 use minicbor::{Decode, Encode};
 
+/// An invitation stays valid long enough to outlast a weekend.
+pub(super) const INVITATION_MS: i64 = 3 * 86_400_000;
+
 /// Includes people who have left.
 pub(super) const PEOPLE_MAX: usize = 20_000;
 const DAY_MS: i64 = 86_400_000;
@@ -245,4 +248,8 @@ pub fn failed_sign_ins(view: &dyn View, period: Interval) -> Result<u64, ViewFau
 
 pub(super) fn add_ms(time: ClusterTime, by_ms: i64) -> ClusterTime {
     ClusterTime::saturating_from_millis(time.millis().saturating_add(by_ms))
+}
+
+pub(super) fn invitation_ticket(invitation: Tag, now: ClusterTime) -> Ticket {
+    Ticket { digest: invitation, until: add_ms(now, INVITATION_MS), has_second_factor: false }
 }

@@ -211,7 +211,7 @@ impl Credentials {
         let cut = |until: &mut ClusterTime, duration_ms: i64| *until = add_ms(now, duration_ms).min(*until);
         let outside = self.outside_failures.iter_mut().flat_map(|(_, locked_until)| locked_until);
         self.locked_until.iter_mut().chain(outside).for_each(|until| cut(until, LOCKOUT_MS));
-        self.invitation.iter_mut().for_each(|ticket| cut(&mut ticket.until, super::manage::INVITATION_MS));
+        self.invitation.iter_mut().for_each(|ticket| cut(&mut ticket.until, rows::INVITATION_MS));
         self.sessions.iter_mut().for_each(|ticket| cut(&mut ticket.until, SESSION_MS));
         self
     }

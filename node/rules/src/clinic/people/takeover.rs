@@ -11,8 +11,7 @@
 //! that level an operator can confirm too.
 
 use super::approval::is_signed_in;
-use super::manage::invitation_ticket;
-use super::rows::{self, Credentials, PersonRow};
+use super::rows::{self, Credentials, PersonRow, invitation_ticket};
 use crate::base::id::ActorId;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::level::{LEVEL_8, level};

@@ -8,11 +8,10 @@ use crate::base::view::{Changes, View, ViewFault};
 use crate::clinic::patients::{RegisterPatient, TOKENS_MAX};
 use crate::clinic::people;
 use crate::model::audit_entry::Object;
-use crate::model::level::LEVEL_5;
 use crate::model::limits::{NO_TOKEN, check_ids, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::put;
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::rule::{Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::{Actor, Tag};
 use crate::ops::certificates;
 use minicbor::{Decode, Encode};
@@ -41,7 +40,7 @@ pub struct RequestOrigin {
 }
 
 impl RequestOrigin {
-    pub(super) fn check_limits(&self) -> Result<(), Rejection> {
+    pub(crate) fn check_limits(&self) -> Result<(), Rejection> {
         check_ids(&[self.request.is_nil()])?;
         require(self.certificate.len() <= SERIAL_BYTES_MAX, Field::Id)
     }
@@ -88,33 +87,18 @@ pub enum LostAccessPolicy {
     Records,
 }
 
-pub(crate) struct Deliver<'a> {
+/// Decides a delivery. It sees the delivered command only as a rule, because the list of commands stands above this area.
+pub(crate) struct Delivery<'a> {
     pub(crate) origin: &'a RequestOrigin,
     pub(crate) rule: &'a dyn Rule,
     /// `None` for a command that is never provisional.
     pub(crate) lost_access_policy: Option<LostAccessPolicy>,
     /// The same command as `rule`, if it registers a patient.
-    pub(crate) registration: Option<RegisterPatient<'a>>,
+    pub(crate) registration: Option<&'a RegisterPatient>,
 }
 
-impl Rule for Deliver<'_> {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        self.rule.right(view)
-    }
-
-    // Inlined, this makes `Command::level` call itself, and Rust 1.95 then drops a `max` in release builds (docs/testing.md).
-    #[inline(never)]
-    fn level(&self) -> u32 {
-        self.rule.level().max(LEVEL_5)
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        require(self.lost_access_policy.is_some(), Field::Kind)?;
-        self.origin.check_limits()?;
-        self.rule.check_limits()
-    }
-
-    fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
+impl Delivery<'_> {
+    pub(crate) fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         if rows::request_result(context.view, self.origin.request)?.is_some() {
             return Err(Rejection::Delivered.into());
         }
@@ -123,7 +107,7 @@ impl Rule for Deliver<'_> {
         if has_left && self.lost_access_policy == Some(LostAccessPolicy::Changes) {
             return Err(Rejection::NeedsApproval.into());
         }
-        let mut effects = match (self.rule.decide(context), &self.registration) {
+        let mut effects = match (self.rule.decide(context), self.registration) {
             (Err(RuleError::Rejected(Rejection::Duplicate { patient, .. })), Some(new)) => {
                 self.register_despite_duplicate(context, new, patient)?
             }
@@ -141,21 +125,19 @@ impl Rule for Deliver<'_> {
         }
         Ok(effects)
     }
-}
 
-impl Deliver<'_> {
     /// Registers a patient whose CPF another patient has, and opens a pending item. A rejection would strand the patient's notes.
     /// The CPF's token moves to the second place, where it is searchable but need not be unique.
     fn register_despite_duplicate(
         &self,
         context: &RuleContext<'_>,
-        new: &RegisterPatient<'_>,
+        new: &RegisterPatient,
         other: PatientId,
     ) -> RuleResult {
-        let tokens: Vec<Tag> = [NO_TOKEN].iter().chain(new.tokens).copied().take(TOKENS_MAX).collect();
-        let mut effects: Effects = RegisterPatient { tokens: &tokens, ..*new }.decide(context)?;
-        let item = self.origin.new_pending_item(context, PendingItemTopic::SameCpf, Object::Patient(*new.patient));
-        let item = PendingRow { patient: Some(*new.patient), other_patient: Some(other), ..item };
+        let tokens: Vec<Tag> = [NO_TOKEN].iter().chain(&new.tokens).copied().take(TOKENS_MAX).collect();
+        let mut effects = new.register(context, &tokens)?;
+        let item = self.origin.new_pending_item(context, PendingItemTopic::SameCpf, Object::Patient(new.patient));
+        let item = PendingRow { patient: Some(new.patient), other_patient: Some(other), ..item };
         rows::put_pending(&mut effects.changes, &item);
         Ok(effects)
     }

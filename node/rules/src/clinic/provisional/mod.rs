@@ -17,7 +17,7 @@ mod rights;
 pub(crate) mod rows;
 mod served_unit;
 
-pub(crate) use deliver::Deliver;
+pub(crate) use deliver::Delivery;
 pub(crate) use rights::scope;
 
 pub use action::OutboxAction;

@@ -17,36 +17,44 @@ use minicbor::{Decode, Encode};
 
 /// Adds a record. Repeating the command with the same patient, unit, kind and time changes nothing; the encrypted content is
 /// never compared.
-pub(crate) struct AddRecord<'a> {
-    pub(crate) record: &'a RecordId,
-    pub(crate) patient: &'a PatientId,
-    pub(crate) unit: &'a UnitId,
-    pub(crate) kind: &'a str,
-    pub(crate) authored_at: &'a ClusterTime,
-    pub(crate) content: &'a Sealed,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct AddRecord {
+    #[n(0)]
+    pub record: RecordId,
+    #[n(1)]
+    pub patient: PatientId,
+    /// The unit that owns the record.
+    #[n(2)]
+    pub unit: UnitId,
+    /// The kind of document, e.g. `Observation`: letters and digits, 1 to 64.
+    #[n(3)]
+    pub kind: String,
+    /// When the record was written or observed, according to its author.
+    #[n(4)]
+    pub authored_at: ClusterTime,
+    /// The document as the client sent it, encrypted.
+    #[n(5)]
+    pub content: Sealed,
 }
 
-impl Rule for AddRecord<'_> {
+impl Rule for AddRecord {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right {
-            unit: Some(*self.unit),
-            patient: Some(*self.patient),
-            ..Right::new(Module::Records, Action::Create, Object::Record(*self.record))
+            unit: Some(self.unit),
+            patient: Some(self.patient),
+            ..Right::new(Module::Records, Action::Create, Object::Record(self.record))
         })
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.record.is_nil()])?;
-        require(is_kind(self.kind), Field::Kind)?;
-        check_times(&[*self.authored_at])?;
-        check_contents(&[self.content])
+        check_new_record(self.record, &self.kind, self.authored_at, &self.content)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = *self.record;
-        let patient = *self.patient;
-        let unit = *self.unit;
-        let authored_at = *self.authored_at;
+        let id = self.record;
+        let patient = self.patient;
+        let unit = self.unit;
+        let authored_at = self.authored_at;
         if let Some(row) = rows::record(context.view, id)? {
             let same =
                 row.patient == patient && row.unit == unit && row.kind == self.kind && row.authored_at == authored_at;
@@ -57,7 +65,7 @@ impl Rule for AddRecord<'_> {
             return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
         }
         patients::check_active(context.view, patient)?;
-        let row = RecordRow { patient, unit, kind: self.kind.to_owned(), authored_at, version: 1, withdrawn_in: None };
+        let row = RecordRow { patient, unit, kind: self.kind.clone(), authored_at, version: 1, withdrawn_in: None };
         let version = RecordVersionRow {
             at: context.at,
             by: context.actor.id,
@@ -75,23 +83,41 @@ impl Rule for AddRecord<'_> {
     }
 }
 
-/// Corrects a record with a new version, which has an author and a reason. The old version stays.
-pub(crate) struct AmendRecord<'a> {
-    pub(crate) record: &'a RecordId,
-    pub(crate) seen_version: &'a u32,
-    pub(crate) reason: &'a Sealed,
-    pub(crate) content: &'a Sealed,
-    pub(crate) authored_at: &'a Option<ClusterTime>,
+/// Rejects the values of a new record that are outside their limits.
+pub(crate) fn check_new_record(
+    id: RecordId,
+    kind: &str,
+    authored_at: ClusterTime,
+    content: &Sealed,
+) -> Result<(), Rejection> {
+    check_ids(&[id.is_nil()])?;
+    require(is_kind(kind), Field::Kind)?;
+    check_times(&[authored_at])?;
+    check_contents(&[content])
 }
 
-impl Rule for AmendRecord<'_> {
+/// Corrects a record with a new version, which has an author and a reason. The old version stays.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct AmendRecord {
+    #[n(0)]
+    pub record: RecordId,
+    /// The version that the author saw.
+    #[n(1)]
+    pub seen_version: u32,
+    /// Must not be empty.
+    #[n(2)]
+    pub reason: Sealed,
+    /// The document as the client sent it, encrypted.
+    #[n(3)]
+    pub content: Sealed,
+    /// A corrected date. Needs format level 7.
+    #[n(4)]
+    pub authored_at: Option<ClusterTime>,
+}
+
+impl Rule for AmendRecord {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        let row = rows::record(view, *self.record)?;
-        Ok(Right {
-            unit: row.as_ref().map(|row| row.unit),
-            patient: row.map(|row| row.patient),
-            ..Right::new(Module::Records, Action::Amend, Object::Record(*self.record))
-        })
+        right_on_record(view, self.record, Action::Amend)
     }
 
     fn level(&self) -> u32 {
@@ -99,48 +125,12 @@ impl Rule for AmendRecord<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_times(self.authored_at.as_slice())?;
-        check_contents(&[self.reason, self.content])?;
-        if self.reason.0.is_empty() { Err(Rejection::ReasonMissing) } else { Ok(()) }
+        check_amendment(&self.reason, &self.content, self.authored_at)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let row = self.load_at_version(context.view)?;
-        Ok(self.next_version(context, row))
-    }
-}
-
-impl AmendRecord<'_> {
-    /// Returns the record, if nobody has changed it since the author saw it.
-    fn load_at_version(&self, view: &dyn View) -> Result<RecordRow, RuleError> {
-        let row = rows::record(view, *self.record)?.ok_or(Rejection::Unknown { what: ObjectKind::Record })?;
-        if row.version != *self.seen_version && !planted(Bug::StaleRecord) {
-            return Err(Rejection::StaleVersion { current: row.version }.into());
-        }
-        Ok(row)
-    }
-
-    fn next_version(&self, context: &RuleContext<'_>, row: RecordRow) -> Effects {
-        let id = *self.record;
-        let next = row.version.saturating_add(1);
-        let authored_at = self.authored_at.unwrap_or(row.authored_at);
-        let version = RecordVersionRow {
-            at: context.at,
-            by: context.actor.id,
-            reason: Some(self.reason.clone()),
-            content: self.content.clone(),
-            withdrawn_in: row.withdrawn_in,
-            made_at: context.made_at,
-            former_date: Some(row.authored_at).filter(|former| *former != authored_at),
-        };
-        let mut changes = Changes::new();
-        if let Some(former) = version.former_date {
-            delete(&mut changes, rows::record_by_patient_key(row.patient, former, id));
-            mark(&mut changes, rows::record_by_patient_key(row.patient, authored_at, id));
-        }
-        put(&mut changes, rows::record_version_key(id, next), &version);
-        put(&mut changes, rows::record_key(id), &RecordRow { version: next, authored_at, ..row });
-        Effects::changed(next, changes)
+        let row = load_at_version(context.view, self.record, self.seen_version)?;
+        Ok(next_version(context, self.record, row, &self.reason, &self.content, self.authored_at))
     }
 }
 
@@ -166,34 +156,81 @@ pub struct WithdrawRecord {
     pub authored_at: Option<ClusterTime>,
 }
 
-impl WithdrawRecord {
-    fn amendment(&self) -> AmendRecord<'_> {
-        let Self { record, seen_version, reason, content, authored_at, .. } = self;
-        AmendRecord { record, seen_version, reason, content, authored_at }
-    }
-}
-
 impl Rule for WithdrawRecord {
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let action = if self.undo { Action::Amend } else { Action::Withdraw };
-        Ok(Right { action, ..self.amendment().right(view)? })
+        right_on_record(view, self.record, action)
     }
 
     fn level(&self) -> u32 {
-        LEVEL_5.max(self.amendment().level())
+        if self.authored_at.is_some() { LEVEL_7 } else { LEVEL_5 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        self.amendment().check_limits()
+        check_amendment(&self.reason, &self.content, self.authored_at)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let row = self.amendment().load_at_version(context.view)?;
+        let row = load_at_version(context.view, self.record, self.seen_version)?;
         if row.withdrawn_in.is_none() == self.undo {
             return Ok(Effects::unchanged(row.version));
         }
         patients::check_active(context.view, row.patient)?;
         let withdrawn_in = (!self.undo).then_some(row.version.saturating_add(1));
-        Ok(self.amendment().next_version(context, RecordRow { withdrawn_in, ..row }))
+        let row = RecordRow { withdrawn_in, ..row };
+        Ok(next_version(context, self.record, row, &self.reason, &self.content, self.authored_at))
     }
+}
+
+fn right_on_record(view: &dyn View, id: RecordId, action: Action) -> Result<Right, ViewFault> {
+    let row = rows::record(view, id)?;
+    Ok(Right {
+        unit: row.as_ref().map(|row| row.unit),
+        patient: row.map(|row| row.patient),
+        ..Right::new(Module::Records, action, Object::Record(id))
+    })
+}
+
+fn check_amendment(reason: &Sealed, content: &Sealed, authored_at: Option<ClusterTime>) -> Result<(), Rejection> {
+    check_times(authored_at.as_slice())?;
+    check_contents(&[reason, content])?;
+    if reason.0.is_empty() { Err(Rejection::ReasonMissing) } else { Ok(()) }
+}
+
+/// Returns the record, if nobody has changed it since the author saw it.
+fn load_at_version(view: &dyn View, id: RecordId, seen_version: u32) -> Result<RecordRow, RuleError> {
+    let row = rows::record(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Record })?;
+    if row.version != seen_version && !planted(Bug::StaleRecord) {
+        return Err(Rejection::StaleVersion { current: row.version }.into());
+    }
+    Ok(row)
+}
+
+fn next_version(
+    context: &RuleContext<'_>,
+    id: RecordId,
+    row: RecordRow,
+    reason: &Sealed,
+    content: &Sealed,
+    authored_at: Option<ClusterTime>,
+) -> Effects {
+    let next = row.version.saturating_add(1);
+    let authored_at = authored_at.unwrap_or(row.authored_at);
+    let version = RecordVersionRow {
+        at: context.at,
+        by: context.actor.id,
+        reason: Some(reason.clone()),
+        content: content.clone(),
+        withdrawn_in: row.withdrawn_in,
+        made_at: context.made_at,
+        former_date: Some(row.authored_at).filter(|former| *former != authored_at),
+    };
+    let mut changes = Changes::new();
+    if let Some(former) = version.former_date {
+        delete(&mut changes, rows::record_by_patient_key(row.patient, former, id));
+        mark(&mut changes, rows::record_by_patient_key(row.patient, authored_at, id));
+    }
+    put(&mut changes, rows::record_version_key(id, next), &version);
+    put(&mut changes, rows::record_key(id), &RecordRow { version: next, authored_at, ..row });
+    Effects::changed(next, changes)
 }

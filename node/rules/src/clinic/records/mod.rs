@@ -4,7 +4,7 @@ mod commands;
 mod rights;
 pub(crate) mod rows;
 
-pub(crate) use commands::{AddRecord, AmendRecord};
+pub(crate) use commands::check_new_record;
 pub(crate) use rights::scope;
 
-pub use commands::WithdrawRecord;
+pub use commands::{AddRecord, AmendRecord, WithdrawRecord};

@@ -54,7 +54,7 @@ pub struct Applied {
 /// The rows cannot be read or trusted. There is no outcome then, and the node must stop applying.
 pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<Applied, ViewFault> {
     let has_cluster = view.get(&members::rows::cluster_key())?.is_some();
-    if !has_cluster && !matches!(envelope.command, Command::CreateCluster { .. }) {
+    if !has_cluster && !matches!(envelope.command, Command::CreateCluster(_)) {
         return Ok(Applied::without_changes(Outcome::Rejected(Rejection::WrongClusterState)));
     }
     let head = audit_head(view)?;

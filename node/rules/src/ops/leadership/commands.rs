@@ -159,28 +159,36 @@ impl Rule for LeaderChangeReport {
 }
 
 /// Announces a leadership transfer, so that the audit trail shows who asked for it and the next leader knows why.
-pub(crate) struct BeginHandover<'a> {
-    pub(crate) to: &'a NodeId,
-    pub(crate) term: &'a u64,
-    pub(crate) cause: &'a LeaderChangeCause,
-    pub(crate) reason: &'a str,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct BeginHandover {
+    /// The next leader, which must be a known node that is not drained.
+    #[n(0)]
+    pub to: NodeId,
+    /// The term of the leader that hands over.
+    #[n(1)]
+    pub term: u64,
+    #[n(2)]
+    pub cause: LeaderChangeCause,
+    /// Free text of at most 200 bytes, without control characters or a person's name. May be empty.
+    #[n(3)]
+    pub reason: String,
 }
 
-impl Rule for BeginHandover<'_> {
+impl Rule for BeginHandover {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Move, Object::Node(*self.to)))
+        Ok(Right::new(Module::Cluster, Action::Move, Object::Node(self.to)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_reason(self.reason)
+        check_reason(&self.reason)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let to = *self.to;
-        let term = *self.term;
-        let cause = *self.cause;
+        let to = self.to;
+        let term = self.term;
+        let cause = self.cause;
         check_may_lead(context.view, to, context.at)?;
-        let row = HandoverRow { to, term, cause, reason: self.reason.to_owned(), by: context.actor.id, at: context.at };
+        let row = HandoverRow { to, term, cause, reason: self.reason.clone(), by: context.actor.id, at: context.at };
         let mut changes = Changes::new();
         put(&mut changes, rows::handover_key(), &row);
         Ok(Effects::changed(0, changes))
@@ -188,12 +196,16 @@ impl Rule for BeginHandover<'_> {
 }
 
 /// An operator changes the policy for automatic leadership transfers.
-pub(crate) struct SetLeadershipPolicy<'a> {
-    pub(crate) change: &'a LeadershipPolicyChange,
-    pub(crate) reason: &'a str,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SetLeadershipPolicy {
+    #[n(0)]
+    pub change: LeadershipPolicyChange,
+    /// As in [`BeginHandover`].
+    #[n(1)]
+    pub reason: String,
 }
 
-impl Rule for SetLeadershipPolicy<'_> {
+impl Rule for SetLeadershipPolicy {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         let object = self.change.node().map_or(Object::Cluster, Object::Node);
         Ok(Right::new(Module::Cluster, Action::Amend, object))
@@ -204,8 +216,8 @@ impl Rule for SetLeadershipPolicy<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_reason(self.reason)?;
-        match self.change {
+        check_reason(&self.reason)?;
+        match &self.change {
             LeadershipPolicyChange::Pause { until }
             | LeadershipPolicyChange::StartMaintenance { until }
             | LeadershipPolicyChange::StartNodeMaintenance { until, .. } => check_times(&[*until]),
@@ -216,7 +228,7 @@ impl Rule for SetLeadershipPolicy<'_> {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let before = rows::leadership_policy(context.view)?;
-        let after = changed_policy(context.view, context.at, &context.actor, &before, self.change, self.reason)?;
+        let after = changed_policy(context.view, context.at, &context.actor, &before, &self.change, &self.reason)?;
         if after == before {
             return Ok(Effects::unchanged(0));
         }

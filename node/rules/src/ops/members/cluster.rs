@@ -17,6 +17,7 @@ use crate::model::row::{Edit, delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Sealed, Tag};
 use crate::ops::keys::rows::{KeyOwner, WrappedKey, data_key_key, epoch_key_key, recovery_slot_key};
+use minicbor::{Decode, Encode};
 
 pub use super::rows::{ClusterRow, JoinTokenRow, NODES_MAX, NodeDescription, NodeRow};
 
@@ -27,18 +28,33 @@ const PURGED_TOKENS_MAX: usize = 8;
 pub(crate) const TOKENS_MAX: usize = 64;
 
 /// The first command of a cluster. The search key and the tag key must name the same epoch, which becomes the current one.
-pub(crate) struct CreateCluster<'a> {
-    pub(crate) cluster_id: &'a ClusterId,
-    pub(crate) name: &'a str,
-    pub(crate) recovery_slot: &'a Sealed,
-    pub(crate) epoch_key: &'a Sealed,
-    pub(crate) search_key: &'a WrappedKey,
-    pub(crate) tag_key: &'a WrappedKey,
-    pub(crate) first_node: &'a NodeDescription,
-    pub(crate) level: &'a Option<u32>,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct CreateCluster {
+    /// The id is also part of every certificate context and encrypted frame.
+    #[n(0)]
+    pub cluster_id: ClusterId,
+    /// 1 to 32 lowercase letters, digits and hyphens.
+    #[n(1)]
+    pub name: String,
+    /// The root key wrapped by the recovery key, replicated to every node.
+    #[n(2)]
+    pub recovery_slot: Sealed,
+    /// The first epoch's key-encryption key, wrapped by the root key.
+    #[n(3)]
+    pub epoch_key: Sealed,
+    #[n(4)]
+    pub search_key: WrappedKey,
+    #[n(5)]
+    pub tag_key: WrappedKey,
+    /// The node that runs `init`; it gets id 1.
+    #[n(6)]
+    pub first_node: NodeDescription,
+    /// The cluster's initial format level, 3 or higher. `None` means the first level.
+    #[n(7)]
+    pub level: Option<u32>,
 }
 
-impl Rule for CreateCluster<'_> {
+impl Rule for CreateCluster {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Create, Object::Cluster))
     }
@@ -55,13 +71,13 @@ impl Rule for CreateCluster<'_> {
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.level.is_none_or(|level| level >= LEVEL_3), Field::Node)?;
         check_ids(&[self.cluster_id.is_nil(), self.search_key.key_id.is_nil(), self.tag_key.key_id.is_nil()])?;
-        require(is_name(self.name), Field::Slug)?;
-        check_contents(&[self.recovery_slot, self.epoch_key, &self.search_key.frame, &self.tag_key.frame])?;
-        check_description(self.first_node)
+        require(is_name(&self.name), Field::Slug)?;
+        check_contents(&[&self.recovery_slot, &self.epoch_key, &self.search_key.frame, &self.tag_key.frame])?;
+        check_description(&self.first_node)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let Self { recovery_slot, epoch_key, search_key, tag_key, first_node, .. } = *self;
+        let Self { recovery_slot, epoch_key, search_key, tag_key, first_node, .. } = self;
         if rows::cluster(context.view)?.is_some() {
             return Err(Rejection::WrongClusterState.into());
         }
@@ -71,8 +87,8 @@ impl Rule for CreateCluster<'_> {
         }
         let first = NodeId(1);
         let row = ClusterRow {
-            cluster_id: *self.cluster_id,
-            name: self.name.to_owned(),
+            cluster_id: self.cluster_id,
+            name: self.name.clone(),
             created_at: context.at,
             next_node: NodeId(2),
             epoch: search_key.epoch,
@@ -87,7 +103,7 @@ impl Rule for CreateCluster<'_> {
         put(&mut changes, data_key_key(KeyOwner::Search), search_key);
         put(&mut changes, data_key_key(KeyOwner::ContentTag), tag_key);
         put(&mut changes, rows::node_key(first), &node);
-        if let Some(level) = *self.level {
+        if let Some(level) = self.level {
             let row = LevelRow { level, raised_at: context.at, by: context.actor.id, reason: String::new() };
             put(&mut changes, level::level_key(), &row);
         }
@@ -96,27 +112,36 @@ impl Rule for CreateCluster<'_> {
 }
 
 /// Allows one node to join, once.
-pub(crate) struct CreateJoinToken<'a> {
-    pub(crate) token: &'a Tag,
-    pub(crate) not_after: &'a ClusterTime,
-    pub(crate) keyed: &'a bool,
-    pub(crate) voter: &'a bool,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct CreateJoinToken {
+    /// BLAKE3 of the token.
+    #[n(0)]
+    pub token: Tag,
+    /// The last instant at which the token can be used.
+    #[n(1)]
+    pub not_after: ClusterTime,
+    /// Whether the node will hold the root key. A unit's node does, and an off-site node does not.
+    #[n(2)]
+    pub keyed: bool,
+    /// Whether the node becomes a voter once it has caught up.
+    #[n(3)]
+    pub voter: bool,
 }
 
-impl Rule for CreateJoinToken<'_> {
+impl Rule for CreateJoinToken {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_times(&[*self.not_after])
+        check_times(&[self.not_after])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let token = *self.token;
-        let not_after = *self.not_after;
-        let keyed = *self.keyed;
-        let voter = *self.voter;
+        let token = self.token;
+        let not_after = self.not_after;
+        let keyed = self.keyed;
+        let voter = self.voter;
         create_token(context, JoinTokenRow { token, not_after, keyed, voter, replaces: None, made_by: None })
     }
 }
@@ -152,13 +177,19 @@ pub(crate) fn end_join_tokens_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, autho
 /// Joins a node: spends the token and assigns the next node id. The node is keyed, or votes, only if both the token and its own
 /// description say so. Its binary must support the cluster's format level. A command that was proposed before the level was
 /// raised names no level, and is then rejected.
-pub(crate) struct RedeemJoinToken<'a> {
-    pub(crate) token: &'a Tag,
-    pub(crate) node: &'a NodeDescription,
-    pub(crate) level: &'a Option<u32>,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RedeemJoinToken {
+    /// BLAKE3 of the token.
+    #[n(0)]
+    pub token: Tag,
+    #[n(1)]
+    pub node: NodeDescription,
+    /// The newest format level that the node's release reads. Sent from level 2 on ([`crate::ops::upgrade`]).
+    #[n(2)]
+    pub level: Option<u32>,
 }
 
-impl Rule for RedeemJoinToken<'_> {
+impl Rule for RedeemJoinToken {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Join, Object::Cluster))
     }
@@ -168,11 +199,11 @@ impl Rule for RedeemJoinToken<'_> {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_description(self.node)
+        check_description(&self.node)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let Self { token, node, level } = *self;
+        let Self { token, node, level } = self;
         let cluster = rows::cluster(context.view)?.ok_or(Rejection::WrongClusterState)?;
         let row = rows::join_token(context.view, token)?.ok_or(Rejection::TokenRefused)?;
         if row.not_after < context.at {
@@ -204,13 +235,15 @@ impl Rule for RedeemJoinToken<'_> {
 
 /// Records that the root key is handed to a node. The sender transfers the key only if this command changed the row. A second
 /// command changes nothing, so the key is never handed out twice.
-pub(crate) struct NoteRootHanded<'a> {
-    pub(crate) node: &'a NodeId,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct NoteRootHanded {
+    #[n(0)]
+    pub node: NodeId,
 }
 
-impl Rule for NoteRootHanded<'_> {
+impl Rule for NoteRootHanded {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Keys, Action::HandKey, Object::Node(*self.node)))
+        Ok(Right::new(Module::Keys, Action::HandKey, Object::Node(self.node)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -218,7 +251,7 @@ impl Rule for NoteRootHanded<'_> {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = *self.node;
+        let id = self.node;
         let mut row = rows::node(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
         if !row.description.keyed {
             return Err(Rejection::Invalid { field: Field::Node }.into());

@@ -37,14 +37,23 @@ pub use super::rows::{DesiredRole, DesiredRoleRow, LayoutRow, MemberChange, Repl
 pub const CHANGES_MAX: usize = 50;
 
 /// Makes nodes voters or learners, or removes them for good. An empty list applies the staged changes.
-pub(crate) struct ChangeMembers<'a> {
-    pub(crate) changes: &'a [MemberChange],
-    pub(crate) version: &'a u32,
-    pub(crate) reason: &'a str,
-    pub(crate) allow_fewer_voters: &'a bool,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ChangeMembers {
+    /// At most 50 changes, in any order. An empty list applies the staged changes.
+    #[n(0)]
+    pub changes: Vec<MemberChange>,
+    /// The layout version that the operator saw. With an explicit list of changes, 0 matches any version.
+    #[n(1)]
+    pub version: u32,
+    /// Plaintext of 1 to 200 bytes.
+    #[n(2)]
+    pub reason: String,
+    /// Whether fewer than three voters may be left.
+    #[n(3)]
+    pub allow_fewer_voters: bool,
 }
 
-impl Rule for ChangeMembers<'_> {
+impl Rule for ChangeMembers {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
     }
@@ -55,14 +64,14 @@ impl Rule for ChangeMembers<'_> {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.changes.len() <= CHANGES_MAX, Field::Node)?;
-        check_required_reason(self.reason)
+        check_required_reason(&self.reason)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let changes = self.changes;
+        let changes = &self.changes;
         let is_staged = changes.is_empty();
         let MembershipPreview { layout, before, roles_after: wanted } =
-            preview_changes(context.view, changes, *self.version, *self.allow_fewer_voters)??;
+            preview_changes(context.view, changes, self.version, self.allow_fewer_voters)??;
         let decided: Vec<MemberChange> = wanted
             .iter()
             .filter(|(node, to)| before.get(node) != Some(to))
@@ -73,7 +82,7 @@ impl Rule for ChangeMembers<'_> {
         }
         let mut rows_changed = Changes::new();
         for change in &decided {
-            set_desired_role(context, *change, self.reason, &mut rows_changed)?;
+            set_desired_role(context, *change, &self.reason, &mut rows_changed)?;
         }
         let staged = if is_staged { Vec::new() } else { effective_staged(&layout.staged, &wanted) };
         let version = put_layout(&mut rows_changed, LayoutRow { staged, ..layout });
@@ -82,12 +91,17 @@ impl Rule for ChangeMembers<'_> {
 }
 
 /// Adds changes to the staged ones, for review before they are applied. An empty list discards all staged changes.
-pub(crate) struct StageLayout<'a> {
-    pub(crate) seen_version: &'a u32,
-    pub(crate) changes: &'a [MemberChange],
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct StageLayout {
+    /// The layout's version that the operator saw.
+    #[n(0)]
+    pub seen_version: u32,
+    /// Added to the staged changes, up to 50 in total. An empty list discards all staged changes.
+    #[n(1)]
+    pub changes: Vec<MemberChange>,
 }
 
-impl Rule for StageLayout<'_> {
+impl Rule for StageLayout {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
     }
@@ -97,9 +111,9 @@ impl Rule for StageLayout<'_> {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let changes = self.changes;
+        let changes = &self.changes;
         let layout = rows::layout(context.view)?;
-        if *self.seen_version != layout.version {
+        if self.seen_version != layout.version {
             return Err(Rejection::StaleVersion { current: layout.version }.into());
         }
         let now = effective_roles(context.view)?;
@@ -126,25 +140,34 @@ impl Rule for StageLayout<'_> {
 }
 
 /// Creates a join token for a node that will replace `node`, and revokes earlier tokens for the same replacement.
-pub(crate) struct PlanReplacement<'a> {
-    pub(crate) token: &'a Tag,
-    pub(crate) not_after: &'a ClusterTime,
-    pub(crate) node: &'a NodeId,
-    pub(crate) reason: &'a str,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct PlanReplacement {
+    /// BLAKE3 of the token.
+    #[n(0)]
+    pub token: Tag,
+    /// The last instant at which the token can be used.
+    #[n(1)]
+    pub not_after: ClusterTime,
+    /// The node to replace.
+    #[n(2)]
+    pub node: NodeId,
+    /// Plaintext of 1 to 200 bytes.
+    #[n(3)]
+    pub reason: String,
 }
 
-impl Rule for PlanReplacement<'_> {
+impl Rule for PlanReplacement {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Amend, Object::Node(*self.node)))
+        Ok(Right::new(Module::Cluster, Action::Amend, Object::Node(self.node)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_times(&[*self.not_after])?;
-        check_required_reason(self.reason)
+        check_times(&[self.not_after])?;
+        check_required_reason(&self.reason)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let (token, node) = (*self.token, *self.node);
+        let (token, node) = (self.token, self.node);
         let roles = effective_roles(context.view)?;
         let role = *roles.get(&node).ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
         if role == DesiredRole::Removed {
@@ -158,10 +181,10 @@ impl Rule for PlanReplacement<'_> {
         }
         let described =
             rows::node(context.view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?.description;
-        let replaces = Some(Replacement { node, by: context.actor.id, reason: self.reason.to_owned() });
+        let replaces = Some(Replacement { node, by: context.actor.id, reason: self.reason.clone() });
         let keyed = described.keyed;
         let voter = role == DesiredRole::Voter;
-        let row = JoinTokenRow { token, not_after: *self.not_after, keyed, voter, replaces, made_by: None };
+        let row = JoinTokenRow { token, not_after: self.not_after, keyed, voter, replaces, made_by: None };
         let mut effects = create_token(context, row)?;
         for old in rows::join_tokens(context.view, cluster::TOKENS_MAX)? {
             if old.token != token && old.replaces.as_ref().is_some_and(|replaces| replaces.node == node) {
@@ -174,15 +197,20 @@ impl Rule for PlanReplacement<'_> {
 
 /// Gives `new` the vote of `old`, if `old` has one. `old` then leaves, or becomes a learner if `keep_old` says that it may come
 /// back.
-pub(crate) struct SucceedMember<'a> {
-    pub(crate) old: &'a NodeId,
-    pub(crate) new: &'a NodeId,
-    pub(crate) keep_old: &'a bool,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct SucceedMember {
+    #[n(0)]
+    pub old: NodeId,
+    #[n(1)]
+    pub new: NodeId,
+    /// Whether the old node stays as a learner.
+    #[n(2)]
+    pub keep_old: bool,
 }
 
-impl Rule for SucceedMember<'_> {
+impl Rule for SucceedMember {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Node(*self.old)))
+        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Node(self.old)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -190,7 +218,7 @@ impl Rule for SucceedMember<'_> {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let (old, new) = (*self.old, *self.new);
+        let (old, new) = (self.old, self.new);
         let roles = effective_roles(context.view)?;
         let unknown = Rejection::Unknown { what: ObjectKind::Node };
         let old_role = *roles.get(&old).ok_or(unknown.clone())?;
@@ -202,12 +230,12 @@ impl Rule for SucceedMember<'_> {
         if matches!(new_role, DesiredRole::Leaving | DesiredRole::Removed) {
             return Err(Rejection::NodeRemoved.into());
         }
-        let old_role_after = if *self.keep_old { DesiredRole::Learner } else { departure_role(context.view)? };
+        let old_role_after = if self.keep_old { DesiredRole::Learner } else { departure_role(context.view)? };
         let new_role_after = if old_role == DesiredRole::Voter { DesiredRole::Voter } else { new_role };
         let decided = [MemberChange { node: new, to: new_role_after }, MemberChange { node: old, to: old_role_after }];
         let reason = rows::desired_role(context.view, new)?.map(|row| row.reason).unwrap_or_default();
         let mut changed = Changes::new();
-        if *self.keep_old && old_role == DesiredRole::Voter && level(context.view)? >= LEVEL_7 {
+        if self.keep_old && old_role == DesiredRole::Voter && level(context.view)? >= LEVEL_7 {
             announce(context, &mut changed, SensitiveKind::VoteMoved)?;
         }
         for change in decided {

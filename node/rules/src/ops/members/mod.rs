@@ -16,7 +16,9 @@ mod rights;
 pub mod rows;
 mod stores;
 
-pub(crate) use cluster::{CreateCluster, CreateJoinToken, NoteRootHanded, RedeemJoinToken, TOKENS_MAX};
-pub(crate) use layout::{ChangeMembers, PlanReplacement, StageLayout, SucceedMember};
+pub(crate) use cluster::TOKENS_MAX;
 pub(crate) use rights::scope;
-pub(crate) use stores::{RegisterStore, RetireStore};
+
+pub use cluster::{CreateCluster, CreateJoinToken, NoteRootHanded, RedeemJoinToken};
+pub use layout::{ChangeMembers, PlanReplacement, StageLayout, SucceedMember};
+pub use stores::{RegisterStore, RetireStore};

@@ -10,30 +10,40 @@ use crate::model::limits::{check_ids, is_name, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::put;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use minicbor::{Decode, Encode};
 
 /// Registers the proposing node's chunk directory. A new directory replaces the previous one, whose receipts no longer count; the
 /// data that the node should hold stays the same. Registering the same directory again can report that it moved to another disk.
-pub(crate) struct RegisterStore<'a> {
-    pub(crate) node: &'a NodeId,
-    pub(crate) incarnation: &'a StoreIncarnation,
-    pub(crate) disk: &'a DiskId,
-    pub(crate) medium: &'a str,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RegisterStore {
+    /// Must be the node that sends this command.
+    #[n(0)]
+    pub node: NodeId,
+    /// Identifies the directory.
+    #[n(1)]
+    pub incarnation: StoreIncarnation,
+    /// The disk that holds the directory.
+    #[n(2)]
+    pub disk: DiskId,
+    /// The kind of disk, such as `ssd`: 1 to 32 lowercase letters, digits and hyphens.
+    #[n(3)]
+    pub medium: String,
 }
 
-impl Rule for RegisterStore<'_> {
+impl Rule for RegisterStore {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Images, Action::NoteCopies, Object::Node(*self.node)))
+        Ok(Right::new(Module::Images, Action::NoteCopies, Object::Node(self.node)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_ids(&[self.incarnation.is_nil()])?;
-        require(is_name(self.medium), Field::Medium)
+        require(is_name(&self.medium), Field::Medium)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let node = *self.node;
-        let incarnation = *self.incarnation;
-        let disk = *self.disk;
+        let node = self.node;
+        let incarnation = self.incarnation;
+        let disk = self.disk;
         if node != context.via {
             return Err(Rejection::Invalid { field: Field::Node }.into());
         }
@@ -54,7 +64,7 @@ impl Rule for RegisterStore<'_> {
                 if row.disk == disk && row.medium == self.medium {
                     return Ok(Effects::unchanged(0));
                 }
-                StoreRow { disk, medium: self.medium.to_owned(), ..row }
+                StoreRow { disk, medium: self.medium.clone(), ..row }
             }
             before => {
                 // A known incarnation is a directory that was lost earlier, or a copy of another node's directory.
@@ -65,7 +75,7 @@ impl Rule for RegisterStore<'_> {
                 StoreRow {
                     incarnation,
                     disk,
-                    medium: self.medium.to_owned(),
+                    medium: self.medium.clone(),
                     registered_at: context.at,
                     retired_at: None,
                     expected: before.map(|row| row.expected).unwrap_or_default(),
@@ -79,14 +89,18 @@ impl Rule for RegisterStore<'_> {
 }
 
 /// Retires a chunk directory for good. The command names the incarnation, so that it cannot retire a later directory by mistake.
-pub(crate) struct RetireStore<'a> {
-    pub(crate) node: &'a NodeId,
-    pub(crate) incarnation: &'a StoreIncarnation,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RetireStore {
+    #[n(0)]
+    pub node: NodeId,
+    /// Identifies the directory, so that a newer one is not retired by mistake.
+    #[n(1)]
+    pub incarnation: StoreIncarnation,
 }
 
-impl Rule for RetireStore<'_> {
+impl Rule for RetireStore {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Amend, Object::Node(*self.node)))
+        Ok(Right::new(Module::Cluster, Action::Amend, Object::Node(self.node)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -94,15 +108,15 @@ impl Rule for RetireStore<'_> {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let row = rows::store(context.view, *self.node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
-        if row.incarnation != *self.incarnation {
+        let row = rows::store(context.view, self.node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
+        if row.incarnation != self.incarnation {
             return Err(Rejection::StoreRefused.into());
         }
         if row.retired_at.is_some() {
             return Ok(Effects::unchanged(0));
         }
         let mut changes = Changes::new();
-        retire_store(context, &mut changes, *self.node, row);
+        retire_store(context, &mut changes, self.node, row);
         Ok(Effects::changed(0, changes))
     }
 }

@@ -36,21 +36,30 @@ pub fn nodes_to_check(view: &dyn View) -> Result<Vec<NodeId>, ViewFault> {
 }
 
 /// Raises the format level for good, if it is still `seen` and every node of the cluster was found to support the new one.
-pub(crate) struct RaiseLevel<'a> {
-    pub(crate) seen: &'a u32,
-    pub(crate) to: &'a u32,
-    pub(crate) programs: &'a [NodeCapability],
-    pub(crate) reason: &'a str,
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct RaiseLevel {
+    /// The level that the operator saw.
+    #[n(0)]
+    pub seen: u32,
+    /// The new level.
+    #[n(1)]
+    pub to: u32,
+    /// The formats that each node's release supports: at most [`PROGRAMS_MAX`] entries.
+    #[n(2)]
+    pub programs: Vec<NodeCapability>,
+    /// Plaintext of 1 to 200 bytes.
+    #[n(3)]
+    pub reason: String,
 }
 
-impl Rule for RaiseLevel<'_> {
+impl Rule for RaiseLevel {
     /// The audit trail records the new level as the version.
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
     }
 
     fn level(&self) -> u32 {
-        *self.to
+        self.to
     }
 
     /// The command must be writable below its own level, or the level could never be raised.
@@ -60,11 +69,11 @@ impl Rule for RaiseLevel<'_> {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.programs.len() <= PROGRAMS_MAX, Field::Node)?;
-        check_required_reason(self.reason)
+        check_required_reason(&self.reason)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let (seen, to) = (*self.seen, *self.to);
+        let (seen, to) = (self.seen, self.to);
         let current = level::level(context.view)?;
         if to <= current {
             return Ok(Effects::unchanged(current));
@@ -78,7 +87,7 @@ impl Rule for RaiseLevel<'_> {
                 return Err(Rejection::MemberTooOld { node, newest }.into());
             }
         }
-        let row = LevelRow { level: to, raised_at: context.at, by: context.actor.id, reason: self.reason.to_owned() };
+        let row = LevelRow { level: to, raised_at: context.at, by: context.actor.id, reason: self.reason.clone() };
         let mut changes = Changes::new();
         put(&mut changes, level::level_key(), &row);
         if let Some(former) = level::level_row(context.view)?.filter(|former| former.level >= LEVEL_5) {

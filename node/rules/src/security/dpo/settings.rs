@@ -83,7 +83,7 @@ pub fn statement(view: &dyn View) -> Result<Option<SetStatement>, ViewFault> {
     read(view, &key(prefix::DPO, &[&[1]]))
 }
 
-/// Replaces the settings.
+/// The data protection officer sets the alert thresholds and the calendar.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct SetPrivacySettings(#[n(0)] pub PrivacySettings);
 

@@ -120,8 +120,7 @@ pub fn is_changed_since_restore(view: &dyn View, list_entry: &ErasureListEntry) 
 
 /// The officer loads a part of an erasure list. Two people have already decided a list that the cluster signed, so its patients
 /// are erased at once. The node sends the entries for which [`is_changed_since_restore`] holds as unverified. The outcome's version is
-/// the
-/// number of the erasure that this command opens, or 0.
+/// the number of the erasure that this command opens, or 0.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct LoadErasureList {
     /// An empty list states that no newer erasure list exists.

@@ -1,7 +1,7 @@
 //! Checks the overlap rule and the appointment life cycle against a naive model: a list of bookings, compared pair by pair.
 
 use crate::world::*;
-use plantao_node_rules::clinic::agenda::{Overlap, Slot};
+use plantao_node_rules::clinic::agenda::{Book, ChangeAppointmentState, MoveAppointment, Overlap, Slot};
 use plantao_node_rules::command::AppointmentState as State;
 use plantao_node_rules::model::outcome::{ObjectKind, Resource};
 use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner};
@@ -70,7 +70,7 @@ impl AgendaModel {
 
     fn decide(&mut self, command: &Command) -> Outcome {
         match command {
-            Command::Book { appointment, patient, slot, overlap, .. } => {
+            Command::Book(Book { appointment, patient, slot, overlap, .. }) => {
                 let encaixe = *overlap != Overlap::Refuse;
                 if let Some(no) = Self::check(slot, overlap) {
                     return rejected(no);
@@ -87,7 +87,7 @@ impl AgendaModel {
                 self.0.push(Booking { id, patient, slot, encaixe, state: State::Booked, version: 1 });
                 confirmed(1, true)
             }
-            Command::MoveAppointment { appointment, seen_version, slot, overlap } => {
+            Command::MoveAppointment(MoveAppointment { appointment, seen_version, slot, overlap }) => {
                 let encaixe = *overlap != Overlap::Refuse;
                 if let Some(no) = Self::check(slot, overlap) {
                     return rejected(no);
@@ -111,7 +111,7 @@ impl AgendaModel {
                 self.0[place] = Booking { slot: *slot, encaixe, version: b.version + 1, ..b };
                 confirmed(self.0[place].version, true)
             }
-            Command::ChangeAppointmentState { appointment, seen_version, state, .. } => {
+            Command::ChangeAppointmentState(ChangeAppointmentState { appointment, seen_version, state, .. }) => {
                 let Some(b) = self.0.iter_mut().find(|b| b.id == *appointment) else {
                     return rejected(Rejection::Unknown { what: ObjectKind::Appointment });
                 };

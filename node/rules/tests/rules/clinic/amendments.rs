@@ -2,7 +2,8 @@
 
 use crate::world::*;
 use plantao_node_rules::clinic::agenda::{
-    AmendAppointment, Block, BlockTime, BookingAmendment, BookingToRestore, Overlap, RestoreTarget,
+    AmendAppointment, Block, BlockTime, BookingAmendment, BookingToRestore, MoveAppointment, Overlap, RestoreTarget,
+    ReturnAppointments,
 };
 use plantao_node_rules::clinic::people::may_open_chart;
 use plantao_node_rules::command::AppointmentState::{Arrived, Cancelled, Closed};
@@ -23,17 +24,22 @@ fn service(seen_version: u32, text: &str) -> Command {
 
 fn move_to(seen_version: u32, room: u8, hour: i64) -> Command {
     let slot = slot(1, 1, room, hours(hour, hour + 1));
-    Command::MoveAppointment { appointment: appointment(1), seen_version, slot, overlap: Overlap::Refuse }
+    Command::MoveAppointment(MoveAppointment {
+        appointment: appointment(1),
+        seen_version,
+        slot,
+        overlap: Overlap::Refuse,
+    })
 }
 
 fn restore_version(seen_version: u32, to: u32) -> Command {
-    Command::ReturnAppointments {
+    Command::ReturnAppointments(ReturnAppointments {
         restore: RestoreId::from_bytes([u8::try_from(seen_version).unwrap(); 16]),
         unit: unit(1),
         reason: sealed("engano"),
         at: time(START),
         items: vec![BookingToRestore { appointment: appointment(1), seen_version, to: RestoreTarget::Version(to) }],
-    }
+    })
 }
 
 fn block(keep_bookings: Option<bool>) -> Command {

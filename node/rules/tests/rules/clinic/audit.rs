@@ -1,8 +1,8 @@
 //! The audit trail: complete, chained, found by index, sequence, patient and unit.
 
 use crate::world::*;
-use plantao_node_rules::clinic::agenda::Overlap;
-use plantao_node_rules::clinic::audit::{Action, ChainFault, Module, ReadNote, verify_chain};
+use plantao_node_rules::clinic::agenda::{MoveAppointment, Overlap};
+use plantao_node_rules::clinic::audit::{Action, ChainFault, Module, NoteReads, ReadNote, verify_chain};
 use plantao_node_rules::rows::AuditStart;
 use plantao_node_rules::{rows, *};
 use proptest::prelude::*;
@@ -63,8 +63,11 @@ fn audit_entries_read_the_same_whether_or_not_they_share_a_row() {
         };
         let mut told = Vec::new();
         for sequences in [1..71, 71..72, 72..104] {
-            let command =
-                Command::NoteReads { node: NodeId(1), journal: journal(1), reads: sequences.map(read).collect() };
+            let command = Command::NoteReads(NoteReads {
+                node: NodeId(1),
+                journal: journal(1),
+                reads: sequences.map(read).collect(),
+            });
             let envelope = world.envelope(command);
             told.extend(world.apply(&envelope).audit);
         }
@@ -130,8 +133,12 @@ fn move_between_units_is_audited_in_both() {
     let mut world = World::new();
     world.send(book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse));
     let to = slot(2, 1, 3, hours(9, 10));
-    let command =
-        Command::MoveAppointment { appointment: appointment(1), seen_version: 1, slot: to, overlap: Overlap::Refuse };
+    let command = Command::MoveAppointment(MoveAppointment {
+        appointment: appointment(1),
+        seen_version: 1,
+        slot: to,
+        overlap: Overlap::Refuse,
+    });
     let envelope = world.envelope(command);
     let units: Vec<_> = world.apply(&envelope).audit.iter().map(|entry| entry.unit).collect();
     assert_eq!(units, [Some(unit(1)), Some(unit(2))]);
@@ -142,7 +149,7 @@ fn reads_are_audited_once_in_order_and_without_gaps() {
     let mut world = World::new();
     let report = |sequences: &[u64]| {
         let reads = sequences.iter().map(|n| note(*n)).collect();
-        Command::NoteReads { node: NodeId(1), journal: journal(1), reads }
+        Command::NoteReads(NoteReads { node: NodeId(1), journal: journal(1), reads })
     };
     let mut send = |sequences: &[u64]| {
         let envelope = world.envelope(report(sequences));
@@ -168,7 +175,7 @@ fn read_audit_entry_records_the_version_shown() {
         ReadNote { allowed: false, ..note(2) },
         ReadNote { version: Some(u32::MAX), ..note(3) },
     ];
-    let envelope = world.envelope(Command::NoteReads { node: NodeId(1), journal: journal(1), reads });
+    let envelope = world.envelope(Command::NoteReads(NoteReads { node: NodeId(1), journal: journal(1), reads }));
     let entries = world.apply(&envelope).audit;
     assert_eq!(entries.iter().map(|entry| entry.version).collect::<Vec<_>>(), [3, 0, u32::MAX]);
 }

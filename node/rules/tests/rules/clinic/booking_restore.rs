@@ -2,11 +2,15 @@
 
 use crate::formats::encoding::{print_rows, printed};
 use crate::world::*;
-use plantao_node_rules::clinic::agenda::{ArchivedBookingVersion, BookingToRestore, Overlap, RestoreTarget, Slot};
+use plantao_node_rules::clinic::agenda::{
+    ArchivedBookingVersion, Book, BookingToRestore, ChangeAppointmentState, MoveAppointment, Overlap, RestoreTarget,
+    ReturnAppointments, Slot,
+};
+use plantao_node_rules::clinic::patients::AmendPatient;
 use plantao_node_rules::command::AppointmentState as State;
 use plantao_node_rules::model::outcome::{Field, ObjectKind, Resource};
 use plantao_node_rules::ops::upgrade;
-use plantao_node_rules::ops::upgrade::{LEVEL_NEWEST, NodeCapability};
+use plantao_node_rules::ops::upgrade::{LEVEL_NEWEST, NodeCapability, RaiseLevel};
 use plantao_node_rules::rows::{AgendaOwner, AppointmentVersionRow, LengthClass, Occupancy, prefix};
 use plantao_node_rules::*;
 use proptest::prelude::*;
@@ -22,17 +26,22 @@ fn to_version(n: u8, seen_version: u32, version: u32) -> BookingToRestore {
 
 /// Builds the command as sent through unit 1.
 fn return_all(of: u8, items: Vec<BookingToRestore>) -> Command {
-    Command::ReturnAppointments {
+    Command::ReturnAppointments(ReturnAppointments {
         restore: restore(of),
         unit: unit(1),
         reason: sealed("wrong day"),
         at: time(START),
         items,
-    }
+    })
 }
 
 fn move_to(n: u8, seen_version: u32, slot: Slot) -> Command {
-    Command::MoveAppointment { appointment: appointment(n), seen_version, slot, overlap: Overlap::Refuse }
+    Command::MoveAppointment(MoveAppointment {
+        appointment: appointment(n),
+        seen_version,
+        slot,
+        overlap: Overlap::Refuse,
+    })
 }
 
 fn version_of(world: &World, n: u8, version: u32) -> Option<AppointmentVersionRow> {
@@ -45,7 +54,7 @@ fn has_rows(world: &World, first: u8) -> bool {
 
 fn raise_to_3() -> Command {
     let programs = vec![NodeCapability { node: NodeId(1), newest: 3 }];
-    Command::RaiseLevel { seen: 1, to: 3, programs, reason: "todos na versão nova".into() }
+    Command::RaiseLevel(RaiseLevel { seen: 1, to: 3, programs, reason: "todos na versão nova".into() })
 }
 
 fn hour(at: i64) -> Slot {
@@ -90,17 +99,19 @@ impl VersionModel {
     /// Updates the model with a command that succeeded.
     fn follow(&mut self, command: &Command) {
         match command {
-            Command::Book { appointment, patient, slot, overlap, .. } => {
+            Command::Book(Book { appointment, patient, slot, overlap, .. }) => {
                 let then = EarlierBooking { slot: *slot, encaixe: *overlap != Overlap::Refuse, state: State::Booked };
                 self.0.insert(*appointment, (*patient, vec![then]));
             }
-            Command::MoveAppointment { appointment, slot, overlap, .. } => self.change(*appointment, |then| {
-                *then = EarlierBooking { slot: *slot, encaixe: *overlap != Overlap::Refuse, ..*then };
-            }),
-            Command::ChangeAppointmentState { appointment, state, .. } => {
+            Command::MoveAppointment(MoveAppointment { appointment, slot, overlap, .. }) => {
+                self.change(*appointment, |then| {
+                    *then = EarlierBooking { slot: *slot, encaixe: *overlap != Overlap::Refuse, ..*then };
+                })
+            }
+            Command::ChangeAppointmentState(ChangeAppointmentState { appointment, state, .. }) => {
                 self.change(*appointment, |then| then.state = *state);
             }
-            Command::ReturnAppointments { items, .. } => {
+            Command::ReturnAppointments(ReturnAppointments { items, .. }) => {
                 for BookingToRestore { appointment, to, .. } in items {
                     let RestoreTarget::Version(version) = to else { panic!() };
                     let then = self.0[appointment].1[*version as usize - 1];
@@ -264,11 +275,13 @@ fn booking_is_not_restored_twice_or_over_an_unseen_change() {
 fn restoring_a_finished_booking_restores_its_earlier_reason() {
     let mut world = World::with_versions();
     world.send(book(1, 1, hour(9), Overlap::Refuse));
-    let arrive = |seen_version, state, reason| Command::ChangeAppointmentState {
-        appointment: appointment(1),
-        seen_version,
-        state,
-        reason: sealed(reason),
+    let arrive = |seen_version, state, reason| {
+        Command::ChangeAppointmentState(ChangeAppointmentState {
+            appointment: appointment(1),
+            seen_version,
+            state,
+            reason: sealed(reason),
+        })
     };
     world.send(arrive(1, State::Arrived, "early"));
     world.send(move_to(1, 2, hour(10)));
@@ -312,7 +325,7 @@ fn restoring_a_booking_needs_the_right_in_its_current_and_earlier_unit() {
     world.send(move_to(1, 2, hour(9)));
     let of = |n, seen, version, at| {
         let mut command = return_all(n, vec![to_version(1, seen, version)]);
-        if let Command::ReturnAppointments { unit: through, .. } = &mut command {
+        if let Command::ReturnAppointments(ReturnAppointments { unit: through, .. }) = &mut command {
             *through = unit(at);
         }
         command
@@ -415,7 +428,7 @@ fn restore_belongs_to_one_caller_and_its_list_is_bounded() {
     });
     assert_eq!(world.send(return_all(2, many.collect())), rejected(Rejection::Invalid { field: Field::Size }));
     let mut silent = return_all(2, vec![to_version(1, 4, 1)]);
-    if let Command::ReturnAppointments { reason, .. } = &mut silent {
+    if let Command::ReturnAppointments(ReturnAppointments { reason, .. }) = &mut silent {
         *reason = sealed("");
     }
     assert_eq!(world.send(silent), rejected(Rejection::ReasonMissing));
@@ -434,13 +447,13 @@ fn new_cluster_starts_at_the_newest_level_of_its_first_binary() {
 }
 
 fn amend_patient_because(why: &str) -> Command {
-    Command::AmendPatient {
+    Command::AmendPatient(AmendPatient {
         patient: patient(1),
         seen_version: 1,
         tokens: vec![tag(1)],
         content: sealed("as before"),
         reason: Some(sealed(why)),
-    }
+    })
 }
 
 #[test]

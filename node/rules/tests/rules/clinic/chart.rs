@@ -1,7 +1,9 @@
 //! Charts from format level 5 on: withdrawn records, one CPF in merged registrations, and the warning after a wrong merge.
 
 use crate::world::*;
-use plantao_node_rules::clinic::audit::ReadNote;
+use plantao_node_rules::clinic::audit::{NoteReads, ReadNote};
+use plantao_node_rules::clinic::patients::AmendPatient;
+use plantao_node_rules::clinic::records::AmendRecord;
 use plantao_node_rules::model::limits::NO_TOKEN;
 use plantao_node_rules::*;
 
@@ -42,7 +44,13 @@ fn a_withdrawn_record_is_kept_and_returns_only_on_request() {
     assert_eq!(world.send(withdraw(1, "why", false)), confirmed(2, true));
     assert_eq!(world.send(withdraw(1, "why", true)), rejected(Rejection::StaleVersion { current: 2 }));
     let (reason, content) = (sealed("typo"), sealed("corrected"));
-    world.send(Command::AmendRecord { record: record(1), seen_version: 2, reason, content, authored_at: None });
+    world.send(Command::AmendRecord(AmendRecord {
+        record: record(1),
+        seen_version: 2,
+        reason,
+        content,
+        authored_at: None,
+    }));
     assert_eq!(withdrawn_in(&world), Some(2), "a correction does not bring it back");
     assert_eq!(world.send(withdraw(3, "right patient", true)), confirmed(4, true));
     assert_eq!(withdrawn_in(&world), None);
@@ -63,12 +71,14 @@ fn a_cpf_is_shared_only_within_one_person() {
             undo,
         })
     };
-    let amend = |n, seen_version, cpf| Command::AmendPatient {
-        patient: patient(n),
-        seen_version,
-        tokens: vec![cpf],
-        content: sealed("who"),
-        reason: None,
+    let amend = |n, seen_version, cpf| {
+        Command::AmendPatient(AmendPatient {
+            patient: patient(n),
+            seen_version,
+            tokens: vec![cpf],
+            content: sealed("who"),
+            reason: None,
+        })
     };
     let merged_at = |level| {
         let mut world = World::at_level(level);
@@ -146,7 +156,10 @@ fn long_audit_trail_keeps_the_wrong_merge_warning() {
     world.send(merge(true));
     for sequence in 1..=1_100 {
         let reads = vec![ReadNote { patient: Some(patient(7)), ..note(sequence) }];
-        assert_eq!(error_code(world.send(Command::NoteReads { node: NodeId(1), journal: journal(1), reads })), 0);
+        assert_eq!(
+            error_code(world.send(Command::NoteReads(NoteReads { node: NodeId(1), journal: journal(1), reads }))),
+            0
+        );
     }
     let warns = |world: &World| {
         [7, 8].map(|n| clinic::wrong_merge::wrong_merge_since(&world.rows, patient(n)).unwrap().is_some())

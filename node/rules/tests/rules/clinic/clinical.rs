@@ -2,6 +2,9 @@
 
 use crate::world::*;
 use plantao_node_rules::base::view::Order;
+use plantao_node_rules::clinic::consents::RevokeConsent;
+use plantao_node_rules::clinic::patients::AmendPatient;
+use plantao_node_rules::clinic::records::AmendRecord;
 use plantao_node_rules::model::limits::NO_TOKEN;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{KeyOwner, Purpose, RecordCursor};
@@ -10,7 +13,13 @@ use proptest::prelude::*;
 use std::collections::BTreeMap;
 
 fn amend_patient(n: u8, seen_version: u32, tokens: Vec<command::Tag>) -> Command {
-    Command::AmendPatient { patient: patient(n), seen_version, tokens, content: sealed("new"), reason: None }
+    Command::AmendPatient(AmendPatient {
+        patient: patient(n),
+        seen_version,
+        tokens,
+        content: sealed("new"),
+        reason: None,
+    })
 }
 
 #[test]
@@ -81,12 +90,14 @@ fn consent_covers_its_purposes_over_a_half_open_interval() {
 #[test]
 fn amended_record_keeps_its_earlier_versions() {
     let mut world = World::new();
-    let amend = |seen_version, reason: &str| Command::AmendRecord {
-        record: record(1),
-        seen_version,
-        reason: sealed(reason),
-        content: sealed("corrected"),
-        authored_at: None,
+    let amend = |seen_version, reason: &str| {
+        Command::AmendRecord(AmendRecord {
+            record: record(1),
+            seen_version,
+            reason: sealed(reason),
+            content: sealed("corrected"),
+            authored_at: None,
+        })
     };
     assert_eq!(world.send(add_record(1, 1, 1)), confirmed(1, true));
     assert_eq!(world.send(add_record(1, 1, 1)), confirmed(1, false));
@@ -155,7 +166,7 @@ proptest! {
                         confirmed(2, true)
                     }
                 };
-                (Command::RevokeConsent { consent: consent(n), seen_version, reason: sealed("") }, expected)
+                (Command::RevokeConsent(RevokeConsent { consent: consent(n), seen_version, reason: sealed("") }), expected)
             };
             prop_assert_eq!(world.send(command), expected);
         }

@@ -1,8 +1,8 @@
 //! Renaming and retiring entries of the directory, and changing people.
 
 use crate::world::*;
-use plantao_node_rules::clinic::agenda::{Block, BlockTime, Overlap};
-use plantao_node_rules::clinic::directory::{DirectoryEntryId, Rename};
+use plantao_node_rules::clinic::agenda::{Block, BlockTime, MoveAppointment, Overlap};
+use plantao_node_rules::clinic::directory::{DirectoryEntryId, RegisterRoom, Rename};
 use plantao_node_rules::clinic::people::*;
 use plantao_node_rules::clinic::retirement::Retire;
 use plantao_node_rules::command::{AppointmentState, Tag};
@@ -196,12 +196,12 @@ fn retired_entry_keeps_its_history_and_accepts_no_future_booking() {
         }
         assert_eq!(world.send(retire(entry)), rejected(Rejection::StillBooked { first: appointment(2) }));
         let elsewhere = book(6, 1, slot(2, 3, 3, hours(20, 21)), Overlap::Refuse);
-        let moved_here = Command::MoveAppointment {
+        let moved_here = Command::MoveAppointment(MoveAppointment {
             appointment: appointment(6),
             seen_version: 1,
             slot: slot(1, 1, 1, hours(20, 21)),
             overlap: Overlap::Refuse,
-        };
+        });
         let table = [
             (state(2, 1, AppointmentState::Cancelled), 0),
             (retire(entry), 0),
@@ -369,7 +369,7 @@ fn a_restore_gives_back_no_role_or_unit_that_was_taken_away() {
 
 #[test]
 fn new_room_inherits_unit_wide_blocks() {
-    let open_room = |n| Command::RegisterRoom { room: room(n), unit: unit(1), content: sealed("sala") };
+    let open_room = |n| Command::RegisterRoom(RegisterRoom { room: room(n), unit: unit(1), content: sealed("sala") });
     let block = |id, place, hour| {
         let block = Block { id: appointment(id), during: hours(hour, hour + 1), reason: sealed("feriado") };
         Command::BlockTime(BlockTime {

@@ -2,8 +2,9 @@
 
 use crate::world::*;
 use plantao_node_rules::base::view::Order;
+use plantao_node_rules::clinic::consents::RevokeConsent;
 use plantao_node_rules::clinic::images::{
-    MediaType, NewImage, RESTORABLE_MS, ReinstateFile, WithdrawFile, may_read_consent_form, read_rejection,
+    MediaType, NewImage, OpenUpload, RESTORABLE_MS, ReinstateFile, WithdrawFile, may_read_consent_form, read_rejection,
 };
 use plantao_node_rules::model::outcome::Field;
 use plantao_node_rules::*;
@@ -18,7 +19,7 @@ pub(crate) fn world_with_stores() -> World {
 /// Opens the upload of document `n`: a report for patient 1, unless `change` makes it something else.
 fn open(n: u8, change: impl FnOnce(&mut NewImage)) -> Command {
     let mut command = open_upload(n, n, 1);
-    if let Command::OpenUpload { image, .. } = &mut command {
+    if let Command::OpenUpload(OpenUpload { image, .. }) = &mut command {
         (image.media_type, image.consent, image.kind) = (MediaType::Document, None, "report".into());
         change(image);
     }
@@ -109,7 +110,7 @@ fn only_a_consent_form_names_a_consent_and_it_outlives_the_revocation() {
     let image_without_consent = open(1, |document| document.media_type = MediaType::Jpeg);
     assert_eq!(world.send(image_without_consent), rejected(Rejection::Invalid { field: Field::Id }));
 
-    world.send(Command::RevokeConsent { consent: consent(1), seen_version: 1, reason: sealed("") });
+    world.send(Command::RevokeConsent(RevokeConsent { consent: consent(1), seen_version: 1, reason: sealed("") }));
     store(&mut world, actor_with_role(Role::Clinician, Some(1)), 1, open(1, consent_form));
     assert_eq!(refusal_to_read(&world, 1), None);
 }

@@ -3,6 +3,7 @@
 use crate::clinic::imports::{import, note};
 use crate::security::erasure::{clinic_at, destroy, send_all, sweep};
 use crate::world::*;
+use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
 use plantao_node_rules::clinic::imports::{BeginUndo, HeldVerdict, HoldItem, NoteSource, SettleHeld};
 use plantao_node_rules::model::outcome::{Field, ObjectKind};
 use plantao_node_rules::rows::{
@@ -36,7 +37,7 @@ fn opening(titles: impl IntoIterator<Item = String>) -> NoteSource {
 
 fn grant_for(purpose: Purpose) -> Command {
     let mut command = grant(9, 1, 1);
-    if let Command::GrantConsent { purposes, .. } = &mut command {
+    if let Command::GrantConsent(GrantConsent { purposes, .. }) = &mut command {
         *purposes = vec![purpose];
     }
     command
@@ -161,7 +162,7 @@ fn from_level_6_on_a_person_of_any_unit_revokes_a_consent() {
     for (level, expected) in [(5, rejected(Rejection::Denied)), (6, confirmed(2, true))] {
         let mut world = clinic_at(level);
         send_all(&mut world, [grant_for(Purpose::Marketing)]);
-        let revoke = Command::RevokeConsent { consent: consent(9), seen_version: 1, reason: sealed("") };
+        let revoke = Command::RevokeConsent(RevokeConsent { consent: consent(9), seen_version: 1, reason: sealed("") });
         assert_eq!(
             world.send_as(actor_with_role(Role::Clinician, Some(2)), revoke.clone()),
             rejected(Rejection::Denied),

@@ -5,7 +5,8 @@
 use crate::world::*;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::images::{
-    ChunkEntry, ChunkEpoch, ChunkHolders, CopyCounts, Receipt, gc_epoch, may_unlink,
+    AbandonUpload, ChunkEntry, ChunkEpoch, ChunkHolders, CopyCounts, DropPart, ExpireIntents, FinishGc, PutTombstones,
+    RePlace, Receipt, gc_epoch, may_unlink,
 };
 use plantao_node_rules::rows::{ChunkTotals, ExpectedChunks, PartId, PartRow, StoreRow, UploadRow, UploadState};
 use plantao_node_rules::{rows, *};
@@ -91,7 +92,7 @@ impl ClusterModel {
             let receipt_epochs = receipt_epochs.get(&chunk).is_some_and(|epoch| *epoch >= tombstone.epoch);
             if !disk.contains(&chunk) || (!receipt_epochs && may_unlink(&view, what).unwrap()) {
                 disk.remove(&chunk);
-                self.reports.push(Command::FinishGc { node: NodeId(NODES[node].into()), chunks: vec![what] });
+                self.reports.push(Command::FinishGc(FinishGc { node: NodeId(NODES[node].into()), chunks: vec![what] }));
             }
         }
     }
@@ -103,7 +104,7 @@ impl ClusterModel {
         let epoch = |chunk| rows::tombstone(view, chunk).unwrap().map_or(0, |row| row.epoch);
         let chunks: Vec<_> = unnamed.map(|chunk| ChunkEpoch { chunk: *chunk, epoch: epoch(*chunk) }).collect();
         if !chunks.is_empty() {
-            self.reports.push(Command::PutTombstones { node: NodeId(NODES[node].into()), chunks });
+            self.reports.push(Command::PutTombstones(PutTombstones { node: NodeId(NODES[node].into()), chunks }));
         }
     }
 
@@ -154,16 +155,16 @@ impl ClusterModel {
                 self.send(put_receipts(&few));
             }
             14 | 15 => drop(self.send(commit_upload(open))),
-            16 | 17 => drop(self.send(Command::AbandonUpload { upload: upload(open) })),
+            16 | 17 => drop(self.send(Command::AbandonUpload(AbandonUpload { upload: upload(open) }))),
             18 => drop(self.send(put_part(open, chunks_of(open)))),
             19 => {
                 self.world.now += i64::from(c) * 5000;
-                self.send(Command::ExpireIntents);
+                self.send(Command::ExpireIntents(ExpireIntents));
             }
             20..=22 => {
                 let closed = rows::closed_uploads(&self.world.rows, 9).unwrap();
                 let id = closed.get(usize::from(b) % closed.len().max(1)).map_or(upload(open), |(id, _)| *id);
-                self.send(Command::DropPart { upload: id, part: 0 });
+                self.send(Command::DropPart(DropPart { upload: id, part: 0 }));
             }
             23..=25 => {
                 let step = 1 + usize::from(c) % 8;
@@ -189,7 +190,7 @@ impl ClusterModel {
             30 => drop(self.send(register_store(NODES[node], 1 + c % 9 % (self.next_directory - 1)))),
             _ => {
                 let placement = (0..4).filter(|n| b & (1 << n) != 0).map(|n| NodeId(n + 1)).collect();
-                self.send(Command::RePlace { upload: upload(open), placement });
+                self.send(Command::RePlace(RePlace { upload: upload(open), placement }));
             }
         }
     }
@@ -323,8 +324,8 @@ fn a_receipt_from_before_an_unlink_does_not_count() {
         cluster.send(open_upload(1, 1, 1));
         cluster.send(put_part(1, chunks_of(1)));
         cluster.store(0, 1);
-        cluster.send(Command::AbandonUpload { upload: upload(1) });
-        cluster.send(Command::DropPart { upload: upload(1), part: 0 });
+        cluster.send(Command::AbandonUpload(AbandonUpload { upload: upload(1) }));
+        cluster.send(Command::DropPart(DropPart { upload: upload(1), part: 0 }));
         let buried = cluster.past.len() - 1;
         cluster.send(open_upload(3, 3, 1));
         cluster.store(0, 3);

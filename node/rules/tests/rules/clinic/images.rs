@@ -3,10 +3,13 @@
 use crate::world::*;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
+use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
 use plantao_node_rules::clinic::images::{
-    ChunkEpoch, ChunkHolders, CopyCounts, ImageStatus, LEASE_MS_MAX, UPLOAD_MS_MAX, gc_epoch, may_unlink,
+    AbandonUpload, ChunkEpoch, ChunkHolders, CopyCounts, DropPart, ExpireIntents, FinishGc, ImageStatus, LEASE_MS_MAX,
+    OpenUpload, PutManifestPart, PutTombstones, RePlace, RenewIntent, UPLOAD_MS_MAX, gc_epoch, may_unlink,
     read_rejection,
 };
+use plantao_node_rules::ops::members::{RegisterStore, RetireStore};
 use plantao_node_rules::rows::{ChunkTotals, ExpectedChunks, ImageCursor, PartId, PlacedChunks, Purpose, UploadState};
 use plantao_node_rules::{rows, *};
 
@@ -114,7 +117,7 @@ fn losing_a_directory_invalidates_its_receipts() {
 
     // Move the same directory to another disk, then retire a directory.
     let mut moved = register_store(2, 22);
-    if let Command::RegisterStore { medium, .. } = &mut moved {
+    if let Command::RegisterStore(RegisterStore { medium, .. }) = &mut moved {
         *medium = "hdd".into();
     }
     send_all(&mut world, moved);
@@ -122,11 +125,11 @@ fn losing_a_directory_invalidates_its_receipts() {
     let holders = ChunkHolders::read(&world.rows).unwrap();
     let copies = CopyCounts::read_for(&world.rows, &holders, upload(1)).unwrap();
     assert_eq!((copies.copies, copies.sites, copies.off_site), (3, 3, true));
-    let retire = Command::RetireStore { node: NodeId(3), incarnation: incarnation(3) };
+    let retire = Command::RetireStore(RetireStore { node: NodeId(3), incarnation: incarnation(3) });
     send_all(&mut world, retire.clone());
     assert_eq!(world.send(retire), confirmed(0, false));
     assert_eq!(status(&world), ImageStatus::Committed, "three holders are left, two have it");
-    send_all(&mut world, Command::RetireStore { node: NodeId(4), incarnation: incarnation(4) });
+    send_all(&mut world, Command::RetireStore(RetireStore { node: NodeId(4), incarnation: incarnation(4) }));
     assert_eq!(status(&world), ImageStatus::Replicated, "as many as there are, none off-site");
     send_all(&mut world, register_store(3, 33));
     assert_eq!(world.send(register_store(3, 33)), confirmed(0, false));
@@ -137,7 +140,7 @@ fn image_status_follows_its_least_copied_part() {
     let mut world = image_world();
     let bytes = 513 * 1024 * 1024;
     let mut open = open_upload(1, 1, 1);
-    if let Command::OpenUpload { image, .. } = &mut open {
+    if let Command::OpenUpload(OpenUpload { image, .. }) = &mut open {
         image.bytes = bytes;
     }
     send_all(&mut world, open);
@@ -157,7 +160,7 @@ fn image_status_follows_its_least_copied_part() {
     };
     for part in [1, 0] {
         let chunks = parts[part as usize].clone();
-        let command = Command::PutManifestPart { upload: upload(1), part, chunks };
+        let command = Command::PutManifestPart(PutManifestPart { upload: upload(1), part, chunks });
         let bytes = base::codec::encode_envelope(&world.envelope(command.clone())).len();
         assert!(bytes < base::codec::ENTRY_BYTES_MAX / 2, "{bytes} bytes in an entry");
         send_all(&mut world, command);
@@ -196,7 +199,7 @@ fn a_chunk_that_two_images_share_is_expected_wherever_either_is_placed() {
         send_all(&mut world, open_upload(n, n, 1));
         send_all(&mut world, put_part(n, chunks.clone()));
     }
-    send_all(&mut world, Command::RePlace { upload: upload(2), placement: vec![NodeId(1), NodeId(3)] });
+    send_all(&mut world, Command::RePlace(RePlace { upload: upload(2), placement: vec![NodeId(1), NodeId(3)] }));
     let placed = |world: &World, rows_max| {
         let (mut scan, mut found) = (PlacedChunks::all(), Vec::new());
         while let Some(page) = scan.next_page(&world.rows, rows_max).unwrap() {
@@ -226,18 +229,18 @@ fn abandoned_upload_ends_when_its_lease_expires() {
         send_all(&mut world, open_upload(n, n, n));
     }
     send_all(&mut world, put_part(1, two_chunks(1, 2)));
-    let renew = |n, lease_ms| Command::RenewIntent { upload: upload(n), lease_ms };
+    let renew = |n, lease_ms| Command::RenewIntent(RenewIntent { upload: upload(n), lease_ms });
     send_all(&mut world, renew(3, 3_000_000));
     assert_eq!(world.send(renew(3, 10_000)), confirmed(0, false), "never earlier");
-    assert_eq!(world.send(Command::ExpireIntents), confirmed(0, false));
+    assert_eq!(world.send(Command::ExpireIntents(ExpireIntents)), confirmed(0, false));
     // One millisecond before the end of the first lease, and at its end.
     let until = rows::upload(&world.rows, upload(1)).unwrap().unwrap().lease_until.millis();
     world.now = until - 1001;
-    assert_eq!(world.send(Command::ExpireIntents), confirmed(0, false));
+    assert_eq!(world.send(Command::ExpireIntents(ExpireIntents)), confirmed(0, false));
     world.now = until - 1000;
     assert_eq!(world.send(commit_upload(1)), rejected(Rejection::LeaseOver));
     world.now += 1000;
-    let expire = world.envelope(Command::ExpireIntents);
+    let expire = world.envelope(Command::ExpireIntents(ExpireIntents));
     let applied = world.apply(&expire);
     let told: Vec<_> =
         applied.audit.iter().map(|entry| (entry.module, entry.action, entry.object, entry.patient)).collect();
@@ -272,9 +275,9 @@ fn unreferenced_chunk_gets_a_tombstone_that_a_new_reference_ends() {
     send_all(&mut world, open_upload(2, 2, 1));
     send_all(&mut world, put_part(2, two_chunks(1, 50)));
     send_all(&mut world, put_receipts(&[receipt(2, &two_chunks(1, 50), 2, 2, 0)]));
-    send_all(&mut world, Command::AbandonUpload { upload: upload(2) });
-    assert_eq!(world.send(Command::AbandonUpload { upload: upload(2) }), confirmed(0, false));
-    send_all(&mut world, Command::DropPart { upload: upload(2), part: 0 });
+    send_all(&mut world, Command::AbandonUpload(AbandonUpload { upload: upload(2) }));
+    assert_eq!(world.send(Command::AbandonUpload(AbandonUpload { upload: upload(2) })), confirmed(0, false));
+    send_all(&mut world, Command::DropPart(DropPart { upload: upload(2), part: 0 }));
     assert_eq!(rows::upload(&world.rows, upload(2)).unwrap(), None);
     assert_eq!(rows::tombstone(&world.rows, chunk(1)).unwrap(), None, "an image names it");
     let tombstone = rows::tombstone(&world.rows, chunk(50)).unwrap().unwrap();
@@ -295,8 +298,11 @@ fn unreferenced_chunk_gets_a_tombstone_that_a_new_reference_ends() {
     send_all(&mut world, put_receipts(&[receipt(1, &chunks, 3, 3, 0)]));
 
     // A node reports orphaned chunks.
-    let orphans = |node, chunks: &[ChunkEpoch]| Command::PutTombstones { node: NodeId(node), chunks: chunks.to_vec() };
-    let finish = |node, chunks: &[ChunkEpoch]| Command::FinishGc { node: NodeId(node), chunks: chunks.to_vec() };
+    let orphans = |node, chunks: &[ChunkEpoch]| {
+        Command::PutTombstones(PutTombstones { node: NodeId(node), chunks: chunks.to_vec() })
+    };
+    let finish =
+        |node, chunks: &[ChunkEpoch]| Command::FinishGc(FinishGc { node: NodeId(node), chunks: chunks.to_vec() });
     assert_eq!(world.send(orphans(1, &[of(1, 0), of(50, 0)])), confirmed(0, false), "named");
     send_all(&mut world, orphans(1, &[of(1, 0), of(60, 0), of(61, 0)]));
     assert_eq!(world.send(orphans(2, &[of(60, 0)])), confirmed(0, false), "it has one already");
@@ -308,7 +314,7 @@ fn unreferenced_chunk_gets_a_tombstone_that_a_new_reference_ends() {
     }
     // Garbage collection does not wait for a lost or retired directory.
     send_all(&mut world, register_store(3, 33));
-    send_all(&mut world, Command::RetireStore { node: NodeId(4), incarnation: incarnation(4) });
+    send_all(&mut world, Command::RetireStore(RetireStore { node: NodeId(4), incarnation: incarnation(4) }));
     send_all(&mut world, finish(2, &[of(60, 3)]));
     assert_eq!(rows::tombstone(&world.rows, chunk(60)).unwrap(), None);
     let head = rows::images_head(&world.rows).unwrap();
@@ -324,10 +330,10 @@ fn restarted_tombstone_keeps_its_patient() {
     let mut world = image_world();
     send_all(&mut world, open_upload(1, 1, 1));
     send_all(&mut world, put_part(1, two_chunks(1, 50)));
-    send_all(&mut world, Command::AbandonUpload { upload: upload(1) });
-    send_all(&mut world, Command::DropPart { upload: upload(1), part: 0 });
+    send_all(&mut world, Command::AbandonUpload(AbandonUpload { upload: upload(1) }));
+    send_all(&mut world, Command::DropPart(DropPart { upload: upload(1), part: 0 }));
     let of = |epoch| ChunkEpoch { chunk: chunk(50), epoch };
-    send_all(&mut world, Command::PutTombstones { node: NodeId(1), chunks: vec![of(1)] });
+    send_all(&mut world, Command::PutTombstones(PutTombstones { node: NodeId(1), chunks: vec![of(1)] }));
     let tombstone = rows::tombstone(&world.rows, chunk(50)).unwrap().unwrap();
     assert_eq!((tombstone.epoch, tombstone.patient), (2, Some(patient(1))));
     assert!(may_unlink(&world.rows, of(2)).unwrap());
@@ -339,8 +345,9 @@ fn restarted_tombstone_keeps_its_patient() {
 fn expected_copies_follow_a_change_of_placement() {
     let mut world = image_world();
     upload_image(&mut world, 1, 1, &[1, 2, 4]);
-    let place =
-        |nodes: &[u64]| Command::RePlace { upload: upload(1), placement: nodes.iter().copied().map(NodeId).collect() };
+    let place = |nodes: &[u64]| {
+        Command::RePlace(RePlace { upload: upload(1), placement: nodes.iter().copied().map(NodeId).collect() })
+    };
     let backlog = |world: &World| -> Vec<(u64, u64)> {
         let stores = plantao_node_rules::ops::members::rows::stores(&world.rows, None, 9).unwrap();
         stores.iter().map(|(_, row)| (row.expected.chunks, row.received.chunks)).collect()
@@ -356,7 +363,7 @@ fn expected_copies_follow_a_change_of_placement() {
     assert!(rows::expected_parts(&world.rows, NodeId(4), Order::Descending, after, 9).unwrap().is_empty());
     // Moving an open upload leaves no trace.
     send_all(&mut world, open_upload(2, 2, 1));
-    send_all(&mut world, Command::RePlace { upload: upload(2), placement: vec![NodeId(4), NodeId(3)] });
+    send_all(&mut world, Command::RePlace(RePlace { upload: upload(2), placement: vec![NodeId(4), NodeId(3)] }));
     assert_eq!(rows::upload(&world.rows, upload(2)).unwrap().unwrap().placement, [NodeId(3), NodeId(4)]);
 }
 
@@ -394,10 +401,13 @@ fn a_revoked_consent_blocks_reading_until_there_is_another() {
     assert_eq!(block(&world, 1), None);
     assert_eq!(block(&world, 2000), None, "it ran out, which takes nothing back");
     world.now = START + 10 * HOUR;
-    send_all(&mut world, Command::RevokeConsent { consent: consent(1), seen_version: 1, reason: sealed("") });
+    send_all(
+        &mut world,
+        Command::RevokeConsent(RevokeConsent { consent: consent(1), seen_version: 1, reason: sealed("") }),
+    );
     assert_eq!((block(&world, 9), block(&world, 11)), (None, Some(Rejection::Revoked)));
     let mut other = grant(8, 1, 2);
-    if let Command::GrantConsent { purposes, .. } = &mut other {
+    if let Command::GrantConsent(GrantConsent { purposes, .. }) = &mut other {
         *purposes = vec![Purpose::Treatment];
     }
     send_all(&mut world, other);
@@ -430,16 +440,19 @@ fn clients_may_open_and_commit_uploads_and_only_nodes_send_other_image_commands(
     assert_eq!(world.send_as(program, receipts.clone()), denied);
     send_all(&mut world, receipts);
     assert_eq!(world.send_as(other, commit_upload(1)), denied);
-    assert_eq!(world.send_as(other, Command::AbandonUpload { upload: upload(1) }), denied);
-    for command in [Command::ExpireIntents, Command::DropPart { upload: upload(1), part: 0 }] {
+    assert_eq!(world.send_as(other, Command::AbandonUpload(AbandonUpload { upload: upload(1) })), denied);
+    for command in [Command::ExpireIntents(ExpireIntents), Command::DropPart(DropPart { upload: upload(1), part: 0 })] {
         assert_eq!(world.send_as(clinician, command), denied);
     }
     assert_eq!(world.send_as(actor_with_role(Role::Node, None), commit_upload(1)), confirmed(1, true));
     // No node may register another node's directory, or report that another node lacks a chunk.
     for command in [
         register_store(2, 9),
-        Command::FinishGc { node: NodeId(2), chunks: vec![ChunkEpoch { chunk: chunk(1), epoch: 1 }] },
-        Command::PutTombstones { node: NodeId(2), chunks: vec![ChunkEpoch { chunk: chunk(1), epoch: 0 }] },
+        Command::FinishGc(FinishGc { node: NodeId(2), chunks: vec![ChunkEpoch { chunk: chunk(1), epoch: 1 }] }),
+        Command::PutTombstones(PutTombstones {
+            node: NodeId(2),
+            chunks: vec![ChunkEpoch { chunk: chunk(1), epoch: 0 }],
+        }),
     ] {
         let envelope = Envelope { via: NodeId(1), ..world.envelope(command) };
         assert_eq!(world.apply(&envelope).outcome, rejected(Rejection::Invalid { field: model::outcome::Field::Node }));

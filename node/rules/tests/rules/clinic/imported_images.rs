@@ -2,8 +2,8 @@
 
 use crate::clinic::documents::world_with_stores;
 use crate::world::*;
-use plantao_node_rules::clinic::consents::NoteObjection;
-use plantao_node_rules::clinic::images::{MediaType, gc_epoch, read_rejection};
+use plantao_node_rules::clinic::consents::{GrantConsent, NoteObjection, RevokeConsent};
+use plantao_node_rules::clinic::images::{MediaType, OpenUpload, gc_epoch, read_rejection};
 use plantao_node_rules::clinic::imports::{BeginUndo, ImportAction, NoteImport};
 use plantao_node_rules::rows::Purpose;
 use plantao_node_rules::*;
@@ -46,7 +46,7 @@ fn importing() -> World {
 
 fn open(n: u8) -> Command {
     let mut command = open_upload(n, n, 1);
-    if let Command::OpenUpload { image, .. } = &mut command {
+    if let Command::OpenUpload(OpenUpload { image, .. }) = &mut command {
         image.consent = None;
     }
     command
@@ -74,7 +74,7 @@ fn is_read_blocked(world: &World) -> bool {
 }
 
 fn revoke(n: u8) -> Command {
-    Command::RevokeConsent { consent: consent(n), seen_version: 1, reason: sealed("") }
+    Command::RevokeConsent(RevokeConsent { consent: consent(n), seen_version: 1, reason: sealed("") })
 }
 
 fn object(whom: u8) -> Command {
@@ -117,7 +117,7 @@ fn objection_blocks_the_image_and_an_unrelated_revocation_does_not() {
     let mut world = with_photograph();
     world.now = START + 2_000 * HOUR;
     let mut marketing = grant(8, 1, 1);
-    if let Command::GrantConsent { purposes, .. } = &mut marketing {
+    if let Command::GrantConsent(GrantConsent { purposes, .. }) = &mut marketing {
         *purposes = vec![Purpose::Marketing];
     }
     send_all(&mut world, marketing);
@@ -142,7 +142,7 @@ fn consent_revoked_by_an_undo_does_not_count_as_the_patients_refusal() {
 fn tiff_and_bmp_need_level_5() {
     for media_type in [MediaType::Tiff, MediaType::Bmp] {
         let mut command = open_upload(1, 1, 1);
-        if let Command::OpenUpload { image, .. } = &mut command {
+        if let Command::OpenUpload(OpenUpload { image, .. }) = &mut command {
             image.media_type = media_type;
         }
         assert!(matches!(with_stores(World::at_level(4)).send(command.clone()), Outcome::Rejected { .. }));

@@ -3,13 +3,15 @@
 use crate::clinic::documents::world_with_stores;
 use crate::security::erasure::send_all;
 use crate::world::*;
-use plantao_node_rules::clinic::agenda::{Block, BlockTime, Overlap, PutAppointment, Slot, blocks};
-use plantao_node_rules::clinic::consents::NoteObjection;
+use plantao_node_rules::clinic::agenda::{Block, BlockTime, Overlap, PutAppointment, ReturnAppointments, Slot, blocks};
+use plantao_node_rules::clinic::consents::{NoteObjection, RevokeConsent};
+use plantao_node_rules::clinic::images::AbandonUpload;
 use plantao_node_rules::clinic::imports::{
     BeginUndo, ImportAction, ImportSubject, KeepReason, NoteImport, NoteLabel, UndoAction, UndoPlanner,
     WithdrawPatient, current_subject, label_targets, version_and_mark,
 };
-use plantao_node_rules::clinic::patients::MergePatients;
+use plantao_node_rules::clinic::patients::{AmendPatient, MergePatients};
+use plantao_node_rules::clinic::records::AmendRecord;
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::command::AppointmentState::{Arrived, Booked, Cancelled, Closed, NoShow};
 use plantao_node_rules::model::outcome::{Field, ObjectKind, Resource};
@@ -61,13 +63,13 @@ fn at(hour: i64) -> Slot {
 }
 
 fn amend_record(n: u8, seen_version: u32) -> Command {
-    Command::AmendRecord {
+    Command::AmendRecord(AmendRecord {
         record: record(n),
         seen_version,
         reason: sealed("why"),
         content: sealed("new"),
         authored_at: None,
-    }
+    })
 }
 
 fn withdraw_record(record: RecordId, seen_version: u32, undo: bool) -> Command {
@@ -83,11 +85,11 @@ fn withdraw_record(record: RecordId, seen_version: u32, undo: bool) -> Command {
 }
 
 fn amend_patient(patient: PatientId, seen_version: u32, tokens: Vec<command::Tag>) -> Command {
-    Command::AmendPatient { patient, seen_version, tokens, content: sealed("new"), reason: None }
+    Command::AmendPatient(AmendPatient { patient, seen_version, tokens, content: sealed("new"), reason: None })
 }
 
 fn revoke(consent: ConsentId, seen_version: u32) -> Command {
-    Command::RevokeConsent { consent, seen_version, reason: sealed("") }
+    Command::RevokeConsent(RevokeConsent { consent, seen_version, reason: sealed("") })
 }
 
 fn block(hour: i64, remove: bool) -> Command {
@@ -113,22 +115,26 @@ fn command_for(world: &World, undo_action: UndoAction) -> Option<Command> {
         UndoAction::WithdrawFile(image) => {
             Command::WithdrawFile(clinic::images::WithdrawFile { image, reason: Some(sealed("why")) })
         }
-        UndoAction::ReturnBookings { unit, items } => {
-            Command::ReturnAppointments { restore: restore(1), unit, reason: sealed("why"), at: time(START), items }
-        }
+        UndoAction::ReturnBookings { unit, items } => Command::ReturnAppointments(ReturnAppointments {
+            restore: restore(1),
+            unit,
+            reason: sealed("why"),
+            at: time(START),
+            items,
+        }),
         UndoAction::Block(blocking) => Command::BlockTime(blocking),
         UndoAction::WithdrawRecord { id, seen } => withdraw_record(id, seen, false),
         UndoAction::RestoreRecord { id, seen, to, .. } => {
             let is_withdrawn =
                 |version| rows::record_version(&world.rows, id, version).unwrap().unwrap().withdrawn_in.is_some();
             if is_withdrawn(seen) == is_withdrawn(to) {
-                Command::AmendRecord {
+                Command::AmendRecord(AmendRecord {
                     record: id,
                     seen_version: seen,
                     reason: sealed("why"),
                     content: sealed("old"),
                     authored_at: None,
-                }
+                })
             } else {
                 withdraw_record(id, seen, is_withdrawn(seen))
             }
@@ -171,7 +177,7 @@ fn dry_run_and_undo(world: &mut World, n: u8) -> [Vec<(ImportSubject, KeepReason
         let undo_action = undo_action(world, item);
         stays.extend(left(item, &undo_action));
         let command = match undo_action {
-            UndoAction::AbandonUpload(upload) => Some(Command::AbandonUpload { upload }),
+            UndoAction::AbandonUpload(upload) => Some(Command::AbandonUpload(AbandonUpload { upload })),
             undo_action => {
                 command_for(world, undo_action).map(|command| command.for_import(import, ImportAction::Undo))
             }

@@ -1,7 +1,7 @@
 //! Who gets access, who signs in, and who opens a chart.
 
 use crate::world::*;
-use plantao_node_rules::clinic::agenda::Overlap;
+use plantao_node_rules::clinic::agenda::{MoveAppointment, Overlap};
 use plantao_node_rules::clinic::people::*;
 use plantao_node_rules::command::{AppointmentState, Tag, ViaProgram};
 use plantao_node_rules::model::outcome::Resource;
@@ -157,11 +157,13 @@ fn readers_own_actions_open_no_chart_except_an_emergency() {
         (World::newest(), signed_in(9, Role::Clinician), actor_with_role(Role::Reception, None));
     let opens = |world: &World| may_open_chart(&world.rows, &reader, patient(1), time(world.now), 720 * HOUR).unwrap();
     let here = |n, hour| book(n, 1, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse);
-    let moved = |n, seen_version, hour| Command::MoveAppointment {
-        appointment: appointment(n),
-        seen_version,
-        slot: slot(1, 1, 1, hours(hour, hour + 1)),
-        overlap: Overlap::Refuse,
+    let moved = |n, seen_version, hour| {
+        Command::MoveAppointment(MoveAppointment {
+            appointment: appointment(n),
+            seen_version,
+            slot: slot(1, 1, 1, hours(hour, hour + 1)),
+            overlap: Overlap::Refuse,
+        })
     };
     let table = [
         (reader, here(1, 1), false),

@@ -10,7 +10,8 @@ use plantao_node_rules::clinic::provisional::{
     DeliveryVerdict, HeldRequest, NoteDelivery, PENDING_REQUESTS_MAX, PendingItemTopic, RequestOrigin, Resolve,
     ServeUnit,
 };
-use plantao_node_rules::command::{AppointmentState, Tag};
+use plantao_node_rules::clinic::records::AmendRecord;
+use plantao_node_rules::command::{AppointmentState, Deliver, Tag};
 use plantao_node_rules::rows::{DeliveryState, KeyOwner};
 use plantao_node_rules::*;
 
@@ -27,7 +28,7 @@ fn origin(n: u64) -> RequestOrigin {
 }
 
 fn deliver(n: u64, command: Command) -> Command {
-    Command::Deliver { origin: origin(n), command: Box::new(command) }
+    Command::Deliver(Deliver { origin: origin(n), command: Box::new(command) })
 }
 
 fn noted(n: u64, verdict: DeliveryVerdict) -> Command {
@@ -94,12 +95,14 @@ pub(crate) fn samples() -> Vec<Command> {
 #[test]
 fn request_is_delivered_once_even_after_its_stored_outcome_expires() {
     let mut world = World::at_level(5);
-    let amend = |seen_version| Command::AmendRecord {
-        record: record(1),
-        seen_version,
-        reason: sealed("why"),
-        content: sealed("new"),
-        authored_at: None,
+    let amend = |seen_version| {
+        Command::AmendRecord(AmendRecord {
+            record: record(1),
+            seen_version,
+            reason: sealed("why"),
+            content: sealed("new"),
+            authored_at: None,
+        })
     };
     world.send(add_record(1, 1, 1));
     let envelope = world.envelope(deliver(1, amend(1)));

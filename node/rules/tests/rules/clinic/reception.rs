@@ -2,6 +2,7 @@
 
 use crate::world::*;
 use plantao_node_rules::clinic::agenda::Overlap;
+use plantao_node_rules::clinic::patients::AmendPatient;
 use plantao_node_rules::command::AppointmentState::*;
 use plantao_node_rules::model::limits::NO_TOKEN;
 use plantao_node_rules::*;
@@ -27,13 +28,13 @@ fn amending_from_another_unit_and_reverting_a_no_show_need_level_4() {
         (World::newest(), [0, 1204, 0]),
     ] {
         world.send(register_patient(9, 1, vec![]));
-        let amend = Command::AmendPatient {
+        let amend = Command::AmendPatient(AmendPatient {
             patient: patient(9),
             seen_version: 1,
             tokens: vec![],
             content: sealed("fone"),
             reason: None,
-        };
+        });
         let amended = world.send_as(actor_with_role(Role::Reception, Some(2)), amend);
         let place = slot(1, 1, 1, hours(1, 2));
         for command in [book(1, 1, place, Overlap::Refuse), state(1, 1, NoShow), book(2, 2, place, Overlap::Refuse)] {

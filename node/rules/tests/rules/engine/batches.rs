@@ -4,6 +4,7 @@ use crate::formats::encoding::{print_rows, printed};
 use crate::world::*;
 use plantao_node_rules::clinic::agenda::Overlap;
 use plantao_node_rules::clinic::audit::verify_chain;
+use plantao_node_rules::clinic::images::ExpireIntents;
 use plantao_node_rules::command::{Batch, BatchGrouping, BatchPart};
 use plantao_node_rules::model::outcome::{Field, ObjectKind};
 use plantao_node_rules::ops::backup::{EndImageWait, begin_image_wait};
@@ -91,8 +92,7 @@ proptest! {
 /// key that the cluster does not keep.
 pub(crate) fn batch_broken_rejection() -> Rejection {
     let mut world = World::at_level(5);
-    let again =
-        setup_commands().into_iter().find(|command| matches!(command, Command::RegisterPatient { .. })).unwrap();
+    let again = setup_commands().into_iter().find(|command| matches!(command, Command::RegisterPatient(_))).unwrap();
     let parts = vec![write(again), building_on(0, add_record(1, 1, 1)), write(add_record(2, 1, 1))];
     let [first, Outcome::Rejected(second), third] = &part_outcomes(world.send(batch(BatchGrouping::Each, parts)))[..]
     else {
@@ -158,7 +158,7 @@ fn batch_accepts_only_clinic_commands_and_no_nested_batch() {
     for (grouping, parts) in [
         (BatchGrouping::Each, Vec::new()),
         (BatchGrouping::Each, vec![write(add_record(1, 1, 1)); Batch::PARTS_MAX + 1]),
-        (BatchGrouping::Each, vec![write(add_record(1, 1, 1)), write(Command::ExpireIntents)]),
+        (BatchGrouping::Each, vec![write(add_record(1, 1, 1)), write(Command::ExpireIntents(ExpireIntents))]),
         (BatchGrouping::AllOrNothing, vec![own]),
     ] {
         let before = world.objects();

@@ -7,12 +7,17 @@ use crate::formats::released::cbor;
 use crate::formats::released::number;
 use crate::world::*;
 use plantao_node_rules::base::codec::{decode_envelope, encode_envelope, encode_outcome, encode_row};
+use plantao_node_rules::clinic::audit::NoteReads;
+use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterRoom, RegisterUnit};
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::layout::{DesiredRole, MemberChange};
 use plantao_node_rules::ops::leadership::{
-    LeaderChangeCause, LeaderChangeKind, LeaderChangeReport, LeadershipPolicyChange,
+    BeginHandover, LeaderChangeCause, LeaderChangeKind, LeaderChangeReport, LeadershipPolicyChange, SetLeadershipPolicy,
 };
-use plantao_node_rules::ops::upgrade::NodeCapability;
+use plantao_node_rules::ops::members::{
+    ChangeMembers, NoteRootHanded, PlanReplacement, RedeemJoinToken, RetireStore, StageLayout, SucceedMember,
+};
+use plantao_node_rules::ops::upgrade::{NodeCapability, RaiseLevel};
 use plantao_node_rules::recovery::Recovery;
 use plantao_node_rules::*;
 use std::collections::BTreeSet;
@@ -60,11 +65,11 @@ fn cluster_command(rng: &mut SeededRng, now: i64) -> Command {
     match rng.below(18) {
         0 | 1 => {
             let allow_fewer_voters = rng.is_one_in(2);
-            Command::ChangeMembers { changes, version: number as u32, reason, allow_fewer_voters }
+            Command::ChangeMembers(ChangeMembers { changes, version: number as u32, reason, allow_fewer_voters })
         }
-        2 | 3 => Command::StageLayout { seen_version: number as u32, changes },
-        4 => Command::PlanReplacement { token: tag(n), not_after: at, node, reason },
-        5 => Command::SucceedMember { old: node, new: other, keep_old: rng.is_one_in(2) },
+        2 | 3 => Command::StageLayout(StageLayout { seen_version: number as u32, changes }),
+        4 => Command::PlanReplacement(PlanReplacement { token: tag(n), not_after: at, node, reason }),
+        5 => Command::SucceedMember(SucceedMember { old: node, new: other, keep_old: rng.is_one_in(2) }),
         6 | 7 => Command::NoteLeadership(LeaderChangeReport {
             term: rng.below(40),
             from: Some(other),
@@ -79,7 +84,12 @@ fn cluster_command(rng: &mut SeededRng, now: i64) -> Command {
             detected_ms: None,
             gap_ms: Some(number),
         }),
-        8 => Command::BeginHandover { to: node, term: rng.below(40), cause: LeaderChangeCause::Switchover, reason },
+        8 => Command::BeginHandover(BeginHandover {
+            to: node,
+            term: rng.below(40),
+            cause: LeaderChangeCause::Switchover,
+            reason,
+        }),
         9 | 10 => {
             let change = match rng.below(9) {
                 0 => LeadershipPolicyChange::Prefer { node: Some(node) },
@@ -92,34 +102,36 @@ fn cluster_command(rng: &mut SeededRng, now: i64) -> Command {
                 7 => LeadershipPolicyChange::Schedule { at, to: Some(node) },
                 _ => LeadershipPolicyChange::CancelSchedule,
             };
-            Command::SetLeadershipPolicy { change, reason }
+            Command::SetLeadershipPolicy(SetLeadershipPolicy { change, reason })
         }
-        11 => Command::NoteRootHanded { node },
-        12 => Command::RetireStore { node, incarnation: incarnation(n) },
+        11 => Command::NoteRootHanded(NoteRootHanded { node }),
+        12 => Command::RetireStore(RetireStore { node, incarnation: incarnation(n) }),
         13 => {
             let slug = rng.pick(&["centro", "moema", "lapa", "Lapa"]).into();
-            Command::RegisterUnit { unit: unit(n), slug, key: wrapped(n), content }
+            Command::RegisterUnit(RegisterUnit { unit: unit(n), slug, key: wrapped(n), content })
         }
-        14 => Command::RegisterPractitioner { practitioner: practitioner(n), unit: unit(n % 4), content },
-        15 => Command::RegisterRoom { room: room(n), unit: unit(n % 4), content },
+        14 => Command::RegisterPractitioner(RegisterPractitioner {
+            practitioner: practitioner(n),
+            unit: unit(n % 4),
+            content,
+        }),
+        15 => Command::RegisterRoom(RegisterRoom { room: room(n), unit: unit(n % 4), content }),
         16 => {
             let level = rng.pick(&[None, Some(1), Some(2)]);
-            Command::RedeemJoinToken { token: tag(n), node: node_description("novo"), level }
+            Command::RedeemJoinToken(RedeemJoinToken { token: tag(n), node: node_description("novo"), level })
         }
-        _ if rng.is_one_in(8) => Command::NoteRecovery {
-            recovery: Recovery {
-                incarnation: number as u32,
-                kept: vec![NodeId(1), NodeId(2), node],
-                last_term: 7,
-                last_index: 918_204,
-                dropped_voters: vec![other],
-                reason: Tag([9; 32]),
-            },
-        },
+        _ if rng.is_one_in(8) => Command::NoteRecovery(Recovery {
+            incarnation: number as u32,
+            kept: vec![NodeId(1), NodeId(2), node],
+            last_term: 7,
+            last_index: 918_204,
+            dropped_voters: vec![other],
+            reason: Tag([9; 32]),
+        }),
         _ if rng.is_one_in(2) => create_cluster(),
         _ => {
             let programs = (1..9).map(|node| NodeCapability { node: NodeId(node), newest: 2 }).collect();
-            Command::RaiseLevel { seen: 1, to: 2, programs, reason }
+            Command::RaiseLevel(RaiseLevel { seen: 1, to: 2, programs, reason })
         }
     }
 }
@@ -130,13 +142,13 @@ fn flipped(rng: &mut SeededRng, envelope: &Envelope) -> Option<Envelope> {
     let bit = 72 + rng.below(bytes.len() as u64 * 8 - 72) as usize;
     bytes[bit / 8] ^= 1 << (bit % 8);
     decode_envelope(&bytes).ok().filter(|envelope| match &envelope.command {
-        Command::NoteReads { reads, .. } => {
+        Command::NoteReads(NoteReads { reads, .. }) => {
             use clinic::audit::Object::{AccessReview, Alert, Computer, CopyRequest, Incident};
             let is_new =
                 |object| matches!(object, Computer(_) | CopyRequest(_) | Alert(_) | Incident(_) | AccessReview(_));
             !reads.iter().any(|read| is_new(read.object))
         }
-        Command::ChangeMembers { changes, .. } | Command::StageLayout { changes, .. } => {
+        Command::ChangeMembers(ChangeMembers { changes, .. }) | Command::StageLayout(StageLayout { changes, .. }) => {
             changes.iter().all(|change| change.to != DesiredRole::Leaving)
         }
         _ => true,

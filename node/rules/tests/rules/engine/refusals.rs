@@ -1,11 +1,20 @@
 //! Every rejection can be reached, and changes nothing but the audit trail.
 
 use crate::world::*;
-use plantao_node_rules::clinic::agenda::Overlap;
-use plantao_node_rules::clinic::images::{ChunkEpoch, ManifestPart, Receipt};
+use plantao_node_rules::clinic::agenda::{MoveAppointment, Overlap};
+use plantao_node_rules::clinic::audit::NoteReads;
+use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
+use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterUnit};
+use plantao_node_rules::clinic::images::{
+    AbandonUpload, ChunkEpoch, CommitUpload, DropPart, FinishGc, ManifestPart, OpenUpload, PutManifestPart,
+    PutTombstones, RePlace, Receipt, RenewIntent,
+};
+use plantao_node_rules::clinic::patients::RegisterPatient;
+use plantao_node_rules::clinic::records::{AddRecord, AmendRecord};
 use plantao_node_rules::command::{AppointmentState, Tag};
 use plantao_node_rules::model::limits::CONTENT_BYTES_MAX;
 use plantao_node_rules::model::outcome::{Field, ObjectKind, Resource};
+use plantao_node_rules::ops::members::{NoteRootHanded, RedeemJoinToken, RegisterStore, RetireStore};
 use plantao_node_rules::rows::Purpose;
 use plantao_node_rules::*;
 use std::collections::BTreeSet;
@@ -55,7 +64,7 @@ fn populated_world() -> World {
         add_record(1, 1, 1),
         grant(1, 1, 1),
         grant(2, 1, 1),
-        Command::RevokeConsent { consent: consent(2), seen_version: 1, reason: sealed("") },
+        Command::RevokeConsent(RevokeConsent { consent: consent(2), seen_version: 1, reason: sealed("") }),
     ] {
         assert!(matches!(world.send(command), Outcome::Confirmed { .. }));
     }
@@ -70,32 +79,43 @@ fn every_refusal_is_reached_and_changes_no_object() {
     let big = || Sealed(vec![0; CONTENT_BYTES_MAX + 1]);
     let invalid = |field| Invalid { field };
     let mut odd_record = add_record(7, 1, 1);
-    if let Command::AddRecord { kind, .. } = &mut odd_record {
+    if let Command::AddRecord(AddRecord { kind, .. }) = &mut odd_record {
         *kind = "not a kind".into();
     }
     let mut late_record = add_record(7, 1, 1);
-    if let Command::AddRecord { authored_at, .. } = &mut late_record {
+    if let Command::AddRecord(AddRecord { authored_at, .. }) = &mut late_record {
         *authored_at = out_of_range_time();
     }
     let with_consent = |change: &dyn Fn(&mut Vec<Purpose>, &mut Option<ClusterTime>)| {
         let mut command = grant(7, 1, 1);
-        if let Command::GrantConsent { purposes, valid_until, .. } = &mut command {
+        if let Command::GrantConsent(GrantConsent { purposes, valid_until, .. }) = &mut command {
             change(purposes, valid_until);
         }
         command
     };
-    let person =
-        |n, at| Command::RegisterPractitioner { practitioner: practitioner(n), unit: unit(at), content: sealed("x") };
+    let person = |n, at| {
+        Command::RegisterPractitioner(RegisterPractitioner {
+            practitioner: practitioner(n),
+            unit: unit(at),
+            content: sealed("x"),
+        })
+    };
     let mut beyond_slot = at(1, 2);
     beyond_slot.interval.end = out_of_range_time();
     let mut foreign_key = register_patient(7, 1, vec![]);
-    if let Command::RegisterPatient { key, .. } = &mut foreign_key {
+    if let Command::RegisterPatient(RegisterPatient { key, .. }) = &mut foreign_key {
         key.epoch = 9;
     }
     let cases: Vec<(Command, Rejection)> = vec![
         (create_cluster(), WrongClusterState),
-        (Command::RedeemJoinToken { token: tag(9), node: node_description("x"), level: None }, TokenRefused),
-        (Command::RedeemJoinToken { token: tag(9), node: node_description("X"), level: None }, invalid(Field::Node)),
+        (
+            Command::RedeemJoinToken(RedeemJoinToken { token: tag(9), node: node_description("x"), level: None }),
+            TokenRefused,
+        ),
+        (
+            Command::RedeemJoinToken(RedeemJoinToken { token: tag(9), node: node_description("X"), level: None }),
+            invalid(Field::Node),
+        ),
         (person(9, 9), Unknown { what: ObjectKind::Unit }),
         (person(0, 1), Exists { what: ObjectKind::Practitioner }),
         (book(2, 9, at(1, 2), refuse()), Unknown { what: ObjectKind::Patient }),
@@ -124,51 +144,64 @@ fn every_refusal_is_reached_and_changes_no_object() {
         (odd_record, invalid(Field::Kind)),
         (late_record, TimeOutOfRange),
         (
-            Command::AmendRecord {
+            Command::AmendRecord(AmendRecord {
                 record: record(9),
                 seen_version: 1,
                 reason: sealed("w"),
                 content: sealed(""),
                 authored_at: None,
-            },
+            }),
             Unknown { what: ObjectKind::Record },
         ),
         (
-            Command::AmendRecord {
+            Command::AmendRecord(AmendRecord {
                 record: record(1),
                 seen_version: 1,
                 reason: sealed(""),
                 content: sealed(""),
                 authored_at: None,
-            },
+            }),
             ReasonMissing,
         ),
         (
-            Command::AmendRecord {
+            Command::AmendRecord(AmendRecord {
                 record: record(1),
                 seen_version: 1,
                 reason: sealed("w"),
                 content: big(),
                 authored_at: None,
-            },
+            }),
             invalid(Field::Content),
         ),
-        (Command::RevokeConsent { consent: consent(2), seen_version: 2, reason: sealed("") }, Revoked),
+        (Command::RevokeConsent(RevokeConsent { consent: consent(2), seen_version: 2, reason: sealed("") }), Revoked),
         (with_consent(&|purposes, _| purposes.clear()), invalid(Field::Purposes)),
         (with_consent(&|_, until| *until = Some(time(START))), invalid(Field::ValidUntil)),
         (register_patient(7, 1, vec![tag(1)]), Duplicate { patient: patient(1), token: tag(1) }),
         (register_patient(7, 1, vec![Tag::default(); 17]), invalid(Field::Tokens)),
         (foreign_key, invalid(Field::Content)),
         (
-            Command::RegisterUnit { unit: UnitId::default(), slug: "a".into(), key: wrapped(1), content: sealed("") },
+            Command::RegisterUnit(RegisterUnit {
+                unit: UnitId::default(),
+                slug: "a".into(),
+                key: wrapped(1),
+                content: sealed(""),
+            }),
             invalid(Field::Id),
         ),
         (
-            Command::RegisterUnit { unit: unit(7), slug: "A".into(), key: wrapped(1), content: sealed("") },
+            Command::RegisterUnit(RegisterUnit {
+                unit: unit(7),
+                slug: "A".into(),
+                key: wrapped(1),
+                content: sealed(""),
+            }),
             invalid(Field::Slug),
         ),
-        (Command::NoteReads { node: NodeId(1), journal: journal(1), reads: vec![note(1); 257] }, invalid(Field::Reads)),
-        (Command::NoteRootHanded { node: NodeId(9) }, Unknown { what: ObjectKind::Node }),
+        (
+            Command::NoteReads(NoteReads { node: NodeId(1), journal: journal(1), reads: vec![note(1); 257] }),
+            invalid(Field::Reads),
+        ),
+        (Command::NoteRootHanded(NoteRootHanded { node: NodeId(9) }), Unknown { what: ObjectKind::Node }),
     ];
     let mut reached = BTreeSet::new();
     let mut check = |world: &mut World, before: &World, outcome: Outcome, expected: &Rejection, what: &str| {
@@ -180,7 +213,7 @@ fn every_refusal_is_reached_and_changes_no_object() {
     let mut base = populated_world();
     base.send(person(5, 1));
     for (mut command, expected) in cases {
-        if let Command::RegisterPractitioner { practitioner: id, unit: at, .. } = &mut command
+        if let Command::RegisterPractitioner(RegisterPractitioner { practitioner: id, unit: at, .. }) = &mut command
             && *id == practitioner(0)
         {
             (*id, *at) = (practitioner(5), unit(2));
@@ -260,12 +293,12 @@ fn rights_are_checked_for_each_action_and_unit() {
     assert_eq!(world.send_as(actor_with_role(Role::Reception, Some(1)), command.clone()), denied);
     assert_eq!(world.send_as(actor_with_role(Role::Clinician, Some(2)), command.clone()), denied);
     assert_eq!(world.send_as(actor_with_role(Role::Manager, Some(1)), command), confirmed(1, true));
-    let away = Command::MoveAppointment {
+    let away = Command::MoveAppointment(MoveAppointment {
         appointment: appointment(1),
         seen_version: 1,
         slot: slot(2, 3, 3, hours(9, 10)),
         overlap: Overlap::Refuse,
-    };
+    });
     assert_eq!(world.send_as(actor_with_role(Role::Reception, Some(1)), away.clone()), denied);
     assert_eq!(world.send_as(actor_with_role(Role::Reception, Some(2)), away.clone()), denied);
     assert_eq!(world.send_as(actor_with_role(Role::Reception, None), away), confirmed(2, true));
@@ -302,22 +335,22 @@ fn image_cases() -> Vec<(World, Command, Rejection)> {
     let mut committed = durable.clone();
     committed.send(commit_upload(1));
     let mut closed = whole.clone();
-    closed.send(Command::AbandonUpload { upload: upload(1) });
+    closed.send(Command::AbandonUpload(AbandonUpload { upload: upload(1) }));
     let mut revoked = durable.clone();
-    revoked.send(Command::RevokeConsent { consent: consent(1), seen_version: 1, reason: sealed("") });
+    revoked.send(Command::RevokeConsent(RevokeConsent { consent: consent(1), seen_version: 1, reason: sealed("") }));
     let mut replaced = durable.clone();
     replaced.send(register_store(2, 22));
     let mut busy = closed.clone();
     busy.send(open_upload(2, 2, 1));
     let mut retired = base.clone();
-    retired.send(Command::RetireStore { node, incarnation: incarnation(1) });
+    retired.send(Command::RetireStore(RetireStore { node, incarnation: incarnation(1) }));
     let mut visited = base.clone();
     visited.send(book(1, 2, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse));
     let mut full = base.clone();
     for n in 0..clinic::images::OPEN_UPLOADS_MAX {
         let mut command = open_upload(1, 1, 1);
         let [high, low] = u16::try_from(n).unwrap().to_be_bytes();
-        if let Command::OpenUpload { upload, image, .. } = &mut command {
+        if let Command::OpenUpload(OpenUpload { upload, image, .. }) = &mut command {
             (*upload, image.image) = (
                 UploadId::from_bytes([high, low, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1]),
                 ImageId::from_bytes([high, low, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2]),
@@ -328,7 +361,7 @@ fn image_cases() -> Vec<(World, Command, Rejection)> {
     }
     let with = |change: &dyn Fn(&mut clinic::images::NewImage, &mut Vec<NodeId>, &mut u32)| {
         let mut command = open_upload(9, 9, 1);
-        if let Command::OpenUpload { image, placement, lease_ms, .. } = &mut command {
+        if let Command::OpenUpload(OpenUpload { image, placement, lease_ms, .. }) = &mut command {
             change(image, placement, lease_ms);
         }
         command
@@ -339,10 +372,15 @@ fn image_cases() -> Vec<(World, Command, Rejection)> {
         put_receipts(&[receipt])
     };
     let good = receipt(1, &chunks, 1, 1, 0);
-    let commit_with =
-        |found, parts, receipts| Command::CommitUpload { upload: upload(1), extracted: found, parts, receipts };
-    let bad_medium =
-        Command::RegisterStore { node, incarnation: incarnation(9), disk: DiskId::default(), medium: "SSD".into() };
+    let commit_with = |found, parts, receipts| {
+        Command::CommitUpload(CommitUpload { upload: upload(1), extracted: found, parts, receipts })
+    };
+    let bad_medium = Command::RegisterStore(RegisterStore {
+        node,
+        incarnation: incarnation(9),
+        disk: DiskId::default(),
+        medium: "SSD".into(),
+    });
     vec![
         (base.clone(), register_store(9, 9), unknown(ObjectKind::Node)),
         (base.clone(), bad_medium, invalid(Field::Medium)),
@@ -351,10 +389,10 @@ fn image_cases() -> Vec<(World, Command, Rejection)> {
         (retired.clone(), register_store(1, 1), StoreRefused),
         (
             base.clone(),
-            Command::RetireStore { node: NodeId(9), incarnation: incarnation(9) },
+            Command::RetireStore(RetireStore { node: NodeId(9), incarnation: incarnation(9) }),
             unknown(ObjectKind::Store),
         ),
-        (base.clone(), Command::RetireStore { node, incarnation: incarnation(9) }, StoreRefused),
+        (base.clone(), Command::RetireStore(RetireStore { node, incarnation: incarnation(9) }), StoreRefused),
         (base.clone(), with(&|image, _, _| image.image = ImageId::default()), invalid(Field::Id)),
         (base.clone(), with(&|image, _, _| image.bytes = 0), invalid(Field::Size)),
         (base.clone(), with(&|image, _, _| image.bytes = clinic::images::IMAGE_BYTES_MAX + 1), invalid(Field::Size)),
@@ -379,18 +417,26 @@ fn image_cases() -> Vec<(World, Command, Rejection)> {
         (opened.clone(), open_upload(2, 1, 1), Exists { what: ObjectKind::Image }),
         (closed.clone(), open_upload(1, 1, 1), UploadClosed),
         (full, open_upload(1, 1, 1), TooManyUploads),
-        (base.clone(), Command::RenewIntent { upload: upload(1), lease_ms: 60_000 }, unknown(ObjectKind::Upload)),
-        (opened.clone(), Command::RenewIntent { upload: upload(1), lease_ms: 0 }, invalid(Field::Lease)),
-        (committed.clone(), Command::RenewIntent { upload: upload(1), lease_ms: 60_000 }, UploadClosed),
-        (closed.clone(), Command::RePlace { upload: upload(1), placement: vec![node, NodeId(2)] }, UploadClosed),
-        (opened.clone(), Command::RePlace { upload: upload(1), placement: vec![node] }, NoSecondSite),
+        (
+            base.clone(),
+            Command::RenewIntent(RenewIntent { upload: upload(1), lease_ms: 60_000 }),
+            unknown(ObjectKind::Upload),
+        ),
+        (opened.clone(), Command::RenewIntent(RenewIntent { upload: upload(1), lease_ms: 0 }), invalid(Field::Lease)),
+        (committed.clone(), Command::RenewIntent(RenewIntent { upload: upload(1), lease_ms: 60_000 }), UploadClosed),
+        (
+            closed.clone(),
+            Command::RePlace(RePlace { upload: upload(1), placement: vec![node, NodeId(2)] }),
+            UploadClosed,
+        ),
+        (opened.clone(), Command::RePlace(RePlace { upload: upload(1), placement: vec![node] }), NoSecondSite),
         (base.clone(), put_part(1, chunks.clone()), unknown(ObjectKind::Upload)),
         (committed.clone(), put_part(1, chunks.clone()), UploadClosed),
         (opened.clone(), put_part(1, vec![]), invalid(Field::Chunks)),
         (opened.clone(), put_part(1, chunks[..1].to_vec()), invalid(Field::Chunks)),
         (
             opened.clone(),
-            Command::PutManifestPart { upload: upload(1), part: 1, chunks: chunks.clone() },
+            Command::PutManifestPart(PutManifestPart { upload: upload(1), part: 1, chunks: chunks.clone() }),
             invalid(Field::Chunks),
         ),
         (whole.clone(), put_part(1, two_chunks(1, 3)), Exists { what: ObjectKind::Part }),
@@ -426,13 +472,17 @@ fn image_cases() -> Vec<(World, Command, Rejection)> {
         ),
         (busy.clone(), commit_whole(2, chunks[..1].to_vec(), vec![]), invalid(Field::Chunks)),
         (busy.clone(), commit_whole(2, chunks.clone(), vec![receipt(2, &chunks, 1, 9, 0)]), StoreRefused),
-        (committed.clone(), Command::AbandonUpload { upload: upload(1) }, UploadClosed),
-        (whole, Command::DropPart { upload: upload(1), part: 0 }, StillInUse),
-        (committed, Command::DropPart { upload: upload(1), part: 0 }, StillInUse),
-        (busy, Command::DropPart { upload: upload(1), part: 0 }, StillInUse),
-        (closed, Command::DropPart { upload: upload(1), part: 1 }, unknown(ObjectKind::Part)),
-        (base.clone(), Command::PutTombstones { node: NodeId(9), chunks: vec![one(1)] }, unknown(ObjectKind::Store)),
-        (base.clone(), Command::PutTombstones { node, chunks: vec![] }, invalid(Field::Chunks)),
-        (base, Command::FinishGc { node, chunks: vec![one(1); 513] }, invalid(Field::Chunks)),
+        (committed.clone(), Command::AbandonUpload(AbandonUpload { upload: upload(1) }), UploadClosed),
+        (whole, Command::DropPart(DropPart { upload: upload(1), part: 0 }), StillInUse),
+        (committed, Command::DropPart(DropPart { upload: upload(1), part: 0 }), StillInUse),
+        (busy, Command::DropPart(DropPart { upload: upload(1), part: 0 }), StillInUse),
+        (closed, Command::DropPart(DropPart { upload: upload(1), part: 1 }), unknown(ObjectKind::Part)),
+        (
+            base.clone(),
+            Command::PutTombstones(PutTombstones { node: NodeId(9), chunks: vec![one(1)] }),
+            unknown(ObjectKind::Store),
+        ),
+        (base.clone(), Command::PutTombstones(PutTombstones { node, chunks: vec![] }), invalid(Field::Chunks)),
+        (base, Command::FinishGc(FinishGc { node, chunks: vec![one(1); 513] }), invalid(Field::Chunks)),
     ]
 }

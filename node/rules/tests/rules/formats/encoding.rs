@@ -6,9 +6,10 @@ use crate::world::*;
 use plantao_node_rules::base::codec::*;
 use plantao_node_rules::clinic::agenda::Overlap;
 use plantao_node_rules::clinic::audit::ReadNote;
-use plantao_node_rules::clinic::images::ChunkEpoch;
+use plantao_node_rules::clinic::images::{ChunkEpoch, DropPart, FinishGc, RePlace};
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::model::outcome::{Field, ObjectKind, Resource};
+use plantao_node_rules::ops::members::CreateJoinToken;
 use plantao_node_rules::rows::{ROW_KINDS, RowKind, prefix};
 use plantao_node_rules::*;
 use proptest::prelude::*;
@@ -144,7 +145,12 @@ pub(crate) fn is_value_of(kind: &RowKind, value: &[u8]) -> bool {
 #[test]
 fn rows_decode_strictly() {
     let mut world = after(World::new(), samples());
-    world.send(Command::CreateJoinToken { token: tag(8), not_after: time(world.now + HOUR), keyed: true, voter: true });
+    world.send(Command::CreateJoinToken(CreateJoinToken {
+        token: tag(8),
+        not_after: time(world.now + HOUR),
+        keyed: true,
+        voter: true,
+    }));
     let mut seen = std::collections::BTreeSet::new();
     let images = after(image_world(), image_samples());
     let lead = after(two_nodes(), leadership_samples());
@@ -256,9 +262,9 @@ fn damaged_rows_of_images_are_faults() {
         put_part(7, chunks.clone()),
         commit_upload(7),
         put_receipts(&[receipt(7, &chunks, 3, 3, 2)]),
-        Command::DropPart { upload: upload(3), part: 0 },
-        Command::RePlace { upload: upload(1), placement: vec![NodeId(1), NodeId(3)] },
-        Command::FinishGc { node: NodeId(1), chunks: vec![ChunkEpoch { chunk: chunk(7), epoch: 2 }] },
+        Command::DropPart(DropPart { upload: upload(3), part: 0 }),
+        Command::RePlace(RePlace { upload: upload(1), placement: vec![NodeId(1), NodeId(3)] }),
+        Command::FinishGc(FinishGc { node: NodeId(1), chunks: vec![ChunkEpoch { chunk: chunk(7), epoch: 2 }] }),
         register_store(4, 4),
     ];
     let mut faults = std::collections::BTreeSet::new();

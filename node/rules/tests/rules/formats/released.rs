@@ -252,3 +252,12 @@ fn every_current_encoding_is_in_the_golden_file() {
     let missing: Vec<&str> = items.iter().map(String::as_str).filter(|line| !known.contains(line)).collect();
     assert!(missing.is_empty(), "add these lines:\n{}", missing.join("\n"));
 }
+
+/// All releases must accept the same entries, also those that no release writes.
+#[test]
+fn command_decoder_accepts_the_same_shapes_as_released_programs() {
+    let is_read = |hexadecimal| minicbor::decode::<Command>(&bytes_of(hexadecimal)).is_ok();
+    // `ExpireIntents` (26) skips any value. `NoteRootHanded` (3) skips further fields, and needs its first one.
+    assert!(["82181a80", "82181af6", "82038101", "8203820100", "82039f01ff"].into_iter().all(is_read));
+    assert!(!["81181a", "83181a8000", "9f181a80ff", "820380", "820301", "8203818101"].into_iter().any(is_read));
+}

@@ -5,7 +5,8 @@ use crate::formats::encoding::is_value_of;
 use crate::security::erasure::{clinic, send_all};
 use crate::world::*;
 use plantao_node_rules::clinic::agenda::Overlap;
-use plantao_node_rules::clinic::audit::{Object, ReadNote};
+use plantao_node_rules::clinic::audit::{NoteReads, Object, ReadNote};
+use plantao_node_rules::clinic::consents::RevokeConsent;
 use plantao_node_rules::clinic::imports::{BeginUndo, ImportAction, NoteImport};
 use plantao_node_rules::rows::{ROW_KINDS, RowKind, prefix};
 use plantao_node_rules::*;
@@ -37,13 +38,13 @@ fn with_rare_rows() -> World {
         is_finished: false,
         problems: 0,
     };
-    let revoke = Command::RevokeConsent { consent: consent(9), seen_version: 1, reason: sealed("why") };
+    let revoke = Command::RevokeConsent(RevokeConsent { consent: consent(9), seen_version: 1, reason: sealed("why") });
     send_all(&mut world, [Command::NoteImport(begin), grant(9, 4, 1).within_import(Some(import))]);
     send_all(&mut world, [Command::BeginUndo(BeginUndo(import)), revoke.for_import(import, ImportAction::Undo)]);
 
     let object = Object::Agenda { unit: unit(1), days: hours(0, 24), as_of: time(START) };
     let reads = vec![ReadNote { object, patient: None, ..note(1) }];
-    send_all(&mut world, [Command::NoteReads { node: NodeId(1), journal: journal(1), reads }]);
+    send_all(&mut world, [Command::NoteReads(NoteReads { node: NodeId(1), journal: journal(1), reads })]);
     crate::clinic::documents::store_for_unit(&mut world);
     for n in [1, 2] {
         world.send(book(n, n, slot(1, 1, 1, hours(9, 12)), Overlap::Refuse));

@@ -4,6 +4,7 @@ use crate::formats::encoding::{print_rows, printed};
 use crate::world::*;
 use plantao_node_rules::layout::DesiredRole;
 use plantao_node_rules::ops::backup::*;
+use plantao_node_rules::ops::members::CreateJoinToken;
 use plantao_node_rules::recovery::Recovery;
 use plantao_node_rules::rows::prefix;
 use plantao_node_rules::{layout, *};
@@ -128,7 +129,7 @@ fn only_an_operator_registers_a_disk_and_a_recovery_revokes_that() {
 
     let (kept, dropped_voters) = (vec![NodeId(1)], vec![]);
     let recovery = Recovery { incarnation: 2, kept, last_term: 1, last_index: 1, dropped_voters, reason: tag(1) };
-    assert_eq!(world.send(Command::NoteRecovery { recovery }), confirmed(2, true));
+    assert_eq!(world.send(Command::NoteRecovery(recovery)), confirmed(2, true));
     assert_eq!(world.send(report(1, backed_up("1f", 2), true)), denied);
     world.send(by_hand);
     assert_eq!(world.send(report(1, backed_up("1f", 2), true)), confirmed(0, true));
@@ -214,7 +215,12 @@ fn restored_cluster_starts_with_any_node_id_and_no_old_join_token() {
     let mut world = crate::ops::upgrade::three_node_world();
     // The node ids are one that was removed, one that the previous restore left out, and one that never existed.
     for (node, incarnation) in [3, 1, 9].map(NodeId).into_iter().zip(2..) {
-        world.send(Command::CreateJoinToken { token: tag(7), not_after: time(START + HOUR), keyed: true, voter: true });
+        world.send(Command::CreateJoinToken(CreateJoinToken {
+            token: tag(7),
+            not_after: time(START + HOUR),
+            keyed: true,
+            voter: true,
+        }));
         let first =
             FirstNode { node, description: node_description("novo"), next_node: NodeId(6), at: time(world.now) };
         let changes = prepare_restore(&world.rows, rows::cluster(&world.rows).unwrap().unwrap(), first).unwrap();
@@ -227,7 +233,7 @@ fn restored_cluster_starts_with_any_node_id_and_no_old_join_token() {
             dropped_voters: vec![],
             reason: tag(1),
         };
-        let envelope = Envelope { via: node, ..world.envelope(Command::NoteRecovery { recovery }) };
+        let envelope = Envelope { via: node, ..world.envelope(Command::NoteRecovery(recovery)) };
         assert_eq!(world.apply(&envelope).outcome, confirmed(incarnation, true));
         let members = layout::effective_roles(&world.rows)
             .unwrap()

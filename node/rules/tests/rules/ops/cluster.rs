@@ -1,16 +1,18 @@
 //! Creating a cluster, joining it, handing over the root key once, and registering the directory.
 
 use crate::world::*;
+use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterRoom, RegisterUnit};
 use plantao_node_rules::model::outcome::{Field, ObjectKind};
+use plantao_node_rules::ops::members::{CreateCluster, CreateJoinToken, NoteRootHanded, RedeemJoinToken};
 use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::{rows, *};
 
 fn token(n: u8, hour: i64, keyed: bool, voter: bool) -> Command {
-    Command::CreateJoinToken { token: tag(n), not_after: time(START + hour * HOUR), keyed, voter }
+    Command::CreateJoinToken(CreateJoinToken { token: tag(n), not_after: time(START + hour * HOUR), keyed, voter })
 }
 
 fn redeem(n: u8) -> Command {
-    Command::RedeemJoinToken { token: tag(n), node: node_description("novo"), level: None }
+    Command::RedeemJoinToken(RedeemJoinToken { token: tag(n), node: node_description("novo"), level: None })
 }
 
 fn joined(node: u64) -> Outcome {
@@ -24,7 +26,7 @@ fn commands_write_nothing_before_the_cluster_is_created() {
         assert_eq!(world.send(command), rejected(Rejection::WrongClusterState));
     }
     let mut bad = create_cluster();
-    if let Command::CreateCluster { name, .. } = &mut bad {
+    if let Command::CreateCluster(CreateCluster { name, .. }) = &mut bad {
         *name = "Rede".into();
     }
     assert_eq!(world.send(bad), rejected(Rejection::Invalid { field: Field::Slug }));
@@ -70,7 +72,7 @@ fn join_token_admits_one_node_with_no_more_rights_than_it_grants() {
 #[test]
 fn root_key_is_sent_once_and_never_to_an_off_site_node() {
     let mut world = World::new();
-    let hand = |n| Command::NoteRootHanded { node: NodeId(n) };
+    let hand = |n| Command::NoteRootHanded(NoteRootHanded { node: NodeId(n) });
     world.send(token(1, 1, true, true));
     world.send(token(2, 1, false, true));
     world.send(redeem(1));
@@ -84,19 +86,24 @@ fn root_key_is_sent_once_and_never_to_an_off_site_node() {
 #[test]
 fn repeated_directory_registration_changes_nothing() {
     let mut world = World::new();
-    let register = |n, slug: &str| Command::RegisterUnit {
-        unit: unit(n),
-        slug: slug.into(),
-        key: wrapped(n),
-        content: sealed("sealed anew"),
+    let register = |n, slug: &str| {
+        Command::RegisterUnit(RegisterUnit {
+            unit: unit(n),
+            slug: slug.into(),
+            key: wrapped(n),
+            content: sealed("sealed anew"),
+        })
     };
     let content = sealed("sealed anew");
-    let person = |n, at| Command::RegisterPractitioner {
-        practitioner: practitioner(n),
-        unit: unit(at),
-        content: content.clone(),
+    let person = |n, at| {
+        Command::RegisterPractitioner(RegisterPractitioner {
+            practitioner: practitioner(n),
+            unit: unit(at),
+            content: content.clone(),
+        })
     };
-    let chamber = |n, at| Command::RegisterRoom { room: room(n), unit: unit(at), content: content.clone() };
+    let chamber =
+        |n, at| Command::RegisterRoom(RegisterRoom { room: room(n), unit: unit(at), content: content.clone() });
     let exists = |what| rejected(Rejection::Exists { what });
     assert_eq!(world.send(register(1, "centro")), confirmed(1, false));
     assert_eq!(world.send(register(1, "outro")), exists(ObjectKind::Unit));

@@ -9,6 +9,9 @@ use plantao_node_rules::layout::{
     DesiredRole, DesiredRoleRow, LayoutRow, MemberChange, ReleaseMember, effective_roles,
 };
 use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::ops::members::{
+    ChangeMembers, CreateJoinToken, PlanReplacement, RedeemJoinToken, StageLayout, SucceedMember,
+};
 use plantao_node_rules::rows::prefix;
 use plantao_node_rules::{rows, *};
 
@@ -19,28 +22,38 @@ fn to(node: u64, to: DesiredRole) -> MemberChange {
 }
 
 fn change(changes: &[MemberChange], version: u32) -> Command {
-    Command::ChangeMembers { changes: changes.to_vec(), version, reason: REASON.into(), allow_fewer_voters: false }
+    Command::ChangeMembers(ChangeMembers {
+        changes: changes.to_vec(),
+        version,
+        reason: REASON.into(),
+        allow_fewer_voters: false,
+    })
 }
 
 fn allow(changes: &[MemberChange]) -> Command {
-    Command::ChangeMembers { changes: changes.to_vec(), version: 0, reason: REASON.into(), allow_fewer_voters: true }
+    Command::ChangeMembers(ChangeMembers {
+        changes: changes.to_vec(),
+        version: 0,
+        reason: REASON.into(),
+        allow_fewer_voters: true,
+    })
 }
 
 fn stage(seen_version: u32, changes: &[MemberChange]) -> Command {
-    Command::StageLayout { seen_version, changes: changes.to_vec() }
+    Command::StageLayout(StageLayout { seen_version, changes: changes.to_vec() })
 }
 
 fn replace(token: u8, node: u64) -> Command {
-    Command::PlanReplacement {
+    Command::PlanReplacement(PlanReplacement {
         token: tag(token),
         not_after: time(START + HOUR),
         node: NodeId(node),
         reason: REASON.into(),
-    }
+    })
 }
 
 fn redeem(token: u8) -> Command {
-    Command::RedeemJoinToken { token: tag(token), node: node_description("novo"), level: None }
+    Command::RedeemJoinToken(RedeemJoinToken { token: tag(token), node: node_description("novo"), level: None })
 }
 
 /// Nodes 1 to `voters` are voters, and one more node is a learner.
@@ -48,7 +61,7 @@ pub(crate) fn world_with_voters(voters: u8) -> World {
     let mut world = World::new();
     for n in 2..=voters + 1 {
         let (not_after, voter) = (time(START + HOUR), n <= voters);
-        world.send(Command::CreateJoinToken { token: tag(n), not_after, keyed: true, voter });
+        world.send(Command::CreateJoinToken(CreateJoinToken { token: tag(n), not_after, keyed: true, voter }));
         world.send(redeem(n));
     }
     world
@@ -117,7 +130,7 @@ fn replacement_takes_over_when_the_leader_says_so_and_the_old_directory_is_retir
     assert_eq!(current_roles(&world), [V, V, V, L, L], "a learner until it has caught up");
     assert_eq!(rows::desired_role(&world.rows, NodeId(5)).unwrap().unwrap().replaces, Some(NodeId(2)));
     assert_eq!(world.send(replace(9, 2)), rejected(Rejection::ReplacementUnderWay));
-    let succeed = Command::SucceedMember { old: NodeId(2), new: NodeId(5), keep_old: false };
+    let succeed = Command::SucceedMember(SucceedMember { old: NodeId(2), new: NodeId(5), keep_old: false });
     assert_eq!(world.send_as(actor_with_role(Role::Operator, None), succeed.clone()), rejected(Rejection::Denied));
     assert_eq!(world.send(succeed.clone()), confirmed(1, true));
     assert_eq!(current_roles(&world), [V, R, V, L, V]);
@@ -126,21 +139,23 @@ fn replacement_takes_over_when_the_leader_says_so_and_the_old_directory_is_retir
     assert_eq!(world.send(register_store(2, 3)), rejected(Rejection::StoreRefused), "nor does a new one of it");
     assert_eq!(world.send(replace(9, 2)), rejected(Rejection::NodeRemoved));
     // A voter that may come back keeps its node id and its directory.
-    let substitution = Command::SucceedMember { old: NodeId(3), new: NodeId(4), keep_old: true };
+    let substitution = Command::SucceedMember(SucceedMember { old: NodeId(3), new: NodeId(4), keep_old: true });
     assert_eq!(world.send(substitution), confirmed(2, true));
     assert_eq!(current_roles(&world), [V, R, L, V, V]);
-    let gone = Command::SucceedMember { old: NodeId(3), new: NodeId(2), keep_old: true };
+    let gone = Command::SucceedMember(SucceedMember { old: NodeId(3), new: NodeId(2), keep_old: true });
     assert_eq!(world.send(gone), rejected(Rejection::NodeRemoved));
 }
 
 #[test]
 fn membership_change_needs_a_printable_reason() {
     let mut world = world_with_voters(3);
-    let with = |reason: &str| Command::ChangeMembers {
-        changes: vec![to(4, V)],
-        version: 0,
-        reason: reason.into(),
-        allow_fewer_voters: false,
+    let with = |reason: &str| {
+        Command::ChangeMembers(ChangeMembers {
+            changes: vec![to(4, V)],
+            version: 0,
+            reason: reason.into(),
+            allow_fewer_voters: false,
+        })
     };
     assert_eq!(world.send(with(" ")), rejected(Rejection::ReasonMissing));
     for bad in ["a\u{1b}[2J".to_owned(), "x".repeat(201)] {
@@ -200,7 +215,7 @@ fn a_member_that_is_leaving_keeps_its_store_until_a_current_count_releases_it() 
 fn a_replaced_member_is_leaving_from_level_8_on_and_removed_below() {
     for (level, exit) in [(7, R), (8, DesiredRole::Leaving)] {
         let mut world = with_stores(World::at_level(level));
-        world.send(Command::SucceedMember { old: NodeId(2), new: NodeId(4), keep_old: false });
+        world.send(Command::SucceedMember(SucceedMember { old: NodeId(2), new: NodeId(4), keep_old: false }));
         assert_eq!(current_roles(&world)[1], exit);
     }
     let mut world = with_stores(World::at_level(7));
@@ -213,7 +228,7 @@ pub(crate) fn samples() -> Vec<Command> {
         stage(0, &[to(2, L)]),
         change(&[to(4, V)], 1),
         replace(8, 3),
-        Command::SucceedMember { old: NodeId(3), new: NodeId(4), keep_old: true },
+        Command::SucceedMember(SucceedMember { old: NodeId(3), new: NodeId(4), keep_old: true }),
     ]
 }
 
@@ -243,8 +258,12 @@ fn node_with_the_highest_id_is_treated_like_the_first() {
     for n in 5..=last {
         let token = Tag(std::array::from_fn(|at| n.to_be_bytes().get(at).copied().unwrap_or(7)));
         let not_after = time(START + HOUR);
-        world.send(Command::CreateJoinToken { token, not_after, keyed: true, voter: false });
-        let joined = world.send(Command::RedeemJoinToken { token, node: node_description("novo"), level: None });
+        world.send(Command::CreateJoinToken(CreateJoinToken { token, not_after, keyed: true, voter: false }));
+        let joined = world.send(Command::RedeemJoinToken(RedeemJoinToken {
+            token,
+            node: node_description("novo"),
+            level: None,
+        }));
         assert_eq!(joined, Outcome::Confirmed { version: 0, changed: true, node: Some(NodeId(n)) });
     }
     assert_eq!(rows::every_node(&world.rows).unwrap().len(), NODES_MAX);

@@ -5,9 +5,10 @@ use plantao_node_rules::clinic::audit::{Action, Object};
 use plantao_node_rules::model::limits::REASON_BYTES_MAX;
 use plantao_node_rules::model::outcome::{Field, ObjectKind};
 use plantao_node_rules::ops::leadership::{
-    LEADER_CHANGES_MAX, LeaderChangeCause, LeaderChangeKind, LeaderChangeReport, LeadershipPolicyChange, PAUSE_MS_MAX,
-    SCHEDULE_MS_MAX, SCHEDULE_WINDOW_MS,
+    BeginHandover, LEADER_CHANGES_MAX, LeaderChangeCause, LeaderChangeKind, LeaderChangeReport, LeadershipPolicyChange,
+    PAUSE_MS_MAX, SCHEDULE_MS_MAX, SCHEDULE_WINDOW_MS, SetLeadershipPolicy,
 };
+use plantao_node_rules::ops::members::{ChangeMembers, CreateJoinToken, RedeemJoinToken};
 use plantao_node_rules::{rows, *};
 
 /// A cluster of node 1 and node 2, both with keys, and node 3 without.
@@ -17,8 +18,13 @@ pub(crate) fn two_nodes() -> World {
 
 fn with_two_more(mut world: World, level: Option<u32>) -> World {
     for (n, keyed) in [(2, true), (3, false)] {
-        world.send(Command::CreateJoinToken { token: tag(n), not_after: time(START + 9 * HOUR), keyed, voter: true });
-        world.send(Command::RedeemJoinToken { token: tag(n), node: node_description("novo"), level });
+        world.send(Command::CreateJoinToken(CreateJoinToken {
+            token: tag(n),
+            not_after: time(START + 9 * HOUR),
+            keyed,
+            voter: true,
+        }));
+        world.send(Command::RedeemJoinToken(RedeemJoinToken { token: tag(n), node: node_description("novo"), level }));
     }
     world
 }
@@ -44,11 +50,11 @@ fn planned(term: u64, from: u64, to: u64) -> Command {
 }
 
 fn begin(to: u64, term: u64, cause: LeaderChangeCause) -> Command {
-    Command::BeginHandover { to: NodeId(to), term, cause, reason: "troca de nobreak".into() }
+    Command::BeginHandover(BeginHandover { to: NodeId(to), term, cause, reason: "troca de nobreak".into() })
 }
 
 fn set(change: LeadershipPolicyChange) -> Command {
-    Command::SetLeadershipPolicy { change, reason: "obra".into() }
+    Command::SetLeadershipPolicy(SetLeadershipPolicy { change, reason: "obra".into() })
 }
 
 /// Returns one sample of every command. Each succeeds after [`two_nodes`].
@@ -135,7 +141,8 @@ fn one_node_at_a_time_is_under_maintenance_and_is_drained_until_it_ends() {
     assert_eq!(world.send(maintain(2, 9)), confirmed(0, true));
 
     let changes = vec![layout::MemberChange { node, to: layout::DesiredRole::Removed }];
-    let removal = Command::ChangeMembers { changes, version: 0, reason: "obra".into(), allow_fewer_voters: true };
+    let removal =
+        Command::ChangeMembers(ChangeMembers { changes, version: 0, reason: "obra".into(), allow_fewer_voters: true });
     assert!(matches!(world.send(removal), Outcome::Confirmed { changed: true, .. }));
     assert_eq!(world.send(maintain(3, 9)), confirmed(0, true), "a removed node holds up nobody");
 }
@@ -291,16 +298,21 @@ fn a_scheduled_switchover_happens_once() {
 #[test]
 fn handover_reasons_are_limited_in_length_and_characters() {
     let mut world = two_nodes();
-    let with = |reason: &str| Command::BeginHandover {
-        to: NodeId(2),
-        term: 1,
-        cause: LeaderChangeCause::Switchover,
-        reason: reason.into(),
+    let with = |reason: &str| {
+        Command::BeginHandover(BeginHandover {
+            to: NodeId(2),
+            term: 1,
+            cause: LeaderChangeCause::Switchover,
+            reason: reason.into(),
+        })
     };
     let invalid = rejected(Rejection::Invalid { field: Field::Reason });
     for bad in ["a\nb", "\u{1b}[2J", &"r".repeat(REASON_BYTES_MAX + 1)] {
         assert_eq!(world.send(with(bad)), invalid, "{bad:?}");
-        let policy = Command::SetLeadershipPolicy { change: LeadershipPolicyChange::Resume, reason: bad.into() };
+        let policy = Command::SetLeadershipPolicy(SetLeadershipPolicy {
+            change: LeadershipPolicyChange::Resume,
+            reason: bad.into(),
+        });
         assert_eq!(world.send(policy), invalid, "{bad:?}");
     }
     assert_eq!(world.send(with(&"r".repeat(REASON_BYTES_MAX))), confirmed(0, true));

@@ -19,7 +19,7 @@ fn recovery(incarnation: u32, kept: u64) -> Recovery {
 }
 
 fn note(incarnation: u32, kept: u64) -> Command {
-    Command::NoteRecovery { recovery: recovery(incarnation, kept) }
+    Command::NoteRecovery(recovery(incarnation, kept))
 }
 
 pub(crate) fn samples() -> Vec<Command> {
@@ -54,17 +54,17 @@ fn recovery_removes_every_existing_node_that_it_does_not_keep() {
 fn incarnation_begins_only_once_and_only_with_existing_nodes() {
     let mut world = image_world();
     let unknown = rejected(Rejection::Unknown { what: ObjectKind::Node });
-    let nobody = Command::NoteRecovery { recovery: Recovery { kept: Vec::new(), ..recovery(2, 1) } };
+    let nobody = Command::NoteRecovery(Recovery { kept: Vec::new(), ..recovery(2, 1) });
     assert_eq!(world.send(nobody), rejected(Rejection::Invalid { field: Field::Node }));
     assert_eq!(world.send(note(2, 3)), rejected(Rejection::Invalid { field: Field::Node }), "said by node 1");
-    let both = |kept: &[u64]| Command::NoteRecovery {
-        recovery: Recovery { kept: kept.iter().copied().map(NodeId).collect(), ..recovery(2, 1) },
+    let both = |kept: &[u64]| {
+        Command::NoteRecovery(Recovery { kept: kept.iter().copied().map(NodeId).collect(), ..recovery(2, 1) })
     };
     assert_eq!(world.send(both(&[1, 9])), unknown);
     assert_eq!(world.send(note(1, 1)), rejected(Rejection::WrongClusterState));
     assert_eq!(world.send(both(&[1, 2])), confirmed(2, true));
     assert_eq!(world.send(note(2, 1)), rejected(Rejection::WrongClusterState), "it began already");
-    let gone = Command::NoteRecovery { recovery: Recovery { kept: vec![NodeId(1), NodeId(3)], ..recovery(3, 1) } };
+    let gone = Command::NoteRecovery(Recovery { kept: vec![NodeId(1), NodeId(3)], ..recovery(3, 1) });
     assert_eq!(world.send(gone), unknown, "3 left with the first");
 }
 

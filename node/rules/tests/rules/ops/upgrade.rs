@@ -5,8 +5,9 @@ use crate::formats::released;
 use crate::world::*;
 use plantao_node_rules::base::codec::*;
 use plantao_node_rules::layout::{DesiredRole, MemberChange};
+use plantao_node_rules::ops::members::{ChangeMembers, CreateJoinToken, RedeemJoinToken};
 use plantao_node_rules::ops::upgrade;
-use plantao_node_rules::ops::upgrade::{LEVEL_NEWEST, LevelRow, NodeCapability, PROGRAMS_MAX};
+use plantao_node_rules::ops::upgrade::{LEVEL_NEWEST, LevelRow, NodeCapability, PROGRAMS_MAX, RaiseLevel};
 use plantao_node_rules::rows::prefix;
 use plantao_node_rules::*;
 
@@ -15,23 +16,24 @@ pub(crate) fn three_node_world() -> World {
     let mut world = World::new();
     for n in 2..=3 {
         let not_after = time(START + HOUR);
-        world.send(Command::CreateJoinToken { token: tag(n), not_after, keyed: true, voter: false });
+        world.send(Command::CreateJoinToken(CreateJoinToken { token: tag(n), not_after, keyed: true, voter: false }));
         world.send(redeem(n, None));
     }
     let changes = vec![MemberChange { node: NodeId(3), to: DesiredRole::Removed }];
-    let gone = Command::ChangeMembers { changes, version: 0, reason: "sai".into(), allow_fewer_voters: true };
+    let gone =
+        Command::ChangeMembers(ChangeMembers { changes, version: 0, reason: "sai".into(), allow_fewer_voters: true });
     assert_eq!(world.send(gone), confirmed(1, true));
     world
 }
 
 fn redeem(token: u8, level: Option<u32>) -> Command {
-    Command::RedeemJoinToken { token: tag(token), node: node_description("novo"), level }
+    Command::RedeemJoinToken(RedeemJoinToken { token: tag(token), node: node_description("novo"), level })
 }
 
 fn raise(seen: u32, to: u32, programs: &[(u64, u32)]) -> Command {
     let programs =
         programs.iter().map(|(node, newest)| NodeCapability { node: NodeId(*node), newest: *newest }).collect();
-    Command::RaiseLevel { seen, to, programs, reason: "todos na versão nova".into() }
+    Command::RaiseLevel(RaiseLevel { seen, to, programs, reason: "todos na versão nova".into() })
 }
 
 fn too_old(node: u64, newest: u32) -> Outcome {
@@ -40,7 +42,7 @@ fn too_old(node: u64, newest: u32) -> Outcome {
 
 fn token(world: &mut World, n: u8) {
     let not_after = time(START + HOUR);
-    world.send(Command::CreateJoinToken { token: tag(n), not_after, keyed: true, voter: true });
+    world.send(Command::CreateJoinToken(CreateJoinToken { token: tag(n), not_after, keyed: true, voter: true }));
 }
 
 #[test]
@@ -96,7 +98,7 @@ fn raising_the_level_needs_a_reason_and_a_bounded_list() {
     let mut world = three_node_world();
     let with = |reason: &str, count: usize| {
         let programs = vec![NodeCapability { node: NodeId(1), newest: 2 }; count];
-        Command::RaiseLevel { seen: 1, to: 2, programs, reason: reason.to_owned() }
+        Command::RaiseLevel(RaiseLevel { seen: 1, to: 2, programs, reason: reason.to_owned() })
     };
     assert_eq!(world.send(with(" ", 1)), rejected(Rejection::ReasonMissing));
     assert!(matches!(world.send(with("a\u{1b}[2J", 1)), Outcome::Rejected(Rejection::Invalid { .. })));

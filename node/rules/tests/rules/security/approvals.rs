@@ -8,7 +8,8 @@ use crate::world::*;
 use plantao_node_rules::Role::{Clinician, Dpo, Manager, Operator, Reception};
 use plantao_node_rules::clinic::people::{AccessChange, BreakGlass, ManagePerson, ReviewEmergency};
 use plantao_node_rules::ops::certificates::RevokeCertificates;
-use plantao_node_rules::ops::leadership::LeadershipPolicyChange;
+use plantao_node_rules::ops::leadership::{LeadershipPolicyChange, SetLeadershipPolicy};
+use plantao_node_rules::ops::members::CreateJoinToken;
 use plantao_node_rules::security::dpo::ReviewAlert;
 use plantao_node_rules::security::privacy;
 use plantao_node_rules::security::privacy::{ErasureReason, LiftHold};
@@ -163,8 +164,12 @@ fn revoking_an_operator_ends_the_open_steps_of_that_operator_alone() {
         Actor { id: row.actor(), ..actor_with_role(Operator, None) }
     });
     for (n, operator) in [(8, leaving), (9, staying)] {
-        let token =
-            Command::CreateJoinToken { token: tag(n), not_after: time(START + HOUR), keyed: true, voter: false };
+        let token = Command::CreateJoinToken(CreateJoinToken {
+            token: tag(n),
+            not_after: time(START + HOUR),
+            keyed: true,
+            voter: false,
+        });
         if n == 8 {
             world.send_as(operator, rotation::propose(2, RotationCause::Exposed));
             world.send_as(operator, computers::allow_pruning(60_000));
@@ -175,7 +180,10 @@ fn revoking_an_operator_ends_the_open_steps_of_that_operator_alone() {
                 LeadershipPolicyChange::StartMaintenance { until },
                 LeadershipPolicyChange::StartNodeMaintenance { node: plantao_node_rules::NodeId(1), until },
             ] {
-                world.send_as(operator, Command::SetLeadershipPolicy { change, reason: "obra".into() });
+                world.send_as(
+                    operator,
+                    Command::SetLeadershipPolicy(SetLeadershipPolicy { change, reason: "obra".into() }),
+                );
             }
         }
         for command in [invite(n, &[Reception], &[1]), token] {

@@ -2,8 +2,11 @@
 
 use crate::clinic::people::{enrol, invite, sign_in, step};
 use crate::world::*;
+use plantao_node_rules::clinic::consents::GrantConsent;
+use plantao_node_rules::clinic::images::OpenUpload;
 use plantao_node_rules::clinic::people::{AuthStep, SecondFactor};
 use plantao_node_rules::model::outcome::Resource;
+use plantao_node_rules::ops::members::{CreateJoinToken, RedeemJoinToken};
 use plantao_node_rules::security::clock_ahead::NoteTimeOfDay;
 use plantao_node_rules::*;
 
@@ -28,13 +31,13 @@ fn send_ahead(world: &mut World, command: Command) -> u32 {
 fn consent_stays_valid_while_cluster_time_is_ahead() {
     let mut world = with_stores(World::at_level(6));
     let mut consent = grant(7, 1, 1);
-    if let Command::GrantConsent { valid_until, .. } = &mut consent {
+    if let Command::GrantConsent(GrantConsent { valid_until, .. }) = &mut consent {
         *valid_until = Some(time(START + 365 * DAY_MS));
     }
     assert_eq!(world.send(consent), confirmed(1, true));
     let upload = |n| {
         let mut command = open_upload(n, n, 1);
-        if let Command::OpenUpload { image, .. } = &mut command {
+        if let Command::OpenUpload(OpenUpload { image, .. }) = &mut command {
             image.consent = Some(crate::world::consent(7));
         }
         command
@@ -96,8 +99,16 @@ fn upcoming_blocks_stay_and_a_date_before_the_cluster_was_created_is_refused() {
 #[test]
 fn join_token_keeps_its_lifetime_while_cluster_time_is_ahead() {
     let mut world = World::at_level(6);
-    let token = |n| Command::CreateJoinToken { token: tag(n), not_after: time(AHEAD + HOUR), keyed: true, voter: true };
-    let redeem = |n| Command::RedeemJoinToken { token: tag(n), node: node_description("novo"), level: Some(6) };
+    let token = |n| {
+        Command::CreateJoinToken(CreateJoinToken {
+            token: tag(n),
+            not_after: time(AHEAD + HOUR),
+            keyed: true,
+            voter: true,
+        })
+    };
+    let redeem =
+        |n| Command::RedeemJoinToken(RedeemJoinToken { token: tag(n), node: node_description("novo"), level: Some(6) });
     let after = |ms| note(START + DAY_MS + ms);
     let story = [after(0), token(1), token(2), after(HOUR - 1), redeem(1), after(HOUR + 1), redeem(2)];
     let refused = Rejection::TokenRefused.code();

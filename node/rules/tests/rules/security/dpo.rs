@@ -2,8 +2,9 @@
 
 use crate::security::erasure::{clinic, clinic_at, manager, officer, send_all};
 use crate::world::*;
-use plantao_node_rules::clinic::agenda::Overlap;
-use plantao_node_rules::clinic::audit::{Object, ReadNote};
+use plantao_node_rules::clinic::agenda::{MoveAppointment, Overlap};
+use plantao_node_rules::clinic::audit::{NoteReads, Object, ReadNote};
+use plantao_node_rules::ops::members::{CreateJoinToken, RedeemJoinToken};
 use plantao_node_rules::security::dpo::*;
 use plantao_node_rules::security::privacy::KeyHolder;
 use plantao_node_rules::{
@@ -250,17 +251,23 @@ fn incident_scope_includes_patients_shown_in_an_opened_agenda() {
     let read = ReadNote { actor: reader, at: time(world.now), object, patient: None, allowed: true, ..note(1) };
     let refused = ReadNote { sequence: 2, object: Object::Many, patient: Some(patient(2)), allowed: false, ..read };
     let journal = plantao_node_rules::JournalId::from_bytes(id(0x73, 1));
-    let moved = |n, hour| Command::MoveAppointment {
-        appointment: appointment(n),
-        seen_version: 1,
-        slot: slot(1, 1, 1, hours(hour, hour + 1)),
-        overlap: Overlap::Refuse,
+    let moved = |n, hour| {
+        Command::MoveAppointment(MoveAppointment {
+            appointment: appointment(n),
+            seen_version: 1,
+            slot: slot(1, 1, 1, hours(hour, hour + 1)),
+            overlap: Overlap::Refuse,
+        })
     };
     // The unit reports the read two days late, when the two patients have swapped days.
     world.now += 2 * DAY;
     send_all(
         &mut world,
-        [moved(1, 40), moved(2, 10), Command::NoteReads { node: NodeId(1), journal, reads: vec![read, refused] }],
+        [
+            moved(1, 40),
+            moved(2, 10),
+            Command::NoteReads(NoteReads { node: NodeId(1), journal, reads: vec![read, refused] }),
+        ],
     );
     let found = |id, start, end| {
         affected_patients(
@@ -287,11 +294,15 @@ fn overdue_access_review_records_every_grantee() {
 #[test]
 fn node_abroad_joins_only_with_a_legal_transfer_basis() {
     let join = |world: &mut World, n: u8| {
-        let token =
-            Command::CreateJoinToken { token: tag(n), not_after: time(world.now + DAY), keyed: false, voter: true };
+        let token = Command::CreateJoinToken(CreateJoinToken {
+            token: tag(n),
+            not_after: time(world.now + DAY),
+            keyed: false,
+            voter: true,
+        });
         send_all(world, [token]);
         let node = cluster::NodeDescription { country: "US".into(), ..node_description("longe") };
-        world.send(Command::RedeemJoinToken { token: tag(n), node, level: Some(5) })
+        world.send(Command::RedeemJoinToken(RedeemJoinToken { token: tag(n), node, level: Some(5) }))
     };
     let (mut world, no_basis) = (World::at_level(5), rejected(Rejection::NoTransferBasis));
     send_all(&mut world, [allow("PT", "adequação")]);

@@ -2,10 +2,12 @@
 
 use crate::security::erasure::{advance_wait_clock, clinic, destroy, manager, officer, send_all, send_via};
 use crate::world::*;
+use plantao_node_rules::clinic::patients::RegisterPatient;
 use plantao_node_rules::clinic::people::{AuthStep, Authenticate, SecondFactor};
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::model::outcome::Field;
 use plantao_node_rules::model::wait_clock::{DAY_MINUTES, STEP_MINUTES};
+use plantao_node_rules::ops::members::{CreateJoinToken, RedeemJoinToken};
 use plantao_node_rules::rows::{KeyOwner, WrappedKey};
 use plantao_node_rules::security::rotation::*;
 use plantao_node_rules::*;
@@ -104,13 +106,13 @@ fn register(n: u16, epoch: u32) -> Command {
     let mut bytes = id(4, 0);
     bytes[8..10].copy_from_slice(&n.to_be_bytes());
     let key = WrappedKey { key_id: KeyId::from_bytes(bytes), epoch, frame: sealed("frame") };
-    Command::RegisterPatient {
+    Command::RegisterPatient(RegisterPatient {
         patient: PatientId::from_bytes(bytes),
         unit: unit(1),
         key,
         tokens: vec![],
         content: sealed("who"),
-    }
+    })
 }
 
 /// Returns one sample of every command, in an order in which each succeeds after [`clinic`]. The rewrapping has only begun.
@@ -198,13 +200,19 @@ fn a_rotation_ends_join_tokens_sessions_invitations_and_the_trust_in_authenticat
     let sign_in =
         |error_code| step(AuthStep::SignIn { checked, factor: SecondFactor::Code(error_code), session: tag(60) });
     let enrol = step(AuthStep::Enrol { invitation: tag(1), secrets: sealed("hash"), recovery_codes: vec![], step: 5 });
-    let token = Command::CreateJoinToken { token: tag(9), not_after: time(START + HOUR), keyed: true, voter: false };
+    let token = Command::CreateJoinToken(CreateJoinToken {
+        token: tag(9),
+        not_after: time(START + HOUR),
+        keyed: true,
+        voter: false,
+    });
     send_all(&mut world, [enrol, sign_in(6), token]);
     let access = |world: &World, n| rows::person(&world.rows, person(n)).unwrap().unwrap().access;
     assert!(access(&world, 1).sessions[0].has_second_factor && access(&world, 2).invitation.is_some());
     switch_to(&mut world, 2);
     assert!(access(&world, 1).sessions.is_empty() && access(&world, 2).invitation.is_none());
-    let redeem = Command::RedeemJoinToken { token: tag(9), node: node_description("novo"), level: Some(5) };
+    let redeem =
+        Command::RedeemJoinToken(RedeemJoinToken { token: tag(9), node: node_description("novo"), level: Some(5) });
     assert_eq!(world.send(redeem), rejected(Rejection::TokenRefused));
     send_all(&mut world, [sign_in(7)]);
     assert!(!access(&world, 1).sessions[0].has_second_factor);

@@ -7,7 +7,9 @@ use crate::formats::encoding::{check_row, print_rows, printed};
 use crate::security::erasure::{clinic, manager, send_all};
 use crate::world::*;
 use FileKind::{Config, Index, Key, Lock, Pack, Snapshot};
-use plantao_node_rules::clinic::images::{BackupUpload, ChunkEntry, ChunkHolders, FRAME_BYTES, Receipt, part_digest};
+use plantao_node_rules::clinic::images::{
+    AbandonUpload, BackupUpload, ChunkEntry, ChunkHolders, DropPart, FRAME_BYTES, OpenUpload, Receipt, part_digest,
+};
 use plantao_node_rules::model::outcome::{Field, ObjectKind};
 use plantao_node_rules::ops::notices::SensitiveKind;
 use plantao_node_rules::rows::prefix;
@@ -245,7 +247,7 @@ fn restored_cluster_keeps_deleted_files_for_another_30_days() {
     let (kept, reason) = (vec![NodeId(1)], ops::backup::reason_of_restore([1; 16]));
     let recovery =
         recovery::Recovery { incarnation: 2, kept, last_term: 1, last_index: 9, dropped_voters: vec![], reason };
-    send_all(&mut world, [Command::NoteRecovery { recovery }]);
+    send_all(&mut world, [Command::NoteRecovery(recovery)]);
     world.now += 29 * DAY;
     assert!(!is_expiry_due(&world.rows, &row(&world), time(world.now)).unwrap());
     assert_eq!(world.send(expire()), confirmed(0, false));
@@ -326,10 +328,10 @@ fn only_a_computer_writes_its_repository_and_it_does_nothing_else() {
     assert_refused(
         &mut world,
         actor_with_role(Role::Node, None),
-        Command::DropPart { upload, part: 0 },
+        Command::DropPart(DropPart { upload, part: 0 }),
         Rejection::StillInUse,
     );
-    assert_refused(&mut world, computer_actor(), Command::AbandonUpload { upload }, Rejection::Denied);
+    assert_refused(&mut world, computer_actor(), Command::AbandonUpload(AbandonUpload { upload }), Rejection::Denied);
 }
 
 #[test]
@@ -399,7 +401,7 @@ fn each_computer_backup_limit_is_enforced() {
     let many = |kind, count: u16| (1..=count).map(|serial| store(kind, serial)).collect::<Vec<_>>();
     let others = (1..COMPUTERS_MAX as u16).map(|serial| add(&format!("pc-{serial}"), bytes_of(serial))).collect();
     let mut backup_as_image = open_upload(1, 1, 1);
-    if let Command::OpenUpload { image, .. } = &mut backup_as_image {
+    if let Command::OpenUpload(OpenUpload { image, .. }) = &mut backup_as_image {
         image.media_type = clinic::images::MediaType::Backup;
     }
     let cases = [

@@ -6,6 +6,7 @@
 
 use super::*;
 use crate::security::rotation::{rewrap_all, switch_to};
+use plantao_node_rules::clinic::images::DropPart;
 use plantao_node_rules::rows::{ChunkTotals, PAGE_ROWS_MAX};
 use proptest::prelude::*;
 use std::collections::BTreeMap;
@@ -455,7 +456,7 @@ impl Model {
     fn assert_a_removal_leaves_no_row(&mut self) {
         self.run([ModelStep::Remove, ModelStep::Wait(30 * DAY), ModelStep::Expire]);
         for serial in 0..self.next_serial {
-            self.world.send(Command::DropPart { upload: upload_of(serial), part: 0 });
+            self.world.send(Command::DropPart(DropPart { upload: upload_of(serial), part: 0 }));
         }
         let is_ours = |first: &u8| {
             (prefix::COMPUTER..=prefix::REPOSITORY_SERVER).contains(first)

@@ -4,7 +4,7 @@
 use super::*;
 use crate::formats::row_kinds::sample_worlds;
 use minicbor::data::Type;
-use plantao_node_rules::clinic::images::ChunkEpoch;
+use plantao_node_rules::clinic::images::{ChunkEpoch, DropPart, FinishGc};
 use plantao_node_rules::rows::{OnErasure, ROW_KINDS, RowKind, WrappedKey, prefix};
 use std::collections::BTreeMap;
 
@@ -141,12 +141,15 @@ pub(super) fn clean_up(world: &mut World) {
     for (upload, row) in rows::closed_uploads(&world.rows, 100).unwrap() {
         if row.patient.is_some_and(|patient| rows::is_erased(&world.rows, patient).unwrap()) {
             let parts = rows::parts(&world.rows, upload, None, 100).unwrap();
-            send_all(world, parts.into_iter().map(|(part, _)| Command::DropPart { upload, part }));
+            send_all(world, parts.into_iter().map(|(part, _)| Command::DropPart(DropPart { upload, part })));
         }
     }
     for (chunk, row) in rows::tombstones(&world.rows, None, 100).unwrap() {
         let chunks = vec![ChunkEpoch { chunk, epoch: row.epoch }];
-        send_all(world, row.waiting.iter().map(|store| Command::FinishGc { node: store.node, chunks: chunks.clone() }));
+        send_all(
+            world,
+            row.waiting.iter().map(|store| Command::FinishGc(FinishGc { node: store.node, chunks: chunks.clone() })),
+        );
     }
     world.now += DAY;
     for _ in 0..ids(world, prefix::OUTCOME).count().div_ceil(64) {

@@ -191,7 +191,7 @@ fn signed_erasure_list_spares_data_written_after_the_restore() {
         dropped_voters: vec![],
         reason,
     };
-    send_all(&mut world, [Command::NoteRecovery { recovery }]);
+    send_all(&mut world, [Command::NoteRecovery(recovery)]);
     world.now += 1_000;
     send_all(&mut world, [hold(4), grant(5, 5, 1)]);
     for changed in [4, 5] {

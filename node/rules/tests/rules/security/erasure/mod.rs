@@ -7,17 +7,21 @@ mod rows_left;
 use crate::formats::encoding::{check_row, print_rows, printed};
 use crate::world::*;
 use plantao_node_rules::clinic::agenda::Overlap;
+use plantao_node_rules::clinic::consents::RevokeConsent;
+use plantao_node_rules::clinic::patients::AmendPatient;
 use plantao_node_rules::clinic::people::{
     AccessChange, AgendaColumn, AmendPerson, Duties, InvitePerson, ManagePerson, SettleDuties,
 };
 use plantao_node_rules::clinic::provisional::{
     DeliveryVerdict, HeldRequest, NoteDelivery, PendingItemTopic, RequestOrigin,
 };
-use plantao_node_rules::command::{AppointmentState, ViaProgram};
+use plantao_node_rules::clinic::records::AmendRecord;
+use plantao_node_rules::command::{AppointmentState, Deliver, ViaProgram};
 use plantao_node_rules::layout::{DesiredRole, MemberChange};
 use plantao_node_rules::model::outcome::{Field, ObjectKind};
 use plantao_node_rules::model::wait_clock::{DAY_MINUTES, STEP_MINUTES};
 use plantao_node_rules::ops::backup::{CopyContent, NoteCopy};
+use plantao_node_rules::ops::members::ChangeMembers;
 use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::security::privacy::*;
 use plantao_node_rules::*;
@@ -172,7 +176,7 @@ fn booking(n: u8, whom: u8, hour: i64) -> Command {
 
 pub(crate) fn remove_node(node: u64) -> Command {
     let changes = vec![MemberChange { node: NodeId(node), to: DesiredRole::Removed }];
-    Command::ChangeMembers { changes, version: 0, reason: "roubado".into(), allow_fewer_voters: true }
+    Command::ChangeMembers(ChangeMembers { changes, version: 0, reason: "roubado".into(), allow_fewer_voters: true })
 }
 
 #[test]
@@ -206,7 +210,7 @@ fn retention_counts_from_the_last_entry_of_any_registration() {
     let (reason, content) = (sealed("why"), sealed("new"));
     send_all(
         &mut world,
-        [Command::AmendRecord { record: record(20), seen_version: 1, reason, content, authored_at: None }],
+        [Command::AmendRecord(AmendRecord { record: record(20), seen_version: 1, reason, content, authored_at: None })],
     );
     assert_eq!(retained_until(&world, 4), world.now + TWENTY_YEARS, "an amendment counts when it was written");
 
@@ -379,13 +383,13 @@ fn erasure_waits_for_a_recent_drained_report_from_each_member_unit() {
 fn erasure_is_cancelled_by_a_person_a_hold_or_a_change_of_the_patient_or_a_login() {
     use CancellationCause::{AccessChanged, Hold, PatientChanged, Person};
     let manage = |n, change| Command::ManagePerson(ManagePerson(person(n), change));
-    let amend = Command::AmendPatient {
+    let amend = Command::AmendPatient(AmendPatient {
         patient: patient(3),
         seen_version: 1,
         tokens: vec![],
         content: sealed("new"),
         reason: None,
-    };
+    });
     let origin = RequestOrigin {
         request: request(9_000),
         tag: tag(7),
@@ -402,7 +406,7 @@ fn erasure_is_cancelled_by_a_person_a_hold_or_a_change_of_the_patient_or_a_login
         (Some(actor_with_role(Role::Operator, None)), cancel(number), Some(Person)),
         (None, hold(3), Some(Hold)),
         (None, add_record(1, 3, 1), Some(PatientChanged)),
-        (None, Command::Deliver { origin, command: Box::new(add_record(1, 3, 1)) }, Some(PatientChanged)),
+        (None, Command::Deliver(Deliver { origin, command: Box::new(add_record(1, 3, 1)) }), Some(PatientChanged)),
         (None, booking(1, 3, 9), Some(PatientChanged)),
         (None, grant(9, 3, 1), Some(PatientChanged)),
         (None, open_upload(1, 1, 3), Some(PatientChanged)),
@@ -414,7 +418,11 @@ fn erasure_is_cancelled_by_a_person_a_hold_or_a_change_of_the_patient_or_a_login
         (None, manage(2, AccessChange::End), Some(AccessChanged)),
         (None, manage(3, AccessChange::End), None),
         (None, add_record(1, 2, 1), None),
-        (None, Command::RevokeConsent { consent: consent(3), seen_version: 1, reason: sealed("") }, None),
+        (
+            None,
+            Command::RevokeConsent(RevokeConsent { consent: consent(3), seen_version: 1, reason: sealed("") }),
+            None,
+        ),
     ] {
         let mut world = waiting.clone();
         let outcome = world.send_as(actor.unwrap_or(entitled_actor(&command)), command.clone());
@@ -518,7 +526,12 @@ pub(crate) fn samples() -> Vec<Command> {
     let days = (0..=WAIT_DAYS)
         .map(|day| Command::CountMinutes(CountMinutes { seen: day * DAY_MINUTES, minutes: DAY_MINUTES }));
     let mut commands = vec![
-        Command::ChangeMembers { changes, version: 0, reason: "roubados".into(), allow_fewer_voters: true },
+        Command::ChangeMembers(ChangeMembers {
+            changes,
+            version: 0,
+            reason: "roubados".into(),
+            allow_fewer_voters: true,
+        }),
         Command::SetRetention(SetRetention(25)),
         hold(1),
         Command::LiftHold(LiftHold(patient(1))),

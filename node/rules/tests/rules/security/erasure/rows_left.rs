@@ -2,9 +2,12 @@
 
 use super::declared::{clean_up, mentions};
 use super::*;
-use plantao_node_rules::clinic::consents::NoteObjection;
-use plantao_node_rules::clinic::images::{MediaType, WithdrawFile};
+use plantao_node_rules::clinic::agenda::{Book, MoveAppointment};
+use plantao_node_rules::clinic::consents::{NoteObjection, RevokeConsent};
+use plantao_node_rules::clinic::images::{AbandonUpload, MediaType, OpenUpload, WithdrawFile};
 use plantao_node_rules::clinic::imports::{ImportSubject, NoteImport};
+use plantao_node_rules::clinic::patients::AmendPatient;
+use plantao_node_rules::clinic::records::AmendRecord;
 use plantao_node_rules::rows::{OnErasure, RowKind, prefix};
 use proptest::prelude::*;
 use std::collections::BTreeMap;
@@ -24,7 +27,7 @@ fn commands_of([kind, whom, n, a, b]: [u8; 5]) -> (u8, Vec<Command>) {
     let start = i64::from(a % 40) * 30;
     let slot = slot(1, 1 + b % 2, 1, hours(start, start + [1, 5, 24][usize::from(b % 3)]));
     let mut open = open_upload(n, n, whom);
-    if let Command::OpenUpload { image, .. } = &mut open
+    if let Command::OpenUpload(OpenUpload { image, .. }) = &mut open
         && a % 2 == 0
     {
         (image.media_type, image.consent, image.kind) = (MediaType::Document, None, "report".into());
@@ -33,37 +36,42 @@ fn commands_of([kind, whom, n, a, b]: [u8; 5]) -> (u8, Vec<Command>) {
     let commit = commit_whole(n, chunks.clone(), vec![receipt(n, &chunks, 1, 1, 0), receipt(n, &chunks, 2, 2, 0)]);
     let commands = match kind % 16 {
         0 => vec![book(n, whom, slot, encaixe())],
-        1 => vec![Command::Book {
+        1 => vec![Command::Book(Book {
             appointment: appointment(n),
             patient: patient(whom),
             slot,
             overlap: encaixe(),
             content,
             tokens: Some(vec![tag(a % 3)]),
-        }],
-        2 => vec![Command::MoveAppointment { appointment: appointment(n), seen_version, slot, overlap: encaixe() }],
+        })],
+        2 => vec![Command::MoveAppointment(MoveAppointment {
+            appointment: appointment(n),
+            seen_version,
+            slot,
+            overlap: encaixe(),
+        })],
         3 => vec![state(n, seen_version, [AppointmentState::Arrived, AppointmentState::Cancelled][usize::from(a % 2)])],
         4 | 5 => vec![add_record(n, whom, 1)],
-        6 => vec![Command::AmendRecord {
+        6 => vec![Command::AmendRecord(AmendRecord {
             record: record(n),
             seen_version,
             reason,
             content,
             authored_at: (a % 2 == 0).then_some(slot.interval.start),
-        }],
+        })],
         7 => vec![grant(n, whom, 1)],
-        8 => vec![Command::RevokeConsent { consent: consent(n), seen_version, reason }],
-        9 => vec![Command::AmendPatient {
+        8 => vec![Command::RevokeConsent(RevokeConsent { consent: consent(n), seen_version, reason })],
+        9 => vec![Command::AmendPatient(AmendPatient {
             patient: patient(whom),
             seen_version,
             tokens: vec![tag(whom.min(3)), tag(n)],
             content,
             reason: None,
-        }],
+        })],
         10 | 11 => vec![open, commit],
         12 => vec![open, put_part(n, chunks.clone()), put_receipts(&[receipt(n, &chunks, 1, 1, 0)])],
         13 => vec![Command::WithdrawFile(WithdrawFile { image: image(n), reason: Some(reason) })],
-        14 => vec![Command::AbandonUpload { upload: upload(n) }],
+        14 => vec![Command::AbandonUpload(AbandonUpload { upload: upload(n) })],
         _ if a % 4 == 0 => vec![Command::NoteObjection(NoteObjection { patient: patient(whom), unit: unit(1) })],
         _ => vec![
             book(n, whom, slot, encaixe()).within_import(Some(import())),
