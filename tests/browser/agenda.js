@@ -218,56 +218,56 @@ for (const [nth, form] of [[0, { passo: 2 }], [4, { passo: 2 }], [3, { passo: 5 
 await julia.post(`/agendamento?id=${ids[0]}`, { versao: 2, passo: 3 });
 await julia.post("/bloqueio", { novo: randomUUID(), de: second.profissional, dia: today, hora: "12:00", fim: "13:00", motivo: "Almoço" });
 
-const desk = await open(`${origin("centro")}/agenda?dia=${today}`);
-await submit(desk, "Entrar", { usuario: "julia", senha: PASSWORD });
-await click(desk, "João Pedro Ramos");
-await submit(desk, "Chegou");
-await sees(desk, "Chegou: João Pedro Ramos");
-await inspect(desk, "agenda-hoje");
-await click(desk, "João Pedro Ramos");
-await inspect(desk, "agendamento");
-await desk.goBack();
-await submit(desk, "Desfazer");
-await sees(desk, "Desfeito: João Pedro Ramos");
-await desk.emulateMedia({ media: "print" });
-assert.match(await desk.innerText("main"), /Preenchimento\s+\(11\) 98888-7702/);
-if (process.env.PLANTAO_SCREENSHOTS) await desk.pdf({ format: "A4", path: `${process.env.PLANTAO_SCREENSHOTS}/agenda.pdf` });
-await desk.emulateMedia({ media: "screen" });
+const workstation = await open(`${origin("centro")}/agenda?dia=${today}`);
+await submit(workstation, "Entrar", { usuario: "julia", senha: PASSWORD });
+await click(workstation, "João Pedro Ramos");
+await submit(workstation, "Chegou");
+await sees(workstation, "Chegou: João Pedro Ramos");
+await inspect(workstation, "agenda-hoje");
+await click(workstation, "João Pedro Ramos");
+await inspect(workstation, "agendamento");
+await workstation.goBack();
+await submit(workstation, "Desfazer");
+await sees(workstation, "Desfeito: João Pedro Ramos");
+await workstation.emulateMedia({ media: "print" });
+assert.match(await workstation.innerText("main"), /Preenchimento\s+\(11\) 98888-7702/);
+if (process.env.PLANTAO_SCREENSHOTS) await workstation.pdf({ format: "A4", path: `${process.env.PLANTAO_SCREENSHOTS}/agenda.pdf` });
+await workstation.emulateMedia({ media: "screen" });
 
 // A visiting professional's column books her. A new patient is not called booked too early, and the week comes back.
-await desk.locator("section", { hasText: "Paula Nunes" }).locator("[value='14:00']").click();
-await click(desk, "Novo paciente");
-await fill(desk, { nome: "Sofia Teles" });
-await click(desk, "Salvar");
-await sees(desk, "Falta agendar");
-assert(!(await find(desk, "Dados salvos").isVisible()));
-assert.equal(await desk.inputValue("#panel [name=profissional]"), guest.profissional);
-await desk.goto(`${origin("centro")}/agenda?dia=${DAY}&ver=semana&de=${second.profissional}`);
-await inspect(desk, "agenda-semana");
-await desk.locator(`form:has([name=dia][value='${DAY}']) [value='08:00']`).click();
-await fill(desk, { busca: "Sofia" });
-await click(desk, "Sofia Teles");
-await desk.getByRole("button", { name: "13:30" }).click();
-await desk.locator("#panel [name=hora][value='13:30']").waitFor();
-await inspect(desk, "novo-agendamento");
-await submit(desk, "Agendar");
-await sees(desk, /Agendado:\s+Sofia Teles.*13:30–14:00/);
-await sees(desk, "Semana de");
+await workstation.locator("section", { hasText: "Paula Nunes" }).locator("[value='14:00']").click();
+await click(workstation, "Novo paciente");
+await fill(workstation, { nome: "Sofia Teles" });
+await click(workstation, "Salvar");
+await sees(workstation, "Falta agendar");
+assert(!(await find(workstation, "Dados salvos").isVisible()));
+assert.equal(await workstation.inputValue("#panel [name=profissional]"), guest.profissional);
+await workstation.goto(`${origin("centro")}/agenda?dia=${DAY}&ver=semana&de=${second.profissional}`);
+await inspect(workstation, "agenda-semana");
+await workstation.locator(`form:has([name=dia][value='${DAY}']) [value='08:00']`).click();
+await fill(workstation, { busca: "Sofia" });
+await click(workstation, "Sofia Teles");
+await workstation.getByRole("button", { name: "13:30" }).click();
+await workstation.locator("#panel [name=hora][value='13:30']").waitFor();
+await inspect(workstation, "novo-agendamento");
+await submit(workstation, "Agendar");
+await sees(workstation, /Agendado:\s+Sofia Teles.*13:30–14:00/);
+await sees(workstation, "Semana de");
 
 const tour = { bloqueio: "/bloqueio", desfazer: `/desfazer?dia=${DAY}&instante=${instante}`, mudancas: "/mudancas" };
 for (const [name, path] of Object.entries({ ...tour, "agenda-de-um": `/agenda?dia=${DAY}&de=${first.profissional}` })) {
-  await desk.goto(origin("centro") + path);
-  await inspect(desk, name);
+  await workstation.goto(origin("centro") + path);
+  await inspect(workstation, name);
 }
-await desk.setViewportSize({ width: 390, height: 844 });
-await click(desk, "Camila Duarte");
-await click(desk, "livre até 13:30");
-await sees(desk, "Agendar para quem?");
-await click(desk, "Fechar");
-await click(desk, "Mais");
-await inspect(desk, "agenda-mais");
+await workstation.setViewportSize({ width: 390, height: 844 });
+await click(workstation, "Camila Duarte");
+await click(workstation, "livre até 13:30");
+await sees(workstation, "Agendar para quem?");
+await click(workstation, "Fechar");
+await click(workstation, "Mais");
+await inspect(workstation, "agenda-mais");
 
-// This network has provisional work turned off. A form that is sent without a majority comes back with what was typed.
+// This cluster has provisional work turned off. A form that is sent without a majority comes back with what was typed.
 for (const node of ["jardins", "cofre"]) process.kill(world.nodes[node], "SIGSTOP");
 await until(async () => (await read("/agenda")).includes("Só consulta"));
 const unsent = await julia.post("/agendamento", booking(helena, { hora: "18:15", servico: "Drenagem" }), 503);

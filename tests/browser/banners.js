@@ -6,17 +6,17 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { audit, browser, click, fill, find, sees, submit } from "./chromium.js";
 import { Client, DAY, PASSWORD, managersLink, seats, until, world } from "./clinic.js";
 import { drop, mend, powerOn, pullPlug, ready } from "./computer.js";
-import { HOME, cardOf, enter, go, step } from "./locked.js";
+import { HOME, unlockCodeOf, enter, go, step } from "./locked.js";
 
 const renata = await new Client("centro").accept(managersLink, "renata", true);
 await renata.invite("eduardo", "Eduardo Rocha", "clinician", "centro");
 const [patient, [seat]] = [await renata.register("Ana Prado"), seats("centro", [])];
 await renata.book(patient, seat, "08:00");
 const [chart, agenda] = [`/prontuario?paciente=${patient}`, `/agenda?dia=${DAY}`];
-const [desk, manager] = [await enter("eduardo"), await enter("renata", renata.recovery[1])];
-for (const page of [desk, manager]) await ready(page);
-const room = await desk.context().newPage();
-await Promise.all([go(desk, agenda), room.goto(HOME + chart)]);
+const [workstation, manager] = [await enter("eduardo"), await enter("renata", renata.recovery[1])];
+for (const page of [workstation, manager]) await ready(page);
+const room = await workstation.context().newPage();
+await Promise.all([go(workstation, agenda), room.goto(HOME + chart)]);
 
 /** One notice of this tone shows, in two lines on a laptop, and in a fifth of either screen. */
 async function shows(page, name, tone, text) {
@@ -56,19 +56,19 @@ await submit(manager, "Entrar", { senha: PASSWORD, codigo: renata.recovery[2] })
 await sees(manager, "Renata Lima · ");
 await manager.context().close();
 
-await shows(desk, "porta", "booked", "parou. Pode continuar trabalhando");
-await go(desk, agenda);
-assert.doesNotMatch(await desk.textContent("#banner"), /sem contato|incompleta/);
+await shows(workstation, "porta", "booked", "parou. Pode continuar trabalhando");
+await go(workstation, agenda);
+assert.doesNotMatch(await workstation.textContent("#banner"), /sem contato|incompleta/);
 assert.doesNotMatch(await alerts(room), /sem contato|incompleto/);
 await room.getByLabel("Alergia", { exact: true }).check();
 await submit(room, "Salvar", { texto: "Lidocaína" });
 
 cutComputersLine();
 powerOn();
-await shows(desk, "porta-trancado", "booked", /está trancado. Pode continuar.*Desbloquear com o código/);
+await shows(workstation, "porta-trancado", "booked", /está trancado. Pode continuar.*Desbloquear com o código/);
 await fill(room, { texto: "Ainda não salva" });
 cutLine();
-await shows(desk, "trancado-sem-internet", "bad", /está trancado\. Não feche.*Desbloquear com o código/);
+await shows(workstation, "trancado-sem-internet", "bad", /está trancado\. Não feche.*Desbloquear com o código/);
 await room.getByRole("button", { name: "Salvar", exact: true }).dispatchEvent("click");
 await shows(room, "nao-enviado", "bad", /Isto não foi enviado.*Desbloquear com o código.*Copiar o texto/);
 await click(room, "Mais 2");
@@ -76,35 +76,35 @@ await sees(room, "Sem informação: o computador");
 assert.doesNotMatch(await room.textContent("#banner"), /Pode continuar/);
 await room.close();
 
-await new Client("centro").send("POST", "/cartao", { cartao: cardOf("centro") });
-await find(desk, "Pode trabalhar, provisório").waitFor({ timeout: 90_000 });
+await new Client("centro").send("POST", "/cartao", { cartao: unlockCodeOf("centro") });
+await find(workstation, "Pode trabalhar, provisório").waitFor({ timeout: 90_000 });
 const MISSING = "Falta aqui o que esta unidade salvou por meio de outra desde";
-await shows(desk, "voltou-sem-internet", "bad", MISSING);
+await shows(workstation, "voltou-sem-internet", "bad", MISSING);
 
-step("a browser that was never at the door hears of that work too");
+step("a browser that was never at the gateway hears of that work too");
 const other = await enter("eduardo", "", { serviceWorkers: "block" });
 assert((await alerts(other)).includes(MISSING));
 await shows(other, "prontuario-incompleto", "bad", MISSING);
 await submit(other, "Salvar", { texto: "Escrita sem internet" });
 mend("centro-router");
-await shows(desk, "voltou", "good", "A conexão voltou");
+await shows(workstation, "voltou", "good", "A conexão voltou");
 await until(async () => !(await alerts(other)).includes("incompleto"));
 await sees(other, "Alergia: Lidocaína");
 
 cutLine();
-await shows(desk, "provisorio", "warn", "em modo provisório. Sem contato com");
+await shows(workstation, "provisorio", "warn", "em modo provisório. Sem contato com");
 await submit(other, "Salvar", { texto: "Presa no computador" });
-await sees(desk, "1 alteração está salva só nesta unidade");
+await sees(workstation, "1 alteração está salva só nesta unidade");
 await other.context().close();
 pullPlug();
-await shows(desk, "parado-sem-internet", "bad", "Sem informação");
-await desk.setViewportSize({ width: 390, height: 760 });
-await find(desk, "Ana Prado").click({ trial: true });
+await shows(workstation, "parado-sem-internet", "bad", "Sem informação");
+await workstation.setViewportSize({ width: 390, height: 760 });
+await find(workstation, "Ana Prado").click({ trial: true });
 mend("centro-router");
-await shows(desk, "porta-com-trabalho-preso", "bad", "Pode faltar 1 alteração");
-assert.match(await alerts(desk), /incompleto.*Pode faltar 1 alteração/);
-await go(desk, agenda);
+await shows(workstation, "porta-com-trabalho-preso", "bad", "Pode faltar 1 alteração");
+assert.match(await alerts(workstation), /incompleto.*Pode faltar 1 alteração/);
+await go(workstation, agenda);
 cutComputersLine();
 powerOn();
-await shows(desk, "porta-trancado-com-trabalho-preso", "bad", /está trancado.*Pode faltar 1 alteração.*Desbloquear com o código/);
+await shows(workstation, "porta-trancado-com-trabalho-preso", "bad", /está trancado.*Pode faltar 1 alteração.*Desbloquear com o código/);
 await browser.close();

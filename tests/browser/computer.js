@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { find } from "./chromium.js";
 import { origin, run, succeeds, until, world } from "./clinic.js";
 
-export const AT_THE_DOOR = "O computador desta unidade parou";
+export const AT_THE_GATEWAY = "O computador desta unidade parou";
 const hasLock = "centro" in world.unlockers;
 let processes = [world.nodes.centro, world.pages.centro, ...(hasLock ? [world.unlockers.centro] : [])];
 process.on("exit", kill).on("SIGTERM", () => process.exit(1));
@@ -70,8 +70,8 @@ export async function ready(page) {
   return code;
 }
 
-/** Returns the milliseconds until the banner of the door has gone. */
-export async function returned(page, banner = AT_THE_DOOR) {
+/** Returns the milliseconds until the banner of the gateway has gone. */
+export async function returned(page, banner = AT_THE_GATEWAY) {
   const began = Date.now();
   await find(page, banner).waitFor({ state: "hidden", timeout: 180_000 });
   return Date.now() - began;

@@ -37,13 +37,13 @@ for (const [selector, expected] of [["#network .primary", ""], ["#hang", "T"]]) 
   assert.match(state(former), /[RSD]/);
 }
 
-const [desk] = await Promise.all([page.context().waitForEvent("page"), page.click("text=Reception")]);
-await desk.fill("[name=senha]", await page.innerText("#password"));
-await desk.keyboard.press("Enter");
-await desk.waitForSelector(".grid");
+const [workstation] = await Promise.all([page.context().waitForEvent("page"), page.click("text=Reception")]);
+await workstation.fill("[name=senha]", await page.innerText("#password"));
+await workstation.keyboard.press("Enter");
+await workstation.waitForSelector(".grid");
 await proves("#centro button:has-text('Cut')", /no internet.*from Jardins\./s);
 await page.waitForSelector("#centro.warn");
-await desk.waitForSelector("#standing.warn", { timeout: 180_000 });
+await workstation.waitForSelector("#standing.warn", { timeout: 180_000 });
 await proves("#mend", /from Centro and Jardins/);
 
 await proves("#rot", /Jardins.*found it/);

@@ -1,4 +1,4 @@
-// Jardins loses its internet twice, in network namespaces. This computer stands for the desks of both units.
+// Jardins loses its internet twice, in network namespaces. This computer stands for the workstations of both units.
 // The first time, one booking collides. The second time, everything else does.
 
 import assert from "node:assert/strict";
@@ -11,7 +11,7 @@ import { quickVisit } from "./quick_visit.js";
 
 /** @typedef {import("./chromium.js").Page} Page */
 
-const DESK = { viewport: { width: 1366, height: 768 } };
+const DESKTOP = { viewport: { width: 1366, height: 768 } };
 const PHONE = { width: 390, height: 844 };
 const NOTE = "Pele oleosa, sem lesões.\nRetorno em 30 dias.";
 const CPF = "529.982.247-25";
@@ -29,7 +29,7 @@ const hasPicture = (page) => page.locator("main img").first().evaluate((image) =
 
 /** Audits the page on a phone and at a desk. @param {Page} page @param {string} name @returns {Promise<void>} */
 async function look(page, name) {
-  for (const size of [PHONE, DESK.viewport]) {
+  for (const size of [PHONE, DESKTOP.viewport]) {
     await page.setViewportSize(size);
     await audit(page, `${name}-${size.width}`);
   }
@@ -64,40 +64,40 @@ const helena = await renata.invite("helena", "Helena Almeida", "clinician", "jar
 await renata.invite("marta", "Marta Leal", "reception", "centro");
 const [seat] = seats("jardins", ["Helena Almeida"]);
 const ana = await renata.register("Ana Prado");
-const wall = await open(`http://${world.hosts.jardins}:7480`, DESK);
-const second = await signIn("jardins", "julia", DESK);
+const wall = await open(`http://${world.hosts.jardins}:7480`, DESKTOP);
+const second = await signIn("jardins", "julia", DESKTOP);
 await second.goto(agenda);
-const afar = await signIn("centro", "marta", DESK);
+const afar = await signIn("centro", "marta", DESKTOP);
 
 run(world.cut);
 within("the page is provisional", await sees(wall, "PODE TRABALHAR, PROVISÓRIO"), 15_000);
 await sees(second, /Pode trabalhar, em modo provisório. Sem contato com .* desde/);
 
 // A browser that the page has never seen signs in, registers, books and checks in.
-const desk = await signIn("jardins", "julia", DESK);
-await desk.goto(`${here}/paciente`);
-await submit(desk, "Salvar", { nome: "Caio Almeida", telefones: "11 95000-0000" });
-await sees(desk, "Dados salvos só nesta unidade, a confirmar");
-const caio = new URL(desk.url()).searchParams.get("id");
-await link(desk, "Agendar");
-await submit(desk, "Agendar", { dia: DAY, hora: "15:00", minutos: "60", servico: "Limpeza de pele" });
-within("a second desk sees the booking after the first", await sees(second, "Caio Almeida"), 1_000);
-await sees(desk, /Agendado: Caio Almeida.*Salvo só nesta unidade/s);
+const workstation = await signIn("jardins", "julia", DESKTOP);
+await workstation.goto(`${here}/paciente`);
+await submit(workstation, "Salvar", { nome: "Caio Almeida", telefones: "11 95000-0000" });
+await sees(workstation, "Dados salvos só nesta unidade, a confirmar");
+const caio = new URL(workstation.url()).searchParams.get("id");
+await link(workstation, "Agendar");
+await submit(workstation, "Agendar", { dia: DAY, hora: "15:00", minutos: "60", servico: "Limpeza de pele" });
+within("a second workstation sees the booking after the first", await sees(second, "Caio Almeida"), 1_000);
+await sees(workstation, /Agendado: Caio Almeida.*Salvo só nesta unidade/s);
 assert.match(await second.innerText(".slot"), /a confirmar/);
 
-// A new booking can be taken back. What needs the network is not offered, and says why if it is sent all the same.
-await desk.goto(`${here}/agendamento?paciente=${ana}&dia=${DAY}&hora=09:00`);
-await submit(desk, "Agendar");
-await submit(desk, "Desfazer");
-await sees(desk, "Desfeito: Ana Prado");
-await desk.goto(`${here}/agendamento?paciente=${caio}&dia=${DAY}&hora=10:00`);
-await submit(desk, "Agendar", { servico: "Avaliação" });
-await link(desk, /Caio Almeida.*Avaliação/s);
-await click(desk, "Registrar chegada ou falta…");
-await submit(desk, "Chegou");
-await sees(desk, "Chegou: Caio Almeida");
-assert.doesNotMatch(await desk.content(), /Desfazer|Bloquear|Trocar minha senha/);
-await look(desk, "agenda-provisoria");
+// A new booking can be taken back. What needs the cluster is not offered, and says why if it is sent all the same.
+await workstation.goto(`${here}/agendamento?paciente=${ana}&dia=${DAY}&hora=09:00`);
+await submit(workstation, "Agendar");
+await submit(workstation, "Desfazer");
+await sees(workstation, "Desfeito: Ana Prado");
+await workstation.goto(`${here}/agendamento?paciente=${caio}&dia=${DAY}&hora=10:00`);
+await submit(workstation, "Agendar", { servico: "Avaliação" });
+await link(workstation, /Caio Almeida.*Avaliação/s);
+await click(workstation, "Registrar chegada ou falta…");
+await submit(workstation, "Chegou");
+await sees(workstation, "Chegou: Caio Almeida");
+assert.doesNotMatch(await workstation.content(), /Desfazer|Bloquear|Trocar minha senha/);
+await look(workstation, "agenda-provisoria");
 const block = { novo: randomUUID(), de: seat.profissional, dia: DAY, hora: "17:00", fim: "18:00", motivo: "Reunião" };
 assert.match((await julia.post("/bloqueio", block, 503)).text, /precisa de conexão/);
 const taken = { novo: randomUUID(), paciente: ana, dia: DAY, hora: "15:30", minutos: 30, ...seat };
@@ -107,11 +107,11 @@ await julia.post("/paciente", repeated);
 assert.match((await julia.post("/paciente", { ...repeated, nome: "Inês Ramos" }, 422)).text, /Este cadastro já tinha sido salvo/);
 assert.match((await julia.get("/mudancas?dia=2020-01-01")).text, /Esta lista está incompleta/);
 await second.emulateMedia({ media: "print" });
-assert.equal((await second.innerText(".day")).match(/a confirmar/g).length, 3, "paper marks each booking");
+assert.equal((await second.innerText(".day")).match(/a confirmar/g).length, 3, "the printout marks each booking");
 await second.emulateMedia({ media: "screen" });
 
 // The professional writes a note, corrects it, and adds a photograph.
-const room = await signIn("jardins", "helena", DESK);
+const room = await signIn("jardins", "helena", DESKTOP);
 await room.goto(`${here}/prontuario?paciente=${caio}`);
 await submit(room, "Salvar", { texto: NOTE.replace("30", "3") });
 await link(room, "Corrigir");
@@ -124,7 +124,7 @@ await look(room, "fotos-provisorias");
 await room.goto(`${here}/prontuario?paciente=${caio}`);
 assert.match(await card(room, "Pele oleosa").innerText(), /a confirmar/);
 await look(room, "prontuario-provisorio");
-await quickVisit(desk, room, "Zuleica Brandão");
+await quickVisit(workstation, room, "Zuleica Brandão");
 await look(wall, "provisorio");
 
 // Centro is warned, and gives the same professional and time to another patient.
@@ -145,8 +145,8 @@ const node = spawn("ip", command, { stdio: "ignore" });
 node.unref();
 process.on("exit", () => node.kill("SIGKILL"));
 await sees(wall, "PODE TRABALHAR, PROVISÓRIO");
-await desk.goto(agenda);
-for (const text of [waiting, "Limpeza de pele"]) await sees(desk, text);
+await workstation.goto(agenda);
+for (const text of [waiting, "Limpeza de pele"]) await sees(workstation, text);
 
 // The link returns.
 const colleague = new Client("centro");
@@ -160,35 +160,35 @@ within("Centro has the patient, the note and the photograph", await until(arrive
 const photograph = (await colleague.get(`/fotos?paciente=${caio}`)).text.match(/foto\?id=([\w-]+)/)[1];
 const [sent, received] = await Promise.all([helena, colleague].map((client) => client.get(`/arquivo?id=${photograph}`)));
 assert(received.status === 200 && received.bytes.equals(sent.bytes));
-await sees(desk, /A conexão voltou às \d\d:\d\d/);
-await sees(desk, "Pendências · 1");
-await sees(desk, "Uma pendência precisa de você");
-await until(async () => !(await desk.innerText("#content")).includes("a confirmar"));
+await sees(workstation, /A conexão voltou às \d\d:\d\d/);
+await sees(workstation, "Pendências · 1");
+await sees(workstation, "Uma pendência precisa de você");
+await until(async () => !(await workstation.innerText("#content")).includes("a confirmar"));
 assert(!(await afar.isVisible("#pending")));
 
 // Reception calls the patient and takes a suggested time, with the keyboard.
-await link(desk, "Pendências");
-assert.equal(await desk.locator("article").count(), 1);
+await link(workstation, "Pendências");
+assert.equal(await workstation.locator("article").count(), 1);
 const story = ["Dois pacientes no mesmo horário de Helena Almeida", "(11) 95000-0000", "por Júlia Prado", "Unidade Centro", "peça a um profissional"];
-for (const text of story) await sees(desk, text);
-assert.doesNotMatch(await desk.innerText("article"), /Ana Prado|Fazer encaixe/);
-await look(desk, "pendencias");
+for (const text of story) await sees(workstation, text);
+assert.doesNotMatch(await workstation.innerText("article"), /Ana Prado|Fazer encaixe/);
+await look(workstation, "pendencias");
 await second.goto(`${here}/pendencias`);
-await desk.getByRole("button", { name: "16:00" }).focus();
-await Promise.all([desk.waitForEvent("load"), desk.keyboard.press("Enter")]);
-await sees(desk, /Pendência resolvida: o novo horário é .*16:00–17:00/);
+await workstation.getByRole("button", { name: "16:00" }).focus();
+await Promise.all([workstation.waitForEvent("load"), workstation.keyboard.press("Enter")]);
+await sees(workstation, /Pendência resolvida: o novo horário é .*16:00–17:00/);
 await sees(second, "Nada espera por você");
-await desk.goto(agenda);
-assert.match(await desk.innerText(".grid"), /Limpeza de pele\s+16:00–17:00/);
-assert(!(await desk.isVisible("#pending")));
+await workstation.goto(agenda);
+assert.match(await workstation.innerText(".grid"), /Limpeza de pele\s+16:00–17:00/);
+assert(!(await workstation.isVisible("#pending")));
 
 // The second time, both sides change the same things.
 const moved = await julia.book(ana, seat, "08:00");
 const note = (await helena.get(`/prontuario?paciente=${caio}`)).text.match(/registro\?id=([\w-]+)/)[1];
 const consent = (await helena.get(`/termos?paciente=${caio}`)).text.match(/name="id" value="([\w-]+)"/)[1];
-const keeper = (await helena.get(`/termos?paciente=${caio}`)).text.match(/name="dona" value="([\w-]+)"/)[1];
+const owningUnit = (await helena.get(`/termos?paciente=${caio}`)).text.match(/name="dona" value="([\w-]+)"/)[1];
 const leaving = await renata.invite("bruno", "Bruno Saraiva", "reception", "jardins");
-const manager = await open(`${here}/entrar`, DESK);
+const manager = await open(`${here}/entrar`, DESKTOP);
 run(world.cut);
 await sees(wall, "PODE TRABALHAR, PROVISÓRIO");
 for (const [client, word, hora] of /** @type {[Client, string, string][]} */ ([[helena, "Aqui", "11:00"], [colleague, "Longe", "11:30"]])) {
@@ -202,7 +202,7 @@ for (const [client, word, hora] of /** @type {[Client, string, string][]} */ ([[
   for (const time of ["13:00", "14:00"]) await client.book(patient, seat, time);
 }
 await addPhotograph(room, caio);
-await colleague.post(`/revogar?paciente=${caio}`, { id: consent, versao: 1, dona: keeper });
+await colleague.post(`/revogar?paciente=${caio}`, { id: consent, versao: 1, dona: owningUnit });
 await leaving.register("Otávio Brandão");
 run("plantao person end bruno --yes");
 

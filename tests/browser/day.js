@@ -1,4 +1,4 @@
-// A day at the desk, in Chromium, which trusts only the units' own roots. PLANTAO_SCREENSHOTS names a directory for pictures.
+// A day at reception, in Chromium, which trusts only the units' own roots. PLANTAO_SCREENSHOTS names a directory for pictures.
 
 import assert from "node:assert/strict";
 import { bookAnyway, browser, click, fill, find, open, require, sees, submit } from "./chromium.js";
@@ -46,8 +46,8 @@ chart(patients[0]);
 await manager.goto(agenda("centro"));
 await inspect(manager, "entrar");
 await submit(manager, "Entrar", { usuario: "renata", senha: PASSWORD, codigo: code(key, 1) });
-const desk = await open(agenda("jardins"));
-await submit(desk, "Entrar", { usuario: "julia", senha: PASSWORD });
+const workstation = await open(agenda("jardins"));
+await submit(workstation, "Entrar", { usuario: "julia", senha: PASSWORD });
 
 // From a free slot to a new patient, a conflict, and an encaixe.
 await manager.locator("section", { hasText: "Eduardo Rocha" }).locator("[value='09:00']").click();
@@ -60,9 +60,9 @@ await click(manager, "Agendar");
 await sees(manager, /neste horário: Ana Lúcia Prado.*08:00–08:30/);
 await inspect(manager, "conflito");
 await manager.fill("[name=encaixe]", "dor forte");
-within("a booking appears in another unit", (await Promise.all([sees(desk, "Maria Aparecida"), submit(manager, "Agendar")]))[0], 1_000);
+within("a booking appears in another unit", (await Promise.all([sees(workstation, "Maria Aparecida"), submit(manager, "Agendar")]))[0], 1_000);
 
-// The desk's work needs no JavaScript.
+// Reception's work needs no JavaScript.
 const bare = await open(agenda("centro"), { javaScriptEnabled: false });
 await submit(bare, "Entrar", { usuario: "julia", senha: PASSWORD });
 /** @type {[string, string, Record<string, string>, RegExp][]} */
@@ -75,21 +75,21 @@ for (const [name, button, fields, result] of steps) {
   await bare.locator(".slot", { hasText: name }).click();
   if (button !== "Remarcar") await click(bare, "Registrar chegada ou falta…");
   await submit(bare, button, fields);
-  await sees(desk, result);
+  await sees(workstation, result);
 }
 await click(bare, "Mais");
 await click(bare, "Bloquear");
 await bare.selectOption("[name=de]", all[0].profissional);
 await submit(bare, "Bloquear", { hora: "12:00", fim: "13:00", motivo: "Almoço" });
-await sees(desk, "Almoço");
-await inspect(desk, "agenda");
-assert.deepEqual(await desk.locator("header [aria-current]").allInnerTexts(), ["Agenda"]);
+await sees(workstation, "Almoço");
+await inspect(workstation, "agenda");
+assert.deepEqual(await workstation.locator("header [aria-current]").allInnerTexts(), ["Agenda"]);
 await click(bare, "Almoço");
 await submit(bare, "Liberar o horário");
 await click(bare, names[3]);
 await click(bare, "Cancelar…");
 await submit(bare, "Cancelar o agendamento");
-await until(async () => !(await find(desk, /Almoço|Carlos/).isVisible()));
+await until(async () => !(await find(workstation, /Almoço|Carlos/).isVisible()));
 await bare.goto(`${origin("centro")}/paciente`);
 await submit(bare, "Salvar", { nome: "helena dias" });
 await click(bare, names[4]);
@@ -138,7 +138,7 @@ assert(!(await find(manager, "inconsciente").isVisible()));
 
 // Only today has a line at the present time.
 await tour({ hoje: "/agenda?ver=semana" });
-assert.deepEqual([await manager.locator(".now").count(), await desk.locator(".now").count()], [1, 0]);
+assert.deepEqual([await manager.locator(".now").count(), await workstation.locator(".now").count()], [1, 0]);
 await manager.goto(agenda("centro"));
 await manager.evaluate("document.querySelector('.grid').scrollTop = 100");
 for (const [address, expected] of Object.entries({ [agenda("centro")]: 100, [`${origin("centro")}/agenda?dia=2020-01-06`]: 0 })) {
@@ -146,35 +146,35 @@ for (const [address, expected] of Object.entries({ [agenda("centro")]: 100, [`${
   assert.equal(await manager.evaluate("document.querySelector('.grid').scrollTop"), expected, "only the same day keeps its position");
 }
 
-// The leader dies: both desks go on, the leader's own through the other unit.
+// The leader dies: both workstations go on, the leader's own through the other unit.
 await until(() => succeeds("plantao switchover --to centro --reason teste --yes"));
 await manager.goto(`${origin("centro")}/agendamento?paciente=${patients[3]}&dia=${DAY}&profissional=${all[0].profissional}`);
 process.kill(world.nodes.centro, "SIGKILL");
 await bookAnyway(manager, { hora: "15:00" });
-await sees(desk, "15:00–15:30");
+await sees(workstation, "15:00–15:30");
 
-// The last other node falls silent. Jardins soon works provisionally, and a desk of Centro still only reads there.
+// The last other node falls silent. Jardins soon works provisionally, and a workstation of Centro still only reads there.
 process.kill(world.nodes.cofre, "SIGSTOP");
 within("SÓ CONSULTA", await sees(wall, "SÓ CONSULTA"), 5_000);
-await sees(desk, /Só consulta. Dados de \d\d:\d\d/);
+await sees(workstation, /Só consulta. Dados de \d\d:\d\d/);
 await sees(wall, "PODE TRABALHAR, PROVISÓRIO");
-await sees(desk, "só salva o trabalho da unidade em que ele fica");
-await desk.click("header summary");
-await submit(desk, "Trocar de pessoa");
-await submit(desk, "Continuar", { senha: PASSWORD });
-await desk.goto(agenda("jardins"));
-assert(!(await find(desk, /^Agendar$/).isVisible()));
-await inspect(desk, "agenda-so-consulta");
+await sees(workstation, "só salva o trabalho da unidade em que ele fica");
+await workstation.click("header summary");
+await submit(workstation, "Trocar de pessoa");
+await submit(workstation, "Continuar", { senha: PASSWORD });
+await workstation.goto(agenda("jardins"));
+assert(!(await find(workstation, /^Agendar$/).isVisible()));
+await inspect(workstation, "agenda-so-consulta");
 await inspect(wall, "provisorio");
-await desk.emulateMedia({ media: "print" });
-const paper = await desk.innerText("body");
-assert(["(11) 97777-1234", "(11) 95555-4444", HOSTILE].every((text) => paper.includes(text)) && !paper.includes("\u202e"), paper);
-await desk.pdf({ format: "A4", path: pictures && `${pictures}/dia.pdf` });
+await workstation.emulateMedia({ media: "print" });
+const printout = await workstation.innerText("body");
+assert(["(11) 97777-1234", "(11) 95555-4444", HOSTILE].every((text) => printout.includes(text)) && !printout.includes("\u202e"), printout);
+await workstation.pdf({ format: "A4", path: pictures && `${pictures}/dia.pdf` });
 
 process.kill(world.nodes.cofre, "SIGCONT");
 within("PODE TRABALHAR", await sees(wall, /^PODE TRABALHAR$/), 5_000);
 run("plantao person end julia --yes");
-await desk.waitForURL(/entrar/);
+await workstation.waitForURL(/entrar/);
 process.kill(world.nodes.jardins, "SIGKILL");
 within("LIGUE PARA", await sees(wall, "LIGUE PARA"), 5_000);
 await sees(wall, "5555-0100");

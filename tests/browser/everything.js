@@ -5,7 +5,7 @@ import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { browser, choosePhotos, portrait, sees, submit } from "./chromium.js";
 import { Client, TODAY, managersLink, run, seats, software, world } from "./clinic.js";
-import { AT_THE_DOOR, lead, powerOn, pullPlug, ready } from "./computer.js";
+import { AT_THE_GATEWAY, lead, powerOn, pullPlug, ready } from "./computer.js";
 import { enter, go, step } from "./locked.js";
 
 /** @typedef {import("playwright-core").Page} Page */
@@ -128,7 +128,7 @@ async function crawlAll(when) {
 
 await lead("jardins");
 pullPlug();
-for (const page of Object.values(people)) await sees(page, AT_THE_DOOR);
+for (const page of Object.values(people)) await sees(page, AT_THE_GATEWAY);
 await crawlAll("the server is dead");
 powerOn();
 await crawlAll("the server has just returned");

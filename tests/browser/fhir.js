@@ -1,4 +1,4 @@
-// /fhir in a healthy network: who gets in, stock clients, races, rights and bad input.
+// /fhir in a healthy cluster: who gets in, stock clients, races, rights and bad input.
 
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
@@ -104,12 +104,12 @@ assert(bytes.equals((await app.send("GET", `Binary/${picture.id}`)).bytes));
 assert(JSON.parse((await app.send("GET", `Binary/${picture.id}?_format=json`)).text).data === bytes.toString("base64"));
 
 // No route exceeds a role or a unit.
-const desk = await new Program("Recepção").admit({ perfil: "reception" });
+const workstation = await new Program("Recepção").admit({ perfil: "reception" });
 const reader = await new Program("Leitor").admit({ alcance: "rede", leitura: 1 });
 const other = await new Program("Vizinho", new Client("jardins")).admit({ alcance: units.jardins });
 const clinical = [path(weighed), path(picture), `Binary/${picture.id}`, `Observation?patient=${ana.id}`, `Observation?_id=${weighed.id}`, `${path(ana)}/$everything`];
-for (const address of clinical) await desk.get(address, 403);
-assert.doesNotMatch((await desk.send("GET", "_history?_count=500")).text, /Alergia|Observation|\.pdf|\.dcm/);
+for (const address of clinical) await workstation.get(address, 403);
+assert.doesNotMatch((await workstation.send("GET", "_history?_count=500")).text, /Alergia|Observation|\.pdf|\.dcm/);
 for (const address of [...clinical, path(ana), path(visit), path(permission), `Appointment?patient=${ana.id}`, `Appointment?location=${here.sala}`]) await other.get(address, 403);
 for (const address of ["Patient", "Patient?name=ana", "Patient?identifier=52998224725", "_history"]) assert.equal((await other.get(address)).entry, undefined, address);
 assert(!JSON.stringify(await other.create(patient("Ana", "Prado", { identifier: ana.identifier }), 409)).includes(ana.id));
@@ -130,15 +130,15 @@ const column = (title, value) => ({ url: "urn:plantao:column", extension: [{ url
 const [hidden, shown] = [column("Obs", "usa isotretinoína"), column("Convênio", "Particular")];
 const ivo = await app.create(patient("Ivo", "Leme", { extension: [hidden, shown] }));
 const ivosVisit = await app.create({ ...booking(ivo, here, 30), extension: [hidden] });
-const readsByDesk = async () => (await denise.get(`/acessos?paciente=${ivo.id}&ver=tudo`)).text.split("Recepção (programa)").length - 1;
-assert.equal(await readsByDesk(), 0);
-const counted = await desk.get("Patient?name=leme&_count=0");
+const readsByReception = async () => (await denise.get(`/acessos?paciente=${ivo.id}&ver=tudo`)).text.split("Recepção (programa)").length - 1;
+assert.equal(await readsByReception(), 0);
+const counted = await workstation.get("Patient?name=leme&_count=0");
 assert.deepEqual([counted.total, counted.entry], [1, undefined]);
-await until(readsByDesk);
-assert.deepEqual((await desk.put({ ...(await desk.get(path(ivo))), gender: "male" })).extension, [shown]);
-assert.equal((await desk.put({ ...(await desk.get(path(ivosVisit))), ...slot(31) })).extension, undefined);
+await until(readsByReception);
+assert.deepEqual((await workstation.put({ ...(await workstation.get(path(ivo))), gender: "male" })).extension, [shown]);
+assert.equal((await workstation.put({ ...(await workstation.get(path(ivosVisit))), ...slot(31) })).extension, undefined);
 for (const one of [ivo, ivosVisit]) assert.deepEqual((await app.get(path(one))).extension, one.extension);
-assert.doesNotMatch((await desk.send("GET", "_history?_count=500")).text, /isotretino/);
+assert.doesNotMatch((await workstation.send("GET", "_history?_count=500")).text, /isotretino/);
 
 // A copy that follows the history loses an erased patient.
 const vera = await app.create(patient("Vera", "Cunha"));
@@ -162,7 +162,7 @@ await app.expect(405, "DELETE", path(ana));
 // A flood slows down only its sender.
 const flood = statuses(80, () => app.send("POST", "", bundle("batch", Array(20).fill({ request: { method: "GET", url: path(ana) } }))));
 await eduardo.register("Durante a Enchente");
-await desk.get(path(ana));
+await workstation.get(path(ana));
 assert.deepEqual([...new Set(await flood)], [200, 429]);
 
 // Reading 200 charts at night raises one alert.
@@ -175,14 +175,14 @@ assert.equal(await alerts(), 1);
 for (const page of ["/privacidade/revisao", "/privacidade/inventario", `/acessos?paciente=${dora.id}&ver=tudo`]) assert.match((await denise.get(page)).text, /Leitor/, page);
 
 // Wider rights and new secrets wait for a second person. The end holds at once.
-await renata.post("/programas", { acao: "alterar", programa: desk.name, perfil: "integration", alcance: units.centro });
-await desk.get(path(weighed), 403);
-await desk.confirm();
-await desk.propose({ acao: "segredo" });
-await desk.get(path(weighed));
-await desk.confirm();
-await desk.get(path(weighed), 401);
-assert.equal(await desk.signIn(), 200);
+await renata.post("/programas", { acao: "alterar", programa: workstation.name, perfil: "integration", alcance: units.centro });
+await workstation.get(path(weighed), 403);
+await workstation.confirm();
+await workstation.propose({ acao: "segredo" });
+await workstation.get(path(weighed));
+await workstation.confirm();
+await workstation.get(path(weighed), 401);
+assert.equal(await workstation.signIn(), 200);
 await renata.post("/programas", { acao: "encerrar", programa: other.name });
 await other.get(path(ana), 401);
 assert.equal(await other.signIn(), 401);

@@ -1,4 +1,4 @@
-// A vendor's cloud knows only the door. It follows the clinic through a cut line, and writes on while the leader loses power.
+// A vendor's cloud knows only the gateway. It follows the clinic through a cut line, and writes on while the leader loses power.
 
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";

@@ -67,10 +67,10 @@ async function upload(client, path, fields, name, content) {
 }
 
 const renata = await new Client("centro").accept(managersLink, "renata", true);
-const desk = await renata.invite("julia", "Júlia Prado", "reception", "centro");
+const workstation = await renata.invite("julia", "Júlia Prado", "reception", "centro");
 const eduardo = await renata.invite("eduardo", "Eduardo Rocha", "clinician", "centro");
-const patient = await desk.register("Débora Conceição", "11950000003");
-await desk.book(patient, seats("centro", [])[0], "09:00");
+const patient = await workstation.register("Débora Conceição", "11950000003");
+await workstation.book(patient, seats("centro", [])[0], "09:00");
 const [fotos, documentos, termos] = ["fotos", "documentos", "termos"].map((name) => `/${name}?paciente=${patient}`);
 const images = () => software(`image list --patient ${patient}`).images;
 
@@ -159,14 +159,14 @@ for (const { id } of software(`file list --patient ${patient}`).files) {
 }
 
 // Reception adds any document, and sees only terms and its own.
-assert.match((await upload(desk, documentos, { tipo: "other" }, "rosto.jpg", before)).text, /Este arquivo é uma foto/);
-await upload(desk, documentos, { tipo: "report" }, "laudo.pdf", PDF);
-const seen = (await desk.get(documentos)).text;
+assert.match((await upload(workstation, documentos, { tipo: "other" }, "rosto.jpg", before)).text, /Este arquivo é uma foto/);
+await upload(workstation, documentos, { tipo: "report" }, "laudo.pdf", PDF);
+const seen = (await workstation.get(documentos)).text;
 assert(seen.includes("termo.pdf") && seen.includes("laudo.pdf") && !seen.includes("Exames de sangue"));
 assert.equal(seen.match(/href="\/arquivo/g).length, 1, "only the term opens");
-assert.equal((await upload(desk, fotos, { tipo: "before" }, "rosto.jpg", Buffer.from("x"))).status, 403);
+assert.equal((await upload(workstation, fotos, { tipo: "before" }, "rosto.jpg", Buffer.from("x"))).status, 403);
 run(`${world.software} file put termo.txt --patient ${patient} --kind termo`);
-await until(async () => (await desk.get(documentos)).text.includes("termo.txt"));
+await until(async () => (await workstation.get(documentos)).text.includes("termo.txt"));
 await upload(renata, "/documentos?unidade=centro", { tipo: "contract" }, "aluguel.pdf", PDF);
 assert.match((await renata.get("/documentos?unidade=centro")).text, /aluguel.pdf/);
 
@@ -175,8 +175,8 @@ run("plantao pki issue --name centro --out . --role clinician --unit centro && e
 run(`${world.software} file put biopsia.txt --patient ${patient} --unit jardins --kind report`);
 const listed = run(`plantao --cert centro.crt --key centro.key file list --patient ${patient} -o json`);
 assert(listed.includes("Exames de sangue") && !listed.includes("biopsia"), listed);
-const stranger = await desk.register("Vera Cunha");
-await upload(desk, `/documentos?paciente=${stranger}`, { tipo: "report" }, "laudo.pdf", PDF);
+const stranger = await workstation.register("Vera Cunha");
+await upload(workstation, `/documentos?paciente=${stranger}`, { tipo: "report" }, "laudo.pdf", PDF);
 const charts = (await eduardo.get("/mudancas?dia=2020-01-01")).text.split("Prontuários").at(-1);
 assert(charts.includes("Débora Conceição") && !charts.includes("Vera Cunha"));
 

@@ -42,7 +42,7 @@ async function equipped() {
   const page = await context.newPage();
   page.on("pageerror", assert.ifError);
   await page.goto(HOME + chart);
-  // The first pulse takes two seconds, and would register it then.
+  // The first heartbeat takes two seconds, and would register it then.
   await page.evaluate(async () => void (await navigator.serviceWorker.register("/door.js")));
   await until(() => page.evaluate("Boolean(navigator.serviceWorker.controller)"));
   return page;
@@ -115,7 +115,7 @@ await sleep(12_000);
 await works(page);
 await page.context().close();
 
-step("a page whose pulse fails still follows its links");
+step("a page whose heartbeat fails still follows its links");
 page = await enter("eduardo", "", { serviceWorkers: "block" });
 await page.route(/\/presenca/, (route) => route.abort());
 await sees(page, "Sem informação");
@@ -138,7 +138,7 @@ await shared.context().close();
 
 step("a page that takes twelve seconds arrives, although every request fails meanwhile");
 await page.route(/\/agenda\?/, async (route) => {
-  await page.route(/\/pulso/, (pulse) => pulse.abort());
+  await page.route(/\/pulso/, (heartbeat) => heartbeat.abort());
   await sleep(12_000);
   await route.continue();
 });

@@ -216,7 +216,7 @@ await renata.post(address, { ...choices, previa: 1, acao: "conferir" });
 await shows(renata, address, /Prévia: /);
 assert.doesNotMatch((await renata.get(address)).text, /Seu perfil não permite/);
 
-// A preview that the network has outdated is shown again instead of being imported.
+// A preview that the cluster has outdated is shown again instead of being imported.
 software("patient register --unit centro --name 'Vera Prado' --birth-date 1980-03-04");
 await renata.post(address, { ...choices, previa: 2, acao: "importar" });
 await shows(renata, address, /mudaram depois da prévia/);

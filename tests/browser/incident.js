@@ -1,4 +1,4 @@
-// The officer's desk, without JavaScript: an incident from its alert to the closed file, a patient's copy, and each report.
+// The officer's pages, without JavaScript: an incident from its alert to the closed file, a patient's copy, and each report.
 // PLANTAO_SCREENSHOTS names a directory for pictures and printed reports.
 
 import assert from "node:assert/strict";
@@ -15,7 +15,7 @@ const words = (page) => page.innerText("main");
 /** Only the pictures need each screen at both widths, and axe-core takes most of this scene's time. */
 const look = (page, name) => inspect(page, `mesa-${name}`, pictures ? [390, 1366] : [390]);
 
-/** Paper has no form and no menu, and openssl verifies the files. */
+/** A printout has no form and no menu, and openssl verifies the files. */
 async function keep(page, name) {
   await page.emulateMedia({ media: "print" });
   assert.equal(await page.locator("form:visible, nav:visible, details:visible").count(), 0, name);

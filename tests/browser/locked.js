@@ -5,7 +5,7 @@ import { audit, browser, submit } from "./chromium.js";
 import { PASSWORD, origin } from "./clinic.js";
 
 export const HOME = origin("centro");
-export const cardOf = (unit) => readFileSync(`../cartao-${unit}.txt`, "utf8").trim();
+export const unlockCodeOf = (unit) => readFileSync(`../cartao-${unit}.txt`, "utf8").trim();
 export const step = (name) => console.log(`-- ${Math.round(process.uptime())} s: ${name}`);
 /** As a click would, with this site as the referrer. */
 export const go = (page, path) => Promise.all([page.waitForEvent("load"), page.evaluate((to) => location.assign(to), path)]);
@@ -18,7 +18,7 @@ export async function enter(usuario, codigo = "", options = {}, base = HOME) {
   return page;
 }
 
-/** Audits the page on a phone. Only the pictures need a desk too. */
+/** Audits the page on a phone. Only the pictures need a wide screen too. */
 export async function look(page, name) {
   for (const size of [{ width: 390, height: 760 }, { width: 1366, height: 700 }]) {
     await page.setViewportSize(size);

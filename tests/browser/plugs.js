@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { resolve } from "node:path";
 import { browser, require, sees, submit, trust } from "./chromium.js";
 import { Client, DAY, PASSWORD, clock, managersLink, origin, run, seats, until, within, world } from "./clinic.js";
-import { AT_THE_DOOR, lead, powerOn, pullPlug, ready, returned } from "./computer.js";
+import { AT_THE_GATEWAY, lead, powerOn, pullPlug, ready, returned } from "./computer.js";
 
 const PLUGS = process.env.PLANTAO_FULL_SIZE ? 20 : 2;
 const renata = await new Client("centro").accept(managersLink, "renata", true);
@@ -17,13 +17,13 @@ await renata.book(patient, seat, "06:00");
 await (await browser.newPage()).screenshot({ path: "face.jpg" });
 assert.equal((await eduardo.get(`/prontuario?paciente=${patient}`)).status, 200);
 
-const desk = await (await browser.newContext()).newPage();
-await desk.goto(`${origin("centro")}/entrar`);
-await submit(desk, "Entrar", { usuario: "julia", senha: PASSWORD });
+const workstation = await (await browser.newContext()).newPage();
+await workstation.goto(`${origin("centro")}/entrar`);
+await submit(workstation, "Entrar", { usuario: "julia", senha: PASSWORD });
 /** The gateway leaves a serving unit whose web app has not reported for some seconds. */
 async function makeCentroServe() {
   process.kill(world.pages.jardins, "SIGSTOP");
-  await desk.waitForTimeout(6_000);
+  await workstation.waitForTimeout(6_000);
   process.kill(world.pages.jardins, "SIGCONT");
 }
 /** The worker's route, and what made it choose that route. */
@@ -35,25 +35,25 @@ const routeOf = (page) =>
 const [times, routes] = [[], []];
 for (let n = 0; n < PLUGS; n++) {
   if ([0, 3].includes(n % 4)) await makeCentroServe();
-  await ready(desk);
+  await ready(workstation);
   await lead(n % 2 ? "jardins" : "centro");
   const hora = clock(420 + 30 * n);
-  await desk.goto(`${origin("centro")}/agendamento?${new URLSearchParams({ paciente: patient, dia: DAY, hora, ...seat })}`);
-  await desk.waitForTimeout(1_000 + Math.random() * 2_000);
-  assert.match(await routeOf(desk), /^local/);
+  await workstation.goto(`${origin("centro")}/agendamento?${new URLSearchParams({ paciente: patient, dia: DAY, hora, ...seat })}`);
+  await workstation.waitForTimeout(1_000 + Math.random() * 2_000);
+  assert.match(await routeOf(workstation), /^local/);
   const began = Date.now();
   pullPlug();
-  await desk.getByRole("button", { name: "Agendar", exact: true }).click({ noWaitAfter: true });
-  await sees(desk, "Agendado: Ana Prado");
+  await workstation.getByRole("button", { name: "Agendar", exact: true }).click({ noWaitAfter: true });
+  await sees(workstation, "Agendado: Ana Prado");
   times.push(Date.now() - began);
-  assert(!(await desk.innerText("body")).includes("a confirmar"));
-  await sees(desk, AT_THE_DOOR);
-  routes.push(await routeOf(desk));
+  assert(!(await workstation.innerText("body")).includes("a confirmar"));
+  await sees(workstation, AT_THE_GATEWAY);
+  routes.push(await routeOf(workstation));
   powerOn();
-  await returned(desk);
+  await returned(workstation);
 }
-await desk.goto(`${origin("centro")}/agenda?dia=${DAY}`);
-await sees(desk, `${PLUGS + 1} agendamentos`);
+await workstation.goto(`${origin("centro")}/agenda?dia=${DAY}`);
+await sees(workstation, `${PLUGS + 1} agendamentos`);
 console.log(`plugs, the leader's first: ${times.join(" ")} ms, through ${routes.join(", ")}`);
 times.sort((a, b) => a - b);
 within("the median", times[PLUGS / 2], 8_000);
@@ -61,11 +61,11 @@ within("the worst", times[PLUGS - 1], 15_000);
 
 // So soon after an outage, the gateway still admits every browser that gives its server up. The worker's regular looks are
 // switched off, so only the early way could move this tab, whose click takes a second and whose probes take two.
-await ready(desk);
-const [worker] = desk.context().serviceWorkers();
+await ready(workstation);
+const [worker] = workstation.context().serviceWorkers();
 await worker.evaluate("void (self.setInterval = () => 0)");
-// The pulse that is under way still has its timer.
-await desk.waitForTimeout(3_000);
+// The heartbeat that is under way still has its timer.
+await workstation.waitForTimeout(3_000);
 await worker.evaluate(`{
   const real = fetch;
   let isHeld = false;
@@ -82,10 +82,10 @@ await worker.evaluate(`{
     return real(request, options);
   };
 }`);
-await desk.goto(`${origin("centro")}/pacientes`);
-await desk.waitForTimeout(3_000);
+await workstation.goto(`${origin("centro")}/pacientes`);
+await workstation.waitForTimeout(3_000);
 assert.equal(await worker.evaluate("lateProbes"), 1);
-assert.match(await routeOf(desk), /^local/);
+assert.match(await routeOf(workstation), /^local/);
 await browser.close();
 
 // Playwright cannot drive the Firefox that people use.
@@ -127,7 +127,7 @@ const took = Date.now() - began;
 console.log(`a note and a photograph in Firefox: ${took} ms, through ${await routeOf(room)}`);
 within("both saved in Firefox", took, 8_000);
 assert.equal((await room.$$("article ::-p-text(Escrita no Firefox)")).length, 1);
-// A bookmark carries no pass, and still finds the open desk.
+// A bookmark carries no gateway token, and still finds the unlocked session.
 await room.goto(`${origin("centro")}/agenda?dia=${DAY}`).catch(() => {});
 await shows(room, `${PLUGS + 1} agendamentos`);
 await firefox.close();

@@ -5,9 +5,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { browser, fill, find, open, sees, submit } from "./chromium.js";
 import { Client, PASSWORD, managersLink, run, seats, succeeds, until, within, world } from "./clinic.js";
 import { crash, drop, mend, powerOn, pullPlug, ready } from "./computer.js";
-import { HOME, cardOf, enter, go, look, step } from "./locked.js";
+import { HOME, unlockCodeOf, enter, go, look, step } from "./locked.js";
 
-const [cartao, PLAIN] = [cardOf("centro"), `http://${world.hosts.centro}:7480`];
+const [cartao, PLAIN] = [unlockCodeOf("centro"), `http://${world.hosts.centro}:7480`];
 const renata = await new Client("centro").accept(managersLink, "renata", true);
 await renata.invite("eduardo", "Eduardo Rocha", "clinician", "centro");
 const patient = await renata.register("Ana Prado");
@@ -19,9 +19,9 @@ const wall = await open(PLAIN);
 const stranger = new Client("centro");
 const says = (text) => until(() => stranger.get("/").then((answer) => answer.text.includes(text), () => false));
 
-step("an open computer checks its card");
+step("an unlocked server checks its unlock code");
 assert.match((await stranger.post("/cartao", { cartao }, 200)).text, /O código de desbloqueio está certo/);
-await stranger.post("/cartao", { cartao: cardOf("jardins") }, 422);
+await stranger.post("/cartao", { cartao: unlockCodeOf("jardins") }, 422);
 
 step("the power fails while a note waits");
 for (const page of [known, plain]) await go(page, chart);
@@ -48,7 +48,7 @@ await look(plain, "aba-trancada");
 await sees(wall, "Digitar o código de desbloqueio");
 assert.equal(await wall.locator("form").count(), 0);
 
-step("the right card counts only from this site, by HTTPS and inside the clinic");
+step("the right unlock code counts only from this site, by HTTPS and inside the clinic");
 await stranger.post("/cartao", { cartao }, 403, { origin: "https://outro.example" });
 assert.doesNotMatch((await stranger.post("/cartao", { cartao }, 403, { via: "proxy" })).text, /<form|internet caiu/);
 await stranger.post(`${PLAIN}/cartao`, { cartao }, 403, { origin: PLAIN.replace("http", "https") });
@@ -72,11 +72,11 @@ const [help] = await Promise.all([form.context().waitForEvent("page"), form.clic
 await sees(help, "Nunca deixe o código perto do computador");
 await help.close();
 
-step("only its own card opens it");
+step("only its own unlock code unlocks it");
 await submit(form, "Desbloquear o computador", { cartao: (cartao[0] === "7" ? "3" : "7") + cartao.slice(1) });
 await sees(form, "Há um erro de digitação");
 assert(!(await form.content()).includes(cartao.slice(1)));
-await submit(form, "Desbloquear o computador", { cartao: cardOf("jardins") });
+await submit(form, "Desbloquear o computador", { cartao: unlockCodeOf("jardins") });
 await sees(form, "Este não é o código de desbloqueio deste computador");
 await look(form, "outro-cartao");
 await submit(form, "Desbloquear o computador", { cartao });
@@ -89,7 +89,7 @@ await sees(plain, "Escrita sem internet");
 assert(!succeeds("grep -raqFf ../cartao-centro.txt ../centro"));
 await browser.close();
 
-step("kill -9 needs no card, and the note enters once");
+step("kill -9 needs no unlock code, and the note enters once");
 crash();
 await says("PODE TRABALHAR, PROVISÓRIO");
 mend("centro-router");

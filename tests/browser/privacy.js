@@ -22,7 +22,7 @@ const text = async (client, path) => (await client.get(path)).text;
 const renata = await new Client("centro").accept(managersLink, "renata", true);
 const julia = await renata.invite("julia", "Júlia Prado", "reception", "centro");
 const eduardo = await renata.invite("eduardo", "Eduardo Rocha", "clinician", "centro");
-// An officer of one unit would not see the name of the network's manager.
+// An officer of one unit would not see the name of the cluster's manager.
 const invited = await renata.post("/pessoas", { acao: "convidar", usuario: "denise", nome: "Denise Alves", perfil: "dpo" }, 200);
 run("plantao person confirm denise");
 const denise = await new Client("centro").accept(invited.text.match(/<code>(.*?)</)[1], "denise", true);
@@ -146,7 +146,7 @@ await submit(officer, "Buscar", { busca: ana });
 await submit(officer, "Liberar para importação");
 await sees(officer, "A próxima importação pode trazer esta pessoa");
 
-// The network knows its own list, and no other file.
+// The cluster knows its own list, and no other file.
 await click(officer, "Guarda e eliminação");
 await click(officer, "Lista de eliminações");
 const list = await download(officer, "Baixar a lista");

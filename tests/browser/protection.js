@@ -18,7 +18,7 @@ async function says(words) {
   assert.doesNotMatch(await page.textContent("main"), /RPO|RTO|bucket|plantaod? |systemctl|quórum|líder|Os dados estão protegidos/);
 }
 
-// A new network knows nothing of the days before it, and each button and the help lead somewhere.
+// A new cluster knows nothing of the days before it, and each button and the help lead somewhere.
 await until(() => succeeds("plantao switchover --to centro --reason teste --yes") || /centro.*líder/.test(run("plantao member list")));
 await says(/Se o computador centro parar, outro assume em segundos: (jardins ou cofre|cofre ou jardins)/);
 assert.match(await page.innerText("#todo"), /Falta um simulado/);

@@ -1,4 +1,4 @@
-// The shortest way through a visit, with its clicks counted. Scenes play it on a healthy network, cut off, and through the door.
+// The shortest way through a visit, with its clicks counted. Scenes play it on a healthy cluster, cut off, and through the gateway.
 
 import assert from "node:assert/strict";
 import { choosePhotos, fill, sees } from "./chromium.js";
@@ -24,43 +24,43 @@ export async function clicks(page, task) {
   return Number(await page.evaluate("sessionStorage.clicks"));
 }
 
-/** @param {Page} desk @param {string} time @param {string} typed */
-export async function searchAt(desk, time, typed) {
-  await desk.locator(`.column [value='${time}']`).first().click();
-  await sees(desk, `às ${time}`);
-  await desk.keyboard.type(typed);
+/** @param {Page} workstation @param {string} time @param {string} typed */
+export async function searchAt(workstation, time, typed) {
+  await workstation.locator(`.column [value='${time}']`).first().click();
+  await sees(workstation, `às ${time}`);
+  await workstation.keyboard.type(typed);
 }
 
-/** Reception books a new patient at 16:00 and 17:00, and the professional attends the first. @param {Page} desk @param {Page} room @param {string} name */
-export async function quickVisit(desk, room, name) {
+/** Reception books a new patient at 16:00 and 17:00, and the professional attends the first. @param {Page} workstation @param {Page} room @param {string} name */
+export async function quickVisit(workstation, room, name) {
   const note = `Toxina 50 U em ${name}, lote C1234`;
   async function book() {
-    await sees(desk, "Novo agendamento");
-    assert.equal(new URL(desk.url()).pathname, "/agenda");
-    await press(desk, /^Agendar/);
-    await sees(desk, `Agendado: ${name}`);
+    await sees(workstation, "Novo agendamento");
+    assert.equal(new URL(workstation.url()).pathname, "/agenda");
+    await press(workstation, /^Agendar/);
+    await sees(workstation, `Agendado: ${name}`);
   }
   const counted = {
-    register: await clicks(desk, async () => {
-      await searchAt(desk, "16:00", name);
-      await press(desk, "Novo paciente");
-      await press(desk, "Salvar");
+    register: await clicks(workstation, async () => {
+      await searchAt(workstation, "16:00", name);
+      await press(workstation, "Novo paciente");
+      await press(workstation, "Salvar");
       await book();
     }),
-    book: await clicks(desk, async () => {
-      await searchAt(desk, "17:00", name.slice(0, 3));
-      await desk.locator("#matches").getByText(name).click();
+    book: await clicks(workstation, async () => {
+      await searchAt(workstation, "17:00", name.slice(0, 3));
+      await workstation.locator("#matches").getByText(name).click();
       await book();
     }),
-    checkIn: await clicks(desk, async () => {
-      await desk.getByRole("button", { name: `Chegou? ${name}` }).first().click();
-      await sees(desk, `Chegou: ${name}`);
+    checkIn: await clicks(workstation, async () => {
+      await workstation.getByRole("button", { name: `Chegou? ${name}` }).first().click();
+      await sees(workstation, `Chegou: ${name}`);
     }),
-    move: await clicks(desk, async () => {
-      await openCard(desk, "17:00–17:30");
-      await fill(desk, { hora: "17:30" });
-      await press(desk, /^Remarcar/);
-      await sees(desk, `Remarcado: ${name}`);
+    move: await clicks(workstation, async () => {
+      await openCard(workstation, "17:00–17:30");
+      await fill(workstation, { hora: "17:30" });
+      await press(workstation, /^Remarcar/);
+      await sees(workstation, `Remarcado: ${name}`);
     }),
     photograph: await clicks(room, async () => {
       await openCard(room, name);

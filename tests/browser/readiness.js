@@ -1,4 +1,4 @@
-// "The staff would go on" needs evidence from each browser in use, and the door knows from where a browser comes.
+// "The staff would go on" needs evidence from each browser in use, and the gateway knows from where a browser comes.
 // PLANTAO_SCREENSHOTS names a directory for the pictures.
 
 import assert from "node:assert/strict";
@@ -28,7 +28,7 @@ function returnToTheClinic() {
   on("centro-router", "nft delete table ip mobile");
   hangUp();
 }
-/** Resets the browsers' open connections to the door. */
+/** Resets the browsers' open connections to the gateway. */
 function hangUp() {
   const ports = Array.from(run("ss -Htn dport = :443").matchAll(/192\.168\.0\.20:(\d+)/g), ([, port]) => port);
   for (const port of ports) run(`nft 'table ip old { chain out { type filter hook output priority 0; tcp sport ${port} reject with tcp reset; }; }'`);
@@ -80,24 +80,24 @@ await becomes("reached", "holds");
 await until(() => succeeds("plantao status --check"));
 
 step("the computer gets another address");
-const desk = await enter("eduardo");
-await ready(desk);
+const workstation = await enter("eduardo");
+await ready(workstation);
 const renumber = (address) => on("centro", `sh -c 'ip address flush dev eth0 && ip address add ${address}/24 dev eth0 && ip route add default via 192.168.0.1'`);
 renumber("192.168.0.99");
 await until(() => mails().includes(`${world.hosts.centro}:7443, deixou de levar a ela; o computador agora tem o endereço 192.168.0.99`));
 const before = mails().length;
 await becomes("reached", "fails");
 assert(!succeeds("plantao status --check"));
-await sees(desk, "não atende no endereço de sempre. Pode continuar");
-await go(desk, chart);
-await sees(desk, "Ana Prado");
+await sees(workstation, "não atende no endereço de sempre. Pode continuar");
+await go(workstation, chart);
+await sees(workstation, "Ana Prado");
 
 step("from another public address, only a session with a code goes on");
 leaveTheClinic();
-await desk.waitForURL(/entrar/);
-await desk.locator("[name=codigo]:required").evaluate((field) => field.removeAttribute("required"));
-await submit(desk, "Entrar", { usuario: "eduardo", senha: PASSWORD });
-assert.match(desk.url(), /entrar/);
+await workstation.waitForURL(/entrar/);
+await workstation.locator("[name=codigo]:required").evaluate((field) => field.removeAttribute("required"));
+await submit(workstation, "Entrar", { usuario: "eduardo", senha: PASSWORD });
+assert.match(workstation.url(), /entrar/);
 await go(manager, "/agenda");
 await sees(manager, "Renata Lima · ");
 assert.doesNotMatch(mails().slice(before), /Resolvido/);

@@ -38,16 +38,16 @@ const people = {};
 for (const unit of ["centro", "jardins"])
   for (const role of ["reception", "clinician", "finance", "manager", "dpo", "auditor", "operator"])
     people[`${role}.${unit}`] = await renata.invite(`${role}.${unit}`, role === "reception" ? HOSTILE : `Pessoa ${role}`, role, unit);
-const [desk, stranger, officer] = [people["reception.centro"], people["clinician.jardins"], people["dpo.centro"]];
+const [workstation, stranger, officer] = [people["reception.centro"], people["clinician.jardins"], people["dpo.centro"]];
 const [[here], [there]] = [seats("centro", []), seats("jardins", ["Paula Nunes"])];
-const patient = await desk.register("Ana Prado");
-const [image, booking, prontuario] = [chart(patient), await desk.book(patient, here, "09:00"), `/prontuario?paciente=${patient}`];
+const patient = await workstation.register("Ana Prado");
+const [image, booking, prontuario] = [chart(patient), await workstation.book(patient, here, "09:00"), `/prontuario?paciente=${patient}`];
 await stranger.book(patient, there, "11:00");
 run("echo '%PDF-1.4 laudo' >laudo.pdf");
 software(`record add --patient ${patient} --unit centro --kind laudo --authored 2020-01-02 --document laudo.pdf`);
 const [note, scan] = software(`record list --patient ${patient}`).records.map((record) => record.id);
 const block = randomUUID();
-await desk.post("/bloqueio", { novo: block, de: here.profissional, dia: DAY, hora: "17:00", fim: "18:00", motivo: "Reunião" });
+await workstation.post("/bloqueio", { novo: block, de: here.profissional, dia: DAY, hora: "17:00", fim: "18:00", motivo: "Reunião" });
 
 run("echo 'laudo sigiloso' >laudo.txt; echo 'termo firmado' >termo.txt; echo 'aluguel da sala' >aluguel.txt");
 const [report, term, contract] = [`laudo.txt --patient ${patient}`, `termo.txt --patient ${patient} --consent c`, "aluguel.txt --unit centro"]
@@ -128,9 +128,9 @@ assert.equal((await reader.get("/ajuda/nada.html")).status, 404);
 // A colleague's booking opens the chart of another unit; so does an emergency, for a clinician.
 const opens = async (client) => (await client.get(prontuario)).text.includes("dipirona");
 assert(await opens(await renata.invite("colega", "Colega", "clinician", "jardins")));
-await desk.post(prontuario, { motivo: "curiosidade" }, 403);
+await workstation.post(prontuario, { motivo: "curiosidade" }, 403);
 await stranger.post(prontuario, { motivo: "chegou inconsciente" });
-assert((await opens(stranger)) && !(await opens(desk)));
+assert((await opens(stranger)) && !(await opens(workstation)));
 await until(async () => (await renata.get("/pessoas")).text.includes("chegou inconsciente"));
 await until(() => /emergência/.test(run("plantao events")));
 
@@ -138,12 +138,12 @@ const sheet = async () => (await officer.get(`/acessos.csv?paciente=${patient}`)
 await until(async () => (await sheet()).includes(`;"'${HOSTILE.replace('"', '""')}";"recepção";"centro";"consultou: agenda"`));
 assert.doesNotMatch(await sheet(), /finance.*consultou: agenda"/, "finance saw no name");
 
-for (const other of ["https://outro.example", "null", "", origin("jardins")]) await desk.post("/sair", {}, 403, { origin: other });
+for (const other of ["https://outro.example", "null", "", origin("jardins")]) await workstation.post("/sair", {}, 403, { origin: other });
 const [plain, outside] = [`http://${world.hosts.centro}:7480`, { forwarded: "for=203.0.113.7" }];
 const staff = { usuario: "finance.centro", senha: PASSWORD };
 await new Client("centro", plain).post("/entrar", staff, 403);
 await new Client("centro").post("/entrar", staff, 422, outside);
-const statuses = [desk.get(`${plain}/agenda`), desk.get(plain, outside), desk.get("/agenda", outside), renata.get("/agenda", outside)];
+const statuses = [workstation.get(`${plain}/agenda`), workstation.get(plain, outside), workstation.get("/agenda", outside), renata.get("/agenda", outside)];
 assert.deepEqual((await Promise.all(statuses)).map((answer) => answer.status), [303, 403, 303, 200]);
 
 // One answer for every cause, after the same time.

@@ -18,7 +18,7 @@ const SIZES = {
   agenda: { width: 1280, height: 849 },
   agendaTop: { width: 1280, height: 504 },
   table: { width: 1440, height: 497 },
-  paper: { width: 800, height: 405 },
+  printout: { width: 800, height: 405 },
   form: { width: 800, height: 900 },
   list: { width: 1280, height: 900 },
   laptop: { width: 1280, height: 720 },
@@ -109,7 +109,7 @@ function addRecord(patient, daysAgo, fhir) {
   software(`record add --patient ${patient} --unit centro --kind ${fhir.resourceType} --authored '${authored}' --document record.json`);
 }
 
-// This browser cannot reach the door of the demo, and each picture would say so.
+// This browser cannot reach the gateway of the demo, and each picture would say so.
 run("plantao gateway close --yes");
 
 // The manager accepts her invitation.
@@ -150,64 +150,64 @@ addRecord(ana, 49, { resourceType: "Observation", code: { text: "Avaliação da 
 
 const wall = await open(world.wall);
 await picture(wall, "pode-trabalhar", SIZES.wall, ["PODE TRABALHAR", CONTACT, "Abrir a agenda"]);
-const desk = await open(agenda);
-await picture(desk, "entrar", SIZES.form, ["Usuário", "Senha", "Código do aplicativo ou de recuperação"]);
-await submit(desk, "Entrar", { usuario: "julia", senha: DEMO_PASSWORD });
+const workstation = await open(agenda);
+await picture(workstation, "entrar", SIZES.form, ["Usuário", "Senha", "Código do aplicativo ou de recuperação"]);
+await submit(workstation, "Entrar", { usuario: "julia", senha: DEMO_PASSWORD });
 
 // The morning's patients arrive.
-await click(desk, "Ana Lúcia Moreira");
-await picture(desk, "agendamento", SIZES.list, ["Confirmou presença", "Corrigir o serviço…", "Cancelar…", "Outro horário", "Histórico"]);
+await click(workstation, "Ana Lúcia Moreira");
+await picture(workstation, "agendamento", SIZES.list, ["Confirmou presença", "Corrigir o serviço…", "Cancelar…", "Outro horário", "Histórico"]);
 for (const [button, names] of Object.entries({
   Chegou: ["Helena Dias", "João Pedro Ramos", "Vera Antunes", "Beatriz Sato", "Otávio Brandão", "Ana Lúcia Moreira", "Fernanda Queiroz", "Gustavo Pires"],
   Atendido: ["Beatriz Sato", "Helena Dias", "João Pedro Ramos", "Vera Antunes"],
   Faltou: ["Lucas Tavares"],
 })) {
   for (const name of names) {
-    await desk.goto(agenda);
-    await click(desk, name);
-    await submit(desk, button);
+    await workstation.goto(agenda);
+    await click(workstation, name);
+    await submit(workstation, button);
   }
 }
 
 // From a free time to a booking form. The time is then taken, and reception may not overlap it.
-await desk.locator("section", { hasText: "Eduardo Rocha" }).locator("[value='11:00']").click();
-await sees(desk, "Agendar para quem?");
-await fill(desk, { busca: "maria" });
-await click(desk, "Mariana Lopes");
-await fill(desk, { servico: "Retorno" });
-await picture(desk, "novo-agendamento", SIZES.laptop, ["Novo agendamento · Unidade Centro", "Minutos", "Serviço (opcional)"]);
-assert(!(await find(desk, "Motivo do encaixe").isVisible()), "reception makes no encaixe");
-await submit(desk, "Agendar");
-await picture(desk, "agendado", SIZES.agendaTop, ["Agendado: Mariana Lopes", "Desfazer"]);
-await click(desk, "Pacientes");
-await submit(desk, "Buscar", { busca: "maria" });
-await picture(desk, "busca", SIZES.form, ["Novo paciente", "Maria Silva", "Mariana Lopes"]);
-await click(desk, "Novo paciente");
-await submit(desk, "Salvar", { nome: "Helena Dias" });
-await picture(desk, "cadastro-repetido", SIZES.form, ["Talvez esta pessoa já tenha cadastro", "É outra pessoa: cadastrar"]);
-await desk.goto(agenda);
-await click(desk, "Mais");
-await click(desk, "Bloquear");
-await desk.selectOption("[name=de]", { label: "Rafael Teixeira" });
-await fill(desk, { hora: "12:00", fim: "13:00", motivo: "Almoço" });
-await picture(desk, "bloqueio", SIZES.form, ["O que bloquear", "Último dia (se for outro)", "O dia inteiro", "Término"]);
-await submit(desk, "Bloquear");
+await workstation.locator("section", { hasText: "Eduardo Rocha" }).locator("[value='11:00']").click();
+await sees(workstation, "Agendar para quem?");
+await fill(workstation, { busca: "maria" });
+await click(workstation, "Mariana Lopes");
+await fill(workstation, { servico: "Retorno" });
+await picture(workstation, "novo-agendamento", SIZES.laptop, ["Novo agendamento · Unidade Centro", "Minutos", "Serviço (opcional)"]);
+assert(!(await find(workstation, "Motivo do encaixe").isVisible()), "reception makes no encaixe");
+await submit(workstation, "Agendar");
+await picture(workstation, "agendado", SIZES.agendaTop, ["Agendado: Mariana Lopes", "Desfazer"]);
+await click(workstation, "Pacientes");
+await submit(workstation, "Buscar", { busca: "maria" });
+await picture(workstation, "busca", SIZES.form, ["Novo paciente", "Maria Silva", "Mariana Lopes"]);
+await click(workstation, "Novo paciente");
+await submit(workstation, "Salvar", { nome: "Helena Dias" });
+await picture(workstation, "cadastro-repetido", SIZES.form, ["Talvez esta pessoa já tenha cadastro", "É outra pessoa: cadastrar"]);
+await workstation.goto(agenda);
+await click(workstation, "Mais");
+await click(workstation, "Bloquear");
+await workstation.selectOption("[name=de]", { label: "Rafael Teixeira" });
+await fill(workstation, { hora: "12:00", fim: "13:00", motivo: "Almoço" });
+await picture(workstation, "bloqueio", SIZES.form, ["O que bloquear", "Último dia (se for outro)", "O dia inteiro", "Término"]);
+await submit(workstation, "Bloquear");
 
 // A cancellation by mistake is undone with the day's plan.
-await click(desk, "Davi Nogueira");
-await click(desk, "Cancelar…");
-await submit(desk, "Cancelar o agendamento");
-await click(desk, "Mais");
-await click(desk, "Desfazer mudanças deste dia");
-await click(desk, "Não sei a hora…");
-await find(desk, "Davi Nogueira · Cancelado").click();
-await sees(desk, "Volta a ser");
-await fill(desk, { motivo: "Cancelado por engano" });
-await picture(desk, "desfazer-dia", SIZES.form, ["Desfazer mudanças deste dia", "Ver o que muda", "Davi Nogueira", "Volta a ser"]);
-await submit(desk, "Desfazer em 1 agendamento");
-await click(desk, "Mais");
-await click(desk, "O que foi feito aqui");
-await picture(desk, "o-que-foi-feito", SIZES.agendaTop, ["para copiar no sistema da clínica", "Cadastros", "Novo cadastro"]);
+await click(workstation, "Davi Nogueira");
+await click(workstation, "Cancelar…");
+await submit(workstation, "Cancelar o agendamento");
+await click(workstation, "Mais");
+await click(workstation, "Desfazer mudanças deste dia");
+await click(workstation, "Não sei a hora…");
+await find(workstation, "Davi Nogueira · Cancelado").click();
+await sees(workstation, "Volta a ser");
+await fill(workstation, { motivo: "Cancelado por engano" });
+await picture(workstation, "desfazer-dia", SIZES.form, ["Desfazer mudanças deste dia", "Ver o que muda", "Davi Nogueira", "Volta a ser"]);
+await submit(workstation, "Desfazer em 1 agendamento");
+await click(workstation, "Mais");
+await click(workstation, "O que foi feito aqui");
+await picture(workstation, "o-que-foi-feito", SIZES.agendaTop, ["para copiar no sistema da clínica", "Cadastros", "Novo cadastro"]);
 
 // The manager makes an encaixe.
 const slot = new URLSearchParams({ paciente: patients["Maria Silva"], dia, hora: "10:15", ...columns[1] });
@@ -216,43 +216,43 @@ await submit(manager, "Agendar");
 await fill(manager, { encaixe: "Dor forte depois do procedimento" });
 await picture(manager, "encaixe", SIZES.form, [/neste horário: Caio Reis/, "Motivo do encaixe (só para horário ocupado)"]);
 await submit(manager, "Agendar");
-await desk.goto(agenda);
-await desk.evaluate("document.querySelector('.grid').scrollTop = 0");
-await picture(desk, "agenda", SIZES.agenda, [...PROFESSIONALS, "24 agendamentos", "Chegou", "Atendido", "Faltou", "Encaixe", "Bloqueado"]);
+await workstation.goto(agenda);
+await workstation.evaluate("document.querySelector('.grid').scrollTop = 0");
+await picture(workstation, "agenda", SIZES.agenda, [...PROFESSIONALS, "24 agendamentos", "Chegou", "Atendido", "Faltou", "Encaixe", "Bloqueado"]);
 
 // A professional takes over the same browser.
 const eduardo = JSON.parse(run("plantao person list -o json")).people.find((/** @type {{login: string}} */ { login }) => login === "eduardo");
 await renata.post("/pessoa", { acao: "nome", id: eduardo.id, nome: "Eduardo Rocha", coluna: columns[1].profissional });
-await chooseInMenu(desk, "Trocar de pessoa");
-await click(desk, "Outra pessoa");
-await submit(desk, "Entrar", { usuario: "eduardo", senha: DEMO_PASSWORD });
-await picture(desk, "celular", SIZES.phone, ["Meus pacientes", "Próximo paciente", "Menu"]);
-await click(desk, "Ana Lúcia Moreira");
-await fill(desk, { texto: "Biópsia de 3 mm na região malar direita. Sem intercorrências." });
-await choosePhotos(desk, "Antes", { "antes.jpg": await portrait(desk, 70) });
-await choosePhotos(desk, "Depois", { "depois.jpg": await portrait(desk, 8) });
-await desk.check("[name=assinado]");
-await click(desk, "Salvar fotos");
-await picture(desk, "prontuario", SIZES.list, ["2 fotos guardadas", "Comparar", "Nova evolução", "Alergia: Dipirona", "Salvar e concluir", "Corrigir"]);
-await desk.goto(agenda);
-await picture(desk, "nao-salvo", SIZES.agendaTop, ["1 evolução não salva", "Descartar…"]);
-await find(desk, "1 evolução não salva").click();
-await sees(desk, "Você digitou isto");
-await submit(desk, "Salvar");
-await click(desk, "Ver todas");
-await picture(desk, "fotos", SIZES.list, ["Adicionar fotos", "Antes e depois", "Comparar"]);
-await Promise.all([desk.waitForEvent("load"), click(desk, "Antes e depois")]);
-await click(desk, "Deslizar");
-await picture(desk, "comparar", SIZES.laptop, ["Lado a lado", "Tela cheia", "Detalhes"]);
-await desk.goto(`${centro}/prontuario?paciente=${patients["Sérgio Valente"]}`);
-await fill(desk, { motivo: "Reação alérgica, paciente chegou sem agendamento" });
-await picture(desk, "prontuario-fechado", SIZES.form, ["Prontuário fechado", "Motivo da emergência"]);
-await submit(desk, "Abrir em emergência");
-await sees(desk, "Cada leitura fica registrada");
-await chooseInMenu(desk, "Trocar de pessoa");
-await picture(desk, "quem-esta-usando", SIZES.form, ["Quem está usando?", "Eduardo Rocha", "Júlia Prado", "Continuar", "Outra pessoa"]);
-await click(desk, "Júlia Prado");
-await submit(desk, "Continuar", { senha: DEMO_PASSWORD });
+await chooseInMenu(workstation, "Trocar de pessoa");
+await click(workstation, "Outra pessoa");
+await submit(workstation, "Entrar", { usuario: "eduardo", senha: DEMO_PASSWORD });
+await picture(workstation, "celular", SIZES.phone, ["Meus pacientes", "Próximo paciente", "Menu"]);
+await click(workstation, "Ana Lúcia Moreira");
+await fill(workstation, { texto: "Biópsia de 3 mm na região malar direita. Sem intercorrências." });
+await choosePhotos(workstation, "Antes", { "antes.jpg": await portrait(workstation, 70) });
+await choosePhotos(workstation, "Depois", { "depois.jpg": await portrait(workstation, 8) });
+await workstation.check("[name=assinado]");
+await click(workstation, "Salvar fotos");
+await picture(workstation, "prontuario", SIZES.list, ["2 fotos guardadas", "Comparar", "Nova evolução", "Alergia: Dipirona", "Salvar e concluir", "Corrigir"]);
+await workstation.goto(agenda);
+await picture(workstation, "nao-salvo", SIZES.agendaTop, ["1 evolução não salva", "Descartar…"]);
+await find(workstation, "1 evolução não salva").click();
+await sees(workstation, "Você digitou isto");
+await submit(workstation, "Salvar");
+await click(workstation, "Ver todas");
+await picture(workstation, "fotos", SIZES.list, ["Adicionar fotos", "Antes e depois", "Comparar"]);
+await Promise.all([workstation.waitForEvent("load"), click(workstation, "Antes e depois")]);
+await click(workstation, "Deslizar");
+await picture(workstation, "comparar", SIZES.laptop, ["Lado a lado", "Tela cheia", "Detalhes"]);
+await workstation.goto(`${centro}/prontuario?paciente=${patients["Sérgio Valente"]}`);
+await fill(workstation, { motivo: "Reação alérgica, paciente chegou sem agendamento" });
+await picture(workstation, "prontuario-fechado", SIZES.form, ["Prontuário fechado", "Motivo da emergência"]);
+await submit(workstation, "Abrir em emergência");
+await sees(workstation, "Cada leitura fica registrada");
+await chooseInMenu(workstation, "Trocar de pessoa");
+await picture(workstation, "quem-esta-usando", SIZES.form, ["Quem está usando?", "Eduardo Rocha", "Júlia Prado", "Continuar", "Outra pessoa"]);
+await click(workstation, "Júlia Prado");
+await submit(workstation, "Continuar", { senha: DEMO_PASSWORD });
 
 // The officer and the manager.
 const denise = await renata.invite("denise", "Denise Alves", "dpo", "centro");
@@ -261,7 +261,7 @@ await submit(officer, "Entrar", { usuario: "denise", senha: PASSWORD, codigo: de
 await officer.goto(`${centro}/pacientes`);
 await submit(officer, "Buscar", { busca: "moreira" });
 await click(officer, "Ana Lúcia Moreira");
-await desk.goto(`${centro}/paciente?id=${ana}`);
+await workstation.goto(`${centro}/paciente?id=${ana}`);
 await click(officer, "Quem acessou");
 await picture(officer, "quem-acessou", SIZES.table, ["Baixar planilha", "Por pessoa e dia", "Eduardo Rocha", "consultou: registro"]);
 await denise.post("/privacidade/declaracao", { controlador: "Clínica Exemplo Ltda." });
@@ -284,21 +284,21 @@ await picture(manager, "importar-previa", { ...SIZES.list, height: 1100 }, ["Pr�
 const [{ sala }] = seats("jardins", ["Helena Almeida"]);
 const afar = await open(`${origin("jardins")}/entrar`);
 await submit(afar, "Entrar", { usuario: "renata", senha: PASSWORD, codigo: recoveryCodes[2] });
-await desk.goto(agenda);
+await workstation.goto(agenda);
 run(world.cut);
 await picture(wall, "so-consulta", SIZES.wall, ["SÓ CONSULTA", "Sem contato com as outras unidades"]);
 await sees(wall, "PODE TRABALHAR, PROVISÓRIO");
 await julia.book(await register(julia, "Caio Almeida", 40), columns[3], "10:30", { dia, servico: "Limpeza de pele" });
 await julia.book(patients["Sérgio Valente"], columns[2], "13:00", { dia, servico: "Retorno" });
 await picture(wall, "provisorio", { ...SIZES.wall, height: 600 }, ["PODE TRABALHAR, PROVISÓRIO", "Alterações salvas só nesta unidade: 3"]);
-await sees(desk, "Caio Almeida");
-await desk.setViewportSize(SIZES.agenda);
-await desk.evaluate("document.querySelector('.grid').scrollTop = 0");
-await picture(desk, "agenda-provisoria", SIZES.agenda, ["Sem contato com", "3 alterações estão salvas só nesta unidade", "a confirmar"]);
-await desk.emulateMedia({ media: "print" });
-await desk.evaluate("document.body.style.padding = '1cm'");
-await picture(desk, "agenda-impressa", SIZES.paper, ["destrua após o uso", "(11) 95555-0101"]);
-await desk.emulateMedia({ media: "screen" });
+await sees(workstation, "Caio Almeida");
+await workstation.setViewportSize(SIZES.agenda);
+await workstation.evaluate("document.querySelector('.grid').scrollTop = 0");
+await picture(workstation, "agenda-provisoria", SIZES.agenda, ["Sem contato com", "3 alterações estão salvas só nesta unidade", "a confirmar"]);
+await workstation.emulateMedia({ media: "print" });
+await workstation.evaluate("document.body.style.padding = '1cm'");
+await picture(workstation, "agenda-impressa", SIZES.printout, ["destrua após o uso", "(11) 95555-0101"]);
+await workstation.emulateMedia({ media: "screen" });
 
 // The other unit is warned, and takes the same professional and time. The internet returns.
 const same = new URLSearchParams({ paciente: patients["Helena Dias"], dia, hora: "10:30", ...columns[3], sala, unidade: "jardins" });
@@ -306,11 +306,11 @@ await until(async () => (await afar.goto(`${origin("jardins")}/agendamento?${sam
 await picture(afar, "unidade-sem-contato", SIZES.form, ["Unidade Centro está sem contato", "Agendar mesmo assim"]);
 await submit(afar, "Agendar mesmo assim");
 run(world.mend);
-await sees(desk, "Pendências · 1");
-await desk.goto(`${centro}/pendencias`);
-await picture(desk, "pendencias", SIZES.list, ["2 de 3 alterações foram confirmadas", "Dois pacientes no mesmo horário", "Outro horário…", "Descartar…"]);
-await desk.getByRole("button", { name: /\d\d:\d\d/ }).first().click();
-await sees(desk, "Pendência resolvida");
+await sees(workstation, "Pendências · 1");
+await workstation.goto(`${centro}/pendencias`);
+await picture(workstation, "pendencias", SIZES.list, ["2 de 3 alterações foram confirmadas", "Dois pacientes no mesmo horário", "Outro horário…", "Descartar…"]);
+await workstation.getByRole("button", { name: /\d\d:\d\d/ }).first().click();
+await sees(workstation, "Pendência resolvida");
 
 // The leader stops, and another node takes over.
 await until(() => succeeds("plantao switchover --to centro --reason manual --yes"));

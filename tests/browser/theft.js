@@ -1,14 +1,14 @@
-// Centro is locked and Jardins is not. Centro's staff use the door and the card, and then its computer is stolen.
+// Centro is locked and Jardins is not. Centro's staff use the gateway and the unlock code, and then its computer is stolen.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { browser, click, download, sees, submit } from "./chromium.js";
 import { Client, managersLink, run, succeeds, until, world } from "./clinic.js";
-import { AT_THE_DOOR, drop, mend, powerOn, pullPlug, ready } from "./computer.js";
-import { HOME, cardOf, enter, go, look, step } from "./locked.js";
+import { AT_THE_GATEWAY, drop, mend, powerOn, pullPlug, ready } from "./computer.js";
+import { HOME, unlockCodeOf, enter, go, look, step } from "./locked.js";
 
-// This computer is inside Centro. Two relays give it a desk inside Jardins too.
+// This computer is inside Centro. Two relays give it a workstation inside Jardins too.
 const JARDINS = "https://127.0.0.1:7443";
 const relay = (from, to) => ["node", "-e", `net.createServer((one) => stream.pipeline(one, net.connect(${to}), one, () => {})).listen(${from})`];
 const [port, socket] = ['7443, "127.0.0.1"', '"jardins.socket"'];
@@ -24,8 +24,8 @@ const invited = await renata.post("/pessoas", { acao: "convidar", usuario: "deni
 run("plantao person confirm denise");
 const denise = await new Client("centro").accept(invited.text.match(/<code>(.*?)</)[1], "denise", true);
 await julia.post("/protecao", { acao: "bloquear", no: 1 }, 403);
-const [desk, manager] = [await enter("julia"), await enter("renata", renata.recovery[1])];
-const code = await ready(desk);
+const [workstation, manager] = [await enter("julia"), await enter("renata", renata.recovery[1])];
+const code = await ready(workstation);
 await ready(manager);
 const afar = await enter("renata", renata.recovery[2], { serviceWorkers: "block" }, JARDINS);
 const officer = await enter("denise", denise.recovery[1], { serviceWorkers: "block" }, JARDINS);
@@ -39,20 +39,20 @@ await look(officer, "inventario");
 const signed = async () => JSON.parse(readFileSync(await download(officer, "Baixar o relatório"), "utf8"));
 assert.deepEqual((await signed()).computers, [{ name: "centro", lock: "locked" }, { name: "jardins", lock: "not_locked" }]);
 
-step("staff of a computer that reaches no keeper work through the door, and type its card");
+step("staff of a computer that reaches no unlock server work through the gateway, and type its unlock code");
 pullPlug();
 drop("centro-router", "forward", `oifname wan ip saddr ${world.hosts.centro}`);
 powerOn();
-await sees(desk, "está trancado. Pode continuar trabalhando");
-await go(desk, "/paciente");
-await submit(desk, "Salvar", { nome: "Olívia Porto" });
-await sees(desk, "Dados salvos.");
-await look(desk, "trancado-pela-porta");
-const secret = await desk.evaluate(async () => (await (await caches.match("/state")).json()).secret);
+await sees(workstation, "está trancado. Pode continuar trabalhando");
+await go(workstation, "/paciente");
+await submit(workstation, "Salvar", { nome: "Olívia Porto" });
+await sees(workstation, "Dados salvos.");
+await look(workstation, "trancado-pela-porta");
+const secret = await workstation.evaluate(async () => (await (await caches.match("/state")).json()).secret);
 const knock = `curl --silent --noproxy '*' --cacert ../acme/root.crt -H 'plantao-browser: ${secret}' -H 'plantao-request: POST /cartao'`;
 assert.match(run(`${knock} -d cartao=x https://acesso.clinica.example`), /só vale no computador da própria unidade/);
-const [form] = await Promise.all([desk.context().waitForEvent("page"), click(desk, "Desbloquear com o código")]);
-await submit(form, "Desbloquear o computador", { cartao: cardOf("centro") });
+const [form] = await Promise.all([workstation.context().waitForEvent("page"), click(workstation, "Desbloquear com o código")]);
+await submit(form, "Desbloquear o computador", { cartao: unlockCodeOf("centro") });
 await sees(form, "Posso atender?");
 mend("centro-router");
 await until(() => succeeds("plantao digest"));
@@ -60,14 +60,14 @@ await until(() => run("plantao lock status -o json").includes("card"));
 
 step("after the theft, one button blocks it and suspends its browsers, the manager's own too");
 pullPlug();
-await sees(manager, AT_THE_DOOR);
+await sees(manager, AT_THE_GATEWAY);
 await go(manager, "/protecao");
 await look(manager, "protecao-trancas");
 await submit(manager, "Suspender o desbloqueio de centro");
 await sees(manager, "O desbloqueio automático de centro foi suspenso");
 await look(manager, "bloqueado");
-await sees(desk, "O gestor precisa confirmar este navegador");
-await Promise.all([desk.context().close(), manager.context().close()]);
+await sees(workstation, "O gestor precisa confirmar este navegador");
+await Promise.all([workstation.context().close(), manager.context().close()]);
 await go(afar, "/protecao");
 await sees(afar, "suspensos: 2");
 await afar.getByLabel(code).check();
@@ -100,7 +100,7 @@ assert.equal(JSON.parse(incident("show 1 -o json")).file.theft.computers[0].verd
 await officer.reload();
 await sees(officer, "O computador centro foi desbloqueado de novo");
 
-step("a block that reaches neither the keeper nor the log is no success");
+step("a block that reaches neither the unlock server nor the log is no success");
 drop("cofre", "input", "iifname != lo");
 await afar.locator("#standing:not(.good)").waitFor();
 await go(afar, "/protecao");

@@ -1,4 +1,4 @@
-// Centro's computer is unplugged again and again, and its desks go on through the door. Both units are behind NAT.
+// Centro's computer is unplugged again and again, and its workstations go on through the gateway. Both units are behind NAT.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -7,10 +7,10 @@ import https from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LAUNCH, audit, browser, click, fill, find, require, sees, submit } from "./chromium.js";
 import { Client, DAY, PASSWORD, managersLink, origin, run, seats, succeeds, until, within, world } from "./clinic.js";
-import { AT_THE_DOOR, drop, lead, mend, on, powerOn, pullCable, pullPlug, ready, returned } from "./computer.js";
+import { AT_THE_GATEWAY, drop, lead, mend, on, powerOn, pullCable, pullPlug, ready, returned } from "./computer.js";
 import { quickVisit } from "./quick_visit.js";
 
-const [HOME, DOOR, NAME] = [origin("centro"), "acesso.clinica.example", "Zuleica Brandão"];
+const [HOME, GATEWAY, NAME] = [origin("centro"), "acesso.clinica.example", "Zuleica Brandão"];
 const renata = await new Client("centro").accept(managersLink, "renata", true);
 await renata.invite("julia", "Júlia Prado", "reception", "centro");
 await renata.invite("eduardo", "Eduardo Rocha", "clinician", "centro");
@@ -42,24 +42,24 @@ async function enter(context, usuario, codigo = "") {
 }
 const secretOf = (page) => page.evaluate(async () => (await (await caches.match("/state")).json()).secret);
 const LATE = { "plantao-desk": "late" };
-/** What the door says to a request with this secret. */
+/** What the gateway says to a request with this secret. */
 const knock = (secret, request = "GET /entrar", more = {}) =>
   new Promise((done, fail) => {
     const options = { method: "POST", ca: readFileSync("../acme/root.crt"), headers: { "plantao-browser": secret, "plantao-request": request, ...more } };
-    https.request(`https://${DOOR}`, options, (answer) => done(answer.resume().headers["plantao-door"])).on("error", fail).end();
+    https.request(`https://${GATEWAY}`, options, (answer) => done(answer.resume().headers["plantao-door"])).on("error", fail).end();
   });
 
 const room = await enter(await browser.newContext(), "eduardo");
 const manager = await enter(await browser.newContext(), "renata", renata.recovery[1]);
 let profile = await launch("recepcao");
-let desk = await enter(profile, "julia");
-const codes = [await ready(room), await ready(desk), await ready(manager)];
+let workstation = await enter(profile, "julia");
+const codes = [await ready(room), await ready(workstation), await ready(manager)];
 assert.equal(await knock(await secretOf(room)), "not-needed");
 assert.equal(await knock("0".repeat(64)), "unknown");
 assert.match(run("plantao status"), /\(centro\), a equipe continua/);
 
-step("a browser that does not reach the door does not call itself ready");
-const filtered = await require("playwright-core").chromium.launch({ ...LAUNCH, args: LAUNCH.args.map((flag) => flag.replace(`, EXCLUDE ${DOOR}`, "")) });
+step("a browser that does not reach the gateway does not call itself ready");
+const filtered = await require("playwright-core").chromium.launch({ ...LAUNCH, args: LAUNCH.args.map((flag) => flag.replace(`, EXCLUDE ${GATEWAY}`, "")) });
 const behindFilter = await (await enter(await filtered.newContext(), "julia")).context().newPage();
 await until(async () => (await behindFilter.goto(HOME), await sleep(5_000), find(behindFilter, "não alcança o acesso de contingência").isVisible()));
 assert.equal(JSON.parse(run("plantao gateway show -o json")).door.units.find(({ node }) => node === "centro").browsers, 3);
@@ -74,8 +74,8 @@ await until(() => mails() === 1);
 assert(succeeds("plantao status --check") && (await renata.get(agenda)).status === 200);
 
 step("the old bookmark learns its way, and a restart of the page ends the rehearsal");
-await desk.goto(`http://${world.hosts.centro}:7480/`);
-assert.equal(desk.url(), `${HOME}/`);
+await workstation.goto(`http://${world.hosts.centro}:7480/`);
+assert.equal(workstation.url(), `${HOME}/`);
 await profile.close();
 pullPlug();
 powerOn();
@@ -104,7 +104,7 @@ await Promise.all([press(room, "Salvar"), press(photos, "Salvar fotos")]);
 await Promise.all([sees(room, "Dados salvos"), sees(photos, "Foto guardada em dois locais")]);
 within("both saved", Date.now() - began, 15_000);
 flood.kill();
-await sees(room, AT_THE_DOOR);
+await sees(room, AT_THE_GATEWAY);
 assert.equal(await notes(room, "lote H77"), 1);
 assert.equal(await room.inputValue("[name=texto]"), "");
 await audit(room, "pela-porta");
@@ -112,35 +112,35 @@ await photos.close();
 
 step("only a browser at the unit's own address is admitted before its probe has ended");
 assert.equal(await knock(await secretOf(room), "GET /entrar", LATE), "served");
-const fromAway = `curl --silent --noproxy '*' --cacert ../acme/root.crt -X POST -o /dev/null -w '%header{plantao-door}' https://${DOOR}`;
+const fromAway = `curl --silent --noproxy '*' --cacert ../acme/root.crt -X POST -o /dev/null -w '%header{plantao-door}' https://${GATEWAY}`;
 const asRoom = `-H 'plantao-browser: ${await secretOf(room)}' -H 'plantao-request: GET /icon.svg'`;
 assert.deepEqual([on("acme", `${fromAway} ${asRoom} -H 'plantao-desk: late'`), on("acme", `${fromAway} ${asRoom}`)], ["not-needed", "served"]);
 
 step("both bookmarks open the next morning, at reception's own unit");
 profile = await launch("recepcao");
-desk = await profile.newPage();
-await desk.goto(`http://${world.hosts.centro}:7480/`);
-await sees(desk, "Posso atender? · centro");
-await desk.goto(HOME + agenda);
-await submit(desk, "Entrar", { usuario: "julia", senha: PASSWORD });
-await sees(desk, NAME);
-assert.equal(await desk.getAttribute("body", "data-unit"), "centro");
+workstation = await profile.newPage();
+await workstation.goto(`http://${world.hosts.centro}:7480/`);
+await sees(workstation, "Posso atender? · centro");
+await workstation.goto(HOME + agenda);
+await submit(workstation, "Entrar", { usuario: "julia", senha: PASSWORD });
+await sees(workstation, NAME);
+assert.equal(await workstation.getAttribute("body", "data-unit"), "centro");
 
 step("a whole visit takes no more clicks than at home");
-await quickVisit(desk, room, "Helena Dias");
+await quickVisit(workstation, room, "Helena Dias");
 await go(room, chart);
 
 step("a bookmark shows no lock over an open desk, and no link or root is the stand-in's");
-await desk.goto(HOME + agenda);
-await sees(desk, "Júlia Prado · ");
-assert.equal(await desk.evaluate(async () => (await fetch("/raiz.crt")).status), 404);
+await workstation.goto(HOME + agenda);
+await sees(workstation, "Júlia Prado · ");
+assert.equal(await workstation.evaluate(async () => (await fetch("/raiz.crt")).status), 404);
 await go(manager, "/pessoas");
 const unidades = await manager.locator("[name=unidades]").first().getAttribute("value");
 const invitation = { acao: "convidar", usuario: "nina", nome: "Nina Reis", perfil: "reception", unidades };
 const invited = await manager.evaluate(async (form) => (await fetch("/pessoas", { method: "POST", body: new URLSearchParams(form) })).text(), invitation);
 assert(invited.includes(`${HOME}/convite/`), invited);
 
-step("the door does not close unasked, and a note that met a stopped worker is not called saved");
+step("the gateway is not disabled unasked, and a note that met a stopped worker is not called saved");
 assert.match(run("plantao gateway close 2>&1 || true"), /trabalhando pelo acesso de contingência agora \(centro\)[^]*--yes/);
 await fill(room, { texto: "Ainda não salva" });
 const tools = await room.context().newCDPSession(room);
@@ -160,7 +160,7 @@ for (const source of sources) on("acme", `ip address add ${source}/32 dev ${cabl
 const steady = `let n = 0; setInterval(() => require("net").connect({ host: "203.0.113.3", port: 443, localAddress: ${JSON.stringify(sources)}[n++ % 16] }).on("error", () => {}).resume().write("\\x16"), 10)`;
 const stream = spawn("ip", ["netns", "exec", world.namespaces.acme, "timeout", "90", "node", "-e", steady], { stdio: "ignore" });
 await sleep(6_000);
-await until(() => succeeds(`timeout 5 curl --silent --noproxy '*' --cacert ../acme/root.crt https://${DOOR}`));
+await until(() => succeeds(`timeout 5 curl --silent --noproxy '*' --cacert ../acme/root.crt https://${GATEWAY}`));
 assert.equal(stream.exitCode, null);
 stream.kill();
 
@@ -170,21 +170,21 @@ await foreign.setContent(`<form method="post" action="${HOME}/paciente"><input n
 await foreign.evaluate(() => document.forms[0].submit());
 await sleep(2_000);
 await foreign.close();
-await go(desk, "/pacientes");
-await submit(desk, "Buscar", { busca: "Intrusa" });
-assert(!(await desk.innerText("main")).includes("Intrusa Silva"));
-const secret = await secretOf(desk);
+await go(workstation, "/pacientes");
+await submit(workstation, "Buscar", { busca: "Intrusa" });
+assert(!(await workstation.innerText("main")).includes("Intrusa Silva"));
+const secret = await secretOf(workstation);
 await go(manager, "/protecao");
 await manager.locator("summary", { hasText: "Navegadores conhecidos" }).click();
 await manager.getByLabel(codes[1]).check();
 await submit(manager, "Encerrar os marcados");
 assert.equal(await knock(secret), "unknown");
-await desk.getByRole("link", { name: "Agenda" }).click({ noWaitAfter: true });
-await sees(desk, "Este navegador não está liberado");
-await desk.close();
-desk = await profile.newPage();
-await desk.goto(HOME);
-await sees(desk, "5555-0100");
+await workstation.getByRole("link", { name: "Agenda" }).click({ noWaitAfter: true });
+await sees(workstation, "Este navegador não está liberado");
+await workstation.close();
+workstation = await profile.newPage();
+await workstation.goto(HOME);
+await sees(workstation, "5555-0100");
 await profile.close();
 
 step("nothing of it is at the off-site node or in the worker's storage");
@@ -199,10 +199,10 @@ with open("/proc/${world.nodes.cofre}/mem", "rb", 0) as memory:
 '`;
 const marks = `-e Zuleica -e 'lote H77' -e '${PASSWORD}' -e '${PASSWORD.replaceAll(" ", "+")}' -e ${secret}`;
 assert.equal(run(`${memory} | grep -acF ${marks}; true`).trim(), "0");
-assert(succeeds(`${memory} | grep -aqF ${DOOR}`), "the search reads the node's memory");
+assert(succeeds(`${memory} | grep -aqF ${GATEWAY}`), "the search reads the node's memory");
 assert(!succeeds(`grep -raqF ${marks} ../cofre`) && !succeeds("grep -raqF -e Zuleica -e 'Júlia' 'recepcao/Default/Service Worker'"));
 
-step("the person who came through the door is the one who returns");
+step("the person who came through the gateway is the one who returns");
 const switchTo = async (usuario) => {
   await room.locator(".menu summary").click();
   await submit(room, "Trocar de pessoa");
@@ -219,13 +219,13 @@ await go(room, agenda);
 await sees(room, "Júlia Prado · ");
 await sleep(2_500);
 pullCable();
-await sees(room, AT_THE_DOOR);
+await sees(room, AT_THE_GATEWAY);
 await switchTo("eduardo");
 mend("centro");
 within("the return without a restart", await returned(room), 60_000);
 await go(room, chart);
 await sees(room, "Eduardo Rocha · ");
-assert(!(await find(room, AT_THE_DOOR).isVisible()));
+assert(!(await find(room, AT_THE_GATEWAY).isVisible()));
 
 step("answers are lost after their commit");
 const forms = {
@@ -247,7 +247,7 @@ await forms.block.selectOption("[name=de]", { label: "Sala 1" });
 await fill(forms.block, { hora: "15:00", fim: "16:00", motivo: "Reunião" });
 await lead("jardins");
 drop("centro", "output", "tcp sport 7443");
-// It must leave before the worker turns to the door, where it would be sent for the first time.
+// It must leave before the worker turns to the gateway, where it would be sent for the first time.
 await press(forms.block, "Bloquear");
 await Promise.all([
   press(forms.note, "Salvar"), press(forms.correction, "Salvar a correção"), press(forms.registration, "Salvar"), press(forms.booking, "Agendar"),
@@ -299,7 +299,7 @@ await ready(dismissed);
 await go(dismissed, agenda);
 await sleep(2_500);
 pullPlug();
-await sees(dismissed, AT_THE_DOOR);
+await sees(dismissed, AT_THE_GATEWAY);
 run("plantao person end julia --yes");
 await dismissed.waitForURL(/\/entrar/);
 await submit(dismissed, "Entrar", { usuario: "julia", senha: PASSWORD });
@@ -308,13 +308,13 @@ await dismissed.close();
 powerOn();
 await returned(room);
 
-step("after a key rotation, the door gets a new key, and the former certificate is revoked");
-const serial = () => run(`openssl s_client -connect ${DOOR}:443 </dev/null 2>/dev/null | openssl x509 -noout -serial`).trim().split("=")[1];
+step("after a key rotation, the gateway gets a new key, and the former certificate is revoked");
+const serial = () => run(`openssl s_client -connect ${GATEWAY}:443 </dev/null 2>/dev/null | openssl x509 -noout -serial`).trim().split("=")[1];
 const former = serial();
 run("plantao keys rotate --recovery-file ../papel.txt --new-recovery-file novo.txt --no-wait --yes || true");
 await returned(manager);
 await go(manager, "/privacidade/chaves");
-// Her page has restarted, and a pass carries her desk for only two minutes. A slow machine can outlast that.
+// Her page has restarted, and a gateway token carries her session for only two minutes. A slow machine can outlast that.
 if (await manager.getByText("Quem está usando?").isVisible()) {
   await submit(manager, "Continuar", { senha: PASSWORD });
   await go(manager, "/privacidade/chaves");
@@ -336,7 +336,7 @@ await go(room, chart);
 step("after a theft, the unit's browsers wait for a manager");
 await sleep(2_500);
 pullPlug();
-await sees(room, AT_THE_DOOR);
+await sees(room, AT_THE_GATEWAY);
 run("plantao member remove centro --now --reason furto --confirm centro --allow-fewer-voters");
 await sees(room, "O gestor precisa confirmar este navegador");
 assert.match(run("plantao status"), /PLT-2376/);

@@ -22,7 +22,7 @@ const visit = (path) => page.goto(origin("centro") + path);
 let questions = 0;
 page.on("dialog", () => questions++);
 
-/** The desk locks behind the page's back, as after an idle time. */
+/** The session locks behind the page's back, as after an idle time. */
 async function lock() {
   await page.evaluate("void fetch('/trocar', { method: 'POST' })");
   await page.waitForURL(/entrar/);
@@ -129,8 +129,8 @@ await until(async () => (await page.innerText("#unsaved")) === "");
 // A tab that dies takes its sessionStorage along, as a power cut does. The next one finds the note, until that is saved.
 /** @type {(at: import("playwright-core").Page) => Promise<number>} */
 const copies = (at) => at.evaluate(`import("/disk.js").then((disk) => disk.transact(["drafts", "items"], (store) => store.count()))`);
-const desk = await browser.newContext({ locale: "pt-BR" });
-const [dying, next] = [await desk.newPage(), await desk.newPage()];
+const workstation = await browser.newContext({ locale: "pt-BR" });
+const [dying, next] = [await workstation.newPage(), await workstation.newPage()];
 await dying.goto(`${origin("centro")}/entrar`);
 await submit(dying, "Entrar", { usuario: "eduardo", senha: PASSWORD });
 await dying.goto(`${origin("centro")}/prontuario?paciente=${patient}`);

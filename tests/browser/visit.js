@@ -1,4 +1,4 @@
-// A visit on one screen: its clicks, the search, the photographs, the phone and the paper.
+// A visit on one screen: its clicks, the search, the photographs, the phone and the printout.
 
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
@@ -15,26 +15,26 @@ const denise = await renata.invite("denise", "Denise Alves", "dpo", "centro");
 const [own, other] = seats("centro", ["Paula Nunes", "Rafael Teixeira"]);
 const { id } = JSON.parse(run("plantao person list -o json")).people.find(({ login }) => login === "eduardo");
 await renata.post("/pessoa", { acao: "nome", nome: "Eduardo Rocha", id, coluna: own.profissional });
-const [desk, room] = [await signIn("centro", "julia", LAPTOP), await signIn("centro", "eduardo", LAPTOP)];
-await quickVisit(desk, room, "Zuleica Brandão");
+const [workstation, room] = [await signIn("centro", "julia", LAPTOP), await signIn("centro", "eduardo", LAPTOP)];
+await quickVisit(workstation, room, "Zuleica Brandão");
 
 // Twelve patients share three letters. The search shows ten, and the trail has those ten.
 const patients = [];
 for (const surname of "Alves Braga Costa Dias Esteves Faria Gomes Horta Leme Melo Neves <b>Paz".split(" ")) patients.push(await julia.register(`Marta ${surname}`));
-await desk.getByLabel("Buscar paciente").fill("mar");
-await sees(desk, "Há mais pacientes");
-const shown = await desk.locator("#suggestions a").evaluateAll((links) => links.map((link) => link.getAttribute("href")).join());
+await workstation.getByLabel("Buscar paciente").fill("mar");
+await sees(workstation, "Há mais pacientes");
+const shown = await workstation.locator("#suggestions a").evaluateAll((links) => links.map((link) => link.getAttribute("href")).join());
 assert.equal(patients.filter((one) => shown.includes(one)).length, 10);
 const wasRead = async (patient) => /Júlia Prado.*consultou/.test((await denise.get(`/acessos.csv?paciente=${patient}`)).text);
 for (const one of patients.filter((patient) => shown.includes(patient))) await until(() => wasRead(one));
 for (const one of patients.filter((patient) => !shown.includes(patient))) assert(!(await wasRead(one)));
-await inspectAll(desk, "sugestoes");
-await desk.getByLabel("Buscar paciente").fill("ma");
-assert.equal(await desk.locator("#suggestions a").count(), 0);
-await desk.getByLabel("Buscar paciente").fill("paz");
-await sees(desk, "Marta <b>Paz");
-for (const key of ["ArrowDown", "Enter"]) await desk.keyboard.press(key);
-await desk.waitForURL(new RegExp(patients[11]));
+await inspectAll(workstation, "sugestoes");
+await workstation.getByLabel("Buscar paciente").fill("ma");
+assert.equal(await workstation.locator("#suggestions a").count(), 0);
+await workstation.getByLabel("Buscar paciente").fill("paz");
+await sees(workstation, "Marta <b>Paz");
+for (const key of ["ArrowDown", "Enter"]) await workstation.keyboard.press(key);
+await workstation.waitForURL(new RegExp(patients[11]));
 
 // The morning is over, except for one patient who waits.
 const bookings = [];
@@ -47,22 +47,22 @@ await julia.post(`/paciente?id=${patients[7]}`, { versao: 1, nome: "Marta Horta"
 await eduardo.post("/prontuario", { paciente: patients[7], novo: randomUUID(), tipo: "alergia", texto: "Lidocaína\nanafilaxia" });
 
 // A refused booking stays in the panel with what was typed, and so does one without an answer.
-await desk.goto(`${origin("centro")}/agenda`);
-await inspectAll(desk, "agenda-chegada");
-await searchAt(desk, "15:00", "mar");
-await sees(desk, "Há mais pacientes");
-await inspectAll(desk, "painel-busca");
-await desk.locator("#matches a").first().click();
-await fill(desk, { servico: "Peeling" });
-await desk.fill("#panel [name=hora]", "16:00");
-await press(desk, "Agendar");
-await sees(desk, "neste horário: Zuleica Brandão");
-await inspectAll(desk, "painel-conflito");
-await desk.route("**/agendamento*", (route) => route.abort(), { times: 1 });
-await press(desk, "Agendar");
-await sees(desk, "A confirmação não chegou");
-assert.equal(await desk.inputValue("[name=servico]"), "Peeling");
-await desk.close();
+await workstation.goto(`${origin("centro")}/agenda`);
+await inspectAll(workstation, "agenda-chegada");
+await searchAt(workstation, "15:00", "mar");
+await sees(workstation, "Há mais pacientes");
+await inspectAll(workstation, "painel-busca");
+await workstation.locator("#matches a").first().click();
+await fill(workstation, { servico: "Peeling" });
+await workstation.fill("#panel [name=hora]", "16:00");
+await press(workstation, "Agendar");
+await sees(workstation, "neste horário: Zuleica Brandão");
+await inspectAll(workstation, "painel-conflito");
+await workstation.route("**/agendamento*", (route) => route.abort(), { times: 1 });
+await press(workstation, "Agendar");
+await sees(workstation, "A confirmação não chegou");
+assert.equal(await workstation.inputValue("[name=servico]"), "Peeling");
+await workstation.close();
 
 // A visit that cannot end keeps its note, and a form that is sent twice does its work once.
 await eduardo.post("/prontuario", { paciente: patients[9], texto: "", concluir: bookings[10] }, 422);
@@ -105,9 +105,9 @@ await inspectAll(room, "atendimento");
 await denise.post("/privacidade/declaracao", { controlador: "Estética Sul Ltda." });
 await room.reload();
 await room.emulateMedia({ media: "print" });
-const paper = await room.innerText("body");
-for (const text of ["Estética Sul Ltda.", "Marta Horta", "nascimento 14/03/1985", `Impresso em ${WRITTEN}`, `horário em ${WRITTEN} 13:15`]) assert(paper.includes(text), `${text}: ${paper}`);
-assert(!paper.includes("hoje") && (await room.locator("input:visible").count()) === 0, paper);
+const printout = await room.innerText("body");
+for (const text of ["Estética Sul Ltda.", "Marta Horta", "nascimento 14/03/1985", `Impresso em ${WRITTEN}`, `horário em ${WRITTEN} 13:15`]) assert(printout.includes(text), `${text}: ${printout}`);
+assert(!printout.includes("hoje") && (await room.locator("input:visible").count()) === 0, printout);
 await room.emulateMedia({ media: null });
 
 await openCard(room, "Ver todas");

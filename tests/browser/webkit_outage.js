@@ -1,10 +1,10 @@
-// Safari's engine loses Centro's computer, first with the door and then without it.
+// Safari's engine loses Centro's computer, first with the gateway and then without it.
 
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { browser } from "./chromium.js";
 import { Client, DAY, PASSWORD, managersLink, run, seats, until, within } from "./clinic.js";
-import { AT_THE_DOOR, mend, powerOn, pullCable, pullPlug } from "./computer.js";
+import { AT_THE_GATEWAY, mend, powerOn, pullCable, pullPlug } from "./computer.js";
 import { HOME, step } from "./locked.js";
 import { WebKit, photographs } from "./webkit.js";
 
@@ -33,14 +33,14 @@ for (const url of ["about:blank", HOME + chart]) {
   await sleep(3_000);
 }
 
-step("a note, a photograph and a booking go through the door");
+step("a note, a photograph and a booking go through the gateway");
 await tab.type("[name=texto]", "Segunda nota");
 const began = Date.now();
 pullPlug();
 await tab.loads(() => tab.click("Salvar"));
 within("saved in WebKit", Date.now() - began, 15_000);
 await tab.hasSaved("Segunda nota");
-await tab.sees(AT_THE_DOOR);
+await tab.sees(AT_THE_GATEWAY);
 chosen.push(await tab.choosePhoto("depois.png"));
 await tab.sees("Foto guardada em dois locais");
 await tab.go(`/agenda?dia=${DAY}`);
@@ -53,7 +53,7 @@ await tab.loads(() => tab.click("Agendar"));
 await tab.sees("Agendado: Ana Prado");
 await tab.sees("2 agendamentos");
 
-step("the tab returns, and a closed door takes the worker away");
+step("the tab returns, and a disabled gateway takes the worker away");
 powerOn();
 await sleep(25_000);
 await tab.until("document.body.dataset.person && !document.getElementById('banner').innerText");
@@ -62,7 +62,7 @@ assert.deepEqual(new Set(await photographs(eduardo, patient)), new Set(chosen));
 run("plantao gateway close --yes");
 await tab.until("navigator.serviceWorker.getRegistration().then((found) => !found)");
 
-step("without a door, a link and a save leave the page as it is");
+step("without a gateway, a link and a save leave the page as it is");
 await tab.go(chart);
 assert(await tab.evaluate("!navigator.serviceWorker.controller"));
 await tab.type("[name=texto]", "Terceira nota");

@@ -46,20 +46,20 @@ async function play(size, name, hora, leader) {
   const look = (page, step) => audit(page, `${size}-${step}`);
 
   // Reception registers, books and checks in.
-  const desk = await signIn("centro", "julia", SIZES[size]);
-  await link(desk, "Pacientes");
-  await submit(desk, "Buscar", { busca: name });
-  await submit(desk, "Novo paciente");
-  assert.equal(await desk.inputValue("[name=nome]"), name);
-  await submit(desk, "Salvar", { nascimento: "1985-03-14", telefones: `11 95000-${hora.replace(":", "")}` });
-  await look(desk, "cadastro");
-  const patient = new URL(desk.url()).searchParams.get("id");
-  await link(desk, "Agendar");
-  await submit(desk, "Agendar", { dia: day(0), hora, servico: "Laser" });
-  await sees(desk, `Agendado: ${name}`);
-  await submit(desk, `Chegou? ${name}`);
-  await sees(desk, `Chegou: ${name}`);
-  await look(desk, "agenda");
+  const workstation = await signIn("centro", "julia", SIZES[size]);
+  await link(workstation, "Pacientes");
+  await submit(workstation, "Buscar", { busca: name });
+  await submit(workstation, "Novo paciente");
+  assert.equal(await workstation.inputValue("[name=nome]"), name);
+  await submit(workstation, "Salvar", { nascimento: "1985-03-14", telefones: `11 95000-${hora.replace(":", "")}` });
+  await look(workstation, "cadastro");
+  const patient = new URL(workstation.url()).searchParams.get("id");
+  await link(workstation, "Agendar");
+  await submit(workstation, "Agendar", { dia: day(0), hora, servico: "Laser" });
+  await sees(workstation, `Agendado: ${name}`);
+  await submit(workstation, `Chegou? ${name}`);
+  await sees(workstation, `Chegou: ${name}`);
+  await look(workstation, "agenda");
 
   // The professional takes the consent with the first photograph.
   const room = await signIn("centro", "eduardo", SIZES[size]);
@@ -100,14 +100,14 @@ async function play(size, name, hora, leader) {
   await sees(room, `Agendado: ${name}`);
 
   // Reception cancels the return visit by mistake.
-  await desk.goto(`${origin("centro")}/agenda?dia=${day(21)}`);
-  await link(desk, name);
-  await click(desk, "Cancelar…");
-  await submit(desk, "Cancelar o agendamento");
-  await sees(desk, `Cancelado: ${name}`);
-  await look(desk, "engano");
-  await submit(desk, "Desfazer");
-  await sees(desk, `Desfeito: ${name}`);
+  await workstation.goto(`${origin("centro")}/agenda?dia=${day(21)}`);
+  await link(workstation, name);
+  await click(workstation, "Cancelar…");
+  await submit(workstation, "Cancelar o agendamento");
+  await sees(workstation, `Cancelado: ${name}`);
+  await look(workstation, "engano");
+  await submit(workstation, "Desfazer");
+  await sees(workstation, `Desfeito: ${name}`);
   await restart();
 
   // The other unit's page sees everything.
@@ -127,7 +127,7 @@ async function play(size, name, hora, leader) {
   await submit(colleague, "Abrir em emergência", { motivo: "reação tardia" });
   for (const text of expected.slice(0, -1)) await sees(colleague, text);
   assert(!(await find(colleague, /^Corrigir$/).isVisible()));
-  await Promise.all([desk, room, afar, colleague].map((page) => page.close()));
+  await Promise.all([workstation, room, afar, colleague].map((page) => page.close()));
 }
 
 await play("mesa", "Débora Sant'Anna", "09:00", "centro");

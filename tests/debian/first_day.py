@@ -22,7 +22,7 @@ from pathlib import Path
 
 PAGE = Path(__file__).resolve().parents[2] / "tests/it/scripts/install-direct.md"
 MACHINES = ["centro", "jardins", "cofre", "escritorio"]
-PAPER = r"\w{4}(?:-\w{4}){7}"
+KEY_PATTERN = r"\w{4}(?:-\w{4}){7}"
 ENVIRONMENT = {"HOME": "/root", "PATH": "/usr/sbin:/usr/bin", "PLANTAO_LANG": "pt-br"}
 PATIENCE_SECONDS = 120
 BOOT_SECONDS_MAX = 1500
@@ -144,13 +144,14 @@ def prepare_machines(work: Path, debian: Path, release: Path) -> None:
     for number, machine in enumerate(MACHINES, 1):
         install(work / machine, debian, release)
         connect(work / machine, number)
-    stick = work / "centro/media/autoridade"
-    sh(f"mount -t tmpfs stick {stick}; mount --bind {stick} {work}/escritorio/media/autoridade")
+    ca_drive = work / "centro/media/autoridade"
+    sh(f"mount -t tmpfs stick {ca_drive}")
+    sh(f"mount --bind {ca_drive} {work}/escritorio/media/autoridade")
 
 
 def follow(work: Path, page: str) -> str:
-    """Types the commands of a transcript, and returns the paper passphrase."""
-    paper = invitation = ""
+    """Types the commands of a transcript, and returns the recovery key."""
+    recovery_key = invitation = ""
     inviting: list[Terminal] = []
     steps = re.findall(r"(?m)^(\w+)# (.*)\n((?:(?!\w+# |```).*\n)*)", page)
     for machine, command, shown in steps:
@@ -161,12 +162,12 @@ def follow(work: Path, page: str) -> str:
         if command == "plantaod setup":
             for question, typed in re.findall(r"(.*\]:) ?(.*)", shown):
                 terminal.answer(question, typed)
-            paper = terminal.expect(PAPER)
-            terminal.answer("como você a anotou: ", paper)
+            recovery_key = terminal.expect(KEY_PATTERN)
+            terminal.answer("como você a anotou: ", recovery_key)
         if "member add" in command:
             terminal.answer("[BR]:", "")
         if "member add" in command or "context setup" in command:
-            terminal.answer("Chave de recuperação: ", paper)
+            terminal.answer("Chave de recuperação: ", recovery_key)
         if "member add" in command:
             invitation = terminal.expect(r"(plantaod join \S+)\s")
             inviting.append(terminal)
@@ -178,11 +179,11 @@ def follow(work: Path, page: str) -> str:
             inviting[-1].answer("[s/N]", "s")
             inviting.pop().succeed()
         terminal.succeed()
-    return paper
+    return recovery_key
 
 
 def boot(root: Path, disk: Path) -> str:
-    """Runs BOOT, plugs and unplugs `disk` when it asks, and returns the paper passphrase."""
+    """Runs BOOT, plugs and unplugs `disk` when it asks, and returns the recovery key."""
     (root / "boot.sh").write_text(BOOT)
     (root / "etc/systemd/system/trial.service").write_text(UNIT)
     sh(f"umount {root}/proc; mkfs.ext4 -q -d {root} {root}.img 6G; mkfs.ext4 -q {disk} 64M")
@@ -222,14 +223,14 @@ def boot(root: Path, disk: Path) -> str:
         "restarts of the backup service: 0",
     ]:
         assert words in said, f"no {words}"
-    return str(re.findall(PAPER, said)[0])
+    return str(re.findall(KEY_PATTERN, said)[0])
 
 
-def check_backup(root: Path, disk: Path, paper: str) -> None:
+def check_backup(root: Path, disk: Path, recovery_key: str) -> None:
     """The disk was unmounted before it left, and holds the unit that only the service copied."""
     assert "needs_recovery" not in subprocess.check_output(["dumpe2fs", "-h", disk], text=True)
     sh(f"e2fsck -fn {disk}; debugfs -R 'rdump /plantao {root}/root' {disk}")
-    (root / "root/outro-papel.txt").write_text(paper)
+    (root / "root/outro-papel.txt").write_text(recovery_key)
     extract = "plantaod extract --from plantao --recovery-file outro-papel.txt --out documentos"
     Terminal(root, f"{extract} && grep -rl 'Unidade Nova' documentos").succeed()
 
@@ -250,8 +251,8 @@ def main() -> None:
     prepare_machines(work, debian, release)
     follow(work, PAGE.read_text())
     install(work / "booted", debian, release)
-    paper = boot(work / "booted", work / "backup.img")
-    check_backup(work / "escritorio", work / "backup.img", paper)
+    recovery_key = boot(work / "booted", work / "backup.img")
+    check_backup(work / "escritorio", work / "backup.img", recovery_key)
     print("the first day works as the transcript says")
 
 

@@ -4,7 +4,7 @@
     tests/debian/locked.py ROOT target/publish
 
 first_day.py says what ROOT is and what this needs. The machine runs systemd. Its router is
-the bridge, and its keeper is an off-site node in namespaces.
+the bridge, and its unlock server is an off-site node in namespaces.
 """
 
 import base64
@@ -16,7 +16,15 @@ import socket
 import time
 from pathlib import Path
 
-from first_day import BOOT_SECONDS_MAX, PAPER, Terminal, connect, enter_namespaces, install, sh
+from first_day import (
+    BOOT_SECONDS_MAX,
+    KEY_PATTERN,
+    Terminal,
+    connect,
+    enter_namespaces,
+    install,
+    sh,
+)
 
 ROUTER = "02:00:5e:10:20:30"
 PAGE_SECONDS_MAX = 300
@@ -30,7 +38,7 @@ StandardInput=tty
 TTYPath=/dev/ttyS0
 """
 SETUP = "plantaod setup --network clinica --name centro --host 10.0.0.1 --country BR"
-STICK = "--authority /media/autoridade"
+CA_DRIVE = "--authority /media/autoridade"
 KEYS = """/etc/plantao/keys/storage.key /etc/plantao/keys/root.key /etc/plantao/tls/node.key
 /var/lib/plantao-web/web.key ~/.config/plantao/clinica/centro.key""".split()
 
@@ -64,10 +72,10 @@ class Machine(Terminal):
         """An emulated machine may be too slow for a time limit, or may just be electing."""
         return self.run(f"(for _ in $(seq 10); do {command} && exit; sleep 3; done; false)")
 
-    def type_card_back(self) -> str:
-        card = self.expect(f"de novo:\\s+({PAPER})")
-        self.answer("Código de desbloqueio: ", card)
-        return card
+    def confirm_unlock_code(self) -> str:
+        unlock_code = self.expect(f"de novo:\\s+({KEY_PATTERN})")
+        self.answer("Código de desbloqueio: ", unlock_code)
+        return unlock_code
 
     def keys(self) -> list[bytes]:
         """The secret bytes of each key file."""
@@ -112,20 +120,20 @@ def wait_for_page(words: str) -> None:
 
 
 def set_up(machine: Machine, off_site: Path) -> tuple[str, str]:
-    """Returns the card and the paper passphrase."""
+    """Returns the unlock code and the recovery key."""
     machine.run("fallocate -l 16M /swap && mkswap -q /swap && swapon /swap")
-    assert "swapoff" in machine.run(f"{SETUP} {STICK}", 1)
+    assert "swapoff" in machine.run(f"{SETUP} {CA_DRIVE}", 1)
     machine.run("swapoff /swap && ! test -e /etc/plantao/lock")
-    assert "pendrive" in machine.run(f"{SETUP} {STICK} --card-file ~/cartao", 1)
-    machine.begin(f"{SETUP} {STICK}")
-    card = machine.type_card_back()
-    paper = machine.expect(f"de novo:\\s+({PAPER})")
-    machine.answer("como você a anotou: ", paper)
+    assert "pendrive" in machine.run(f"{SETUP} {CA_DRIVE} --card-file ~/cartao", 1)
+    machine.begin(f"{SETUP} {CA_DRIVE}")
+    unlock_code = machine.confirm_unlock_code()
+    recovery_key = machine.expect(f"de novo:\\s+({KEY_PATTERN})")
+    machine.answer("como você a anotou: ", recovery_key)
     machine.end()
     machine.retry("plantao status | grep PLT-2382")
 
     machine.begin("plantao member add cofre --off-site --country BR --timeout 120")
-    machine.answer("Chave de recuperação: ", paper)
+    machine.answer("Chave de recuperação: ", recovery_key)
     joining = Terminal(off_site, machine.expect(r"(plantaod join \S+)\s"))
     joining.answer("]:", "")
     machine.answer("[s/N]", "s")
@@ -135,10 +143,10 @@ def set_up(machine: Machine, off_site: Path) -> tuple[str, str]:
     machine.retry("plantaod lock | grep cofre")
     # The node writes its next key from inside its sandbox.
     nodes = "--admin-endpoint 10.0.0.1:7401 --admin-endpoint 10.0.0.3:7401"
-    machine.run(f"(umask 077; echo {paper} >/dev/shm/papel)")
+    machine.run(f"(umask 077; echo {recovery_key} >/dev/shm/papel)")
     for step in ["start", "switch"]:
         machine.retry(f"plantao pki rotate-ca {step} --yes --recovery-file /dev/shm/papel {nodes}")
-    return card, paper
+    return unlock_code, recovery_key
 
 
 def main() -> None:
@@ -153,11 +161,16 @@ def main() -> None:
     sh(f"umount {root}/proc; mkfs.ext4 -q -d {root} {root}.img 4G; mkfs.ext4 -q {root}.stick 16M")
 
     machine = Machine(root)
-    card, paper = set_up(machine, work / "cofre")
+    unlock_code, recovery_key = set_up(machine, work / "cofre")
     keys = machine.keys()
     machine.run("systemctl restart plantao-unlock && cat /etc/plantao/keys/* >/dev/null && sync")
     machine.pull_plug()
-    assert machine.count_on_disk([*keys, *(one.encode() for one in [card, paper, ROUTER])]) == 0
+    assert (
+        machine.count_on_disk(
+            [*keys, *(one.encode() for one in [unlock_code, recovery_key, ROUTER])]
+        )
+        == 0
+    )
 
     machine = Machine(root)
     wait_for_page("PODE TRABALHAR")
@@ -170,16 +183,16 @@ def main() -> None:
     wait_for_page("outro roteador")
     assert "trancado" in machine.run("! plantao unit list")
     machine.begin("plantaod lock card")
-    machine.answer("Código de desbloqueio: ", card)
+    machine.answer("Código de desbloqueio: ", unlock_code)
     machine.end()
     wait_for_page("PODE TRABALHAR")
 
     # The control: without the lock, the same search finds every key.
     machine.run("plantaod lock --off && sync")
     assert machine.count_on_disk(keys) == len(keys)
-    machine.begin(f"plantaod lock {STICK}")
-    machine.answer("Chave de recuperação: ", paper)
-    machine.type_card_back()
+    machine.begin(f"plantaod lock {CA_DRIVE}")
+    machine.answer("Chave de recuperação: ", recovery_key)
+    machine.confirm_unlock_code()
     assert "Chaves antigas" in machine.end()
     assert not set(keys) & set(machine.keys())
     machine.retry("plantaod lock | grep cofre")

@@ -22,13 +22,13 @@ from pathlib import Path
 from statistics import median
 from threading import Event
 
-from desks import Desk, Ledger, new_name
 from first_day import ENVIRONMENT, PAGE, enter_namespaces, follow, prepare_machines, sh
 from network import Network
+from workstations import Ledger, Workstation, new_name
 
 UNITS = {"centro": "10.0.0.1", "jardins": "10.0.0.2"}
 NODES = [*UNITS, "cofre"]
-# The desks have an address outside this range, so they reach their node as in a local network.
+# Workstations have an address outside this range, so they reach their node as in a local network.
 INTERNET = "10.0.0.1-10.0.0.4"
 # As in chaos/src/process/nat.rs, each unit is its own NAT.
 NAT = f"""table ip provider {{
@@ -168,8 +168,8 @@ class Soak:
     def __init__(self, site: Site, seconds: int, seed: int) -> None:
         self.site, self.seconds, self.chance = site, seconds, random.Random(seed)
         self.ledger, self.failed = Ledger(), Event()
-        self.desks = {
-            unit: Desk(site.client(unit), nth, self.ledger) for nth, unit in enumerate(UNITS)
+        self.workstations = {
+            unit: Workstation(site.client(unit), nth, self.ledger) for nth, unit in enumerate(UNITS)
         }
         self.pages = {f"{unit}-page": site.processes(unit)["plantao-web"] for unit in UNITS}
         self.samples: dict[tuple[str, str], list[tuple[float, int]]] = defaultdict(list)
@@ -234,7 +234,10 @@ class Soak:
 
     def work(self) -> None:
         activities: list[tuple[str, Callable[[], bool], float]] = [
-            *((f"visits in {unit}", desk.visit, 1) for unit, desk in self.desks.items()),
+            *(
+                (f"visits in {unit}", workstation.visit, 1)
+                for unit, workstation in self.workstations.items()
+            ),
             ("pages", self.open_pages, 1),
             ("faults", self.draw_fault, 25),
             ("imports", self.import_patients, self.seconds / 15),
@@ -246,7 +249,9 @@ class Soak:
                 running.result()
 
     def check_data(self) -> None:
-        assert all(desk.visit() for desk in self.desks.values()), "a unit has not recovered"
+        assert all(workstation.visit() for workstation in self.workstations.values()), (
+            "a unit has not recovered"
+        )
         archived = time.monotonic() + ARCHIVE_SECONDS_MAX
         counts = {kind: len(items) for kind, items in vars(self.ledger).items()}
         print(f"acknowledged: {counts}", flush=True)

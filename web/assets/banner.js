@@ -1,7 +1,7 @@
 // Keeps the banner current. banner.rs words and ranks every notice; this script only knows which of them hold now.
 //
-//   data-when="answer"   from the last pulse, and true only while the computer answers
-//   data-when="always"   from the last pulse, and still true afterwards
+//   data-when="answer"   from the last heartbeat, and true only while the computer answers
+//   data-when="always"   from the last heartbeat, and still true afterwards
 //   data-when="content"  from the last time that the page's content was loaded
 //   any other value      waits in #dormant until `raise` names it
 
@@ -13,7 +13,7 @@ const all = (parent, selector) => [.../** @type {NodeListOf<HTMLElement>} */ (pa
 /** @param {HTMLElement} node @returns {HTMLElement} */
 const copy = (node) => /** @type {HTMLElement} */ (node.cloneNode(true));
 
-let ofPulse = all(banner, ".note:not([data-when=content])");
+let ofHeartbeat = all(banner, ".note:not([data-when=content])");
 let ofContent = all(banner, "[data-when=content]");
 /** One state for each subject, such as the computer or the last click. @type {Record<string, string>} */
 const raised = {};
@@ -26,7 +26,7 @@ const typed = () => [...document.querySelectorAll("textarea")].map(({ value }) =
 function draw() {
   const states = Object.values(raised);
   const holds = (/** @type {HTMLElement} */ { dataset }) => (dataset.when ?? "").split(" ").some((state) => states.includes(state));
-  const fresh = ofPulse.filter(({ dataset }) => !(raised.computer || raised.lock) || dataset.when === "always");
+  const fresh = ofHeartbeat.filter(({ dataset }) => !(raised.computer || raised.lock) || dataset.when === "always");
   const rank = (/** @type {HTMLElement} */ { dataset }) => Number(dataset.rank);
   const notices = [...all(document, "#dormant .note").filter(holds), ...fresh, ...ofContent].sort((a, b) => rank(a) - rank(b)).map(copy);
   const [first, ...rest] = notices;
@@ -47,16 +47,16 @@ export function raise(states) {
   draw();
 }
 
-/** @param {string} sentences Why the door refuses this browser, and what to do. @returns {void} */
+/** @param {string} sentences Why the gateway refuses this browser, and what to do. @returns {void} */
 export function showRefusal(sentences) {
   const [what, ...next] = sentences.split(". ");
   all(document, "#dormant [data-when=refused] > *").forEach((part, at) => (part.textContent = at === 0 ? `${what}.` : next.join(". ")));
-  raise({ door: sentences && "refused" });
+  raise({ gateway: sentences && "refused" });
 }
 
 /** @param {string} html @returns {void} */
-export function followPulse(html) {
-  ofPulse = all(new DOMParser().parseFromString(html, "text/html"), ".note");
+export function followHeartbeat(html) {
+  ofHeartbeat = all(new DOMParser().parseFromString(html, "text/html"), ".note");
   draw();
 }
 
@@ -74,5 +74,5 @@ document.addEventListener("click", async (event) => {
   if (!isCopied) [...document.querySelectorAll("textarea")].find(({ value }) => value)?.select();
   button.textContent = isCopied ? "Texto copiado" : "Texto selecionado: tecle Ctrl+C";
 });
-// Nobody can unfold paper.
+// A printout cannot be unfolded.
 for (const type of ["beforeprint", "afterprint"]) addEventListener(type, () => banner.querySelector("details")?.toggleAttribute("open", type === "beforeprint"));

@@ -1,4 +1,4 @@
-// Keeps *Computador trancado* true, and leaves it when the computer has opened. It never touches a card that is half typed.
+// Refreshes *Computador trancado*, and leaves that page when the server is unlocked. A half-typed unlock code is never touched.
 
 const ASK_EVERY_MS = 1_000;
 const ANSWER_MS = 6_000;
@@ -16,7 +16,7 @@ async function look() {
 }
 
 document.getElementById("elsewhere")?.toggleAttribute("hidden", !navigator.serviceWorker?.controller);
-// The browser's history must keep neither a typed card nor a posted one.
+// The browser's history must keep neither a typed unlock code nor a posted one.
 addEventListener("pagehide", () => document.forms[0]?.reset());
 history.replaceState(null, "", location.href);
 

@@ -1,34 +1,35 @@
-// The worker of a known browser (docs/decisions/replication.md). The tab never leaves its unit's address. While that computer is out of
-// service, this script sends the tab's requests through the door to another unit.
+// The service worker of a known browser (docs/decisions/replication.md). The tab never leaves its unit's address. While that computer is out of
+// service, this script sends the tab's requests through the gateway to another unit.
 //
-//   local ── the page is silent or down, and the door admits this browser ─────► door
-//   door  ── the page has worked for 30 s, or only the page is of use ─────────► local, after /porta/volta
+//   "local" ── the web app is silent or down, and the gateway admits this browser ─► "door"
+//   "door"  ── the web app has worked for 30 s, or only the web app is of use ─────► "local", after /porta/volta
 //
-// A locked computer counts as down. The form for its card, /cartao, is always the computer's own.
+// A locked computer counts as down. The form for its unlock code, /cartao, is always the computer's own.
 // The help, /ajuda, needs no node, so it also comes from a computer that is down or locked.
 // Only UNANSWERED says anything about a computer. After any other error, the request goes to the unit as if no worker ran.
-// The worker stores no page, no form and no pass.
+// The worker stores no page, no form and no gateway token.
+// Open tabs and stored state of earlier releases use the keys `door`, `doorAt` and `desk`, and the names of the headers.
 
 /** @typedef {"local" | "door"} Route */
-/** What the unit's own page says of itself. @typedef {"works" | "usable" | "rehearsal" | "down" | "silent"} Desk */
+/** The state that the unit's own web app reports. @typedef {"works" | "usable" | "rehearsal" | "down" | "silent"} ServerState */
 /**
  * @typedef {object} Stored
  * @property {string} secret
  * @property {Route} route
- * @property {Desk | "locked" | "missed by others"} [cause] What made the worker choose that route.
+ * @property {ServerState | "locked" | "missed by others"} [cause] What made the worker choose that route.
  * @property {string} waiting How many changes the unit's computer held alone when it last said so.
  * @property {number} [heardAt] When that was, by this browser's clock.
- * @property {boolean} [sawStop] It had contact with the network then, and this browser found it out of service right afterwards.
- * @property {number} [doorAt] When the door last saved a form, by the stand-in's clock. 0 once the unit's computer has caught up.
+ * @property {boolean} [sawStop] It had contact with the cluster then, and this browser found it out of service right afterwards.
+ * @property {number} [doorAt] When the gateway last saved a form, by the serving unit's clock. 0 once the unit's computer has caught up.
  */
 /** `sendings` counts the tries that may have been served.
  * @typedef {{method: string, path: string, headers: Headers, body?: Blob, isOurs: boolean, isEarly?: boolean, sendings: number}} Ask */
 
 const worker = /** @type {ServiceWorkerGlobalScope} */ (/** @type {unknown} */ (self));
-/** The page fills these in. `door` stays empty while the door is closed. */
+/** The web app fills these in. `door` is the gateway's origin, and stays empty while the gateway is disabled. */
 const SETTINGS = { door: "", contact: "" };
 
-/** A pulse comes back within two seconds. A request that takes longer makes the worker look, and a slow one switches nothing. */
+/** A heartbeat comes back within two seconds. A request that takes longer makes the worker look, and a slow one switches nothing. */
 const SUSPECT_MS = 2_500;
 const PROBE_MS = 1_500;
 /** When a person's request takes this long, the worker begins to ask, at this interval, whether the other nodes miss the computer. */
@@ -44,13 +45,13 @@ const STEADY_MS = 30_000;
 /** From the last answer to a failed probe. A browser that took longer was asleep, and saw nothing. */
 const WITNESS_MS = 15_000;
 const REACH_MS = 3_000;
-/** How long it counts that the door was reached, or was not. */
+/** The result of an attempt to reach the gateway is trusted for this long. */
 const [REACHED_FOR_MS, UNREACHED_FOR_MS] = [3_600_000, 30_000];
 /** Their ids and versions make a second sending harmless. */
 const REPEATABLE = ["/pacientes", "/paciente", "/agendamento", "/prontuario", "/registro", "/termos", "/fotos", "/documentos"];
-/** These change who is at the desk. A second sending is harmless too. */
-const OF_DESK = ["/entrar", "/trocar", "/sair"];
-const PASSED_ON = ["content-type", "range", "plantao-background", "plantao-upload"];
+/** These paths change whose session is unlocked. A second sending is harmless too. */
+const SESSION_PATHS = ["/entrar", "/trocar", "/sair"];
+const FORWARDED_HEADERS = ["content-type", "range", "plantao-background", "plantao-upload"];
 /** @type {Record<string, string>} */
 const REASONS = {
   unknown: "Este navegador não está liberado para continuar por outra unidade. Ligue para a TI.",
@@ -67,14 +68,14 @@ const pause = (ms) => new Promise((done) => setTimeout(done, ms));
 let stored;
 /** A browser's storage can fail or hang. */
 const loaded = Promise.race([load().catch(() => {}), pause(KNOCK_MS)]);
-/** The unlocked desk, and the sessions that a password unlocks. Only in memory, which the pulses of an open page keep alive. */
-let [pass, people] = ["", ""];
-/** Counts the changes of person, so that a late answer cannot bring the last person's pass back. */
-let seating = 0;
+/** The gateway token of the unlocked session, and the sessions that a password unlocks. Only in memory, which the heartbeats of an open page keep alive. */
+let [gatewayToken, people] = ["", ""];
+/** Counts the changes of person, so that a late answer cannot bring the last person's token back. */
+let personChanges = 0;
 /** Aborted at each switch, which frees the requests that hang on the old route. */
 let leg = new AbortController();
-/** @type {Desk} */
-let desk = "works";
+/** @type {ServerState} */
+let serverState = "works";
 let refusal = "";
 let [worksSince, lookedAt, saves, reachAgainAt, slowUntil] = [0, 0, 0, 0, 0];
 /** The computer has worked ever since a rehearsal began. */
@@ -83,11 +84,11 @@ let isRehearsal = false;
 let retiring;
 let wasInContact = false;
 let isReached = false;
-/** The door as the page names it now, and as it did when this worker reached it. */
+/** The gateway's configuration as the web app reports it now, and as it was when this worker reached the gateway. */
 let [mark, reachedMark] = ["", ""];
 let isLocked = false;
-/** The last look found the computer locked and the door of no use, so only the card helps. */
-let needsCard = false;
+/** The last look found the computer locked and the gateway of no use, so only the unlock code helps. */
+let needsUnlockCode = false;
 /** @type {Promise<void> | undefined} */
 let looking;
 /** @type {Promise<void> | undefined} */
@@ -147,17 +148,17 @@ async function untilAnswered(request, signal) {
 /** @param {Response} answer @param {Stored} state @returns {void} */
 function learn({ headers }, state) {
   answers++;
-  desk = /** @type {Desk | null} */ (headers.get("plantao-desk")) ?? desk;
+  serverState = /** @type {ServerState | null} */ (headers.get("plantao-desk")) ?? serverState;
   isLocked = headers.has("plantao-locked");
   if (headers.has("plantao-mark")) followMark(headers.get("plantao-mark") ?? "");
   const waiting = headers.get("plantao-waiting");
   if (waiting === null) return;
-  // The time alone is not worth a write. An older one only makes the stand-in more careful.
-  [state.heardAt, wasInContact] = [Date.now(), desk !== "usable"];
-  note(state, { waiting, sawStop: false, doorAt: desk === "works" && state.route === "local" ? 0 : state.doorAt });
+  // The time alone is not worth a write. An older one only makes the serving unit more careful.
+  [state.heardAt, wasInContact] = [Date.now(), serverState !== "usable"];
+  note(state, { waiting, sawStop: false, doorAt: serverState === "works" && state.route === "local" ? 0 : state.doorAt });
 }
 
-/** A new name or a new computer of the door makes the last visit void. @param {string} next @returns {void} */
+/** After the gateway gets a new name or a new server, the worker must reach it again. @param {string} next @returns {void} */
 function followMark(next) {
   if (next === mark) return;
   mark = next;
@@ -167,11 +168,11 @@ function followMark(next) {
 }
 
 /** @param {Response} answer @returns {void} */
-function takePasses({ headers }) {
-  [pass, people] = [headers.get("plantao-pass") ?? "", headers.get("plantao-people") ?? ""];
+function takeTokens({ headers }) {
+  [gatewayToken, people] = [headers.get("plantao-pass") ?? "", headers.get("plantao-people") ?? ""];
 }
 
-/** What the unit's own page learns of this browser. @param {Stored} state @returns {Record<string, string>} */
+/** Returns the headers that describe this browser to the unit's own web app. @param {Stored} state @returns {Record<string, string>} */
 const introduce = ({ secret, doorAt = 0 }) => ({
   "plantao-browser": secret,
   "plantao-reached": isReached ? "1" : "0",
@@ -179,7 +180,7 @@ const introduce = ({ secret, doorAt = 0 }) => ({
   "plantao-door-at": String(doorAt),
 });
 
-/** Only this browser can tell whether it trusts the door's certificate, and whether its own filters let it through.
+/** Only this browser can tell whether it trusts the gateway's certificate, and whether its own filters let it through.
  * @returns {Promise<void>} */
 async function reach() {
   reachAgainAt = Date.now() + UNREACHED_FOR_MS;
@@ -195,35 +196,35 @@ async function reach() {
 /** Nothing comes back from a locked computer.
  * @param {Request} request @param {Ask} ask @param {Stored} state @param {AbortSignal} signal @returns {Promise<Response | undefined>} */
 async function askLocal(request, ask, state, signal) {
-  const [isPulse, seat] = [request.headers.has("plantao-background"), seating];
+  const [isHeartbeat, changesBefore] = [request.headers.has("plantao-background"), personChanges];
   // *Posso atender?* says what holds now.
-  if (isPulse && desk === "works" && new URL(request.url).pathname === "/") await reach();
-  else if (isPulse && Date.now() > reachAgainAt) reach();
+  if (isHeartbeat && serverState === "works" && new URL(request.url).pathname === "/") await reach();
+  else if (isHeartbeat && Date.now() > reachAgainAt) reach();
   if (signal.aborted) throw UNANSWERED;
   const aborted = new Promise((_, fail) => signal.addEventListener("abort", () => fail(UNANSWERED)));
   // Only a navigation that is passed on untouched keeps the rules for cookies and origins that another site's request must meet.
-  const sending = isPulse
+  const sending = isHeartbeat
     ? send(request.url, { headers: { ...Object.fromEntries(request.headers), ...introduce(state) }, redirect: request.redirect, signal })
     : send(request.clone());
   ask.sendings++;
   const answer = /** @type {Response} */ (await Promise.race([sending, aborted]));
   // That is the error page of a proxy.
-  if (desk === "silent" && answer.status >= 500 && !answer.headers.has("plantao-desk")) throw UNANSWERED;
+  if (serverState === "silent" && answer.status >= 500 && !answer.headers.has("plantao-desk")) throw UNANSWERED;
   const isRefused = answer.headers.has("plantao-locked");
-  if (isPulse && !isRefused && seat === seating && answer.type !== "opaqueredirect") takePasses(answer);
+  if (isHeartbeat && !isRefused && changesBefore === personChanges && answer.type !== "opaqueredirect") takeTokens(answer);
   learn(answer, state);
   return isRefused ? undefined : answer;
 }
 
-/** Fails unless the door has answered. The header `plantao-door` says whether the request was served.
+/** Fails unless the gateway has answered. The header `plantao-door` says whether the request was served.
  * @param {Ask} ask @param {Stored} state @param {AbortSignal} signal @returns {Promise<Response>} */
-async function askDoor(ask, state, signal) {
-  const headers = new Headers([...ask.headers].filter(([name]) => PASSED_ON.includes(name)));
+async function askGateway(ask, state, signal) {
+  const headers = new Headers([...ask.headers].filter(([name]) => FORWARDED_HEADERS.includes(name)));
   const fields = {
     request: `${ask.method} ${ask.path}`,
     browser: state.secret,
-    ...(ask.isOurs && { pass, people }),
-    desk: ask.isEarly ? "late" : isRehearsal ? "rehearsal" : desk,
+    ...(ask.isOurs && { pass: gatewayToken, people }),
+    desk: ask.isEarly ? "late" : isRehearsal ? "rehearsal" : serverState,
     locked: Number(isLocked),
     waiting: state.waiting,
     "heard-ago": Date.now() - (state.heardAt ?? 0),
@@ -245,7 +246,7 @@ async function askDoor(ask, state, signal) {
 /** @param {Response} answer @returns {boolean} */
 const isServed = (answer) => answer.headers.get("plantao-door") === "served";
 
-/** The door's answer as one of this origin, with the page's security headers. @param {Response} answer @param {Ask} ask @returns {Response} */
+/** The gateway's answer as one of this origin, with the page's security headers. @param {Response} answer @param {Ask} ask @returns {Response} */
 function unwrap(answer, ask) {
   const next = answer.headers.get("plantao-location");
   // WebKit would not tell a script that it has followed a redirect.
@@ -256,18 +257,18 @@ function unwrap(answer, ask) {
 }
 
 /** @param {Stored} state @param {{isEarly?: boolean}} [how] @returns {Promise<boolean>} */
-async function doorServes(state, how) {
-  // Without the pass, the officer would see this question as the visit of a stranger.
+async function gatewayServes(state, how) {
+  // Without the gateway token, the officer would see this probe as a stranger's request.
   const ask = { method: "GET", path: "/icon.svg", headers: new Headers(), isOurs: true, sendings: 0, ...how };
-  return (await askDoor(ask, state, AbortSignal.timeout(KNOCK_MS)).then(isServed, expectUnanswered)) ?? false;
+  return (await askGateway(ask, state, AbortSignal.timeout(KNOCK_MS)).then(isServed, expectUnanswered)) ?? false;
 }
 
-/** Takes the desk back to the unit's own page, or locks it there. @param {Stored} state @returns {Promise<boolean>} */
+/** Takes the unlocked session back to the unit's own web app, or locks the session there. @param {Stored} state @returns {Promise<boolean>} */
 async function comeBack(state) {
-  const [headers, seat] = [{ ...introduce(state), "plantao-pass": pass, "plantao-people": people }, seating];
+  const [headers, changesBefore] = [{ ...introduce(state), "plantao-pass": gatewayToken, "plantao-people": people }, personChanges];
   const isBack = await fetch("/porta/volta", { method: "POST", headers, signal: AbortSignal.timeout?.(KNOCK_MS) }).then(({ ok }) => ok, () => false);
   // If the person has changed meanwhile, the next look carries the right one.
-  return isBack && seat === seating;
+  return isBack && changesBefore === personChanges;
 }
 
 /** A late answer shows that the computer is slow and not silent, so the next probes wait for it. @returns {Promise<Response | undefined>} */
@@ -284,12 +285,12 @@ function probe() {
 function judge(answer, state) {
   // A proxy in front of a dead page answers too.
   if (answer?.ok || answer?.headers.has("plantao-locked")) learn(answer, state);
-  else [desk, isLocked] = ["silent", false];
+  else [serverState, isLocked] = ["silent", false];
   // To a browser outside the clinic, the page says nothing of itself.
-  if (answer?.ok && !answer.headers.has("plantao-desk")) desk = "works";
-  worksSince = desk === "works" ? worksSince || Date.now() : 0;
-  if (["silent", "down"].includes(desk) && wasInContact && Date.now() - (state.heardAt ?? 0) < WITNESS_MS) note(state, { sawStop: true });
-  isRehearsal = desk === "rehearsal" || (isRehearsal && desk === "works");
+  if (answer?.ok && !answer.headers.has("plantao-desk")) serverState = "works";
+  worksSince = serverState === "works" ? worksSince || Date.now() : 0;
+  if (["silent", "down"].includes(serverState) && wasInContact && Date.now() - (state.heardAt ?? 0) < WITNESS_MS) note(state, { sawStop: true });
+  isRehearsal = serverState === "rehearsal" || (isRehearsal && serverState === "works");
 }
 
 /** @param {Stored} state @param {Route} route @param {Stored["cause"]} cause @returns {Promise<void>} */
@@ -298,18 +299,18 @@ async function move(state, route, cause) {
   note(state, { route, cause });
   leg.abort();
   leg = new AbortController();
-  await tell({ route, desk });
+  await tell({ route, desk: serverState });
 }
 
 /** Moves sooner than a look would, but only if the other nodes miss the computer too. Any answer of the computer ends this wait,
  * and so does its time, without a verdict. @param {Stored} state @returns {Promise<void>} */
 async function leaveEarly(state) {
   const [before, askedAt] = [answers, Date.now()];
-  const isSilent = () => answers === before && desk === "works" && state.route === "local" && Date.now() - askedAt < SUSPECT_MS;
+  const isSilent = () => answers === before && serverState === "works" && state.route === "local" && Date.now() - askedAt < SUSPECT_MS;
   if (askedAt < slowUntil || !isSilent()) return;
   send("/pulso", { signal: AbortSignal.timeout(SLOW_PROBE_MS) }).then(() => answers++, expectUnanswered);
   do await pause(EARLY_KNOCK_MS);
-  while (isSilent() && !(await doorServes(state, { isEarly: true })));
+  while (isSilent() && !(await gatewayServes(state, { isEarly: true })));
   if (!isSilent()) return;
   judge(undefined, state);
   await move(state, "door", "missed by others");
@@ -318,17 +319,17 @@ async function leaveEarly(state) {
 /** Chooses the route. @param {Stored} state @returns {Promise<void>} */
 async function choose(state) {
   judge(await probe(), state);
-  const isWanted = desk === "works" || desk === "usable";
+  const isWanted = serverState === "works" || serverState === "usable";
   const [wasLocked, next] = [isLocked, /** @type {Route} */ (state.route === "local" ? "door" : "local")];
-  needsCard = wasLocked && !(await doorServes(state));
+  needsUnlockCode = wasLocked && !(await gatewayServes(state));
   let switches;
-  if (wasLocked) switches = state.route === "local" && !needsCard;
-  else if (state.route === "local") switches = !isWanted && (await doorServes(state)) && (desk !== "rehearsal" || saves === 0);
+  if (wasLocked) switches = state.route === "local" && !needsUnlockCode;
+  else if (state.route === "local") switches = !isWanted && (await gatewayServes(state)) && (serverState !== "rehearsal" || saves === 0);
   else {
     const isSteady = worksSince > 0 && Date.now() - worksSince > STEADY_MS && saves === 0;
-    switches = (isWanted || desk === "rehearsal") && (isSteady || !(await doorServes(state))) && (await comeBack(state));
+    switches = (isWanted || serverState === "rehearsal") && (isSteady || !(await gatewayServes(state))) && (await comeBack(state));
   }
-  if (switches) await move(state, next, wasLocked ? "locked" : desk);
+  if (switches) await move(state, next, wasLocked ? "locked" : serverState);
 }
 
 /** One look at a time. @param {Stored} state @returns {Promise<void>} */
@@ -338,7 +339,7 @@ function look(state) {
 }
 
 /** A bookmark or a typed address has no page to keep. @param {Request} request @param {Ask} ask @returns {boolean} */
-const goesToCard = (request, { isOurs }) => needsCard && request.mode === "navigate" && !isOurs;
+const goesToUnlockForm = (request, { isOurs }) => needsUnlockCode && request.mode === "navigate" && !isOurs;
 
 /** One try on the current route. Nothing comes back if the request was certainly not served, and an error if it may have been.
  * @param {Request} request @param {Ask} ask @param {Stored} state @param {number} deadline @returns {Promise<Response | undefined>} */
@@ -347,21 +348,21 @@ async function attempt(request, ask, state, deadline) {
   const signal = AbortSignal.any([ending.signal, leg.signal]);
   const watching = setInterval(async () => {
     await look(state);
-    if (goesToCard(request, ask) || (needsCard && Date.now() > deadline)) ending.abort();
+    if (goesToUnlockForm(request, ask) || (needsUnlockCode && Date.now() > deadline)) ending.abort();
     // A save or a download may take long while its route answers.
-    if (desk === "silent" && Date.now() > deadline && (state.route === "local" || !(await doorServes(state)))) ending.abort();
+    if (serverState === "silent" && Date.now() > deadline && (state.route === "local" || !(await gatewayServes(state)))) ending.abort();
   }, SUSPECT_MS);
   const onLate = () => (leaving ??= leaveEarly(state).finally(() => (leaving = undefined)));
   const late = request.headers.has("plantao-background") ? undefined : setTimeout(onLate, LATE_MS);
   try {
     if (state.route === "local") return await untilAnswered((own) => askLocal(request, ask, state, own), signal);
-    const seat = seating;
+    const changesBefore = personChanges;
     if (ask.method !== "GET") ask.body ??= await request.clone().blob();
-    const answer = await untilAnswered((own) => askDoor(ask, state, own), signal);
+    const answer = await untilAnswered((own) => askGateway(ask, state, own), signal);
     if (!isServed(answer)) return undefined;
-    if (ask.isOurs && seat === seating) takePasses(answer);
+    if (ask.isOurs && changesBefore === personChanges) takeTokens(answer);
     const isSaved = answer.ok && (answer.headers.has("plantao-location") || ask.headers.has("plantao-upload"));
-    if (ask.method !== "GET" && isSaved && !OF_DESK.includes(ask.path.split("?")[0])) note(state, { doorAt: Date.parse(answer.headers.get("date") ?? "") || Date.now() });
+    if (ask.method !== "GET" && isSaved && !SESSION_PATHS.includes(ask.path.split("?")[0])) note(state, { doorAt: Date.parse(answer.headers.get("date") ?? "") || Date.now() });
     return unwrap(answer, ask);
   } finally {
     clearInterval(watching);
@@ -373,7 +374,7 @@ async function attempt(request, ask, state, deadline) {
 async function maySend(request, { method, sendings }) {
   const path = new URL(request.url).pathname;
   if (method === "GET" || sendings === 0) return true;
-  if (path !== "/prontuario" && path !== "/entrar") return [...REPEATABLE, ...OF_DESK].includes(path);
+  if (path !== "/prontuario" && path !== "/entrar") return [...REPEATABLE, ...SESSION_PATHS].includes(path);
   // A code counts once, and the declaration of an emergency has no id.
   const fields = new URLSearchParams(await request.clone().text());
   return path === "/entrar" ? !fields.get("codigo") : fields.has("texto") || fields.has("nega");
@@ -386,10 +387,10 @@ async function deliver(event, ask, state) {
   const deadline = Date.now() + (isPerson ? PATIENCE_MS : 0);
   for (let tries = 0; tries < 2 || Date.now() < deadline; tries++) {
     // A page that is down would answer a click by leaving the form, and a silent one would leave the outcome unknown.
-    const isDoubtful = state.route === "local" && (desk === "down" || desk === "silent");
+    const isDoubtful = state.route === "local" && (serverState === "down" || serverState === "silent");
     if (isDoubtful) await look(state);
-    else if ((state.route === "door" || desk === "rehearsal") && Date.now() - lookedAt > LOOK_EVERY_MS) event.waitUntil(look(state));
-    const isUseless = desk === "silent" ? ask.method !== "GET" || !isPerson : desk === "down" && request.mode === "navigate" && ask.isOurs && path !== "/";
+    else if ((state.route === "door" || serverState === "rehearsal") && Date.now() - lookedAt > LOOK_EVERY_MS) event.waitUntil(look(state));
+    const isUseless = serverState === "silent" ? ask.method !== "GET" || !isPerson : serverState === "down" && request.mode === "navigate" && ask.isOurs && path !== "/";
     const [route, isHeld] = [state.route, state.route === "local" && (isLocked || isUseless)];
     try {
       const answer = isHeld ? undefined : await attempt(request, ask, state, deadline);
@@ -400,18 +401,18 @@ async function deliver(event, ask, state) {
       if (!(await maySend(request, ask))) break;
     }
     // A move or a look may have ended this try a moment ago, and another look would wait seconds for the silent computer.
-    if (!isHeld && state.route === route && !(needsCard && Date.now() - lookedAt < RETRY_MS)) await look(state);
-    if (goesToCard(request, ask) || (refusal === REASONS.suspended && request.destination === "image")) break;
+    if (!isHeld && state.route === route && !(needsUnlockCode && Date.now() - lookedAt < RETRY_MS)) await look(state);
+    if (goesToUnlockForm(request, ask) || (refusal === REASONS.suspended && request.destination === "image")) break;
     if (tries > 0) await pause(RETRY_MS);
   }
   return giveUp(request, ask);
 }
 
 /** After an error of this worker. @param {Request} request @param {Ask} ask @returns {Promise<Response>} */
-async function passOn(request, ask) {
-  // Until the browser is back, its cookie may name the desk of another person.
-  const mayPass = (await maySend(request, ask)) && (stored?.route !== "door" || (await comeBack(stored)));
-  if (!mayPass) return giveUp(request, ask);
+async function sendDirectly(request, ask) {
+  // Until the browser is back, its cookie may name the unlocked session of another person.
+  const maySendAgain = (await maySend(request, ask)) && (stored?.route !== "door" || (await comeBack(stored)));
+  if (!maySendAgain) return giveUp(request, ask);
   if (stored) note(stored, { route: "local" });
   ask.sendings++;
   return fetch(request).catch(() => giveUp(request, ask));
@@ -440,26 +441,26 @@ async function serve(event, { pathname, search }, isOurs) {
   const { method, headers } = event.request;
   /** @type {Ask} */
   const ask = { method, path: pathname + search, headers, isOurs, sendings: 0 };
-  const fallBack = () => passOn(event.request, ask);
+  const fallBack = () => sendDirectly(event.request, ask);
   const answer = () => loaded.then(() => (stored ? deliver(event, ask, stored).catch(fallBack) : fallBack()));
   if (method === "GET") return answer();
-  const isOfDesk = OF_DESK.includes(pathname);
+  const changesSession = SESSION_PATHS.includes(pathname);
   saves++;
-  if (isOfDesk) seating++;
+  if (changesSession) personChanges++;
   try {
     return await answer();
   } finally {
     saves--;
-    // Only a sign-in through the door has brought the next person's pass. A lock drops the pass even if nobody has answered.
-    if (isOfDesk && (pathname !== "/entrar" || stored?.route === "local")) pass = "";
-    if (isOfDesk) seating++;
+    // Only a sign-in through the gateway has brought the next person's token. A lock drops the token even if nobody has answered.
+    if (changesSession && (pathname !== "/entrar" || stored?.route === "local")) gatewayToken = "";
+    if (changesSession) personChanges++;
   }
 }
 
 /** @param {FetchEvent} event @param {URL} url @param {boolean} isOurs @returns {Promise<Response>} */
 async function serveHelp(event, url, isOurs) {
   await loaded;
-  if (desk === "silent" || (stored?.route === "door" && !isLocked)) return serve(event, url, isOurs);
+  if (serverState === "silent" || (stored?.route === "door" && !isLocked)) return serve(event, url, isOurs);
   const own = await Promise.race([fetch(event.request.clone()).catch(() => undefined), pause(PATIENCE_MS)]);
   return own ?? serve(event, url, isOurs);
 }
@@ -486,11 +487,11 @@ worker.addEventListener("fetch", (event) => {
   const [{ request }, url] = [event, new URL(event.request.url)];
   // This worker also sees the forms and links of other sites that lead here, and would send them on under our name.
   const isOurs = request.referrer.startsWith(`${location.origin}/`);
-  const mayPass = isOurs || (request.method === "GET" && request.mode === "navigate");
+  const mayForward = isOurs || (request.method === "GET" && request.mode === "navigate");
   // Through a worker, an upload reports no progress, and Safari may drop its body. If it fails, upload.js sends it again.
   const named = request.headers.get("plantao-upload");
   const isLocalUpload = named !== null && (stored?.route ?? named) === "local";
-  const isOfCard = url.pathname.split("/")[1] === "cartao";
+  const isUnlockForm = url.pathname.split("/")[1] === "cartao";
   const answer = request.method === "GET" && url.pathname.split("/")[1] === "ajuda" ? serveHelp : serve;
-  if (url.origin === location.origin && mayPass && !isLocalUpload && !isOfCard) event.respondWith(answer(event, url, isOurs));
+  if (url.origin === location.origin && mayForward && !isLocalUpload && !isUnlockForm) event.respondWith(answer(event, url, isOurs));
 });

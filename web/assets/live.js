@@ -1,6 +1,6 @@
 // Keeps an open page true: it follows changes, locks with its person, and admits silence. Pages work without it.
 
-import { followContent, followPulse, raise } from "./banner.js";
+import { followContent, followHeartbeat, raise } from "./banner.js";
 import { follow, isLeaving, question } from "./silence.js";
 import { go, hasWorker, pause } from "./tab.js";
 
@@ -8,7 +8,7 @@ import { go, hasWorker, pause } from "./tab.js";
 
 const SILENCE_MS = 10_000;
 const ANSWER_MS = 6_000;
-const CARD_MS = 1_500;
+const LOCK_PROBE_MS = 1_500;
 const IDLE_WARNING_MS = 60_000;
 const PAUSE_MS = 100;
 const RETRY_MS = 1_000;
@@ -22,10 +22,10 @@ const isAgenda = location.pathname === "/agenda";
 let { version = "" } = document.body.dataset;
 let silence = 0;
 let isStopped = false;
-/** The pulses that have failed in a row. A tab that wakes has one, however well its computer is. */
+/** The heartbeats that have failed in a row. A tab that wakes has one, however well its computer is. */
 let misses = 0;
 let [changedAt, gapLookedAt] = [Date.now(), Date.now()];
-/** The address that locks this desk, once the page has been emptied without the server. */
+/** The address that locks this session, once the page has been emptied without the server. */
 let lock = "";
 /** The same while the server may still answer that form. */
 let locking = "";
@@ -43,7 +43,7 @@ const ask = (address, ms = ANSWER_MS) =>
   fetch(address, { headers: { "plantao-background": "1" }, redirect: "manual", signal: AbortSignal.timeout(ms) });
 
 /** @param {string} tone @param {string} word @returns {void} */
-function showStanding(tone, word) {
+function showServiceState(tone, word) {
   Object.assign(part("standing"), { className: `pill ${tone}`, textContent: word });
   part("silence")?.toggleAttribute("hidden", tone !== "mute");
   document.body.classList.toggle("silent", tone === "mute");
@@ -53,10 +53,10 @@ function showStanding(tone, word) {
 }
 
 /** Every page follows the banner and the counts in the menu, also one with a form. @param {Beat} beat @returns {void} */
-function showFrame({ banner, door, pending, privacy, protection, copies }) {
-  const isUnfit = Boolean(door && document.documentElement.dataset.lacks);
+function showFrame({ banner, door: hasGateway, pending, privacy, protection, copies }) {
+  const isUnfit = Boolean(hasGateway && document.documentElement.dataset.lacks);
   raise({ browser: isUnfit && person ? "unfit" : "" });
-  if (banner !== undefined) followPulse(banner);
+  if (banner !== undefined) followHeartbeat(banner);
   if (pending === undefined) return;
   const link = part("pending");
   link.dataset.count = String(pending);
@@ -80,7 +80,7 @@ function showTasks(id, title, count = 0) {
 /** @returns {HTMLElement | null} */
 const chartTop = () => document.querySelector("[data-digest]:not([data-digest=''])");
 
-/** Makes a pulse check the open chart. After a change that is an audited read, so a hidden tab waits. @returns {string} */
+/** Makes a heartbeat check the open chart. After a change that is an audited read, so a hidden tab waits. @returns {string} */
 function chartField() {
   const top = chartTop();
   if (!top || document.hidden || performance.now() - chartAskedAt < CHART_MS) return "";
@@ -110,16 +110,16 @@ function isGapDue() {
 
 /** The value of `data-live` says what a page's content follows. @param {Beat} beat @returns {boolean} */
 function isOutdatedBy(beat) {
-  const hasNewStanding = part("standing").textContent !== beat.word;
+  const hasNewServiceState = part("standing").textContent !== beat.word;
   switch (document.querySelector("[data-live]")?.getAttribute("data-live")) {
     case "":
       if (beat.version === version) return isGapDue();
       changedAt = gapLookedAt = Date.now();
       return true;
     case "standing":
-      return hasNewStanding;
+      return hasNewServiceState;
     case "pending":
-      return hasNewStanding || part("pending").dataset.count !== String(beat.pending);
+      return hasNewServiceState || part("pending").dataset.count !== String(beat.pending);
     case "work":
       return true;
     default:
@@ -130,13 +130,13 @@ function isOutdatedBy(beat) {
 /** @returns {void} */
 function expectAnswer() {
   clearTimeout(silence);
-  silence = window.setTimeout(() => showStanding("mute", "Sem informação"), SILENCE_MS);
+  silence = window.setTimeout(() => showServiceState("mute", "Sem informação"), SILENCE_MS);
 }
 
 /** Replaces only the parts that differ, so a date that somebody is typing stays. @returns {Promise<void>} */
 async function refresh() {
   const answer = await ask(location.href);
-  // The person is locked, no node is left, or this address cannot be loaded again. Only a pulse tells whether the server is down.
+  // The person is locked, no node is left, or this address cannot be loaded again. Only a heartbeat tells whether the server is down.
   if (answer.status >= 500) throw new Error(answer.statusText);
   if (!answer.ok) return;
   const page = new DOMParser().parseFromString(await answer.text(), "text/html");
@@ -157,41 +157,41 @@ async function refresh() {
 }
 
 /** A browser that does not trust the certificate refuses the worker, and *Posso atender?* says so.
- * @param {boolean | null} isDoorOpen @returns {Promise<void>} */
-async function keepWorker(isDoorOpen) {
+ * @param {boolean | null} isGatewayEnabled @returns {Promise<void>} */
+async function keepWorker(isGatewayEnabled) {
   const workers = navigator.serviceWorker;
   if (document.documentElement.dataset.lacks) return;
-  if (isDoorOpen === false && workers?.controller) {
+  if (isGatewayEnabled === false && workers?.controller) {
     await (await workers.getRegistration())?.unregister();
     await caches.delete("door");
-  } else if (isDoorOpen && person && !hasAskedForWorker) {
+  } else if (isGatewayEnabled && person && !hasAskedForWorker) {
     hasAskedForWorker = true;
     await workers?.register("/door.js").catch(() => {});
   }
 }
 
-/** Browsers end a pulse when a click leaves the page, so its failure proves nothing. @returns {Promise<number>} */
+/** Browsers end a heartbeat when a click leaves the page, so its failure proves nothing. @returns {Promise<number>} */
 async function confirmSilence() {
   misses++;
   follow(isStopped ? "stopped" : "missed");
   if ((await question()) !== "serves") {
     lock ||= locking;
-    offerCard();
+    offerUnlockCode();
   } else if (isLeaving()) expectAnswer();
   return RETRY_MS;
 }
 
 /** A locked computer serves as little as a silent one, but staff can open it. @returns {Promise<void>} */
-async function offerCard() {
-  const isLocked = await ask("/cartao/icon.svg", CARD_MS).then(({ headers }) => headers.has("plantao-locked"), () => false);
-  // Until the page admits silence, a worker may still find the door.
-  const needsCard = isLocked && (!hasWorker() || document.body.classList.contains("silent"));
-  raise({ lock: needsCard ? "card" : "" });
-  if (needsCard && ["/", "/entrar"].includes(location.pathname)) go("/cartao?aberto", "replace");
+async function offerUnlockCode() {
+  const isLocked = await ask("/cartao/icon.svg", LOCK_PROBE_MS).then(({ headers }) => headers.has("plantao-locked"), () => false);
+  // Until the page admits silence, a worker may still find the gateway.
+  const needsUnlockCode = isLocked && (!hasWorker() || document.body.classList.contains("silent"));
+  raise({ lock: needsUnlockCode ? "card" : "" });
+  if (needsUnlockCode && ["/", "/entrar"].includes(location.pathname)) go("/cartao?aberto", "replace");
 }
 
 /** @returns {Promise<void>} */
-async function pulse() {
+async function heartbeat() {
   const answer = await ask(`${person ? "/presenca" : "/pulso"}?versao=${version}&pessoa=${person}&unidade=${unit}${chartField()}`);
   if (answer.status === 401) {
     document.body.replaceChildren();
@@ -207,7 +207,7 @@ async function pulse() {
     go("/entrar", "replace");
     return new Promise(() => {});
   }
-  // A bookmark reaches the door without the pass, and its sign-in form must not pass for a lock.
+  // A bookmark reaches the gateway without the gateway token, and its sign-in form must not count as a lock.
   if (beat.unlocked && location.pathname === "/entrar" && !document.referrer.startsWith(location.origin)) {
     const wanted = new URLSearchParams(location.search).get("volta");
     go(wanted?.startsWith("/agenda?") ? wanted : "/inicio", "replace");
@@ -220,7 +220,7 @@ async function pulse() {
   else {
     if (isOutdated) await refresh();
     version = beat.version;
-    showStanding(beat.tone, beat.word);
+    showServiceState(beat.tone, beat.word);
     showFrame(beat);
   }
   expectAnswer();
@@ -228,7 +228,7 @@ async function pulse() {
 
 /** @returns {Promise<never>} */
 async function keepPulsing() {
-  for (;;) await pause(await pulse().then(() => PAUSE_MS, confirmSilence));
+  for (;;) await pause(await heartbeat().then(() => PAUSE_MS, confirmSilence));
 }
 
 /** @returns {number} */
@@ -249,8 +249,8 @@ function hidePatients() {
   for (const other of document.querySelectorAll("#unsaved, .find, dialog")) other.remove();
 }
 
-/** Paper gets the time of printing, by the unit's clock, and each sheet names the clinic and its subject. @returns {void} */
-function signPaper() {
+/** A printout gets the time of printing, by the unit's clock, and each sheet names the clinic and its subject. @returns {void} */
+function signPrintout() {
   const time = /** @type {HTMLTimeElement | null} */ (document.querySelector(".letterhead time"));
   if (!time) return;
   const printedAt = new Date(Date.parse(`${time.dateTime}Z`) + Date.now() - loadedAt);
@@ -264,17 +264,17 @@ function clearIfIdle() {
   const leftMs = !isAgenda && misses > 1 && document.body.classList.contains("silent") ? idleMs() - (Date.now() - usedAt) : Infinity;
   if (leftMs < 0) lock ||= "/trocar";
   if (lock) hidePatients();
-  raise({ desk: lock ? "locked" : leftMs < Math.min(IDLE_WARNING_MS, idleMs() / 2) ? "idle" : "" });
+  raise({ session: lock ? "locked" : leftMs < Math.min(IDLE_WARNING_MS, idleMs() / 2) ? "idle" : "" });
 }
 
 addEventListener("click", ({ target }) => target === part("print") && print());
-addEventListener("beforeprint", signPaper);
+addEventListener("beforeprint", signPrintout);
 addEventListener("input", reportUse);
 addEventListener("pointerdown", () => isStopped && reportUse());
 addEventListener("locking", (event) => {
   locking = /** @type {CustomEvent<string>} */ (event).detail;
   hidePatients();
-  // A page that is down still answers, and nothing else would lock its desk.
+  // A page that is down still answers, and nothing else would lock its session.
   if (isStopped || misses > 0) lock = locking;
 });
 // Today opens at the professional's next patient, or else at the present hour. After a check-in, a day returns to where it was.

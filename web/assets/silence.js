@@ -63,8 +63,8 @@ function report(failure) {
 }
 
 /**
- * live.js says after each pulse how the computer is.
- * @param {"answers" | "missed" | "stopped"} state `missed`: a pulse has failed, and a worker may still find a way.
+ * live.js says after each heartbeat how the computer is.
+ * @param {"answers" | "missed" | "stopped"} state `missed`: a heartbeat has failed, and a worker may still find a way.
  * @returns {void}
  */
 export function follow(state) {
@@ -103,7 +103,7 @@ function mayLeave(event, isSave, repeat) {
   question().then((found) => {
     control?.removeAttribute("aria-busy");
     if (leaving !== click) return void (isSave && show("unsaved"));
-    // The server has not heard of the lock yet, and would show the next person the last one's desk.
+    // The server has not heard of the lock yet, and would show the next person the last one's session.
     const evadesLock = document.body.classList.contains("emptied") && !control?.matches(LOCKS);
     if (found !== "serves" || evadesLock) return report("unsent");
     isInDoubt = false;

@@ -38,6 +38,6 @@ if (!NEEDS.areMet(NEEDS.page.concat(isSecureContext ? NEEDS.secure : []))) {
 }
 
 if (document.documentElement.dataset.lacks && navigator.serviceWorker) {
-  // The worker removes itself, because only it can hand the desk back to the unit's own page first.
+  // The worker removes itself, because only it can hand the unlocked session back to the unit's own web app first.
   navigator.serviceWorker.ready.then(({ active }) => active && active.postMessage("retire"));
 }

@@ -40,7 +40,7 @@ function post(address, body, onProgress, route) {
 }
 
 /**
- * With the door's worker, a file whose computer has stopped goes to another unit. The question for the route waits for that switch.
+ * With the gateway's worker, a file whose computer has stopped goes to another unit. The question for the route waits for that switch.
  * @param {string} address @param {FormData} body @param {(sent: number, total: number) => void} onProgress
  * @returns {Promise<Answer>}
  */

@@ -78,7 +78,7 @@ function report({ order: { fault, at, mends }, outcome: { Ok: proof, Err: error 
 }
 
 /** @param {State} state @returns {void} */
-function drawNetwork({ reaches, leader, order, fault }) {
+function drawCluster({ reaches, leader, order, fault }) {
   /** @param {number} one @param {number} other @returns {boolean} */
   const areLinked = (one, other) => Boolean(reaches[one]?.[other] && reaches[other]?.[one]);
   document.querySelectorAll("line").forEach((line, at) => line.classList.toggle("broken", !areLinked(at, (at + 1) % names.length)));
@@ -114,7 +114,7 @@ async function look() {
   setTimeout(look, LOOK_MS);
   if (!state) return;
   part("counter").textContent = state.confirmed.toLocaleString(root.lang);
-  drawNetwork(state);
+  drawCluster(state);
   drawSteps(state);
 }
 

@@ -1,6 +1,6 @@
-"""The load of soak.py: desks that serve patients, and a ledger of what the network acknowledged.
+"""The load of soak.py: workstations that serve patients, and a ledger of acknowledged writes.
 
-The desks call through the manual's example client, docs/integrate/network.py.
+The workstations call through the manual's example client, docs/integrate/network.py.
 """
 
 import os
@@ -89,7 +89,7 @@ class Ledger:
         assert not any(lost.values()), f"the backup lacks {lost}"
 
 
-class Desk:
+class Workstation:
     """Books for the `nth` professional, through one node."""
 
     def __init__(self, node: Network, nth: int, ledger: Ledger) -> None:
@@ -187,6 +187,6 @@ class Desk:
             images.PutImageRequest(chunk=images.UploadRequest(upload_id=upload, data=photo)),
             images.PutImageRequest(finish=finish),
         ]
-        # An upload that still waits for a second site is not acknowledged. The desk abandons it.
+        # The workstation abandons an upload that waits for a second site, and so has no answer.
         if self.node.call(Images, "PutImage", parts).finished.HasField("committed"):
             self.ledger.photos[begin.image_id] = digest(photo)
