@@ -6,9 +6,12 @@
 //!                                                        ▲ session: who is unlocked   ▲ cluster: which node, and can it work?
 //! restic  ─► listener ─► restic ─► client ─► the own node, which checks the computer's account
 //! program ─► listener ─► fhir ─► client ─► node, which checks the token
-//! another unit's browser ─► gateway ─► the own node ─► listener ─► `gateway`, which unwraps the request ─► middleware
+//! another unit's browser ─► gateway ─► the own node ─► listener ─► `routes`, which unwraps the request ─► middleware
 //! ```
 //! While this server is locked, `lock` answers all requests instead.
+//!
+//! Each module imports only those before it: `common`, `server`, `cluster`, `gateway`, `help`, `session`, `upload`, `import_jobs`,
+//! `pages`, `fhir`, `restic`, `lock`, `routes`. All of them reach the shared state through [`App`].
 
 mod cluster;
 mod common;
@@ -19,6 +22,7 @@ mod import_jobs;
 mod lock;
 mod pages;
 mod restic;
+mod routes;
 mod server;
 mod session;
 mod upload;
@@ -42,7 +46,7 @@ const EXPORTS_AT_ONCE: usize = 1;
 struct App {
     options: Arc<server::options::Options>,
     cluster_view: watch::Receiver<cluster::view::ClusterView>,
-    unlocked_sessions: session::unlocked::UnlockedSessions,
+    unlocked_sessions: server::unlocked::UnlockedSessions,
     gateway: gateway::Gateway,
     address: cluster::own_address::OwnAddress,
     fhir: fhir::AccessControl,
@@ -71,7 +75,7 @@ impl App {
         root_pem: Option<String>,
     ) -> Arc<Self> {
         Arc::new(Self {
-            unlocked_sessions: session::unlocked::UnlockedSessions::new(options.idle_timeout()),
+            unlocked_sessions: server::unlocked::UnlockedSessions::new(options.idle_timeout()),
             gateway: gateway::Gateway::default(),
             address: cluster::own_address::OwnAddress::new(&options, root_pem.as_deref()),
             fhir: fhir::AccessControl::default(),
@@ -167,17 +171,15 @@ async fn run_tasks(app: &Arc<App>, monitor: cluster::monitor::Monitor, lock: &Ar
         }
     }
     let imports = DiscardImportsOnDrop(&app.imports);
-    let plain = server::middleware::http_router(pages::public().merge(lock.unlock_code_routes(Scheme::Http)), app);
-    let secure = gateway::service_worker::routes(app, lock.unlock_code_routes(Scheme::Https))
-        .merge(restic::routes(app))
-        .merge(fhir::routes(app));
+    let plain = routes::http(app, lock);
+    let secure = routes::https(app, lock);
     tokio::join!(
         lock.install_routers(app.cluster_view.clone(), plain, secure),
         cluster::other_web_app::follow(monitor.cluster_view(), &app.options),
         monitor.run(),
         imports.0.sweep(),
         restic::announce(app),
-        gateway::run(app),
+        routes::gateway_listener::run(app),
         app.address.follow(app),
     );
 }

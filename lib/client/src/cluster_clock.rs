@@ -2,8 +2,7 @@
 //! clock is ten minutes off could never write. The refusal carries the cluster time, and the client retries with a corrected
 //! deadline.
 
-use crate::connect::Cluster;
-use crate::error::{Error, Refusal};
+use crate::error::Refusal;
 use crate::retry::WRITE_LIFETIME_MAX;
 use plantao_net::time::unix_ms;
 use plantao_net::transport::TimeFloor;
@@ -41,7 +40,7 @@ impl ClusterClock {
         tracing::warn!(behind_ms, "this computer's clock differs from the cluster's; retrying with the cluster's time");
     }
 
-    fn redated(&self, header: &RequestHeader, refusal: &Refusal) -> Option<RequestHeader> {
+    pub(crate) fn redated(&self, header: &RequestHeader, refusal: &Refusal) -> Option<RequestHeader> {
         // The node sends its clock only if no attempt of the request was applied.
         let cluster_ms = refusal.clock_ms?;
         let left_ms = header.not_after_ms.saturating_sub(self.now_ms());
@@ -54,25 +53,6 @@ impl ClusterClock {
         // A deadline too far ahead becomes valid later, so the cluster must keep the outcome for as long as possible.
         let left_ms = if refusal.code == code::LIFETIME_TOO_LONG { max_ms } else { left_ms };
         Some(RequestHeader { not_after_ms: cluster_ms.saturating_add(left_ms), ..header.clone() })
-    }
-}
-
-impl Cluster {
-    /// Returns the header for retrying a request that was refused only because this computer's clock is wrong. Later requests use
-    /// the cluster's clock too. Use this only for a new request: a repeated request may have been applied before, and must keep
-    /// its deadline.
-    pub fn redated(&self, header: &RequestHeader, refusal: &Refusal) -> Option<RequestHeader> {
-        self.clock().redated(header, refusal)
-    }
-
-    /// Calls [`Self::redated`] if the write ended with a refusal.
-    pub(crate) fn redated_if_refused<T>(
-        &self,
-        header: &RequestHeader,
-        written: &Result<T, Error>,
-    ) -> Option<RequestHeader> {
-        let Err(Error::Refused(refusal)) = written else { return None };
-        self.redated(header, refusal)
     }
 }
 

@@ -4,8 +4,8 @@
 //! the next endpoint and stays there, because going back to a degraded node would break the next call again.
 
 use crate::cluster_clock::ClusterClock;
+use crate::error::{Error, Refusal};
 use crate::retry::RetryPolicy;
-use crate::services::Acting;
 use crate::tunnel_routes::TunnelRoutes;
 use plantao_net::config::{Context, ContextFault};
 use plantao_net::id::Id;
@@ -131,6 +131,7 @@ impl Endpoint {
         })
     }
 
+    /// Returns the node's address as `host:port`.
     pub fn address(&self) -> &str {
         &self.address
     }
@@ -357,10 +358,8 @@ impl Cluster {
         Self { written: Arc::default(), ..self.clone() }
     }
 
-    /// Returns read options that see the writes of this client and its clones without asking the leader; `None` before a write.
-    pub fn after_writes(&self) -> Option<v1::ReadOptions> {
-        let index_min = self.written.load(Ordering::Relaxed);
-        (index_min > 0).then_some(v1::ReadOptions { index_min, ..crate::services::LOCAL })
+    pub(crate) fn last_written_index(&self) -> u64 {
+        self.written.load(Ordering::Relaxed)
     }
 
     pub(crate) fn note_outcome(&self, outcome: Option<&v1::WriteOutcome>) {
@@ -379,10 +378,10 @@ impl Cluster {
     }
 
     /// Returns a client for the admin endpoints with retries and failover. Use it only for idempotent calls.
-    pub(crate) fn admin_plane(&self) -> Result<Self, crate::Error> {
+    pub(crate) fn admin_plane(&self) -> Result<Self, Error> {
         let endpoints: Vec<Endpoint> = self.shared.admin.iter().map(|node| node.endpoint.clone()).collect();
         if endpoints.is_empty() {
-            return Err(crate::Error::Protocol("the context has no admin endpoint"));
+            return Err(Error::Protocol("the context has no admin endpoint"));
         }
         let shared = Shared {
             endpoints,
@@ -399,19 +398,16 @@ impl Cluster {
         Self { current: Arc::new(AtomicUsize::new(self.current())), ..self.clone() }
     }
 
-    /// Returns a clone that makes each call on behalf of `person`.
-    pub fn acting_for(&self, person: &Acting<'_>) -> Result<Self, crate::Error> {
-        Ok(Self {
-            person: Some(Arc::new(person.metadata().ok_or(crate::Error::Protocol("the id is not valid"))?)),
-            ..self.clone()
-        })
+    /// Returns a clone that sends `metadata`, which identifies a person or a program, with each call.
+    pub(crate) fn with_person(&self, metadata: MetadataMap) -> Self {
+        Self { person: Some(Arc::new(metadata)), ..self.clone() }
     }
 
     /// Returns a clone that sends a program's token with each call; `None` if the token is not a valid header value.
     pub fn with_token(&self, token: &str) -> Option<Self> {
-        let mut metadata = tonic::metadata::MetadataMap::new();
+        let mut metadata = MetadataMap::new();
         metadata.insert(plantao_proto::person::PROGRAM_KEY, token.parse().ok()?);
-        Some(Self { person: Some(Arc::new(metadata)), ..self.clone() })
+        Some(self.with_person(metadata))
     }
 
     /// Returns a clone that opts in to provisional work on each call. The caller must then check
@@ -432,6 +428,7 @@ impl Cluster {
         Self { import: Some(import), accepts_provisional: false, ..self.clone() }
     }
 
+    /// Wraps `message` in a request with this client's metadata.
     pub fn request<M>(&self, message: M) -> tonic::Request<M> {
         let mut metadata = self.person.as_deref().cloned().unwrap_or_default();
         if self.accepts_provisional {
@@ -448,6 +445,23 @@ impl Cluster {
         &self.shared.policy
     }
 
+    /// Returns the header for retrying a request that was refused only because this computer's clock is wrong. Later requests use
+    /// the cluster's clock too. Use this only for a new request: a repeated request may have been applied before, and must keep
+    /// its deadline.
+    pub fn redated(&self, header: &v1::RequestHeader, refusal: &Refusal) -> Option<v1::RequestHeader> {
+        self.clock().redated(header, refusal)
+    }
+
+    /// Calls [`Self::redated`] if the write ended with a refusal.
+    pub(crate) fn redated_if_refused<T>(
+        &self,
+        header: &v1::RequestHeader,
+        written: &Result<T, Error>,
+    ) -> Option<v1::RequestHeader> {
+        let Err(Error::Refused(refusal)) = written else { return None };
+        self.redated(header, refusal)
+    }
+
     pub(crate) fn clock(&self) -> &ClusterClock {
         &self.shared.clock
     }
@@ -461,6 +475,7 @@ impl Cluster {
         self.current.load(Ordering::Relaxed) % self.shared.endpoints.len()
     }
 
+    /// Returns the endpoint with the index `at`.
     pub fn endpoint(&self, at: usize) -> &Endpoint {
         &self.shared.endpoints[at % self.shared.endpoints.len()]
     }

@@ -2,11 +2,12 @@
 //! images.
 //!
 //! ```text
-//! images ─► services (typed calls) ─► retry ─► connect (sticky, failover) ─► plantao-net (mutual TLS)
+//! images ─► services (typed calls) ─► attempts ─► watchdog ─► connect (sticky, failover) ─► plantao-net (mutual TLS)
 //! ```
 //! Nothing here decides a rule of the clinic, opens a data directory, or prints: callers get values and errors.
 #![warn(missing_docs)]
 
+mod attempts;
 pub mod clinical;
 mod cluster_clock;
 pub mod connect;

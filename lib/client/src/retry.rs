@@ -1,27 +1,11 @@
-//! Decides when and where a call is retried, and which error it returns in the end. A retry of a write carries the same request
+//! The timeouts and the backoff of calls, and the facts that attempts leave behind. A retry of a write carries the same request
 //! header, so that the write is applied at most once.
-//!
-//! ```text
-//! answer         ─► done
-//! final status   ─► Invalid | Denied | NotFound          (nothing happened)
-//! silent node    ─► the other endpoints get the same request meanwhile, and the first answer counts
-//! other status   ─► next endpoint, pause with jitter, again ─► out of time: Unavailable or Unknown
-//! ```
-//! A write ends as `Unavailable` only if **every** attempt certainly had no effect: no connection was made, or the node reported
-//! that it proposed nothing. One doubtful attempt is enough for `Unknown`.
 
-use crate::connect::Cluster;
-use crate::error::{Error, ErrorStatus, NOT_DONE, OUTCOME_KEY};
-use crate::watchdog::Watchdog;
+use crate::error::{NOT_DONE, OUTCOME_KEY};
 use plantao_net::id::Id;
 use plantao_net::transport::ConnectError;
-use plantao_proto::refusal::localized_status;
-use plantao_text::Phrase;
-use std::future::Future;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
-use tonic::transport::Channel;
-use tonic::{Code, Response, Status};
+use std::time::Duration;
+use tonic::Status;
 
 /// The timeouts and the backoff of calls. The number of attempts follows from these times.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -83,29 +67,6 @@ impl<T> RetriedResponse<T> {
     }
 }
 
-/// Whether and where to retry after an error status.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum RetryDecision {
-    Invalid,
-    Denied,
-    NotFound,
-    /// Another node may succeed, but this node would fail again, so each endpoint is tried only once.
-    OtherNode,
-    Retry,
-}
-
-fn classify(code: Code, intent: CallKind, not_done: bool) -> RetryDecision {
-    match (code, intent) {
-        (Code::InvalidArgument | Code::OutOfRange | Code::Unimplemented, _) => RetryDecision::Invalid,
-        (Code::Unauthenticated | Code::PermissionDenied, _) => RetryDecision::Denied,
-        (Code::NotFound, CallKind::Read) => RetryDecision::NotFound,
-        // This node lacks the root key or has damaged data, and another node may be able to respond.
-        (Code::FailedPrecondition | Code::DataLoss | Code::Internal, CallKind::Read) => RetryDecision::OtherNode,
-        (Code::FailedPrecondition, CallKind::Write { .. }) if not_done => RetryDecision::OtherNode,
-        _ => RetryDecision::Retry,
-    }
-}
-
 /// Whether the attempt certainly had no effect: the request was never sent, or the node reports that.
 pub(crate) fn certainly_not_done(status: &Status) -> bool {
     if status.metadata().get(OUTCOME_KEY).is_some_and(|value| value == NOT_DONE) {
@@ -129,180 +90,5 @@ pub(crate) fn jittered(pause: Duration) -> Duration {
     match getrandom::fill(&mut bytes) {
         Ok(()) => pause / 2 + pause * u32::from(u16::from_le_bytes(bytes)) / u32::from(u16::MAX),
         Err(_) => pause,
-    }
-}
-
-/// Retries `call` until a response, a final status, or the deadline `until`. `call` gets a channel and the attempt's timeout.
-///
-/// Dropping the future leaves nothing running in the client, but a write may still be applied.
-pub(crate) async fn call<T, F, Fut>(
-    cluster: &Cluster,
-    intent: CallKind,
-    until: Instant,
-    call: F,
-) -> Result<RetriedResponse<T>, Error>
-where
-    F: Fn(Channel, Duration) -> Fut,
-    Fut: Future<Output = Result<Response<T>, Status>>,
-{
-    let mut tries = RetryState::new(cluster, intent, until);
-    loop {
-        let (channel, timeout) = tries.begin();
-        let at = tries.at;
-        let may_be_applied_elsewhere = AtomicBool::new(false);
-        let attempt = |channel| {
-            // Box the future at once: it has several kilobytes, and each enclosing future would copy it.
-            let called = Box::pin(call(channel, timeout));
-            // The channel's own timer starts after connecting. This timeout covers both connecting and the call.
-            let bounded = tokio::time::timeout(timeout + Duration::from_millis(100), called);
-            async {
-                bounded.await.unwrap_or_else(|_| {
-                    Err(localized_status(tonic::Code::DeadlineExceeded, Phrase("service-no-answer-in-time")))
-                })
-            }
-        };
-        let elsewhere = async {
-            Watchdog::new(cluster).missed_check(cluster, at).await;
-            for other in cluster.others(at) {
-                let was_in_doubt = may_be_applied_elsewhere.swap(true, Ordering::Relaxed);
-                match attempt(cluster.endpoint(other).channel(cluster.connection_index())).await {
-                    Err(status)
-                        if matches!(
-                            classify(status.code(), intent, false),
-                            RetryDecision::Retry | RetryDecision::OtherNode
-                        ) =>
-                    {
-                        may_be_applied_elsewhere.store(was_in_doubt || !certainly_not_done(&status), Ordering::Relaxed);
-                    }
-                    ended => return Some((other, ended)),
-                }
-            }
-            None
-        };
-        let ended = tokio::select! {
-            biased;
-            ended = attempt(channel) => ended,
-            Some((other, ended)) = elsewhere => {
-                cluster.switch_endpoint(at, other);
-                (tries.at, tries.attempts) = (other, tries.attempts.saturating_add(1));
-                ended
-            }
-        };
-        tries.may_be_applied |= may_be_applied_elsewhere.into_inner();
-        match ended {
-            Ok(response) => return Ok(tries.on_response(response.into_inner())),
-            Err(status) => tokio::time::sleep(tries.on_failure(status)?).await,
-        }
-    }
-}
-
-/// The retry state of one call. It is not generic over the message, so it is compiled once and not for each rpc.
-struct RetryState<'a> {
-    cluster: &'a Cluster,
-    intent: CallKind,
-    until: Instant,
-    /// The index of the current attempt's endpoint.
-    at: usize,
-    attempts: u32,
-    /// Whether an earlier attempt may have been applied.
-    may_be_applied: bool,
-    /// The number of attempts that ended with [`RetryDecision::OtherNode`].
-    elsewhere: u32,
-    /// A live node's reason why it cannot serve yet. It makes a better final error than a dead endpoint or a node without keys.
-    best_error: Option<Box<ErrorStatus>>,
-    pause: Duration,
-}
-
-impl<'a> RetryState<'a> {
-    fn new(cluster: &'a Cluster, intent: CallKind, until: Instant) -> Self {
-        let pause = cluster.policy().pause_min;
-        Self {
-            cluster,
-            intent,
-            until,
-            at: 0,
-            attempts: 0,
-            may_be_applied: false,
-            elsewhere: 0,
-            best_error: None,
-            pause,
-        }
-    }
-
-    /// Starts the next try, and returns its channel and its timeout.
-    fn begin(&mut self) -> (Channel, Duration) {
-        self.attempts = self.attempts.saturating_add(1);
-        self.at = self.cluster.current();
-        let left = self.until.saturating_duration_since(Instant::now());
-        // The first attempt is always made, with a full timeout. Only the cluster's clock decides if the request has expired.
-        let is_late = self.attempts == 1 && left.is_zero();
-        let timeout_max = self.cluster.policy().attempt_timeout;
-        let timeout = if is_late { timeout_max } else { timeout_max.min(left) };
-        (self.cluster.endpoint(self.at).channel(self.cluster.connection_index()), timeout.max(Duration::from_millis(1)))
-    }
-
-    fn on_response<T>(&self, message: T) -> RetriedResponse<T> {
-        let endpoint = self.cluster.endpoint(self.at).address().to_owned();
-        let may_be_in_outbox = self.may_be_applied && self.cluster.accepts_provisional();
-        RetriedResponse {
-            message,
-            attempts: self.attempts,
-            may_be_applied: self.may_be_applied,
-            may_be_in_outbox,
-            endpoint,
-        }
-    }
-
-    /// Returns the pause before the next try, or the error that ends the call.
-    fn on_failure(&mut self, status: Status) -> Result<Duration, Error> {
-        let Self { cluster, intent, at, .. } = *self;
-        let endpoints = u32::try_from(cluster.endpoint_count()).unwrap_or(u32::MAX);
-        let last = Box::new(ErrorStatus::from_status(&status, cluster.endpoint(at).address()));
-        let not_done = certainly_not_done(&status);
-        let verdict = classify(status.code(), intent, not_done);
-        // A final status covers only this attempt. An earlier attempt may still have been applied.
-        let write_in_doubt = self.may_be_applied && matches!(intent, CallKind::Write { .. });
-        if write_in_doubt && matches!(verdict, RetryDecision::Invalid | RetryDecision::Denied) {
-            return Err(self.give_up(last));
-        }
-        self.may_be_applied |= !not_done;
-        if verdict == RetryDecision::Retry && last.code.is_some() {
-            self.best_error = Some(last.clone());
-        } else {
-            self.best_error.take_if(|earlier| earlier.endpoint == last.endpoint);
-        }
-        match verdict {
-            RetryDecision::Invalid => return Err(Error::Invalid(last)),
-            RetryDecision::Denied => return Err(Error::Denied(last)),
-            RetryDecision::NotFound => return Err(Error::NotFound(last)),
-            // Keep retrying, because the outcome of the earlier attempt can still be learnt.
-            RetryDecision::OtherNode if write_in_doubt => {}
-            RetryDecision::OtherNode => {
-                self.elsewhere += 1;
-                if self.elsewhere >= endpoints {
-                    return Err(self.give_up(last));
-                }
-            }
-            RetryDecision::Retry => {}
-        }
-        cluster.fail_over(at);
-        let wait = jittered(self.pause);
-        // Try the next endpoint at once, and back off only after each round over all endpoints.
-        let round_over = self.attempts.is_multiple_of(endpoints.max(1));
-        let wait = if round_over { wait } else { Duration::from_millis(1) };
-        if round_over {
-            self.pause = (self.pause * 2).min(cluster.policy().pause_max);
-        }
-        if Instant::now() + wait >= self.until {
-            return Err(self.give_up(last));
-        }
-        Ok(wait)
-    }
-
-    fn give_up(&mut self, last: Box<ErrorStatus>) -> Error {
-        match self.intent {
-            CallKind::Write { request_id } if self.may_be_applied => Error::Unknown { request_id, last },
-            CallKind::Write { .. } | CallKind::Read => Error::Unavailable(self.best_error.take().unwrap_or(last)),
-        }
     }
 }

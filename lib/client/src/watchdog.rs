@@ -1,7 +1,7 @@
 //! Tells a node that has stopped from a node that is only slow with one request, which still answers health checks.
 //!
 //! ```text
-//! a check on the call's connection is missed ─┬► a call: `retry` also sends the request to the other endpoints
+//! a check on the call's connection is missed ─┬► a call: `attempts` also sends the request to the other endpoints
 //!                                             └► a stream: another node answers a spare connection, and this one does not ─► leave
 //! ```
 //! A stream needs the second step because it gives its node up, and because its own bytes delay the check on a slow link.

@@ -1,4 +1,12 @@
-//! Writes items as FHIR R4 resources that `plantao import` reads, for `plantaod extract`, the patient's copy and `/fhir`. No I/O.
+//! Presents stored data outside the cluster: as FHIR R4, as plain Portuguese, and as a patient's copy.
+//!
+//! | module | job |
+//! |---|---|
+//! | this file, `booking`, `consent` | write the resources that `plantaod extract` exports and `plantao import` reads |
+//! | `served`, `validation` | adapt those resources for `/fhir`, and check the resources that a program sends |
+//! | `readable` | words a stored document for a page |
+//! | `zone` | converts a clinic's local times |
+//! | `patient_copy` | streams a patient's data as a ZIP file; the only module that calls the cluster |
 //!
 //! A stored document is what its sender originally wrote. So if it is a resource, the database rows override its ids, names,
 //! times and states, and its other fields stay.

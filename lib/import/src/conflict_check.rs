@@ -3,8 +3,8 @@
 use super::client::{ImportClient, concurrently};
 use super::ledger::Ledger;
 use super::phases::bookings::BookingPhase;
-use super::run::{HaltReason, ImportRun};
-use super::{CONCURRENCY, ISSUES_MAX, ImportError, ImportOptions, Issue, IssueKind};
+use super::{CONCURRENCY, ISSUES_MAX, ImportError, ImportOptions, ImportRun, Issue, IssueKind};
+use crate::batches::HaltReason;
 use futures_util::future::BoxFuture;
 use plantao_client::connect::Cluster;
 use plantao_client::error::{CODE_SLOT_TAKEN, Error};

@@ -11,9 +11,9 @@
 
 use super::client::id_from;
 use super::labels::{SourceLabels, content_label};
-use super::ledger::{ItemError, TallyKind};
-use super::matching::roster::ChartRef;
-use super::run::{HaltReason, ImportRun};
+use super::ledger::{ChartRef, ItemError, TallyKind};
+use crate::ImportRun;
+use crate::batches::HaltReason;
 use plantao_client::error::Error;
 use plantao_import_read::values::name_pattern;
 use plantao_import_read::{ColumnMeaning, ExportPosition, Format, PartOutline, PatientRef, Phase, ReadStatus};

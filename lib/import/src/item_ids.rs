@@ -6,9 +6,9 @@
 
 use super::client::{format_id, id_from};
 use super::labels::short_digest;
-use super::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind};
-use super::matching::roster::ChartRef;
-use super::run::{HaltReason, ImportRun};
+use super::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, TallyKind};
+use crate::ImportRun;
+use crate::batches::HaltReason;
 use plantao_import_read::{ExportPosition, Fault, Phase};
 use plantao_net::id::{Id, LabelKind, id_for_label};
 use plantao_proto::public::v1;

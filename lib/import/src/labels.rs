@@ -63,3 +63,13 @@ pub(super) fn short_digest<const N: usize>(parts: &[&[u8]]) -> [u8; N] {
 pub(super) fn sha256(document: &[u8]) -> bytes::Bytes {
     bytes::Bytes::copy_from_slice(&Sha256::digest(document))
 }
+
+/// Returns the digest that identifies a file which has no id in its source.
+pub fn content_digest(owner: Id, sha256: &[u8]) -> [u8; 32] {
+    digest(&[owner.as_bytes(), sha256])
+}
+
+/// Returns the label of a file that is identified by its content digest.
+pub fn label_by_content(content_digest: &[u8]) -> String {
+    digest_label("file", content_digest)
+}

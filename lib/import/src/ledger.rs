@@ -1,11 +1,11 @@
 //! Counts the outcome of each entry, turns its error into an issue, and reports progress.
 
-use super::matching::roster::ChartRef;
 use super::report::*;
 use super::{ImportProgress, OnProgress};
 use plantao_client::error::Error;
 use plantao_client::images::PutError;
 use plantao_import_read::{Export, ExportPosition, Fault, PartOutline, Phase, Problem, ReadStatus};
+use plantao_net::id::Id;
 use plantao_text::code;
 use std::sync::Arc;
 use std::time::Instant;
@@ -440,4 +440,11 @@ fn file_report(outline: &PartOutline) -> FileReport {
         passed_over: outline.passed_over.into(),
         table: outline.table.as_deref().cloned(),
     }
+}
+
+/// The registration that receives a patient's data, and its unit.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct ChartRef {
+    pub(crate) patient: Id,
+    pub(crate) unit: Id,
 }

@@ -1,5 +1,5 @@
-//! Imports the exports of other software. `plantao-import-read` reads the files. This module identifies the patients, asks the cluster what
-//! it has, and writes the rest. A bad line is reported and skipped, and no content of a file can stop the other lines.
+//! Imports the exports of other software. `plantao-import-read` reads the files. This crate identifies the patients, asks the
+//! cluster what it has, and writes the rest. A bad line is reported and skipped, and no file can stop the other lines.
 //!
 //! ```text
 //! units ─► professionals ─► rooms ─► patients ─► records, consents ─► bookings ─► merges ─► images, documents
@@ -12,9 +12,10 @@
 //! Ids derive from the source, so a second import finds everything again. A dry run is the same code without the writes.
 //!
 //! Two sources may both have a patient 1, so an id alone never identifies a patient. An item whose patient or meaning is in doubt
-//! is held until the user decides. `identity` has the rules, and `holds` puts warnings on the charts.
+//! is held until the user decides. `matching::identity` has the rules, and `holds` puts warnings on the charts.
 //! Items of an erased patient are only counted.
 
+mod batches;
 mod client;
 mod conflict_check;
 mod extract;
@@ -22,7 +23,9 @@ mod holds;
 mod item_ids;
 mod labels;
 mod ledger;
+mod lost_titles;
 pub mod matching;
+mod own_items;
 mod phases;
 mod read_back;
 mod report;
@@ -32,18 +35,12 @@ mod stored_in_doubt;
 mod undo;
 
 pub use conflict_check::{ConflictReport, submit_conflicting, submit_conflicting_for_source};
-pub use extract::carried::{
-    CLUSTER_LABEL, CarriedLine, CarriedRecord, content_digest, label_by_content, possible_labels,
-};
+pub use extract::carried::{CLUSTER_LABEL, possible_labels};
+pub use extract::lines::{CarriedLine, CarriedRecord};
+pub use labels::{content_digest, label_by_content};
 pub use matching::identity::{SharedKey, is_other_person, is_same_person};
 pub use phases::bookings::state as booking_state;
 pub use phases::consents::purpose_to_wire as wire_purpose;
-pub use plantao_client::record_fingerprint::fingerprint;
-pub use plantao_fhir::zone::SourceZone;
-pub use plantao_import_read as intake;
-pub use plantao_import_read::{
-    Fault, LINE_BYTES_MAX, PURPOSE_SYSTEM, Phase, escape_formula, is_cpf_system, is_fhir_id,
-};
 pub use read_back::{ReadBackReport, read_back, read_back_for_source, read_back_images, read_back_images_for_source};
 pub use report::{
     FileReport, HeldPatient, ISSUES_MAX, ImportReport, Issue, IssueCause, IssueKind, ItemCounts, PersonDetails,
@@ -51,12 +48,31 @@ pub use report::{
 };
 pub use undo::{UndoMode, undo_import};
 
+use client::ImportClient;
 use futures_util::future::BoxFuture;
+use holds::HeldItems;
+use item_ids::IdClaims;
+use labels::SourceLabels;
+use ledger::Ledger;
+use matching::chart_lookup::SeenPhones;
+use matching::decisions::Decisions;
+use matching::possible_names::PossibleNames;
+use matching::roster::PatientIndex;
+use matching::unlisted::UnlistedPatients;
+use phases::bookings::missing::AgendaCoverage;
+use phases::consents::Objections;
+use phases::directory::Directory;
+use phases::directory::inactive::InactiveEntry;
+use phases::merges::Merges;
 use plantao_client::connect::Cluster;
-use plantao_import_read::{Corrections, Export, OpenError};
+use plantao_fhir::zone::SourceZone;
+use plantao_import_read::{Corrections, Export, ExportPosition, OpenError, Phase};
+use plantao_net::id::Id;
 use plantao_proto::limits;
 use plantao_text::{Phrase, text};
-use std::collections::BTreeMap;
+use read_back::ExpectedItem;
+use source::history::SourceHistory;
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -245,6 +261,32 @@ impl Importer {
     ) -> BoxFuture<'a, Result<ImportReport, ImportError>> {
         Box::pin(run::import(&self.cluster, &self.options, export, on_progress))
     }
+}
+
+/// The state of one import. Each module adds its steps as methods, and `run` calls them in order.
+struct ImportRun<'a> {
+    client: &'a ImportClient,
+    export: Arc<Export>,
+    ledger: Ledger<'a>,
+    labels: SourceLabels,
+    directory: Directory,
+    patient_index: PatientIndex,
+    unlisted: UnlistedPatients,
+    possible_names: PossibleNames,
+    seen_phones: SeenPhones,
+    decisions: Decisions,
+    holds: HeldItems,
+    history: SourceHistory,
+    coverage: AgendaCoverage,
+    claims: IdClaims,
+    objections: Objections,
+    merges: Merges,
+    inactive: Vec<(ExportPosition, InactiveEntry)>,
+    /// The extract's ids of files that must get the ids which an import of their source would give them in this cluster.
+    known_by_content: HashSet<Id>,
+    file_resources: HashMap<Id, bytes::Bytes>,
+    /// Set for a read-back, in which records, consents and files are only collected here and not written.
+    expected: Option<Vec<ExpectedItem>>,
 }
 
 async fn open(path: &Path) -> Result<Arc<Export>, ImportError> {

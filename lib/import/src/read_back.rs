@@ -2,8 +2,8 @@
 
 use super::client::{ImportClient, concurrently};
 use super::ledger::{Ledger, TallyKind};
-use super::run::{HaltReason, ImportRun};
-use super::{CONCURRENCY, ISSUES_MAX, ImportError, ImportOptions, Importer, Issue, IssueKind, OnProgress};
+use super::{CONCURRENCY, ISSUES_MAX, ImportError, ImportOptions, ImportRun, Importer, Issue, IssueKind, OnProgress};
+use crate::batches::HaltReason;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use plantao_client::connect::Cluster;

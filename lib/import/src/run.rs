@@ -1,8 +1,7 @@
-//! One import from its first call to its report: the order of the phases, and the batches in which files are read.
+//! One import from its first call to its report: the order of the phases, and the items that each batch yields.
 
-use super::client::{ImportClient, Unreachable};
+use super::client::ImportClient;
 use super::extract::carried;
-use super::extract::carried::Stage;
 use super::holds::HeldItems;
 use super::item_ids::IdClaims;
 use super::labels::SourceLabels;
@@ -15,79 +14,23 @@ use super::matching::unlisted::UnlistedPatients;
 use super::phases::bookings::missing::AgendaCoverage;
 use super::phases::consents::Objections;
 use super::phases::directory::Directory;
-use super::phases::directory::inactive::InactiveEntry;
 use super::phases::merges::Merges;
-use super::read_back::ExpectedItem;
 use super::source::history::SourceHistory;
-use super::{ImportError, ImportOptions, ImportReport, Issue, OnProgress};
+use super::{ImportError, ImportOptions, ImportReport, ImportRun, Issue, OnProgress};
+use crate::batches::{BatchReader, HaltReason, ItemWithDoubt};
+use crate::extract::lines::Stage;
 use plantao_client::connect::Cluster;
-use plantao_client::error::Error;
 use plantao_client::services::LINEARIZABLE;
 use plantao_import_read::{
-    AttachmentLocation, Doubt, Export, ExportEntry, ExportPosition, Fault, Item, PartInterrupted, Phase, ReadStatus,
+    Doubt, Export, ExportEntry, ExportPosition, Fault, Item, PartInterrupted, Phase, ReadStatus,
 };
-use plantao_net::id::Id;
-use plantao_proto::imports::COMPARED_MAX;
 use std::collections::HashSet;
-use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::Arc;
-use tokio::sync::mpsc;
 
-/// The number of files in a batch. A batch is awaited as a whole, and its progress is reported at its end.
-const FILES_IN_BATCH: usize = 16;
 /// The source name for the cluster's own extract. Under a nightly source's name, the extract's origins would be recorded for that
 /// source's items. This source is never expected again.
 const OWN_SOURCE: &str = "outro-historico";
-
-/// Why the remaining phases do not run.
-#[derive(Debug)]
-pub(super) enum HaltReason {
-    /// An option is invalid. Nothing was written.
-    Refused(ImportError),
-    /// A call that a whole batch needs has failed.
-    Call(Error),
-    /// Too many calls had no answer.
-    Lost(Unreachable),
-    /// A file has changed or become unreadable since the import began.
-    Interrupted(PartInterrupted),
-    /// This part is older than the source's last export. Nothing was written.
-    Older(u32),
-}
-
-impl From<Error> for HaltReason {
-    fn from(error: Error) -> Self {
-        Self::Call(error)
-    }
-}
-
-/// An item with its place, and with the reader's doubt whether the source means it.
-pub(super) type ItemWithDoubt = (ExportPosition, Item, Option<Doubt>);
-
-pub(super) struct ImportRun<'a> {
-    pub(super) client: &'a ImportClient,
-    pub(super) export: Arc<Export>,
-    pub(super) ledger: Ledger<'a>,
-    pub(super) labels: SourceLabels,
-    pub(super) directory: Directory,
-    pub(super) patient_index: PatientIndex,
-    pub(super) unlisted: UnlistedPatients,
-    pub(super) possible_names: PossibleNames,
-    pub(super) seen_phones: SeenPhones,
-    pub(super) decisions: Decisions,
-    pub(super) holds: HeldItems,
-    pub(super) history: SourceHistory,
-    pub(super) coverage: AgendaCoverage,
-    pub(super) claims: IdClaims,
-    pub(super) objections: Objections,
-    pub(super) merges: Merges,
-    pub(super) inactive: Vec<(ExportPosition, InactiveEntry)>,
-    /// The extract's ids of files that must get the ids which an import of their source would give them in this cluster.
-    pub(super) known_by_content: HashSet<Id>,
-    pub(super) file_resources: std::collections::HashMap<Id, bytes::Bytes>,
-    /// Set for a read-back, in which records, consents and files are only collected here and not written.
-    pub(super) expected: Option<Vec<ExpectedItem>>,
-}
 
 pub(super) async fn import(
     cluster: &Cluster,
@@ -281,48 +224,5 @@ impl<'a> ImportRun<'a> {
 
     fn check_reachable(&self) -> Result<(), HaltReason> {
         self.client.unreachable().map_or(Ok(()), |why| Err(HaltReason::Lost(why.clone())))
-    }
-}
-
-/// The entries of one phase. A thread reads one batch ahead, and ends when this is dropped.
-pub(super) struct BatchReader {
-    phase: Phase,
-    receiver: mpsc::Receiver<Vec<ExportEntry>>,
-    reader: Option<tokio::task::JoinHandle<Result<(), PartInterrupted>>>,
-    /// The number of entries in the batch that is being processed.
-    in_progress: usize,
-}
-
-impl BatchReader {
-    pub(super) fn read(export: &Arc<Export>, phase: Phase) -> Self {
-        let (sender, receiver) = mpsc::channel(1);
-        let export = Arc::clone(export);
-        let size = if phase == Phase::Images { FILES_IN_BATCH } else { COMPARED_MAX };
-        let reader = tokio::task::spawn_blocking(move || {
-            let mut batch = Vec::new();
-            export.read(phase, &mut |entry| {
-                let is_large = matches!(&entry.item, Ok(Item::Attachment(file))
-                    if matches!(&file.location, AttachmentLocation::Inline(bytes) if bytes.len() > super::LINE_BYTES_MAX));
-                batch.push(entry);
-                if (is_large || batch.len() >= size) && sender.blocking_send(std::mem::take(&mut batch)).is_err() {
-                    return ControlFlow::Break(());
-                }
-                ControlFlow::Continue(())
-            })?;
-            // The send fails only if the import has ended.
-            let _ = sender.blocking_send(batch);
-            Ok(())
-        });
-        Self { phase, receiver, reader: Some(reader), in_progress: 0 }
-    }
-
-    pub(super) async fn next(&mut self) -> Result<Option<Vec<ExportEntry>>, HaltReason> {
-        if let Some(batch) = self.receiver.recv().await {
-            return Ok(Some(batch));
-        }
-        let Some(reader) = self.reader.take() else { return Ok(None) };
-        // A reader that panicked has not reached the end of its files.
-        let ended = reader.await.unwrap_or(Err(PartInterrupted { part: u32::MAX, fault: Fault::Damaged }));
-        ended.map(|()| None).map_err(HaltReason::Interrupted)
     }
 }

@@ -2,27 +2,14 @@
 //! a clinic repeats its old exports as dry runs, and checks these items.
 
 use super::labels::content_label;
-use super::ledger::ItemError;
-use super::matching::roster::ChartRef;
-use super::phases::attachments;
-use super::run::ImportRun;
-use super::{ISSUES_MAX, StoredInDoubt};
+use super::ledger::{ChartRef, ItemError};
+use super::{ISSUES_MAX, ImportRun, StoredInDoubt};
+use crate::matching::references::patients_of_item;
 use futures_util::TryStreamExt;
 use plantao_client::error::Error;
-use plantao_import_read::{Attachment, ExportPosition, Item, PatientRef, Phase};
+use plantao_import_read::{Attachment, ExportPosition, Item, Phase};
 use plantao_net::id::{Id, LabelKind};
 use plantao_proto::public::v1::{self, ItemKind, list_appointments_request::Of};
-
-/// The patients that an item of a chart or an agenda names.
-pub(super) fn references(item: &Item) -> &[PatientRef] {
-    match item {
-        Item::Record(record) => std::slice::from_ref(&record.patient),
-        Item::Consent(consent) => std::slice::from_ref(&consent.patient),
-        Item::Booking(booking) => booking.patient.as_slice(),
-        Item::Attachment(file) => attachments::references(&file.owner),
-        _ => &[],
-    }
-}
 
 impl ImportRun<'_> {
     /// Lists the cluster's objects for an item that is held with this error. A failed query only shortens the list.
@@ -36,7 +23,7 @@ impl ImportRun<'_> {
             }
             _ => return,
         };
-        let references = references(item);
+        let references = patients_of_item(item);
         if references.is_empty() && !matches!(item, Item::Booking(_) | Item::Attachment(_)) {
             return;
         }

@@ -7,7 +7,7 @@ mod served;
 mod terms;
 
 pub use search::{QUERY_CHARS_MAX, SearchHit};
-pub use served::{CODES_PAGE, CodeExplanation, Manual, Page};
+pub use served::{CodeExplanation, Manual, Page};
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -159,3 +159,6 @@ pub fn resolve<'a>(from: &str, link: &'a str) -> Option<(String, &'a str)> {
     }
     Some((path.join("/"), anchor))
 }
+
+/// The page that explains each error code, under an anchor such as `plt-2001`.
+pub const CODES_PAGE: &str = "codigos.html";

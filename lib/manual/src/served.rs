@@ -4,9 +4,6 @@ use crate::search::{SearchHit, SearchIndex};
 use crate::{CODES_SOURCE, ENGLISH, Files, PORTUGUESE, language_of, linked_body, printable, render, text};
 use std::sync::OnceLock;
 
-/// The page that explains each error code, under an anchor such as `plt-2001`.
-pub const CODES_PAGE: &str = "codigos.html";
-
 /// The pages, their pictures and their search. Paths are those of the static files, such as `equipe/agenda.html`.
 pub struct Manual {
     sources: Files,
@@ -36,7 +33,7 @@ pub struct Page {
 }
 
 impl Manual {
-    /// Adds [`CODES_PAGE`] to the sources.
+    /// Adds [`CODES_PAGE`](crate::CODES_PAGE) to the sources.
     pub fn new(mut sources: Files, codes: &[CodeExplanation<'_>]) -> Self {
         let mut page =
             "# Códigos de erro\n\nInforme o código quando falar com a TI. Os comandos citados são para ela.\n"

@@ -4,7 +4,7 @@
 //! messages/en, messages/pt-BR      the catalogue: errors, tables, help and all other sentences of the programs
 //! catalogue, functions, codes      word a message of `plantao-text` from those files
 //! claims                           the claims that a cluster makes about itself
-//! notices, runbook, tasks, …       e-mails, runbooks and pages for staff, which are in Portuguese only
+//! notices, runbook, dpo, …         e-mails, runbooks and pages for staff, which are in Portuguese only
 //! ```
 //! Nothing here asks a node, prints, or knows a command line. `docs/contributing.md` says how to add a message.
 

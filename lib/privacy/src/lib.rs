@@ -1,5 +1,5 @@
-//! The files that the data protection officer hands out: a patient's copy, and tables for spreadsheets. The web app and the CLIs
-//! share this code. The node decides who may read the data that goes into the files.
+//! The data protection officer's work that the web app and the CLI share: the patients that an incident affects, the findings about
+//! a stolen server, and tables for spreadsheets. The node decides who may read the data.
 
 pub mod spreadsheets;
 pub mod theft;

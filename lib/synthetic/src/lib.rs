@@ -1,5 +1,7 @@
-//! Generates a small fictitious clinic: three units with professionals, rooms, patients, records, bookings, and bookings that
-//! must be refused. The same seed and first day give bit-identical files. Names are common Brazilian names, CPFs are valid but
+//! Invents data for the demo, for tests and for measurements. [`bench`](mod@bench) puts load on a cluster.
+//!
+//! This file generates a small fictitious clinic: three units with professionals, rooms, patients, records, bookings, and bookings
+//! that must be refused. The same seed and first day give bit-identical files. Names are common Brazilian names, CPFs are valid but
 //! random, and telephone numbers are in a test range.
 
 pub mod bench;

@@ -1,6 +1,7 @@
 //! The demo's output: results on standard output and progress on standard error, both in the visitor's language.
 
-use plantao_import::{ImportProgress, Phase};
+use plantao_import::ImportProgress;
+use plantao_import_read::Phase;
 use plantao_messages::{Lang, decimal, say};
 use std::fmt::Display;
 use std::io::{IsTerminal, Write};

@@ -1,7 +1,8 @@
 //! Repeated imports of the same source, and their undo.
 
 use super::*;
-use plantao_import::{Fault, MissingBookings, UndoMode, undo_import};
+use plantao_import::{MissingBookings, UndoMode, undo_import};
+use plantao_import_read::Fault;
 use plantao_synthetic::cpf;
 use v1::AppointmentState::{Arrived, Booked, Cancelled};
 

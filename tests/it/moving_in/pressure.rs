@@ -1,7 +1,8 @@
 //! Concurrent imports, a folder that is still being written, and a million rows.
 
 use super::*;
-use plantao_import::{ImportProgress, Phase};
+use plantao_import::ImportProgress;
+use plantao_import_read::Phase;
 use plantao_synthetic::cpf;
 use plantao_test_harness::benchmark::is_full_size;
 use plantao_test_harness::clinic::world::SOFTWARE;

@@ -8,8 +8,8 @@
 //! The web app does not connect to itself through a router, because many routers refuse that from inside.
 
 use crate::App;
+use crate::cluster::view::own_node;
 use crate::common::time;
-use crate::gateway::own_node;
 use crate::server::options::Options;
 use plantao_client::images::sha256_of;
 use plantao_net::transport::{certificate_at, certificate_fits};

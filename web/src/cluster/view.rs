@@ -4,12 +4,13 @@ use crate::cluster::service_state::ServiceState;
 use crate::common::time;
 use axum::body::Bytes;
 use plantao_client::Cluster;
+use plantao_client::retry::RetryPolicy;
 use plantao_net::config::Ports;
-use plantao_proto::public::v1::GetConditionResponse;
-use plantao_proto::public::v1::{BackupDisk, BackupProgress, OutboxCondition};
+use plantao_proto::public::v1::{BackupDisk, BackupProgress, GetConditionResponse, OutboxCondition};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// Beyond this many change counters, the counters of hours are dropped, and every agenda reloads once.
 const CHANGE_COUNTERS_MAX: usize = 4_096;
@@ -239,4 +240,11 @@ pub(crate) fn deadline_of(outbox: &OutboxCondition) -> (i64, String) {
         (0, until_ms) => (until_ms, format!("O modo provisório vale até {}.", moment(until_ms))),
         (full_ms, _) => (full_ms, format!("Neste ritmo, o espaço para isso acaba {}.", moment(full_ms))),
     }
+}
+
+/// Returns a client that makes one attempt at this unit's node, and never fails over to another node.
+pub(crate) fn own_node(cluster_view: &ClusterView, time_max: Duration) -> Cluster {
+    let once = RetryPolicy { read_deadline: Duration::ZERO, attempt_timeout: time_max, ..RetryPolicy::default() };
+    let own = cluster_view.nodes.addresses().first().and_then(|address| cluster_view.nodes.only(address));
+    own.unwrap_or_else(|| cluster_view.own_node.clone()).with_policy(once)
 }

@@ -129,3 +129,5 @@ fn sentence(text: &str) -> String {
     let mut rest = text.trim_end_matches('.').chars();
     rest.next().into_iter().flat_map(char::to_uppercase).chain(rest).chain(['.']).collect()
 }
+
+pub(crate) type PageResult = Result<Response, Problem>;

@@ -1,10 +1,9 @@
 //! Streams a file one range at a time: as raw bytes, or inside a `Binary` for a client that asks for FHIR.
 
-use super::header;
 use super::issue::Issue;
 use super::program::Program;
 use super::query::Query;
-use super::reply::FHIR_JSON;
+use super::{FHIR_JSON, header};
 use crate::pages::files::download::read_range;
 use axum::body::{Body, Bytes};
 use axum::http::request::Parts;

@@ -4,7 +4,7 @@ use super::issue::Issue;
 use super::program::Program;
 use super::query::Query;
 use super::reply::Reply;
-use super::search::SearchPage;
+use super::search_page::SearchPage;
 use crate::common::fields::id_text;
 use axum::body::Bytes;
 use futures_util::TryStreamExt as _;

@@ -1,6 +1,6 @@
 //! The reason why a request failed, rendered as an `OperationOutcome`.
 
-use super::reply::FHIR_JSON;
+use crate::fhir::FHIR_JSON;
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use plantao_client::Error;

@@ -17,6 +17,7 @@ mod query;
 mod reply;
 mod route;
 mod search;
+mod search_page;
 mod token;
 mod write;
 
@@ -197,3 +198,5 @@ async fn read_up_to(body: &mut BodyDataStream, bytes: &mut Vec<u8>, limit: usize
     let incomplete = || Issue::new(408, "the request did not arrive whole, and nothing was done", "send it again");
     timeout(BODY_TIME_MAX, read).await.ok().flatten().ok_or_else(incomplete)
 }
+
+pub(crate) const FHIR_JSON: &str = "application/fhir+json; charset=utf-8";

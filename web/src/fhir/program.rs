@@ -5,7 +5,7 @@ use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
 use plantao_client::services::{LINEARIZABLE, LOCAL};
 use plantao_client::{Cluster, Id};
-use plantao_import::SourceZone;
+use plantao_fhir::zone::SourceZone;
 use plantao_net::time::ZONE_DEFAULT;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::select_request::Selection;

@@ -1,5 +1,6 @@
 //! A successful response, alone or as an entry of a Bundle. Resources stay JSON text, so that decimals keep their digits.
 
+use super::FHIR_JSON;
 use super::program::{Program, StoredObject};
 use axum::body::{Body, Bytes};
 use axum::http::StatusCode;
@@ -10,7 +11,6 @@ use plantao_fhir::served;
 use serde_json::{Value, json};
 use std::convert::Infallible;
 
-pub(super) const FHIR_JSON: &str = "application/fhir+json; charset=utf-8";
 const PIECE_BYTES: usize = 32 << 10;
 
 pub(super) struct Reply {

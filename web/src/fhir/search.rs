@@ -5,8 +5,8 @@ use super::issue::Issue;
 use super::metadata::{ResourceFamily, ResourceType};
 use super::program::{Program, StoredObject};
 use super::query::Query;
-use super::reply::{Reply, bundle, entry};
-use axum::body::Bytes;
+use super::reply::{Reply, entry};
+use super::search_page::SearchPage;
 use plantao_client::Id;
 use plantao_fhir::readable::gap_sentences;
 use plantao_messages::Lang;
@@ -20,17 +20,6 @@ use serde_json::json;
 
 /// Clients take an empty page for the end of the results, so the web app skips up to this many empty pages.
 const EMPTY_PAGES_MAX: usize = 100;
-
-/// One page of search results.
-#[derive(Default)]
-pub(super) struct SearchPage {
-    /// Each resource's `TYPE/ID` and JSON. The JSON is empty if the resource is gone.
-    pub(super) resources: Vec<(String, String)>,
-    pub(super) next: Bytes,
-    pub(super) total: Option<u32>,
-    pub(super) time: Option<String>,
-    pub(super) warnings: Vec<String>,
-}
 
 pub(super) async fn of_type(program: &Program, kind: ResourceType, query: &Query) -> Result<Reply, Issue> {
     let sort = kind.filters().contains(&"patient").then_some("_sort");
@@ -184,39 +173,4 @@ fn resources(program: &Program, objects: Vec<v1::Selected>) -> Vec<(String, Stri
         Some((format!("{kind}/{id}"), resource.unwrap_or_default()))
     };
     objects.into_iter().filter_map(resource).collect()
-}
-
-impl SearchPage {
-    fn searchset(&self, program: &Program, path: &str, query: &Query) -> Result<Reply, Issue> {
-        let mut entries = Vec::from_iter(self.resources.iter().map(|(path, resource)| {
-            entry(&json!({ "fullUrl": format!("{}/{path}", program.base), "search": { "mode": "match" } }), resource)
-        }));
-        entries.extend(self.outcome().map(|it| json!({ "resource": it, "search": { "mode": "outcome" } }).to_string()));
-        self.bundle("searchset", &format!("{}/{path}", program.base), query, &entries)
-    }
-
-    fn outcome(&self) -> Option<serde_json::Value> {
-        let warning = |text| json!({ "severity": "warning", "code": "incomplete", "details": { "text": text } });
-        let issues = Vec::from_iter(self.warnings.iter().map(warning));
-        (!issues.is_empty()).then(|| json!({ "resourceType": "OperationOutcome", "issue": issues }))
-    }
-
-    fn bundle(&self, kind: &str, address: &str, query: &Query, entries: &[String]) -> Result<Reply, Issue> {
-        let link = |relation, page: &[u8]| json!({ "relation": relation, "url": query.link(address, page) });
-        let mut links = vec![link("self", &query.page()?.token)];
-        links.extend((!self.next.is_empty()).then(|| link("next", &self.next)));
-        let mut members = json!({ "type": kind, "link": links });
-        if let Some(total) = self.total {
-            members["total"] = total.into();
-        }
-        if let Some(time) = &self.time {
-            members["meta"] = json!({ "lastUpdated": time });
-        }
-        // A client that syncs from the history applies every entry to its copy, so warnings go into `meta` and not into an entry.
-        if kind == "history" && !self.warnings.is_empty() {
-            let gaps = self.warnings.iter().map(|text| json!({ "url": "urn:plantao:incomplete", "valueString": text }));
-            members["meta"]["extension"] = gaps.collect();
-        }
-        Ok(bundle(members, entries))
-    }
 }

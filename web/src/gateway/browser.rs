@@ -7,7 +7,7 @@ use plantao_client::images::sha256_of;
 const SECRET_BYTES: usize = 64;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) struct BrowserId(pub(super) [u8; 32]);
+pub(crate) struct BrowserId(pub(crate) [u8; 32]);
 
 impl BrowserId {
     /// Returns `None` unless a service worker has sent the request.
@@ -27,7 +27,7 @@ pub(crate) fn short_code(id: &[u8]) -> String {
 }
 
 /// Returns the browser family and operating system. The rest of `User-Agent` is untrusted text, and is not stored.
-pub(super) fn kind(headers: &HeaderMap) -> String {
+pub(crate) fn kind(headers: &HeaderMap) -> String {
     const PROGRAMS: [(&str, &str); 4] =
         [("Firefox", "Firefox"), ("Edg", "Edge"), ("Chrome", "Chrome"), ("Safari", "Safari")];
     const SYSTEMS: [&str; 6] = ["Android", "iPhone", "iPad", "Windows", "Mac", "Linux"];
@@ -37,4 +37,9 @@ pub(super) fn kind(headers: &HeaderMap) -> String {
         .iter()
         .find(|mark| agent.contains(**mark))
         .map_or(program.to_owned(), |system| format!("{program}, {system}"))
+}
+
+/// Whether the browser's service worker reports that it has reached the gateway.
+pub(crate) fn reaches_gateway(request_headers: &HeaderMap) -> bool {
+    request_headers.get("plantao-reached").is_some_and(|header_value| header_value == "1")
 }

@@ -2,10 +2,11 @@
 //!
 //! A cookie identifies each *device*, so even a browser with no service worker is seen, as when it distrusts the certificate.
 
-use super::service_worker::reaches_gateway;
-use super::{BrowserId, Gateway, browser, own_node};
+use super::browser::reaches_gateway;
+use super::{BrowserId, Gateway, browser};
 use crate::App;
-use crate::session::browser_request::{Cookie, read_cookie, set_cookie_header};
+use crate::cluster::view::own_node;
+use crate::server::cookies::{Cookie, read_cookie, set_cookie_header};
 use axum::http::{HeaderMap, HeaderValue};
 use plantao_client::images::sha256_of;
 use plantao_client::services::secret;
@@ -51,7 +52,7 @@ impl Gateway {
 }
 
 /// Records the device behind a request from inside the clinic. A gateway that is enabled later must know all devices.
-pub(super) fn track_device(app: &Arc<App>, request_headers: &HeaderMap, answer: &mut HeaderMap) {
+pub(crate) fn track_device(app: &Arc<App>, request_headers: &HeaderMap, answer: &mut HeaderMap) {
     let starts = |value: Option<&HeaderValue>, start: &str| {
         value.is_some_and(|value| value.as_bytes().starts_with(start.as_bytes()))
     };

@@ -6,7 +6,6 @@
 //! ```
 //! One browser's report applies to its whole unit. Service workers repeat their reports, so a restarted web app relearns them.
 
-use super::service_worker::WAITING_HEADER;
 use super::{Gateway, parse_header};
 use crate::cluster::service_state::ServiceState;
 use crate::cluster::view::ClusterView;
@@ -56,7 +55,7 @@ impl WorkTracker {
 }
 
 impl LastServerReport {
-    pub(super) fn of(request_headers: &HeaderMap) -> Self {
+    pub(crate) fn of(request_headers: &HeaderMap) -> Self {
         let (waiting, now_ms) = (parse_header(request_headers, WAITING_HEADER).unwrap_or(0), time::now_ms());
         let at_ms =
             parse_header(request_headers, "plantao-heard-ago").map_or(0, |ms| now_ms.saturating_sub_unsigned(ms));
@@ -64,7 +63,7 @@ impl LastServerReport {
     }
 
     /// Clears `saw_stop`. A phone on mobile data also finds its server silent, so silence counts only from the unit's address.
-    pub(super) fn without_stop(self) -> Self {
+    pub(crate) fn without_stop(self) -> Self {
         Self { saw_stop: false, ..self }
     }
 
@@ -84,7 +83,7 @@ impl LastServerReport {
 
 impl Gateway {
     /// Records `report`, and returns the newest report about this node.
-    pub(super) fn last_heard(&self, node: String, report: LastServerReport) -> LastServerReport {
+    pub(crate) fn last_heard(&self, node: String, report: LastServerReport) -> LastServerReport {
         let mut known = self.state();
         let newest = known.work.last_heard.entry(node).or_insert(report);
         // Gateway latency blurs the times. Among near-equal times, a report of waiting changes wins, then one that saw the stop.
@@ -97,7 +96,7 @@ impl Gateway {
         *newest
     }
 
-    pub(super) fn note_save_elsewhere(&self, at_ms: i64) {
+    pub(crate) fn note_save_elsewhere(&self, at_ms: i64) {
         let work = &mut self.state().work;
         work.saved_elsewhere_ms = work.saved_elsewhere_ms.max(at_ms);
     }
@@ -111,6 +110,8 @@ impl Gateway {
         }
     }
 }
+
+pub(crate) const WAITING_HEADER: &str = "plantao-waiting";
 
 #[cfg(test)]
 mod tests {

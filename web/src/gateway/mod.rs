@@ -1,38 +1,28 @@
-//! The web app's part of the failover gateway (`docs/decisions/replication.md`). `door.js` is the browsers' service worker.
+//! The web app's state for the failover gateway (`docs/decisions/replication.md`). `door.js` is the browsers' service worker.
 //!
 //! ```text
-//! own browser      ─► worker ─► `service_worker`: registers the browser, and gives it a `token` with each heartbeat
-//! another unit's   ─► worker ─► off-site node ─► own node ─► `listener`: admits it, and unlocks the session in its token
+//! own browser      ─► worker ─► `routes::service_worker`: registers the browser, and gives it a `token` with each heartbeat
+//! another unit's   ─► worker ─► off-site node ─► own node ─► `routes::gateway_listener`: admits it, and unlocks its session
 //! ```
 //! This file reports the web app's state to the node, and keeps the gateway's secrets in memory.
 
-mod browser;
-mod devices;
-mod listener;
-mod missing_work;
-pub(crate) mod service_worker;
+pub(crate) mod browser;
+pub(crate) mod client;
+pub(crate) mod devices;
+pub(crate) mod missing_work;
 mod token;
 
 pub(crate) use browser::{BrowserId, short_code};
-pub(crate) use listener::{GatewayClient, HomeServerState};
+pub(crate) use client::{GatewayClient, HomeServerState};
 pub(crate) use missing_work::{LastServerReport, MissingWork};
-pub(crate) use token::TOKEN_LIFETIME;
 
 use crate::App;
 use crate::cluster::service_state::ServiceState;
-use crate::cluster::view::ClusterView;
-use crate::server::listener::Certificate;
+use crate::cluster::view::{ClusterView, own_node};
 use axum::http::{HeaderMap, HeaderValue};
-use futures_util::FutureExt as _;
-use futures_util::future::BoxFuture;
-use plantao_client::Cluster;
-use plantao_client::retry::RetryPolicy;
 use plantao_proto::public::v1::{OpenDoor, ReportPageRequest};
-use std::future::pending;
-use std::net::Ipv4Addr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
-use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -56,14 +46,14 @@ pub(crate) struct GatewayState {
     configuration_id: u64,
 }
 
-struct EnabledGateway {
+pub(crate) struct EnabledGateway {
     origin: String,
-    token_key: token::TokenKey,
+    pub(crate) token_key: token::TokenKey,
 }
 
 /// How well this web app can serve its own staff. The service worker reads the value from the header `plantao-desk`.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Availability {
+pub(crate) enum Availability {
     Works,
     /// The unit works provisionally or read-only. Its browsers do not switch to the gateway.
     Usable,
@@ -86,7 +76,7 @@ impl Gateway {
         self.state().rehearsal_ends.is_some_and(|end| Instant::now() < end)
     }
 
-    fn service(&self, cluster_view: &ClusterView) -> Availability {
+    pub(crate) fn service(&self, cluster_view: &ClusterView) -> Availability {
         match cluster_view.service_state {
             ServiceState::Down => Availability::Down,
             ServiceState::Works if self.is_rehearsing() => Availability::Rehearsal,
@@ -100,17 +90,17 @@ impl Gateway {
     }
 
     /// Identifies the gateway configuration that a service worker must have reached.
-    fn configuration_id(&self) -> Option<HeaderValue> {
+    pub(crate) fn configuration_id(&self) -> Option<HeaderValue> {
         let origin = self.origin()?;
         format!("{origin} {}", self.state().configuration_id).try_into().ok()
     }
 
-    fn enabled(&self) -> Option<Arc<EnabledGateway>> {
+    pub(crate) fn enabled(&self) -> Option<Arc<EnabledGateway>> {
         self.state().enabled.clone().flatten()
     }
 
     /// Returns the cluster time, because two servers' clocks may differ by more than the lifetime of a gateway token.
-    fn now_ms(&self) -> i64 {
+    pub(crate) fn now_ms(&self) -> i64 {
         let time = self.state().time;
         time.map_or(0, |(ms, at)| ms.saturating_add(i64::try_from(at.elapsed().as_millis()).unwrap_or(i64::MAX)))
     }
@@ -120,24 +110,12 @@ impl Gateway {
     }
 }
 
-fn parse_header<T: std::str::FromStr>(headers: &HeaderMap, name: &str) -> Option<T> {
+pub(crate) fn parse_header<T: std::str::FromStr>(headers: &HeaderMap, name: &str) -> Option<T> {
     headers.get(name)?.to_str().ok()?.parse().ok()
 }
 
-/// Returns a client that makes one attempt at this unit's node, and never fails over to another node.
-pub(crate) fn own_node(cluster_view: &ClusterView, time_max: Duration) -> Cluster {
-    let once = RetryPolicy { read_deadline: Duration::ZERO, attempt_timeout: time_max, ..RetryPolicy::default() };
-    let own = cluster_view.nodes.addresses().first().and_then(|address| cluster_view.nodes.only(address));
-    own.unwrap_or_else(|| cluster_view.own_node.clone()).with_policy(once)
-}
-
-/// Reports to the node, and serves the gateway's visitors while the gateway is enabled. Never returns.
-pub(crate) async fn run(app: &Arc<App>) {
-    let (gateway, port) = (watch::Sender::new(None), watch::Sender::new(0));
-    tokio::join!(report(app, &gateway, &port), serve(app, gateway.subscribe(), &port));
-}
-
-async fn report(app: &App, gateway: &watch::Sender<Option<OpenDoor>>, port: &watch::Sender<u16>) {
+/// Reports to the node every second, and publishes the settings of the gateway that the node returns. Never returns.
+pub(crate) async fn report(app: &App, gateway: &watch::Sender<Option<OpenDoor>>, port: &watch::Sender<u16>) {
     let (mut cluster_views, mut revision) = (app.cluster_view.clone(), 0);
     loop {
         let (cluster_view, began) = (cluster_views.borrow().clone(), Instant::now());
@@ -168,45 +146,4 @@ async fn report(app: &App, gateway: &watch::Sender<Option<OpenDoor>>, port: &wat
         let change = cluster_views.wait_for(|next| next.service_state != cluster_view.service_state);
         drop(timeout(REPORT_EVERY.saturating_sub(began.elapsed()), change).await);
     }
-}
-
-/// Runs the gateway's listener. Its port and open connections survive a change of certificate.
-async fn serve(app: &Arc<App>, mut gateway: watch::Receiver<Option<OpenDoor>>, port: &watch::Sender<u16>) {
-    let mut listener = None;
-    loop {
-        let enabled = gateway.borrow_and_update().clone();
-        let serving: BoxFuture<'_, anyhow::Result<()>> = match enabled {
-            Some(enabled) => listen(app, enabled, &mut listener, port).boxed(),
-            None => {
-                listener = None;
-                port.send_replace(0);
-                pending().boxed()
-            }
-        };
-        tokio::select! {
-            Err(error) = serving => {
-                crate::log(format_args!("warning: this web app cannot serve the gateway's users: {error:#}"));
-                port.send_replace(0);
-                // The sender lives as long as this task.
-                let _ = gateway.changed().await;
-            }
-            _ = gateway.changed() => {}
-        }
-    }
-}
-
-async fn listen(
-    app: &Arc<App>,
-    enabled: OpenDoor,
-    listener: &mut Option<TcpListener>,
-    port: &watch::Sender<u16>,
-) -> anyhow::Result<()> {
-    let certificate = Certificate::for_gateway(enabled.certificate_pem, enabled.key_pem)?;
-    let listener = match listener {
-        Some(bound) => bound,
-        None => listener.insert(TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?),
-    };
-    port.send_replace(listener.local_addr()?.port());
-    crate::server::listener::serve(listener, Some(certificate), &app.options.networks, listener::routes(app)).await;
-    Ok(())
 }

@@ -10,19 +10,16 @@
 //! If the worker has lost those sessions, the web app asks a manager for an authenticator code, and counts no failed attempt.
 
 use super::BrowserId;
-use crate::session::unlocked::UnlockedSession;
+use crate::server::unlocked::{TOKEN_LIFETIME, UnlockedSession};
 use data_encoding::BASE64URL_NOPAD;
 use plantao_client::images::sha256_of;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::rand::{SystemRandom, generate};
 use std::time::{Duration, Instant};
 
-/// Each heartbeat brings a new gateway token, so a gateway token only has to outlast a switch to or from the gateway.
-pub(crate) const TOKEN_LIFETIME: Duration = Duration::from_secs(120);
-
 type TokenContent = (i64, u64, String, String, String);
 
-pub(super) struct TokenKey {
+pub(crate) struct TokenKey {
     key: LessSafeKey,
     digest: [u8; 32],
 }
@@ -33,11 +30,11 @@ impl TokenKey {
     }
 
     /// Returns the value of [`UnlockedSession::noted`]. A gateway that is enabled again has a new key, and has forgotten all browsers.
-    pub(super) fn report_id(&self, browser: BrowserId) -> [u8; 32] {
+    pub(crate) fn report_id(&self, browser: BrowserId) -> [u8; 32] {
         sha256_of(&[self.digest, browser.0].concat())
     }
 
-    pub(super) fn encrypt_token(
+    pub(crate) fn encrypt_token(
         &self,
         browser: BrowserId,
         ticket: &str,
@@ -50,7 +47,7 @@ impl TokenKey {
 
     /// Decrypts a gateway token into its ticket and session. A gateway token is no sign-in inside the clinic, so it counts as
     /// already reported.
-    pub(super) fn decrypt_token(
+    pub(crate) fn decrypt_token(
         &self,
         browser: BrowserId,
         gateway_token: &[u8],
@@ -63,11 +60,11 @@ impl TokenKey {
         Some((ticket, UnlockedSession { token, unit, last_used: used, reported_for: Some(self.report_id(browser)) }))
     }
 
-    pub(super) fn encrypt_sessions(&self, browser: BrowserId, cookie: &str, now_ms: i64) -> Option<String> {
+    pub(crate) fn encrypt_sessions(&self, browser: BrowserId, cookie: &str, now_ms: i64) -> Option<String> {
         self.encrypt(browser, serde_json::to_vec(&(now_ms, cookie)).ok()?)
     }
 
-    pub(super) fn decrypt_sessions(&self, browser: BrowserId, sealed: &[u8], now_ms: i64) -> Option<String> {
+    pub(crate) fn decrypt_sessions(&self, browser: BrowserId, sealed: &[u8], now_ms: i64) -> Option<String> {
         let (issued_ms, cookie) = serde_json::from_slice(&self.decrypt(browser, sealed)?).ok()?;
         valid_age(issued_ms, now_ms).map(|_| cookie)
     }

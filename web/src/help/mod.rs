@@ -5,8 +5,7 @@ mod links;
 pub(crate) use links::{code_address, code_link, section_of, with_code_links};
 
 use crate::common::fields::FormFields;
-use crate::common::problem::Problem;
-use crate::session::browser_request::PageResult;
+use crate::common::problem::{PageResult, Problem};
 use askama::Template;
 use axum::Router;
 use axum::http::{StatusCode, Uri};

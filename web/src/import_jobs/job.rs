@@ -8,12 +8,12 @@
 //! The steps run on a thread of their own. So they outlast the request and the tab, and never hold up the agenda.
 
 use super::ImportChoices;
+use super::stage::{JobProgress, JobStage, JobStep};
 use super::work::{self, ImportWork};
 use crate::common::problem::Problem;
 use crate::upload::{UploadedFile, UploadedFiles};
 use axum::http::StatusCode;
 use plantao_client::{Cluster, Id};
-use plantao_import::ImportReport;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
@@ -36,38 +36,6 @@ pub(crate) struct JobState {
     pub(crate) choices: Arc<ImportChoices>,
     pub(crate) stage: JobStage,
     last_used: Instant,
-}
-
-#[derive(Clone)]
-pub(crate) enum JobStage {
-    Working(JobStep, JobProgress),
-    /// The preview is ready. With `has_changed`, the person had confirmed a different preview, and nothing was written.
-    Previewed {
-        report: Arc<ImportReport>,
-        has_changed: bool,
-    },
-    Done(Arc<ImportReport>),
-    Failed(Problem),
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum JobStep {
-    Preview,
-    /// A second dry run, because the cluster's data may have changed since the preview.
-    Recheck,
-    Write,
-}
-
-#[derive(Clone, Copy)]
-pub(crate) enum JobProgress {
-    /// The job is queued, because other jobs hold all permits.
-    Waiting,
-    Reading,
-    Rows {
-        done: u64,
-        total: u64,
-        since: Instant,
-    },
 }
 
 impl ImportJob {
@@ -204,17 +172,6 @@ impl Drop for JobRun {
         if let JobStage::Working(step, _) = self.job.state().stage {
             self.set_stage(JobStage::Failed(interrupted(step)));
         }
-    }
-}
-
-impl JobStage {
-    pub(crate) const fn is_working(&self) -> bool {
-        matches!(self, Self::Working(..))
-    }
-
-    /// Whether the job is writing, or about to write.
-    pub(crate) const fn is_confirmed(&self) -> bool {
-        matches!(self, Self::Working(JobStep::Recheck | JobStep::Write, _))
     }
 }
 

@@ -5,10 +5,12 @@
 
 mod choices;
 mod job;
+mod stage;
 mod work;
 
 pub(crate) use choices::ImportChoices;
-pub(crate) use job::{ImportJob, JobProgress, JobStage, JobState, JobStep};
+pub(crate) use job::{ImportJob, JobState};
+pub(crate) use stage::{JobProgress, JobStage, JobStep};
 
 use crate::common::problem::Problem;
 use crate::upload::{UploadedFile, UploadedFiles};

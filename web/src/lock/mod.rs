@@ -12,9 +12,9 @@ use crate::cluster::service_state::ServiceState;
 use crate::cluster::view::ClusterView;
 use crate::help;
 use crate::pages::asset;
-use crate::server::middleware;
 use crate::server::middleware::PasswordAttempts;
 use crate::server::options::Options;
+use crate::server::{UNLOCK_CODE_PATH, middleware};
 use axum::Router;
 use axum::extract::Request;
 use axum::http::StatusCode;
@@ -31,8 +31,6 @@ use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
 use tower::ServiceExt as _;
 
-/// `door.js` never sends a request at or below this path through the gateway.
-pub(crate) const UNLOCK_CODE_PATH: &str = "/cartao";
 /// A locked server sets this header: it executed nothing. The service worker forwards it for the serving unit's banner.
 pub(crate) const LOCKED_HEADER: &str = "plantao-locked";
 const POLL_INTERVAL: Duration = Duration::from_millis(500);

@@ -1,12 +1,13 @@
 //! *Computador trancado*, and the form for the unit's unlock code. The typed code appears in no response and in no log line.
 
-use super::{LockPhase, Scheme, ServerLock, UNLOCK_CODE_PATH};
+use super::{LockPhase, Scheme, ServerLock};
 use crate::cluster::monitor::cached_info;
 use crate::common::fields::FormFields;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
+use crate::server::UNLOCK_CODE_PATH;
 use crate::server::middleware::{authority, is_outside};
 use crate::server::networks::Peer;
-use crate::session::browser_request::{FORM_LIMITS, PageResult};
+use crate::session::browser_request::FORM_LIMITS;
 use askama::Template;
 use axum::body::{Body, to_bytes};
 use axum::extract::State;

@@ -4,12 +4,11 @@ use crate::App;
 use crate::common::problem::Problem;
 use crate::server::networks::{NetworkSide, Peer, rate_limit_prefix};
 use crate::server::options::Options;
-use crate::session::browser_request::BrowserRequest;
 use axum::Router;
-use axum::extract::{Request, State};
+use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri};
-use axum::middleware::{Next, from_fn, from_fn_with_state};
-use axum::response::{IntoResponse as _, Redirect, Response};
+use axum::middleware::{Next, from_fn};
+use axum::response::{IntoResponse as _, Response};
 use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -32,26 +31,12 @@ const HEADERS: [(&str, &str); 5] = [
 /// With this header in a request, a redirect comes as status 204 and the header `plantao-location`. A script cannot read a real one.
 pub(crate) const REDIRECT_AS_HEADER: &str = "plantao-redirect";
 /// The cookie and the cached redirect last as long as the gateway remembers a browser.
-const KNOWN_BROWSER_SECONDS: u32 = 30 * 86_400;
+pub(crate) const KNOWN_BROWSER_SECONDS: u32 = 30 * 86_400;
 
 /// Whether the request comes from outside the clinic. A header may reveal a proxy that the operator has not configured.
 pub(crate) fn is_outside(peer: Peer, headers: &HeaderMap) -> bool {
     !matches!(peer.side, NetworkSide::Inside | NetworkSide::Router)
         || ["forwarded", "x-forwarded-for", "x-real-ip", "via"].iter().any(|name| headers.contains_key(*name))
-}
-
-pub(crate) fn http_router(pages: Router<Arc<App>>, app: &Arc<App>) -> Router {
-    let to_https = async |http: BrowserRequest| {
-        // Keep the path of an agenda, because another unit's web app links to its own agenda here.
-        let agenda = http.head.uri.path_and_query().filter(|asked| asked.path() == "/agenda");
-        Redirect::to(&format!("{}{}", http.origin(), agenda.map_or("/entrar", |asked| asked.as_str())))
-    };
-    pages
-        .fallback(to_https)
-        .layer(from_fn_with_state(Arc::clone(app), redirect_bookmark))
-        .layer(from_fn(only_inside))
-        .layer(from_fn(check_origin_and_add_headers))
-        .with_state(Arc::clone(app))
 }
 
 pub(crate) async fn only_inside(request: Request, next: Next) -> Response {
@@ -62,22 +47,6 @@ pub(crate) async fn only_inside(request: Request, next: Next) -> Response {
     }
 }
 
-/// Redirects a known browser's HTTP bookmark to HTTPS, cached for 30 days, because no service worker runs over plain HTTP.
-async fn redirect_bookmark(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
-    let (headers, mark) = (request.headers(), known_browser_mark(&app.options));
-    let is_known =
-        headers.get_all("cookie").iter().filter_map(|line| line.to_str().ok()).any(|line| line.contains(&mark));
-    if request.uri().path() != "/" || !is_known || app.gateway.is_enabled() != Some(true) {
-        return next.run(request).await;
-    }
-    let origin = app.options.origin(authority(request.uri(), headers));
-    (
-        [("cache-control", format!("private, max-age={KNOWN_BROWSER_SECONDS}"))],
-        Redirect::permanent(&format!("{origin}/")),
-    )
-        .into_response()
-}
-
 /// Returns the cookie that marks a browser as known to the gateway. It grants nothing, so it may travel without TLS.
 pub(crate) fn known_browser_cookie(options: &Options) -> Option<(HeaderName, HeaderValue)> {
     let line =
@@ -85,7 +54,7 @@ pub(crate) fn known_browser_cookie(options: &Options) -> Option<(HeaderName, Hea
     Some((axum::http::header::SET_COOKIE, line.try_into().ok()?))
 }
 
-fn known_browser_mark(options: &Options) -> String {
+pub(crate) fn known_browser_mark(options: &Options) -> String {
     format!("porta-{}=1", options.https.port())
 }
 

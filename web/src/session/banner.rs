@@ -8,8 +8,9 @@ use crate::cluster::view::{ClusterView, deadline_of};
 use crate::common::time;
 use crate::common::time::Zone;
 use crate::gateway::{GatewayClient, HomeServerState, MissingWork};
-use crate::lock;
-use crate::session::browser_request::{BrowserRequest, Cookie};
+use crate::server;
+use crate::server::cookies::Cookie;
+use crate::session::browser_request::BrowserRequest;
 use crate::session::gaps;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
@@ -221,7 +222,7 @@ impl Notice {
                 ),
             };
         let link = (gateway_client.home_server == HomeServerState::Locked)
-            .then(|| (lock::UNLOCK_CODE_PATH, "Desbloquear com o código".to_owned()));
+            .then(|| (server::UNLOCK_CODE_PATH, "Desbloquear com o código".to_owned()));
         Self { topic, tone, title: format!("O computador desta unidade {what}. Pode continuar{how}."), step, link }
     }
 
@@ -364,5 +365,19 @@ mod tests {
         let outbox = OutboxCondition { back_ms: NINE_MS, confirmed: 3, held: 2, ..Default::default() };
         let banner = Notice::outage_ended(&outbox, 0, &Zone::named(""), NINE_MS).unwrap();
         assert_eq!(banner.step, "O envio terminou. Não há pendências para você.");
+    }
+}
+
+impl BrowserRequest {
+    /// Returns the address of another unit's web app, if this person could sign in there. Returns `None` at the gateway, because
+    /// the units that a serving unit can reach are of no use to its visitors.
+    pub(crate) fn other_web_app(&self, req: Option<&StaffRequest>) -> Option<&str> {
+        let has_app = req.is_some_and(|req| req.person.has_authenticator);
+        let other = self
+            .cluster_view
+            .other_web_app
+            .as_ref()
+            .filter(|other| (has_app || !other.needs_code) && self.gateway_client().is_none());
+        other.map(|other| other.address.as_str())
     }
 }

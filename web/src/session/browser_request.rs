@@ -1,23 +1,17 @@
 //! One HTTP request from a browser, before its user is identified.
 
 use crate::App;
-use crate::cluster::service_state::ServiceState;
 use crate::cluster::view::ClusterView;
 use crate::common::fields::FormFields;
 use crate::common::problem::Problem;
 use crate::gateway::GatewayClient;
+use crate::server::cookies::{Cookie, read_cookie, set_cookie_header};
 use crate::server::middleware::{authority, is_outside};
 use crate::server::networks::{NetworkSide, Peer};
-use crate::server::options::Options;
-use crate::session::banner::Banner;
-use crate::session::staff_request::StaffRequest;
-use crate::session::unit_links;
-use askama::Template;
 use axum::body::Bytes;
 use axum::extract::{FromRequest, Request};
+use axum::http::StatusCode;
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, StatusCode};
-use axum::response::{Html, IntoResponse as _, Response};
 use plantao_client::Error;
 use plantao_client::services::{LINEARIZABLE, LOCAL};
 use plantao_proto::public::v1::{GetSessionRequest, GetSessionResponse, ReadOptions};
@@ -31,20 +25,6 @@ const NOTE_LIMITS: (usize, Duration) = (512 << 10, Duration::from_secs(30));
 /// The forms that get the limits of a note. An incident's entry and the officer's statement can be just as long.
 const NOTE_PATHS: [&str; 4] = ["/prontuario", "/registro", "/privacidade/incidente", "/privacidade/declaracao"];
 
-pub(crate) type PageResult = Result<Response, Problem>;
-
-#[derive(Clone, Copy)]
-pub(crate) enum Cookie {
-    /// The ticket of the unlocked session. The cookie expires when the browser closes.
-    Ticket,
-    /// The session tokens of the people who share this browser.
-    People,
-    /// The authenticator key that an invitation has shown. The cookie is scoped to the invitation's path.
-    InvitationKey,
-    /// Identifies this browser in the list of browsers in use. The cookie grants no access.
-    Device,
-}
-
 pub(crate) struct BrowserRequest {
     pub(crate) app: Arc<App>,
     pub(crate) cluster_view: ClusterView,
@@ -55,17 +35,6 @@ pub(crate) struct BrowserRequest {
     /// The address that a browser without JavaScript opens a second later.
     pub(crate) reload_url: Option<String>,
     peer: Peer,
-}
-
-#[derive(Template)]
-#[template(path = "frame.html")]
-struct Frame<'a> {
-    http: &'a BrowserRequest,
-    req: Option<&'a StaffRequest>,
-    title: &'a str,
-    service_state: ServiceState,
-    banner: Banner,
-    content: String,
 }
 
 impl FromRequest<Arc<App>> for BrowserRequest {
@@ -98,17 +67,6 @@ impl FromRequest<Arc<App>> for BrowserRequest {
 }
 
 impl BrowserRequest {
-    pub(crate) fn page(&self, req: Option<&StaffRequest>, title: &str, content: &impl Template) -> PageResult {
-        let status = self.problem.as_ref().map_or(StatusCode::OK, |problem| problem.status);
-        let (service_state, banner) =
-            (req.map_or(self.cluster_view.service_state, StaffRequest::service_state), Banner::of(self, req));
-        // A browser would refill a text box for anyone who presses Back. Forbidding that here means no template can forget to.
-        let content = content.render()?.replace("<textarea ", r#"<textarea autocomplete="off" "#);
-        let page = Frame { http: self, req, title, service_state, banner, content }.render()?;
-        let page = unit_links::in_page(page, req.map_or("", |req| &req.unit.slug));
-        Ok((status, Html(page)).into_response())
-    }
-
     pub(crate) fn help_address(&self) -> String {
         crate::help::section_of(self.head.uri.path())
     }
@@ -147,18 +105,6 @@ impl BrowserRequest {
     /// Returns the short name of the unit where the browser is located.
     pub(crate) fn home_unit(&self) -> &str {
         self.gateway_client().map_or(&self.cluster_view.name, |gateway_client| &gateway_client.unit)
-    }
-
-    /// Returns the address of another unit's web app, if this person could sign in there. Returns `None` at the gateway, because
-    /// the units that a serving unit can reach are of no use to its visitors.
-    pub(crate) fn other_web_app(&self, req: Option<&StaffRequest>) -> Option<&str> {
-        let has_app = req.is_some_and(|req| req.person.has_authenticator);
-        let other = self
-            .cluster_view
-            .other_web_app
-            .as_ref()
-            .filter(|other| (has_app || !other.needs_code) && self.gateway_client().is_none());
-        other.map(|other| other.address.as_str())
     }
 
     pub(crate) fn is_outside(&self) -> bool {
@@ -216,40 +162,4 @@ impl BrowserRequest {
     pub(crate) fn set_cookie(&self, cookie: Cookie, value: &str) -> (&'static str, String) {
         ("set-cookie", set_cookie_header(&self.app.options, cookie, value, self.head.uri.path()))
     }
-}
-
-/// `page` is the path of the request.
-pub(crate) fn set_cookie_header(options: &Options, cookie: Cookie, value: &str, page: &str) -> String {
-    let (path, rest) = match cookie {
-        Cookie::Ticket => ("/", "SameSite=Strict"),
-        Cookie::People => ("/", "SameSite=Strict; Max-Age=86400"),
-        // 400 days are the most that browsers allow.
-        Cookie::Device => ("/", "SameSite=Lax; Max-Age=34560000"),
-        Cookie::InvitationKey if value.is_empty() => (page, "SameSite=Lax; Max-Age=0"),
-        // Invitations are opened from an e-mail or a messenger, and browsers withhold strict cookies on such a navigation.
-        Cookie::InvitationKey => (page, "SameSite=Lax; Max-Age=86400"),
-    };
-    format!("{}{value}; Path={path}; Secure; HttpOnly; {rest}", cookie_prefix(options, cookie))
-}
-
-/// Returns the cookie's value, or an empty string if the request lacks the cookie.
-pub(crate) fn read_cookie<'a>(headers: &'a HeaderMap, options: &Options, cookie: Cookie) -> &'a str {
-    let (start, lines) = (cookie_prefix(options, cookie), headers.get_all("cookie").into_iter());
-    lines
-        .filter_map(|line| line.to_str().ok())
-        .flat_map(|line| line.split("; "))
-        .find_map(|pair| pair.strip_prefix(&start))
-        .unwrap_or_default()
-}
-
-/// Returns `NAME-PORT=`. The name includes the port, because browsers share cookies between the ports of a host.
-pub(crate) fn cookie_prefix(options: &Options, cookie: Cookie) -> String {
-    let name = match cookie {
-        Cookie::Ticket => "__Host-mesa",
-        Cookie::People => "__Host-pessoas",
-        Cookie::Device => "__Host-aparelho",
-        // The prefix `__Host-` would forbid scoping the cookie to the invitation's path.
-        Cookie::InvitationKey => "__Secure-convite",
-    };
-    format!("{name}-{}=", options.https.port())
 }

@@ -3,30 +3,22 @@
 //! The field `unidade` chooses the unit, and `unit_links` puts it into each link and form. Only an address without it, such as a
 //! bookmark, opens the unit that the person used last.
 
-use crate::App;
 use crate::cluster::service_state::ServiceState;
 use crate::common::fields::id_text;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time::Zone;
-use crate::session::browser_request::{BrowserRequest, Cookie, PageResult};
-use crate::session::menu::{blocked_bookings, copy_tasks, handover_tasks, import_tasks, privacy_tasks};
+use crate::session::browser_request::BrowserRequest;
 use crate::session::unit_links;
-use askama::Template;
-use axum::extract::{FromRequest, Request};
-use axum::response::{IntoResponse, Redirect, Response};
+use axum::response::{IntoResponse as _, Redirect};
 use plantao_client::services::{Acting, roles_of};
 use plantao_client::{Cluster, Error, Written};
 use plantao_net::identity::Kind;
 use plantao_net::identity::Kind::{Auditor, Clinician, Dpo, Finance, Manager, Operator, Reception};
 use plantao_proto::public::v1::{Person, SessionUnit};
-use plantao_text::code;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// `live.js` sets this header on background refreshes, which must not keep a session unlocked.
-const BACKGROUND_HEADER: &str = "plantao-background";
 /// The query field that marks a background refresh, for a page that reloads itself without JavaScript.
-const RELOAD_FIELD: &str = "recarga";
+pub(super) const RELOAD_FIELD: &str = "recarga";
 
 const MENU: [(&str, &str, &[Kind]); 8] = [
     ("/agenda", "Agenda", &[Reception, Clinician, Manager, Finance]),
@@ -56,7 +48,7 @@ pub(crate) struct StaffRequest {
     /// The handovers on *Proteção* that wait for this person.
     pub(crate) handover_tasks: usize,
     /// The records that imports have left for the clinicians of this unit.
-    import_tasks: usize,
+    pub(super) import_tasks: usize,
     /// The patients' copies that this person has to export. `None` unless an open request names them.
     pub(crate) copy_tasks: Option<usize>,
     /// Why the agenda on this page may be incomplete, for the banner.
@@ -64,97 +56,13 @@ pub(crate) struct StaffRequest {
     /// The time range that the agenda shows. Changes outside the range do not reload the agenda.
     pub(crate) agenda_days: Option<std::ops::Range<i64>>,
     /// The number of the unit's future bookings that overlap a block.
-    blocked_bookings: usize,
-    token: String,
+    pub(super) blocked_bookings: usize,
+    pub(super) token: String,
     /// At least one of this request's writes is provisional, and waits in the node's outbox.
-    wrote_provisionally: AtomicBool,
-}
-
-impl FromRequest<Arc<App>> for StaffRequest {
-    type Rejection = Response;
-
-    async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Response> {
-        let http = BrowserRequest::from_request(request, app).await.map_err(IntoResponse::into_response)?;
-        if http.cluster_view.service_state == ServiceState::Down {
-            return Err(Redirect::to("/").into_response());
-        }
-        // A POST is not redirected, so that the form comes back with the person's input.
-        if http.cluster_view.is_overdue() && http.head.method.is_safe() && http.head.uri.path() != "/agenda" {
-            return Err(Redirect::to("/agenda").into_response());
-        }
-        let back =
-            http.head.uri.path_and_query().filter(|back| back.path() == "/agenda").map_or("", |path| path.as_str());
-        let sign_in = format!("/entrar?volta={}", form_urlencoded::byte_serialize(back.as_bytes()).collect::<String>());
-        Self::authenticate(http)
-            .await
-            .map_err(|error| Problem::from(error).into_response())?
-            .ok_or_else(|| Redirect::to(&sign_in).into_response())
-    }
+    pub(super) wrote_provisionally: AtomicBool,
 }
 
 impl StaffRequest {
-    /// Returns `None` unless the browser has an unlocked session that the node accepts.
-    pub(crate) async fn authenticate(http: BrowserRequest) -> Result<Option<Self>, Error> {
-        let Some(unlocked) = http.app.unlocked_sessions.get(http.cookie(Cookie::Ticket)) else { return Ok(None) };
-        let session = match http.session(&unlocked.token).await {
-            Ok(session) if session.has_second_factor || !http.is_outside() => session,
-            Err(error) if error.code() != Some(code::NO_SESSION) => return Err(error),
-            _ => return Ok(None),
-        };
-        let (person, mut units) = (session.person.unwrap_or_default(), session.units);
-        units.sort_by_cached_key(|unit| (unit.retired_ms != 0, unit.name.clone()));
-        // A retired unit opens only where the address names it.
-        let is_in_use = |slug: &&str| units.iter().any(|unit| unit.slug == **slug && unit.retired_ms == 0);
-        let usual = [unlocked.unit.as_str(), http.home_unit()].into_iter().find(is_in_use);
-        let only = units.iter().find(|unit| http.cluster_view.outbox_of(&unit.id).is_some_and(|outbox| outbox.overdue));
-        let candidates = [only.map_or("", |unit| &unit.slug), http.fields.get("unidade"), usual.unwrap_or_default()];
-        let unit = candidates
-            .iter()
-            .find_map(|slug| units.iter().find(|unit| unit.slug == *slug))
-            .or(units.first())
-            .cloned()
-            .unwrap_or_default();
-        if !http.head.headers.contains_key(BACKGROUND_HEADER) && !http.fields.has(RELOAD_FIELD) {
-            http.app.unlocked_sessions.touch(http.cookie(Cookie::Ticket), &unit.slug);
-        }
-        let is_everywhere = !works_in_a_unit(&person);
-        let client = http.cluster_view.client().acting_for(&Acting::Session {
-            token: &unlocked.token,
-            unit: if is_everywhere { "" } else { &unit.slug },
-        })?;
-        let mut req = Self {
-            zone: Zone::named(&unit.time_zone),
-            http,
-            person,
-            units,
-            unit,
-            client,
-            clinic_name: session.clinic_name,
-            draft_key: data_encoding::HEXLOWER.encode(&session.draft_key),
-            privacy_tasks: 0,
-            handover_tasks: 0,
-            import_tasks: 0,
-            copy_tasks: None,
-            agenda_gaps: Vec::new(),
-            agenda_days: None,
-            blocked_bookings: 0,
-            token: unlocked.token,
-            wrote_provisionally: AtomicBool::new(false),
-        };
-        (req.privacy_tasks, req.handover_tasks, req.import_tasks, req.copy_tasks, req.blocked_bookings) = tokio::join!(
-            privacy_tasks::count(&req),
-            handover_tasks::count(&req),
-            import_tasks::count(&req),
-            copy_tasks::count(&req),
-            blocked_bookings::count(&req)
-        );
-        Ok(Some(req))
-    }
-
-    pub(crate) fn page(&self, title: &str, content: &impl Template) -> PageResult {
-        self.http.page(Some(self), title, content)
-    }
-
     /// Runs a change and goes to the address that it returns. After a problem, the caller shows its form again.
     /// After a provisional change, the address has the field `provisorio`.
     pub(crate) async fn change(&self, change: impl Future<Output = Result<String, Problem>>) -> PageResult {
@@ -348,6 +256,6 @@ fn has_any_role(person: &Person, roles: &[Kind]) -> bool {
 }
 
 /// Officers, auditors and operators of the whole cluster act in no unit.
-fn works_in_a_unit(person: &Person) -> bool {
+pub(super) fn works_in_a_unit(person: &Person) -> bool {
     !person.unit_ids.is_empty() || has_any_role(person, &[Reception, Clinician, Finance, Manager])
 }

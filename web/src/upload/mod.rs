@@ -13,8 +13,7 @@ pub(crate) use form::UploadedFile;
 
 use crate::App;
 use crate::common::fields::FormFields;
-use crate::common::problem::Problem;
-use crate::session::browser_request::PageResult;
+use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;
 use axum::body::Body;
 use axum::extract::{FromRequest, Request};

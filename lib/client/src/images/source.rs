@@ -84,7 +84,7 @@ impl From<io::Error> for SourceError {
 
 /// Reads a source in chunks and hashes each byte once. At most one chunk is in memory.
 pub(super) struct HashingReader {
-    source: Arc<dyn ImageSource>,
+    pub(super) source: Arc<dyn ImageSource>,
     /// The size of the source when it was opened.
     bytes: u64,
     /// `None` while a worker thread holds the hasher.
@@ -120,11 +120,6 @@ impl HashingReader {
         let source = Arc::clone(&self.source);
         let length = usize::try_from(self.bytes).unwrap_or(usize::MAX).min(HEAD_BYTES);
         worker(move || Ok(source.read(0, length)?)).await
-    }
-
-    pub(super) async fn is_truncated(&self) -> Result<bool, SourceError> {
-        let source = Arc::clone(&self.source);
-        worker(move || Ok(super::is_truncated(&*source)?)).await
     }
 
     /// Reads chunk `sequence`, which must be below the chunk count. Cancel safe: hashing starts over after a cancelled read.
@@ -176,7 +171,7 @@ impl HashingReader {
 }
 
 /// Runs `work` on a thread that may block.
-async fn worker<T: Send + 'static>(
+pub(super) async fn worker<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, SourceError> + Send + 'static,
 ) -> Result<T, SourceError> {
     match plantao_net::system::work::blocking(work).await {

@@ -13,10 +13,12 @@
 //! A copy that was allocated first and filled later ends in zeros; in a JPEG or PNG these hold no end marker either.
 //! BigTIFF, compressed bitmaps and a deflated DICOM file are not judged.
 
+use super::source::{HashingReader, SourceError, worker};
 use super::{HEAD_BYTES, ImageSource, detect};
 use plantao_formats::dicom::{DEFLATED, DELIMITERS, Syntax, TRANSFER_SYNTAX, UNDEFINED_LENGTH};
 use plantao_proto::public::v1::MediaType;
 use std::io;
+use std::sync::Arc;
 
 const BLOCK_BYTES: u64 = 64 << 10;
 const JPEG_END: &[u8] = b"\xff\xd9";
@@ -326,5 +328,12 @@ mod tests {
             assert!(!is_cut(&[b"\xff\xd8\xff\xda\0\x02", &vec![7; length], JPEG_END]), "{length}");
         }
         assert!(!is_cut(&[&JPEG[..JPEG.len() - 3], b"SEFH....\x18\0\0\0SEFT"]));
+    }
+}
+
+impl HashingReader {
+    pub(super) async fn is_truncated(&self) -> Result<bool, SourceError> {
+        let source = Arc::clone(&self.source);
+        worker(move || Ok(is_truncated(&*source)?)).await
     }
 }

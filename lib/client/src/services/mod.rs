@@ -22,9 +22,10 @@ pub use ops::health::{EventFollower, EventItem};
 pub use ops::status::TransferError;
 pub use pagination::PAGES_MAX;
 
+use crate::attempts;
 use crate::connect::Cluster;
 use crate::error::{Error, ErrorStatus, Held, Refusal};
-use crate::retry::{self, CallKind, RetriedResponse, WRITE_LIFETIME_MAX};
+use crate::retry::{CallKind, RetriedResponse, WRITE_LIFETIME_MAX};
 use futures_util::future::BoxFuture;
 use plantao_net::id::Id;
 use plantao_net::transport::MESSAGE_BYTES_MAX;
@@ -72,6 +73,12 @@ pub struct Written {
 }
 
 impl Cluster {
+    /// Returns read options that see the writes of this client and its clones without asking the leader; `None` before a write.
+    pub fn after_writes(&self) -> Option<v1::ReadOptions> {
+        let index_min = self.last_written_index();
+        (index_min > 0).then_some(v1::ReadOptions { index_min, ..LOCAL })
+    }
+
     /// Returns a new request header, with an id from [`Id::in_order`] and a deadline from the retry policy.
     pub fn new_header(&self) -> Result<v1::RequestHeader, Error> {
         let lifetime = self.policy().write_lifetime.min(WRITE_LIFETIME_MAX);
@@ -152,7 +159,7 @@ impl Cluster {
         until: Instant,
         call: Call,
     ) -> BoxFuture<'_, Result<RetriedResponse<Decoded>, Error>> {
-        Box::pin(retry::call(self, intent, until, move |channel, timeout| {
+        Box::pin(attempts::call(self, intent, until, move |channel, timeout| {
             call.send(channel, self.request_with_timeout((), timeout))
         }))
     }
@@ -185,7 +192,7 @@ impl Cluster {
         Fut: Future<Output = Result<Response<T>, Status>>,
     {
         let until = Instant::now() + self.policy().read_deadline;
-        let answered = retry::call(self, CallKind::Read, until, call).await?;
+        let answered = attempts::call(self, CallKind::Read, until, call).await?;
         let at = self.addresses().iter().position(|address| *address == answered.endpoint);
         Ok((at.expect("the answer came from one of the endpoints"), answered.message))
     }

@@ -5,7 +5,6 @@ use plantao_text::{Phrase, code, text};
 
 /// Why something is not imported, or is imported only in part.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[expect(missing_docs, reason = "each message says it")]
 // `docs/reference/errors.md` is made from these messages, which must stay on one line.
 #[rustfmt::skip]
 pub enum Fault {

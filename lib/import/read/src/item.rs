@@ -99,7 +99,6 @@ pub enum Doubt {
 
 /// Something to import.
 #[derive(Clone, PartialEq, Debug)]
-#[expect(missing_docs, reason = "each type says it")]
 pub enum Item {
     Unit(Unit),
     Practitioner(Practitioner),
@@ -262,7 +261,6 @@ pub struct VisitUnit {
 
 /// The purpose that a consent permits.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-#[expect(missing_docs, reason = "as in consents.proto")]
 pub enum Purpose {
     Treatment,
     ClinicalImages,
@@ -317,7 +315,6 @@ impl Consent {
 /// The status of a booking.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[expect(missing_docs, reason = "as in agenda.proto")]
 pub enum BookingStatus {
     Booked,
     /// Booked, and the patient has promised to come.

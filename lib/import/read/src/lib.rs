@@ -8,9 +8,9 @@
 //! ```
 //! [`Export::open`] reads every file once, to say what it is and to count its items. [`Export::read`] then reads the files of one
 //! [`Phase`] again, so no file has to fit into memory.
-#![warn(missing_docs)]
 
 mod calendar;
+mod document;
 mod encoding;
 mod export;
 mod fault;
@@ -27,10 +27,12 @@ mod table;
 pub mod values;
 
 pub use calendar::{TitleMatch, find_patient_in_title};
-pub use export::{CARRIED_FILE, Export, ExportOptions, OpenError, PartInterrupted};
+pub use export::{Export, ExportOptions, PartInterrupted};
 pub use fault::{Fault, Problem};
 pub use fhir::{CONFIRMED_URL, PURPOSE_SYSTEM, WRITTEN_URL, is_cpf_system, is_fhir_id};
 pub use folders::is_common_name;
+pub use inventory::OpenError;
+pub use inventory::layouts::CARRIED_FILE;
 pub use item::*;
 pub use limits::ExportLimits;
 pub use media::{patient_in_header, read_image_file};

@@ -25,7 +25,6 @@ pub struct PartOutline {
 /// The format of a part.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
-#[expect(missing_docs, reason = "names of formats")]
 pub enum Format {
     Fhir,
     Csv,

@@ -7,22 +7,23 @@
 //! after all items:       origins, what is withdrawn or undone, notes of labels, blocks, held items
 //! ```
 
+use super::lines::{CarriedLine, CarriedRecord, Stage};
 use super::removed::RemovedItems;
-use crate::SourceZone;
+use crate::ImportRun;
+use crate::batches::HaltReason;
 use crate::client::ImportClient;
-use crate::labels::{content_label, digest, digest_label};
+use crate::labels::{content_label, label_by_content};
 use crate::ledger::ItemError;
 use crate::matching::unlisted::patient_query;
 use crate::phases::bookings::blocks::PendingBlock;
-use crate::run::{HaltReason, ImportRun};
 use bytes::Bytes;
 use data_encoding::{BASE64, HEXLOWER};
+use plantao_fhir::zone::SourceZone;
 use plantao_import_read::values::key;
 use plantao_import_read::{Export, ExportPosition, Fault, PartInterrupted};
 use plantao_net::id::{Id, LabelKind, id_of};
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::public::v1;
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -30,60 +31,6 @@ use tokio::sync::mpsc;
 
 /// The label whose secret id identifies a cluster, and is the same in all its timelines.
 pub const CLUSTER_LABEL: &str = "network#";
-
-/// One line of the carried file. An id is a UUID, and a unit is named as in `organizations.ndjson`.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[serde(tag = "line", rename_all = "snake_case")]
-#[expect(missing_docs, reason = "docs/formats.md explains the fields")]
-pub enum CarriedLine {
-    /// The id of [`CLUSTER_LABEL`] in the cluster that was extracted.
-    #[serde(rename = "network")]
-    Cluster { id: String },
-    /// The time zone of a unit.
-    Zone { unit: String, zone: String },
-    /// No import may register the patient with this label.
-    Erased { label: String },
-    /// A key for the erasure tokens, in hexadecimal digits.
-    ErasureKey { key: String },
-    /// No import or program may register the person with this token.
-    ErasureToken { token: String },
-    /// The answers that users gave about a source.
-    Source { name: String, notes: String, open_titles: Vec<String> },
-    /// A file that an import identifies by its bytes, from which each cluster derives a different id.
-    FileByContent { id: String },
-    /// The FHIR resource with which a program has sent this file.
-    FileResource { id: String, document: String },
-    /// An item's source, and the digests of the content that this source last imported.
-    Origin {
-        kind: String,
-        id: String,
-        source: String,
-        label: Option<String>,
-        brought: Vec<String>,
-        changed_by_staff: bool,
-    },
-    /// An item that staff withdrew, or that an import retracted. With `by_content`, its id derives from the last digest.
-    Gone { kind: String, id: String, source: String, brought: Vec<String>, by_content: bool, is_superseded: bool },
-    /// A record or a file that has been withdrawn from its chart, whoever wrote it.
-    Withdrawn { kind: String, id: String },
-    /// An import that was undone.
-    Undone { id: String },
-    /// The data of a label goes to this registration.
-    Noted { label: String, patient: String },
-    /// A block: time without a patient.
-    Block { id: String, unit: String, resource: String, is_room: bool, start_ms: i64, end_ms: i64, reason: String },
-    /// A held item, which waits in a chart for a decision.
-    Held { id: String, patient: String, unit: String, reason: String, record: Option<CarriedRecord> },
-}
-
-/// The record that a held item becomes.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[expect(missing_docs, reason = "as in HeldRecord of imports.proto")]
-pub struct CarriedRecord {
-    pub kind: String,
-    pub authored_ms: i64,
-    pub base64: String,
-}
 
 /// Returns the labels that a source may have used for this patient. A cluster keeps only keyed digests, so `extract` tries each.
 pub fn possible_labels(who: &v1::Demographics, unit: Id) -> Vec<String> {
@@ -102,45 +49,6 @@ pub fn possible_labels(who: &v1::Demographics, unit: Id) -> Vec<String> {
         &[unit.as_bytes(), name.as_bytes(), who.birth_date.as_bytes(), who.cpf.as_bytes()],
     ));
     labels
-}
-
-/// Returns the digest that identifies a file which has no id in its source.
-pub fn content_digest(owner: Id, sha256: &[u8]) -> [u8; 32] {
-    digest(&[owner.as_bytes(), sha256])
-}
-
-/// Returns the label of a file that is identified by its content digest.
-pub fn label_by_content(content_digest: &[u8]) -> String {
-    digest_label("file", content_digest)
-}
-
-/// The point in the import at which a line is read.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Stage {
-    BeforePatients,
-    AfterItems,
-}
-
-impl CarriedLine {
-    const fn stage(&self) -> Stage {
-        match self {
-            Self::Cluster { .. }
-            | Self::Zone { .. }
-            | Self::Erased { .. }
-            | Self::ErasureKey { .. }
-            | Self::ErasureToken { .. }
-            | Self::Source { .. }
-            | Self::FileResource { .. }
-            | Self::FileByContent { .. } => Stage::BeforePatients,
-            Self::Origin { .. }
-            | Self::Gone { .. }
-            | Self::Withdrawn { .. }
-            | Self::Undone { .. }
-            | Self::Noted { .. }
-            | Self::Block { .. }
-            | Self::Held { .. } => Stage::AfterItems,
-        }
-    }
 }
 
 /// Lines that are sent to the cluster together.

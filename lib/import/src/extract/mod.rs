@@ -1,5 +1,5 @@
 //! Handles the output of `plantaod extract`, which carries more than items and may come from another timeline of this cluster.
 
 pub(crate) mod carried;
-pub(crate) mod own_items;
+pub(crate) mod lines;
 mod removed;

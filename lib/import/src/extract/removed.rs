@@ -1,11 +1,11 @@
 //! Finds items that only one of the cluster's two timelines has withdrawn, erased or undone. The import lists them and changes
 //! nothing, because a person may have decided otherwise since.
 
-use super::carried::CarriedLine;
+use crate::ImportRun;
 use crate::client::{ImportClient, format_id, id_from};
+use crate::extract::lines::CarriedLine;
 use crate::ledger::ItemError;
 use crate::report::RefusedRow;
-use crate::run::ImportRun;
 use plantao_client::error::Error;
 use plantao_import_read::{ExportPosition, Fault};
 use plantao_net::id::Id;

@@ -13,10 +13,10 @@
 
 use super::identity::{PersonIdentity, Phones};
 use super::names;
-use super::roster::ChartRef;
+use crate::ImportRun;
+use crate::batches::{BatchReader, HaltReason};
 use crate::labels::short_digest;
-use crate::ledger::{ItemError, UncertainPatient};
-use crate::run::{BatchReader, HaltReason, ImportRun};
+use crate::ledger::{ChartRef, ItemError, UncertainPatient};
 use plantao_import_read::{ColumnMeaning, ExportPosition, Fault, Format, Item, PartOutline, PatientRef, Phase};
 use plantao_net::id::Id;
 use std::collections::HashMap;

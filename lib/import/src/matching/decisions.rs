@@ -6,15 +6,12 @@
 
 use super::chart_lookup::{LookupPurpose, UNKNOWN};
 use super::incoming_patient::IncomingPatient;
-use super::roster::ChartRef;
 use super::unlisted::{REMEMBERED_MAX, patient_query};
-use super::{identity, names};
+use super::{identity, names, only};
 use crate::client::id_from;
 use crate::labels::content_label;
-use crate::ledger::{ItemError, UncertainPatient};
-use crate::phases::directory::only;
-use crate::run::ImportRun;
-use crate::{HeldPatient, ISSUES_MAX, ImportOptions, Issue, PatientDecision, PersonDetails};
+use crate::ledger::{ChartRef, ItemError, UncertainPatient};
+use crate::{HeldPatient, ISSUES_MAX, ImportOptions, ImportRun, Issue, PatientDecision, PersonDetails};
 use plantao_import_read::{ExportPosition, Fault, PatientRef};
 use plantao_net::id::Id;
 use plantao_proto::public::v1;

@@ -3,8 +3,8 @@
 use super::chart_lookup::{LookupPurpose, UNKNOWN};
 use super::names;
 use super::unlisted::REMEMBERED_MAX;
+use crate::ImportRun;
 use crate::ledger::ItemError;
-use crate::run::ImportRun;
 use plantao_import_read::{
     Booking, BookingStatus, ExportPosition, Fault, PatientRef, TitleMatch, find_patient_in_title, is_common_name,
     values,

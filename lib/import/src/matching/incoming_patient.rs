@@ -16,10 +16,10 @@
 
 use super::identity::{self, IdentityMatch, PersonIdentity};
 use crate::client::{ImportClient, check_not_truncated, id_from};
-use crate::extract::own_items::ExportedResource;
 use crate::labels::{content_label, is_uuid, sha256};
 use crate::ledger::{ItemChange, ItemError, ItemOutcome};
-use crate::phases::lost_columns::check_patient;
+use crate::lost_titles::check_patient;
+use crate::own_items::ExportedResource;
 use crate::{HeldPatient, PatientDecision};
 use plantao_client::error::Error;
 use plantao_import_read::values::key;

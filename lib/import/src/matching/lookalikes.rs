@@ -3,8 +3,8 @@
 
 use super::identity::PersonIdentity;
 use super::incoming_patient::IncomingPatient;
+use crate::ImportRun;
 use crate::ledger::ItemError;
-use crate::run::ImportRun;
 use plantao_net::id::Id;
 use plantao_proto::public::v1::{self, find_patients_request::By};
 use std::collections::HashSet;

@@ -9,5 +9,12 @@ pub(crate) mod incoming_patient;
 pub(crate) mod lookalikes;
 pub(crate) mod names;
 pub(crate) mod possible_names;
+pub(crate) mod references;
 pub(crate) mod roster;
 pub(crate) mod unlisted;
+
+/// Returns the item if there is exactly one.
+pub(crate) fn only<T>(all: impl IntoIterator<Item = T>) -> Option<T> {
+    let mut all = all.into_iter();
+    all.next().filter(|_| all.next().is_none())
+}

@@ -12,7 +12,7 @@ const LOST: char = char::REPLACEMENT_CHARACTER;
 
 /// How one name compares with another, in order of increasing likeness.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) enum NameLikeness {
+pub(crate) enum NameLikeness {
     Differs,
     /// The name has the other's first name and all its other words, and more.
     Longer,

@@ -3,11 +3,11 @@
 //! names the right patient in most rows, or whose title abbreviates "paciente".
 
 use super::identity::PersonIdentity;
-use super::roster::ChartRef;
+use super::references::patients_of_item;
 use super::unlisted::{REMEMBERED_MAX, chart_of_stored};
-use crate::ledger::{ItemError, UncertainPatient};
-use crate::run::{BatchReader, HaltReason, ImportRun};
-use crate::stored_in_doubt::references;
+use crate::ImportRun;
+use crate::batches::{BatchReader, HaltReason};
+use crate::ledger::{ChartRef, ItemError, UncertainPatient};
 use plantao_import_read::values::key;
 use plantao_import_read::{ExportPosition, Fault, PatientRef, Phase};
 use plantao_proto::public::v1;
@@ -83,7 +83,7 @@ impl ImportRun<'_> {
                 && let Some(entries) = batches.next().await?
             {
                 for entry in &entries {
-                    for who in entry.item.iter().flat_map(references) {
+                    for who in entry.item.iter().flat_map(patients_of_item) {
                         self.sample_names(entry.place, who).await?;
                     }
                 }

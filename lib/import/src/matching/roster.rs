@@ -4,7 +4,7 @@
 use super::identity::{self, IdentityMatch, NameMatch, PersonIdentity, PersonNumbers, Phones, ReferenceSupport};
 use super::names;
 use crate::labels::{content_label, short_digest};
-use crate::ledger::{ItemError, UncertainPatient};
+use crate::ledger::{ChartRef, ItemError, UncertainPatient};
 use plantao_import_read::values::key;
 use plantao_import_read::{ExportPosition, Fault, Patient, PatientRef, chart_alias};
 use plantao_net::id::Id;
@@ -17,13 +17,6 @@ use std::sync::OnceLock;
 const NAMESAKES_MAX: usize = 1_000;
 /// In the index, this means that several patients share the key. In a member, it ends the list of namesakes.
 const NONE: u32 = u32::MAX;
-
-/// The registration that receives a patient's data, and its unit.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct ChartRef {
-    pub(crate) patient: Id,
-    pub(crate) unit: Id,
-}
 
 /// The outcome of the patient phase for one patient.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

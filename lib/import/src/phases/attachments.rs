@@ -6,12 +6,13 @@
 //! ```
 
 use super::consents::{has_objection, list_consents};
+use crate::ImportRun;
+use crate::batches::HaltReason;
 use crate::client::{ImportClient, concurrently, id_from};
-use crate::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind, UncertainPatient};
+use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, TallyKind, UncertainPatient};
 use crate::matching::chart_lookup::{LookupPurpose, UNKNOWN};
-use crate::matching::roster::ChartRef;
+use crate::matching::references::patients_of_owner;
 use crate::read_back::ExpectedItem;
-use crate::run::{HaltReason, ImportRun};
 use bytes::Bytes;
 use futures_util::{FutureExt, TryStreamExt};
 use plantao_client::error::Error;
@@ -77,7 +78,7 @@ impl ImportRun<'_> {
                 .into_iter()
                 .filter_map(|(place, item)| if let Item::Attachment(file) = item { Some((place, file)) } else { None });
             let files: Vec<(ExportPosition, Attachment)> = files.collect();
-            self.resolve_labels(files.iter().flat_map(|(_, file)| references(&file.owner)).collect()).await?;
+            self.resolve_labels(files.iter().flat_map(|(_, file)| patients_of_owner(&file.owner)).collect()).await?;
             let (mut jobs, mut sent) = (Vec::new(), Vec::new());
             for (place, file) in files {
                 let mut kind = if file.is_document { TallyKind::Document } else { TallyKind::Image };
@@ -228,7 +229,7 @@ impl ImportRun<'_> {
         let need =
             if matches!(owner, AttachmentOwner::OneOf(_)) { LookupPurpose::Folder } else { LookupPurpose::Chart };
         let (mut found, mut doubt, mut faint): (Vec<(&PatientRef, ChartRef)>, _, _) = (Vec::new(), None, None);
-        for who in references(owner) {
+        for who in patients_of_owner(owner) {
             match self.resolve_chart(place, who, need).await {
                 Ok(chart) => found.push((who, chart)),
                 // A folder's name need not mean a patient.
@@ -257,7 +258,7 @@ impl ImportRun<'_> {
             return Err(UncertainPatient::new(Fault::AmbiguousPatient, charts()).into());
         }
         // The file name may mean another patient: `Lara Helena Zago/Lara Aparecida.jpg`, if Lara Aparecida Zago exists too.
-        for who in references(owner).iter().filter(|who| *who != reference && who.name.contains(' ')) {
+        for who in patients_of_owner(owner).iter().filter(|who| *who != reference && who.name.contains(' ')) {
             let others = self.patient_index.beginning_with(&who.name);
             if !others.is_empty() && !others.contains(&chart) {
                 return Err(UncertainPatient::new(Fault::AmbiguousPatient, others.into_iter().chain([chart])).into());
@@ -446,14 +447,6 @@ impl Upload {
         };
         client.note_response(if let Err(PutError::Call(error)) = &put { Some(error) } else { None });
         Ok(if images::is_new(&put?) { ItemChange::New } else { ItemChange::Unchanged })
-    }
-}
-
-pub(crate) fn references(owner: &AttachmentOwner) -> &[PatientRef] {
-    match owner {
-        AttachmentOwner::Patient(who) => std::slice::from_ref(who),
-        AttachmentOwner::OneOf(all) => all,
-        AttachmentOwner::Unit(_) => &[],
     }
 }
 

@@ -5,18 +5,16 @@
 //! names no purpose is stored as one of treatment. `extract` writes a refusal as a withdrawn consent, so it reaches the next
 //! cluster.
 
-use crate::PURPOSE_SYSTEM;
+use crate::ImportRun;
 use crate::client::{ImportClient, format_id};
 use crate::labels::sha256;
-use crate::ledger::{ItemChange, ItemError, ItemOutcome};
-use crate::matching::roster::ChartRef;
-use crate::run::ImportRun;
+use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use plantao_client::error::Error;
 use plantao_fhir::served::Members;
 use plantao_import_read::fhir::read_resource;
-use plantao_import_read::{Consent, ConsentAnswer, Fault, Item, Purpose};
+use plantao_import_read::{Consent, ConsentAnswer, Fault, Item, PURPOSE_SYSTEM, Purpose};
 use plantao_net::id::Id;
 use plantao_net::time::TIME_MS_MAX;
 use plantao_proto::public::v1;

@@ -3,53 +3,17 @@
 //! its new rows wrong, which no stored item shows. So the source's history records which of these columns the agenda had.
 
 use super::bookings::{self, BookingItem, BookingPhase};
-use crate::ITEMS_AT_ONCE;
 use crate::client::{ImportClient, concurrently};
 use crate::ledger::{ItemError, TallyKind};
-use crate::run::ImportRun;
+use crate::lost_titles::{columns_to_check, lost_titles, parsed, refuse};
+use crate::{ITEMS_AT_ONCE, ImportRun};
 use futures_util::FutureExt;
-use plantao_fhir::readable::column_key;
 use plantao_import_read::values::BOOKING_LENGTH;
-use plantao_import_read::{Column, ColumnMeaning, Export, ExportPosition};
-use plantao_import_words::columns::extra_columns;
-use plantao_import_words::titles::label;
+use plantao_import_read::{Column, ColumnMeaning};
 use plantao_net::id::Id;
 use plantao_proto::public::v1::{self, AppointmentState};
-use serde_json::Value;
 
 const ID: &str = "Código";
-
-/// Returns the columns of a row's table, if this import must check for lost columns.
-fn columns_to_check<'a>(client: &ImportClient, export: &'a Export, place: ExportPosition) -> Option<&'a [Column]> {
-    let table = export.outlines().get(place.part as usize)?.table.as_ref()?;
-    (client.options.is_update && !client.options.trusts_export).then_some(&table.columns)
-}
-
-/// Returns the titles that the stored document has, and that both the table and the new document lack.
-fn lost_titles(columns: &[Column], documents: [&[u8]; 2]) -> Vec<String> {
-    let [ours, stored] = documents.map(parsed);
-    let present = columns.iter().map(|it| label(&it.title)).chain(extra_columns(&ours).map(|it| it.0.to_owned()));
-    let present = Vec::from_iter(present.map(|title| column_key(&title)));
-    extra_columns(&stored).map(|it| it.0.to_owned()).filter(|title| !present.contains(&column_key(title))).collect()
-}
-
-fn parsed(document: &[u8]) -> Value {
-    serde_json::from_slice(document).unwrap_or_default()
-}
-
-fn refuse(titles: &[String]) -> Result<(), ItemError> {
-    if titles.is_empty() { Ok(()) } else { Err(ItemError::LostColumns(titles.join(", "))) }
-}
-
-pub(crate) fn check_patient(
-    client: &ImportClient,
-    export: &Export,
-    place: ExportPosition,
-    ours: &[u8],
-    stored: &[u8],
-) -> Result<(), ItemError> {
-    columns_to_check(client, export, place).map_or(Ok(()), |columns| refuse(&lost_titles(columns, [ours, stored])))
-}
 
 async fn check_booking(client: &ImportClient, columns: &[Column], one: &BookingItem) -> Result<(), ItemError> {
     let stored = bookings::stored(client, &one.finding.id).await?;

@@ -3,9 +3,9 @@
 //! They are merged after the bookings, because two registrations may be booked at one time and one patient may not. They are
 //! merged before the images, which may rest on the consent of the other registration.
 
+use crate::ImportRun;
 use crate::ledger::ItemError;
 use crate::matching::roster::MatchState;
-use crate::run::ImportRun;
 use plantao_import_read::fhir::referenced_id;
 use plantao_import_read::{ExportPosition, Fault, Patient};
 use plantao_proto::public::v1;

@@ -1,14 +1,14 @@
 //! The patient phase: it indexes the patients of the files, and then matches each one to a chart.
 
 use super::directory::REMEMBERED_MAX;
+use crate::batches::{BatchReader, HaltReason};
 use crate::client::{concurrently, format_id};
 use crate::labels::short_digest;
-use crate::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind};
+use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, TallyKind};
 use crate::matching::incoming_patient::{IncomingPatient, RowEnding, SourceIdState};
 use crate::matching::lookalikes::UNMATCHED_MAX;
-use crate::matching::roster::{ChartRef, MatchState};
-use crate::run::{BatchReader, HaltReason, ImportRun};
-use crate::{ISSUES_MAX, ITEMS_AT_ONCE, holds};
+use crate::matching::roster::MatchState;
+use crate::{ISSUES_MAX, ITEMS_AT_ONCE, ImportRun, holds};
 use futures_util::FutureExt;
 use plantao_client::error::Error;
 use plantao_import_read::{DirectoryRef, ExportPosition, Fault, Item, Patient, Phase};

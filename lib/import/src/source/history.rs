@@ -10,10 +10,10 @@
 //! A table is identified by its name without numbers. The history also has the user's answers about the tables.
 
 use super::shortfalls::{Shortfall, Shortfalls, UpdateScope};
+use crate::batches::HaltReason;
 use crate::client::ImportClient;
 use crate::labels::{content_label, short_digest};
-use crate::run::{HaltReason, ImportRun};
-use crate::{ImportOptions, Issue, MissingBookings};
+use crate::{ImportOptions, ImportRun, Issue, MissingBookings};
 use plantao_client::connect::Cluster;
 use plantao_client::error::Error;
 use plantao_client::services::LINEARIZABLE;

@@ -1,6 +1,5 @@
 //! What the titles and values of a clinic's tables mean. The importer reads files by these words. The node and the web app judge by
 //! the same ones which imported columns reception may read.
-#![warn(missing_docs)]
 
 pub mod allergies;
 pub mod columns;

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 /// The kind of thing that each row of a table describes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum TableKind {
     Patients,
     Practitioners,
@@ -19,7 +18,6 @@ pub enum TableKind {
 /// The meaning of a column. Several columns may be [`Self::Phone`] or [`Self::Text`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum ColumnMeaning {
     /// The row's own id. In a table of patients it is the patient's.
     Id,

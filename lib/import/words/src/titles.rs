@@ -21,7 +21,6 @@ const PERSON_RANK: usize = 10_000;
 
 /// The meaning that a title gives its column.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[expect(missing_docs, reason = "the names say it")]
 pub struct TitleSense {
     pub meaning: ColumnMeaning,
     pub detail: MeaningDetail,
@@ -31,7 +30,6 @@ pub struct TitleSense {
 
 /// Distinguishes columns that have the same meaning.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum MeaningDetail {
     Plain,
     /// The title is too general to show the kind of the table.

@@ -4,7 +4,6 @@ use plantao_text::text;
 
 /// A weakness of a bucket, or a sign of an attack on it. `text` has the Portuguese of each sentence.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages say it")]
 pub enum BucketWarning {
     #[error(
         "{}", text!("client-bucket-warning-weak-lock", mode))]

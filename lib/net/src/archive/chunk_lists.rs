@@ -8,11 +8,10 @@
 
 use super::Error;
 use super::format::name::{chunk_path, parse_chunk_path};
+use super::format::source::ArchiveSource as _;
 use super::format::sums;
 use super::format::sums::sha256;
-use super::location::{ArchiveLocation, ArchiveSource as _};
-use bytes::Bytes;
-use data_encoding::HEXLOWER;
+use super::location::ArchiveLocation;
 use std::collections::BTreeMap;
 
 /// The folder of the lists.
@@ -80,25 +79,4 @@ pub(super) fn lines(id: &[u8; 32], chunk: &[u8]) -> String {
 /// The path of a list with this content.
 pub(super) fn list_path(list: &[u8]) -> String {
     format!("chunks/{}", sums::list_path(&sha256(list)))
-}
-
-/// The numbers of listed and missing chunks at the time when a head was written to a copy.
-#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
-pub(super) struct ChunkCount {
-    /// A lower bound for the listed chunks. Deleting chunks lowers this count first, so a shortfall means a lost list.
-    pub(super) listed: u64,
-    pub(super) missing: u64,
-}
-
-impl ChunkCount {
-    pub(super) fn encode(self) -> Bytes {
-        let counts = format!("listed {}\nmissing {}\n", self.listed, self.missing);
-        format!("{counts}sha256 {}\n", HEXLOWER.encode(&sha256(counts.as_bytes()))).into()
-    }
-
-    pub(super) fn decode(file: &[u8]) -> Option<Self> {
-        let mut lines = std::str::from_utf8(file).ok()?.lines();
-        let mut number = |name: &str| lines.next()?.strip_prefix(name)?.parse().ok();
-        Some(Self { listed: number("listed ")?, missing: number("missing ")? }).filter(|count| count.encode() == file)
-    }
 }

@@ -5,13 +5,16 @@
 //! ```
 //! A compromised node could report every chunk as unreferenced, so no run deletes a chunk by itself (docs/decisions/storage.md).
 
-use super::chunk_lists::{self, ChunkCount, ChunkListing};
-use super::format::catalog::Catalog;
+use super::backend::FileMetadata;
+use super::chunk_lists::{self, ChunkListing};
+use super::format::catalog::{Catalog, split_head};
+use super::format::chunk_count::ChunkCount;
 use super::format::name::{chunk_path, parse_chunk_path};
+use super::format::source::ArchiveSource as _;
 use super::format::sums;
 use super::format::sums::{from_hex, sha256};
-use super::location::{ArchiveLocation, ArchiveSource as _, FileMetadata};
-use super::survey::{Survey, split_head};
+use super::location::ArchiveLocation;
+use super::survey::Survey;
 use super::{DAY_MS, Error, KEPT_DAYS_MIN, Unfit};
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};

@@ -6,14 +6,17 @@
 //! Until the new head is written, the copy restores its previous state, and the next run reuses every file that arrived. An
 //! attacker may control the node, so nothing that the node sends can replace or delete a recent file.
 
-use super::chunk_lists::{ChunkCount, ChunkListing, Lengths};
-use super::format::catalog::Catalog;
+use super::backend::OnBytes;
+use super::chunk_lists::{ChunkListing, Lengths};
+use super::format::catalog::{Catalog, split_head, split_series};
+use super::format::chunk_count::ChunkCount;
 use super::format::name::{FileKind, FileName, chunk_path, parse_chunk_path};
+use super::format::source::ArchiveSource;
 use super::format::sums::{Digest, sha256};
 use super::format::timeline::{Timeline, Timelines};
-use super::location::{ArchiveLocation, ArchiveSource, OnBytes};
-use super::reread_schedule::RereadSchedule;
-use super::survey::{Survey, split_head, split_series};
+use super::location::ArchiveLocation;
+use super::reread_schedule::{Recheck, RereadSchedule};
+use super::survey::Survey;
 use super::verify::Verification;
 use super::{DAY_MS, Error, KEPT_DAYS_MIN, chunk_lists, reread_schedule, verify};
 use bytes::Bytes;
@@ -29,15 +32,6 @@ const HEADS_MIN: usize = 2;
 
 /// Each run rereads all chunks if they total at most this size, which a USB disk reads in ten seconds.
 const SMALL_DISK_BYTES: u64 = 1 << 30;
-
-/// How to check the files that a copy already has.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Recheck {
-    /// Checks only names and lengths. A run on a disk still reads all row files and a quarter of the chunks.
-    Names,
-    /// Reads every file, and copies damaged files again.
-    Content,
-}
 
 /// The action to take if the copy holds a timeline that the cluster's timeline does not continue.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,11 +1,10 @@
 //! The file `copy.id`, by which the cluster recognises a backup copy at any mount point.
 
 use super::Error;
-use super::location::{ArchiveLocation, ArchiveSource as _};
+use super::format::name::COPY_ID_FILE;
+use super::format::source::ArchiveSource as _;
+use super::location::ArchiveLocation;
 use crate::id::Id;
-
-/// The name of the id file, at the top of a copy.
-pub const COPY_ID_FILE: &str = "copy.id";
 
 impl ArchiveLocation {
     /// Returns the id of the backup copy in this location, if there is a copy.

@@ -1,6 +1,7 @@
 //! Stores an archive in a directory. The disk may be unplugged or lose acknowledged writes, so reads bypass the page cache.
 
-use super::location::{ArchiveSource, Backend, FileMetadata, OnBytes};
+use super::backend::{Backend, FileMetadata, OnBytes};
+use super::format::source::ArchiveSource;
 use super::{Error, FILE_BYTES_MAX, Unfit};
 use crate::system::files::Readers;
 use crate::system::volume::Mount;

@@ -2,7 +2,8 @@
 //! is not signed, so its content is used only in messages.
 
 use super::Error;
-use super::location::{ArchiveLocation, ArchiveSource as _};
+use super::format::source::ArchiveSource as _;
+use super::location::ArchiveLocation;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

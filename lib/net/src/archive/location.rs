@@ -1,8 +1,10 @@
 //! A *location* is a directory or a bucket that stores archive files. Paths are relative, with `/` between their parts.
 
+use super::backend::{Backend, FileMetadata};
 use super::bucket::Bucket;
 use super::disk::Disk;
-use super::format::sums::{Digest, sha256};
+use super::format::source::ArchiveSource;
+use super::format::sums::Digest;
 use super::{BucketWarning, Error};
 use crate::system::files::Readers;
 use bytes::Bytes;
@@ -15,9 +17,6 @@ use std::sync::Arc;
 const FOLDERS_MAX: usize = 1_000;
 const BUCKET_SCHEME: &str = "s3://";
 
-/// A progress callback, which receives the bytes done and the total bytes.
-pub type OnBytes<'a> = &'a (dyn Fn(u64, u64) + Sync);
-
 /// Whether `name` is that of a bucket and not of a directory.
 pub fn is_bucket_url(name: &str) -> bool {
     name.starts_with(BUCKET_SCHEME)
@@ -27,46 +26,6 @@ pub fn is_bucket_url(name: &str) -> bool {
 pub fn enclosing_copy(path: &Path) -> Option<PathBuf> {
     let parts = path.ancestors().filter(|part| part.ends_with("archive") || part.ends_with("chunks"));
     parts.filter_map(Path::parent).find(|folder| folder.join(super::COPY_ID_FILE).is_file()).map(Path::to_owned)
-}
-
-/// A source of archive files: a directory, a bucket or a remote node.
-#[tonic::async_trait]
-pub trait ArchiveSource: Send + Sync {
-    /// Reads a whole file. Returns `None` if the file is missing, unreadable or above the size limit of archive files.
-    async fn read(&self, path: &str) -> Result<Option<Bytes>, Error>;
-
-    /// Like [`Self::read`], and also returns `None` if the file does not match `digest`.
-    async fn read_verified(&self, path: &str, digest: &Digest) -> Result<Option<Bytes>, Error> {
-        Ok(self.read(path).await?.filter(|bytes| sha256(bytes) == *digest))
-    }
-}
-
-/// A file's metadata in a listing.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct FileMetadata {
-    /// The file's length.
-    pub bytes: u64,
-    /// When the file was written, by the clock of the file system or the bucket. A node cannot influence this time.
-    pub written_ms: i64,
-}
-
-/// The operations that disks and buckets share. [`ArchiveLocation`] documents them.
-#[tonic::async_trait]
-pub(super) trait Backend: ArchiveSource {
-    async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error>;
-    async fn remove(&self, path: &str) -> Result<(), Error>;
-    async fn list(&self, folder: &str) -> Result<BTreeMap<String, FileMetadata>, Error>;
-    /// Checks that the location is suitable for a copy, and locks out other writers until the result is dropped.
-    async fn claim(&self) -> Result<Option<std::fs::File>, Error>;
-    async fn read_back(&self, _: OnBytes<'_>) -> Result<(), Error> {
-        Ok(())
-    }
-    async fn renew_object_locks(&self, _now_ms: i64) -> Result<Vec<BucketWarning>, Error> {
-        Ok(Vec::new())
-    }
-    fn read_warnings(&self) -> Vec<BucketWarning> {
-        Vec::new()
-    }
 }
 
 /// A directory or a bucket. Cheap to clone.

@@ -12,6 +12,7 @@
 //! ```
 //! A location is a node's data directory, a removable disk or a bucket. No file ever changes (docs/decisions/storage.md).
 
+mod backend;
 mod format;
 
 use plantao_text::{Phrase, Text, text};
@@ -36,20 +37,22 @@ mod timeline_tests;
 mod unlisted;
 pub mod verify;
 
+pub use backend::{FileMetadata, OnBytes};
 pub use bucket_warning::BucketWarning;
 pub use chunk_pruning::{ChunkAmount, ChunkPruning, ChunkTotals, UNREFERENCED_DAYS_MIN};
-pub use copy::{ArchiveCopy, BackupProgress, OtherTimelines, Recheck};
-pub use copy_id::COPY_ID_FILE;
+pub use copy::{ArchiveCopy, BackupProgress, OtherTimelines};
 pub use format::catalog::{Catalog, RestorablePeriod, periods};
 pub use format::erasures::{ErasedKey, ErasureList};
 pub use format::head::{ArchiveGrant, Head, SignedGrant};
 pub use format::lineage::{Fork, TimelineId};
-pub use format::name::{FileKind, FileName, chunk_path, parse_chunk_path};
+pub use format::name::{COPY_ID_FILE, FileKind, FileName, chunk_path, parse_chunk_path};
 pub use format::signature::{PublicKey, Signer};
+pub use format::source::ArchiveSource;
 pub use format::sums::{Digest, sha256};
 pub use format::timeline::{Gap, Timeline, TimelineChoiceError, Timelines};
 pub use label::CopyLabel;
-pub use location::{ArchiveLocation, ArchiveSource, FileMetadata, OnBytes, enclosing_copy, is_bucket_url};
+pub use location::{ArchiveLocation, enclosing_copy, is_bucket_url};
+pub use reread_schedule::Recheck;
 pub use survey::{Survey, is_read_by_a_restore};
 pub use verify::{Verification, verify};
 
@@ -149,7 +152,6 @@ pub enum Error {
 
 /// Why a location cannot hold a copy.
 #[derive(Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "the messages say it")]
 pub enum Unfit {
     #[error("{}", Phrase("client-unfit-data-directory"))]
     DataDirectory,

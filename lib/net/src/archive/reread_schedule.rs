@@ -50,3 +50,12 @@ impl RereadSchedule {
         self.0[0].read_ms
     }
 }
+
+/// How to check the files that a copy already has.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Recheck {
+    /// Checks only names and lengths. A run on a disk still reads all row files and a quarter of the chunks.
+    Names,
+    /// Reads every file, and copies damaged files again.
+    Content,
+}

@@ -2,12 +2,12 @@
 //! their own files in every folder that they display.
 
 use super::Error;
-use super::format::catalog::{Catalog, SPARE};
+use super::backend::FileMetadata;
+use super::format::catalog::{Catalog, SPARE, split_head, split_series};
 use super::format::head::Head;
 use super::format::name::{FileName, parse_chunk_path};
 use super::format::sums;
-use super::format::sums::from_hex;
-use super::location::{ArchiveLocation, FileMetadata};
+use super::location::ArchiveLocation;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The series that were found in a location.
@@ -54,21 +54,6 @@ pub fn is_read_by_a_restore(path: &str) -> bool {
     parse_chunk_path(path).is_some()
         || path.strip_prefix("chunks/").is_some_and(sums::is_list_path)
         || split_series(path).is_some_and(|(_, within)| belongs_to_series(within))
-}
-
-/// Splits a path into the folder of its series and the path within the series.
-pub(super) fn split_series(path: &str) -> Option<(&str, &str)> {
-    let (name, within) = path.strip_prefix("archive/node-")?.split_once('/')?;
-    let (node, key) = name.split_once('-')?;
-    (node.parse::<u64>().is_ok() && from_hex::<4>(key).is_some())
-        .then(|| (&path[..path.len() - within.len() - 1], within))
-}
-
-/// Splits the path of a head or of its spare into the series and the head's path.
-pub(super) fn split_head(path: &str) -> Option<(&str, &str)> {
-    let (series, path) = split_series(path)?;
-    let path = path.strip_prefix(SPARE).unwrap_or(path);
-    (Head::extension_of(path) == Some("sha256")).then_some((series, path))
 }
 
 /// Temporary files of interrupted writes count too, so that pruning deletes them.

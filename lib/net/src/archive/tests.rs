@@ -1,6 +1,6 @@
 //! Tests backup copies in real directories: interrupted at every step, damaged in every file, and fed by a malicious node.
 
-use super::location::Backend;
+use super::backend::Backend;
 use super::*;
 use bytes::Bytes;
 use std::collections::BTreeMap;

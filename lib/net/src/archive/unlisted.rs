@@ -3,9 +3,10 @@
 //! `sums/PATH.sha256` has one line of `sha256sum` for `PATH`. It is written after its file and deleted before it, so an
 //! interrupted run leaves a file without a checksum, never a file that looks damaged. Buckets have the provider's checksums.
 
+use super::format::source::ArchiveSource as _;
 use super::format::sums;
 use super::format::sums::sha256;
-use super::location::{ArchiveLocation, ArchiveSource as _};
+use super::location::ArchiveLocation;
 use super::{COPY_ID_FILE, Error, label, reread_schedule};
 use bytes::Bytes;
 

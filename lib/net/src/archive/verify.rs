@@ -1,13 +1,15 @@
 //! Verifies a disk or a bucket against its own signed lists. This needs neither a key nor the cluster.
 
 use super::Error;
-use super::chunk_lists::{self, ChunkCount, ChunkListing, Lengths};
-use super::copy::Recheck;
+use super::chunk_lists::{self, ChunkListing, Lengths};
 use super::format::catalog::Catalog;
+use super::format::chunk_count::ChunkCount;
 use super::format::name::chunk_path;
+use super::format::source::ArchiveSource as _;
 use super::format::sums::sha256;
 use super::format::timeline::Timelines;
-use super::location::{ArchiveLocation, ArchiveSource as _};
+use super::location::ArchiveLocation;
+use super::reread_schedule::Recheck;
 use super::survey::Survey;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,7 +2,7 @@
 //! replaces the whole file.
 
 use super::error::Error;
-use super::revocation::RevokedRecord;
+use super::revocation_reason::RevokedRecord;
 use crate::identity::Slug;
 use crate::system::files;
 use crate::system::files::Readers;

@@ -26,6 +26,7 @@ mod prepared_leaf;
 mod report_key;
 mod request;
 mod revocation;
+mod revocation_reason;
 mod root;
 mod root_follower;
 mod succession;
@@ -39,9 +40,8 @@ pub use passphrase::Passphrase;
 pub use prepared_leaf::PreparedLeaf;
 pub use report_key::ReportKey;
 pub use request::{KeyRequest, SignedCertificate, matches_request, names_in, serial_ending};
-pub use revocation::{
-    LIST_LIFETIME, LIST_LIFETIME_MAX, ParseReasonError, RevocationReason, RevokedRecord, SignedLists,
-};
+pub use revocation::{LIST_LIFETIME, LIST_LIFETIME_MAX, SignedLists};
+pub use revocation_reason::{ParseReasonError, RevocationReason, RevokedRecord};
 pub use root::roots_in;
 pub use root_follower::{FollowError, RootFollower};
 pub use succession::Predecessor;

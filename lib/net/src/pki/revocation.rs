@@ -3,16 +3,14 @@
 //! certificate expires.
 
 use super::index::{Index, IssuedRecord};
+use super::revocation_reason::{RevocationReason, RevokedRecord};
 use super::{
     BACKDATED, BUNDLE, BUNDLE_BYTES_MAX, CertificateAuthority, Error, date, files, lock, roots_of, seconds,
     signing_root,
 };
 use crate::transport::{Fingerprint, unix_seconds};
 use data_encoding::HEXLOWER_PERMISSIVE;
-use plantao_text::Phrase;
 use rcgen::{CertificateRevocationListParams, KeyIdMethod, RevokedCertParams, SerialNumber};
-use serde::{Deserialize, Serialize};
-use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 
 /// The default lifetime of a revocation list. Renewal is due at half of it, which leaves an absent operator two weeks.
@@ -23,77 +21,6 @@ pub const LIST_LIFETIME_MAX: Duration = Duration::from_secs(90 * 24 * 60 * 60);
 
 /// A prefix of a serial number needs at least this many digits to select a certificate.
 const SERIAL_DIGITS_MIN: usize = 8;
-
-/// Why a certificate is revoked, as RFC 5280 section 5.3.1 names it.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum RevocationReason {
-    /// Somebody else has, or may have, the key.
-    KeyCompromise,
-    /// Another certificate has replaced this certificate.
-    Superseded,
-    /// The server or program is not used any more.
-    CessationOfOperation,
-    /// The certificate's holder has left or changed places.
-    AffiliationChanged,
-    /// The holder has lost a privilege.
-    PrivilegeWithdrawn,
-}
-
-impl RevocationReason {
-    /// Every reason.
-    pub const ALL: [Self; 5] = [
-        Self::KeyCompromise,
-        Self::Superseded,
-        Self::CessationOfOperation,
-        Self::AffiliationChanged,
-        Self::PrivilegeWithdrawn,
-    ];
-
-    /// Returns the reason as the index and the command line spell it.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::KeyCompromise => "key-compromise",
-            Self::Superseded => "superseded",
-            Self::CessationOfOperation => "cessation-of-operation",
-            Self::AffiliationChanged => "affiliation-changed",
-            Self::PrivilegeWithdrawn => "privilege-withdrawn",
-        }
-    }
-
-    const fn code(self) -> rcgen::RevocationReason {
-        match self {
-            Self::KeyCompromise => rcgen::RevocationReason::KeyCompromise,
-            Self::Superseded => rcgen::RevocationReason::Superseded,
-            Self::CessationOfOperation => rcgen::RevocationReason::CessationOfOperation,
-            Self::AffiliationChanged => rcgen::RevocationReason::AffiliationChanged,
-            Self::PrivilegeWithdrawn => rcgen::RevocationReason::PrivilegeWithdrawn,
-        }
-    }
-}
-
-/// The text was none of [`RevocationReason::ALL`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("{}", Phrase("client-parse-reason"))]
-pub struct ParseReasonError;
-
-impl FromStr for RevocationReason {
-    type Err = ParseReasonError;
-
-    fn from_str(text: &str) -> Result<Self, ParseReasonError> {
-        Self::ALL.into_iter().find(|reason| reason.as_str() == text).ok_or(ParseReasonError)
-    }
-}
-
-/// When and why a certificate was revoked.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct RevokedRecord {
-    /// The time of the revocation, in Unix seconds.
-    pub at: i64,
-    /// The reason that was given for the revocation.
-    pub reason: RevocationReason,
-}
 
 /// Signed revocation lists, in the form that nodes read.
 #[derive(Clone, PartialEq, Eq, Debug)]

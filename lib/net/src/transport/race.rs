@@ -1,7 +1,7 @@
 //! Races staggered attempts, without waiting for each to time out, as RFC 8305 does for the addresses of a name.
 
-use super::socket::BoxedFuture;
 use futures_util::StreamExt as _;
+use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -10,7 +10,7 @@ use tokio::time::sleep;
 ///
 /// # Errors
 /// All failed. The error is that of the first attempt, which is the preferred one; `None` if there was no attempt.
-pub async fn race<T, E>(attempts: Vec<BoxedFuture<'_, Result<T, E>>>, head_start: Duration) -> Result<T, Option<E>> {
+pub async fn race<T, E>(attempts: Vec<BoxFuture<'_, Result<T, E>>>, head_start: Duration) -> Result<T, Option<E>> {
     let mut waiting = attempts.into_iter().enumerate();
     let (mut running, mut first_error) = (FuturesUnordered::new(), None);
     loop {
@@ -35,7 +35,7 @@ mod tests {
 
     /// Races attempts, each given as its duration in milliseconds and whether it succeeds. Returns the outcome and its time.
     async fn run(attempts: &[(u64, bool)]) -> (Result<usize, Option<usize>>, u128) {
-        let attempt = |(rank, &(ms, succeeds)): (usize, &(u64, bool))| -> BoxedFuture<'static, _> {
+        let attempt = |(rank, &(ms, succeeds)): (usize, &(u64, bool))| -> BoxFuture<'static, _> {
             Box::pin(async move {
                 sleep(Duration::from_millis(ms)).await;
                 if succeeds { Ok(rank) } else { Err(rank) }

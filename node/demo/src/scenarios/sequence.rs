@@ -9,8 +9,9 @@ use anyhow::Context;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_import::{
-    ImportProgress, ImportReport, Importer, Issue, ItemCounts, OnProgress, Phase, read_back, submit_conflicting,
+    ImportProgress, ImportReport, Importer, Issue, ItemCounts, OnProgress, read_back, submit_conflicting,
 };
+use plantao_import_read::Phase;
 use plantao_messages::{say, size};
 use plantao_node_local::local_cluster::checks::{check_acknowledged, find_overlaps};
 use plantao_node_local::local_cluster::load::{Load, LoadOptions};

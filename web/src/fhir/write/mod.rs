@@ -5,6 +5,7 @@
 //! ```
 //! A change that needs no writes is a retry. It needs no version, so a PUT may be retried after an unknown outcome.
 
+mod attachment;
 mod booking;
 mod condition;
 mod consent;

@@ -25,7 +25,7 @@ pub(in crate::fhir) struct SubmittedResource {
     pub(super) members: Members,
     pub(super) condition: Option<v1::PatientSelection>,
     /// The consent form, split off into a file if the consent is too large with it.
-    pub(super) consent_form: Option<super::file::ConsentForm>,
+    pub(super) consent_form: Option<crate::fhir::write::attachment::ConsentForm>,
     if_match: Option<String>,
     version_id: Option<String>,
 }
@@ -53,7 +53,7 @@ impl SubmittedResource {
         };
         let is_large = |members: &Members| members.json().len() + ID_BYTES > bytes_max;
         let consent_form = if kind.family == ResourceFamily::Consent && is_large(&members) {
-            super::file::ConsentForm::take(&mut members, id)?
+            crate::fhir::write::attachment::ConsentForm::take(&mut members, id)?
         } else {
             None
         };

@@ -1,8 +1,9 @@
 //! An invited person chooses a password and sets up the authenticator app.
 
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::words;
-use crate::session::browser_request::{BrowserRequest, Cookie, PageResult};
+use crate::server::cookies::Cookie;
+use crate::session::browser_request::BrowserRequest;
 use askama::Template;
 use axum::response::IntoResponse as _;
 use data_encoding::BASE32_NOPAD;

@@ -1,7 +1,6 @@
 //! A person changes their own password.
 
-use crate::common::problem::Problem;
-use crate::session::browser_request::PageResult;
+use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;

@@ -1,14 +1,14 @@
 //! Signing in, unlocking a session, switching users and signing out.
 
 use crate::cluster::service_state::ServiceState;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::words;
-use crate::session::browser_request::{BrowserRequest, Cookie, PageResult};
+use crate::server::cookies::Cookie;
+use crate::session::browser_request::BrowserRequest;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
-use axum::response::AppendHeaders;
-use axum::response::{IntoResponse as _, Redirect};
+use axum::response::{AppendHeaders, IntoResponse as _, Redirect};
 use plantao_client::services::secret;
 use plantao_net::identity::Kind;
 use plantao_proto::public::v1;

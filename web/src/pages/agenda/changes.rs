@@ -5,13 +5,12 @@
 //! reads.
 
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::pages::shared::booking_history::BookingHistory;
 use crate::pages::shared::directory::Directory;
 use crate::pages::shared::patient_list::{PatientList, READS_AT_ONCE};
 use crate::pages::shared::{booking_history, patients, words};
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;

@@ -10,6 +10,7 @@ use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client::Error;
 use plantao_client::services::{FRESHEST, LOCAL};
 use plantao_proto::public::v1;
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// This covers months of a busy unit's bookings. The node still refuses a conflict with a booking beyond the limit.
@@ -41,7 +42,7 @@ pub(super) async fn describe_conflict(
         _ => "O profissional está ocupado",
     };
     let blocks = blocks(req, during).await.unwrap_or_default();
-    let is_closed = |directory| super::blocks::of_whole_unit(&blocks, &directory).contains(&holder_id);
+    let is_closed = |directory| of_whole_unit(&blocks, &directory).contains(&holder_id);
     let busy = if Directory::of(req).await.is_ok_and(is_closed) { "A unidade está fechada" } else { busy };
     format!("{busy} neste horário: {}", describe_holder(req, holder_id, &blocks).await)
 }
@@ -83,4 +84,12 @@ pub(super) async fn all_bookings(req: &StaffRequest, during: Range<i64>) -> Resu
         page: None,
     };
     req.client.appointments(request).take(BOOKINGS_MAX).try_collect().await
+}
+
+/// The ids of the blocks that close every room.
+pub(super) fn of_whole_unit(blocks: &[v1::Block], directory: &Directory) -> BTreeSet<Bytes> {
+    let pairs: BTreeSet<(&Bytes, &Bytes)> =
+        blocks.iter().filter_map(|block| Some((&block.id, &block.resource.as_ref()?.id))).collect();
+    let is_everywhere = |id: &&Bytes| directory.rooms.iter().all(|room| pairs.contains(&(*id, &room.resource.id)));
+    pairs.iter().map(|(id, _)| *id).filter(|_| !directory.rooms.is_empty()).filter(is_everywhere).cloned().collect()
 }

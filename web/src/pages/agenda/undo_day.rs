@@ -3,13 +3,12 @@
 use super::changes::histories_of;
 use super::{occupancy, undo};
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::pages::shared::agenda_view::AgendaView;
 use crate::pages::shared::directory::Directory;
 use crate::pages::shared::patient_list::PatientList;
 use crate::pages::shared::{booking_history, words};
-use crate::session::browser_request::PageResult;
 use crate::session::receipts::{Receipt, Undo};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;

@@ -1,15 +1,12 @@
 //! The items that imports have held back from a chart, and a clinician's decision about each.
 
 use crate::common::fields::id_text;
-use crate::common::problem::Problem;
 use crate::pages::shared::units::UnitDirectory;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
-use plantao_client::Id;
 use plantao_fhir::readable::RecordSummary;
 use plantao_net::time::TIME_MS_MIN;
-use plantao_proto::public::v1::{self, HeldReason, HeldVerdict};
+use plantao_proto::public::v1::{self, HeldReason};
 
 #[derive(Template)]
 #[template(path = "held.html")]
@@ -77,24 +74,5 @@ impl HeldItemView {
                 .as_ref()
                 .map(|it| RecordSummary::from_document(&it.kind, &it.document, it.authored_ms, &zone)),
         }
-    }
-}
-
-pub(crate) async fn decide(req: StaffRequest) -> PageResult {
-    let deciding = async {
-        let fields = &req.http.fields;
-        let verdict = match fields.get("decisao") {
-            "incluir" => HeldVerdict::Approved,
-            "descartar" => HeldVerdict::Dismissed,
-            _ => return Err(Problem::field("decisao")),
-        };
-        let item = v1::HeldItem { id: fields.id("item")?, patient_id: fields.id("cadastro")?, ..Default::default() };
-        req.client.settle_held(v1::SettleHeldRequest { verdict: verdict.into(), items: vec![item] }).await?;
-        crate::session::menu::import_tasks::forget(&req);
-        Ok(format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?))
-    };
-    match req.change_with_majority(deciding).await {
-        Err(problem) => super::overview::show(req.with_problem(problem)).await,
-        done => done,
     }
 }

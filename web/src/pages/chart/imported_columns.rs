@@ -5,10 +5,8 @@ use crate::common::problem::Problem;
 use crate::pages::shared::patient_bookings::PatientBookings;
 use crate::pages::shared::patients;
 use crate::pages::shared::patients::PatientView;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
-use plantao_client::Id;
 use plantao_client::services::LOCAL;
 use plantao_fhir::readable;
 use plantao_fhir::readable::Fact;
@@ -111,26 +109,4 @@ async fn open_titles(req: &StaffRequest, registration: &PatientView, facts: &[Fa
     let request =
         v1::GetSourceRequest { read: Some(LOCAL), patient_id: registration.stored.id.clone(), ..Default::default() };
     req.client.get_source(request).await.map(|source| source.open_titles).unwrap_or_default()
-}
-
-pub(crate) async fn decide(req: StaffRequest) -> PageResult {
-    if !req.is_clinician() {
-        return Err(Problem::denied());
-    }
-    let deciding = async {
-        let fields = &req.http.fields;
-        let asked =
-            v1::GetSourceRequest { read: Some(LOCAL), patient_id: fields.id("cadastro")?, ..Default::default() };
-        let mut request =
-            v1::NoteSourceRequest { name: req.client.get_source(asked).await?.name, ..Default::default() };
-        let titles =
-            if fields.get("decisao") == "abrir" { &mut request.open_titles } else { &mut request.close_titles };
-        titles.push(readable::column_key(fields.get("titulo")));
-        req.note_write(req.client.note_source(request).await?);
-        Ok(format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?))
-    };
-    match req.change_with_majority(deciding).await {
-        Err(problem) => super::overview::show(req.with_problem(problem)).await,
-        done => done,
-    }
 }

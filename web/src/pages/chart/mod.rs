@@ -2,6 +2,7 @@
 
 pub(super) mod alerts;
 mod cards;
+pub(crate) mod decisions;
 mod finish_booking;
 pub(super) mod held_items;
 pub(super) mod imported_columns;

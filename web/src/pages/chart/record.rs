@@ -2,15 +2,14 @@
 
 use super::notes;
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
+use crate::pages::files::download::send_attachment;
 use crate::pages::shared::patient_header::{PatientHeader, Tab};
 use crate::pages::shared::patients;
 use crate::pages::shared::units::UnitDirectory;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
-use axum::response::IntoResponse as _;
 use futures_util::future::try_join_all;
 use plantao_client::services::LOCAL;
 use plantao_fhir::readable::RecordSummary;
@@ -248,14 +247,5 @@ pub(super) fn within_limit(document: Vec<u8>) -> Result<Bytes, Problem> {
 }
 
 pub(crate) async fn file(req: StaffRequest) -> PageResult {
-    download(&req, &version(&req, req.http.fields.parsed("versao")?).await?.document)
-}
-
-/// Serves one attachment of a document, always as a download: nothing that a sender has stored may run as a page.
-pub(crate) fn download(req: &StaffRequest, document: &[u8]) -> PageResult {
-    let (fields, files) = (&req.http.fields, RecordSummary::from_document("", document, 0, &req.zone).files);
-    let file = files.into_iter().nth(fields.parsed("n")?).ok_or_else(Problem::not_found)?;
-    let (media_type, ending) = file.format();
-    let disposition = format!("attachment; filename=registro.{ending}");
-    Ok(([("content-type", media_type), ("content-disposition", &disposition)], file.bytes).into_response())
+    send_attachment(&req, &version(&req, req.http.fields.parsed("versao")?).await?.document)
 }

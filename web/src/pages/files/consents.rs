@@ -4,11 +4,10 @@
 use super::list;
 use super::list::FileView;
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time::{add_days, now_ms};
 use crate::pages::shared::patient_header::{PatientHeader, Tab};
 use crate::pages::shared::patients;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use crate::upload::{self, Upload, UploadedFile, UploadedFiles};
 use askama::Template;
@@ -315,7 +314,7 @@ async fn document(req: &StaffRequest, consent_id: Bytes) -> Result<Bytes, Proble
 }
 
 pub(crate) async fn inline_consent_form(req: StaffRequest) -> PageResult {
-    crate::pages::chart::record::download(&req, &document(&req, req.http.fields.id("id")?).await?)
+    super::download::send_attachment(&req, &document(&req, req.http.fields.id("id")?).await?)
 }
 
 /// Records a new consent or, if the form names an existing consent, attaches its signed form.

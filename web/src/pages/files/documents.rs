@@ -3,10 +3,9 @@
 use super::list;
 use super::list::FileList;
 use crate::common::fields::FormFields;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::patient_header::{PatientHeader, Tab};
 use crate::pages::shared::patients;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use crate::upload::{self, Upload, UploadedFiles};
 use askama::Template;

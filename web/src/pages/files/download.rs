@@ -3,8 +3,7 @@
 //! An uploaded file never runs as a page. The browser may display only a file that begins like a JPEG, PNG or WebP of a sane
 //! size. Any other file is a download with a generic media type, whatever its name or its sender claimed.
 
-use crate::common::problem::Problem;
-use crate::session::browser_request::PageResult;
+use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;
 use axum::body::{Body, Bytes};
 use axum::response::{IntoResponse as _, Response};
@@ -12,6 +11,7 @@ use futures_util::{StreamExt as _, stream};
 use plantao_client::Cluster;
 use plantao_client::images::{self, ReadError};
 use plantao_client::services::LOCAL;
+use plantao_fhir::readable::RecordSummary;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::{ImageVariant, MediaType};
 
@@ -111,4 +111,13 @@ pub(crate) async fn read_range(
     let mut bytes = Vec::new();
     let header = client.read_image(request, |piece| std::io::Write::write_all(&mut bytes, &piece)).await?;
     Ok((header, bytes.into()))
+}
+
+/// Serves one attachment of a document, always as a download: nothing that a sender has stored may run as a page.
+pub(crate) fn send_attachment(req: &StaffRequest, document: &[u8]) -> PageResult {
+    let (fields, files) = (&req.http.fields, RecordSummary::from_document("", document, 0, &req.zone).files);
+    let file = files.into_iter().nth(fields.parsed("n")?).ok_or_else(Problem::not_found)?;
+    let (media_type, ending) = file.format();
+    let disposition = format!("attachment; filename=registro.{ending}");
+    Ok(([("content-type", media_type), ("content-disposition", &disposition)], file.bytes).into_response())
 }

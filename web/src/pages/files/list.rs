@@ -2,10 +2,9 @@
 
 use crate::cluster::service_state::ServiceState;
 use crate::common::fields::id_text;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time::now_ms;
 use crate::pages::shared::words;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use axum::http::StatusCode;
 use axum::response::IntoResponse as _;

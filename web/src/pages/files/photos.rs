@@ -3,11 +3,10 @@
 use super::list::{FileList, FileView};
 use super::{consents, list};
 use crate::common::fields::FormFields;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::pages::shared::patient_header::{PatientHeader, Tab};
 use crate::pages::shared::{booking_history, patient_bookings, patients};
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use crate::upload::{self, Upload, UploadedFiles};
 use askama::Template;

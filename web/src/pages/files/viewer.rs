@@ -1,10 +1,9 @@
 //! One photograph or document, or two photographs to compare, on a page that names the patient and locks like any other.
 
 use super::list::FileView;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::patient_header::{PatientHeader, Tab};
 use crate::pages::shared::patients;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::response::IntoResponse as _;

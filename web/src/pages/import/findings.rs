@@ -1,6 +1,5 @@
 //! A report as the preview and the result show it: counts, problems by cause, and probable duplicates.
 
-use super::job::DOWNLOADED_ROWS_MAX;
 use super::words;
 use crate::import_jobs::ImportJob;
 use crate::session::staff_request::StaffRequest;
@@ -182,3 +181,6 @@ impl IssueGroup {
         self.count.saturating_sub(self.places.len() as u64)
     }
 }
+
+/// Bounds the memory of one download. The next preview lists the rest.
+pub(super) const DOWNLOADED_ROWS_MAX: usize = 20_000;

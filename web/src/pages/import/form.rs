@@ -224,7 +224,7 @@ impl FilePart<'_> {
     /// Field, label and answers of the questions about notes on cells and struck-through rows.
     pub(super) fn marks(&self, choices: &ImportChoices) -> Vec<(&'static str, &'static str, Vec<SelectOption>)> {
         let Some(questions) = self.layout.map(|layout| &layout.questions) else { return Vec::new() };
-        let is_unread = self.file.code == Some(plantao_import::Fault::MarksUnread.number());
+        let is_unread = self.file.code == Some(plantao_import_read::Fault::MarksUnread.number());
         let all = [
             (questions.has_notes, "anotacoes", "Anotações nas células", &choices.notes),
             (questions.has_struck_rows, "riscadas", "Linhas riscadas", &choices.struck),

@@ -1,11 +1,10 @@
 //! The page of one uploaded file: its progress, its preview with the person's choices, and its result.
 
-use super::findings::ImportFindings;
+use super::findings::{DOWNLOADED_ROWS_MAX, ImportFindings};
 use super::form::{self, FilePart, PossibleMatch, SelectOption};
 use super::{TITLE, check_role, words};
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::import_jobs::{ImportChoices, ImportJob, JobProgress, JobStage, JobState, JobStep};
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
@@ -22,8 +21,6 @@ use std::time::Duration;
 const TIMEOUT: Duration = Duration::from_secs(2);
 /// The remaining time is estimated only after this long, because an earlier estimate would be far off.
 const MEASURED_MIN: Duration = Duration::from_secs(2);
-/// Bounds the memory of one download. The next preview lists the rest.
-pub(super) const DOWNLOADED_ROWS_MAX: usize = 20_000;
 
 #[derive(Template)]
 #[template(path = "import_progress.html")]

@@ -11,9 +11,8 @@ pub(super) mod undo;
 mod words;
 
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::import_jobs::{FILE_BYTES_MAX, ImportChoices, ImportJob, JobStage};
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use crate::upload::{self, UnreadBody, Upload};
 use askama::Template;

@@ -1,9 +1,8 @@
 //! A clinician's part of other people's imports: records that a manager could not write, and questions that wait in charts.
 
 use crate::common::fields::id_text;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::patients;
-use crate::session::browser_request::PageResult;
 use crate::session::menu::import_tasks;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;

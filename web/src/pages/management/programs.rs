@@ -1,8 +1,7 @@
 //! *Programas*: other software that reaches the clinic through `/fhir`.
 
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
-use crate::session::browser_request::PageResult;
+use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;

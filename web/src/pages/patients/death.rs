@@ -1,9 +1,7 @@
 //! Records a patient's death, or reverts that. Either is a new version of the registration, and changes nothing else.
 
-use super::registration;
 use crate::common::problem::Problem;
 use crate::pages::shared::patients;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use axum::http::StatusCode;
 use jiff::civil::Date;
@@ -11,13 +9,6 @@ use plantao_client::clinical::{self, UNKNOWN_DAY};
 use plantao_client::patients::death_date;
 use plantao_proto::public::v1;
 use serde_json::Value;
-
-pub(crate) async fn save(req: StaffRequest) -> PageResult {
-    match req.change(write(&req)).await {
-        Err(problem) => registration::form(req.with_problem(problem)).await,
-        done => done,
-    }
-}
 
 /// Refuses a booking of a patient who has died, until the form confirms it.
 pub(crate) async fn check_booking(req: &StaffRequest) -> Result<(), Problem> {
@@ -31,7 +22,7 @@ pub(crate) async fn check_booking(req: &StaffRequest) -> Result<(), Problem> {
     }
 }
 
-async fn write(req: &StaffRequest) -> Result<String, Problem> {
+pub(super) async fn write(req: &StaffRequest) -> Result<String, Problem> {
     let patient = patients::get(req, req.http.fields.id("id")?).await?;
     if req.http.fields.get("obito") == "registrar" {
         amend(req, &patient, v1::Demographics { death: Some(typed_day(req, &patient.who)?), ..patient.own() }).await?;

@@ -2,9 +2,8 @@
 
 use super::merge::Comparison;
 use crate::common::fields::id_text;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::patient_list::PatientList;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;

@@ -1,10 +1,9 @@
 //! *Juntar cadastros*: the manager finds a second registration of a patient, compares the two, and merges or separates them.
 
 use crate::common::fields::FormFields;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::patients::PatientView;
 use crate::pages::shared::{patients, words};
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;

@@ -2,13 +2,12 @@
 
 use crate::cluster::service_state::ServiceState;
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::patient_bookings::{BookingLimits, PatientBookings};
 use crate::pages::shared::patient_header::{PatientHeader, Tab};
 use crate::pages::shared::patients::{PatientMatches, PatientView};
 use crate::pages::shared::units::UnitDirectory;
 use crate::pages::shared::{patients, words};
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
@@ -114,7 +113,7 @@ fn new_form(mut req: StaffRequest, matches: PatientMatches) -> PageResult {
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
     let fields = &req.http.fields;
     if fields.has("obito") {
-        return Box::pin(super::death::save(req)).await;
+        return Box::pin(save_death(req)).await;
     }
     if fields.has("id") {
         return correct(req).await;
@@ -284,6 +283,13 @@ fn field_of_search(text: &str) -> Option<(&'static str, String)> {
         Some(("telefones", text.to_owned()))
     } else {
         (!text.contains(|c: char| c.is_ascii_digit())).then(|| ("nome", text.to_owned()))
+    }
+}
+
+async fn save_death(req: StaffRequest) -> PageResult {
+    match req.change(super::death::write(&req)).await {
+        Err(problem) => form(req.with_problem(problem)).await,
+        done => done,
     }
 }
 

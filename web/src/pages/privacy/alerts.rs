@@ -1,8 +1,7 @@
 //! *Alertas*: unusual use that waits for an explanation, or for an incident.
 
 use super::{acts_as_officer, change, check_role, page, problem, refusal, requested_page, typed_text};
-use crate::common::problem::Problem;
-use crate::session::browser_request::PageResult;
+use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use data_encoding::HEXLOWER;

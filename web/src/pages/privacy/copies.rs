@@ -1,13 +1,12 @@
 //! *Pedidos de cópia*: the officer opens a request on `patient`, a clinician exports on `export`, and the officer ends it here.
 
-use super::retention::expired;
 use super::{actors, acts_as_officer, change_as_officer, check_role, page, problem, requested_page, words};
 use crate::common::fields::id_text;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::common::time::Zone;
+use crate::pages::shared::patient_list;
 use crate::pages::shared::patient_list::PatientList;
-use crate::session::browser_request::PageResult;
 use crate::session::menu::copy_tasks::is_open;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
@@ -106,7 +105,7 @@ pub(super) async fn lines(req: &StaffRequest, requests: &[v1::CopyRequest]) -> R
     let zone = &req.zone;
     let line = |one: &v1::CopyRequest| {
         let has_left = people.iter().any(|person| person.id == one.clinician_id && person.ended);
-        let (name, about) = expired::name_and_birth(&patients, &one.patient_id);
+        let (name, about) = patient_list::name_and_birth(&patients, &one.patient_id);
         let (received, due) = (zone.date(one.received_ms), words::day(zone, &one.due_day));
         CopyRequestRow {
             number: one.number,

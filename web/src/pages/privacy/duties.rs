@@ -1,7 +1,7 @@
 //! The data protection officer's duties as *Resumo* words them, each with the screen on which it is done.
 
 use super::reports::{access_review, countries, statement};
-use super::{HOME, alerts, copies, incident, incidents, words};
+use super::{HOME, alerts, copies, incidents, words};
 use crate::common::time::Zone;
 use plantao_proto::public::v1::{self, DutyKind};
 
@@ -16,19 +16,19 @@ pub(super) fn describe_duty(zone: &Zone, duty: &v1::Duty) -> DutyText {
     let file = if duty.practice { format!("o simulado nº {number}") } else { format!("o incidente nº {number}") };
     let (href, title, detail) = match duty.kind() {
         DutyKind::IncidentNotices if duty.practice => {
-            (incident::href(number), format!("Concluir {file}"), "É um treino: nada é enviado a ninguém")
+            (incidents::href(number), format!("Concluir {file}"), "É um treino: nada é enviado a ninguém")
         }
-        DutyKind::IncidentNotices => (incident::href(number), format!("Comunicar {file}"), "À ANPD e aos pacientes"),
+        DutyKind::IncidentNotices => (incidents::href(number), format!("Comunicar {file}"), "À ANPD e aos pacientes"),
         DutyKind::IncidentSupplement => {
-            (incident::href(number), format!("Complementar {file}"), "A ANPD recebeu só a comunicação preliminar")
+            (incidents::href(number), format!("Complementar {file}"), "A ANPD recebeu só a comunicação preliminar")
         }
         DutyKind::IncidentDeclaration => (
-            incident::href(number),
+            incidents::href(number),
             format!("Enviar a declaração d{file}"),
             "A ANPD precisa saber que os pacientes foram avisados",
         ),
         DutyKind::IncidentClosing => {
-            (incident::href(number), format!("Encerrar {file}"), "Não falta comunicar ninguém")
+            (incidents::href(number), format!("Encerrar {file}"), "Não falta comunicar ninguém")
         }
         DutyKind::PatientCopy => {
             (copies::PATH.into(), format!("Entregar a cópia do pedido nº {number}"), "Um paciente pediu os seus dados")

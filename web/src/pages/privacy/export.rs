@@ -8,8 +8,7 @@
 
 use super::copies::{self, CopyRequestRow};
 use super::{export_permit, problem};
-use crate::common::problem::Problem;
-use crate::session::browser_request::PageResult;
+use crate::common::problem::{PageResult, Problem};
 use crate::session::menu::copy_tasks;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;

@@ -1,12 +1,13 @@
 //! *Incidentes*: the list, and opening a file. `incident` is the file itself.
 
-use super::{acts_as_officer, alerts, change_as_officer, check_role, incident, page, problem, requested_page};
-use super::{typed_past, typed_text, words};
+use super::{
+    acts_as_officer, alerts, change_as_officer, check_role, page, problem, requested_page, typed_past, typed_text,
+    words,
+};
 use crate::common::fields::FormFields;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::common::time::Zone;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use data_encoding::HEXLOWER;
@@ -75,7 +76,7 @@ async fn open(req: &StaffRequest) -> Result<String, Problem> {
         practice: fields.has("simulado"),
         alert: if fields.has("id") { fields.parsed("id")? } else { 0 },
     };
-    Ok(incident::href(req.client.open_incident(request).await.map_err(problem)?.version))
+    Ok(href(req.client.open_incident(request).await.map_err(problem)?.version))
 }
 
 /// "Incidente nº 3"
@@ -111,4 +112,10 @@ pub(super) fn state(zone: &Zone, incident: &v1::Incident) -> (String, &'static s
     } else {
         ("Falta encerrar".to_owned(), "warn")
     }
+}
+
+pub(super) const INCIDENT_PATH: &str = "/privacidade/incidente";
+
+pub(super) fn href(number: u32) -> String {
+    format!("{INCIDENT_PATH}?id={number}")
 }

@@ -2,8 +2,7 @@
 
 use super::staff::StaffNames;
 use super::{change, check_role, check_tick, page, problem, words};
-use crate::common::problem::Problem;
-use crate::session::browser_request::PageResult;
+use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect};

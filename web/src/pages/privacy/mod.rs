@@ -27,9 +27,8 @@ mod words;
 
 use super::shared::routing::{get, get_post, post};
 use crate::App;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::Router;
@@ -123,7 +122,7 @@ pub(super) fn routes() -> Router<Arc<App>> {
         .route(settings::PATH, get_post(settings::show, settings::save))
         .route(incidents::PATH, get(incidents::list))
         .route(incidents::NEW_PATH, get_post(incidents::form, incidents::save))
-        .route(incident::PATH, get_post(incident::show, incident::save))
+        .route(incidents::INCIDENT_PATH, get_post(incident::show, incident::save))
         .route("/privacidade/afetados.csv", get(incident::affected))
         .route(reports::inventory::PATH, get(reports::inventory::show))
         .route(reports::statement::PATH, get_post(reports::statement::show, reports::statement::save))

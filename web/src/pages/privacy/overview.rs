@@ -2,9 +2,8 @@
 
 use super::retention::{erasure_list, holds, patient};
 use super::{HOME, acts_as_officer, change, check_role, duties, keys, page, problem, words};
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::patient_list::PatientList;
-use crate::session::browser_request::PageResult;
 use crate::session::menu::privacy_tasks::{OpenMatters, duty_awaits, erasure_awaits};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;

@@ -2,8 +2,7 @@
 
 use super::{acts_as_officer, change_as_officer, check_role, page, problem};
 use crate::common::fields::FormFields;
-use crate::common::problem::Problem;
-use crate::session::browser_request::PageResult;
+use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use jiff::civil::Date;

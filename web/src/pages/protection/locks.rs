@@ -1,9 +1,8 @@
 //! The section of *Proteção* about a stolen server: each unit's lock, and the manager's two buttons.
 
 use crate::common::fields::FormFields;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::privacy::check_tick;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;

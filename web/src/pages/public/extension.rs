@@ -1,8 +1,8 @@
 //! A manager extends provisional work. The form needs no session, so it works in any browser, with a single authenticator code.
 
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time::Zone;
-use crate::session::browser_request::{BrowserRequest, PageResult};
+use crate::session::browser_request::BrowserRequest;
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect};
 use plantao_proto::public::v1;

@@ -1,7 +1,7 @@
 //! The steps that make a device trust the web app's certificate. They must open before it does, so plain HTTP serves them too.
 
-use crate::common::problem::Problem;
-use crate::session::browser_request::{BrowserRequest, PageResult};
+use crate::common::problem::{PageResult, Problem};
+use crate::session::browser_request::BrowserRequest;
 use askama::Template;
 use axum::response::IntoResponse as _;
 use data_encoding::BASE64;

@@ -1,14 +1,16 @@
 //! The status page *Posso atender?*, and the heartbeat that keeps open pages up to date.
 
 use crate::cluster::service_state::ServiceState;
-use crate::cluster::view::ClusterView;
+use crate::cluster::view::{ClusterView, own_node};
+use crate::common::problem::PageResult;
 use crate::common::time;
 use crate::gateway;
 use crate::gateway::BrowserId;
 use crate::pages::chart::alerts::current_digest;
 use crate::pages::shared::claims::ClaimView;
+use crate::server::cookies::Cookie;
 use crate::session::banner::Banner;
-use crate::session::browser_request::{BrowserRequest, Cookie, PageResult};
+use crate::session::browser_request::BrowserRequest;
 use crate::session::staff_request::StaffRequest;
 use crate::session::unit_links;
 use askama::Template;
@@ -99,7 +101,7 @@ async fn readiness(http: &BrowserRequest) -> String {
         (None, _) => return String::new(),
         (Some(false), _) => return format!("{NOT_READY}: a TI não abriu o acesso de contingência."),
         (Some(true), None) => return unknown,
-        (Some(true), Some(_)) if !gateway::service_worker::reaches_gateway(&http.head.headers) => {
+        (Some(true), Some(_)) if !gateway::browser::reaches_gateway(&http.head.headers) => {
             return format!(
                 "{NOT_READY}: ele não alcança o acesso de contingência, ou não confia no certificado desse endereço. Avise a TI."
             );
@@ -107,7 +109,7 @@ async fn readiness(http: &BrowserRequest) -> String {
         (Some(true), Some(browser)) => browser,
     };
     let request = CheckBrowserRequest { browser: browser.id() };
-    match gateway::own_node(&http.cluster_view, HEARTBEAT_WAIT).check_browser(request).await {
+    match own_node(&http.cluster_view, HEARTBEAT_WAIT).check_browser(request).await {
         Err(_) => String::new(),
         Ok(answer) if !answer.known => unknown,
         Ok(answer) if answer.lack.is_empty() => {

@@ -8,6 +8,7 @@ pub(super) mod patient_bookings;
 pub(super) mod patient_header;
 pub(super) mod patient_list;
 pub(super) mod patients;
+pub(crate) mod pending_bookings;
 pub(super) mod routing;
 pub(super) mod separation;
 pub(super) mod units;

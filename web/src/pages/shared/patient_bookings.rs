@@ -2,11 +2,10 @@
 
 use super::patient_list::READS_AT_ONCE;
 use super::units::UnitDirectory;
-use super::{booking_history, words};
+use super::{booking_history, pending_bookings, words};
 use crate::common::fields::id_text;
 use crate::common::problem::Problem;
 use crate::common::time;
-use crate::pages::agenda::pending;
 use crate::session::staff_request::StaffRequest;
 use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
@@ -42,7 +41,7 @@ pub(crate) struct PatientBookings {
     pub(crate) only_in: String,
     /// The reason why some bookings may be missing.
     pub(crate) gaps: Option<String>,
-    pub(crate) undecided: Vec<pending::PendingBooking>,
+    pub(crate) undecided: Vec<pending_bookings::PendingBooking>,
     /// The URL of the page that cancels several bookings.
     pub(crate) cancelling: Option<String>,
 }
@@ -101,7 +100,7 @@ impl PatientBookings {
             past: rows.split_off(coming.len().min(wanted.coming)),
             coming: rows,
             gaps: crate::session::gaps::of_other_units(req),
-            undecided: pending::bookings(req, |whose, _| whose == patient).await,
+            undecided: pending_bookings::bookings(req, |whose, _| whose == patient).await,
             cancelling: (coming.len() > 1 && req.can_book())
                 .then(|| format!("/agendamento/cancelar?paciente={}", id_text(patient))),
             more_coming: coming.len().saturating_sub(wanted.coming),

@@ -1,6 +1,7 @@
 //! Reads all patients that a list names, concurrently.
 
 use super::patients::{self, PatientView};
+use crate::common::fields::id_text;
 use crate::common::problem::Problem;
 use crate::session::staff_request::StaffRequest;
 use axum::body::Bytes;
@@ -35,5 +36,13 @@ impl PatientList {
 
     pub(crate) fn name(&self, id: &Bytes) -> String {
         self.get(id).map_or("Paciente", |patient| &patient.name).to_owned()
+    }
+}
+
+/// Returns a patient's name and details, or a placeholder: nobody can read the name of a patient whom a doubted erasure hides.
+pub(crate) fn name_and_birth(patients: &PatientList, id: &axum::body::Bytes) -> (String, String) {
+    match patients.get(id) {
+        Some(found) => (found.name.clone(), crate::pages::shared::words::about(&found.who)),
+        None => ("Paciente oculto".to_owned(), format!("código {}", id_text(id))),
     }
 }

@@ -2,8 +2,7 @@
 
 use super::words;
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
-use crate::session::browser_request::PageResult;
+use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;
 use crate::session::unit_links;
 use askama::Template;

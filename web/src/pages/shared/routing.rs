@@ -13,7 +13,7 @@ use std::sync::Arc;
 pub(crate) type Route = MethodRouter<Arc<App>>;
 
 /// The extractor that a page's handler takes, such as a [`crate::visit::StaffRequest`].
-pub(super) trait Input: FromRequest<Arc<App>> + Send + 'static {}
+pub(crate) trait Input: FromRequest<Arc<App>> + Send + 'static {}
 
 impl<In: FromRequest<Arc<App>> + Send + 'static> Input for In {}
 

@@ -74,6 +74,11 @@ pub fn secret() -> Result<String, Error> {
 }
 
 impl Cluster {
+    /// Returns a clone that makes each call on behalf of `person`.
+    pub fn acting_for(&self, person: &Acting<'_>) -> Result<Self, Error> {
+        Ok(self.with_person(person.metadata().ok_or(Error::Protocol("the id is not valid"))?))
+    }
+
     /// Invites a person with a new secret.
     pub async fn invite(&self, request: v1::InvitePersonRequest) -> Result<Invited, Error> {
         let (secret, login) = (secret()?, request.login.trim().to_lowercase());

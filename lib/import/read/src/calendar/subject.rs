@@ -3,6 +3,8 @@
 //! An event that names no patient is a block: the professional is busy, and nobody is registered by mistake.
 
 use super::events::{Event, Property};
+use crate::document;
+use crate::document::ExtraColumns;
 use crate::fault::Problem;
 use crate::item::{BookingStatus, EventTitle, PatientRef};
 use crate::values::{self, DateOrder, NAME_CHARS_MAX, SERVICE_CHARS_MAX, key};
@@ -106,7 +108,8 @@ impl EventSubject {
         let mut title = EventTitle {
             text: if in_description.is_some() { String::new() } else { summary.clone() },
             names_a_person: in_description.is_some() || !contact.who.cpf.is_empty() || !contact.who.phone.is_empty(),
-            possible_allergy: allergy.and_then(|line| crate::table::allergy_document(line)),
+            possible_allergy: allergy
+                .map(|line| document::allergy(&PatientRef::default(), line, None, None, &ExtraColumns::default())),
         };
         let Some(name) = in_description.or_else(|| if is_absence || is_errand { None } else { in_summary() }) else {
             return Self { is_absence, title, ..Self::block(&summary) };

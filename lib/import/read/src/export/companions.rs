@@ -2,8 +2,8 @@
 
 use crate::fault::Fault;
 use crate::inventory::source::ByteSource;
-use crate::inventory::{InventoryFile, ancestors, split_last};
-use crate::recognise::{FileType, layouts, names};
+use crate::inventory::{InventoryFile, ancestors, layouts, split_last};
+use crate::recognise::{FileType, names};
 use crate::table::Corrections;
 use crate::{encoding, recognise};
 use std::collections::{HashMap, HashSet};

@@ -9,8 +9,9 @@ mod tables;
 pub(crate) mod tests;
 
 use crate::fault::Fault;
-use crate::inventory::Inventory;
+use crate::inventory::layouts::CARRIED_FILE;
 use crate::inventory::source::{ByteSource, FileWindow, fault_of};
+use crate::inventory::{Inventory, OpenError};
 use crate::item::{Attachment, AttachmentContent, AttachmentLocation, ExportEntry, Moment, PatientRef, Phase};
 use crate::limits::ExportLimits;
 use crate::outline::{PartOutline, ReadStatus};
@@ -24,8 +25,6 @@ use std::io::{self, BufRead as _, Read as _, Write};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 
-/// See [`Export::carried_part`].
-pub const CARRIED_FILE: &str = "carried.ndjson";
 /// The longest line is a held record in Base64.
 const CARRIED_LINE_BYTES_MAX: u64 = 1 << 20;
 
@@ -36,25 +35,6 @@ pub struct ExportOptions {
     pub corrections: Corrections,
     /// Size limits of the export.
     pub limits: ExportLimits,
-}
-
-/// An error that prevents reading the whole export. A fault of one file is in its [`PartOutline`] instead.
-#[derive(Debug, thiserror::Error)]
-pub enum OpenError {
-    /// A given path does not exist, or cannot be read.
-    #[error("{} cannot be read", path.display())]
-    Path {
-        /// The path as it was given.
-        path: PathBuf,
-        /// The operating system's error.
-        source: io::Error,
-    },
-    /// See [`ExportLimits::files_max`].
-    #[error("the export has more than {max} files and folders")]
-    TooManyFiles {
-        /// The limit.
-        max: u32,
-    },
 }
 
 /// A part has changed or become unreadable since the export was opened. All entries yielded so far came from the unchanged file.

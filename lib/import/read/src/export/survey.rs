@@ -6,16 +6,16 @@
 //! The rows come before the other files, because a file that a row names is a patient's document, even if it is a table itself.
 
 use super::part::{Opener, Part, PartReader, ReadMeter, TablePart, UnlistedFile};
-use super::tables::{self, Sheet};
-use super::{Export, ExportOptions, OpenError, companions};
+use super::tables::{self, Sheet, unread};
+use super::{Export, ExportOptions, companions};
 use crate::encoding::garbled;
 use crate::fault::Fault;
 use crate::folders::FolderIndex;
 use crate::inventory::source::fault_of;
-use crate::inventory::{Inventory, InventoryFile, UniqueNames, ancestors};
+use crate::inventory::{Inventory, InventoryFile, OpenError, UniqueNames, ancestors, layouts};
 use crate::item::{ExportEntry, PatientRef, Phase};
 use crate::outline::{Format, PartOutline, ReadStatus, TableKind};
-use crate::recognise::{FileType, layouts, names};
+use crate::recognise::{FileType, names};
 use crate::{LINE_BYTES_MAX, encoding, fhir, folders, values};
 use std::collections::HashSet;
 use std::ops::ControlFlow;
@@ -287,10 +287,6 @@ fn mentions_fhir(file: &InventoryFile) -> bool {
 
 fn outline(name: &str, format: Format, verdict: ReadStatus) -> PartOutline {
     PartOutline { name: name.to_owned(), format, verdict, entries: Default::default(), passed_over: 0, table: None }
-}
-
-pub(super) fn unread(fault: Fault) -> ReadStatus {
-    ReadStatus::Unread(fault.into(), 0)
 }
 
 fn refuse(outline: &mut PartOutline, verdict: ReadStatus) {

@@ -1,13 +1,11 @@
 //! Finds the tables of an export, and the files that their rows name.
 
-use super::OpenError;
 use super::part::Opener;
 use super::paths::PathIndex;
-use super::survey::unread;
 use crate::fault::Fault;
 use crate::inventory::source::{ByteSource, fault_of};
-use crate::inventory::{Inventory, InventoryFile, ancestors};
-use crate::outline::{Column, ColumnMeaning, TableLayout};
+use crate::inventory::{Inventory, InventoryFile, OpenError, ancestors};
+use crate::outline::{Column, ColumnMeaning, ReadStatus, TableLayout};
 use crate::recognise::{FileType, names};
 use crate::table::{self, Corrections, FindFile, TableSurvey};
 use std::cell::RefCell;
@@ -162,4 +160,8 @@ impl Sheet {
             table.read(0, rows, visit, &mut |_, _| ControlFlow::Continue(()))
         });
     }
+}
+
+pub(super) fn unread(fault: Fault) -> ReadStatus {
+    ReadStatus::Unread(fault.into(), 0)
 }

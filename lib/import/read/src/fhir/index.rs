@@ -4,7 +4,7 @@
 //! references stay as they are written, and the importer reports those that it cannot resolve.
 
 use super::json::Object;
-use super::people;
+use super::names;
 use super::reference::{Identifier, Reference, referenced_id};
 use super::resource::{BundleScope, Resource, concept_name};
 use crate::fault::Fault;
@@ -88,7 +88,7 @@ impl ReferenceIndex {
                 self.drugs.insert(resource, keys, concept_name(resource.fields.get("code")));
             }
             kind if ACTORS.contains(&kind) || kind == "Organization" => {
-                let Ok(id) = people::directory_id(resource) else { return };
+                let Ok(id) = names::directory_id(resource) else { return };
                 if kind == "PractitionerRole" {
                     self.add_role(resource, &id);
                 }
@@ -143,7 +143,7 @@ impl ReferenceIndex {
         }
         match contained(reference, resource) {
             Some(fields) if fields.text("resourceType") == "Patient" => {
-                people::contained_patient(&fields).ok_or(unknown)
+                names::contained_patient(&fields).ok_or(unknown)
             }
             None if !reference.display.is_empty() => {
                 Ok(PatientRef { name: reference.display.clone(), ..PatientRef::default() })
@@ -166,7 +166,7 @@ impl ReferenceIndex {
             return Some(DirectoryRef::Id(values::single_line(id, ID_BYTES_MAX)));
         }
         let code = reference.identifier.as_ref().map(|it| values::short_id(&it.value)).unwrap_or_default();
-        let name = contained(reference, resource).and_then(|fields| people::name(&fields));
+        let name = contained(reference, resource).and_then(|fields| names::name(&fields));
         let name = name.unwrap_or_else(|| reference.display.clone());
         (!code.is_empty() || !name.is_empty()).then_some(DirectoryRef::Named { code, name })
     }

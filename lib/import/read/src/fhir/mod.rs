@@ -17,6 +17,7 @@ mod consent;
 mod consent_wording;
 mod index;
 pub mod json;
+mod names;
 mod oversize;
 mod people;
 mod record;
@@ -29,8 +30,7 @@ mod tests;
 pub use booking::CONFIRMED_URL;
 pub use consent::PURPOSE_SYSTEM;
 pub use record::WRITTEN_URL;
-pub use reference::{is_cpf_system, referenced_id};
-pub use resource::is_fhir_id;
+pub use reference::{is_cpf_system, is_fhir_id, referenced_id};
 
 use crate::fault::{Fault, Problem};
 use crate::item::{ExportEntry, ExportPosition, Item, PatientRef, Phase};
@@ -223,7 +223,7 @@ fn is_skipped(resource: &Resource<'_>) -> bool {
     match resource.kind.as_ref() {
         "Bundle" => !resource.fields.get("entry").is_present(),
         // A resource without a name cannot be one of the clinic's units or rooms, and skipping it loses no patient data.
-        "Organization" | "Location" => resource.standard.is_none() && people::name(&resource.fields).is_none(),
+        "Organization" | "Location" => resource.standard.is_none() && names::name(&resource.fields).is_none(),
         _ => record::is_impersonal(resource),
     }
 }

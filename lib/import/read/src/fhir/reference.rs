@@ -3,9 +3,8 @@
 //! A `fullUrl` counts only within its Bundle, because programs reuse them and charts would mix.
 
 use super::json::Json;
-use super::resource::is_fhir_id;
 use crate::item::PatientRef;
-use crate::values::{self, NAME_CHARS_MAX};
+use crate::values::{self, ID_BYTES_MAX, NAME_CHARS_MAX};
 
 /// Identifier system of the CPF, as an OID.
 const CPF_OID: &str = "2.16.840.1.113883.13.237";
@@ -151,4 +150,11 @@ pub fn is_cpf_system(system: &str) -> bool {
 
 fn percent_decoded(text: &str) -> String {
     percent_encoding::percent_decode_str(text).decode_utf8_lossy().into_owned()
+}
+
+/// Whether `id` is a valid FHIR resource id.
+#[must_use]
+pub fn is_fhir_id(id: &str) -> bool {
+    let plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'.';
+    (1..=ID_BYTES_MAX).contains(&id.len()) && id.bytes().all(plain)
 }

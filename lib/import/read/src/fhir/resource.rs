@@ -1,7 +1,7 @@
 //! One parsed resource, and what all kinds have in common: a type, an id, dates and a document.
 
 use super::json::{Json, Object};
-use super::reference::referenced_id;
+pub use super::reference::{is_fhir_id, referenced_id};
 use super::split::{RawResource, compact};
 use crate::fault::Fault;
 use crate::item::{Moment, Phase};
@@ -62,13 +62,6 @@ impl<'a> Resource<'a> {
     pub(super) fn document(&self) -> Bytes {
         if self.is_line { Bytes::copy_from_slice(self.text.as_bytes()) } else { compact(self.text.as_bytes()).into() }
     }
-}
-
-/// Whether `id` is a valid FHIR resource id.
-#[must_use]
-pub fn is_fhir_id(id: &str) -> bool {
-    let plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'.';
-    (1..=ID_BYTES_MAX).contains(&id.len()) && id.bytes().all(plain)
 }
 
 /// Returns the first moment of a `date`, `dateTime` or `instant`. A bare year, month or day gives its start.

@@ -2,11 +2,10 @@
 //! reaches anyway, or out of the export.
 
 use super::source::{ByteSource, FileStamp};
-use super::{FileAddress, Inventory, UniqueNames};
-use crate::export::OpenError;
+use super::{FileAddress, Inventory, OpenError, UniqueNames, layouts};
 use crate::fault::Fault;
 use crate::limits::ExportLimits;
-use crate::recognise::{FileType, SAMPLE_BYTES, layouts, names};
+use crate::recognise::{FileType, SAMPLE_BYTES, names};
 use std::collections::{HashMap, HashSet};
 use std::ffi::OsString;
 use std::fs::{self, Metadata};

@@ -3,9 +3,9 @@
 
 mod archive;
 mod disk;
+pub(crate) mod layouts;
 pub(crate) mod source;
 
-use crate::export::OpenError;
 use crate::fault::Fault;
 use crate::limits::ExportLimits;
 use crate::recognise::{self, FileType, names};
@@ -13,6 +13,8 @@ use crate::values;
 use source::{ByteSource, FileStamp, FileWindow, Scratch, fault_of};
 use std::collections::HashMap;
 use std::fs::File;
+use std::io;
+use std::path::PathBuf;
 
 /// The longest name of a part, in characters.
 const NAME_CHARS_MAX: usize = 1_000;
@@ -195,4 +197,23 @@ impl UniqueNames {
         self.taken.insert(name.clone(), 1);
         name
     }
+}
+
+/// An error that prevents reading the whole export. A fault of one file is in its [`PartOutline`](crate::PartOutline) instead.
+#[derive(Debug, thiserror::Error)]
+pub enum OpenError {
+    /// A given path does not exist, or cannot be read.
+    #[error("{} cannot be read", path.display())]
+    Path {
+        /// The path as it was given.
+        path: PathBuf,
+        /// The operating system's error.
+        source: io::Error,
+    },
+    /// See [`ExportLimits::files_max`].
+    #[error("the export has more than {max} files and folders")]
+    TooManyFiles {
+        /// The limit.
+        max: u32,
+    },
 }

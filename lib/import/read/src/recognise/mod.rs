@@ -1,6 +1,5 @@
-//! Detects a file's format from its first bytes. Only [`names`] and [`layouts`] look at file names.
+//! Detects a file's format from its first bytes. Only [`names`] looks at file names.
 
-pub(crate) mod layouts;
 pub(crate) mod names;
 mod text;
 

@@ -78,7 +78,6 @@ pub struct CorrectionsError {
 
 /// The possible faults of a corrections file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
-#[expect(missing_docs, reason = "each message says it")]
 pub enum CorrectionsFault {
     #[error("this is not TOML; put names of files, titles and words into double quotes, and name each only once")]
     Syntax,

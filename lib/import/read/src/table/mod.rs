@@ -1,9 +1,10 @@
 //! Tables: CSV files and the sheets of workbooks.
 //!
 //! ```text
-//! delimited ─┐         ┌► survey: header, titles, kind, corrections ─► Table
-//!            ├► rows ──┤
-//! workbook ──┘         └► Table::read: fields ─► people, agenda, charts, files ─► entries
+//! source                 columns                            entries
+//! csv_file ─┐         ┌► survey: header, kind, corrections ─► Table
+//!           ├► rows ──┤
+//! workbook ─┘         └► Table::read ─────────────────────► fields ─► people, agenda, records, files
 //! ```
 //! A document has the same bytes whichever program saved the table, because the importer treats equal bytes as unchanged.
 
@@ -20,7 +21,6 @@ mod tests;
 pub(crate) use columns::numbering::share_numbering;
 pub use corrections::{Corrections, CorrectionsError, CorrectionsFault, MarkAnswer};
 pub use entries::fields::chart_alias;
-pub(crate) use entries::records::allergy_document;
 pub use plantao_import_words::titles::is_chart_number;
 pub use source::cells::escape_formula;
 pub(crate) use source::csv_file::csv;

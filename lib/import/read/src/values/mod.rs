@@ -21,6 +21,7 @@ pub use statuses::{is_outcome_in_future, status};
 pub(crate) use dates::{INSTANT_MS_MAX, add_duration, today};
 
 use jiff::SignedDuration;
+use jiff::civil::{DateTime, Time};
 use sha2::{Digest, Sha256};
 
 /// The longest name that a node accepts.
@@ -59,4 +60,52 @@ pub fn name_pattern(name: &str) -> String {
     let last = pieces.len() - 1;
     let kept = pieces.iter().enumerate().filter(|(at, piece)| !piece.is_empty() || *at == 0 || *at == last);
     kept.map(|(_, piece)| *piece).collect::<Vec<_>>().join("*").to_lowercase()
+}
+
+/// Parses a yes or a no, as people and programs write them.
+pub(crate) fn parse_flag(cell: &str) -> Option<bool> {
+    match key_or_symbol(cell).trim_end_matches(['\u{fe0e}', '\u{fe0f}']) {
+        "✓" | "✔" | "✅" | "☑" | "√" => Some(true),
+        "sim" | "s" | "yes" | "y" | "true" | "t" | "verdadeiro" | "1" | "x" => Some(true),
+        "nao" | "n" | "no" | "false" | "f" | "falso" | "0" => Some(false),
+        _ => None,
+    }
+}
+
+/// Joins the letters of Portuguese with their accents, which macOS writes apart.
+pub(crate) fn compose_accents(text: &str) -> String {
+    const ACCENTS: [(char, &str, &str); 6] = [
+        ('\u{300}', "aeiouAEIOU", "àèìòùÀÈÌÒÙ"),
+        ('\u{301}', "aeiouAEIOU", "áéíóúÁÉÍÓÚ"),
+        ('\u{302}', "aeiouAEIOU", "âêîôûÂÊÎÔÛ"),
+        ('\u{303}', "anoANO", "ãñõÃÑÕ"),
+        ('\u{308}', "aeiouAEIOU", "äëïöüÄËÏÖÜ"),
+        ('\u{327}', "cC", "çÇ"),
+    ];
+    if text.is_ascii() {
+        return text.to_owned();
+    }
+    let join = |letter: char, accent: char| {
+        let (_, plain, accented) = ACCENTS.iter().find(|(known, ..)| *known == accent)?;
+        accented.chars().nth(plain.find(letter)?)
+    };
+    let mut result = String::with_capacity(text.len());
+    for c in text.chars() {
+        let joined = result.chars().next_back().and_then(|letter| join(letter, c));
+        if joined.is_some() {
+            result.pop();
+        }
+        result.push(joined.unwrap_or(c));
+    }
+    result
+}
+
+/// Formats a time as "24/11/2026 14:45", or as the day alone if it is midnight.
+pub(crate) fn local_text(clock: DateTime) -> String {
+    let day = clock.strftime("%d/%m/%Y");
+    if clock.time() == Time::midnight() { day.to_string() } else { format!("{day} {}", time_text(clock.time())) }
+}
+
+pub(crate) fn time_text(time: Time) -> String {
+    time.strftime(if time.second() == 0 { "%H:%M" } else { "%H:%M:%S" }).to_string()
 }

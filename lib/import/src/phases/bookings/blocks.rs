@@ -3,9 +3,10 @@
 //! A node deletes past blocks, and keeps 400 per professional. So past blocks are skipped, and a calendar that repeats its lunch
 //! for years leaves room for the staff's own blocks.
 
+use crate::ImportRun;
+use crate::batches::HaltReason;
 use crate::client::{ImportClient, concurrently};
 use crate::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind};
-use crate::run::{HaltReason, ImportRun};
 use futures_util::FutureExt;
 use plantao_import_read::{Booking, BookingStatus, ExportPosition, Fault};
 use plantao_net::id::{Id, LabelKind, id_for_label};

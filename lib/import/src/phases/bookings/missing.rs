@@ -2,11 +2,11 @@
 //! instead of cancelling it, but an export may also be partial. So they are listed, and cancelled only if the caller says so.
 
 use super::BookingPhase;
-use crate::MissingBookings;
+use crate::batches::HaltReason;
 use crate::client::{format_id, id_from};
 use crate::ledger::{ItemError, TallyKind};
 use crate::phases::bookings;
-use crate::run::{HaltReason, ImportRun};
+use crate::{ImportRun, MissingBookings};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use plantao_client::error::Error;

@@ -6,14 +6,14 @@ pub(crate) mod missing;
 mod overlaps;
 mod swap;
 
-use crate::ITEMS_AT_ONCE;
+use crate::batches::{HaltReason, ItemWithDoubt};
 use crate::client::{ImportClient, concurrently, id_from};
 use crate::item_ids::{Candidate, IdentifiedItem};
 use crate::labels::{sha256, short_digest};
 use crate::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind};
 use crate::matching::chart_lookup::LookupPurpose;
 use crate::matching::event_titles::SearchedWordPairs;
-use crate::run::{HaltReason, ImportRun, ItemWithDoubt};
+use crate::{ITEMS_AT_ONCE, ImportRun};
 use blocks::PendingBlock;
 use bytes::Bytes;
 use futures_util::FutureExt;

@@ -7,9 +7,10 @@
 //! ```
 
 use super::{BookingItem, BookingPhase, LENGTH_MS_MAX, OverlapPolicy};
+use crate::ImportRun;
+use crate::batches::HaltReason;
 use crate::client::{ImportClient, format_id};
 use crate::ledger::{ItemError, TallyKind};
-use crate::run::{HaltReason, ImportRun};
 use bytes::Bytes;
 use plantao_import_read::Fault;
 use plantao_net::id::Id;
@@ -22,7 +23,7 @@ const MINUTE_MS: i64 = 60_000;
 
 /// Slots that this import assigned or freed since the last response. A dry run writes nothing, so it keeps them all.
 #[derive(Default)]
-pub(super) struct Occupancy {
+pub(crate) struct Occupancy {
     /// Maps a resource and a start to the end. Minutes and hashes keep a million bookings small, and the node checks exactly.
     occupied: BTreeMap<([u8; 8], u32), u32>,
     /// Stored bookings that have left their slot.

@@ -2,9 +2,9 @@
 //! that dies midway leaves none of them cancelled.
 
 use super::BookingItem;
+use crate::ImportRun;
 use crate::ledger::{ItemChange, ItemError, TallyKind};
 use crate::phases::bookings;
-use crate::run::ImportRun;
 use bytes::Bytes;
 use plantao_proto::limits::BATCH_WRITES_MAX;
 use plantao_proto::public::v1::{self, batch_write::Write};

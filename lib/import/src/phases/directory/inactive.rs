@@ -2,7 +2,7 @@
 //!
 //! Only entries that this import registered are retired: somebody may have put an older one back into use on purpose.
 
-use crate::run::ImportRun;
+use crate::ImportRun;
 use plantao_net::id::Id;
 use plantao_proto::public::v1::{self, EntryKind};
 use plantao_text::code;

@@ -6,20 +6,23 @@
 pub(crate) mod inactive;
 mod resolve;
 
-use crate::extract::own_items;
+use crate::batches::{BatchReader, HaltReason};
 use crate::labels::is_uuid;
 use crate::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind};
-use crate::run::{BatchReader, HaltReason, ImportRun};
-use crate::{ImportError, SourceZone};
+use crate::matching::only;
+use crate::{ImportError, ImportRun};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use inactive::InactiveEntry;
 use plantao_client::error::Error;
+use plantao_fhir::zone::SourceZone;
+use plantao_import_read::fhir::referenced_id;
 use plantao_import_read::values::key;
 use plantao_import_read::{DirectoryRef, ExportPosition, Fault, Item, Phase, Practitioner, Room, Unit};
 use plantao_net::id::{Id, LabelKind, id_of};
 use plantao_proto::public::v1::{self, EntryKind};
 use resolve::bare_name;
+use serde_json::Value;
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// A unit, a professional or a room.
@@ -314,7 +317,7 @@ impl ImportRun<'_> {
             let is_same = is_update
                 || theirs.document.is_empty()
                 || theirs.document == ours.document
-                || own_items::matches_entry(kind, &ours, &theirs.document);
+                || matches_entry(kind, &ours, &theirs.document);
             return if is_same { Ok(ItemChange::Unchanged) } else { Err(ItemError::Different(vec!["other data"])) };
         }
         if !is_update || (kind == EntryKind::Practitioner && theirs.is_other_person(&ours.name)) {
@@ -361,11 +364,6 @@ impl ImportRun<'_> {
     }
 }
 
-pub(crate) fn only<T>(all: impl IntoIterator<Item = T>) -> Option<T> {
-    let mut all = all.into_iter();
-    all.next().filter(|_| all.next().is_none())
-}
-
 /// Returns the source's id as a label, or the empty string if the id is a UUID.
 pub(crate) fn label(id: String) -> String {
     if is_uuid(&id) { String::new() } else { id }
@@ -384,6 +382,19 @@ fn slug(unit: &Unit, id: Id) -> String {
         "" => format!("u-{}", &id.to_string()[..8]),
         made => made.to_owned(),
     }
+}
+
+/// Whether `ours` is a unit, a professional or a room with this stored document.
+fn matches_entry(kind: EntryKind, ours: &DirectoryEntry, stored: &[u8]) -> bool {
+    let Ok(line) = serde_json::from_slice::<Value>(&ours.document) else { return false };
+    let id = line["id"].as_str().unwrap_or_default();
+    let unit = line["managingOrganization"]["reference"].as_str().and_then(|it| referenced_id(it, "Organization"));
+    let resource = match kind {
+        EntryKind::Practitioner => plantao_fhir::practitioner(id, &ours.name, stored),
+        EntryKind::Room => plantao_fhir::location(id, unit.unwrap_or_default(), &ours.name, stored),
+        EntryKind::Unit | EntryKind::Unspecified => plantao_fhir::organization(id, &ours.name, stored),
+    };
+    [None, Some(0)].into_iter().any(|retired_ms| plantao_fhir::with_retirement(resource.clone(), retired_ms) == line)
 }
 
 #[cfg(test)]

@@ -1,10 +1,11 @@
 //! Resolves an item's unit, professional and room. Tables and calendars have only names and numbers, so a professional or a room
 //! that the cluster lacks is registered when the first booking needs it.
 
-use super::{Directory, DirectoryEntry, REMEMBERED_MAX, label, only};
+use super::{Directory, DirectoryEntry, REMEMBERED_MAX, label};
+use crate::ImportRun;
 use crate::labels::content_label;
 use crate::ledger::{ItemChange, ItemError, TallyKind};
-use crate::run::ImportRun;
+use crate::matching::only;
 use bytes::Bytes;
 use plantao_client::error::Error;
 use plantao_import_read::values::{key, single_line};

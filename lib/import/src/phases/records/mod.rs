@@ -10,17 +10,16 @@
 mod write;
 
 use super::consents;
+use crate::batches::{HaltReason, ItemWithDoubt};
 use crate::client::{ImportClient, concurrently, format_id, id_from};
-use crate::extract::own_items::ExportedResource;
 use crate::item_ids::{Candidate, IdentifiedItem};
 use crate::labels::{content_label, sha256, short_digest};
-use crate::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind};
+use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, TallyKind};
 use crate::matching::chart_lookup::LookupPurpose;
 use crate::matching::names;
-use crate::matching::roster::ChartRef;
+use crate::own_items::ExportedResource;
 use crate::read_back::ExpectedItem;
-use crate::run::{HaltReason, ImportRun, ItemWithDoubt};
-use crate::{ITEMS_AT_ONCE, holds};
+use crate::{ITEMS_AT_ONCE, ImportRun, holds};
 use bytes::Bytes;
 use futures_util::FutureExt;
 use plantao_client::record_fingerprint::fingerprint;
@@ -39,7 +38,7 @@ struct ChartItem {
     chart: ChartRef,
     doubt: Option<Doubt>,
     content: ChartContent,
-    /// See [`intake::RecordWrite::legacy_document`].
+    /// See [`plantao_import_read::Record::legacy_document`].
     legacy_document: Option<Bytes>,
 }
 

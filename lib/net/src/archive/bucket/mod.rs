@@ -14,8 +14,9 @@ mod lock;
 mod versions;
 mod xml;
 
+use super::backend::{Backend, FileMetadata};
+use super::format::source::ArchiveSource;
 use super::format::sums::{Digest, sha256};
-use super::location::{ArchiveSource, Backend, FileMetadata};
 use super::{BucketWarning, Error, FILE_BYTES_MAX, KEPT_DAYS_MIN, Unfit};
 use api::{CallError, S3Api};
 use bytes::Bytes;

@@ -6,11 +6,11 @@
 
 use super::api::CallError;
 use super::{Bucket, xml};
-use crate::archive::chunk_lists::ChunkCount;
+use crate::archive::backend::FileMetadata;
+use crate::archive::format::catalog::split_head;
+use crate::archive::format::chunk_count::ChunkCount;
 use crate::archive::format::name::parse_chunk_path;
 use crate::archive::format::sums::sha256;
-use crate::archive::location::FileMetadata;
-use crate::archive::survey::split_head;
 use crate::archive::{BucketWarning, COPY_ID_FILE, DAY_MS, Error, KEPT_DAYS_MIN};
 use crate::time::parse_rfc3339;
 use bytes::Bytes;

@@ -4,8 +4,8 @@ use super::erasures::ErasedKey;
 use super::head::Head;
 use super::name::{FileKind, FileName};
 use super::signature::Signer;
-use super::sums::{self, Digest, sha256};
-use crate::archive::location::ArchiveSource;
+use super::source::ArchiveSource;
+use super::sums::{self, Digest, from_hex, sha256};
 use crate::archive::{DAY_MS, Error};
 use crate::time::format_rfc3339;
 use bytes::Bytes;
@@ -244,4 +244,19 @@ impl Catalog {
 
 fn signature_path(head: &str) -> String {
     format!("{}.sig", head.trim_end_matches(".sha256"))
+}
+
+/// Splits a path into the folder of its series and the path within the series.
+pub(crate) fn split_series(path: &str) -> Option<(&str, &str)> {
+    let (name, within) = path.strip_prefix("archive/node-")?.split_once('/')?;
+    let (node, key) = name.split_once('-')?;
+    (node.parse::<u64>().is_ok() && from_hex::<4>(key).is_some())
+        .then(|| (&path[..path.len() - within.len() - 1], within))
+}
+
+/// Splits the path of a head or of its spare into the series and the head's path.
+pub(crate) fn split_head(path: &str) -> Option<(&str, &str)> {
+    let (series, path) = split_series(path)?;
+    let path = path.strip_prefix(SPARE).unwrap_or(path);
+    (Head::extension_of(path) == Some("sha256")).then_some((series, path))
 }

@@ -9,9 +9,8 @@
 //! # signature 77ab…                   Ed25519, of all lines before it
 //! ```
 
-use super::head::field;
 use super::signature::PublicKey;
-use super::sums::from_hex;
+use super::sums::{field, from_hex};
 use crate::id::Id;
 use crate::time::{format_rfc3339, parse_rfc3339};
 use data_encoding::HEXLOWER;

@@ -9,7 +9,7 @@ use super::erasures::ErasedKey;
 use super::lineage::{Fork, TimelineId};
 use super::name::compact_time;
 use super::signature::{PublicKey, Signer};
-use super::sums::from_hex;
+use super::sums::{field, from_hex};
 use crate::id::Id;
 use crate::time::{format_rfc3339, parse_rfc3339};
 use data_encoding::HEXLOWER;
@@ -203,8 +203,4 @@ impl Head {
             erased: Vec::new(),
         })
     }
-}
-
-pub(super) fn field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
-    text.lines().find_map(|line| line.strip_prefix("# ")?.strip_prefix(name)?.strip_prefix(' '))
 }

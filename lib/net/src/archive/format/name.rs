@@ -92,3 +92,6 @@ pub fn chunk_path(id: &[u8; 32]) -> String {
 pub fn parse_chunk_path(path: &str) -> Option<[u8; 32]> {
     from_hex(path.rsplit('/').next()?).filter(|id| chunk_path(id) == path)
 }
+
+/// The name of the id file, at the top of a copy.
+pub const COPY_ID_FILE: &str = "copy.id";

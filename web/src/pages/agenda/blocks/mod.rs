@@ -11,19 +11,18 @@ mod write;
 
 pub(super) use write::{OverlapPolicy, add, remove};
 
+use super::occupancy::of_whole_unit;
 use super::odd_day::OddDay;
 use super::{occupancy, odd_day};
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::agenda_view::AgendaView;
 use crate::pages::shared::directory::Directory;
 use crate::pages::shared::patient_list::PatientList;
 use crate::pages::shared::{booking_history, words};
-use crate::session::browser_request::PageResult;
 use crate::session::receipts::{Receipt, Undo};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
-use axum::body::Bytes;
 use axum::http::StatusCode;
 use jiff::civil::Date;
 use plantao_client::services::LOCAL;
@@ -103,14 +102,6 @@ pub(crate) async fn save(req: StaffRequest) -> PageResult {
         Err(problem) => form(req.with_problem(problem)).await,
         done => done,
     }
-}
-
-/// The ids of the blocks that close every room.
-pub(super) fn of_whole_unit(blocks: &[v1::Block], directory: &Directory) -> BTreeSet<Bytes> {
-    let pairs: BTreeSet<(&Bytes, &Bytes)> =
-        blocks.iter().filter_map(|block| Some((&block.id, &block.resource.as_ref()?.id))).collect();
-    let is_everywhere = |id: &&Bytes| directory.rooms.iter().all(|room| pairs.contains(&(*id, &room.resource.id)));
-    pairs.iter().map(|(id, _)| *id).filter(|_| !directory.rooms.is_empty()).filter(is_everywhere).cloned().collect()
 }
 
 async fn block(req: &StaffRequest) -> Result<String, Problem> {

@@ -1,12 +1,11 @@
 //! Cancels several coming bookings of one patient in this unit, such as the rest of a series.
 
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::agenda_view::AgendaView;
 use crate::pages::shared::patient_bookings::{BookingLimits, BookingRow, PatientBookings, in_unit};
 use crate::pages::shared::units::UnitDirectory;
 use crate::pages::shared::{booking_history, patients, words};
-use crate::session::browser_request::PageResult;
 use crate::session::receipts::{Receipt, Undo, UndoStep};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;

@@ -1,7 +1,6 @@
 //! The sessions that a new booking's form asks for, each with a room. A person sees a series before it is booked.
 
-use super::vacancy::{BookingSubject, Vacancy, is_free};
-use super::write::typed_slot;
+use super::vacancy::{BookingSubject, Vacancy, is_free, typed_slot};
 use crate::common::problem::Problem;
 use crate::pages::agenda::{occupancy, odd_day};
 use crate::pages::shared::directory::Directory;

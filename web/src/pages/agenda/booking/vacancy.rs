@@ -4,6 +4,7 @@ use crate::common::problem::Problem;
 use crate::pages::agenda::grid;
 use crate::session::staff_request::StaffRequest;
 use axum::body::Bytes;
+use jiff::civil::Date;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
 use std::collections::BTreeSet;
@@ -81,4 +82,16 @@ pub(in crate::pages) fn nearest(mut starts_ms: Vec<i64>, wanted_ms: i64, count: 
     starts_ms.truncate(count);
     starts_ms.sort_unstable();
     starts_ms
+}
+
+pub(in crate::pages) fn typed_slot(req: &StaffRequest, day: Date) -> Result<v1::Slot, Problem> {
+    let fields = &req.http.fields;
+    let start_ms = req.zone.instant(day, fields.parsed("hora")?)?;
+    Ok(v1::Slot {
+        unit_id: req.unit.id.clone(),
+        practitioner_id: fields.id("profissional")?,
+        room_id: if fields.has("sala") { fields.id("sala")? } else { Bytes::new() },
+        start_ms,
+        end_ms: start_ms + i64::from(fields.parsed::<u16>("minutos")?) * 60_000,
+    })
 }

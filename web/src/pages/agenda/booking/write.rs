@@ -1,7 +1,7 @@
 //! The changes that the page of a booking makes. Each ends at the agenda, with a receipt.
 
 use super::series::BookingSeries;
-use super::vacancy::{BookingSubject, with_room};
+use super::vacancy::{BookingSubject, typed_slot, with_room};
 use crate::common::problem::Problem;
 use crate::pages::agenda::{occupancy, odd_day, undo};
 use crate::pages::shared::agenda_view::AgendaView;
@@ -184,16 +184,4 @@ fn interrupted(booked: usize, error: &Error) -> Problem {
         "Clique de novo em Agendar para continuar. Nenhuma sessão é agendada duas vezes.",
     );
     Problem { code: error.code(), ..problem }
-}
-
-pub(in crate::pages) fn typed_slot(req: &StaffRequest, day: Date) -> Result<v1::Slot, Problem> {
-    let fields = &req.http.fields;
-    let start_ms = req.zone.instant(day, fields.parsed("hora")?)?;
-    Ok(v1::Slot {
-        unit_id: req.unit.id.clone(),
-        practitioner_id: fields.id("profissional")?,
-        room_id: if fields.has("sala") { fields.id("sala")? } else { Bytes::new() },
-        start_ms,
-        end_ms: start_ms + i64::from(fields.parsed::<u16>("minutos")?) * 60_000,
-    })
 }

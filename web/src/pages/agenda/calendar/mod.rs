@@ -6,12 +6,11 @@ mod sheet;
 use super::grid::{self, CardPosition, HOURS};
 use super::undo;
 use crate::common::fields::id_text;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::pages::shared::agenda_view;
 use crate::pages::shared::agenda_view::AgendaView;
 use crate::pages::shared::directory::{Directory, DirectoryEntry};
-use crate::session::browser_request::PageResult;
 use crate::session::receipts::{Receipt, Undo};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
@@ -51,7 +50,7 @@ struct Agenda<'a> {
     columns: Vec<AgendaColumn<'a>>,
     hours: Range<i64>,
     has_more: bool,
-    undecided: Vec<super::pending::PendingBooking>,
+    undecided: Vec<crate::pages::shared::pending_bookings::PendingBooking>,
     receipt: Option<Arc<Receipt>>,
     /// The id and the patient of the booking that the receipt is about.
     changed: (String, String),
@@ -82,10 +81,11 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     read_agenda.gaps.retain(|gap| gap.kind() != v1::GapKind::CutOff);
     req.agenda_gaps = crate::session::gaps::for_staff(&req, &read_agenda.gaps);
     let days = req.zone.days(view.first(), view.length())?;
-    let undecided = super::pending::bookings(&req, |_, slot| days.contains(&slot.start_ms)).await;
+    let undecided =
+        crate::pages::shared::pending_bookings::bookings(&req, |_, slot| days.contains(&slot.start_ms)).await;
     req.agenda_days = Some(days);
     let mut directory = Directory::of(&req).await?;
-    let closures = super::blocks::of_whole_unit(&read_agenda.blocks, &directory);
+    let closures = crate::pages::agenda::occupancy::of_whole_unit(&read_agenda.blocks, &directory);
     let slots: Vec<_> = read_agenda.items.iter().filter_map(|item| item.appointment.as_ref()?.slot.as_ref()).collect();
     directory.add_guests(&req, &slots).await?;
     // A professional's own column comes first.

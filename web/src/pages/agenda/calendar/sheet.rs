@@ -1,7 +1,7 @@
 //! The only page left after the deadline of provisional work: a sheet of today's bookings, with allergies for clinicians.
 
 use super::cards::AgendaCard;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::chart::alerts::ChartAlerts;
 use crate::pages::chart::held_items::HeldItems;
 use crate::pages::chart::imported_columns::ImportedColumns;
@@ -9,7 +9,6 @@ use crate::pages::chart::record::RecordView;
 use crate::pages::shared::patient_bookings::PatientBookings;
 use crate::pages::shared::patients;
 use crate::pages::shared::units::UnitDirectory;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_client::services::LOCAL;

@@ -1,6 +1,6 @@
 //! The card of a booking that could not be applied, with the free times to offer instead.
 
-use super::card::{APPLY, ConflictSide, Discard, PendingCard, PendingCase};
+use super::card::{APPLY, ConflictSide, Discard, PendingCard, PendingCase, Rebooking};
 use crate::common::fields::id_text;
 use crate::common::problem::Problem;
 use crate::common::time;
@@ -16,15 +16,6 @@ use plantao_text::code;
 /// This many times are suggested on the wanted day, and one more on the next working day.
 const SAME_DAY_MAX: usize = 2;
 const KEEPS_THE_OTHER: &str = "O que foi feito aqui é descartado, e isso não pode ser desfeito. O paciente continua com o agendamento confirmado.";
-
-pub(super) struct Rebooking {
-    /// The hidden fields of the suggested times.
-    pub(super) fields: [(&'static str, String); 3],
-    /// The suggested times, each with its start in milliseconds and its caption.
-    pub(super) times: Vec<(i64, String)>,
-    pub(super) offers_time: bool,
-    pub(super) offers_encaixe: bool,
-}
 
 pub(super) async fn card(case: &PendingCase<'_>) -> Result<PendingCard, Problem> {
     let PendingCase { req, content, .. } = *case;

@@ -1,12 +1,9 @@
 //! One pending item as the page shows it: the conflicting versions, and the resolutions that this person can choose.
 
-use super::{booking, topics};
-use crate::common::fields::id_text;
-use crate::common::problem::Problem;
 use crate::session::staff_request::StaffRequest;
 use plantao_fhir::readable;
 use plantao_messages::{Lang, codes};
-use plantao_proto::public::v1::{self, PendingTopic};
+use plantao_proto::public::v1::{self};
 use plantao_text::code;
 
 /// The values of the field `ver`, which chooses the form and what sending it does.
@@ -28,7 +25,7 @@ pub(super) struct PendingCard {
     pub(super) advice: String,
     /// The value of `ver` and the caption of the button that applies the item as it is.
     pub(super) apply: Option<(&'static str, &'static str)>,
-    pub(super) rebooking: Option<booking::Rebooking>,
+    pub(super) rebooking: Option<Rebooking>,
     pub(super) discard: Option<Discard>,
     /// The address and caption of a page that helps to decide.
     pub(super) link: Option<(String, &'static str)>,
@@ -67,26 +64,6 @@ pub(super) struct PendingCase<'a> {
 }
 
 impl PendingCard {
-    pub(super) async fn of(req: &StaffRequest, item: &v1::Pending) -> Result<Self, Problem> {
-        let case = PendingCase { req, item, content: item.content.as_ref().ok_or_else(Problem::denied)? };
-        let mut card = match item.topic() {
-            PendingTopic::Booking => Box::pin(booking::card(&case)).await?,
-            PendingTopic::Patient => Box::pin(topics::patient(&case)).await,
-            PendingTopic::SameCpf => Box::pin(topics::same_cpf(&case)).await,
-            PendingTopic::Chart => Box::pin(topics::chart(&case)).await,
-            PendingTopic::File => Box::pin(topics::file(&case)).await,
-            PendingTopic::Access => Box::pin(topics::access(&case)).await,
-            PendingTopic::Review => topics::review(&case),
-            PendingTopic::Lost => topics::lost(&case),
-            PendingTopic::Unspecified => topics::unknown(&case),
-        };
-        (card.id, card.count) = (id_text(&item.id), item.count);
-        card.apply = card.apply.filter(|_| item.may_apply);
-        card.rebooking = card.rebooking.filter(|_| item.may_apply);
-        card.discard = card.discard.filter(|_| item.may_discard);
-        Ok(card)
-    }
-
     /// The form that `ver` names, if this card leads to it.
     pub(super) fn form(&self, name: &str) -> Option<&'static str> {
         let offered = [
@@ -149,4 +126,13 @@ impl PendingCase<'_> {
         let told = |code: codes::Code| format!("Motivo: {}.", code.what(Lang::PtBr).trim_end_matches('.'));
         codes::find(self.item.code).map(told).unwrap_or_default()
     }
+}
+
+pub(super) struct Rebooking {
+    /// The hidden fields of the suggested times.
+    pub(super) fields: [(&'static str, String); 3],
+    /// The suggested times, each with its start in milliseconds and its caption.
+    pub(super) times: Vec<(i64, String)>,
+    pub(super) offers_time: bool,
+    pub(super) offers_encaixe: bool,
 }

@@ -7,27 +7,24 @@ mod card;
 mod topics;
 
 use super::booking::choices::BookingChoices;
-use super::booking::vacancy::with_room;
-use super::booking::write::typed_slot;
+use super::booking::vacancy::{typed_slot, with_room};
 use super::odd_day::OddDay;
 use super::silent_units::SilentUnitWarning;
 use super::{blocks, occupancy, odd_day, silent_units};
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::directory::Directory;
+use crate::pages::shared::pending_bookings::read;
 use crate::pages::shared::{agenda_view, booking_history, words};
-use crate::session::browser_request::PageResult;
 use crate::session::receipts::Receipt;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::{Method, StatusCode};
-use card::PendingCard;
+use card::{PendingCard, PendingCase};
 use data_encoding::HEXLOWER;
-use plantao_client::services::LOCAL;
-use plantao_net::identity::Kind::{Clinician, Dpo, Manager, Operator, Reception};
 use plantao_proto::public::v1;
-use plantao_proto::public::v1::AppointmentState::{Cancelled, NoShow};
+use plantao_proto::public::v1::PendingTopic;
 use plantao_proto::public::v1::PendingTopic::{Chart, File};
 use plantao_text::code;
 use std::sync::Arc;
@@ -64,30 +61,6 @@ struct PendingItemPage<'a> {
     choices: BookingChoices,
     odd_day: Option<OddDay>,
     silent: Option<SilentUnitWarning>,
-}
-
-/// A booking that waits in a pending item, and so appears in no agenda.
-pub(crate) struct PendingBooking {
-    pub(crate) address: String,
-    pub(crate) patient: String,
-    pub(crate) time: String,
-    pub(crate) state: &'static str,
-}
-
-/// Returns this unit's pending bookings that match `is_wanted`. Errors are ignored, because the menu counts these items too.
-pub(crate) async fn bookings(req: &StaffRequest, is_wanted: impl Fn(&Bytes, &v1::Slot) -> bool) -> Vec<PendingBooking> {
-    if req.unit.pending == 0 {
-        return Vec::new();
-    }
-    let items = Box::pin(read(req, Bytes::new(), Bytes::new())).await.unwrap_or_default().items;
-    let undecided = items.into_iter().filter_map(|item| {
-        let content = item.content?;
-        let wanted = content.wanted.filter(|wanted| !matches!(wanted.state(), Cancelled | NoShow))?;
-        let slot = wanted.slot.as_ref().filter(|slot| is_wanted(&content.patient_id, slot))?;
-        let (address, time) = (format!("/pendencia?id={}", id_text(&item.id)), booking_history::time(req, slot));
-        Some(PendingBooking { address, patient: content.patient_name, time, state: words::state(wanted.state()).0 })
-    });
-    undecided.collect()
 }
 
 pub(crate) async fn list(req: StaffRequest) -> PageResult {
@@ -161,20 +134,6 @@ pub(crate) async fn resolve(mut req: StaffRequest) -> PageResult {
     }
 }
 
-/// Reads pending items in one audited read.
-async fn read(req: &StaffRequest, pending_id: Bytes, token: Bytes) -> Result<v1::ListPendingResponse, Problem> {
-    if !req.has_any_role(&[Reception, Clinician, Manager, Dpo, Operator]) {
-        return Err(Problem::denied());
-    }
-    let unit_id = if req.works_in_a_unit() { req.unit.id.clone() } else { Bytes::new() };
-    let page = Some(v1::Page { size: 0, token });
-    let request = v1::ListPendingRequest { read: Some(LOCAL), unit_id, pending_id, content: true, page };
-    match req.client.list_pending(request).await {
-        Err(plantao_client::Error::NotFound(_)) => Ok(v1::ListPendingResponse::default()),
-        other => Ok(other?),
-    }
-}
-
 async fn write(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let (pending_id, seen_count) = (fields.id("id")?, fields.parsed("versao")?);
@@ -227,5 +186,27 @@ impl PendingItemPage<'_> {
     #[expect(clippy::unused_self, reason = "the fields of a slot call it, also on the page of a booking")]
     const fn attributes<'a>(&self, _name: &str, attributes: &'a str) -> &'a str {
         attributes
+    }
+}
+
+impl PendingCard {
+    async fn of(req: &StaffRequest, item: &v1::Pending) -> Result<Self, Problem> {
+        let case = PendingCase { req, item, content: item.content.as_ref().ok_or_else(Problem::denied)? };
+        let mut card = match item.topic() {
+            PendingTopic::Booking => Box::pin(booking::card(&case)).await?,
+            PendingTopic::Patient => Box::pin(topics::patient(&case)).await,
+            PendingTopic::SameCpf => Box::pin(topics::same_cpf(&case)).await,
+            PendingTopic::Chart => Box::pin(topics::chart(&case)).await,
+            PendingTopic::File => Box::pin(topics::file(&case)).await,
+            PendingTopic::Access => Box::pin(topics::access(&case)).await,
+            PendingTopic::Review => topics::review(&case),
+            PendingTopic::Lost => topics::lost(&case),
+            PendingTopic::Unspecified => topics::unknown(&case),
+        };
+        (card.id, card.count) = (id_text(&item.id), item.count);
+        card.apply = card.apply.filter(|_| item.may_apply);
+        card.rebooking = card.rebooking.filter(|_| item.may_apply);
+        card.discard = card.discard.filter(|_| item.may_discard);
+        Ok(card)
     }
 }

@@ -5,9 +5,8 @@ mod duties;
 pub(crate) mod person;
 
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::patients;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;

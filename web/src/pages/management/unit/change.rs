@@ -2,9 +2,8 @@
 
 use super::{entries, show};
 use crate::common::fields::id_text;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use axum::body::Bytes;
 use axum::http::StatusCode;

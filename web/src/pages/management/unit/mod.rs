@@ -5,8 +5,7 @@ pub(crate) mod change;
 pub(crate) use change::{change, professionals};
 
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
-use crate::session::browser_request::PageResult;
+use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use futures_util::TryStreamExt as _;

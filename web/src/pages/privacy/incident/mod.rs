@@ -5,12 +5,13 @@ mod write;
 
 use super::proof::SignedFiles;
 use super::words::number;
-use super::{actors, acts_as_officer, alerts, change_as_officer, check_role, export_permit, freshest_read, incidents};
-use super::{page, problem, spreadsheet};
+use super::{
+    actors, acts_as_officer, alerts, change_as_officer, check_role, export_permit, freshest_read, incidents, page,
+    problem, spreadsheet,
+};
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use data_encoding::BASE64;
@@ -21,7 +22,6 @@ use plantao_net::identity::Kind;
 use plantao_privacy::{spreadsheets, theft};
 use plantao_proto::public::v1::{self, IncidentDecision};
 
-pub(super) const PATH: &str = "/privacidade/incidente";
 /// The suggested period begins this long before the alert, or before the clinic knew.
 const LOOK_BACK_MS: i64 = 24 * 60 * 60 * 1_000;
 
@@ -45,10 +45,6 @@ struct Choice {
     value: String,
     caption: String,
     is_chosen: bool,
-}
-
-pub(super) fn href(number: u32) -> String {
-    format!("{PATH}?id={number}")
 }
 
 pub(super) async fn show(mut req: StaffRequest) -> PageResult {

@@ -1,8 +1,8 @@
 //! The forms of an incident's file. Each adds one entry.
 
-use super::href;
 use crate::common::problem::Problem;
 use crate::common::time;
+use crate::pages::privacy::incidents::href;
 use crate::pages::privacy::{check_tick, problem, typed_moment, typed_past, typed_text};
 use crate::session::staff_request::StaffRequest;
 use plantao_client::Id;

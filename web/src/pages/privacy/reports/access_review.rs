@@ -1,11 +1,10 @@
 //! *Revisão de acessos*: lists who has access, lets the reviewer sign that list, and shows the reviews of earlier quarters.
 
 use crate::common::fields::FormFields;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::privacy::actors::Actors;
 use crate::pages::privacy::proof::SignedFiles;
 use crate::pages::privacy::{change, check_role, check_tick, freshest_read, page, problem, typed_text, words};
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_proto::public::v1;

@@ -1,10 +1,9 @@
 //! *Países*: where each server and backup is, and the legal basis for each country other than Brazil (LGPD art. 33).
 
 use crate::common::fields::FormFields;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time::Zone;
 use crate::pages::privacy::{acts_as_officer, change_as_officer, check_role, page, problem, words};
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use data_encoding::HEXLOWER;

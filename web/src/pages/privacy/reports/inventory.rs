@@ -1,12 +1,12 @@
 //! *Inventário*: the record of processing (LGPD art. 37). The node knows the facts, and `statement` asks for the rest.
 
 use super::countries;
+use crate::common::problem::PageResult;
 use crate::common::time;
 use crate::pages::privacy::actors::Actors;
 use crate::pages::privacy::proof::SignedFiles;
 use crate::pages::privacy::{acts_as_officer, check_role, freshest_read, page, problem, words};
 use crate::pages::shared::words::roles;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_messages::Lang;

@@ -2,9 +2,8 @@
 
 use super::inventory;
 use crate::common::fields::FormFields;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::privacy::{change_as_officer, freshest_read, page, problem, typed_text};
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_net::identity::Kind;

@@ -1,8 +1,7 @@
 //! *Estatísticas*: the counts of one year as a spreadsheet, without anybody's identity.
 
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::privacy::{check_role, page, problem, spreadsheet};
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_client::services::LOCAL;

@@ -1,13 +1,13 @@
 //! *Eliminações*: the list of all erasures, and one erasure with its confirmation and its cancellation.
 
-use super::{expired, patient};
+use super::patient;
 use crate::common::fields::id_text;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::pages::privacy::staff::StaffNames;
 use crate::pages::privacy::{change, check_role, check_tick, page, problem, requested_page, words};
+use crate::pages::shared::patient_list;
 use crate::pages::shared::patient_list::PatientList;
-use crate::session::browser_request::PageResult;
 use crate::session::menu::privacy_tasks::{erasure_awaits, is_open};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
@@ -115,7 +115,7 @@ async fn lines(req: &StaffRequest, erasure: &v1::Erasure) -> Result<Vec<ErasedPa
     let patients = PatientList::read(req, readable.collect()).await?;
     let line = |one: &v1::ErasurePatient| {
         let (id, (mut name, mut about)) =
-            (id_text(&one.patient_id), expired::name_and_birth(&patients, &one.patient_id));
+            (id_text(&one.patient_id), patient_list::name_and_birth(&patients, &one.patient_id));
         match patients.get(&one.patient_id) {
             Some(main) if main.id != id => about = "outro cadastro da mesma pessoa".to_owned(),
             None if is_erased => "Paciente eliminado".clone_into(&mut name),

@@ -1,8 +1,7 @@
 //! *Lista de eliminações*: saving the signed list, and checking it after a restore.
 
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::privacy::{acts_as_officer, change, check_role, check_tick, page, problem, refusal, words};
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use crate::upload::{self, UnreadBody, Upload};
 use askama::Template;

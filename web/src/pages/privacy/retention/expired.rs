@@ -1,11 +1,9 @@
 //! *Prazos vencidos*: the patients whose retention period is over. The officer selects some, and `request` continues from there.
 
-use super::request;
 use crate::common::fields::id_text;
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::privacy::{acts_as_officer, check_role, page, problem, requested_page, words};
-use crate::pages::shared::patient_list::PatientList;
-use crate::session::browser_request::PageResult;
+use crate::pages::shared::patient_list::{PatientList, name_and_birth};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use data_encoding::HEXLOWER;
@@ -43,12 +41,12 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let (mut token, mut retentions) = (requested_page(&req, 0)?.token, Vec::new());
     let is_first_page = token.is_empty();
     for _ in 0..CALLS_MAX {
-        let page = Some(v1::Page { size: (request::PEOPLE_MAX - retentions.len()) as u32, token });
+        let page = Some(v1::Page { size: (PEOPLE_MAX - retentions.len()) as u32, token });
         let answer =
             req.client.list_expired(v1::ListExpiredRequest { read: Some(LOCAL), page }).await.map_err(problem)?;
         retentions.extend(answer.expired);
         token = answer.next_page_token;
-        if token.is_empty() || retentions.len() >= request::PEOPLE_MAX {
+        if token.is_empty() || retentions.len() >= PEOPLE_MAX {
             break;
         }
     }
@@ -76,16 +74,11 @@ pub(crate) async fn lines(req: &StaffRequest, retentions: &[v1::Retention]) -> R
     Ok(retentions.iter().map(line).collect())
 }
 
-/// Returns a patient's name and details, or a placeholder: nobody can read the name of a patient whom a doubted erasure hides.
-pub(crate) fn name_and_birth(patients: &PatientList, id: &axum::body::Bytes) -> (String, String) {
-    match patients.get(id) {
-        Some(found) => (found.name.clone(), crate::pages::shared::words::about(&found.who)),
-        None => ("Paciente oculto".to_owned(), format!("código {}", id_text(id))),
-    }
-}
-
 impl RetentionRow {
     const fn is_free(&self) -> bool {
         !self.on_hold && self.erasure == 0
     }
 }
+
+/// The most patients that the node accepts in one erasure.
+pub(super) const PEOPLE_MAX: usize = 100;

@@ -1,11 +1,11 @@
 //! *Bloqueios legais*: the patients whom nobody can erase. `patient` sets and lifts a hold.
 
-use super::expired;
 use crate::common::fields::id_text;
+use crate::common::problem::PageResult;
 use crate::pages::privacy::staff::StaffNames;
 use crate::pages::privacy::{check_role, page, problem, requested_page};
+use crate::pages::shared::patient_list;
 use crate::pages::shared::patient_list::PatientList;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use data_encoding::HEXLOWER;
@@ -41,7 +41,8 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let answer = req.client.list_holds(request).await.map_err(problem)?;
     let patients = PatientList::read(&req, answer.holds.iter().map(|hold| hold.patient_id.clone()).collect()).await?;
     let staff = StaffNames::read(&req).await?;
-    let named = |hold: &v1::Hold| (expired::name_and_birth(&patients, &hold.patient_id).0, line(&req, &staff, hold));
+    let named =
+        |hold: &v1::Hold| (patient_list::name_and_birth(&patients, &hold.patient_id).0, line(&req, &staff, hold));
     let lines = answer.holds.iter().map(named).collect();
     page(&req, PATH, &Holds { lines, next: HEXLOWER.encode(&answer.next_page_token) })
 }

@@ -1,18 +1,17 @@
 //! *Um paciente*: one patient's search, copy, retention period and legal hold, and the release of an erased patient's label.
 
+use super::holds;
 use super::holds::HoldRow;
-use super::{expired, holds};
 use crate::common::fields::{FormFields, id_text};
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::pages::privacy::staff::StaffNames;
 use crate::pages::privacy::{
     acts_as_officer, change, change_as_officer, check_role, copies, page, problem, refusal, words,
 };
 use crate::pages::shared::patient_list::PatientList;
-use crate::pages::shared::patients;
 use crate::pages::shared::patients::PatientMatches;
-use crate::session::browser_request::PageResult;
+use crate::pages::shared::{patient_list, patients};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
@@ -84,7 +83,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         return page(&req, PATH, &ErasedPatientPage { req: &req, id: id_text(&asked), date, is_officer });
     };
     let main = period.patient_ids.first().cloned().unwrap_or(asked);
-    let (name, about) = expired::name_and_birth(&PatientList::read(&req, [main.clone()].into()).await?, &main);
+    let (name, about) = patient_list::name_and_birth(&PatientList::read(&req, [main.clone()].into()).await?, &main);
     let staff = StaffNames::read(&req).await?;
     let holds = answer.holds.iter().map(|hold| holds::line(&req, &staff, hold)).collect();
     let reason = if req.http.problem.is_some() { req.http.fields.get("razao") } else { "" };

@@ -2,11 +2,11 @@
 
 use super::erasure;
 use crate::common::fields::id_text;
+use crate::common::problem::PageResult;
 use crate::common::time;
 use crate::pages::privacy::proof::SignedFiles;
 use crate::pages::privacy::staff::StaffNames;
 use crate::pages::privacy::{check_role, page, problem, words};
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_client::services::LINEARIZABLE;

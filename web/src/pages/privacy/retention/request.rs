@@ -1,12 +1,11 @@
 //! The officer reviews the chosen people and asks for their erasure.
 
-use super::expired::RetentionRow;
+use super::expired::{PEOPLE_MAX, RetentionRow};
 use super::{erasure, expired, patient};
-use crate::common::problem::Problem;
+use crate::common::problem::{PageResult, Problem};
 use crate::pages::privacy::{change, check_role, page, problem, refusal, words};
 use crate::pages::shared::patient_list::READS_AT_ONCE;
 use crate::pages::shared::patients;
-use crate::session::browser_request::PageResult;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
@@ -16,9 +15,6 @@ use plantao_net::identity::Kind;
 use plantao_proto::public::v1::{self, ErasureBasis};
 use plantao_text::code;
 use std::collections::BTreeSet;
-
-/// The most patients that the node accepts in one erasure.
-pub(super) const PEOPLE_MAX: usize = 100;
 
 #[derive(Template)]
 #[template(path = "privacy/request.html")]

@@ -10,8 +10,8 @@
 //! | struck-through text | the row waits |
 //! | a possible allergy, or a note on a cell | the row goes in, and the chart shows that text as a question |
 
-use super::header::Heading;
-use super::value_patterns::ValuePattern;
+use super::header::{Heading, Suspicion};
+use super::value_patterns::{DEAD, ValuePattern, states_death};
 use crate::fault::{Fault, Problem};
 use crate::item::{BookingStatus, Moment};
 use crate::outline::{ColumnMeaning, TableKind};
@@ -21,52 +21,10 @@ use crate::table::source::rows::Row;
 use crate::values::{self, key};
 use plantao_import_words::titles::MeaningDetail;
 
-pub(super) const CANCELLATIONS: [&str; 4] = ["cancel", "desmarc", "exclu", "delet"];
 /// Words that mark a patient as deleted in the source.
 const DELETED: [&str; 3] = ["excluido", "excluida", "deleted"];
-pub(super) const DEAD: [&str; 4] = ["obito", "falecido", "falecida", "deceased"];
-/// Prefixes of titles that ask for details about the previous column.
-const FOLLOW_UPS: [&str; 9] = ["qual", "quais", "se sim", "a que", "especifi", "descrev", "detalh", "which", "if yes"];
 /// Limit on the candidate names in one cell. Each name costs the importer a search.
 const NAMES_IN_CELL_MAX: usize = 2;
-/// Beside an allergy column, columns with these titles describe the allergies.
-pub(crate) const REACTIONS: [&str; 3] = ["reacao", "reacoes", "tipo de reacao"];
-
-/// Why the values of an unmatched column may matter.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Suspicion {
-    Allergy,
-    /// The column follows an allergy column, which may hold only a yes.
-    AfterAllergy,
-    /// The table is named after allergies, and no title says which column has them.
-    InAllergyTable,
-    /// The column with this index was given the meaning that both columns could have.
-    Rival(usize),
-    Cancellation,
-}
-
-/// Marks the columns whose titles raise a doubt. Rivals are marked already.
-pub(super) fn mark_suspicious(kind: TableKind, headings: &mut [Heading]) {
-    let has_allergies =
-        headings.iter().any(|heading| heading.meaning_before_allergy_answer(kind) == Some(ColumnMeaning::Allergies));
-    let mut follows_allergy = false;
-    for heading in headings.iter_mut().filter(|heading| !heading.is_added_by_importer) {
-        let is_follow_up = follows_allergy && FOLLOW_UPS.iter().any(|start| heading.key.starts_with(start));
-        let is_reaction = has_allergies && REACTIONS.contains(&heading.key.as_str());
-        let is_allergy = (values::is_allergy_title(&heading.title) && !is_reaction) || is_follow_up;
-        let suspicion = match heading.meaning_before_allergy_answer(kind) {
-            _ if kind == TableKind::Practitioners => None,
-            None | Some(ColumnMeaning::Administrative | ColumnMeaning::Text) if is_allergy => Some(Suspicion::Allergy),
-            Some(_) => None,
-            None if kind == TableKind::Agenda && CANCELLATIONS.iter().any(|part| heading.key.contains(part)) => {
-                Some(Suspicion::Cancellation)
-            }
-            None => follows_allergy.then_some(Suspicion::AfterAllergy),
-        };
-        heading.suspicion = heading.suspicion.or(suspicion);
-        follows_allergy = is_allergy || heading.meaning() == Some(ColumnMeaning::Allergies);
-    }
-}
 
 /// Marks all free-text columns as possible allergies, if the table is named after allergies and has no allergy column.
 pub(crate) fn mark_suspicious_by_name(part_name: &str, kind: TableKind, headings: &mut [Heading]) {
@@ -145,7 +103,7 @@ impl Table {
 
     fn is_neither_yes_nor_no(&self, cell: &str) -> bool {
         let is_day = || values::date(cell, self.corrections.date_order()).is_some();
-        self.kind == TableKind::Agenda && cells::is_affirmative(cell) && cells::parse_flag(cell).is_none() && !is_day()
+        self.kind == TableKind::Agenda && cells::is_affirmative(cell) && values::parse_flag(cell).is_none() && !is_day()
     }
 
     /// Whether a value in a kept column may cancel its booking. Under "Ativo", a no cancels it.
@@ -157,7 +115,7 @@ impl Table {
             _ => {
                 !self.defers_questions
                     && !self.has(ColumnMeaning::Status)
-                    && (cells::is_affirmative(cell) || cells::parse_flag(cell).is_some())
+                    && (cells::is_affirmative(cell) || values::parse_flag(cell).is_some())
             }
         }
     }
@@ -218,14 +176,6 @@ fn marks_deleted_or_dead(heading: &Heading, row: &Row, at: usize) -> bool {
     let is_titled = heading.key.split(' ').count() <= 3 && heading.key.split(' ').any(is_word);
     (is_titled && cells::is_affirmative(&cells::clean(value)))
         || ((5..12).contains(&value.len()) && is_word(&key(value)))
-}
-
-/// Whether a cell states the patient's death. "Faleceu em março" does, but "Mãe faleceu" and "óbito do pai" do not.
-pub(super) fn states_death(cell: &str) -> bool {
-    let text = key(cell);
-    let mut words = text.split(' ').skip_while(|word| *word == "paciente");
-    words.next().is_some_and(|word| word == "faleceu" || DEAD.contains(&word))
-        && words.next().is_none_or(|word| matches!(word, "em" | "dia" | "no" | "ha") || cells::is_digits(word))
 }
 
 /// Whether a cell in a death column records a death: by a mark, a word, or part of a date.

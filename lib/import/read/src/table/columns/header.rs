@@ -1,9 +1,8 @@
 //! Finds the header among the first rows, and gives each column its meaning.
 
-use super::doubts::{self, Suspicion};
+use super::consent;
 use crate::outline::{ColumnMeaning, TableKind};
 use crate::table::corrections::TableCorrections;
-use crate::table::entries::consent;
 use crate::table::refused;
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
@@ -162,7 +161,7 @@ impl ColumnMatching {
         if kind == TableKind::Patients && !matching.has_visits() {
             matching.drop_visits();
         }
-        doubts::mark_suspicious(kind, &mut matching.headings);
+        mark_suspicious(kind, &mut matching.headings);
         matching
     }
 
@@ -343,4 +342,48 @@ fn values_at(at: usize, samples: &[Row]) -> Vec<String> {
 /// Whether a text is an id rather than a name.
 pub(crate) fn is_code(text: &str) -> bool {
     !has_no_digit(text) && !text.contains(' ')
+}
+
+pub(super) const CANCELLATIONS: [&str; 4] = ["cancel", "desmarc", "exclu", "delet"];
+
+/// Prefixes of titles that ask for details about the previous column.
+const FOLLOW_UPS: [&str; 9] = ["qual", "quais", "se sim", "a que", "especifi", "descrev", "detalh", "which", "if yes"];
+
+/// Beside an allergy column, columns with these titles describe the allergies.
+pub(crate) const REACTIONS: [&str; 3] = ["reacao", "reacoes", "tipo de reacao"];
+
+/// Why the values of an unmatched column may matter.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Suspicion {
+    Allergy,
+    /// The column follows an allergy column, which may hold only a yes.
+    AfterAllergy,
+    /// The table is named after allergies, and no title says which column has them.
+    InAllergyTable,
+    /// The column with this index was given the meaning that both columns could have.
+    Rival(usize),
+    Cancellation,
+}
+
+/// Marks the columns whose titles raise a doubt. Rivals are marked already.
+pub(super) fn mark_suspicious(kind: TableKind, headings: &mut [Heading]) {
+    let has_allergies =
+        headings.iter().any(|heading| heading.meaning_before_allergy_answer(kind) == Some(ColumnMeaning::Allergies));
+    let mut follows_allergy = false;
+    for heading in headings.iter_mut().filter(|heading| !heading.is_added_by_importer) {
+        let is_follow_up = follows_allergy && FOLLOW_UPS.iter().any(|start| heading.key.starts_with(start));
+        let is_reaction = has_allergies && REACTIONS.contains(&heading.key.as_str());
+        let is_allergy = (values::is_allergy_title(&heading.title) && !is_reaction) || is_follow_up;
+        let suspicion = match heading.meaning_before_allergy_answer(kind) {
+            _ if kind == TableKind::Practitioners => None,
+            None | Some(ColumnMeaning::Administrative | ColumnMeaning::Text) if is_allergy => Some(Suspicion::Allergy),
+            Some(_) => None,
+            None if kind == TableKind::Agenda && CANCELLATIONS.iter().any(|part| heading.key.contains(part)) => {
+                Some(Suspicion::Cancellation)
+            }
+            None => follows_allergy.then_some(Suspicion::AfterAllergy),
+        };
+        heading.suspicion = heading.suspicion.or(suspicion);
+        follows_allergy = is_allergy || heading.meaning() == Some(ColumnMeaning::Allergies);
+    }
 }

@@ -1,7 +1,7 @@
 //! Detects the kind of a table from its columns. The name of the file or sheet decides only between kinds that fit the columns.
 
-use super::doubts::{CANCELLATIONS, DEAD};
-use super::header::{self, ColumnMatching, Heading};
+use super::header::{self, CANCELLATIONS, ColumnMatching, Heading};
+use super::value_patterns::DEAD;
 use crate::fault::Fault;
 use crate::item::Moment;
 use crate::outline::ColumnMeaning::*;

@@ -3,9 +3,9 @@
 
 use crate::outline::{ColumnMeaning, TableKind};
 use crate::table::Table;
-use crate::table::entries::fields::ID_BYTES_MAX;
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
+use crate::values::ID_BYTES_MAX;
 
 /// How patients' numbers are written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

@@ -1,12 +1,13 @@
 //! Findings that need all rows of a table: the questions for the user, and the conventions of the exporting program.
 
-use super::doubts::{self, Suspicion};
+use super::doubts;
+use super::header::Suspicion;
+use super::statuses;
 use super::value_patterns::{ColumnStats, ValuePattern};
 use crate::fault::Fault;
 use crate::item::Doubt;
 use crate::outline::{ColumnMeaning, STATUSES_MAX, StatusWord, TableKind, TableQuestions};
 use crate::table::Table;
-use crate::table::entries::agenda;
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
 use crate::values::{self, key, key_or_symbol};
@@ -48,8 +49,8 @@ pub(crate) fn add(questions: &mut TableQuestions, table: &Table, row: &Row) {
     let same = statuses.iter().position(|known| known.word == word);
     match same.or_else(|| statuses.iter().position(|known| key_or_symbol(&known.word) == key_or_symbol(&word))) {
         Some(at) => statuses[at].rows += 1,
-        None if statuses.len() < STATUSES_MAX && agenda::is_status_word(&key_or_symbol(&word)) => {
-            statuses.push(StatusWord { status: agenda::status_of(table, &written), word, rows: 1 });
+        None if statuses.len() < STATUSES_MAX && statuses::is_status_word(&key_or_symbol(&word)) => {
+            statuses.push(StatusWord { status: statuses::status_of(table, &written), word, rows: 1 });
         }
         None => {}
     }

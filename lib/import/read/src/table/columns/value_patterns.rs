@@ -4,11 +4,10 @@
 //! every row raises none. Free text raises one only if it mentions an allergy or a drug reaction, or if every text states a
 //! death.
 
-use super::doubts;
 use crate::item::{BookingStatus, Moment};
 use crate::outline::TableKind;
 use crate::table::source::cells;
-use crate::values::{self, DateOrder};
+use crate::values::{self, DateOrder, key};
 use jiff::civil::Time;
 
 /// This many values of a column are classified. The others are only counted.
@@ -88,7 +87,7 @@ impl ColumnStats {
                 _ => &mut self.stamps,
             } += 1;
         } else {
-            self.deaths += u32::from(doubts::states_death(value));
+            self.deaths += u32::from(states_death(value));
         }
     }
 
@@ -97,7 +96,7 @@ impl ColumnStats {
         let are_most = |count: u32| count * 2 > judged;
         let is_constant = self.filled == self.rows && self.rows >= CONSTANT_ROWS_MIN && self.samples.len() == 1;
         // Among other numbers, a 1 is no mark.
-        let has_numbers = self.samples.iter().any(|it| cells::is_digits(it) && cells::parse_flag(it).is_none());
+        let has_numbers = self.samples.iter().any(|it| cells::is_digits(it) && values::parse_flag(it).is_none());
         match () {
             () if are_most(self.statuses) || (is_agenda && self.has_cancelled) => Some(ValuePattern::Statuses),
             () if is_agenda && are_most(self.marks + self.letters) && !has_numbers => Some(ValuePattern::Marks),
@@ -139,4 +138,14 @@ fn time_in(value: &str) -> Option<Time> {
         Some(Moment::Instant(ms)) => Some(Time::midnight().wrapping_add(jiff::SignedDuration::from_millis(ms))),
         None => values::time(value).filter(|_| value.contains([':', 'h'])),
     }
+}
+
+pub(super) const DEAD: [&str; 4] = ["obito", "falecido", "falecida", "deceased"];
+
+/// Whether a cell states the patient's death. "Faleceu em março" does, but "Mãe faleceu" and "óbito do pai" do not.
+pub(super) fn states_death(cell: &str) -> bool {
+    let text = key(cell);
+    let mut words = text.split(' ').skip_while(|word| *word == "paciente");
+    words.next().is_some_and(|word| word == "faleceu" || DEAD.contains(&word))
+        && words.next().is_none_or(|word| matches!(word, "em" | "dia" | "no" | "ha") || cells::is_digits(word))
 }

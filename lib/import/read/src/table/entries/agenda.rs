@@ -2,26 +2,20 @@
 
 use super::fields::{RowFields, single_line};
 use super::records::ChartEntry;
-use super::{consent, document, times};
-use crate::APPOINTMENT_DOCUMENT_BYTES_MAX;
+use super::{consent, fields, times};
 use crate::calendar::{EventSubject, without_calendar_words};
 use crate::fault::{Fault, Problem};
 use crate::item::{Booking, BookingStatus, DirectoryRef, Item, Phase, VisitUnit};
 use crate::outline::ColumnMeaning;
-use crate::table::Table;
+use crate::table::columns::statuses::{FREE, names_block, status_of};
 use crate::table::rich_text::packed;
-use crate::table::source::cells;
 use crate::values::{self, SERVICE_CHARS_MAX, key};
+use crate::{APPOINTMENT_DOCUMENT_BYTES_MAX, document};
 use plantao_import_words::titles::MeaningDetail;
 use serde_json::{Value, json};
 
-/// Words in the patient or status column that mark a free slot.
-const FREE: [&str; 7] = ["livre", "vago", "disponivel", "horario livre", "horario vago", "free", "available"];
 /// First words in the block column that mean "not blocked".
 const UNBLOCKED: [&str; 9] = ["nao", "n", "sem", "nenhum", "null", "normal", "aberto", "liberado", "desbloqueado"];
-/// Prefixes in the patient or status column that mark a block.
-const BLOCKS: &str =
-    "bloqueio bloqueado bloqueada almoco intervalo reuniao feriado ferias folga indisponivel blocked lunch";
 
 pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
     let (mut id, mut legacy_id) = (fields.take_id(ColumnMeaning::Id)?, String::new());
@@ -103,7 +97,7 @@ pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
     fields.emit(Phase::Appointments, Ok(Item::Booking(booking)));
     objection.into_iter().for_each(|item| fields.emit(Phase::Records, Ok(item)));
     if let Some((who, text)) = who.as_ref().zip(overflow) {
-        document::attach_text(fields, who, "Agendamento", Some(start), text);
+        fields::attach_text(fields, who, "Agendamento", Some(start), text);
     }
     if let Some(who) = who.filter(|_| has_text) {
         visit.emit(fields, who, String::new());
@@ -129,21 +123,10 @@ pub(crate) fn default_practitioner(part_name: &str, is_calendar: bool) -> Option
     (is_person && (is_sheet || is_calendar)).then(|| DirectoryRef::Named { code: String::new(), name })
 }
 
-/// Whether a word in the status column is a status, and not the mark of a block or a free slot.
-pub(crate) fn is_status_word(words: &str) -> bool {
-    !words.is_empty() && !names_block(words) && !FREE.contains(&words)
-}
-
-fn names_block(words: &str) -> bool {
-    let words = words.strip_prefix("horario ").or_else(|| words.strip_prefix("agenda ")).unwrap_or(words);
-    let first = words.strip_prefix("de ").unwrap_or(words).split(' ').next();
-    BLOCKS.split(' ').any(|word| Some(word) == first)
-}
-
 /// Returns whether the cell marks a block, and the reason if the cell has one instead of a yes or a no.
 fn take_flag(fields: &mut RowFields, detail: MeaningDetail) -> (bool, String) {
     let Some(field) = fields.take_exactly(ColumnMeaning::Block, detail) else { return (false, String::new()) };
-    if let Some(flag) = cells::parse_flag(&field.text) {
+    if let Some(flag) = values::parse_flag(&field.text) {
         return (flag, String::new());
     }
     let words = key(&field.text);
@@ -175,25 +158,6 @@ fn take_service(fields: &mut RowFields) -> String {
         }
     }
     String::new()
-}
-
-pub(crate) fn status_of(table: &Table, text: &str) -> Option<BookingStatus> {
-    let words = values::key_or_symbol(text);
-    // iClinic's two-letter codes could mean anything in another program.
-    let is_iclinic = || ["event blocked scheduling", "physician id"].iter().any(|title| table.has_titles(&[title]));
-    let of_program = || match words.replace(' ', "").as_str() {
-        "sc" if is_iclinic() => Some(BookingStatus::Booked),
-        "co" if is_iclinic() => Some(BookingStatus::Confirmed),
-        "wa" | "at" | "st" if is_iclinic() => Some(BookingStatus::Arrived),
-        "cp" | "pa" if is_iclinic() => Some(BookingStatus::Closed),
-        "ca" if is_iclinic() => Some(BookingStatus::Cancelled),
-        "na" if is_iclinic() => Some(BookingStatus::NoShow),
-        "" | "late" | "atrasado" | "waitingforconfirmation" => Some(BookingStatus::Booked),
-        "insession" => Some(BookingStatus::Arrived),
-        "checkout" => Some(BookingStatus::Closed),
-        _ => None,
-    };
-    table.corrections.status(&words).or_else(of_program).or_else(|| values::status(text))
 }
 
 /// Writes the booking's document, and returns the text that did not fit into it.

@@ -1,10 +1,11 @@
 //! The values of one row, by meaning. A reader takes the values that it understands. All others are kept in the document, so a
 //! value that a reader overlooks is not lost.
 
-use super::document::ExtraColumns;
+use crate::document::{ExtraColumns, attachment};
 use crate::fault::{Fault, Problem};
 use crate::item::{
-    ConsentAnswer, DirectoryRef, Doubt, ExportEntry, ExportPosition, Item, Moment, PatientRef, Phase, VisitUnit,
+    Attachment, AttachmentLocation, AttachmentOwner, ConsentAnswer, DirectoryRef, Doubt, ExportEntry, ExportPosition,
+    Item, Moment, PatientRef, Phase, VisitUnit,
 };
 use crate::outline::{ColumnMeaning, TableKind};
 use crate::table::columns::header::is_code;
@@ -12,10 +13,8 @@ use crate::table::rich_text::entities;
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
 use crate::table::{FindFile, Table};
-use crate::values::{self, DateOrder, NAME_CHARS_MAX};
+use crate::values::{self, DateOrder, ID_BYTES_MAX, NAME_CHARS_MAX};
 use plantao_import_words::titles::MeaningDetail;
-
-pub(crate) const ID_BYTES_MAX: usize = 64;
 
 /// A value that is not empty.
 #[derive(Clone)]
@@ -143,7 +142,7 @@ impl<'a> RowFields<'a> {
             // A year of two digits stays as it is written, because its century would be a guess.
             let has_full_year = || value.split(|c: char| !c.is_ascii_digit()).any(|digits| digits.len() >= 4);
             match (heading.names_date() && has_full_year()).then(|| values::moment(&value, order)).flatten() {
-                Some(Moment::Local(clock)) => kept.add(&heading.label, cells::local_text(clock)),
+                Some(Moment::Local(clock)) => kept.add(&heading.label, values::local_text(clock)),
                 _ => kept.add(&heading.label, cells::canonical(&value, order)),
             }
         }
@@ -297,7 +296,7 @@ impl<'a> RowFields<'a> {
             self.take_exactly(ColumnMeaning::Status, MeaningDetail::Active).is_some_and(|it| it.text != "1");
         while let Some(field) = self.take_exactly(ColumnMeaning::Status, MeaningDetail::Deleted) {
             // Some programs write the day of the deletion.
-            is_deleted |= cells::parse_flag(&field.text)
+            is_deleted |= values::parse_flag(&field.text)
                 .unwrap_or_else(|| values::date(&field.text, self.date_order()).is_some());
         }
         let cancellations = self.take_all(ColumnMeaning::Cancellation);
@@ -374,4 +373,11 @@ fn split_name(who: &mut PatientRef) {
     {
         (who.id, who.name) = (id.to_owned(), name.to_owned());
     }
+}
+
+/// Emits a text that is too large for a document as an attachment of the patient.
+pub(super) fn attach_text(fields: &mut RowFields, who: &PatientRef, name: &str, date: Option<Moment>, text: String) {
+    let plain = attachment(AttachmentOwner::Patient(who.clone()), AttachmentLocation::Inline(text.into()));
+    let attachment = Attachment { date, is_document: true, name: format!("{name}.txt"), ..plain };
+    fields.emit(Phase::Images, Ok(Item::Attachment(attachment)));
 }

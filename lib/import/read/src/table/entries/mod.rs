@@ -2,7 +2,6 @@
 
 pub(super) mod agenda;
 pub(super) mod consent;
-pub(super) mod document;
 pub(super) mod fields;
 pub(super) mod files;
 pub(super) mod people;

@@ -1,15 +1,15 @@
 //! Rows of patients and of professionals.
 
-use super::document::{CPF_SYSTEM, ExtraColumns};
 use super::fields::{RowFields, chart_alias};
-use super::{consent, document, records};
-use crate::DOCUMENT_BYTES_MAX;
+use super::{consent, fields, records};
+use crate::document::{CPF_SYSTEM, ExtraColumns};
 use crate::fault::Problem;
 use crate::item::{DirectoryRef, Item, Patient, PatientRef, Phase, Practitioner};
 use crate::outline::ColumnMeaning;
 use crate::table::columns::doubts;
 use crate::table::source::cells;
 use crate::values::{self, NAME_CHARS_MAX, key};
+use crate::{DOCUMENT_BYTES_MAX, document};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use std::collections::{HashMap, HashSet};
@@ -56,7 +56,7 @@ pub(crate) fn read_patient(fields: &mut RowFields, seen_patients: &mut SeenPatie
         patient.document = document;
         fields.emit(Phase::Patients, Ok(Item::Patient(patient)));
         if let Some(text) = overflow {
-            document::attach_text(fields, &who, "Cadastro", None, text);
+            fields::attach_text(fields, &who, "Cadastro", None, text);
         }
     } else if first_details != details {
         visit.remarks = changed_details(&patient, &kept);

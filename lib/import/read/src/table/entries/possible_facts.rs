@@ -1,14 +1,14 @@
 //! The texts of a row that only a person can confirm for the chart: a possible allergy, and notes on cells.
 
-use super::document::ExtraColumns;
-use super::records::ChartEntry;
+use super::records::{AllergyClue, ChartEntry};
+use crate::document::ExtraColumns;
 use crate::fault::{Fault, Problem};
 use crate::item::{Doubt, Item, PatientRef};
 use crate::outline::{ColumnMeaning, TableKind};
 use crate::table::Table;
-use crate::table::columns::doubts::{REACTIONS, Suspicion, cell, problem};
+use crate::table::columns::doubts::{cell, problem};
 use crate::table::columns::header;
-use crate::table::columns::header::Heading;
+use crate::table::columns::header::{Heading, REACTIONS, Suspicion};
 use crate::table::corrections::{MarkAnswer, TableCorrections};
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
@@ -34,13 +34,6 @@ impl PossibleFact {
             false => ChartEntry::remark(who, &self.text),
         }
     }
-}
-
-/// A cell that may name an allergy.
-pub(crate) struct AllergyClue {
-    pub(crate) column: usize,
-    text: String,
-    pub(crate) doubt: Doubt,
 }
 
 impl Table {
@@ -90,7 +83,8 @@ impl Table {
             }
             Some(Suspicion::AfterAllergy) => {
                 let text = cell(row, at);
-                cells::parse_flag(&cell(row, at.saturating_sub(1))) == Some(true) && cells::parse_flag(&text).is_none()
+                values::parse_flag(&cell(row, at.saturating_sub(1))) == Some(true)
+                    && values::parse_flag(&text).is_none()
             }
             _ => false,
         };

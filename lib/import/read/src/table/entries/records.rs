@@ -1,9 +1,8 @@
 //! Reads chart content from rows: the text of a visit, and allergies.
 
-use super::document::ExtraColumns;
 use super::fields::{RowFields, single_line};
-use super::{consent, document, files, times};
-use crate::DOCUMENT_BYTES_MAX;
+use super::{consent, fields, files, times};
+use crate::document::ExtraColumns;
 use crate::fault::{Fault, Problem};
 use crate::item::{
     Attachment, AttachmentLocation, AttachmentOwner, DirectoryRef, Doubt, Item, Moment, PatientRef, Phase, Record,
@@ -13,11 +12,11 @@ use crate::table::columns::header::Heading;
 use crate::table::rich_text::{entities, packed};
 use crate::table::source::cells;
 use crate::values::{self, key};
+use crate::{DOCUMENT_BYTES_MAX, document};
 use jiff::civil::Time;
 use plantao_import_words::titles::MeaningDetail;
 use serde_json::json;
 
-const ALLERGY_STATES: &str = "http://terminology.hl7.org/CodeSystem/allergyintolerance-clinical";
 const TITLE_CHARS_MAX: usize = 300;
 
 /// Word prefixes for the kinds of record that programs keep in separate tables.
@@ -42,14 +41,14 @@ pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
     };
     let who = fields.take_patient_ref()?.ok_or_else(|| fields.missing_patient())?;
     // Until a correction names the allergy column, a row of an allergy table is only a question. A note would outlast the answer.
-    let is_open = |clue: &super::possible_facts::AllergyClue| {
+    let is_open = |clue: &AllergyClue| {
         matches!(clue.doubt, Doubt::Possible { problem: Problem { column: None, .. }, is_answered: false })
     };
     let is_of_allergies = fields
         .table
         .headings
         .iter()
-        .any(|it| it.suspicion == Some(crate::table::columns::doubts::Suspicion::InAllergyTable));
+        .any(|it| it.suspicion == Some(crate::table::columns::header::Suspicion::InAllergyTable));
     if is_of_allergies && !fields.table.defers_questions && fields.table.clues(fields.row).iter().any(is_open) {
         return Ok(());
     }
@@ -150,7 +149,7 @@ impl ChartEntry {
         if let Some(Moment::Local(clock)) = self.authored
             && clock.time() != Time::midnight()
         {
-            kept.add("Hora", cells::time_text(clock.time()));
+            kept.add("Hora", values::time_text(clock.time()));
         }
         if !self.remarks.is_empty() {
             kept.add("Cadastro nesta data", self.remarks.clone());
@@ -187,7 +186,7 @@ impl ChartEntry {
             // A file is identified by its bytes, so the right text would enter the chart beside the legacy text.
             fields.emit(Phase::Records, Err(Fault::FormattedText.into()));
         } else {
-            document::attach_text(fields, &who, "Evolução", self.authored, self.plain_text(&kept));
+            fields::attach_text(fields, &who, "Evolução", self.authored, self.plain_text(&kept));
         }
         for path in self.images.iter().filter(|_| !self.is_deleted) {
             let image = files::find(fields.find_file, path).map(|part| {
@@ -200,15 +199,7 @@ impl ChartEntry {
 
     /// Builds an allergy record. It has no id, so a changed cell adds a record and never replaces one.
     pub(super) fn allergy(&self, who: &PatientRef, text: &str, kept: &ExtraColumns) -> Item {
-        let document = document::to_bytes(json!({
-            "resourceType": "AllergyIntolerance",
-            "clinicalStatus": { "coding": [{ "system": ALLERGY_STATES, "code": "active" }] },
-            "patient": document::subject(who),
-            "code": { "text": if cells::parse_flag(text) == Some(true) { "Alergia não especificada" } else { text } },
-            "recordedDate": self.authored.map(document::date_time),
-            "recorder": document::reference(self.author.as_ref()),
-            "note": kept.notes(),
-        }));
+        let document = document::allergy(who, text, self.authored, self.author.as_ref(), kept);
         let (id, kind, patient) = (String::new(), "AllergyIntolerance".to_owned(), who.clone());
         Item::Record(Record {
             id,
@@ -254,15 +245,6 @@ impl ChartEntry {
     }
 }
 
-/// Builds the document for an allergy that a calendar event mentions.
-pub(crate) fn allergy_document(text: &str) -> Option<bytes::Bytes> {
-    let Item::Record(record) = ChartEntry::default().allergy(&PatientRef::default(), text, &ExtraColumns::default())
-    else {
-        return None;
-    };
-    Some(record.document)
-}
-
 /// Takes the cells that name an allergy. Denials and unclear marks are only kept in the document.
 pub(super) fn take_allergies(fields: &mut RowFields) -> Vec<String> {
     let (denials, allergies): (Vec<_>, Vec<_>) = fields
@@ -271,4 +253,11 @@ pub(super) fn take_allergies(fields: &mut RowFields) -> Vec<String> {
         .partition(|field| values::denies_allergy(&field.text) || cells::is_unclear(&field.text));
     denials.into_iter().for_each(|field| fields.put_back(field));
     allergies.iter().map(|field| fields.table.headings[field.column].allergy_text(&field.text)).collect()
+}
+
+/// A cell that may name an allergy.
+pub(crate) struct AllergyClue {
+    pub(crate) column: usize,
+    pub(crate) text: String,
+    pub(crate) doubt: Doubt,
 }

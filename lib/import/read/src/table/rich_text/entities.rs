@@ -1,6 +1,6 @@
 //! HTML entities. A reader decodes the basic ones, and a record's document then gets all others decoded.
 
-use crate::table::entries::document;
+use crate::document;
 use bytes::Bytes;
 use encoding_rs::WINDOWS_1252;
 use serde_json::Value;
@@ -59,7 +59,7 @@ pub(crate) fn decode_basic(text: &str) -> String {
             None => plain.extend(["&", piece]),
         }
     }
-    crate::table::source::cells::compose_accents(&plain)
+    crate::values::compose_accents(&plain)
 }
 
 fn entity(name: &str) -> Option<String> {

@@ -2,7 +2,7 @@
 
 use super::entities;
 use super::layout::{Grid, ListMarker};
-use super::packed::{PICTURE, TextVersion, lines};
+use super::plain::{PICTURE, TextVersion, lines};
 
 const BREAKING_TAGS: &str = "p br div li tr ul ol table h1 h2 h3 h4 h5 h6";
 /// Tags that are dropped. Others stay: striking a word out changes a text's meaning, and "<limite>" may not be a tag at all.

@@ -4,4 +4,5 @@ pub(super) mod entities;
 mod html;
 mod layout;
 pub(super) mod packed;
+pub(super) mod plain;
 pub(super) mod rtf;

@@ -1,5 +1,6 @@
 //! Cells that hold JSON or HTML, as iClinic and other web programs export their lists and texts.
 
+use super::plain::{BULLETS, PlainText, TextVersion, chooses_symbols, lines};
 use super::{entities, html, rtf};
 use crate::encoding::garbled;
 use crate::fault::Fault;
@@ -7,17 +8,6 @@ use serde_json::{Map, Value};
 
 /// The keys of a packed block that hold only bookkeeping.
 const TECHNICAL: [&str; 6] = ["id", "pk", "kind", "ordering", "date_added", "tab"];
-/// The bullets of Word's lists, as the fonts of symbols have them.
-pub(super) const BULLETS: [char; 8] = ['·', '•', '§', 'Ø', 'ü', '\u{f0b7}', '\u{f0a7}', '\u{f0d8}'];
-/// Stands where a note had an embedded picture, so that its reader knows.
-pub(super) const PICTURE: &str = "[imagem não importada]";
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum TextVersion {
-    /// The [legacy text](crate::Record::first_reading), which must never change.
-    Legacy,
-    Full,
-}
 
 fn unpack(cell: &str) -> Option<Value> {
     let json = cell
@@ -34,13 +24,6 @@ pub(crate) fn names(cell: &str) -> String {
         Some(one) => vec![one],
     };
     list.iter().filter_map(|one| one["name"].as_str().or(one.as_str())).collect::<Vec<_>>().join(", ")
-}
-
-/// A cell as plain text.
-pub(crate) struct PlainText {
-    pub(crate) text: String,
-    /// The text of the [legacy text](crate::Record::first_reading).
-    pub(crate) legacy_text: String,
 }
 
 /// Returns the cell as plain text. The paths of the images that it names are added to `images`.
@@ -82,16 +65,6 @@ fn has_meaning_in_its_style(cell: &str) -> bool {
         })
 }
 
-/// Whether an HTML tag in lower case chooses a font of symbols.
-pub(crate) fn chooses_symbols(tag: &str) -> bool {
-    tag.contains("font") && (tag.contains("symbol") || tag.contains("wingdings"))
-}
-
-/// Whether `raised` text would join the number `before` it, as 10³ would become 103.
-pub(crate) fn is_exponent(before: &str, raised: &str) -> bool {
-    before.ends_with(|it: char| it.is_ascii_digit()) && raised.starts_with(|it: char| it.is_ascii_digit() || it == '-')
-}
-
 /// The recursion is bounded, because the JSON parser limits the depth.
 fn describe(value: &Value, reading: TextVersion, images: &mut Vec<String>) -> String {
     match value {
@@ -119,8 +92,4 @@ fn describe_block(block: &Map<String, Value>, reading: TextVersion, images: &mut
             _ => format!("{key}: {text}"),
         }
     }))
-}
-
-pub(crate) fn lines(parts: impl Iterator<Item = String>) -> String {
-    parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n")
 }

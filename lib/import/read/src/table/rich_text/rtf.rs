@@ -1,7 +1,7 @@
 //! The text of a cell that holds RTF, as desktop programs store their notes.
 
 use super::layout::Grid;
-use super::packed::{BULLETS, PICTURE, PlainText, TextVersion, is_exponent};
+use super::plain::{BULLETS, PICTURE, PlainText, TextVersion, is_exponent};
 use crate::fault::Fault;
 use encoding_rs::WINDOWS_1252;
 use std::collections::{BTreeSet, VecDeque};

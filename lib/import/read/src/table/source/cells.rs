@@ -1,8 +1,7 @@
 //! Cleans the text of a cell of the artefacts that the saving program added.
 
 use crate::item::Moment;
-use crate::values::{self, DateOrder};
-use jiff::civil::{DateTime, Time};
+use crate::values::{self, DateOrder, compose_accents, local_text, parse_flag, time_text};
 
 /// The text that stands for a workbook cell with an error, or with a formula that has no result.
 pub(super) const ERROR: &str = "#VALUE!";
@@ -71,16 +70,6 @@ pub(crate) fn number(cell: &str) -> Option<f64> {
     cell.split([',', '.']).all(is_digits).then(|| cell.replace(',', ".").parse().ok())?
 }
 
-/// Parses a yes or a no, as people and programs write them.
-pub(crate) fn parse_flag(cell: &str) -> Option<bool> {
-    match values::key_or_symbol(cell).trim_end_matches(['\u{fe0e}', '\u{fe0f}']) {
-        "✓" | "✔" | "✅" | "☑" | "√" => Some(true),
-        "sim" | "s" | "yes" | "y" | "true" | "t" | "verdadeiro" | "1" | "x" => Some(true),
-        "nao" | "n" | "no" | "false" | "f" | "falso" | "0" => Some(false),
-        _ => None,
-    }
-}
-
 /// Whether a cell holds something other than a no or a database's zero date.
 pub(crate) fn is_affirmative(cell: &str) -> bool {
     values::is_symbol(cell)
@@ -95,34 +84,6 @@ pub(crate) fn is_mark(cell: &str) -> bool {
 /// Whether a cell is a symbol that may mean yes or no, such as a cross, a dot or a question mark.
 pub(crate) fn is_unclear(cell: &str) -> bool {
     values::is_symbol(cell) && parse_flag(cell).is_none()
-}
-
-/// Joins the letters of Portuguese with their accents, which macOS writes apart.
-pub(crate) fn compose_accents(text: &str) -> String {
-    const ACCENTS: [(char, &str, &str); 6] = [
-        ('\u{300}', "aeiouAEIOU", "àèìòùÀÈÌÒÙ"),
-        ('\u{301}', "aeiouAEIOU", "áéíóúÁÉÍÓÚ"),
-        ('\u{302}', "aeiouAEIOU", "âêîôûÂÊÎÔÛ"),
-        ('\u{303}', "anoANO", "ãñõÃÑÕ"),
-        ('\u{308}', "aeiouAEIOU", "äëïöüÄËÏÖÜ"),
-        ('\u{327}', "cC", "çÇ"),
-    ];
-    if text.is_ascii() {
-        return text.to_owned();
-    }
-    let join = |letter: char, accent: char| {
-        let (_, plain, accented) = ACCENTS.iter().find(|(known, ..)| *known == accent)?;
-        accented.chars().nth(plain.find(letter)?)
-    };
-    let mut result = String::with_capacity(text.len());
-    for c in text.chars() {
-        let joined = result.chars().next_back().and_then(|letter| join(letter, c));
-        if joined.is_some() {
-            result.pop();
-        }
-        result.push(joined.unwrap_or(c));
-    }
-    result
 }
 
 /// Normalises dates, times, numbers and booleans, which each program spells differently. Other texts are unchanged.
@@ -174,14 +135,4 @@ fn canonical_time(value: &str) -> Option<String> {
     // "1:20" may be a dilution, so only a time with seconds is rewritten.
     let has_seconds = value.split(':').count() == 3 && value.split(':').all(is_digits);
     has_seconds.then(|| values::time(value))?.map(time_text)
-}
-
-/// Formats a time as "24/11/2026 14:45", or as the day alone if it is midnight.
-pub(crate) fn local_text(clock: DateTime) -> String {
-    let day = clock.strftime("%d/%m/%Y");
-    if clock.time() == Time::midnight() { day.to_string() } else { format!("{day} {}", time_text(clock.time())) }
-}
-
-pub(crate) fn time_text(time: Time) -> String {
-    time.strftime(if time.second() == 0 { "%H:%M" } else { "%H:%M:%S" }).to_string()
 }

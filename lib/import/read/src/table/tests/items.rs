@@ -258,7 +258,7 @@ fn the_file_lists_that_extract_writes_keep_every_field() {
         consent: "c-1".into(),
         name: "-".into(),
         remarks: "=a,  b".into(),
-        ..entries::document::attachment(
+        ..crate::document::attachment(
             AttachmentOwner::Patient(PatientRef { id: "007".into(), ..PatientRef::default() }),
             AttachmentLocation::Part(1),
         )

@@ -69,7 +69,7 @@ impl Outcome {
                 Ok(Item::Consent(consent)) => format!("{:?}", consent.answer),
                 Ok(Item::Booking(booking)) => {
                     let who = booking.patient.map_or(format!("block {}", booking.service), |who| who.name);
-                    let [start, end] = [booking.start, booking.end].map(entries::document::moment_text);
+                    let [start, end] = [booking.start, booking.end].map(crate::document::moment_text);
                     format!("{who}, {start} to {end}, {:?}", booking.status)
                 }
                 Ok(Item::Attachment(_)) => "Attachment".to_owned(),

@@ -4,7 +4,7 @@ use super::RowBuilder;
 use crate::LINE_BYTES_MAX;
 use crate::encoding::{Utf8Reader, garbled};
 use crate::fault::Fault;
-use crate::table::rich_text::{entities, packed};
+use crate::table::rich_text::{entities, plain};
 use crate::table::source::rows::{COLUMNS_MAX, Row, RowOrigin, RowSource};
 use std::io::{self, BufRead, Read, Seek};
 use std::ops::ControlFlow::{self, Continue};
@@ -78,10 +78,10 @@ impl HtmlTableParser {
             "/td" | "/th" => self.end_cell(),
             "br" | "/p" | "/div" | "/li" => self.cell.iter_mut().for_each(|(text, _)| text.push('\n')),
             "s" | "del" | "strike" => self.row_builder.row.marks.is_struck = true,
-            "sup" if self.cell.as_ref().is_some_and(|(cell, _)| packed::is_exponent(cell, text)) => {
+            "sup" if self.cell.as_ref().is_some_and(|(cell, _)| plain::is_exponent(cell, text)) => {
                 self.row_builder.row.fault = Some(Fault::FormattedText);
             }
-            _ if self.cell.is_some() && packed::chooses_symbols(&tag) => {
+            _ if self.cell.is_some() && plain::chooses_symbols(&tag) => {
                 self.row_builder.row.fault = Some(Fault::FormattedText)
             }
             _ => {}

@@ -1,9 +1,9 @@
 //! The two layouts that Plantão defines itself: the standard one, and the output of `plantaod extract`, which adds other views of
 //! the same data to it.
 
-use super::names::without_gzip;
 use crate::inventory::source::ByteSource;
 use crate::item::Phase;
+use crate::recognise::names::without_gzip;
 use crate::{encoding, values};
 use serde_json::Value;
 
@@ -42,7 +42,7 @@ pub(crate) fn is_view(file_name: &str, source: &ByteSource) -> bool {
         return first_line(source).is_some_and(|line| values::key(&line).starts_with(titles));
     }
     let lists = ["index.ndjson", "versions.ndjson", "pending.ndjson", "held.ndjson", "withdrawn.csv"];
-    lists.into_iter().chain(["trail.ndjson", "people.ndjson", crate::CARRIED_FILE]).any(|list| list == file_name)
+    lists.into_iter().chain(["trail.ndjson", "people.ndjson", CARRIED_FILE]).any(|list| list == file_name)
 }
 
 /// Whether a folder of this name in the output of `extract` holds only files that are not imported.
@@ -54,3 +54,6 @@ fn first_line(source: &ByteSource) -> Option<String> {
     let head = source.head(4 << 10).ok()?;
     Some(encoding::decode(&head).lines().next().unwrap_or_default().to_owned())
 }
+
+/// See [`Export::carried_part`](crate::Export::carried_part).
+pub const CARRIED_FILE: &str = "carried.ndjson";

@@ -1,34 +1,19 @@
 //! Recognises the cluster's own items in FHIR that it has exported, such as the extract of another of its timelines.
 //!
-//! [`crate::fhir`] rewrites each document on export, so the line's digest differs from the stored digest. Such a line has the
+//! `plantao-fhir` rewrites each document on export, so the line's digest differs from the stored digest. Such a line has the
 //! item's own id, and it equals that item if exporting the stored item gives the same line.
 
 use crate::client::{ImportClient, id_from};
 use crate::ledger::ItemError;
-use crate::phases::directory::DirectoryEntry;
 use bytes::Bytes;
 use data_encoding::BASE64;
 use plantao_import_read::WRITTEN_URL;
-use plantao_import_read::fhir::referenced_id;
 use plantao_net::id::Id;
-use plantao_proto::public::v1::{self, EntryKind};
+use plantao_proto::public::v1;
 use serde_json::Value;
 
 /// Limit on the versions of a record that are tried, newest first.
 const VERSIONS_MAX: usize = 16;
-
-/// Whether `ours` is a unit, a professional or a room with this stored document.
-pub(crate) fn matches_entry(kind: EntryKind, ours: &DirectoryEntry, stored: &[u8]) -> bool {
-    let Ok(line) = serde_json::from_slice::<Value>(&ours.document) else { return false };
-    let id = line["id"].as_str().unwrap_or_default();
-    let unit = line["managingOrganization"]["reference"].as_str().and_then(|it| referenced_id(it, "Organization"));
-    let resource = match kind {
-        EntryKind::Practitioner => plantao_fhir::practitioner(id, &ours.name, stored),
-        EntryKind::Room => plantao_fhir::location(id, unit.unwrap_or_default(), &ours.name, stored),
-        EntryKind::Unit | EntryKind::Unspecified => plantao_fhir::organization(id, &ours.name, stored),
-    };
-    [None, Some(0)].into_iter().any(|retired_ms| plantao_fhir::with_retirement(resource.clone(), retired_ms) == line)
-}
 
 /// A resource whose id is the UUID of a stored item.
 pub(crate) struct ExportedResource {

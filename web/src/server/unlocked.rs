@@ -1,7 +1,6 @@
 //! Unlocked sessions. A browser stores the sessions of several people, and none opens a page by itself. A
 //! password unlocks one session, which stays unlocked in this process until its idle timeout.
 
-use crate::gateway::TOKEN_LIFETIME;
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -114,3 +113,6 @@ mod tests {
         assert!(here.get("ticket").is_none());
     }
 }
+
+/// Each heartbeat brings a new gateway token, so a gateway token only has to outlast a switch to or from the gateway.
+pub(crate) const TOKEN_LIFETIME: Duration = Duration::from_secs(120);

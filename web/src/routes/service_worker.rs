@@ -1,11 +1,15 @@
 //! The gateway's additions to this unit's own HTTPS listener: the service worker's script, its gateway tokens, and its failback.
 
-use super::{Availability, BrowserId, EnabledGateway, browser, devices, own_node, parse_header};
-use crate::common::problem::Problem;
+use crate::cluster::view::own_node;
+use crate::common::problem::{PageResult, Problem};
+use crate::gateway::browser::reaches_gateway;
+use crate::gateway::missing_work::WAITING_HEADER;
+use crate::gateway::{Availability, BrowserId, EnabledGateway, browser, devices, parse_header};
+use crate::server::cookies::{Cookie, read_cookie};
 use crate::server::middleware;
 use crate::server::middleware::is_outside;
 use crate::server::networks::Peer;
-use crate::session::browser_request::{BrowserRequest, Cookie, PageResult, read_cookie};
+use crate::session::browser_request::BrowserRequest;
 use crate::{App, pages};
 use axum::Router;
 use axum::extract::{Request, State};
@@ -19,12 +23,11 @@ use std::time::Duration;
 
 pub(super) const TOKEN_HEADER: &str = "plantao-pass";
 const PEOPLE_HEADER: &str = "plantao-people";
-pub(super) const WAITING_HEADER: &str = "plantao-waiting";
 const SCRIPT: &str = concat!(include_str!("../../assets/needs.js"), include_str!("../../assets/door.js"));
 const NOTE_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// Returns all routes of the HTTPS listener. `unlock_code_routes` are never served through the gateway.
-pub(crate) fn routes(app: &Arc<App>, unlock_code_routes: Router<Arc<App>>) -> Router {
+/// Returns the pages of the HTTPS listener. `unlock_code_routes` are never served through the gateway.
+pub(super) fn routes(app: &Arc<App>, unlock_code_routes: Router<Arc<App>>) -> Router {
     let own =
         pages::all().merge(unlock_code_routes).route("/door.js", get(script)).route("/porta/volta", post(fail_back));
     middleware::https_router(own, app).layer(from_fn_with_state(Arc::clone(app), inform_worker))
@@ -104,11 +107,6 @@ async fn inform_worker(State(app): State<Arc<App>>, request: Request, next: Next
         }
     }
     response
-}
-
-/// Whether the browser's service worker reports that it has reached the gateway.
-pub(crate) fn reaches_gateway(request_headers: &HeaderMap) -> bool {
-    request_headers.get("plantao-reached").is_some_and(|header_value| header_value == "1")
 }
 
 const fn header_value(service: Availability) -> &'static str {

@@ -7,27 +7,33 @@
 //! sign-in from a foreign address may need a code. The gateway token replaces the cookie. A single URL for all requests costs the
 //! browser only one CORS preflight. The origin needs no check, because there are no cookies here that another site could abuse.
 
-use super::service_worker::{TOKEN_HEADER, add_gateway_token, add_sessions_header, sessions_from_worker};
-use super::{Availability, BrowserId, LastServerReport, own_node, short_code};
+use crate::cluster::view::own_node;
 use crate::common::problem::Problem;
-use crate::server::listener::RemotePort;
+use crate::gateway::client::{GatewayClient, HomeServerState};
+use crate::gateway::{Availability, BrowserId, LastServerReport, report, short_code};
+use crate::routes::service_worker::{TOKEN_HEADER, add_gateway_token, add_sessions_header, sessions_from_worker};
+use crate::server::cookies::{Cookie, cookie_prefix, read_cookie};
+use crate::server::listener::{Certificate, RemotePort};
 use crate::server::middleware;
 use crate::server::middleware::REDIRECT_AS_HEADER;
 use crate::server::networks::{NetworkSide, Peer};
-use crate::session::browser_request::{Cookie, cookie_prefix, read_cookie};
-use crate::{App, fhir, lock, pages};
+use crate::{App, fhir, lock, pages, server};
 use axum::Router;
-use axum::body::Bytes;
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::any;
+use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
 use plantao_proto::public::v1::{
-    Admission, AdmitBrowserRequest, LocateVisitorRequest, LocateVisitorResponse as Location,
+    Admission, AdmitBrowserRequest, LocateVisitorRequest, LocateVisitorResponse as Location, OpenDoor,
 };
-use std::net::Ipv6Addr;
+use std::future::pending;
+use std::net::{Ipv4Addr, Ipv6Addr};
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::net::TcpListener;
+use tokio::sync::watch;
 use tower::ServiceExt as _;
 
 /// The response header that says `served`, or why not. Service workers outlive upgrades, so its values never change meaning.
@@ -62,49 +68,7 @@ const FRAME_ASSET_REQUESTS: [&str; 12] = [
 /// The host of unwrapped requests. No link may use it.
 const HOST: &str = "door.invalid";
 
-/// Describes a browser that has come through the gateway, and its home unit.
-#[derive(Clone, Default)]
-pub(crate) struct GatewayClient {
-    /// The short name of the browser's home unit.
-    pub(crate) unit: String,
-    /// The short code by which a manager tells this browser from others.
-    pub(crate) code: String,
-    /// The origin of the home unit's web app, as the browser claims it. It is used only in links shown to this browser.
-    pub(crate) origin: String,
-    pub(crate) last_heard: LastServerReport,
-    pub(crate) home_server: HomeServerState,
-    /// The browser counts as outside the clinic.
-    pub(crate) needs_code: bool,
-    /// The browser does not come from its unit's public address.
-    pub(crate) is_away: bool,
-    /// The id by which nodes know the browser.
-    pub(crate) browser: Bytes,
-}
-
-impl GatewayClient {
-    /// Returns a warning that offline work may be missing, if no browser saw the home unit's server stop.
-    pub(crate) fn missing_work_warning(&self) -> Option<&'static str> {
-        (!self.last_heard.saw_stop && matches!(self.home_server, HomeServerState::Stopped | HomeServerState::Locked))
-            .then_some("Se alguém trabalhou sem internet nesta unidade, isso pode faltar aqui.")
-    }
-}
-
-/// The state of the server in the visitor's home unit.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum HomeServerState {
-    #[default]
-    Stopped,
-    Replaced,
-    /// The server works, but the web app's address no longer leads to it.
-    Moved,
-    /// The server runs, and waits for its unlock code.
-    Locked,
-    Rehearsing,
-    /// The server works again, and the service worker waits to see that it stays up.
-    Back,
-}
-
-pub(super) fn routes(app: &Arc<App>) -> Router {
+fn routes(app: &Arc<App>) -> Router {
     let no_unlock_code = async || {
         Problem::new(
             StatusCode::FORBIDDEN,
@@ -114,7 +78,7 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
     };
     let (app, pages) = (
         Arc::clone(app),
-        middleware::https_router(pages::all().route(lock::UNLOCK_CODE_PATH, any(no_unlock_code)), app),
+        middleware::https_router(pages::all().route(server::UNLOCK_CODE_PATH, any(no_unlock_code)), app),
     );
     fhir::routes(&app).fallback(async move |request: Request| {
         let mut response = match *request.method() {
@@ -265,4 +229,51 @@ fn unwrap_request(
         inner = inner.header(name, value);
     }
     inner.body(body).ok()
+}
+
+/// Reports to the node, and serves the gateway's visitors while the gateway is enabled. Never returns.
+pub(crate) async fn run(app: &Arc<App>) {
+    let (gateway, port) = (watch::Sender::new(None), watch::Sender::new(0));
+    tokio::join!(report(app, &gateway, &port), serve(app, gateway.subscribe(), &port));
+}
+
+/// Runs the gateway's listener. Its port and open connections survive a change of certificate.
+async fn serve(app: &Arc<App>, mut gateway: watch::Receiver<Option<OpenDoor>>, port: &watch::Sender<u16>) {
+    let mut listener = None;
+    loop {
+        let enabled = gateway.borrow_and_update().clone();
+        let serving: BoxFuture<'_, anyhow::Result<()>> = match enabled {
+            Some(enabled) => listen(app, enabled, &mut listener, port).boxed(),
+            None => {
+                listener = None;
+                port.send_replace(0);
+                pending().boxed()
+            }
+        };
+        tokio::select! {
+            Err(error) = serving => {
+                crate::log(format_args!("warning: this web app cannot serve the gateway's users: {error:#}"));
+                port.send_replace(0);
+                // The sender lives as long as this task.
+                let _ = gateway.changed().await;
+            }
+            _ = gateway.changed() => {}
+        }
+    }
+}
+
+async fn listen(
+    app: &Arc<App>,
+    enabled: OpenDoor,
+    listener: &mut Option<TcpListener>,
+    port: &watch::Sender<u16>,
+) -> anyhow::Result<()> {
+    let certificate = Certificate::for_gateway(enabled.certificate_pem, enabled.key_pem)?;
+    let listener = match listener {
+        Some(bound) => bound,
+        None => listener.insert(TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?),
+    };
+    port.send_replace(listener.local_addr()?.port());
+    crate::server::listener::serve(listener, Some(certificate), &app.options.networks, routes(app)).await;
+    Ok(())
 }

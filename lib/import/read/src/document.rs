@@ -1,19 +1,19 @@
-//! Builds the FHIR documents of rows. Their keys are in a fixed order, and empty values are omitted.
+//! Builds the FHIR documents of rows and calendar events. Their keys are in a fixed order, and empty values are omitted.
 
-use super::fields::RowFields;
 use crate::fault::{Fault, Problem};
-use crate::item::{Attachment, AttachmentLocation, AttachmentOwner, DirectoryRef, Item, Moment, PatientRef, Phase};
-use crate::table::source::cells;
+use crate::item::{Attachment, AttachmentLocation, AttachmentOwner, DirectoryRef, Moment, PatientRef};
+use crate::values;
 use bytes::Bytes;
 use jiff::Timestamp;
 use plantao_import_words::columns::COLUMN_URL;
 use serde_json::{Value, json};
 
-pub(super) const CPF_SYSTEM: &str = "https://saude.gov.br/fhir/sid/cpf";
+pub(crate) const CPF_SYSTEM: &str = "https://saude.gov.br/fhir/sid/cpf";
+const ALLERGY_STATES: &str = "http://terminology.hl7.org/CodeSystem/allergyintolerance-clinical";
 
 /// Values with the titles of their columns, sorted by title.
 #[derive(Default)]
-pub(super) struct ExtraColumns(Vec<(String, String)>);
+pub(crate) struct ExtraColumns(Vec<(String, String)>);
 
 impl ExtraColumns {
     pub(crate) fn add(&mut self, label: &str, value: String) {
@@ -27,7 +27,7 @@ impl ExtraColumns {
     }
 
     /// Adds the values to a document as its last field. Building them as JSON values would take most of a row's time.
-    pub(super) fn append_to(&self, document: &Bytes) -> Bytes {
+    pub(crate) fn append_to(&self, document: &Bytes) -> Bytes {
         let Some(open) = document.strip_suffix(b"}").filter(|_| !self.0.is_empty()) else { return document.clone() };
         let extension = |(label, value): &(String, String)| {
             let [label, value] = [label, value].map(|text| serde_json::to_string(text).unwrap_or_default());
@@ -68,7 +68,7 @@ fn drop_empty(value: &mut Value) -> bool {
 }
 
 /// Serialises a resource with the kept values. If they make it too large, they are returned as the text of an attachment instead.
-pub(super) fn with_extra_columns(
+pub(crate) fn with_extra_columns(
     resource: Value,
     kept: &ExtraColumns,
     bytes_max: usize,
@@ -102,15 +102,8 @@ pub(crate) fn attachment(owner: AttachmentOwner, location: AttachmentLocation) -
     }
 }
 
-/// Emits a text that is too large for a document as an attachment of the patient.
-pub(super) fn attach_text(fields: &mut RowFields, who: &PatientRef, name: &str, date: Option<Moment>, text: String) {
-    let plain = attachment(AttachmentOwner::Patient(who.clone()), AttachmentLocation::Inline(text.into()));
-    let attachment = Attachment { date, is_document: true, name: format!("{name}.txt"), ..plain };
-    fields.emit(Phase::Images, Ok(Item::Attachment(attachment)));
-}
-
 /// Builds a reference to the patient from the best identifier only, so that a corrected name leaves a record unchanged.
-pub(super) fn subject(who: &PatientRef) -> Value {
+pub(crate) fn subject(who: &PatientRef) -> Value {
     if !who.id.is_empty() {
         json!({ "identifier": { "value": who.id } })
     } else if !who.cpf.is_empty() {
@@ -130,7 +123,7 @@ pub(crate) fn reference(mention: Option<&DirectoryRef>) -> Value {
 }
 
 /// Formats a FHIR `dateTime`. FHIR allows a time only with a UTC offset, which a table rarely gives.
-pub(super) fn date_time(moment: Moment) -> String {
+pub(crate) fn date_time(moment: Moment) -> String {
     match moment {
         Moment::Local(clock) => clock.date().to_string(),
         Moment::Instant(_) => moment_text(moment),
@@ -139,7 +132,26 @@ pub(super) fn date_time(moment: Moment) -> String {
 
 pub(crate) fn moment_text(moment: Moment) -> String {
     match moment {
-        Moment::Local(clock) => cells::local_text(clock),
+        Moment::Local(clock) => values::local_text(clock),
         Moment::Instant(ms) => Timestamp::from_millisecond(ms).map(|instant| instant.to_string()).unwrap_or_default(),
     }
+}
+
+/// Builds an `AllergyIntolerance`.
+pub(crate) fn allergy(
+    who: &PatientRef,
+    text: &str,
+    authored: Option<Moment>,
+    author: Option<&DirectoryRef>,
+    kept: &ExtraColumns,
+) -> Bytes {
+    to_bytes(json!({
+        "resourceType": "AllergyIntolerance",
+        "clinicalStatus": { "coding": [{ "system": ALLERGY_STATES, "code": "active" }] },
+        "patient": subject(who),
+        "code": { "text": if values::parse_flag(text) == Some(true) { "Alergia não especificada" } else { text } },
+        "recordedDate": authored.map(date_time),
+        "recorder": reference(author),
+        "note": kept.notes(),
+    }))
 }

@@ -1,0 +1,50 @@
+//! A clinician's decisions about the items and the columns that an import has left on a chart.
+
+use crate::common::problem::{PageResult, Problem};
+use crate::session::staff_request::StaffRequest;
+use plantao_client::Id;
+use plantao_client::services::LOCAL;
+use plantao_fhir::readable;
+use plantao_proto::public::v1;
+use plantao_proto::public::v1::HeldVerdict;
+
+pub(crate) async fn decide_held_item(req: StaffRequest) -> PageResult {
+    let deciding = async {
+        let fields = &req.http.fields;
+        let verdict = match fields.get("decisao") {
+            "incluir" => HeldVerdict::Approved,
+            "descartar" => HeldVerdict::Dismissed,
+            _ => return Err(Problem::field("decisao")),
+        };
+        let item = v1::HeldItem { id: fields.id("item")?, patient_id: fields.id("cadastro")?, ..Default::default() };
+        req.client.settle_held(v1::SettleHeldRequest { verdict: verdict.into(), items: vec![item] }).await?;
+        crate::session::menu::import_tasks::forget(&req);
+        Ok(format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?))
+    };
+    match req.change_with_majority(deciding).await {
+        Err(problem) => super::overview::show(req.with_problem(problem)).await,
+        done => done,
+    }
+}
+
+pub(crate) async fn decide_column(req: StaffRequest) -> PageResult {
+    if !req.is_clinician() {
+        return Err(Problem::denied());
+    }
+    let deciding = async {
+        let fields = &req.http.fields;
+        let asked =
+            v1::GetSourceRequest { read: Some(LOCAL), patient_id: fields.id("cadastro")?, ..Default::default() };
+        let mut request =
+            v1::NoteSourceRequest { name: req.client.get_source(asked).await?.name, ..Default::default() };
+        let titles =
+            if fields.get("decisao") == "abrir" { &mut request.open_titles } else { &mut request.close_titles };
+        titles.push(readable::column_key(fields.get("titulo")));
+        req.note_write(req.client.note_source(request).await?);
+        Ok(format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?))
+    };
+    match req.change_with_majority(deciding).await {
+        Err(problem) => super::overview::show(req.with_problem(problem)).await,
+        done => done,
+    }
+}

@@ -1,0 +1,102 @@
+//! Turns a browser's request into the request of a signed-in person: checks the session, and chooses the unit.
+
+use crate::App;
+use crate::cluster::service_state::ServiceState;
+use crate::common::problem::Problem;
+use crate::common::time::Zone;
+use crate::server::cookies::Cookie;
+use crate::session::browser_request::BrowserRequest;
+use crate::session::menu::{blocked_bookings, copy_tasks, handover_tasks, import_tasks, privacy_tasks};
+use crate::session::staff_request::{RELOAD_FIELD, StaffRequest, works_in_a_unit};
+use axum::extract::{FromRequest, Request};
+use axum::response::{IntoResponse, Redirect, Response};
+use plantao_client::Error;
+use plantao_client::services::Acting;
+use plantao_text::code;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+/// `live.js` sets this header on background refreshes, which must not keep a session unlocked.
+const BACKGROUND_HEADER: &str = "plantao-background";
+
+impl FromRequest<Arc<App>> for StaffRequest {
+    type Rejection = Response;
+
+    async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Response> {
+        let http = BrowserRequest::from_request(request, app).await.map_err(IntoResponse::into_response)?;
+        if http.cluster_view.service_state == ServiceState::Down {
+            return Err(Redirect::to("/").into_response());
+        }
+        // A POST is not redirected, so that the form comes back with the person's input.
+        if http.cluster_view.is_overdue() && http.head.method.is_safe() && http.head.uri.path() != "/agenda" {
+            return Err(Redirect::to("/agenda").into_response());
+        }
+        let back =
+            http.head.uri.path_and_query().filter(|back| back.path() == "/agenda").map_or("", |path| path.as_str());
+        let sign_in = format!("/entrar?volta={}", form_urlencoded::byte_serialize(back.as_bytes()).collect::<String>());
+        Self::authenticate(http)
+            .await
+            .map_err(|error| Problem::from(error).into_response())?
+            .ok_or_else(|| Redirect::to(&sign_in).into_response())
+    }
+}
+
+impl StaffRequest {
+    /// Returns `None` unless the browser has an unlocked session that the node accepts.
+    pub(crate) async fn authenticate(http: BrowserRequest) -> Result<Option<Self>, Error> {
+        let Some(unlocked) = http.app.unlocked_sessions.get(http.cookie(Cookie::Ticket)) else { return Ok(None) };
+        let session = match http.session(&unlocked.token).await {
+            Ok(session) if session.has_second_factor || !http.is_outside() => session,
+            Err(error) if error.code() != Some(code::NO_SESSION) => return Err(error),
+            _ => return Ok(None),
+        };
+        let (person, mut units) = (session.person.unwrap_or_default(), session.units);
+        units.sort_by_cached_key(|unit| (unit.retired_ms != 0, unit.name.clone()));
+        // A retired unit opens only where the address names it.
+        let is_in_use = |slug: &&str| units.iter().any(|unit| unit.slug == **slug && unit.retired_ms == 0);
+        let usual = [unlocked.unit.as_str(), http.home_unit()].into_iter().find(is_in_use);
+        let only = units.iter().find(|unit| http.cluster_view.outbox_of(&unit.id).is_some_and(|outbox| outbox.overdue));
+        let candidates = [only.map_or("", |unit| &unit.slug), http.fields.get("unidade"), usual.unwrap_or_default()];
+        let unit = candidates
+            .iter()
+            .find_map(|slug| units.iter().find(|unit| unit.slug == *slug))
+            .or(units.first())
+            .cloned()
+            .unwrap_or_default();
+        if !http.head.headers.contains_key(BACKGROUND_HEADER) && !http.fields.has(RELOAD_FIELD) {
+            http.app.unlocked_sessions.touch(http.cookie(Cookie::Ticket), &unit.slug);
+        }
+        let is_everywhere = !works_in_a_unit(&person);
+        let client = http.cluster_view.client().acting_for(&Acting::Session {
+            token: &unlocked.token,
+            unit: if is_everywhere { "" } else { &unit.slug },
+        })?;
+        let mut req = Self {
+            zone: Zone::named(&unit.time_zone),
+            http,
+            person,
+            units,
+            unit,
+            client,
+            clinic_name: session.clinic_name,
+            draft_key: data_encoding::HEXLOWER.encode(&session.draft_key),
+            privacy_tasks: 0,
+            handover_tasks: 0,
+            import_tasks: 0,
+            copy_tasks: None,
+            agenda_gaps: Vec::new(),
+            agenda_days: None,
+            blocked_bookings: 0,
+            token: unlocked.token,
+            wrote_provisionally: AtomicBool::new(false),
+        };
+        (req.privacy_tasks, req.handover_tasks, req.import_tasks, req.copy_tasks, req.blocked_bookings) = tokio::join!(
+            privacy_tasks::count(&req),
+            handover_tasks::count(&req),
+            import_tasks::count(&req),
+            copy_tasks::count(&req),
+            blocked_bookings::count(&req)
+        );
+        Ok(Some(req))
+    }
+}
