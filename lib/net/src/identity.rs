@@ -7,7 +7,7 @@
 //! ```
 //! Each part is a slug: `[a-z0-9-]`, 1 to 64 characters. The issuer of a certificate chooses the slugs and must put no
 //! personal data in them, because identities appear in logs, file names and the audit trail. This module does not
-//! decide what an identity may *do*: the node's transport controls the planes, and `domain::access` has the rights of
+//! decide what an identity may *do*: the node's transport controls the planes, and `rules::engine::access` has the rights of
 //! each kind.
 
 use plantao_text::{Phrase, text};

@@ -1,10 +1,10 @@
 //! Connects the clinic's rules to Raft, which sees envelopes and outcomes only as bytes.
 
 use plantao_node_raft::machine::{AppliedEntry, ApplyError, CommittedEntry, RequestDeadline, StateMachine};
-use plantao_node_rules::ops::members::{CreateCluster};
-use plantao_node_rules::ops::upgrade::{RaiseLevel};
 use plantao_node_rules::base::codec::{self, DecodeError};
+use plantao_node_rules::ops::members::CreateCluster;
 use plantao_node_rules::ops::upgrade;
+use plantao_node_rules::ops::upgrade::RaiseLevel;
 use plantao_node_rules::{ClusterTime, Command, Envelope, NodeId, Outcome, RequestId, Role, View, chain_at, layout};
 use plantao_node_store::storage::metadata::level::FormatLevels;
 
@@ -80,8 +80,8 @@ fn level_set_by(command: &Command) -> Option<u32> {
 
 #[cfg(test)]
 mod tests {
-    use plantao_node_rules::clinic::images::{ExpireIntents};
     use super::*;
+    use plantao_node_rules::clinic::images::ExpireIntents;
     use plantao_node_rules::command::Tag;
     use plantao_node_rules::{Actor, ActorId};
 

@@ -1,5 +1,5 @@
 //! The faults of a file, a row or a value. A message never quotes the file, because its text may name a person.
-//! Each fault has a number, under which `text/src/codes/import.txt` has its Portuguese text.
+//! Each fault has a number, under which `lib/messages/pt-BR/code.ftl` has its Portuguese text.
 
 use plantao_text::{Phrase, code, text};
 

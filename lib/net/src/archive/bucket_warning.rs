@@ -2,7 +2,7 @@
 
 use plantao_text::text;
 
-/// A weakness of a bucket, or a sign of an attack on it. `text` has the Portuguese of each sentence.
+/// A weakness of a bucket, or a sign of an attack on it. The catalogue has the Portuguese of each sentence.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum BucketWarning {
     #[error(
