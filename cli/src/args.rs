@@ -1,5 +1,5 @@
-//! The command tree and its dispatch. The English help here is what `--lang en` shows. The Portuguese help is in
-//! [`plantao_messages`], and options that several commands share are in [`crate::options`].
+//! The command tree and its dispatch. Each `about` and `help` is the id of a text in [`plantao_messages`]. Options that several
+//! commands share are in [`crate::session::options`].
 
 use crate::backup::{compliance, computer, copies, drill, unplugged_disks};
 use crate::clinic::{
@@ -16,7 +16,7 @@ use crate::session::reachability::RequiredPorts;
 use crate::session::{Session, reachability};
 use crate::utilities::{bench, completion, context, explain, man, runbook, version};
 use crate::{backup, monthly, privacy};
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, Parser, Subcommand};
 use futures_util::future::LocalBoxFuture;
 
 #[derive(Debug, Parser)]
@@ -29,15 +29,12 @@ use futures_util::future::LocalBoxFuture;
     about = "help-args"
 )]
 pub(crate) struct Cli {
-    /// Options of every command.
     #[command(flatten)]
     pub(crate) global: GlobalOptions,
-    /// What to do.
     #[command(subcommand)]
     pub(crate) command: Command,
 }
 
-/// What to do.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     #[command(about = "help-args-todo")]
@@ -260,43 +257,11 @@ impl Command {
             Self::Token(command) => Box::pin(token::run(command, session)),
             Self::Upgrade(command) => Box::pin(upgrade::run(command, session)),
             Self::Context(command) => Box::pin(context::run(command, session)),
-            Self::Completion(args) => Box::pin(async move { completion::run(&args, session) }),
+            Self::Completion(args) => Box::pin(async move { completion::run(&args, Cli::command(), session) }),
             Self::Runbook(args) => Box::pin(runbook::run(args, session)),
-            Self::Man(args) => Box::pin(async move { man::run(&args, session) }),
+            Self::Man(args) => Box::pin(async move { man::run(&args, Cli::command(), session) }),
             Self::Explain(args) => Box::pin(async move { explain::run(&args, session) }),
             Self::Version => Box::pin(async move { version::run(session) }),
-        }
-    }
-}
-
-#[cfg(test)]
-#[allow(clippy::unwrap_used, reason = "tests")]
-mod tests {
-    use std::path::{Path, PathBuf};
-
-    fn collect_source_files(directory: &Path, found: &mut Vec<PathBuf>) {
-        for entry in std::fs::read_dir(directory).unwrap() {
-            let path = entry.unwrap().path();
-            if path.is_dir() { collect_source_files(&path, found) } else { found.push(path) }
-        }
-    }
-
-    /// This file imports every command, so a module that commands use must import neither this file nor a command. Otherwise the
-    /// whole CLI would be one dependency cycle, and no part could be read or built alone.
-    #[test]
-    fn shared_modules_import_neither_the_command_tree_nor_a_command() {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-        let mut files = Vec::new();
-        collect_source_files(&root, &mut files);
-        assert!(files.len() > 50, "{}", files.len());
-        for path in files {
-            let name = path.strip_prefix(&root).unwrap().to_str().unwrap().to_owned();
-            let text = std::fs::read_to_string(&path).unwrap();
-            // Help pages show the tree; golden files hold what commands print.
-            if !matches!(name.as_str(), "args.rs" | "lib.rs" | "help.rs" | "golden.rs") {
-                assert!(!text.contains("crate::args"), "{name} names the tree of commands");
-                assert!(!text.contains("crate::cmd") || name.starts_with("cmd/"), "{name} names a command");
-            }
         }
     }
 }

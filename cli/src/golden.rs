@@ -2,16 +2,18 @@
 //! `PLANTAO_UPDATE_GOLDEN=1 cargo test -p plantao-cli`, then read the difference.
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+use crate::args::Cli;
 use crate::backup::{prune, restore_images};
 use crate::failure::Failure;
 use crate::help;
 use crate::help::examples;
 use crate::monitoring::status::samples;
 use crate::monitoring::top;
+use crate::output::failure_message::RefusalSubject;
 use crate::output::{Format, Output, Report, Style, format_failure};
-use crate::session::names::RefusalSubject;
 use crate::time::{FormattedSlot, ZONE_DEFAULT, Zone};
 use clap::Command;
+use clap::CommandFactory;
 use plantao_client::error::{Held, Refusal};
 use plantao_messages::Lang;
 use plantao_messages::alerts::ALERTS;
@@ -395,7 +397,7 @@ fn walk(command: &Command, path: &mut Vec<String>, visit: &mut dyn FnMut(&Comman
 #[test]
 fn help_pages_match_golden_files() {
     for (lang, name) in [(Lang::PtBr, "help.pt-br.txt"), (Lang::En, "help.en.txt")] {
-        let pages = help::help_tree(lang);
+        let pages = help::help_tree(Cli::command(), lang);
         let mut text = String::new();
         walk(&pages, &mut Vec::new(), &mut |command, path| {
             let page = command.clone().term_width(100).render_help();
@@ -408,7 +410,7 @@ fn help_pages_match_golden_files() {
 /// Otherwise a page without examples, or in the wrong language, would be noticed only by the user who needs it.
 #[test]
 fn every_command_has_examples_and_portuguese_help() {
-    let english = <crate::args::Cli as clap::CommandFactory>::command();
+    let english = Cli::command();
     let mut missing = Vec::new();
     walk(&english, &mut Vec::new(), &mut |command, path| {
         if !examples::all().any(|examples| examples.path == path) {
@@ -432,7 +434,7 @@ fn every_help_example_parses() {
     for examples in examples::all() {
         for line in examples.lines {
             let words = shell_words(line);
-            let parsed = help::help_tree(Lang::En).try_get_matches_from(&words);
+            let parsed = help::help_tree(Cli::command(), Lang::En).try_get_matches_from(&words);
             assert!(parsed.is_ok(), "{line}\n{}", parsed.unwrap_err());
             assert!(line.starts_with(&format!("plantao {}", examples.path)) || examples.path.is_empty(), "{line}");
         }
@@ -441,7 +443,7 @@ fn every_help_example_parses() {
 
 #[test]
 fn a_narrow_terminal_breaks_no_example() {
-    walk(&help::help_tree(Lang::En), &mut Vec::new(), &mut |command, path| {
+    walk(&help::help_tree(Cli::command(), Lang::En), &mut Vec::new(), &mut |command, path| {
         let page = command.clone().term_width(40).render_help().to_string();
         for line in examples::all().find(|examples| examples.path == path).unwrap().lines {
             assert!(page.contains(line), "{page}");
@@ -464,7 +466,7 @@ fn every_alert_command_parses() {
     for alert in ALERTS {
         for page in [Lang::En, Lang::PtBr].map(|lang| alert.page(lang)) {
             for command in commands_in(page) {
-                let parsed = help::help_tree(Lang::En).try_get_matches_from(shell_words(&command));
+                let parsed = help::help_tree(Cli::command(), Lang::En).try_get_matches_from(shell_words(&command));
                 assert!(parsed.is_ok(), "{}: {command}\n{}", alert.name, parsed.unwrap_err());
                 count += 1;
             }
@@ -490,5 +492,5 @@ pub(crate) fn shell_words(line: &str) -> Vec<String> {
 
 #[test]
 fn command_tree_passes_clap_assertions() {
-    <crate::args::Cli as clap::CommandFactory>::command().debug_assert();
+    Cli::command().debug_assert();
 }

@@ -4,10 +4,10 @@
 //! args ─► session (context, zone, output) ─► <area>/<command> ─► session/calls ─► client
 //!                                                └► Report ─► output (table, json, tsv)      Failure ─► text, exit
 //! ```
-//! The areas are `monitoring`, `cluster`, `backup`, `security`, `clinic`, `privacy` and `utilities`.
+//! The areas are `monitoring`, `backup`, `security`, `cluster`, `clinic`, `privacy` and `utilities`. Each may use those before it.
 
 mod args;
-pub(crate) mod backup;
+mod backup;
 mod certificates;
 mod clinic;
 mod cluster;
@@ -18,25 +18,24 @@ mod golden;
 mod help;
 mod input;
 mod monitoring;
-pub(crate) mod monthly;
+mod monthly;
 mod output;
-pub(crate) mod privacy;
+mod privacy;
 mod security;
 mod session;
+mod time;
 mod utilities;
 
-mod time;
-
 use crate::args::{Cli, Command};
+use crate::clinic::import;
 use crate::exit::{Exit, USAGE_EXIT};
 use crate::failure::Failure;
 use crate::output::{Output, Style};
 use crate::session::Session;
-use crate::session::names::RefusalSubject;
+use crate::session::names::refusal_subject;
 use crate::time::Zone;
-use clap::FromArgMatches;
 use clap::error::ErrorKind;
-use clinic::import;
+use clap::{CommandFactory, FromArgMatches};
 use plantao_messages::Lang;
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -52,8 +51,11 @@ pub fn main() -> ExitCode {
     }
     let parse = |arguments: &[OsString]| {
         // Only a help page or an error needs the command tree with its help texts.
-        let parse_with_help =
-            |_| help::help_tree(lang).try_get_matches_from(arguments).and_then(|found| Cli::from_arg_matches(&found));
+        let parse_with_help = |_| {
+            help::help_tree(Cli::command(), lang)
+                .try_get_matches_from(arguments)
+                .and_then(|found| Cli::from_arg_matches(&found))
+        };
         <Cli as clap::Parser>::try_parse_from(arguments).or_else(parse_with_help)
     };
     let folder_import = import::interpretations_with_folder_as_path(&arguments).find_map(|(arguments, path)| {
@@ -80,9 +82,9 @@ fn report_parse_result(error: &clap::Error, lang: Lang, arguments: &[OsString]) 
     match error.kind() {
         ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => {
             let page = error.render().to_string();
-            let is_short =
-                arguments.iter().any(|word| word == "-h") && page == help::help_tree(lang).render_help().to_string();
-            let page = if is_short { help::help_page_for(&[], lang) } else { page };
+            let is_short = arguments.iter().any(|word| word == "-h")
+                && page == help::help_tree(Cli::command(), lang).render_help().to_string();
+            let page = if is_short { help::help_page_for(Cli::command(), &[], lang) } else { page };
             out.write_raw(page.as_bytes()).map_or_else(|failure| failure.exit(), |()| Exit::Done)
         }
         _ if plantao_messages_help::wants_json(arguments) => {
@@ -91,7 +93,7 @@ fn report_parse_result(error: &clap::Error, lang: Lang, arguments: &[OsString]) 
         }
         // A user who names only a group of commands wants to see its subcommands.
         ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand | ErrorKind::MissingSubcommand => {
-            out.print_stderr(help::help_page_for(arguments, lang).trim_end());
+            out.print_stderr(help::help_page_for(Cli::command(), arguments, lang).trim_end());
             USAGE_EXIT
         }
         _ => {
@@ -126,7 +128,7 @@ fn run(cli: Cli, lang: Lang) -> Exit {
             _ = tokio::signal::ctrl_c() => Err(Failure::Interrupted),
         };
         if let Err(failure) = &result {
-            session.out.print_failure_about(failure, &RefusalSubject::of(&session, failure).await);
+            session.out.print_failure_about(failure, &refusal_subject(&session, failure).await);
         }
         result
     });

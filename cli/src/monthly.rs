@@ -10,19 +10,19 @@ use crate::failure::Failure;
 use crate::output::{Cell, Column, Format, Items, Output, Report, Table, Tone};
 use crate::session::Session;
 use clap::{Args, Parser};
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::{DrillScenario, ListDrillsRequest};
 use plantao_text::Phrase;
-use serde_json::{Map, json};
 
 #[derive(Debug, Args)]
 pub(crate) struct MonthlyArgs {
     #[arg(value_name = "DIR", required = true, help = "help-monthly-places")]
     places: Vec<String>,
-    #[arg(long = "ask-paper", help = "help-monthly-ask-paper", id = "ask_paper")]
+    #[arg(long = "ask-paper", help = "help-monthly-ask-paper")]
     ask_recovery_key: bool,
-    #[arg(long, value_name = "FILE", conflicts_with = "ask_paper", help = "help-monthly-recovery-file")]
+    #[arg(long, value_name = "FILE", conflicts_with = "ask_recovery_key", help = "help-monthly-recovery-file")]
     recovery_file: Option<String>,
     #[arg(long, help = "help-monthly-folder")]
     folder: bool,
@@ -145,10 +145,10 @@ fn summary(steps: &[(String, Exit)], is_done: bool, lang: Lang) -> Report {
     let footer = vec![if is_done { say!(lang, "todo-month-done") } else { say!(lang, "todo-month-failed") }];
     Report {
         kind: "monthly",
-        head: Map::from_iter([("done".to_owned(), json!(is_done))]),
+        head: object! { done: bool = is_done },
         items: Items::Many(
             "steps",
-            steps.iter().map(|(line, exit)| json!({"command": line, "exit_code": exit.code()})).collect(),
+            steps.iter().map(|(line, exit)| object! { command: &str = line, exit_code: u8 = exit.code() }).collect(),
         ),
         table: Table {
             footer,

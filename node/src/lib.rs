@@ -1,9 +1,9 @@
 //! The daemon `plantaod`: its command lines, on top of the crates in the folders beside `src`.
 //!
 //! ```text
-//! cmd ─► app ─► services ─► data ─► raft ─► store ─► base          cmd ─► local (processes of the demo)
+//! program ─► setup, run, restore, extract, inspect, quorum, lock, drill ─► archive, key_store, bootstrap ─► common
 //! ```
-//! Each crate may use those to its right.
+//! `program` parses the command line. Each command's folder may use the shared folders to its right.
 
 mod archive;
 pub mod bootstrap;

@@ -23,7 +23,7 @@ use plantao_node_store::storage::directory_lock::DirectoryLock;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_text::Phrase;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::Path;
 use std::time::{Duration, SystemTime};
@@ -156,9 +156,11 @@ impl UnlockService {
 
     fn answer(&self, request: UnlockRequest, user: u32) -> anyhow::Result<Value> {
         Ok(match request {
-            UnlockRequest::Closure => json!((!self.key_store.is_unlocked()).then(|| self.closure.borrow().word())),
+            UnlockRequest::Closure => {
+                serde_json::to_value((!self.key_store.is_unlocked()).then(|| self.closure.borrow().word()))?
+            }
             UnlockRequest::UnlockCode(typed) => {
-                json!(self.key_store.try_unlock_code(&Zeroizing::new(typed), now_ms(&self.config))?)
+                serde_json::to_value(self.key_store.try_unlock_code(&Zeroizing::new(typed), now_ms(&self.config))?)?
             }
             UnlockRequest::Save => self.key_store.unlocked()?.save().map(|()| Value::Null)?,
             UnlockRequest::UnlockServers(_) | UnlockRequest::Close
@@ -182,7 +184,7 @@ impl UnlockService {
                     (*may_hold_old_keys, *had_key_drive) = (true, false);
                     open.save()?;
                 }
-                json!(self.state(&open, fault))
+                serde_json::to_value(self.state(&open, fault))?
             }
         })
     }

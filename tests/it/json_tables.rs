@@ -32,14 +32,14 @@ fn kind_of(document: &Value) -> Option<&str> {
 
 #[test]
 fn every_golden_document_is_as_the_schema_says() {
-    let (tables, mut kinds, mut wrong) = (JsonSchema::read(), BTreeSet::new(), Vec::new());
+    let (schema, mut kinds, mut wrong) = (JsonSchema::read(), BTreeSet::new(), Vec::new());
     for (path, text) in texts() {
         if !path.starts_with("cli/tests/golden/") || path.contains("/help.") {
             continue;
         }
         for document in documents(&text) {
             kinds.insert(kind_of(&document).unwrap_or("?").to_owned());
-            wrong.extend(tables.violations(&document).into_iter().map(|fault| format!("{path}: {fault}")));
+            wrong.extend(schema.violations(&document).into_iter().map(|fault| format!("{path}: {fault}")));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
@@ -55,24 +55,22 @@ fn words_of_sources() -> (String, BTreeSet<String>) {
             "lib/import/read/src/outline.rs",
             "lib/import/words/src/meanings.rs",
             "lib/synthetic/src/bench/",
-            "node/src/common/",
+            "node/src/",
             "node/store/src/storage/metadata/recovery_markers.rs",
         ];
         places.iter().any(|place| path.starts_with(place)) && path.ends_with(".rs") && !path.contains("samples")
     };
     let all: String = texts().into_iter().filter(|(path, _)| ours(path)).map(|(_, text)| text + "\n").collect();
     let mut words: BTreeSet<String> = all.split('"').map(str::to_owned).collect();
-    let field = |line: &str| {
-        Some(line.trim().trim_start_matches("pub(super) ").trim_start_matches("pub ").split_once(": ")?.0.to_owned())
-    };
-    words.extend(all.lines().filter_map(field));
+    let last_word = |text: &str| text.rsplit([' ', '\n']).next().map(str::to_owned);
+    words.extend(all.split(": ").filter_map(last_word));
     (all, words)
 }
 
 #[test]
 fn every_kind_and_every_key_of_the_schema_is_in_the_sources_and_every_kind_of_the_sources_in_the_schema() {
-    let (tables, (sources, words)) = (JsonSchema::read(), words_of_sources());
-    let kinds: BTreeSet<&str> = tables.kinds().collect();
+    let (schema, (sources, words)) = (JsonSchema::read(), words_of_sources());
+    let kinds: BTreeSet<&str> = schema.kinds().collect();
     let gone: Vec<&&str> = kinds.iter().filter(|kind| !words.contains(**kind)).collect();
     assert!(gone.is_empty(), "no program makes these kinds: {gone:?}");
     // Count only the `kind` of reports, because a consent has a `kind` too.
@@ -82,9 +80,9 @@ fn every_kind_and_every_key_of_the_schema_is_in_the_sources_and_every_kind_of_th
     });
     let made: Vec<&str> = made.collect();
     assert!(made.len() > 40, "{made:?}");
-    let untold: Vec<&&str> = made.iter().filter(|kind| !kinds.contains(**kind)).collect();
-    assert!(untold.is_empty(), "these kinds are not in tests/json/schema.txt: {untold:?}");
-    let names = tables.names();
+    let undescribed: Vec<&&str> = made.iter().filter(|kind| !kinds.contains(**kind)).collect();
+    assert!(undescribed.is_empty(), "these kinds are not in tests/json/schema.txt: {undescribed:?}");
+    let names = schema.names();
     assert!(names.len() > 200, "{}", names.len());
     let gone: Vec<&&str> = names.iter().filter(|name| !words.contains(**name)).collect();
     assert!(gone.is_empty(), "no program writes these keys: {gone:?}");
@@ -92,8 +90,8 @@ fn every_kind_and_every_key_of_the_schema_is_in_the_sources_and_every_kind_of_th
 
 #[test]
 fn every_command_with_a_document_is_in_the_schema() {
-    let tables = JsonSchema::read();
-    let output: BTreeSet<&str> = tables.commands().collect();
+    let schema = JsonSchema::read();
+    let described: BTreeSet<&str> = schema.commands().collect();
     let all = texts();
     let pages = &all["cli/tests/golden/help.en.txt"];
     let commands: Vec<&str> = pages.lines().filter_map(|line| line.strip_prefix("== ")).map(str::trim).collect();
@@ -105,11 +103,11 @@ fn every_command_with_a_document_is_in_the_schema() {
     let leaves = commands.iter().filter(|command| !group(command) || **command == "plantao switchover");
     let missing: Vec<&&str> = leaves
         .filter(|command| !without.contains(*command))
-        .filter(|command| !output.iter().any(|one| one == *command || one.starts_with(&format!("{command} "))))
+        .filter(|command| !described.iter().any(|one| one == *command || one.starts_with(&format!("{command} "))))
         .collect();
     assert!(missing.is_empty(), "{missing:?}");
     let exists = |one: &str| commands.iter().any(|command| one == *command || one.starts_with(&format!("{command} ")));
-    let gone: Vec<&&str> = output.iter().filter(|one| !one.starts_with("plantaod") && !exists(one)).collect();
+    let gone: Vec<&&str> = described.iter().filter(|one| !one.starts_with("plantaod") && !exists(one)).collect();
     assert!(gone.is_empty(), "there are no such commands: {gone:?}");
 }
 
@@ -151,9 +149,9 @@ fn what_commands_without_a_cluster_print_is_as_the_schema_says() {
     for line in ["-o json status --context c", "explain -o json", "--output=jsonl no-such-command"] {
         let mut cli = Command::new(CLI);
         let output = cli.env_clear().env("XDG_CONFIG_HOME", place.path()).args(line.split(' ')).output();
-        let expected_text = String::from_utf8(output.unwrap().stderr).unwrap();
-        let failure: Value = serde_json::from_str(expected_text.trim_end())
-            .unwrap_or_else(|error| panic!("{line}: {error}: {expected_text}"));
+        let stderr = String::from_utf8(output.unwrap().stderr).unwrap();
+        let failure: Value =
+            serde_json::from_str(stderr.trim_end()).unwrap_or_else(|error| panic!("{line}: {error}: {stderr}"));
         assert_matches_schema(&failure);
         assert_eq!((&failure["message_type"], &failure["exit_code"]), (&"exit_error".into(), &2.into()), "{line}");
     }

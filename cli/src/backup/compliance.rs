@@ -4,14 +4,15 @@
 //! The signature covers the exact bytes of the JSON file, so that nobody needs our code to verify it.
 
 use super::NodeArchives;
-use super::view::{Formatter, copy_json};
+use super::view::copy_json;
 use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
-use crate::output::{Cell, Column, Format, Items, Output, Report, Table, Tone};
+use crate::output::{Cell, Column, Format, Formatter, Items, Output, Report, Table, Tone};
 use crate::session::{Session, ids};
 use crate::time;
 use clap::{Args, Subcommand};
 use indicatif::{ProgressBar, ProgressStyle};
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say, size, span};
 use plantao_net::pki::ReportKey;
 use plantao_proto::admin::v1::{
@@ -19,7 +20,6 @@ use plantao_proto::admin::v1::{
     Verdict,
 };
 use plantao_text::{Phrase, text};
-use serde_json::{Map, Value, json};
 use std::path::{Path, PathBuf};
 
 const DAY_MS: u64 = 24 * 3_600 * 1_000;
@@ -31,7 +31,6 @@ pub(crate) enum ComplianceCommand {
     ThreeTwoOne(ProofArgs),
 }
 
-/// How thoroughly, and what becomes of it.
 #[derive(Debug, Args)]
 pub(crate) struct ProofArgs {
     #[arg(long, value_name = "N", default_value_t = 460, value_parser = clap::value_parser!(u32).range(1..=4_096), help = "help-compliance-proof-challenge")]
@@ -50,7 +49,7 @@ pub(crate) async fn run(command: ComplianceCommand, session: &Session) -> Result
     let key = args.sign.as_deref().map(ReportKey::read).transpose();
     let key = key.map_err(|error| Failure::CaError { why: error_chain(&error) })?;
     let proof = prove(&args, session).await?;
-    let report = view(&proof, &NodeArchives::fetch(session).await?.newest_response().copies, &Formatter::new(session));
+    let report = view(&proof, &NodeArchives::fetch(session).await?.newest_response().copies, &session.formatter());
     if let Some(path) = &args.report {
         let lang = session.out.lang;
         let out = Output { format: Format::Json, lang, style: session.out.style, quiet: true };
@@ -168,31 +167,31 @@ fn finding_key(kind: FindingKind) -> &'static str {
     }
 }
 
-fn holder_json(holder: &ProofHolder) -> Value {
-    json!({
-        "node_id": holder.node_id,
-        "name": holder.name,
-        "site": holder.site,
-        "country": holder.country,
-        "medium": holder.medium,
-        "disk": ids::hex(&holder.disk_id),
-        "simulated_media": holder.simulated_media,
-        "off_site": holder.off_site,
-        "answer": answer_key(holder.answer()),
-        "expected_chunks": holder.expected_chunks,
-        "expected_bytes": holder.expected_bytes,
-        "lost_chunks": holder.lost_chunks,
-        "awaited_chunks": holder.awaited_chunks,
-        "held_chunks": holder.held_chunks,
-        "held_bytes": holder.held_bytes,
-        "oldest_check_age_ms": holder.check_age_ms,
-        "bad_total": holder.bad_total,
-        "challenged": holder.challenged,
-        "proved": holder.proved,
-        "state_applied_index": holder.applied_index,
-        "state_check_age_ms": holder.state_check_age_ms,
-        "state_agrees": holder.state_agrees,
-    })
+fn holder_json(holder: &ProofHolder) -> Object {
+    object! {
+        node_id: u64 = holder.node_id,
+        name: &str = &holder.name,
+        site: &str = &holder.site,
+        country: &str = &holder.country,
+        medium: &str = &holder.medium,
+        disk: String = ids::hex(&holder.disk_id),
+        simulated_media: bool = holder.simulated_media,
+        off_site: bool = holder.off_site,
+        answer: &str = answer_key(holder.answer()),
+        expected_chunks: u64 = holder.expected_chunks,
+        expected_bytes: u64 = holder.expected_bytes,
+        lost_chunks: u64 = holder.lost_chunks,
+        awaited_chunks: u64 = holder.awaited_chunks,
+        held_chunks: u64 = holder.held_chunks,
+        held_bytes: u64 = holder.held_bytes,
+        oldest_check_age_ms: u64 = holder.check_age_ms,
+        bad_total: u64 = holder.bad_total,
+        challenged: u32 = holder.challenged,
+        proved: u32 = holder.proved,
+        state_applied_index: u64 = holder.applied_index,
+        state_check_age_ms: u64 = holder.state_check_age_ms,
+        state_agrees: bool = holder.state_agrees,
+    }
 }
 
 /// The most lines of findings that the table shows. The JSON document has all findings.
@@ -236,25 +235,25 @@ fn view(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) -> Repor
         ]
     });
     let objects = proof.objects.iter().map(|of| {
-        json!({
-            "kind": of.kind,
-            "objects": of.objects,
-            "bytes": of.bytes,
-            "fewest_copies": of.copies_least,
-            "fewest_media": of.media_least,
-            "fewest_off_site": of.off_site_least,
-            "without_three_copies": of.without_three,
-            "without_two_media": of.without_two,
-            "without_off_site_copy": of.without_one,
-        })
+        object! {
+            kind: &str = &of.kind,
+            objects: u64 = of.objects,
+            bytes: u64 = of.bytes,
+            fewest_copies: u32 = of.copies_least,
+            fewest_media: u32 = of.media_least,
+            fewest_off_site: u32 = of.off_site_least,
+            without_three_copies: u64 = of.without_three,
+            without_two_media: u64 = of.without_two,
+            without_off_site_copy: u64 = of.without_one,
+        }
     });
     let findings = proof.findings.iter().map(|finding| {
-        json!({
-            "kind": finding_key(finding.kind()),
-            "node_id": finding.node_id,
-            "image_id": ids::format_id(&finding.image_id),
-            "chunk_id": ids::hex(&finding.chunk_id),
-        })
+        object! {
+            kind: &str = finding_key(finding.kind()),
+            node_id: u64 = finding.node_id,
+            image_id: String = ids::format_id(&finding.image_id),
+            chunk_id: String = ids::hex(&finding.chunk_id),
+        }
     });
     let (word, _) = verdict_word(proof.verdict());
     let mut footer: Vec<String> = proof
@@ -312,24 +311,24 @@ fn view(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) -> Repor
     footer.push(format!("3-2-1: {}", lang.word(word)));
     Report {
         kind: "compliance_321",
-        head: Map::from_iter([
-            ("verdict".to_owned(), verdict_key(proof.verdict()).into()),
-            ("cluster".to_owned(), proof.cluster_name.as_str().into()),
-            ("cluster_id".to_owned(), ids::format_id(&proof.cluster_id).into()),
-            ("made_at".to_owned(), json!(time::rfc3339(proof.made_ms))),
-            ("made_by".to_owned(), json!({"node_id": proof.node_id, "name": proof.node_name})),
-            ("applied_index".to_owned(), proof.applied_index.into()),
-            ("linearizable".to_owned(), proof.linearizable.into()),
-            ("challenge_chunks".to_owned(), proof.challenge_chunks.into()),
-            ("check_age_max_ms".to_owned(), proof.check_age_ms_max.into()),
-            ("took_ms".to_owned(), proof.took_ms.into()),
-            ("objects".to_owned(), objects.collect::<Vec<_>>().into()),
-            ("backups".to_owned(), backups.iter().map(copy_json).collect()),
-            ("offline_backup_id".to_owned(), json!(offline.map(|copy| ids::hex(&copy.id)))),
-            ("total_loss_ms".to_owned(), json!(offline.map(loss_ms))),
-            ("findings_total".to_owned(), proof.findings_total.into()),
-            ("findings".to_owned(), findings.collect::<Vec<_>>().into()),
-        ]),
+        head: object! {
+            verdict: &str = verdict_key(proof.verdict()),
+            cluster: &str = proof.cluster_name.as_str(),
+            cluster_id: String = ids::format_id(&proof.cluster_id),
+            made_at: Option<String> = time::rfc3339(proof.made_ms),
+            made_by: Object = object! { node_id: u64 = proof.node_id, name: &str = &proof.node_name },
+            applied_index: u64 = proof.applied_index,
+            linearizable: bool = proof.linearizable,
+            challenge_chunks: u32 = proof.challenge_chunks,
+            check_age_max_ms: u64 = proof.check_age_ms_max,
+            took_ms: u64 = proof.took_ms,
+            objects: Vec<Object> = objects.collect(),
+            backups: Vec<Object> = backups.iter().map(copy_json).collect(),
+            offline_backup_id: Option<String> = offline.map(|copy| ids::hex(&copy.id)),
+            total_loss_ms: Option<u64> = offline.map(loss_ms),
+            findings_total: u64 = proof.findings_total,
+            findings: Vec<Object> = findings.collect(),
+        },
         items: Items::Many("holders", proof.holders.iter().map(holder_json).collect()),
         table: Table {
             title: Some(proof.cluster_name.clone()),

@@ -7,18 +7,17 @@ use crate::failure::{Failure, error_chain};
 use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::{Session, ids};
 use clap::{Args, ValueEnum};
+use plantao_json::{Object, object};
 use plantao_messages::Lang;
 use plantao_net::id::{Id, LabelKind};
 use plantao_proto::admin::v1::list_copies_request::Of;
 use plantao_proto::admin::v1::{ListCopiesRequest, ListCopiesResponse, ObjectCopies, Verdict};
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
 
 /// Objects that one command lists at most.
 const OBJECTS_MAX: usize = 10_000;
 const PAGE: u32 = 100;
 
-/// Of what.
 #[derive(Debug, Args)]
 #[group(id = "whose", required = true, multiple = false, args = ["patient", "image", "module"])]
 pub(crate) struct CopiesArgs {
@@ -93,32 +92,32 @@ pub(crate) async fn run(args: CopiesArgs, session: &Session) -> Result<Exit, Fai
     Ok(if short { Exit::GoalNotMet } else { Exit::Done })
 }
 
-fn to_json(object: &ObjectCopies) -> Value {
+fn to_json(object: &ObjectCopies) -> Object {
     let copies = object.copies.iter().map(|copy| {
-        json!({
-            "node_id": copy.node_id,
-            "name": copy.name,
-            "site": copy.site,
-            "country": copy.country,
-            "medium": copy.medium,
-            "off_site": copy.off_site,
-            "answer": answer_key(copy.answer()),
-            "chunks": copy.chunks,
-            "held": copy.held,
-            "check_age_ms_max": copy.check_age_ms,
-        })
+        object! {
+            node_id: u64 = copy.node_id,
+            name: &str = &copy.name,
+            site: &str = &copy.site,
+            country: &str = &copy.country,
+            medium: &str = &copy.medium,
+            off_site: bool = copy.off_site,
+            answer: &str = answer_key(copy.answer()),
+            chunks: u32 = copy.chunks,
+            held: u32 = copy.held,
+            check_age_ms_max: u64 = copy.check_age_ms,
+        }
     });
-    json!({
-        "kind": object.kind,
-        "id": ids::format_id(&object.id),
-        "bytes": object.bytes,
-        "copies": copies.collect::<Vec<_>>(),
-        "three": object.three,
-        "two": object.two,
-        "one": object.one,
-        "errors": object.errors,
-        "verdict": verdict_key(object.verdict()),
-    })
+    object! {
+        kind: &str = &object.kind,
+        id: String = ids::format_id(&object.id),
+        bytes: u64 = object.bytes,
+        copies: Vec<Object> = copies.collect(),
+        three: u32 = object.three,
+        two: u32 = object.two,
+        one: u32 = object.one,
+        errors: u32 = object.errors,
+        verdict: &str = verdict_key(object.verdict()),
+    }
 }
 
 fn view(found: &ListCopiesResponse, lang: Lang) -> Report {
@@ -145,7 +144,7 @@ fn view(found: &ListCopiesResponse, lang: Lang) -> Report {
     });
     Report {
         kind: "copies",
-        head: Map::from_iter([("applied_index".to_owned(), found.applied_index.into())]),
+        head: object! { applied_index: u64 = found.applied_index },
         items: Items::Many("objects", found.objects.iter().map(to_json).collect()),
         table: Table::new(
             vec![

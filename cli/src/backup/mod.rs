@@ -8,6 +8,7 @@ pub(crate) mod copies;
 pub(crate) mod drill;
 mod identity;
 mod job;
+mod mount;
 mod naming;
 mod outboxes;
 mod progress;
@@ -29,7 +30,6 @@ use plantao_client::AdminNode;
 use plantao_net::archive::{ArchiveCopy, ArchiveLocation, Recheck};
 use plantao_proto::admin::v1::{self, GetArchiveRequest, GetArchiveResponse};
 use plantao_text::Phrase;
-use view::Formatter;
 
 /// Archives.
 #[derive(Debug, Subcommand)]
@@ -55,7 +55,6 @@ pub(crate) enum BackupCommand {
     },
 }
 
-/// Which copy.
 #[derive(Debug, Args)]
 pub(crate) struct LocationArgs {
     #[arg(value_name = "DIR", help = "help-archive-place")]
@@ -67,7 +66,7 @@ pub(crate) async fn run(command: BackupCommand, session: &Session) -> Result<Exi
         BackupCommand::Status => {
             let archives = NodeArchives::fetch(session).await?;
             let nodes: Vec<_> = archives.nodes.iter().map(|(_, archive)| archive).collect();
-            session.print_list(&Formatter::new(session).status(&nodes, &archives.silent_addresses))
+            session.print_list(&session.formatter().status(&nodes, &archives.silent_addresses))
         }
         BackupCommand::Attach(args) => Box::pin(job::run(args, session)).await,
         BackupCommand::Auto(args) => Box::pin(auto::run(args, session)).await,
@@ -168,5 +167,5 @@ async fn forget(text: String, session: &Session) -> Result<Exit, Failure> {
         .await
         .map_err(Failure::from_admin_error)?;
     target::RememberedDisks::load(session).remove(|disk| disk.id == copy.id);
-    session.print_list(&Formatter::new(session).forget_report(copy))
+    session.print_list(&session.formatter().forget_report(copy))
 }

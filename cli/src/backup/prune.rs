@@ -6,13 +6,12 @@ use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use crate::time;
 use clap::Args;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say, size};
 use plantao_net::archive;
 use plantao_net::archive::{ArchiveLocation, ChunkPruning, ChunkTotals, Error, Recheck, UNREFERENCED_DAYS_MIN};
 use plantao_text::Phrase;
-use serde_json::{Map, json};
 
-/// Which disk.
 #[derive(Debug, Args)]
 pub(crate) struct PruneArgs {
     #[arg(value_name = "DIR", help = "help-archive-prune-place")]
@@ -73,13 +72,19 @@ pub(crate) fn report(lang: Lang, place: &str, fates: ChunkTotals, is_removed: bo
         false => [preview(lang, fates), vec![say!(lang, "backup-no-chunk-removed")]].concat(),
     };
     let ChunkTotals { named, waiting, dead } = fates;
-    let value = json!({
-        "place": place, "removed": is_removed, "used_chunks": named.chunks, "used_bytes": named.bytes,
-        "waiting_chunks": waiting.chunks, "waiting_bytes": waiting.bytes, "dead_chunks": dead.chunks, "dead_bytes": dead.bytes,
-    });
+    let value = object! {
+        place: &str = place,
+        removed: bool = is_removed,
+        used_chunks: u64 = named.chunks,
+        used_bytes: u64 = named.bytes,
+        waiting_chunks: u64 = waiting.chunks,
+        waiting_bytes: u64 = waiting.bytes,
+        dead_chunks: u64 = dead.chunks,
+        dead_bytes: u64 = dead.bytes,
+    };
     Report {
         kind: "archive_prune",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One("prune", value),
         table: Table { footer, ..Table::pairs(lang, vec![(Phrase("backup-place"), place.into())]) },
     }

@@ -11,13 +11,13 @@ use crate::session::Session;
 use clap::Args;
 use futures_util::{StreamExt as _, stream};
 use plantao_client::AdminNode;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::archive;
 use plantao_net::archive::{ArchiveLocation, ArchiveSource as _, Survey, chunk_path};
 use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::{GiveUpChunksRequest, ListMissingChunksRequest, MissingChunk, ReturnChunkRequest};
 use plantao_text::Phrase;
-use serde_json::{Map, json};
 use std::collections::HashSet;
 
 /// Chunks in flight: one chunk is read while the node syncs the others.
@@ -25,7 +25,6 @@ const CHUNKS_AT_ONCE: usize = 4;
 /// Batch size when chunks are declared lost. The node asks all its peers for each chunk before it responds.
 const LOST_CHUNKS_PER_REQUEST: usize = 32;
 
-/// From where, to which node.
 #[derive(Debug, Args)]
 pub(crate) struct RestoreImagesArgs {
     #[arg(value_name = "DIR", required = true, help = "help-archive-restore-images-places")]
@@ -145,10 +144,10 @@ pub(crate) fn report(lang: Lang, node: &str, place: &str, returned: RestoredChun
     footer.extend(verdict.lines().map(str::to_owned));
     Report {
         kind: "archive_images",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One(
             "images",
-            json!({ "node": node, "chunks": chunks, "bytes": bytes, "missing_chunks": missing }),
+            object! { node: &str = node, chunks: u64 = chunks, bytes: u64 = bytes, missing_chunks: u64 = missing },
         ),
         table: Table { footer, ..Table::pairs(lang, vec![(Phrase("node"), node.into())]) },
     }

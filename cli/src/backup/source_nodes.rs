@@ -6,7 +6,6 @@
 
 use super::progress::ProgressDisplay;
 use super::timelines::{RestorableTimeline, timeline_summaries};
-use super::view::Formatter;
 use crate::failure::Failure;
 use crate::session::Session;
 use plantao_client::AdminNode;
@@ -63,7 +62,7 @@ pub(super) async fn copy_from_any_node(
                 if let Error::OtherTimeline { timelines, .. } = &error
                     && !session.out.format.is_json()
                 {
-                    let lines = timeline_summaries(text!("backup-not-ours"), timelines, &Formatter::new(session));
+                    let lines = timeline_summaries(text!("backup-not-ours"), timelines, &session.formatter());
                     session.out.print_stderr(&lines.join("\n"));
                 }
                 return Err(error.into());

@@ -34,7 +34,7 @@ pub(super) fn describe_location(name: &str) -> ArchiveCopy {
         copy.mount_point = text(&volume.mount_point);
         copy.connection = volume.device.as_ref().map_or(0, BlockDevice::connection);
         let file_system = volume.device.as_ref().and_then(BlockDevice::file_system);
-        if let Some((uuid, _)) = file_system.filter(|(_, kind)| super::auto::mount::is_supported(kind)) {
+        if let Some((uuid, _)) = file_system.filter(|(_, kind)| super::mount::is_supported(kind)) {
             (copy.volume, copy.folder) = (uuid, text(&volume.folder));
         }
     }

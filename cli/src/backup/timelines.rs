@@ -1,13 +1,13 @@
 //! The periods that can be restored from a backup copy, as `backup attach` and `backup verify` report them.
 
-use super::view::{Formatter, periods};
-use crate::output::Report;
+use super::view::periods;
+use crate::output::{Formatter, Report};
 use crate::time::rfc3339;
+use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_net::archive::{Timeline, Timelines};
 use plantao_proto::admin::v1::ArchivePeriod;
 use plantao_text::{Text, text};
-use serde_json::{Value, json};
 
 /// One timeline of a backup copy, with its ancestors.
 pub(super) struct RestorableTimeline {
@@ -53,16 +53,19 @@ impl RestorableTimeline {
     }
 
     /// Returns the `restore` field of a JSON report.
-    pub(super) fn to_json(&self) -> Value {
-        json!({
-            "history": self.timeline, "periods": periods(&self.periods), "gaps": periods(&self.gaps),
-            "other_histories": timelines_json(&self.others), "began_at": self.origin.map(|(began_ms, _)| rfc3339(began_ms)),
-        })
+    pub(super) fn to_json(&self) -> Object {
+        object! {
+            history: &str = &self.timeline,
+            periods: Vec<Object> = periods(&self.periods),
+            gaps: Vec<Object> = periods(&self.gaps),
+            other_histories: Vec<Object> = timelines_json(&self.others),
+            began_at: Option<String> = self.origin.map(|(began_ms, _)| rfc3339(began_ms)).flatten(),
+        }
     }
 
     /// Adds the timeline to a report, at the start of its footer.
     pub(super) fn add_to_report(&self, mut report: Report, reader: &Formatter<'_>) -> Report {
-        report.head.insert("restore".to_owned(), self.to_json());
+        report.head.extend(object! { restore: Object = self.to_json() });
         // Shown only while the copy holds the parent timeline, because only then can a rehearsal hide the clinic's own data.
         let origin = self.origin_line(reader).filter(|_| self.origin.is_some_and(|(_, before_ms)| before_ms.is_some()));
         report.table.footer.splice(..0, self.lines(reader).into_iter().chain(origin));
@@ -85,12 +88,14 @@ pub(super) fn timeline_summaries<'a>(
 }
 
 /// Returns the timelines as JSON.
-pub(super) fn timelines_json<'a>(timelines: impl IntoIterator<Item = &'a Timeline>) -> Vec<Value> {
+pub(super) fn timelines_json<'a>(timelines: impl IntoIterator<Item = &'a Timeline>) -> Vec<Object> {
     let value = |one: &Timeline| {
-        json!({
-            "id": one.id.to_string(), "began_at": one.began_ms().map(rfc3339),
-            "last_change_at": rfc3339(one.last_change_ms()), "set_aside": one.is_set_aside(),
-        })
+        object! {
+            id: String = one.id.to_string(),
+            began_at: Option<String> = one.began_ms().map(rfc3339).flatten(),
+            last_change_at: Option<String> = rfc3339(one.last_change_ms()),
+            set_aside: bool = one.is_set_aside(),
+        }
     };
     timelines.into_iter().map(value).collect()
 }

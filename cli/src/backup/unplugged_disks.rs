@@ -42,7 +42,7 @@ impl ObservedDisks {
     fn save(&self) {
         let _ = (
             self.file.parent().map(fs::create_dir_all),
-            fs::write(&self.file, serde_json::json!(self.seen).to_string()),
+            fs::write(&self.file, plantao_json::Object::new(&self.seen).to_string()),
         );
     }
 }

@@ -4,39 +4,34 @@
 //! none of those rules.
 
 use super::timelines::{RestorableTimeline, timeline_summaries};
-use super::view::{Formatter, periods};
+use super::view::periods;
 use super::{LocationArgs, naming, record, timelines};
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::{Items, Report};
+use crate::output::{Formatter, Items, Report};
 use crate::session::Session;
 use clap::Args;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::archive;
 use plantao_net::archive::{ArchiveLocation, CopyLabel, Recheck, Timeline, TimelineChoiceError, Unfit, Verification};
 use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::CopyEvent;
 use plantao_text::{Phrase, text};
-use serde_json::{Map, Value, json};
+use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 /// The most damaged files that a table names. JSON lists all of them.
 const NAMED_MAX: usize = 20;
 
-/// Which copy, and how far to check it.
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArgs {
     #[command(flatten)]
     copy: LocationArgs,
     #[arg(long, value_name = "FILE", help = "help-monthly-recovery-file")]
     recovery_file: Option<PathBuf>,
-    #[arg(
-        long = "ask-paper",
-        conflicts_with = "recovery_file",
-        help = "help-server-replay-check-ask-paper",
-        id = "ask_paper"
-    )]
+    #[arg(long = "ask-paper", conflicts_with = "recovery_file", help = "help-server-replay-check-ask-paper")]
     ask_recovery_key: bool,
     #[arg(long, value_name = "ID", help = "help-archive-verify-history")]
     history: Option<String>,
@@ -176,7 +171,7 @@ async fn replay(
 
 impl CopyCheck<'_> {
     fn finish(&self, session: &Session) -> Result<Exit, Failure> {
-        let reader = Formatter::new(session);
+        let reader = session.formatter();
         let mut report = self.report(&reader);
         reader.adapt_footer_to_location(&mut report, &super::target::describe_location(&self.place));
         session.out.print_report(&report)?;
@@ -200,15 +195,26 @@ impl CopyCheck<'_> {
         let (grant, CopyExtras { id, label, waiting_requests }) = (&newest.head.grant, &self.extras);
         let recovery_key = self.chosen.map_or(newest, |chosen| &chosen.catalogs[0]).head.recovery_key_number();
         let replay = match &self.depth {
-            CheckDepth::Replayed(told) => json!({ "last_change_at": told["last_change_at"], "counts": told["counts"] }),
-            _ => Value::Null,
+            CheckDepth::Replayed(told) => {
+                Some(object! { last_change_at: &Value = &told["last_change_at"], counts: &Value = &told["counts"] })
+            }
+            _ => None,
         };
-        let value = json!({
-            "place": self.place, "cluster_name": grant.cluster, "network_key": grant.cluster_key.to_string(),
-            "periods": periods(held), "files": files, "damaged": damaged, "missing_chunks": self.missing_chunks(),
-            "branches": timelines::timelines_json(timelines.branches()), "restore": holding.as_ref().map(RestorableTimeline::to_json),
-            "replay": replay, "name": label.name, "paper": recovery_key, "outbox_requests": waiting_requests,
-        });
+        let value = object! {
+            place: &str = &self.place,
+            cluster_name: &str = &grant.cluster,
+            network_key: String = grant.cluster_key.to_string(),
+            periods: Vec<Object> = periods(held),
+            files: u64 = *files,
+            damaged: &[String] = damaged,
+            missing_chunks: u64 = self.missing_chunks(),
+            branches: Vec<Object> = timelines::timelines_json(timelines.branches()),
+            restore: Option<Object> = holding.as_ref().map(RestorableTimeline::to_json),
+            replay: Option<Object> = replay,
+            name: Option<&str> = label.name.as_deref(),
+            paper: u32 = recovery_key,
+            outbox_requests: usize = *waiting_requests,
+        };
         let footer = self.footer(holding.as_ref(), reader);
         let mut table = reader.period_table(&self.place, held, (Phrase("cluster"), grant.cluster.clone()), footer);
         let name = label.name.as_ref().zip(*id).map(|(name, id)| naming::display_name(name, id.as_bytes()));
@@ -217,7 +223,7 @@ impl CopyCheck<'_> {
             name,
             reader.recovery_key_name(recovery_key, label.recovery_keys.get(&recovery_key).copied().unwrap_or(0)),
         );
-        Report { kind: "archive_check", head: Map::new(), items: Items::One("check", value), table }
+        Report { kind: "archive_check", head: Object::default(), items: Items::One("check", value), table }
     }
 
     fn footer(&self, holding: Option<&RestorableTimeline>, reader: &Formatter<'_>) -> Vec<String> {

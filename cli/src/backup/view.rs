@@ -1,44 +1,19 @@
 //! Archives and copies as tables and as JSON.
 
 use super::naming;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
-use crate::session::{Session, ids};
-use crate::time::{Zone, rfc3339, rfc3339_if_set};
-use plantao_messages::{Lang, say, size, span};
+use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone};
+use crate::session::ids;
+use crate::time::{rfc3339, rfc3339_if_set};
+use plantao_json::{Object, object};
+use plantao_messages::{say, size, span};
 use plantao_net::archive::BackupProgress;
 use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::{ArchiveCopy, ArchivePeriod, ArchiveState, CopyKind, GetArchiveResponse};
 use plantao_text::{Phrase, text};
-use serde_json::{Map, Value, json};
+use serde::Serialize;
+use std::collections::BTreeSet;
 
-/// The user's language and time zone.
-pub(crate) struct Formatter<'a> {
-    pub(crate) lang: Lang,
-    pub(crate) zone: &'a Zone,
-}
-
-impl<'a> Formatter<'a> {
-    pub(crate) fn new(session: &'a Session) -> Self {
-        Self { lang: session.out.lang, zone: &session.zone }
-    }
-
-    pub(crate) fn time(&self, ms: i64) -> String {
-        self.zone.format_second(ms, self.lang)
-    }
-
-    /// Returns the name that messages use for a recovery key. `made_ms` is 0 if the key's date is unknown.
-    pub(crate) fn recovery_key_name(&self, number: u32, made_ms: i64) -> String {
-        match made_ms {
-            0 => say!(self.lang, "keys-paper-without-date", number),
-            ms => say!(
-                self.lang,
-                "keys-paper-name",
-                number,
-                date = self.zone.format_minute(ms, self.lang).split(' ').next().unwrap_or_default()
-            ),
-        }
-    }
-
+impl Formatter<'_> {
     /// Adds the name of a copy and of its recovery key to a report's table.
     pub(super) fn add_label(&self, table: &mut Table, name: Option<String>, recovery_key: String) {
         let pairs = name
@@ -61,12 +36,17 @@ impl<'a> Formatter<'a> {
                 node.bytes,
                 node.now_ms,
             ));
-            values.push(json!({
-                "medium": "node", "id": node.node_id.to_string(), "place": node.node_name, "state": key,
-                "periods": periods(&node.periods), "bytes": node.bytes, "seen_at": rfc3339(node.now_ms),
-                "image_backlog_bytes": node.image_backlog_bytes, "image_backlog_ms": node.image_backlog_ms,
-                "offline": false, "automatic": false, "failure_code": null, "name": null, "paper": null,
-                "restorable": null, "tried_at": null, "tried_with_recovery_key_at": null, "oldest_read_at": null,
+            values.push(Object::new(&CopyJson {
+                medium: "node",
+                id: node.node_id.to_string(),
+                place: &node.node_name,
+                state: key,
+                periods: periods(&node.periods),
+                bytes: node.bytes,
+                seen_at: rfc3339(node.now_ms),
+                image_backlog_bytes: Some(node.image_backlog_bytes),
+                image_backlog_ms: Some(node.image_backlog_ms),
+                ..CopyJson::default()
             }));
             footer.extend(self.remarks(node, nodes));
         }
@@ -93,7 +73,7 @@ impl<'a> Formatter<'a> {
             words.map(Column::left).into_iter().chain([Phrase("backup-age"), Phrase("size")].map(Column::number));
         Report {
             kind: "archive_status",
-            head: Map::from_iter([("network_key".to_owned(), json!(key)), ("silent".to_owned(), json!(silent))]),
+            head: object! { network_key: Option<&String> = key, silent: &[String] = silent },
             items: Items::Many("copies", values),
             table: Table { footer, ..Table::new(columns.collect(), rows) },
         }
@@ -183,14 +163,7 @@ impl<'a> Formatter<'a> {
         self.add_label(&mut table, name, self.recovery_key_name(copy.paper, made_ms));
         Report {
             kind: "archive_attach",
-            head: Map::from_iter([
-                ("written_files".to_owned(), json!(files)),
-                ("written_bytes".to_owned(), json!(bytes)),
-                ("outbox_requests".to_owned(), json!(0)),
-                ("outboxes_lacking".to_owned(), json!([])),
-                ("damaged_files".to_owned(), json!(0)),
-                ("trial".to_owned(), json!("not_due")),
-            ]),
+            head: object! { written_files: u64 = files, written_bytes: u64 = bytes },
             items: Items::One("copy", copy_json(copy)),
             table,
         }
@@ -218,7 +191,7 @@ impl<'a> Formatter<'a> {
         let footer = vec![say!(self.lang, "backup-forgotten")];
         Report {
             kind: "archive_forget",
-            head: Map::new(),
+            head: Object::default(),
             items: Items::One("copy", copy_json(copy)),
             table: self.period_table(&copy.place, copy.period.as_slice(), (Phrase("id"), ids::hex(&copy.id)), footer),
         }
@@ -279,20 +252,68 @@ fn is_folder(copy: &ArchiveCopy) -> bool {
     matches!(copy.kind(), CopyKind::Folder | CopyKind::Share)
 }
 
-pub(crate) fn copy_json(copy: &ArchiveCopy) -> Value {
-    json!({
-        "medium": medium(copy), "id": ids::hex(&copy.id), "place": copy.place, "state": copy_state(copy).0,
-        "periods": periods(copy.period.as_slice()), "bytes": copy.bytes, "seen_at": rfc3339(copy.seen_ms),
-        "image_backlog_bytes": null, "image_backlog_ms": null,
-        "offline": copy.offline, "automatic": copy.automatic, "restorable": copy.restorable, "tried_at": rfc3339_if_set(copy.tried_ms),
-        "tried_with_recovery_key_at": rfc3339_if_set(copy.tried_with_key_ms), "oldest_read_at": rfc3339_if_set(copy.read_since_ms),
-        "name": Some(&copy.name).filter(|name| !name.is_empty()), "paper": Some(copy.paper).filter(|recovery_key| *recovery_key != 0),
-        "failure_code": (copy.failure_code != 0).then(|| format!("PLT-{:04}", copy.failure_code)),
+/// A node's own archive and a copy outside the cluster have the same keys, so that a script reads both in one loop.
+#[derive(Default, Serialize)]
+struct CopyJson<'a> {
+    medium: &'a str,
+    id: String,
+    place: &'a str,
+    state: &'a str,
+    periods: Vec<Object>,
+    bytes: u64,
+    seen_at: Option<String>,
+    image_backlog_bytes: Option<u64>,
+    image_backlog_ms: Option<u64>,
+    offline: bool,
+    automatic: bool,
+    restorable: Option<bool>,
+    tried_at: Option<String>,
+    tried_with_recovery_key_at: Option<String>,
+    oldest_read_at: Option<String>,
+    name: Option<&'a str>,
+    paper: Option<u32>,
+    failure_code: Option<String>,
+}
+
+pub(crate) fn copy_json(copy: &ArchiveCopy) -> Object {
+    Object::new(&CopyJson {
+        medium: medium(copy),
+        id: ids::hex(&copy.id),
+        place: &copy.place,
+        state: copy_state(copy).0,
+        periods: periods(copy.period.as_slice()),
+        bytes: copy.bytes,
+        seen_at: rfc3339(copy.seen_ms),
+        offline: copy.offline,
+        automatic: copy.automatic,
+        restorable: Some(copy.restorable),
+        tried_at: rfc3339_if_set(copy.tried_ms),
+        tried_with_recovery_key_at: rfc3339_if_set(copy.tried_with_key_ms),
+        oldest_read_at: rfc3339_if_set(copy.read_since_ms),
+        name: (!copy.name.is_empty()).then_some(copy.name.as_str()),
+        paper: (copy.paper != 0).then_some(copy.paper),
+        failure_code: (copy.failure_code != 0).then(|| format!("PLT-{:04}", copy.failure_code)),
+        ..CopyJson::default()
     })
 }
 
-pub(super) fn periods(periods: &[ArchivePeriod]) -> Vec<Value> {
-    periods.iter().map(|period| json!({ "from": rfc3339(period.from_ms), "to": rfc3339(period.to_ms) })).collect()
+/// The results of the steps that follow the writing of a backup: copying the outboxes, verifying and the trial restore.
+pub(super) fn checks_json(copied: u32, incomplete_nodes: &BTreeSet<String>, damaged: usize, trial: &str) -> Object {
+    object! {
+        outbox_requests: u32 = copied,
+        outboxes_lacking: &BTreeSet<String> = incomplete_nodes,
+        damaged_files: usize = damaged,
+        trial: &str = trial,
+    }
+}
+
+pub(super) fn periods(periods: &[ArchivePeriod]) -> Vec<Object> {
+    periods
+        .iter()
+        .map(|period| {
+            object! { from: Option<String> = rfc3339(period.from_ms), to: Option<String> = rfc3339(period.to_ms) }
+        })
+        .collect()
 }
 
 #[cfg(test)]
@@ -303,6 +324,7 @@ pub(crate) mod samples {
     use crate::backup::timelines::RestorableTimeline;
     use crate::backup::verify::{CheckDepth, CopyCheck, CopyExtras};
     use crate::golden::{SAMPLE_TIME_MS, zone};
+    use plantao_messages::Lang;
     use plantao_net::archive::{
         ArchiveGrant, Catalog, DAY_MS, FileKind, FileName, Head, Signer, Timelines, Verification,
     };
@@ -354,8 +376,9 @@ pub(crate) mod samples {
         let (zone, timelines) = (zone(), Timelines::from_catalogs([catalog()]));
         let reader = Formatter { lang, zone: &zone };
         let progress = BackupProgress { written_files: 312, written_bytes: 96_000_000, ..BackupProgress::default() };
-        RestorableTimeline::new(&timelines, &timelines.all()[0])
-            .add_to_report(reader.backup_report(&disk(0), progress, &GetArchiveResponse::default()), &reader)
+        let mut report = reader.backup_report(&disk(0), progress, &GetArchiveResponse::default());
+        report.head.extend(checks_json(0, &BTreeSet::new(), 0, "not_due"));
+        RestorableTimeline::new(&timelines, &timelines.all()[0]).add_to_report(report, &reader)
     }
 
     pub(crate) fn forget_report(lang: Lang) -> Report {

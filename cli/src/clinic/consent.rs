@@ -14,11 +14,11 @@ use crate::time::Zone;
 use crate::{input, time};
 use clap::{Args, Subcommand};
 use plantao_client::images::{KIND_CONSENT_FORM, NewDocument, PutOptions};
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::id::{Id, LabelKind};
 use plantao_proto::public::v1::{AsOf, Consent, GrantConsentRequest, Purpose, RevokeConsentRequest};
 use plantao_text::Phrase;
-use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
 /// Consents.
@@ -68,7 +68,6 @@ impl From<PurposeArg> for Purpose {
     }
 }
 
-/// Of whom, for what, until when.
 #[derive(Debug, Args)]
 pub(crate) struct GrantArgs {
     #[arg(long, value_name = "PATIENT", help = "help-of-patient")]
@@ -91,7 +90,6 @@ pub(crate) struct GrantArgs {
     write: WriteOptions,
 }
 
-/// Which, and why.
 #[derive(Debug, Args)]
 pub(crate) struct RevokeArgs {
     #[arg(help = "help-consent-revoke-consent")]
@@ -211,18 +209,18 @@ fn purposes_text(lang: Lang, consent: &Consent) -> String {
     purposes(consent).map(|(_, word)| word.map_or("?", |word| lang.word(word))).collect::<Vec<_>>().join(", ")
 }
 
-fn to_json(consent: &Consent) -> Value {
+fn to_json(consent: &Consent) -> Object {
     let until = (consent.valid_until_ms != 0).then(|| time::rfc3339(consent.valid_until_ms));
-    json!({
-        "id": ids::format_id(&consent.id),
-        "patient_id": ids::format_id(&consent.patient_id),
-        "unit_id": ids::format_id(&consent.unit_id),
-        "purposes": purposes(consent).map(|(name, _)| name).collect::<Vec<_>>(),
-        "valid_from": time::rfc3339(consent.valid_from_ms),
-        "valid_until": until.flatten(),
-        "revoked": consent.revoked,
-        "version": consent.version,
-    })
+    object! {
+        id: String = ids::format_id(&consent.id),
+        patient_id: String = ids::format_id(&consent.patient_id),
+        unit_id: String = ids::format_id(&consent.unit_id),
+        purposes: Vec<&str> = purposes(consent).map(|(name, _)| name).collect(),
+        valid_from: Option<String> = time::rfc3339(consent.valid_from_ms),
+        valid_until: Option<String> = until.flatten(),
+        revoked: bool = consent.revoked,
+        version: u32 = consent.version,
+    }
 }
 
 fn until(lang: Lang, zone: &Zone, consent: &Consent) -> String {
@@ -265,9 +263,11 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, consents: &[Consent]) -
 
 fn consent_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, consent: &Consent, names: &Names) -> Report {
     let document = String::from_utf8_lossy(&consent.document);
-    let mut item = to_json(consent);
-    item["document_bytes"] = consent.document.len().into();
-    item["document"] = document.as_ref().into();
+    let item = object! {
+        document_bytes: usize = consent.document.len(),
+        document: &str = document.as_ref(),
+        ..to_json(consent),
+    };
     let fields: Vec<(Phrase, Cell)> = vec![
         (Phrase("id"), ids::format_id(&consent.id).into()),
         (Phrase("patient"), names.of(&consent.patient_id).into()),

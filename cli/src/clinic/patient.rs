@@ -14,6 +14,7 @@ use crate::session::{Session, WriteTarget, ids};
 use crate::{input, time};
 use clap::{Args, Subcommand};
 use plantao_client::patients::{death_date, display_name, displayed_demographics, overlaps_another};
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say, size};
 use plantao_net::id::{Id, LabelKind};
 use plantao_net::normalize::fold;
@@ -25,8 +26,6 @@ use plantao_proto::public::v1::{
 };
 use plantao_text::{Phrase, text};
 use serde::Deserialize;
-use serde_json::Map;
-use serde_json::{Value, json};
 use std::path::PathBuf;
 
 /// Largest demographics file: the document is at most 48 KiB, and escapes may triple it.
@@ -76,7 +75,6 @@ pub(crate) struct FindArgs {
     name: Option<String>,
 }
 
-/// Who.
 #[derive(Debug, Args)]
 pub(crate) struct RegisterArgs {
     #[arg(long, value_name = "UNIT", help = "help-patient-register-unit")]
@@ -89,7 +87,6 @@ pub(crate) struct RegisterArgs {
     write: WriteOptions,
 }
 
-/// Who, and the version that was seen.
 #[derive(Debug, Args)]
 pub(crate) struct AmendArgs {
     #[arg(help = "help-patient-amend-patient")]
@@ -289,10 +286,11 @@ async fn register(args: RegisterArgs, session: &Session) -> Result<Exit, Failure
             known = ids::format_id(&known.id)
         ));
     }
-    let head = (!like.is_empty())
-        .then(|| ("probable_duplicates".to_owned(), like.iter().map(|known| ids::format_id(&known.id)).collect()));
+    let head = (!like.is_empty()).then(|| {
+        object! { probable_duplicates: Vec<String> = like.iter().map(|known| ids::format_id(&known.id)).collect() }
+    });
     session.print_write_outcome_with(
-        Map::from_iter(head),
+        head.unwrap_or_default(),
         WriteTarget { action: "patient.register", object: patient },
         &header,
         written,
@@ -325,9 +323,9 @@ async fn merge(args: MergeArgs, session: &Session) -> Result<Exit, Failure> {
     let written = cluster.merge_patients(&header, request).await;
     let overlapping =
         if written.is_ok() && !args.undo { warn_of_overlaps(session, &cluster, main).await } else { Vec::new() };
-    let head = (!overlapping.is_empty()).then(|| ("overlapping_appointments".to_owned(), overlapping.into()));
+    let head = (!overlapping.is_empty()).then(|| object! { overlapping_appointments: &[String] = &overlapping });
     session.print_write_outcome_with(
-        Map::from_iter(head),
+        head.unwrap_or_default(),
         WriteTarget { action: "patient.merge", object: duplicate },
         &header,
         written,
@@ -384,9 +382,13 @@ async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
 }
 
 fn list_view(at: Option<&AsOf>, patients: &[PatientSummary], names: &Names) -> Report {
-    let values = patients.iter().map(
-        |one| json!({"id": ids::format_id(&one.id), "unit_id": ids::format_id(&one.unit_id), "version": one.version}),
-    );
+    let values = patients.iter().map(|one| {
+        object! {
+            id: String = ids::format_id(&one.id),
+            unit_id: String = ids::format_id(&one.unit_id),
+            version: u32 = one.version,
+        }
+    });
     let mut sorted: Vec<&PatientSummary> = patients.iter().collect();
     sorted.sort_by_cached_key(|one| fold(&names.of(&one.id)));
     // A pipe gets no names, because each name is an audited read.
@@ -414,23 +416,23 @@ fn list_view(at: Option<&AsOf>, patients: &[PatientSummary], names: &Names) -> R
     }
 }
 
-fn to_json(patient: &Patient) -> Value {
+fn to_json(patient: &Patient) -> Object {
     let who = displayed_demographics(patient);
-    json!({
-        "id": ids::format_id(&patient.id),
-        "unit_id": ids::format_id(&patient.unit_id),
-        "version": patient.version,
-        "merged_into_id": Some(ids::format_id(&patient.merged_into_id)).filter(|id| !id.is_empty()),
-        "name": who.name,
-        "social_name": who.social_name,
-        "duplicate_ids": patient.duplicate_ids.iter().map(|id| ids::format_id(id)).collect::<Vec<_>>(),
-        "cpf": who.cpf,
-        "phones": who.phones,
-        "email": who.email,
-        "birth_date": who.birth_date,
-        "death": death_date(&who),
-        "document_bytes": who.document.len(),
-    })
+    object! {
+        id: String = ids::format_id(&patient.id),
+        unit_id: String = ids::format_id(&patient.unit_id),
+        version: u32 = patient.version,
+        merged_into_id: Option<String> = Some(ids::format_id(&patient.merged_into_id)).filter(|id| !id.is_empty()),
+        name: &str = &who.name,
+        social_name: Option<&str> = who.social_name.as_deref(),
+        duplicate_ids: Vec<String> = patient.duplicate_ids.iter().map(|id| ids::format_id(id)).collect(),
+        cpf: &str = &who.cpf,
+        phones: &[String] = &who.phones,
+        email: &str = &who.email,
+        birth_date: &str = &who.birth_date,
+        death: Option<String> = death_date(&who),
+        document_bytes: usize = who.document.len(),
+    }
 }
 
 /// Formats a CPF in the Brazilian way, as `529.982.247-25`. Text without exactly 11 digits is unchanged.
@@ -473,8 +475,7 @@ fn patient_view(lang: Lang, at: Option<&AsOf>, patient: &Patient, names: &Names)
 }
 
 fn find_view(lang: Lang, at: Option<&AsOf>, patients: &[Patient], more: bool) -> Report {
-    let mut head = list_head(at);
-    head.insert("more".to_owned(), more.into());
+    let head = object! { more: bool = more, ..list_head(at) };
     let rows = patients.iter().map(|one| {
         let who = displayed_demographics(one);
         vec![

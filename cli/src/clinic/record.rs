@@ -11,6 +11,7 @@ use crate::session::{Session, WriteTarget, ids};
 use crate::time::Zone;
 use crate::{input, time};
 use clap::{Args, Subcommand};
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::id::{Id, LabelKind};
 use plantao_net::time::TIME_MS_MIN;
@@ -19,7 +20,6 @@ use plantao_proto::public::v1::{
     WithdrawRecordRequest,
 };
 use plantao_text::Phrase;
-use serde_json::{Value, json};
 use std::path::PathBuf;
 
 /// Patient records.
@@ -59,7 +59,6 @@ pub(crate) struct WithdrawArgs {
     write: WriteOptions,
 }
 
-/// Which.
 #[derive(Debug, Args)]
 pub(crate) struct GetArgs {
     #[arg(help = "help-record-amend-record")]
@@ -70,7 +69,6 @@ pub(crate) struct GetArgs {
     raw: bool,
 }
 
-/// What.
 #[derive(Debug, Args)]
 pub(crate) struct AddArgs {
     #[arg(long, value_name = "PATIENT", help = "help-of-patient")]
@@ -89,7 +87,6 @@ pub(crate) struct AddArgs {
     write: WriteOptions,
 }
 
-/// Which, and what instead.
 #[derive(Debug, Args)]
 pub(crate) struct AmendArgs {
     #[arg(help = "help-record-amend-record")]
@@ -214,22 +211,19 @@ async fn withdraw(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure
     session.print_write_outcome(WriteTarget { action: "record.withdraw", object }, &header, written)
 }
 
-fn to_json(head: &RecordHead) -> Value {
-    let mut value = json!({
-        "id": ids::format_id(&head.id),
-        "patient_id": ids::format_id(&head.patient_id),
-        "unit_id": ids::format_id(&head.unit_id),
-        "record_kind": head.kind,
-        "authored": time::rfc3339(head.authored_ms),
-        "version": head.version,
-        "written": time::rfc3339(head.written_ms),
-        "author_id": ids::format_id(&head.author_id),
-        "withdrawn": head.withdrawn,
-    });
-    if head.made_ms != 0 {
-        value["made"] = time::rfc3339(head.made_ms).into();
+fn to_json(head: &RecordHead) -> Object {
+    object! {
+        id: String = ids::format_id(&head.id),
+        patient_id: String = ids::format_id(&head.patient_id),
+        unit_id: String = ids::format_id(&head.unit_id),
+        record_kind: &str = &head.kind,
+        authored: Option<String> = time::rfc3339(head.authored_ms),
+        version: u32 = head.version,
+        written: Option<String> = time::rfc3339(head.written_ms),
+        author_id: String = ids::format_id(&head.author_id),
+        withdrawn: bool = head.withdrawn,
+        ..(head.made_ms != 0).then(|| object! { made: Option<String> = time::rfc3339(head.made_ms) }),
     }
-    value
 }
 
 /// An import gives the earliest possible time to records whose source has no date.
@@ -265,17 +259,19 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, records: &[RecordHead],
         ),
     };
     let kinds = gaps.iter().map(|gap| gap.kind().as_str_name().trim_start_matches("GAP_KIND_").to_lowercase());
-    report.head.insert("gaps".to_owned(), kinds.collect());
+    report.head.extend(object! { gaps: Vec<String> = kinds.collect() });
     report
 }
 
 fn record_view(lang: Lang, zone: &Zone, answer: &GetRecordResponse, names: &Names) -> Report {
     let head = answer.head.clone().unwrap_or_default();
     let document = String::from_utf8_lossy(&answer.document);
-    let mut item = to_json(&head);
-    item["reason"] = answer.reason.as_str().into();
-    item["document_bytes"] = answer.document.len().into();
-    item["document"] = document.as_ref().into();
+    let item = object! {
+        reason: &str = answer.reason.as_str(),
+        document_bytes: usize = answer.document.len(),
+        document: &str = document.as_ref(),
+        ..to_json(&head),
+    };
     let mut fields: Vec<(Phrase, Cell)> = vec![
         (Phrase("id"), ids::format_id(&head.id).into()),
         (Phrase("patient"), names.of(&head.patient_id).into()),

@@ -3,19 +3,19 @@
 use crate::clinic::audit::{ModuleArg, module_name};
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::{Format, SCHEMA_VERSION};
+use crate::output::Format;
+use crate::output::json;
 use crate::session::{Session, ids};
 use crate::time;
 use crate::time::Zone;
 use clap::Args;
 use plantao_client::services::{WatchError, WatchEvent};
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::{Change, Module, WatchRequest};
 use plantao_text::text;
-use serde_json::json;
 use tokio_stream::StreamExt;
 
-/// What.
 #[derive(Debug, Args)]
 pub(crate) struct WatchArgs {
     #[arg(long, value_name = "INDEX", default_value_t = 0, hide_default_value = true, help = "help-watch-from")]
@@ -70,20 +70,19 @@ fn watch_failure(error: WatchError) -> Failure {
 fn format_line(format: Format, lang: Lang, zone: &Zone, change: &Change) -> String {
     let patient = ids::format_id(&change.patient_id);
     if format.is_json() {
-        let document = json!({
-            "schema_version": SCHEMA_VERSION,
-            "kind": "change",
-            "index": change.index,
-            "at": time::rfc3339(change.at_ms),
-            "module": module_name(change.module()),
-            "action": change.action,
-            "object_kind": change.object_kind,
-            "object_id": ids::format_id(&change.object_id),
-            "version": change.version,
-            "unit_id": ids::format_id(&change.unit_id),
-            "patient_id": patient,
-        });
-        return crate::output::escape::json(&document.to_string()) + "\n";
+        let document = object! {
+            index: u64 = change.index,
+            at: Option<String> = time::rfc3339(change.at_ms),
+            module: &str = module_name(change.module()),
+            action: &str = &change.action,
+            object_kind: &str = &change.object_kind,
+            object_id: String = ids::format_id(&change.object_id),
+            version: u32 = change.version,
+            unit_id: String = ids::format_id(&change.unit_id),
+            patient_id: &str = &patient,
+            ..json::header("change"),
+        };
+        return json::line(&document);
     }
     let told = |key: &str| if format == Format::Tsv { key.to_owned() } else { say!(lang, "audit-key", key).to_owned() };
     let fields = [

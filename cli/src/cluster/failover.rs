@@ -11,15 +11,14 @@ use clap::Args;
 use plantao_client::AdminNode;
 use plantao_client::Cluster;
 use plantao_client::services::TransferError;
+use plantao_json::{Object, object};
 use plantao_messages::Lang;
 use plantao_proto::admin::v1::{StandForElectionRequest, TransferLeadershipRequest};
 use plantao_text::{Phrase, code, text};
-use serde_json::{Map, json};
 
 /// Error codes after which only an election remains: the leader did not hand over in time, or its Raft has stopped.
 const HANDOVER_FAILED_CODES: [u32; 2] = [code::TIMED_OUT, code::REPLICATION_STOPPED];
 
-/// To whom, and why.
 #[derive(Debug, Args)]
 pub(crate) struct FailoverArgs {
     #[arg(long, value_name = "NODE", help = "help-failover-to")]
@@ -112,17 +111,17 @@ fn view(lang: Lang, done: &FailoverResult) -> Report {
     };
     Report {
         kind: "failover",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One(
             "failover",
-            json!({
-                "to_node_id": done.to,
-                "to": done.name,
-                "term": done.term,
-                "changed": done.changed,
-                "elected": done.elected,
-                "leader_silent_ms": done.leader_silent_ms,
-            }),
+            object! {
+                to_node_id: u64 = done.to,
+                to: &str = &done.name,
+                term: u64 = done.term,
+                changed: bool = done.changed,
+                elected: bool = done.elected,
+                leader_silent_ms: Option<u64> = done.leader_silent_ms,
+            },
         ),
         table: Table::pairs(lang, vec![(Phrase("outcome"), lang.say(&say).into())]),
     }

@@ -2,16 +2,17 @@
 
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::input;
 use crate::monitoring::status;
+use crate::monitoring::status::gateway::{gateway_json, staff_lines};
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
-use crate::{input, time};
 use clap::{Args, Subcommand};
 use plantao_client::{AdminNode, Cluster};
-use plantao_messages::{Lang, gateway as say, say};
-use plantao_proto::admin::v1::{Door, DoorUnit, GetStatusResponse, NodeRole, OpenDoorRequest};
+use plantao_json::Object;
+use plantao_messages::say;
+use plantao_proto::admin::v1::{Door, GetStatusResponse, NodeRole, OpenDoorRequest};
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
 use std::path::PathBuf;
 
 const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
@@ -156,32 +157,5 @@ fn view(gateway: &Door, session: &Session) -> Report {
     );
     footer.extend(staff_lines(gateway, lang));
     let table = Table { footer, ..Table::new(Vec::new(), Vec::new()) };
-    Report { kind: "door", head: Map::new(), items: Items::One("door", gateway_json(gateway)), table }
-}
-
-/// Returns one line for all units that are ready, and one line for each requirement that other units lack.
-pub(crate) fn staff_lines(gateway: &Door, lang: Lang) -> Vec<String> {
-    let mut groups: Vec<(&str, Vec<&str>)> = Vec::new();
-    for DoorUnit { node_name, lack, .. } in &gateway.units {
-        match groups.iter_mut().find(|(known, _)| known == lack) {
-            Some((_, names)) => names.push(node_name),
-            None => groups.push((lack, vec![node_name])),
-        }
-    }
-    groups.iter().map(|(lack, names)| say::readiness_line(lang, &names.join(", "), lack)).collect()
-}
-
-pub(crate) fn gateway_json(gateway: &Door) -> Value {
-    let text = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
-    let port = |port: u32| Some(port).filter(|port| gateway.open && *port != 0);
-    let unit = |unit: &DoorUnit| json!({"node": unit.node_name, "ready": unit.lack.is_empty(), "lack": text(&unit.lack), "browsers": unit.browsers});
-    json!({
-        "open": gateway.open,
-        "name": text(&gateway.name),
-        "port": port(gateway.port),
-        "programs_port": port(gateway.programs_port),
-        "certificate_not_after": Some(gateway.certificate_not_after_ms).filter(|ms| *ms != 0).and_then(time::rfc3339),
-        "caa_record": text(&gateway.caa_record),
-        "units": gateway.units.iter().map(unit).collect::<Vec<_>>(),
-    })
+    Report { kind: "door", head: Object::default(), items: Items::One("door", gateway_json(gateway)), table }
 }

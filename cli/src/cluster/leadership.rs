@@ -10,17 +10,16 @@ use crate::session::Session;
 use crate::time;
 use clap::{Args, Subcommand};
 use plantao_client::Cluster;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::set_lead_policy_request::Change;
 use plantao_proto::admin::v1::{NodeMaintenance, Nothing, ScheduledSwitchover, SetLeadPolicyRequest};
 use plantao_text::{Phrase, Text, code, text};
-use serde_json::{Map, json};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
-/// Whom, why, and whether to ask.
 #[derive(Debug, Args)]
 pub(crate) struct NodeChangeArgs {
     #[arg(value_name = "NODE", help = "help-lead-prefer-node")]
@@ -29,7 +28,6 @@ pub(crate) struct NodeChangeArgs {
     consent: ConfirmationArgs,
 }
 
-/// Why, and whether to ask.
 #[derive(Debug, Args)]
 pub(crate) struct ConfirmationArgs {
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true, help = "help-lead-consent-reason")]
@@ -67,7 +65,6 @@ pub(crate) struct StopArgs {
     consent: ConfirmationArgs,
 }
 
-/// Which.
 #[derive(Debug, Args)]
 #[group(id = "home", required = true, multiple = false, args = ["node", "none"])]
 pub(crate) struct PreferArgs {
@@ -329,15 +326,15 @@ impl PolicyChangeSummary {
 
     fn view(&self, lang: Lang, changed: bool) -> Report {
         let word = if changed { Phrase("confirmed") } else { Phrase("already-so") };
-        let value = json!({
-            "action": self.action,
-            "changed": changed,
-            "node_id": self.node_id,
-            "at": self.at_ms.and_then(time::rfc3339),
-        });
+        let value = object! {
+            action: &str = self.action,
+            changed: bool = changed,
+            node_id: Option<u64> = self.node_id,
+            at: Option<String> = self.at_ms.and_then(time::rfc3339),
+        };
         Report {
             kind: "lead_policy",
-            head: Map::new(),
+            head: Object::default(),
             items: Items::One("lead_policy", value),
             table: Table::pairs(lang, vec![(Phrase("outcome"), lang.word(word).into())]),
         }

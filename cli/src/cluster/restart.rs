@@ -15,10 +15,10 @@ use crate::session::Session;
 use clap::Args;
 use plantao_client::topology::Topology;
 use plantao_client::{Cluster, Error};
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::{GetStatusResponse, Member, NodeRole, Process, RestartProcessRequest};
 use plantao_text::{Phrase, Text};
-use serde_json::{Map, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
@@ -311,13 +311,17 @@ impl RollingRestart<'_> {
             let version =
                 if let RestartOutcome::Restarted(version) = &step.outcome { version } else { &step.process.version };
             let web_app = (!step.is_node()).then_some(&step.process.page);
-            values.push(
-                json!({"node": step.server.member.name, "page": web_app, "outcome": key, "version": version, "why": why}),
-            );
+            values.push(object! {
+                node: &str = &step.server.member.name,
+                page: Option<&String> = web_app,
+                outcome: &str = key,
+                version: &str = version,
+                why: Option<&str> = why.as_deref(),
+            });
             table.rows.push(vec![step.label(lang).into(), Cell { text, tone }, version.as_str().into()]);
             table.footer.extend(why);
         }
         table.footer.extend(steps.is_empty().then(|| say!(lang, "process-nothing-outdated")));
-        Report { kind: "restart", head: Map::new(), items: Items::Many("steps", values), table }
+        Report { kind: "restart", head: Object::default(), items: Items::Many("steps", values), table }
     }
 }

@@ -13,12 +13,11 @@ use crate::time;
 use clap::{Args, Subcommand};
 use plantao_client::Cluster;
 use plantao_client::services::TransferError;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::{GetHistoryRequest, TransferLeadershipRequest, TransferLeadershipResponse};
 use plantao_text::{Phrase, Text, text};
-use serde_json::{Map, json};
 
-/// To whom, from whom, and when.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct SwitchoverArgs {
@@ -43,7 +42,6 @@ enum SwitchoverCommand {
     Cancel(ConfirmationArgs),
 }
 
-/// From whom.
 #[derive(Debug, Args)]
 pub(crate) struct FailbackArgs {
     #[arg(long, value_name = "NODE", help = "help-switchover-failback-expect-leader")]
@@ -159,19 +157,19 @@ fn view(lang: Lang, done: &TransferLeadershipResponse, from: &str, to: &str) -> 
     };
     Report {
         kind: "switchover",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One(
             "switchover",
-            json!({
-                "from_node_id": done.from_node_id,
-                "from": from,
-                "to_node_id": done.to_node_id,
-                "to": to,
-                "changed": moved,
-                "term": done.term,
-                "took_ms": done.took_ms,
-                "write_gap_ms": done.gap_ms,
-            }),
+            object! {
+                from_node_id: u64 = done.from_node_id,
+                from: &str = from,
+                to_node_id: u64 = done.to_node_id,
+                to: &str = to,
+                changed: bool = moved,
+                term: u64 = done.term,
+                took_ms: u64 = done.took_ms,
+                write_gap_ms: u64 = done.gap_ms,
+            },
         ),
         table: Table::pairs(lang, vec![(Phrase("outcome"), lang.say(&say).into())]),
     }

@@ -6,9 +6,9 @@ use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use crate::time;
 use clap::{Args, Subcommand};
+use plantao_json::{Object, object};
 use plantao_proto::admin::v1::CreateJoinTokenRequest;
 use plantao_text::{Phrase, text};
-use serde_json::{Map, json};
 
 const HOUR_MS: u64 = 3_600_000;
 
@@ -19,7 +19,6 @@ pub(crate) enum TokenCommand {
     Create(CreateArgs),
 }
 
-/// For what kind of node.
 #[derive(Debug, Args)]
 pub(crate) struct CreateArgs {
     #[arg(long, help = "help-token-create-off-site")]
@@ -45,10 +44,10 @@ pub(crate) async fn run(command: TokenCommand, session: &Session) -> Result<Exit
     let created = leader.create_join_token(request).await?;
     session.out.print_report(&Report {
         kind: "join_token",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One(
             "join_token",
-            json!({"token": created.token, "not_after": time::rfc3339(created.not_after_ms)}),
+            object! { token: &str = &created.token, not_after: Option<String> = time::rfc3339(created.not_after_ms) },
         ),
         table: Table::pairs(
             session.out.lang,

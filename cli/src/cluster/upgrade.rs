@@ -9,10 +9,10 @@ use crate::session::{ConfirmationSubject, Session};
 use crate::time;
 use clap::{Args, Subcommand};
 use plantao_client::{AdminNode, Cluster};
+use plantao_json::{Object, object};
 use plantao_messages::Lang;
 use plantao_proto::admin::v1::{FinalizeUpgradeRequest, GetUpgradeResponse, NodeProgram, Warning};
 use plantao_text::{Phrase, Text, text};
-use serde_json::{Map, json};
 
 /// Rolling upgrades.
 #[derive(Debug, Subcommand)]
@@ -23,7 +23,6 @@ pub(crate) enum UpgradeCommand {
     Finalize(FinalizeArgs),
 }
 
-/// To where, and why.
 #[derive(Debug, Args)]
 pub(crate) struct FinalizeArgs {
     #[arg(long, value_name = "LEVEL", value_parser = clap::value_parser!(u32).range(2..), help = "help-upgrade-finalize-to")]
@@ -143,16 +142,16 @@ fn report(
         ]
     };
     let value = |node: &NodeProgram| {
-        json!({
-            "node_id": node.node_id,
-            "name": node.name,
-            "voter": node.voter,
-            "answers": node.answers,
-            "version": node.answers.then_some(&node.version),
-            "level_min": node.answers.then_some(node.level_min),
-            "level_max": node.answers.then_some(node.level_max),
-            "ready": state(node, target) == text!("upgrade-ready"),
-        })
+        object! {
+            node_id: u64 = node.node_id,
+            name: &str = &node.name,
+            voter: bool = node.voter,
+            answers: bool = node.answers,
+            version: Option<&String> = node.answers.then_some(&node.version),
+            level_min: Option<u32> = node.answers.then_some(node.level_min),
+            level_max: Option<u32> = node.answers.then_some(node.level_max),
+            ready: bool = state(node, target) == text!("upgrade-ready"),
+        }
     };
     let columns = vec![
         Column::number(Phrase("id")),
@@ -164,15 +163,15 @@ fn report(
     ];
     Report {
         kind: "upgrade",
-        head: Map::from_iter([
-            ("cluster_name".to_owned(), json!(picture.cluster_name)),
-            ("level".to_owned(), json!(picture.level)),
-            ("raised_at".to_owned(), json!((picture.raised_ms != 0).then(|| time::rfc3339(picture.raised_ms)))),
-            ("reason".to_owned(), json!((picture.raised_ms != 0).then_some(&picture.reason))),
-            ("common_level_max".to_owned(), json!(common)),
-            ("can_finalize_to".to_owned(), json!(can_end)),
-            ("waits_for".to_owned(), json!(waiting)),
-        ]),
+        head: object! {
+            cluster_name: &str = &picture.cluster_name,
+            level: u32 = picture.level,
+            raised_at: Option<String> = (picture.raised_ms != 0).then(|| time::rfc3339(picture.raised_ms)).flatten(),
+            reason: Option<&String> = (picture.raised_ms != 0).then_some(&picture.reason),
+            common_level_max: Option<u32> = common,
+            can_finalize_to: Option<u32> = can_end,
+            waits_for: &[String] = &waiting,
+        },
         items: Items::Many("nodes", picture.nodes.iter().map(value).collect()),
         table: Table { footer, ..Table::new(columns, picture.nodes.iter().map(row).collect()) },
     }
@@ -222,10 +221,15 @@ fn finalize_report(lang: Lang, before: u32, level: u32, asked: Option<u32>, chan
     };
     Report {
         kind: "upgrade_finalize",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One(
             "upgrade_finalize",
-            json!({"level_before": before, "level": level, "level_asked": asked.unwrap_or(level), "changed": changed}),
+            object! {
+                level_before: u32 = before,
+                level: u32 = level,
+                level_asked: u32 = asked.unwrap_or(level),
+                changed: bool = changed,
+            },
         ),
         table: Table::pairs(
             lang,

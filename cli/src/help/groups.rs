@@ -31,10 +31,12 @@ pub(super) fn daily(root: &Command, lang: Lang) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::args::Cli;
+    use clap::CommandFactory;
 
     #[test]
     fn each_command_is_in_one_group_and_the_daily_ones_fit_a_screen() {
-        let root = crate::help::help_tree(Lang::PtBr);
+        let root = crate::help::help_tree(Cli::command(), Lang::PtBr);
         let mut grouped = Vec::from_iter(GROUPS.iter().flat_map(|(_, names)| names.split(' ')));
         let mut all = Vec::from_iter(root.get_subcommands().map(Command::get_name));
         grouped.sort_unstable();

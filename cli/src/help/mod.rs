@@ -1,13 +1,12 @@
-//! Help pages: the command tree of [`crate::args`] in the user's language, with two examples and the exit codes of each command.
+//! Help pages: the command tree in the user's language, with two examples and the exit codes of each command.
 //! This module also words usage errors.
 
 pub(crate) mod examples;
 mod groups;
 
-use crate::args::Cli;
 use crate::exit::Exit;
 use crate::help::examples::Examples;
-use clap::{Command, CommandFactory};
+use clap::Command;
 use plantao_messages::{Lang, say};
 use plantao_messages_help::{localize, localize_usage, usage_error_in_portuguese};
 use plantao_text::{Phrase, code};
@@ -26,15 +25,15 @@ const USUAL_EXITS: [Exit; 8] = [
 ];
 
 /// Returns the command tree for shell completion, with every option visible on every command.
-pub(crate) fn completion_tree(lang: Lang) -> Command {
-    localize(Cli::command(), lang, &|path, _| {
+pub(crate) fn completion_tree(root: Command, lang: Lang) -> Command {
+    localize(root, lang, &|path, _| {
         examples::all().find(|examples| examples.path == path).map(|examples| examples_and_exit_codes(examples, lang))
     })
 }
 
 /// Returns the command tree for help pages, with global options on the first page only.
-pub(crate) fn help_tree(lang: Lang) -> Command {
-    let mut command = completion_tree(lang);
+pub(crate) fn help_tree(root: Command, lang: Lang) -> Command {
+    let mut command = completion_tree(root, lang);
     let globals: Vec<String> =
         command.get_arguments().filter(|arg| arg.is_global_set()).map(|arg| arg.get_id().to_string()).collect();
     command.build();
@@ -43,8 +42,8 @@ pub(crate) fn help_tree(lang: Lang) -> Command {
 }
 
 /// Returns the help page of the deepest command that `arguments` name, or the daily commands if they name none.
-pub(crate) fn help_page_for(arguments: &[OsString], lang: Lang) -> String {
-    let mut command = help_tree(lang);
+pub(crate) fn help_page_for(root: Command, arguments: &[OsString], lang: Lang) -> String {
+    let mut command = help_tree(root, lang);
     for word in arguments.iter().skip(1).filter_map(|argument| argument.to_str()) {
         if let Some(below) = command.find_subcommand(word) {
             command = below.clone();

@@ -8,9 +8,9 @@ use crate::monitoring::status;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::{Session, ids};
 use clap::Args;
+use plantao_json::object;
 use plantao_proto::admin::v1::GetDigestResponse;
 use plantao_text::{Phrase, Text, text};
-use serde_json::{Map, json};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
@@ -98,15 +98,15 @@ impl DigestComparison {
             ]
         });
         let values = shown.iter().map(|one| {
-            json!({
-                "node_id": one.node_id,
-                "name": self.names.get(&one.node_id),
-                "applied_index": one.applied_index,
-                "rows": one.rows,
-                "content": ids::hex(&one.content),
-                "chain": ids::hex(&one.chain),
-                "engine": one.engine,
-            })
+            object! {
+                node_id: u64 = one.node_id,
+                name: Option<&String> = self.names.get(&one.node_id),
+                applied_index: u64 = one.applied_index,
+                rows: u64 = one.rows,
+                content: String = ids::hex(&one.content),
+                chain: String = ids::hex(&one.chain),
+                engine: &str = &one.engine,
+            }
         });
         let (outcome, index) = match verdict {
             DigestVerdict::Differ(index) => ("differ", Some(*index)),
@@ -116,11 +116,11 @@ impl DigestComparison {
         let silent: Vec<_> = self.last.iter().filter(|(_, answer)| answer.is_err()).map(|(at, _)| at).collect();
         Report {
             kind: "digest",
-            head: Map::from_iter([
-                ("outcome".to_owned(), outcome.into()),
-                ("index".to_owned(), index.into()),
-                ("silent_endpoints".to_owned(), json!(silent)),
-            ]),
+            head: object! {
+                outcome: &str = outcome,
+                index: Option<u64> = index,
+                silent_endpoints: &[&String] = &silent,
+            },
             items: Items::Many("nodes", values.collect()),
             table: Table::new(
                 vec![

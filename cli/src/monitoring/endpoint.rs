@@ -12,13 +12,12 @@ use futures_util::stream::FuturesUnordered;
 use plantao_client::Cluster;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::services::LOCAL;
+use plantao_json::{Object, object};
 use plantao_proto::admin::v1::{GetHealthResponse, NodeRole};
 use plantao_proto::public::v1::{ListUnitsRequest, Page};
 use plantao_text::Phrase;
-use serde_json::{Map, json};
 use std::time::Duration;
 
-/// Of whom, and which.
 #[derive(Debug, Args)]
 pub(crate) struct EndpointArgs {
     #[arg(long, value_enum, help = "help-endpoint-role")]
@@ -73,8 +72,8 @@ pub(crate) async fn run(args: EndpointArgs, session: &Session) -> Result<Exit, F
     if session.out.format.is_json() {
         session.out.print_report(&Report {
             kind: "endpoint",
-            head: Map::new(),
-            items: Items::One("endpoint", json!({ "address": address })),
+            head: Object::default(),
+            items: Items::One("endpoint", object! { address: &str = &address }),
             table: Table::pairs(session.out.lang, vec![(Phrase("address"), address.into())]),
         })?;
     } else {

@@ -3,23 +3,23 @@
 
 use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
-use crate::output::{Format, SCHEMA_VERSION};
+use crate::output::Format;
+use crate::output::json;
 use crate::session::Session;
 use crate::time;
 use crate::time::Zone;
 use clap::Args;
 use plantao_client::services::{EventFollower, EventItem};
+use plantao_json::object;
 use plantao_messages::Lang;
 use plantao_proto::admin::v1::{Event, EventKind, NodeRole};
 use plantao_text::{Text, text};
-use serde_json::json;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 /// The most events that are buffered for a slow terminal.
 const BUFFERED_EVENTS_MAX: usize = 256;
 
-/// How long.
 #[derive(Debug, Args)]
 pub(crate) struct EventsArgs {
     #[arg(long, short = 'f', help = "help-events-follow")]
@@ -188,25 +188,24 @@ fn format_line(format: Format, lang: Lang, zone: &Zone, reported: &ReportedEvent
             NodeRole::Voter => Some("voter"),
             _ => None,
         };
-        let document = json!({
-            "schema_version": SCHEMA_VERSION,
-            "kind": "event",
-            "told_by_id": reported.reporter_id,
-            "told_by": reported.reporter,
-            "sequence": event.sequence,
-            "at": time::rfc3339(event.at_ms),
-            "event": event_key(event.kind()),
-            "node_id": (event.node_id != 0).then_some(event.node_id),
-            "node": named(event.node_id, &event.node_name),
-            "other_node_id": (event.other_node_id != 0).then_some(event.other_node_id),
-            "other_node": named(event.other_node_id, &event.other_node_name),
-            "term": (event.term != 0).then_some(event.term),
-            "role": role,
-            "code": (event.code != 0).then(|| format!("PLT-{:04}", event.code)),
-            "message": (!event.message.is_empty()).then_some(&event.message),
-            "count": (event.count != 0).then_some(event.count),
-        });
-        return crate::output::escape::json(&document.to_string()) + "\n";
+        let document = object! {
+            told_by_id: u64 = reported.reporter_id,
+            told_by: &str = &reported.reporter,
+            sequence: u64 = event.sequence,
+            at: Option<String> = time::rfc3339(event.at_ms),
+            event: &str = event_key(event.kind()),
+            node_id: Option<u64> = (event.node_id != 0).then_some(event.node_id),
+            node: Option<String> = named(event.node_id, &event.node_name),
+            other_node_id: Option<u64> = (event.other_node_id != 0).then_some(event.other_node_id),
+            other_node: Option<String> = named(event.other_node_id, &event.other_node_name),
+            term: Option<u64> = (event.term != 0).then_some(event.term),
+            role: Option<&str> = role,
+            code: Option<String> = (event.code != 0).then(|| format!("PLT-{:04}", event.code)),
+            message: Option<&String> = (!event.message.is_empty()).then_some(&event.message),
+            count: Option<u64> = (event.count != 0).then_some(event.count),
+            ..json::header("event"),
+        };
+        return json::line(&document);
     }
     let said = describe_event(event)
         .map(|it| lang.say(it))

@@ -5,10 +5,10 @@ use crate::failure::{Failure, error_chain};
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use plantao_client::Cluster;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, decimal};
 use plantao_proto::admin::v1::GetHealthResponse;
 use plantao_text::Phrase;
-use serde_json::{Map, json};
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
@@ -86,17 +86,17 @@ fn exit_code(probes: &[HealthProbe]) -> Exit {
 fn view(probes: &[HealthProbe], lang: Lang) -> Report {
     let items = probes.iter().map(|probe| {
         let answer = probe.answer();
-        json!({
-            "address": probe.address,
-            "node_id": answer.map(|answer| answer.node_id),
-            "name": answer.map(|answer| answer.node_name.clone()),
-            "healthy": probe.healthy(),
-            "took_ms": u64::try_from(probe.took.as_millis()).unwrap_or(u64::MAX),
-            "leader_id": answer.map(|answer| answer.leader_id).filter(|leader| *leader != 0),
-            "term": answer.map(|answer| answer.term),
-            "applied_index": answer.map(|answer| answer.applied_index),
-            "error": Some(probe.error(Lang::En)).filter(|error| !error.is_empty()),
-        })
+        object! {
+            address: &str = &probe.address,
+            node_id: Option<u64> = answer.map(|answer| answer.node_id),
+            name: Option<String> = answer.map(|answer| answer.node_name.clone()),
+            healthy: bool = probe.healthy(),
+            took_ms: u64 = u64::try_from(probe.took.as_millis()).unwrap_or(u64::MAX),
+            leader_id: Option<u64> = answer.map(|answer| answer.leader_id).filter(|leader| *leader != 0),
+            term: Option<u64> = answer.map(|answer| answer.term),
+            applied_index: Option<u64> = answer.map(|answer| answer.applied_index),
+            error: Option<String> = Some(probe.error(Lang::En)).filter(|error| !error.is_empty()),
+        }
     });
     let rows = probes.iter().map(|probe| {
         let (mark, word, tone) = match (probe.healthy(), &probe.answer) {
@@ -123,7 +123,7 @@ fn view(probes: &[HealthProbe], lang: Lang) -> Report {
     ];
     Report {
         kind: "health",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::Many("endpoints", items.collect()),
         table: Table::new(columns, rows.collect()),
     }

@@ -8,13 +8,14 @@ use crate::time;
 use crate::time::Zone;
 use clap::Args;
 use plantao_client::Cluster;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::Stoppage;
 use plantao_proto::admin::v1::{
     GetHistoryRequest, GetHistoryResponse, LeadCause, LeadKind, LeadershipChange, QuorumRecovery,
 };
 use plantao_text::{Phrase, text};
-use serde_json::{Map, Value, json};
+use serde::Serialize;
 
 /// The median of this many recent switchovers predicts the interruption of the next switchover.
 const SWITCHOVERS_IN_MEDIAN: usize = 5;
@@ -25,7 +26,6 @@ const ENTRIES_LOST_BY_ELECTION: u64 = 0;
 /// A new leader writes its row within this time of the end of an outage.
 const ROW_DELAY_MS_MAX: i64 = 2_000;
 
-/// Which.
 #[derive(Debug, Args)]
 pub(crate) struct HistoryArgs {
     #[arg(long, value_name = "TIME", help = "help-history-since")]
@@ -124,11 +124,11 @@ fn view(found: &GetHistoryResponse, limit: u32, lang: Lang, zone: &Zone) -> Repo
     let number = |word| Column::number(word);
     Report {
         kind: "history",
-        head: Map::from_iter([
-            ("node_id".to_owned(), found.node_id.into()),
-            ("applied_index".to_owned(), found.applied_index.into()),
-            ("leader_id".to_owned(), (found.leader_id != 0).then_some(found.leader_id).into()),
-        ]),
+        head: object! {
+            node_id: u64 = found.node_id,
+            applied_index: u64 = found.applied_index,
+            leader_id: Option<u64> = (found.leader_id != 0).then_some(found.leader_id),
+        },
         items: Items::Many("changes", values.collect()),
         table: Table::new(
             vec![
@@ -219,20 +219,36 @@ fn outage_row(stoppage: &Stoppage, lang: Lang, zone: &Zone) -> Vec<Cell> {
     ]
 }
 
-/// An outage has the same JSON keys as a change of leader, so that a script reads all entries in one loop.
-fn outage_json(stoppage: &Stoppage) -> Value {
-    let (from_node_id, from_name) = (stoppage.node_id, stoppage.node_name.clone());
-    let mut entry = to_json(&LeadershipChange {
-        at_ms: stoppage.end_ms,
-        gap_ms: Some(length_ms(stoppage)),
+/// A change of leader, an outage and a quorum recovery have the same keys, so that a script reads all entries in one loop.
+#[derive(Default, Serialize)]
+struct EntryJson {
+    term: u64,
+    at: Option<String>,
+    kind: String,
+    cause: String,
+    reason: String,
+    from_node_id: Option<u64>,
+    from: Option<String>,
+    to_node_id: Option<u64>,
+    to: Option<String>,
+    detected_ms: Option<u64>,
+    write_gap_ms: Option<u64>,
+    lost_entries: Option<u64>,
+    recovery: Option<Object>,
+}
+
+fn outage_json(stoppage: &Stoppage) -> Object {
+    let from_node_id = (stoppage.node_id != 0).then_some(stoppage.node_id);
+    Object::new(&EntryJson {
+        at: time::rfc3339(stoppage.end_ms),
+        kind: "outage".to_owned(),
+        cause: if from_node_id.is_none() { "no_majority" } else { "cut_off" }.to_owned(),
         from_node_id,
-        from_name,
-        ..Default::default()
-    });
-    entry["kind"] = "outage".into();
-    entry["cause"] = if from_node_id == 0 { "no_majority" } else { "cut_off" }.into();
-    (entry["to"], entry["to_node_id"]) = (Value::Null, Value::Null);
-    entry
+        from: from_node_id.map(|id| name(id, &stoppage.node_name)),
+        write_gap_ms: Some(length_ms(stoppage)),
+        lost_entries: Some(ENTRIES_LOST_BY_ELECTION),
+        ..EntryJson::default()
+    })
 }
 
 fn surviving_nodes(recovery: &QuorumRecovery) -> Vec<String> {
@@ -265,48 +281,44 @@ fn format_seconds(ms: u64, lang: Lang) -> String {
     format!("{}{mark}{:02} s", hundredths / 100, hundredths % 100)
 }
 
-fn to_json(change: &LeadershipChange) -> Value {
-    let known = |id: u64| (id != 0).then_some(id);
-    json!({
-        "term": change.term,
-        "at": time::rfc3339(change.at_ms),
-        "kind": change.kind().as_str_name().trim_start_matches("LEAD_KIND_").to_lowercase(),
-        "cause": change.cause().as_str_name().trim_start_matches("LEAD_CAUSE_").to_lowercase(),
-        "reason": change.reason,
-        "from_node_id": known(change.from_node_id),
-        "from": known(change.from_node_id).map(|id| name(id, &change.from_name)),
-        "to_node_id": change.to_node_id,
-        "to": name(change.to_node_id, &change.to_name),
-        "detected_ms": change.detected_ms,
-        "write_gap_ms": change.gap_ms,
-        "lost_entries": ENTRIES_LOST_BY_ELECTION,
-        "recovery": Value::Null,
+fn to_json(change: &LeadershipChange) -> Object {
+    let from_node_id = (change.from_node_id != 0).then_some(change.from_node_id);
+    Object::new(&EntryJson {
+        term: change.term,
+        at: time::rfc3339(change.at_ms),
+        kind: change.kind().as_str_name().trim_start_matches("LEAD_KIND_").to_lowercase(),
+        cause: change.cause().as_str_name().trim_start_matches("LEAD_CAUSE_").to_lowercase(),
+        reason: change.reason.clone(),
+        from_node_id,
+        from: from_node_id.map(|id| name(id, &change.from_name)),
+        to_node_id: Some(change.to_node_id),
+        to: Some(name(change.to_node_id, &change.to_name)),
+        detected_ms: change.detected_ms,
+        write_gap_ms: change.gap_ms,
+        lost_entries: Some(ENTRIES_LOST_BY_ELECTION),
+        recovery: None,
     })
 }
 
 /// Uses the JSON keys of a change of leader where they apply. The number of lost entries is unknown; only the last kept index is
 /// known.
-fn recovery_json(recovery: &QuorumRecovery) -> Value {
-    json!({
-        "term": recovery.last_term,
-        "at": time::rfc3339(recovery.at_ms),
-        "kind": "recovery",
-        "cause": "majority_lost",
-        "reason": "",
-        "from_node_id": Value::Null,
-        "from": Value::Null,
-        "to_node_id": recovery.kept_node_ids.first(),
-        "to": surviving_nodes(recovery).first(),
-        "detected_ms": Value::Null,
-        "write_gap_ms": Value::Null,
-        "lost_entries": Value::Null,
-        "recovery": {
-            "incarnation": recovery.incarnation,
-            "last_index": recovery.last_index,
-            "last_write_at": recovery.last_write_ms.and_then(time::rfc3339),
-            "kept_node_ids": recovery.kept_node_ids,
-            "dropped_voter_ids": recovery.dropped_voter_ids,
-        },
+fn recovery_json(recovery: &QuorumRecovery) -> Object {
+    let details = object! {
+        incarnation: u32 = recovery.incarnation,
+        last_index: u64 = recovery.last_index,
+        last_write_at: Option<String> = recovery.last_write_ms.and_then(time::rfc3339),
+        kept_node_ids: &[u64] = &recovery.kept_node_ids,
+        dropped_voter_ids: &[u64] = &recovery.dropped_voter_ids,
+    };
+    Object::new(&EntryJson {
+        term: recovery.last_term,
+        at: time::rfc3339(recovery.at_ms),
+        kind: "recovery".to_owned(),
+        cause: "majority_lost".to_owned(),
+        to_node_id: recovery.kept_node_ids.first().copied(),
+        to: surviving_nodes(recovery).into_iter().next(),
+        recovery: Some(details),
+        ..EntryJson::default()
     })
 }
 

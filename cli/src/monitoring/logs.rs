@@ -6,6 +6,7 @@ use crate::failure::Failure;
 use crate::output::{Items, Report, Table, escape};
 use crate::session::Session;
 use clap::Args;
+use plantao_json::Object;
 use plantao_messages::say;
 use serde_json::{Map, Value};
 
@@ -29,7 +30,7 @@ pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit, Failu
     }
     if session.out.format.is_json() {
         let items = Items::Many("logs", processes.iter().map(|process| server.to_json(process)).collect());
-        return session.print_list(&Report { kind: "logs", head: Map::new(), items, table: Table::default() });
+        return session.print_list(&Report { kind: "logs", head: Object::default(), items, table: Table::default() });
     }
     for process in &processes {
         let label = server.label(process, lang);

@@ -9,10 +9,10 @@ use crate::session::Session;
 use clap::{ArgGroup, Args, Subcommand};
 use futures_util::{StreamExt as _, stream};
 use plantao_client::{AdminNode, Cluster};
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::{GetMailResponse, Mail, MailSecurity, NodeRole, SendTestRequest, SetMailRequest};
 use plantao_text::Phrase;
-use serde_json::{Map, json};
 use std::path::{Path, PathBuf};
 
 const FILE_BYTES_MAX: u64 = 16 << 10;
@@ -191,8 +191,14 @@ fn build_mail_settings(args: SetArgs, session: &Session) -> Result<Mail, Failure
 
 fn view(lang: Lang, GetMailResponse { mail, waiting, monitor }: GetMailResponse) -> Report {
     let Mail { server, from, to, contact, .. } = mail.unwrap_or_default();
-    let item =
-        json!({"server": server, "from": from, "to": to, "contact": contact, "waiting": waiting, "monitor": monitor});
+    let item = object! {
+        server: &str = &server,
+        from: &str = &from,
+        to: &[String] = &to,
+        contact: &str = &contact,
+        waiting: &[String] = &waiting,
+        monitor: &str = &monitor,
+    };
     let mut footer: Vec<String> = waiting.iter().map(|subject| say!(lang, "cli-mail-waiting", subject)).collect();
     footer.extend((!monitor.is_empty()).then(|| say!(lang, "claim-monitor", address = monitor)));
     let mut fields = vec![(Phrase("contact"), contact.into())];
@@ -206,7 +212,7 @@ fn view(lang: Lang, GetMailResponse { mail, waiting, monitor }: GetMailResponse)
     }
     Report {
         kind: "mail",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One("mail", item),
         table: Table { footer, ..Table::pairs(lang, fields) },
     }

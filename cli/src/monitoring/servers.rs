@@ -4,10 +4,10 @@ use super::status::{self, Status};
 use crate::failure::Failure;
 use crate::session::Session;
 use plantao_client::{AdminNode, Cluster, Error};
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::{GetStatusResponse, ListProcessesRequest, Member, Process};
 use plantao_text::Phrase;
-use serde_json::{Value, json};
 
 /// The cluster's servers at one moment.
 pub(crate) struct Servers {
@@ -62,15 +62,15 @@ impl Server {
         }
     }
 
-    pub(crate) fn to_json(&self, process: &Process) -> Value {
-        json!({
-            "node": self.member.name,
-            "page": (!process.page.is_empty()).then_some(&process.page),
-            "version": process.version,
-            "answers": process.answers,
-            "outdated": process.outdated,
-            "lines": process.log,
-        })
+    pub(crate) fn to_json(&self, process: &Process) -> Object {
+        object! {
+            node: &str = &self.member.name,
+            page: Option<&String> = (!process.page.is_empty()).then_some(&process.page),
+            version: &str = &process.version,
+            answers: bool = process.answers,
+            outdated: bool = process.outdated,
+            lines: &[String] = &process.log,
+        }
     }
 }
 

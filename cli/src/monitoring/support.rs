@@ -14,10 +14,12 @@ use clap::Args;
 use futures_util::future::join_all;
 use plantao_client::AdminNode;
 use plantao_client::services::EventItem;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::TodoItem;
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
+use serde::Serialize;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 #[derive(Debug, Args)]
@@ -37,40 +39,48 @@ pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Fa
     status.head.remove("lead");
 
     let mut missing = Vec::new();
-    let mut part = |name: String, found: Result<Value, Failure>| {
+    let mut part = |name: String, found: Result<Vec<Object>, Failure>| {
         missing.extend(found.is_err().then_some(name));
-        found.unwrap_or_else(|failure| parse_json(&documents::failure(&failure)))
+        found.map_or_else(|failure| Part::Failed(documents::failure_json(&failure)), Part::Collected)
     };
     let (list, answers) = tokio::join!(list(session), join_all(servers.all.iter().map(collect_server_parts)));
     let nodes = servers.all.iter().zip(answers).map(|(server, parts)| {
         let name = &server.member.name;
-        (name.clone(), Value::from_iter(parts.map(|(key, found)| (key, part(format!("{name}/{key}"), found)))))
+        (name.clone(), BTreeMap::from_iter(parts.map(|(key, found)| (key, part(format!("{name}/{key}"), found)))))
     });
-    let nodes = Value::from_iter(nodes);
-    let content = json!({
-        "schema_version": SCHEMA_VERSION, "collected_at": time, "tool_version": env!("CARGO_PKG_VERSION"),
-        "status": parse_json(&documents::document(&status)), "todo": part("todo".to_owned(), list), "nodes": nodes,
-    });
+    let nodes = BTreeMap::from_iter(nodes);
+    let content = object! {
+        schema_version: u32 = SCHEMA_VERSION,
+        collected_at: &str = &time,
+        tool_version: &str = env!("CARGO_PKG_VERSION"),
+        status: Object = documents::report_json(&status),
+        todo: Part = part("todo".to_owned(), list),
+        nodes: &BTreeMap<String, BTreeMap<&str, Part>> = &nodes,
+    };
     let path = file.write_and_persist(format!("{content:#}\n").as_bytes())?;
 
     let mut footer = vec![say!(lang, "process-support-written")];
     footer.extend((!missing.is_empty()).then(|| say!(lang, "process-support-lacks", parts = missing.join(", "))));
-    let items = Items::One("support", json!({"file": path, "missing": missing}));
+    let items = Items::One("support", object! { file: &str = &path, missing: &[String] = &missing });
     let table = Table { footer, ..Table::pairs(lang, vec![(Phrase("file"), path.into())]) };
-    session.out.print_report(&Report { kind: "support", head: Map::new(), items, table })?;
+    session.out.print_report(&Report { kind: "support", head: Object::default(), items, table })?;
     Ok(if missing.is_empty() { Exit::Done } else { Exit::Partial })
 }
 
-fn parse_json(document: &str) -> Value {
-    serde_json::from_str(document).unwrap_or_default()
+/// A part of the support file: its items, or the reason why they could not be collected.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Part {
+    Collected(Vec<Object>),
+    Failed(Object),
 }
 
-async fn list(session: &Session) -> Result<Value, Failure> {
+async fn list(session: &Session) -> Result<Vec<Object>, Failure> {
     let items = TodoClient::find(session).await?.items(Lang::En).await?.into_iter();
     Ok(items.map(|item| todo::to_json(&TodoItem { accepted_because: String::new(), ..item })).collect())
 }
 
-async fn collect_server_parts(server: &Server) -> [(&'static str, Result<Value, Failure>); 3] {
+async fn collect_server_parts(server: &Server) -> [(&'static str, Result<Vec<Object>, Failure>); 3] {
     let logs = server.processes(u32::MAX, Lang::En).await;
     [
         ("logs", logs.map(|all| all.iter().map(|process| server.to_json(process)).collect())),
@@ -79,27 +89,31 @@ async fn collect_server_parts(server: &Server) -> [(&'static str, Result<Value, 
     ]
 }
 
-async fn checks(node: &AdminNode) -> Result<Value, Failure> {
+async fn checks(node: &AdminNode) -> Result<Vec<Object>, Failure> {
     Ok(node
         .diagnose()
         .await?
         .checks
         .iter()
-        .map(|check| json!({"id": check.id, "case": check.case, "seen": check.seen}))
+        .map(|check| object! { id: &str = &check.id, case: &str = &check.case, seen: &str = &check.seen })
         .collect())
 }
 
-async fn events(node: &AdminNode) -> Result<Value, Failure> {
+async fn events(node: &AdminNode) -> Result<Vec<Object>, Failure> {
     let (mut follower, mut events) = (node.events(false), Vec::new());
     while let Some(told) = follower.next().await {
         match told {
             EventItem::Source(_) => {}
             EventItem::Lost(error) => return Err(error.into()),
-            EventItem::Event(event) => events.push(json!({
-                "at": time::rfc3339(event.at_ms), "event": super::events::event_key(event.kind()), "node": event.node_name,
-                "other_node": event.other_node_name, "code": event.code, "message": event.message,
-            })),
+            EventItem::Event(event) => events.push(object! {
+                at: Option<String> = time::rfc3339(event.at_ms),
+                event: &str = super::events::event_key(event.kind()),
+                node: &str = &event.node_name,
+                other_node: &str = &event.other_node_name,
+                code: u32 = event.code,
+                message: &str = &event.message,
+            }),
         }
     }
-    Ok(events.into())
+    Ok(events)
 }

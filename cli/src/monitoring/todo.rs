@@ -1,19 +1,18 @@
 //! `plantao todo`: shows the list that a node collects, and sends an operator's decisions about its items.
 
 use super::status;
-use crate::backup::view::Formatter;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::{Cell, Column, Format, Items, Report, Table, escape};
+use crate::output::{Cell, Column, Format, Formatter, Items, Report, Table, escape};
 use crate::session::Session;
 use crate::time;
 use clap::{Args, Subcommand};
 use plantao_client::AdminNode;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say, todo as say};
 use plantao_proto::admin::v1::settle_todo_request::Decision;
 use plantao_proto::admin::v1::{ListTodoRequest, NodeRole, SettleTodoRequest, StepDone, TodoItem, Urgency};
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
 use std::time::Duration;
 
 const SUMMARY_WAIT: Duration = Duration::from_millis(1_500);
@@ -67,7 +66,7 @@ pub(crate) async fn run(args: TodoArgs, session: &Session) -> Result<Exit, Failu
     }
     match session.out.format {
         Format::Table | Format::Wide => {
-            session.out.write_raw(text(&items, args.all, &Formatter::new(session)).as_bytes())?
+            session.out.write_raw(text(&items, args.all, &session.formatter()).as_bytes())?
         }
         _ => session.out.print_report(&report(&items, lang))?,
     }
@@ -223,21 +222,21 @@ fn advice(item: &TodoItem, reader: &Formatter<'_>) -> Vec<String> {
     remedy.into_iter().chain(next.map(|next| format!("    {next}"))).collect()
 }
 
-pub(crate) fn to_json(item: &TodoItem) -> Value {
-    json!({
-        "id": item.id,
-        "kind": item.kind,
-        "fault": item.is_fault,
-        "urgency": urgency(item, Lang::En).0,
-        "nodes": item.nodes,
-        "what": item.what,
-        "remedy": item.remedy,
-        "code": (item.code != 0).then(|| format!("PLT-{}", item.code)),
-        "may_accept": item.may_accept,
-        "may_tick": item.may_tick,
-        "accepted_because": is_accepted(item).then_some(&item.accepted_because),
-        "accepted_until": time::rfc3339_if_set(item.accepted_until_ms),
-    })
+pub(crate) fn to_json(item: &TodoItem) -> Object {
+    object! {
+        id: &str = &item.id,
+        kind: &str = &item.kind,
+        fault: bool = item.is_fault,
+        urgency: &str = urgency(item, Lang::En).0,
+        nodes: &[String] = &item.nodes,
+        what: &str = &item.what,
+        remedy: &str = &item.remedy,
+        code: Option<String> = (item.code != 0).then(|| format!("PLT-{}", item.code)),
+        may_accept: bool = item.may_accept,
+        may_tick: bool = item.may_tick,
+        accepted_because: Option<&String> = is_accepted(item).then_some(&item.accepted_because),
+        accepted_until: Option<String> = time::rfc3339_if_set(item.accepted_until_ms),
+    }
 }
 
 fn report(items: &[TodoItem], lang: Lang) -> Report {
@@ -247,7 +246,7 @@ fn report(items: &[TodoItem], lang: Lang) -> Report {
     let columns = [Phrase("id"), Phrase("state"), Phrase("what"), Phrase("fix")].map(Column::left);
     Report {
         kind: "todo",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::Many("items", items.iter().map(to_json).collect()),
         table: Table::new(columns.into(), items.iter().map(row).collect()),
     }

@@ -2,7 +2,6 @@
 //! module fills in the details of the case.
 
 use crate::failure::Failure;
-use crate::session::names::RefusalSubject;
 use crate::time;
 use crate::time::FormattedSlot;
 use plantao_client::error::Refusal;
@@ -10,6 +9,15 @@ use plantao_messages::{Lang, codes, say};
 use plantao_net::id::Id;
 use plantao_proto::public::v1::ResourceKind;
 use plantao_text::{Phrase, Text, text};
+
+/// The human-readable subject of a refusal.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RefusalSubject {
+    /// The name of the professional or room that is taken, or of the patient who is already registered.
+    pub(crate) name: Option<String>,
+    /// The time of the booking that holds the slot.
+    pub(crate) slot: Option<FormattedSlot>,
+}
 
 /// The three parts of a failure's message.
 #[derive(Clone, PartialEq, Eq, Debug)]

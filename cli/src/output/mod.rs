@@ -5,17 +5,18 @@
 pub(crate) mod escape;
 pub(crate) mod failure_message;
 pub(crate) mod files;
+mod formatter;
 pub(crate) mod json;
 pub(crate) mod pages;
 pub(crate) mod table;
 
 use crate::failure::Failure;
-use crate::output::failure_message::FailureMessage;
-use crate::session::names::RefusalSubject;
+use crate::output::failure_message::{FailureMessage, RefusalSubject};
+pub(crate) use formatter::{Formatter, format_wait};
 use indicatif::{ProgressBar, ProgressStyle};
+use plantao_json::Object;
 use plantao_messages::Lang;
 use plantao_text::{Phrase, Text};
-use serde_json::{Map, Value};
 use std::io::{self, IsTerminal, Write};
 pub(crate) use table::{Cell, Column, Table, Tone};
 
@@ -65,7 +66,7 @@ pub(crate) struct Report {
     /// `kind` of the document, such as `patient_list`.
     pub(crate) kind: &'static str,
     /// Fields that describe the whole response, such as `as_of`.
-    pub(crate) head: Map<String, Value>,
+    pub(crate) head: Object,
     pub(crate) items: Items,
     /// The same data as a table for people.
     pub(crate) table: Table,
@@ -74,8 +75,9 @@ pub(crate) struct Report {
 /// The items of a report, with their JSON key.
 #[derive(Debug)]
 pub(crate) enum Items {
-    One(&'static str, Value),
-    Many(&'static str, Vec<Value>),
+    Text(&'static str, String),
+    One(&'static str, Object),
+    Many(&'static str, Vec<Object>),
 }
 
 /// Whether the output is a terminal, and what may be sent to it.

@@ -2,9 +2,9 @@
 
 use super::{Column, Items, Report, Table};
 use crate::failure::Failure;
+use plantao_json::object;
 pub(crate) use plantao_messages::runbook::RunbookPage;
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -44,10 +44,12 @@ pub(crate) fn report(kind: &'static str, directory: &Path, pages: &[RunbookPage]
     let paths: Vec<PathBuf> = pages.iter().map(|page| directory.join(&page.file)).collect();
     let table =
         |path: &PathBuf, page: &RunbookPage| vec![path.display().to_string().into(), page.title.as_str().into()];
-    let item = |path: &PathBuf, page: &RunbookPage| json!({ "file": path.display().to_string(), "title": page.title });
+    let item = |path: &PathBuf, page: &RunbookPage| {
+        object! { file: String = path.display().to_string(), title: &str = &page.title }
+    };
     Report {
         kind,
-        head: Map::from_iter([("directory".to_owned(), Value::String(directory.display().to_string()))]),
+        head: object! { directory: String = directory.display().to_string() },
         items: Items::Many("pages", paths.iter().zip(pages).map(|(path, page)| item(path, page)).collect()),
         table: Table::new(
             vec![Column::left(Phrase("file")), Column::left(Phrase("content"))],

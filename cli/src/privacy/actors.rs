@@ -5,10 +5,10 @@ use crate::failure::Failure;
 use crate::output::{Cell, Column, Table, Tone};
 use crate::session::calls::ClusterCalls;
 use crate::session::ids;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::{KnownActor, ListActorsRequest};
 use plantao_text::Phrase;
-use serde_json::{Value, json};
 
 /// Lists all people and programs, including former ones.
 pub(super) async fn list_actors(cluster: &ClusterCalls) -> Result<Vec<KnownActor>, Failure> {
@@ -31,12 +31,18 @@ pub(super) fn find<'a>(actors: &'a [KnownActor], text: &str) -> Result<&'a Known
     }
 }
 
-pub(super) fn to_json(actor: &KnownActor) -> Value {
-    json!({
-        "id": ids::format_id(&actor.id), "program": actor.program, "login": actor.login, "name": actor.name,
-        "roles": actor.roles, "units": actor.units, "idle_days": actor.idle_days, "unreviewed": actor.unreviewed,
-        "invited": actor.invited,
-    })
+pub(super) fn to_json(actor: &KnownActor) -> Object {
+    object! {
+        id: String = ids::format_id(&actor.id),
+        program: bool = actor.program,
+        login: &str = &actor.login,
+        name: &str = &actor.name,
+        roles: &[String] = &actor.roles,
+        units: &[String] = &actor.units,
+        idle_days: Option<u32> = actor.idle_days,
+        unreviewed: bool = actor.unreviewed,
+        invited: bool = actor.invited,
+    }
 }
 
 pub(super) fn roles(lang: Lang, roles: &[String]) -> String {

@@ -1,20 +1,19 @@
 //! `plantao privacy alert`: alerts on unusual use, which block nobody and wait for a review.
 
 use super::view::{PrivacyChange, cell_with_tone, if_set};
-use crate::backup::view::Formatter;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input;
 use crate::output::json::list_head;
-use crate::output::{Column, Items, Report, Table, Tone};
+use crate::output::{Column, Formatter, Items, Report, Table, Tone};
 use crate::session::options::WriteOptions;
 use crate::session::{Session, ids};
 use crate::time::rfc3339_if_set;
 use clap::Subcommand;
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::{Alert, AlertKind, AsOf, ReviewAlertRequest};
 use plantao_text::Phrase;
-use serde_json::json;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum AlertCommand {
@@ -37,7 +36,7 @@ pub(super) async fn run(command: AlertCommand, session: &Session) -> Result<Exit
     match command {
         AlertCommand::List { all } => {
             let (at, alerts) = cluster.usage_alerts(!all).await?;
-            session.print_list(&list(&Formatter::new(session), at.as_ref(), &alerts))
+            session.print_list(&list(&session.formatter(), at.as_ref(), &alerts))
         }
         AlertCommand::Review { number, explanation } => {
             let request = ReviewAlertRequest { header: None, number, explanation: input::flag_or_stdin(explanation)? };
@@ -80,12 +79,18 @@ pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, alerts: &[Alert]) 
         ]
     };
     let value = |alert: &Alert| {
-        json!({
-            "number": alert.number, "kind": describe(lang, alert).0, "at": rfc3339_if_set(alert.at_ms),
-            "actor_id": ids::format_id(&alert.actor_id), "actor": alert.actor, "count": alert.count,
-            "reviewed_at": rfc3339_if_set(alert.reviewed_ms), "reviewed_by": alert.reviewed_by,
-            "explanation": alert.explanation, "incident": if_set(alert.incident),
-        })
+        object! {
+            number: u32 = alert.number,
+            kind: &str = describe(lang, alert).0,
+            at: Option<String> = rfc3339_if_set(alert.at_ms),
+            actor_id: String = ids::format_id(&alert.actor_id),
+            actor: &str = &alert.actor,
+            count: u32 = alert.count,
+            reviewed_at: Option<String> = rfc3339_if_set(alert.reviewed_ms),
+            reviewed_by: &str = &alert.reviewed_by,
+            explanation: &str = &alert.explanation,
+            incident: Option<u32> = if_set(alert.incident),
+        }
     };
     let columns = vec![
         Column::number(Phrase("privacy-number")),

@@ -2,12 +2,11 @@
 
 use super::actors;
 use super::view::{PrivacyChange, cell_with_tone, format_day};
-use crate::backup::view::Formatter;
 use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
 use crate::output::files::{NewFile, write_failure};
 use crate::output::json::list_head;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone};
 use crate::session::calls::ClusterCalls;
 use crate::session::options::WriteOptions;
 use crate::session::{Session, ids};
@@ -15,11 +14,11 @@ use crate::time::rfc3339_if_set;
 use clap::{Args, Subcommand};
 use plantao_fhir::patient_copy;
 use plantao_fhir::patient_copy::{CopyProgress, CopySummary, ExportError};
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say, size};
 use plantao_net::identity::Kind;
 use plantao_proto::public::v1::{AsOf, CopyRequest, CopyRequestStage, EndCopyRequestRequest, OpenCopyRequestRequest};
 use plantao_text::Phrase;
-use serde_json::{Map, json};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
@@ -49,7 +48,6 @@ pub(super) enum CopyCommand {
     },
 }
 
-/// Whose copy, and who exports it.
 #[derive(Debug, Args)]
 pub(super) struct RequestArgs {
     #[arg(help = "help-of-patient")]
@@ -67,7 +65,7 @@ pub(super) async fn run(command: CopyCommand, session: &Session) -> Result<Exit,
     let (action, request) = match command {
         CopyCommand::List => {
             let (at, requests) = cluster.copy_requests().await?;
-            return session.print_list(&list(&Formatter::new(session), at.as_ref(), &requests));
+            return session.print_list(&list(&session.formatter(), at.as_ref(), &requests));
         }
         CopyCommand::Request(args) => return open(args, &cluster, session).await,
         CopyCommand::Export { number, to } => return export(number, &to, &cluster, session).await,
@@ -153,13 +151,19 @@ pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, requests: &[CopyRe
         ]
     };
     let value = |request: &CopyRequest| {
-        json!({
-            "number": request.number, "patient_id": ids::format_id(&request.patient_id), "stage": stage(request).0,
-            "received_at": rfc3339_if_set(request.received_ms), "due_day": request.due_day, "opened_by": request.opened_by,
-            "clinician_id": ids::format_id(&request.clinician_id), "clinician": request.clinician,
-            "permitted_until": rfc3339_if_set(request.permitted_until_ms),
-            "exported_at": rfc3339_if_set(request.exported_ms), "ended_at": rfc3339_if_set(request.ended_ms),
-        })
+        object! {
+            number: u32 = request.number,
+            patient_id: String = ids::format_id(&request.patient_id),
+            stage: &str = stage(request).0,
+            received_at: Option<String> = rfc3339_if_set(request.received_ms),
+            due_day: &str = &request.due_day,
+            opened_by: &str = &request.opened_by,
+            clinician_id: String = ids::format_id(&request.clinician_id),
+            clinician: &str = &request.clinician,
+            permitted_until: Option<String> = rfc3339_if_set(request.permitted_until_ms),
+            exported_at: Option<String> = rfc3339_if_set(request.exported_ms),
+            ended_at: Option<String> = rfc3339_if_set(request.ended_ms),
+        }
     };
     let columns = vec![
         Column::number(Phrase("request")),
@@ -181,23 +185,31 @@ pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, requests: &[CopyRe
 
 pub(super) fn exported(lang: Lang, number: u32, file: &str, summary: &CopySummary) -> Report {
     let counts = [
-        ("registrations", Phrase("registrations"), summary.registrations),
-        ("bookings", Phrase("privacy-bookings"), summary.bookings),
-        ("records", Phrase("privacy-records"), summary.records),
-        ("consents", Phrase("privacy-consents"), summary.consents),
-        ("images", Phrase("images"), summary.images),
-        ("documents", Phrase("privacy-documents"), summary.documents),
-        ("accesses", Phrase("privacy-accesses"), summary.accesses),
+        (Phrase("registrations"), summary.registrations),
+        (Phrase("privacy-bookings"), summary.bookings),
+        (Phrase("privacy-records"), summary.records),
+        (Phrase("privacy-consents"), summary.consents),
+        (Phrase("images"), summary.images),
+        (Phrase("privacy-documents"), summary.documents),
+        (Phrase("privacy-accesses"), summary.accesses),
     ];
-    let mut value = json!({ "number": number, "file": file, "bytes": summary.bytes });
+    let value = object! {
+        number: u32 = number,
+        file: &str = file,
+        bytes: u64 = summary.bytes,
+        registrations: u64 = summary.registrations,
+        bookings: u64 = summary.bookings,
+        records: u64 = summary.records,
+        consents: u64 = summary.consents,
+        images: u64 = summary.images,
+        documents: u64 = summary.documents,
+        accesses: u64 = summary.accesses,
+    };
     let mut fields = vec![(Phrase("file"), file.into()), (Phrase("size"), size(lang, summary.bytes).into())];
-    for (key, word, count) in counts {
-        value[key] = count.into();
-        fields.push((word, count.to_string().into()));
-    }
+    fields.extend(counts.map(|(word, count)| (word, count.to_string().into())));
     Report {
         kind: "patient_copy",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One("copy", value),
         table: Table { footer: vec![say!(lang, "privacy-copy-exported", number)], ..Table::pairs(lang, fields) },
     }

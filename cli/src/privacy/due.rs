@@ -6,10 +6,10 @@ use crate::failure::Failure;
 use crate::output::json::list_head;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::{Duty, DutyKind, GetDeskResponse};
 use plantao_text::Phrase;
-use serde_json::json;
 
 pub(super) async fn run(session: &Session) -> Result<Exit, Failure> {
     let duties = super::fetch_duties(&session.operator_cluster()?).await?;
@@ -58,19 +58,22 @@ pub(super) fn report(lang: Lang, duties: &GetDeskResponse) -> Report {
         vec![sentence.into(), format_day(lang, &duty.due_day).into(), state(lang, duty), command.into()]
     };
     let value = |duty: &Duty| {
-        json!({
-            "kind": describe(lang, duty).0, "due": duty.due, "number": if_set(duty.number), "count": if_set(duty.count),
-            "due_day": if_set(duty.due_day.as_str()), "days_left": (!duty.due_day.is_empty()).then_some(duty.days_left),
-            "practice": duty.practice,
-        })
+        object! {
+            kind: &str = describe(lang, duty).0,
+            due: bool = duty.due,
+            number: Option<u32> = if_set(duty.number),
+            count: Option<u32> = if_set(duty.count),
+            due_day: Option<&str> = if_set(duty.due_day.as_str()),
+            days_left: Option<i32> = (!duty.due_day.is_empty()).then_some(duty.days_left),
+            practice: bool = duty.practice,
+        }
     };
     let mut footer =
         Vec::from_iter(duties.duties.iter().all(|duty| !duty.due).then(|| say!(lang, "privacy-nothing-due")));
     footer.extend((!duties.sends_mail).then(|| say!(lang, "privacy-no-mail")));
     let columns =
         [Phrase("privacy-duty"), Phrase("privacy-deadline"), Phrase("state"), Phrase("fix")].map(Column::left).into();
-    let mut head = list_head(duties.as_of.as_ref());
-    head.insert("sends_mail".to_owned(), duties.sends_mail.into());
+    let head = object! { sends_mail: bool = duties.sends_mail, ..list_head(duties.as_of.as_ref()) };
     Report {
         kind: "desk_duties",
         head,

@@ -11,6 +11,7 @@ use crate::session::Session;
 use crate::session::calls::ClusterCalls;
 use crate::session::options::WriteOptions;
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_privacy::theft::describe_state;
 use plantao_proto::public::v1::{
@@ -18,7 +19,6 @@ use plantao_proto::public::v1::{
     Statement,
 };
 use plantao_text::Phrase;
-use serde_json::json;
 use std::path::PathBuf;
 
 /// Without a command, it shows the inventory.
@@ -185,11 +185,17 @@ pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &Signe
             (!facts.programs.is_empty())
                 .then(|| row("  ", Phrase("privacy-programs"), facts.programs.join(", ").into())),
         );
-        classes.push(json!({
-            "class": class(facts).0, "count": facts.count, "purpose": said.purpose, "legal_basis": said.legal_basis,
-            "owner": said.owner, "retention": facts.retention, "roles": facts.roles, "programs": facts.programs,
-            "term_roles": facts.term_roles,
-        }));
+        classes.push(object! {
+            class: &str = class(facts).0,
+            count: u64 = facts.count,
+            purpose: &str = &said.purpose,
+            legal_basis: &str = &said.legal_basis,
+            owner: &str = &said.owner,
+            retention: &str = &facts.retention,
+            roles: &[String] = &facts.roles,
+            programs: &[String] = &facts.programs,
+            term_roles: &[String] = &facts.term_roles,
+        });
     }
     for actor in &inventory.actors {
         rows.push(row(
@@ -203,16 +209,21 @@ pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &Signe
     for server in &inventory.computers {
         let tone = if server.state() == LockState::Locked { Tone::Good } else { Tone::Warn };
         rows.push(vec![server.name.as_str().into(), cell_with_tone(describe_state(lang, server.state()).0, tone)]);
-        servers.push(json!({ "name": server.name, "lock": lock_word(server.state()) }));
+        servers.push(object! { name: &str = &server.name, lock: &str = lock_word(server.state()) });
     }
     let lacks = (inventory.missing > 0).then(|| say!(lang, "privacy-statement-lacks", count = inventory.missing));
-    let value = json!({
-        "controller": statement.controller, "officer": statement.officer, "processors": statement.processors,
-        "missing": inventory.missing, "classes": classes, "partial": inventory.partial,
-        "actors": inventory.actors.iter().map(actors::to_json).collect::<Vec<_>>(),
-        "places": inventory.places.iter().map(residency::to_json).collect::<Vec<_>>(),
-        "computers": servers, "files": files.to_json(),
-    });
+    let value = object! {
+        controller: &str = &statement.controller,
+        officer: &str = &statement.officer,
+        processors: &str = &statement.processors,
+        missing: u32 = inventory.missing,
+        classes: Vec<Object> = classes,
+        partial: bool = inventory.partial,
+        actors: Vec<Object> = inventory.actors.iter().map(actors::to_json).collect(),
+        places: Vec<Object> = inventory.places.iter().map(residency::to_json).collect(),
+        computers: Vec<Object> = servers,
+        files: Option<Object> = files.to_json(),
+    };
     let footer = actors::omission_footnotes(lang, inventory.partial).chain(lacks).chain(files.advice(lang)).collect();
     Report {
         kind: "inventory",

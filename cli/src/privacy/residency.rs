@@ -10,11 +10,11 @@ use crate::session::{Session, country, ids};
 use crate::time::rfc3339_if_set;
 use clap::{Args, Subcommand};
 use plantao_client::country::{Basis, Country};
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::declare_country_request::Place;
 use plantao_proto::public::v1::{GetResidencyResponse, PlaceKind, Residence};
 use plantao_text::Phrase;
-use serde_json::{Value, json};
 
 /// `backup status` shows this many digits of a copy's id.
 const ID_DIGITS_MIN: usize = 8;
@@ -115,12 +115,15 @@ fn state(lang: Lang, place: &Residence) -> Cell {
     }
 }
 
-pub(super) fn to_json(place: &Residence) -> Value {
-    json!({
-        "kind": place_kind(place.kind()).0, "id": id(place), "name": place.name,
-        "country": if_set(place.country.as_str()), "confirmed_at": rfc3339_if_set(place.confirmed_ms),
-        "basis": if_set(place.basis.as_str()),
-    })
+pub(super) fn to_json(place: &Residence) -> Object {
+    object! {
+        kind: &str = place_kind(place.kind()).0,
+        id: String = id(place),
+        name: &str = &place.name,
+        country: Option<&str> = if_set(place.country.as_str()),
+        confirmed_at: Option<String> = rfc3339_if_set(place.confirmed_ms),
+        basis: Option<&str> = if_set(place.basis.as_str()),
+    }
 }
 
 /// Returns the row of a node or a copy in the inventory.
@@ -159,9 +162,8 @@ pub(super) fn report(lang: Lang, residency: &GetResidencyResponse) -> Report {
     let footer = footer.chain(places.iter().filter_map(advice)).collect();
     let mut columns = Vec::from([Phrase("kind"), Phrase("name"), Phrase("country"), Phrase("state")].map(Column::left));
     columns.push(Column::left(Phrase("id")).wide());
-    let mut head = list_head(as_of.as_ref());
-    let bases = bases.iter().map(|one| json!({ "country": one.country, "basis": one.basis }));
-    head.insert("bases".to_owned(), bases.collect());
+    let bases = bases.iter().map(|one| object! { country: &str = &one.country, basis: &str = &one.basis });
+    let head = object! { bases: Vec<Object> = bases.collect(), ..list_head(as_of.as_ref()) };
     Report {
         kind: "residency",
         head,

@@ -2,20 +2,19 @@
 //! people's sessions, so only the web app does that.
 
 use super::erasure::view::{change_report, yes_or_no};
-use crate::backup::view::Formatter;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input;
 use crate::output::json::list_head;
-use crate::output::{Cell, Column, Items, Report, Table};
+use crate::output::{Cell, Column, Formatter, Items, Report, Table};
 use crate::session::options::WriteOptions;
 use crate::session::{Session, ids};
 use crate::time::rfc3339_if_set;
 use clap::Subcommand;
+use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_proto::public::v1::{AsOf, GetRetentionResponse, Hold, Retention, SetHoldRequest, SetRetentionRequest};
 use plantao_text::Phrase;
-use serde_json::{Value, json};
 
 /// The commands about terms and holds.
 #[derive(Debug, Subcommand)]
@@ -46,7 +45,7 @@ pub(crate) enum RetentionCommand {
 }
 
 pub(crate) async fn run(command: RetentionCommand, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, reader, lang) = (session.cluster_without_provisional()?, Formatter::new(session), session.out.lang);
+    let (cluster, reader, lang) = (session.cluster_without_provisional()?, session.formatter(), session.out.lang);
     let report = match command {
         RetentionCommand::Expired => {
             let (at, retentions) = cluster.expired().await?;
@@ -80,25 +79,25 @@ pub(crate) async fn run(command: RetentionCommand, session: &Session) -> Result<
     session.print_list(&report)
 }
 
-fn retention_json(retention: &Retention) -> Value {
-    json!({
-        "patient_ids": retention.patient_ids.iter().map(|id| ids::format_id(id)).collect::<Vec<_>>(),
-        "has_chart": retention.has_chart,
-        "last_entry_at": rfc3339_if_set(retention.last_entry_ms),
-        "until": rfc3339_if_set(retention.until_ms),
-        "on_hold": retention.on_hold,
-        "erasure": (retention.erasure != 0).then_some(retention.erasure),
-    })
+fn retention_json(retention: &Retention) -> Object {
+    object! {
+        patient_ids: Vec<String> = retention.patient_ids.iter().map(|id| ids::format_id(id)).collect(),
+        has_chart: bool = retention.has_chart,
+        last_entry_at: Option<String> = rfc3339_if_set(retention.last_entry_ms),
+        until: Option<String> = rfc3339_if_set(retention.until_ms),
+        on_hold: bool = retention.on_hold,
+        erasure: Option<u32> = (retention.erasure != 0).then_some(retention.erasure),
+    }
 }
 
-fn hold_json(hold: &Hold) -> Value {
-    json!({
-        "patient_id": ids::format_id(&hold.patient_id),
-        "set_at": rfc3339_if_set(hold.set_ms),
-        "set_by": ids::format_id(&hold.set_by),
-        "reason": hold.reason,
-        "lifted_by": (!hold.lifted_by.is_empty()).then(|| ids::format_id(&hold.lifted_by)),
-    })
+fn hold_json(hold: &Hold) -> Object {
+    object! {
+        patient_id: String = ids::format_id(&hold.patient_id),
+        set_at: Option<String> = rfc3339_if_set(hold.set_ms),
+        set_by: String = ids::format_id(&hold.set_by),
+        reason: &str = &hold.reason,
+        lifted_by: Option<String> = (!hold.lifted_by.is_empty()).then(|| ids::format_id(&hold.lifted_by)),
+    }
 }
 
 const RETENTION_COLUMNS: [Phrase; 7] = [
@@ -142,12 +141,12 @@ fn show(reader: &Formatter<'_>, chart_years: u32, found: &GetRetentionResponse) 
     }
     fields.extend(found.holds.iter().map(|hold| (Phrase("reason"), hold.reason.as_str().into())));
     fields.extend((found.erased_ms != 0).then(|| (Phrase("erasure-erased"), reader.time(found.erased_ms).into())));
-    let value = json!({
-        "chart_years": chart_years,
-        "term": found.retention.as_ref().map(retention_json),
-        "holds": found.holds.iter().map(hold_json).collect::<Vec<_>>(),
-        "erased_at": rfc3339_if_set(found.erased_ms),
-    });
+    let value = object! {
+        chart_years: u32 = chart_years,
+        term: Option<Object> = found.retention.as_ref().map(retention_json),
+        holds: Vec<Object> = found.holds.iter().map(hold_json).collect(),
+        erased_at: Option<String> = rfc3339_if_set(found.erased_ms),
+    };
     Report {
         kind: "retention",
         head: list_head(found.as_of.as_ref()),

@@ -2,23 +2,22 @@
 
 use super::actors;
 use super::view::{PrivacyChange, SignedFiles};
-use crate::backup::view::Formatter;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input;
 use crate::output::json::list_head;
-use crate::output::{Items, Report, Table};
+use crate::output::{Formatter, Items, Report, Table};
 use crate::session::Session;
 use crate::session::calls::ClusterCalls;
 use crate::session::options::WriteOptions;
 use crate::time::rfc3339_if_set;
 use clap::{Args, Subcommand};
+use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_proto::public::v1::{
     AccessReview, GetAccessReviewRequest, GetAccessReviewResponse, SignAccessReviewRequest,
 };
 use plantao_text::Phrase;
-use serde_json::{Value, json};
 use std::path::PathBuf;
 
 /// The table names the reviews of one year. JSON has all that the node sends.
@@ -42,7 +41,6 @@ enum ReviewCommand {
     Sign(SignArgs),
 }
 
-/// What the signer adds.
 #[derive(Debug, Args)]
 struct SignArgs {
     #[arg(long, value_name = "TEXT", help = "help-privacy-review-sign-remarks")]
@@ -60,7 +58,7 @@ pub(super) async fn run(args: ReviewArgs, session: &Session) -> Result<Exit, Fai
     }
     let review = read(number, &cluster).await?;
     let files = SignedFiles::write(args.out.as_deref(), &format!("access-review-{number}"), review.report.as_ref())?;
-    session.print_list(&report(&Formatter::new(session), &review, &files))
+    session.print_list(&report(&session.formatter(), &review, &files))
 }
 
 async fn read(number: u32, cluster: &ClusterCalls) -> Result<GetAccessReviewResponse, Failure> {
@@ -88,11 +86,13 @@ async fn sign(args: SignArgs, cluster: &ClusterCalls, session: &Session) -> Resu
     session.print_list(&change.report(lang, vec![say!(lang, "privacy-review-kept", number = written.version)]))
 }
 
-fn to_json(review: &AccessReview) -> Value {
-    json!({
-        "number": review.number, "signed_at": rfc3339_if_set(review.signed_ms), "signed_by": review.signed_by,
-        "remarks": review.remarks,
-    })
+fn to_json(review: &AccessReview) -> Object {
+    object! {
+        number: u32 = review.number,
+        signed_at: Option<String> = rfc3339_if_set(review.signed_ms),
+        signed_by: &str = &review.signed_by,
+        remarks: &str = &review.remarks,
+    }
 }
 
 pub(super) fn report(reader: &Formatter<'_>, answer: &GetAccessReviewResponse, files: &SignedFiles) -> Report {
@@ -118,11 +118,13 @@ pub(super) fn report(reader: &Formatter<'_>, answer: &GetAccessReviewResponse, f
         }
     };
     let footer = actors::omission_footnotes(lang, answer.partial).chain(footer).collect();
-    let mut head = list_head(answer.as_of.as_ref());
-    head.insert("review".to_owned(), answer.review.as_ref().map(to_json).into());
-    head.insert("reviews".to_owned(), answer.reviews.iter().map(to_json).collect());
-    head.insert("partial".to_owned(), answer.partial.into());
-    head.insert("files".to_owned(), files.to_json());
+    let head = object! {
+        review: Option<Object> = answer.review.as_ref().map(to_json),
+        reviews: Vec<Object> = answer.reviews.iter().map(to_json).collect(),
+        partial: bool = answer.partial,
+        files: Option<Object> = files.to_json(),
+        ..list_head(answer.as_of.as_ref()),
+    };
     Report {
         kind: "access_review",
         head,

@@ -3,9 +3,8 @@
 use super::incident::view::{self as incident, Draft};
 use super::view::{self, PrivacyChange, SignedFiles};
 use super::{alert, copy, due, inventory, residency, review, settings, statistics};
-use crate::backup::view::Formatter;
 use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
-use crate::output::Report;
+use crate::output::{Formatter, Report};
 use plantao_fhir::patient_copy::CopySummary;
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::incident_entry::Step;

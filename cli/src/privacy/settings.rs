@@ -11,12 +11,12 @@ use crate::time;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
 use clap::{Args, value_parser};
 use jiff::civil::Date;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::{DeskSettings, SetDeskSettingsRequest};
 use plantao_text::Phrase;
-use serde_json::{Map, json};
 
-/// What to change. Without an option, the command only shows the settings.
+/// Without an option, the command only shows the settings.
 #[derive(Debug, Default, PartialEq, Eq, Args)]
 pub(super) struct SettingsArgs {
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(5..=10_000), help = "help-privacy-settings-charts-per-hour")]
@@ -99,14 +99,18 @@ pub(super) fn report(lang: Lang, settings: &DeskSettings) -> Report {
         (Phrase("privacy-small-business"), yes_or_no(lang, settings.small_business)),
         (Phrase("privacy-holidays"), settings.holidays.iter().map(holiday).collect::<Vec<_>>().join(", ").into()),
     ];
-    let value = json!({
-        "charts_per_hour": charts_per_hour, "night_from": night_from, "night_until": night_until,
-        "failed_sign_ins": failed_sign_ins, "refused_reads": refused_reads, "small_business": settings.small_business,
-        "holidays": settings.holidays,
-    });
+    let value = object! {
+        charts_per_hour: u32 = charts_per_hour,
+        night_from: u32 = night_from,
+        night_until: u32 = night_until,
+        failed_sign_ins: u32 = failed_sign_ins,
+        refused_reads: u32 = refused_reads,
+        small_business: bool = settings.small_business,
+        holidays: &[String] = &settings.holidays,
+    };
     Report {
         kind: "desk_settings",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One("settings", value),
         table: Table::pairs(lang, fields),
     }

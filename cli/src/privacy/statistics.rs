@@ -9,15 +9,14 @@ use crate::output::json::list_head;
 use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::Session;
 use clap::Args;
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_privacy::spreadsheets;
 use plantao_proto::public::v1::statistics_cell::What;
 use plantao_proto::public::v1::{AppointmentState, GetStatisticsRequest, GetStatisticsResponse, StatisticsCell};
 use plantao_text::Phrase;
-use serde_json::json;
 use std::path::PathBuf;
 
-/// Which year, and where to.
 #[derive(Debug, Args)]
 pub(super) struct StatisticsArgs {
     #[arg(long, value_name = "YEAR", value_parser = clap::value_parser!(u32).range(1_970..=9_998), help = "help-privacy-statistics-year")]
@@ -71,18 +70,21 @@ pub(super) fn report(lang: Lang, year: u32, counted: &GetStatisticsResponse) -> 
         [month, cell.unit.clone(), cell.age_band.clone(), what, count, patients].map(Cell::from).into()
     };
     let value = |cell: &StatisticsCell| {
-        json!({
-            "month": cell.month, "unit": cell.unit, "age_band": if_set(cell.age_band.as_str()),
-            "booking_state": booking_state(cell).map(state_name), "record_kind": record_kind(cell),
-            "count": cell.count, "patients": cell.patients,
-        })
+        object! {
+            month: u32 = cell.month,
+            unit: &str = &cell.unit,
+            age_band: Option<&str> = if_set(cell.age_band.as_str()),
+            booking_state: Option<&str> = booking_state(cell).map(state_name),
+            record_kind: Option<&str> = record_kind(cell),
+            count: u32 = cell.count,
+            patients: u32 = cell.patients,
+        }
     };
     let mut columns = Vec::from(
         [Phrase("privacy-month"), Phrase("unit"), Phrase("privacy-age-band"), Phrase("what")].map(Column::left),
     );
     columns.extend([Phrase("count"), Phrase("privacy-patients")].map(Column::number));
-    let mut head = list_head(counted.as_of.as_ref());
-    head.insert("year".to_owned(), year.into());
+    let head = object! { year: u32 = year, ..list_head(counted.as_of.as_ref()) };
     let footer = vec![say!(lang, "privacy-small-cells-left-out")];
     Report {
         kind: "statistics",

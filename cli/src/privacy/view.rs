@@ -2,12 +2,13 @@
 
 use crate::backup::drill::view::verify_command_hint;
 use crate::failure::Failure;
+use crate::output::json::signed_files_json;
 use crate::output::{Cell, Items, Report, Table, Tone, files};
 use crate::time;
+use plantao_json::{Object, object};
 use plantao_messages::Lang;
 use plantao_proto::public::v1::SignedReport;
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
 use std::path::Path;
 
 /// Formats a date from the wire in the user's language.
@@ -36,9 +37,8 @@ impl SignedFiles {
         Ok(Self(Some(files::write_signed(directory, name, contents)?)))
     }
 
-    pub(super) fn to_json(&self) -> Value {
-        let Some([report, signature, key]) = &self.0 else { return Value::Null };
-        json!({ "report": report, "signature": signature, "public_key": key })
+    pub(super) fn to_json(&self) -> Option<Object> {
+        self.0.as_ref().map(signed_files_json)
     }
 
     /// Returns the command that verifies the signature.
@@ -65,8 +65,11 @@ impl PrivacyChange {
         fields.extend(number.map(|number| (Phrase("privacy-number"), number.to_string().into())));
         Report {
             kind: "desk_change",
-            head: Map::new(),
-            items: Items::One("change", json!({ "action": action, "number": number, "changed": changed })),
+            head: Object::default(),
+            items: Items::One(
+                "change",
+                object! { action: &str = action, number: Option<u32> = number, changed: bool = changed },
+            ),
             table: Table { footer: next, ..Table::pairs(lang, fields) },
         }
     }
@@ -77,8 +80,8 @@ pub(super) fn spreadsheet_report(lang: Lang, file: &str, rows: usize, advice: St
     let fields = vec![(Phrase("file"), file.into()), (Phrase("rows"), rows.to_string().into())];
     Report {
         kind: "sheet",
-        head: Map::new(),
-        items: Items::One("sheet", json!({ "file": file, "rows": rows })),
+        head: Object::default(),
+        items: Items::One("sheet", object! { file: &str = file, rows: usize = rows }),
         table: Table { footer: vec![advice], ..Table::pairs(lang, fields) },
     }
 }

@@ -6,9 +6,9 @@
 
 use crate::failure::Failure;
 use crate::input;
+use crate::output::failure_message::RefusalSubject;
 use crate::output::format_failure;
 use crate::session::calls::ClusterCalls;
-use crate::session::names::RefusalSubject;
 use crate::session::options::WriteOptions;
 use crate::session::{Session, ids};
 use clap::Args;
@@ -21,7 +21,6 @@ use plantao_text::Phrase;
 use std::fmt::Display;
 use std::str::FromStr;
 
-/// Where a node or a copy is.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct CountryArgs {
     #[arg(long, value_name = "COUNTRY", help = "help-residence-country")]

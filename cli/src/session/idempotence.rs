@@ -4,6 +4,7 @@
 use crate::failure::Failure;
 use crate::output::Report;
 use crate::session::Session;
+use plantao_json::object;
 use plantao_text::{Phrase, text};
 use std::fmt::Display;
 
@@ -40,7 +41,7 @@ impl Differences {
 impl Session {
     /// Prints a result with the key `changed`, and tells a person if nothing has changed.
     pub(crate) fn report_change(&self, mut report: Report, changed: bool) -> Result<(), Failure> {
-        report.head.insert("changed".to_owned(), changed.into());
+        report.head.extend(object! { changed: bool = changed });
         self.out.print_report(&report)?;
         if !changed {
             self.advise(Phrase("install-unchanged").local());

@@ -8,6 +8,7 @@ pub(crate) mod high_latency;
 pub(crate) mod idempotence;
 pub(crate) mod ids;
 pub(crate) mod leader_todo;
+pub(crate) mod members;
 pub(crate) mod names;
 pub(crate) mod options;
 pub(crate) mod reachability;
@@ -16,7 +17,7 @@ pub(crate) mod web_app_addresses;
 use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
 use crate::output::json::shows_forecast;
-use crate::output::{Items, Output, Report, Table};
+use crate::output::{Formatter, Items, Output, Report, Table};
 use crate::session::calls::{ClusterCalls, WriteHeader};
 use crate::session::options::{GlobalOptions, WriteOptions};
 use crate::session::reachability::SlowNodes;
@@ -25,13 +26,13 @@ use crate::{input, time};
 use plantao_client::connect::OpenError;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{AdminNode, Cluster, ConnectOptions, Written};
+use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_net::id::{Id, LabelKind, id_for_label};
 use plantao_net::system::shell::shell_word;
 use plantao_net::transport::Distrust;
 use plantao_proto::public::v1::{AsOf, Consistency, KeptContent, ReadOptions};
 use plantao_text::{Phrase, Text, code, text};
-use serde_json::{Map, json};
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -183,6 +184,10 @@ impl Session {
         Ok(header)
     }
 
+    pub(crate) fn formatter(&self) -> Formatter<'_> {
+        Formatter { lang: self.out.lang, zone: &self.zone }
+    }
+
     /// Prints a list or an object.
     pub(crate) fn print_list(&self, report: &Report) -> Result<Exit, Failure> {
         if matches!(&report.items, Items::Many(_, items) if items.is_empty()) && !self.out.format.is_json() {
@@ -224,13 +229,13 @@ impl Session {
         header: &WriteHeader,
         written: Result<Written, Failure>,
     ) -> Result<Exit, Failure> {
-        self.print_write_outcome_with(Map::new(), change, header, written)
+        self.print_write_outcome_with(Object::default(), change, header, written)
     }
 
     /// As [`Self::print_write_outcome`], with further keys in the document.
     pub(crate) fn print_write_outcome_with(
         &self,
-        head: Map<String, serde_json::Value>,
+        head: Object,
         change: WriteTarget,
         header: &WriteHeader,
         written: Result<Written, Failure>,
@@ -369,55 +374,58 @@ fn write_outcome_view(
     written: &Result<Written, Failure>,
 ) -> Report {
     let lang = session.out.lang;
-    let mut value = json!({
-        "action": change.action,
-        "object_id": change.object.to_string(),
-        "request_id": header.request_id.to_string(),
-        "not_after": time::rfc3339(header.not_after_ms),
-    });
     let mut fields = Vec::new();
-    match written {
+    let result = match written {
         Ok(written) => {
-            value["outcome"] = match written.conflict {
-                Some(_) => "conflict".into(),
-                None if written.is_provisional => "provisional".into(),
-                None => "confirmed".into(),
-            };
-            value["version"] = written.version.into();
-            value["changed"] = written.changed.into();
-            if !written.is_provisional {
-                value["index"] = written.index.into();
-            }
-            if written.unit_is_silent {
-                value["unit_is_silent"] = true.into();
-            }
-            value["holder_appointment_id"] = written.conflict.map(|held| held.holder.to_string()).into();
             let word = match written.changed {
                 _ if written.is_provisional => Phrase("outbox-provisional"),
                 true => Phrase("confirmed"),
                 false => Phrase("already-so"),
             };
-            value["differs"] = id_has_other_content(written).into();
             fields.push((Phrase("outcome"), lang.word(word).into()));
             fields.push((Phrase("id"), change.object.to_string().into()));
             fields.push((Phrase("version"), written.version.to_string().into()));
             fields.push((Phrase("request"), header.request_id.to_string().into()));
+            let outcome = match written.conflict {
+                Some(_) => "conflict",
+                None if written.is_provisional => "provisional",
+                None => "confirmed",
+            };
+            Some(object! {
+                outcome: &str = outcome,
+                version: u32 = written.version,
+                changed: bool = written.changed,
+                holder_appointment_id: Option<String> = written.conflict.map(|held| held.holder.to_string()),
+                differs: bool = id_has_other_content(written),
+                ..(!written.is_provisional).then(|| object! { index: u64 = written.index }),
+                ..written.unit_is_silent.then(|| object! { unit_is_silent: bool = true }),
+            })
         }
-        Err(Failure::Rejected(refusal)) => {
-            value["outcome"] = "rejected".into();
-            value["code"] = format!("PLT-{:04}", refusal.code).into();
-            value["message"] = refusal.message.as_str().into();
-            value["index"] = refusal.index.into();
-            if refusal.is_provisional {
-                value["provisional"] = true.into();
-            }
-            value["current_version"] = refusal.current_version.into();
-            value["existing_patient_id"] = refusal.existing_patient.map(|id| id.to_string()).into();
-            value["holder_appointment_id"] = refusal.held.map(|held| held.holder.to_string()).into();
-        }
-        Err(_) => {}
+        Err(Failure::Rejected(refusal)) => Some(object! {
+            outcome: &str = "rejected",
+            code: String = format!("PLT-{:04}", refusal.code),
+            message: &str = &refusal.message,
+            index: u64 = refusal.index,
+            current_version: Option<u32> = refusal.current_version,
+            existing_patient_id: Option<String> = refusal.existing_patient.map(|id| id.to_string()),
+            holder_appointment_id: Option<String> = refusal.held.map(|held| held.holder.to_string()),
+            ..refusal.is_provisional.then(|| object! { provisional: bool = true }),
+        }),
+        Err(_) => None,
+    };
+    let value = object! {
+        action: &str = change.action,
+        object_id: String = change.object.to_string(),
+        request_id: String = header.request_id.to_string(),
+        not_after: Option<String> = time::rfc3339(header.not_after_ms),
+        ..result,
+    };
+    Report {
+        kind: "write",
+        head: Object::default(),
+        items: Items::One("write", value),
+        table: Table::pairs(lang, fields),
     }
-    Report { kind: "write", head: Map::new(), items: Items::One("write", value), table: Table::pairs(lang, fields) }
 }
 
 #[cfg(test)]

@@ -6,9 +6,9 @@
 
 use crate::failure::Failure;
 use crate::output::Format;
+use crate::output::failure_message::RefusalSubject;
 use crate::session::calls::ClusterCalls;
 use crate::session::{Session, context, ids};
-use crate::time::FormattedSlot;
 use futures_util::StreamExt;
 use plantao_client::patients::{display_name, displayed_demographics};
 use plantao_net::id::Id;
@@ -137,39 +137,28 @@ pub(crate) fn own_role(session: &Session) -> Option<Kind> {
     }
 }
 
-/// The human-readable subject of a refusal.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct RefusalSubject {
-    /// The name of the professional or room that is taken, or of the patient who is already registered.
-    pub(crate) name: Option<String>,
-    /// The time of the booking that holds the slot.
-    pub(crate) slot: Option<FormattedSlot>,
-}
-
-impl RefusalSubject {
-    /// Looks up the subject of a failure. Empty if a program reads the output, or if the cluster does not answer in time.
-    pub(crate) async fn of(session: &Session, failure: &Failure) -> Self {
-        let asking = async {
-            let Failure::Rejected(refusal) = failure else { return None };
-            let wanted = shows_names(session) && (refusal.held.is_some() || refusal.existing_patient.is_some());
-            let calls = wanted.then(|| session.cluster().ok()).flatten()?;
-            let (id, holder) = match (refusal.held, refusal.existing_patient) {
-                (Some(held), _) => (held.id, Some(held.holder)),
-                (None, patient) => (patient?, None),
-            };
-            let names = Names::load_directory(session, &calls).await;
-            let names = names.with_patients(session, &calls, std::iter::once(id.as_bytes().as_slice())).await;
-            let slot = match holder {
-                Some(holder) => calls.appointment(holder, false).await.ok().and_then(|(_, found)| found.slot),
-                None => None,
-            };
-            let zone = session.unit_zones(&calls).await.ok()?;
-            let slot =
-                slot.map(|slot| zone.of_unit(&slot.unit_id).format_slot(slot.start_ms, slot.end_ms, session.out.lang));
-            Some(Self { name: Some(names.of(id.as_bytes())), slot })
+/// Looks up the subject of a failure. Empty if a program reads the output, or if the cluster does not answer in time.
+pub(crate) async fn refusal_subject(session: &Session, failure: &Failure) -> RefusalSubject {
+    let asking = async {
+        let Failure::Rejected(refusal) = failure else { return None };
+        let wanted = shows_names(session) && (refusal.held.is_some() || refusal.existing_patient.is_some());
+        let calls = wanted.then(|| session.cluster().ok()).flatten()?;
+        let (id, holder) = match (refusal.held, refusal.existing_patient) {
+            (Some(held), _) => (held.id, Some(held.holder)),
+            (None, patient) => (patient?, None),
         };
-        tokio::time::timeout(REFUSAL_TIME_MAX, asking).await.ok().flatten().unwrap_or_default()
-    }
+        let names = Names::load_directory(session, &calls).await;
+        let names = names.with_patients(session, &calls, std::iter::once(id.as_bytes().as_slice())).await;
+        let slot = match holder {
+            Some(holder) => calls.appointment(holder, false).await.ok().and_then(|(_, found)| found.slot),
+            None => None,
+        };
+        let zone = session.unit_zones(&calls).await.ok()?;
+        let slot =
+            slot.map(|slot| zone.of_unit(&slot.unit_id).format_slot(slot.start_ms, slot.end_ms, session.out.lang));
+        Some(RefusalSubject { name: Some(names.of(id.as_bytes())), slot })
+    };
+    tokio::time::timeout(REFUSAL_TIME_MAX, asking).await.ok().flatten().unwrap_or_default()
 }
 
 #[cfg(test)]

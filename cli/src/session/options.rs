@@ -110,7 +110,6 @@ pub(crate) struct WriteOptions {
     pub(crate) not_after: Option<String>,
 }
 
-/// Whose things a list is of, and in which order.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct PatientListOptions {
     #[arg(long, value_name = "PATIENT", help = "help-of-patient")]

@@ -7,10 +7,9 @@
 
 use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
-use crate::output::failure_message::FailureMessage;
+use crate::output::failure_message::{FailureMessage, RefusalSubject};
 use crate::session::Session;
 use crate::session::high_latency::high_latency_peers;
-use crate::session::names::RefusalSubject;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use plantao_client::retry::RetryPolicy;

@@ -7,12 +7,12 @@ use crate::output::{Cell, Items, Report, Table, Tone};
 use crate::session::Session;
 use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
+use plantao_json::Object;
 use plantao_messages::{Lang, decimal};
 use plantao_proto::admin::v1::{DiagnoseResponse, GetStatusResponse};
 use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions, BenchReport};
 use plantao_text::{Phrase, code};
-use serde_json::{Map, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::task::JoinSet;
@@ -47,7 +47,6 @@ impl From<KindArg> for BenchKind {
     }
 }
 
-/// What, and how much of it.
 #[derive(Debug, Args)]
 pub(crate) struct BenchArgs {
     #[arg(value_enum, help = "help-bench-kind")]
@@ -151,8 +150,8 @@ fn view(lang: Lang, report: &BenchReport) -> Report {
     }
     Report {
         kind: "bench",
-        head: Map::new(),
-        items: Items::One("bench", json!(report)),
+        head: Object::default(),
+        items: Items::One("bench", Object::new(report)),
         table: Table::pairs(lang, fields),
     }
 }

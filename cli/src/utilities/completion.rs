@@ -22,8 +22,8 @@ pub(crate) struct CompletionArgs {
 }
 
 /// Prints the script.
-pub(crate) fn run(args: &CompletionArgs, session: &Session) -> Result<Exit, Failure> {
-    let mut command = help::completion_tree(session.out.lang);
+pub(crate) fn run(args: &CompletionArgs, root: clap::Command, session: &Session) -> Result<Exit, Failure> {
+    let mut command = help::completion_tree(root, session.out.lang);
     let shell = match args.shell {
         Shell::Bash => clap_complete::Shell::Bash,
         Shell::Zsh => clap_complete::Shell::Zsh,

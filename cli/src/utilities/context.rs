@@ -13,13 +13,13 @@ use crate::session::reachability::try_port;
 use clap::{Args, Subcommand};
 use plantao_client::operator_access::AccessError;
 use plantao_client::operator_access::OperatorAccess;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::config::{Context, Contexts, Ports};
 use plantao_net::identity::Slug;
 use plantao_net::pki::{CertificateAuthority, SubjectName};
 use plantao_net::transport::CredentialsPaths;
 use plantao_text::{Phrase, text};
-use serde_json::{Map, Value, json};
 use std::path::Path;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -67,7 +67,6 @@ pub(crate) struct SetupArgs {
     ca: CaArgs,
 }
 
-/// What the global flags do not say.
 #[derive(Debug, Args)]
 pub(crate) struct AddArgs {
     #[arg(help = "help-context-add-name")]
@@ -239,19 +238,19 @@ fn context_from_flags(args: AddArgs, global: &GlobalOptions) -> Result<Context, 
     })
 }
 
-fn to_json(name: &str, context: &Context) -> Value {
-    json!({
-        "name": name,
-        "cluster": context.cluster,
-        "label": context.label,
-        "endpoints": context.endpoints,
-        "admin_endpoints": context.admin_endpoints,
-        "ca": context.ca,
-        "cert": context.cert,
-        "key": context.key,
-        "admin_cert": context.admin_cert,
-        "admin_key": context.admin_key,
-    })
+fn to_json(name: &str, context: &Context) -> Object {
+    object! {
+        name: &str = name,
+        cluster: &str = &context.cluster,
+        label: &str = &context.label,
+        endpoints: &[String] = &context.endpoints,
+        admin_endpoints: &[String] = &context.admin_endpoints,
+        ca: &Path = &context.ca,
+        cert: &Path = &context.cert,
+        key: &Path = &context.key,
+        admin_cert: Option<&Path> = context.admin_cert.as_deref(),
+        admin_key: Option<&Path> = context.admin_key.as_deref(),
+    }
 }
 
 fn list_view(contexts: &Contexts) -> Report {
@@ -267,7 +266,7 @@ fn list_view(contexts: &Contexts) -> Report {
     });
     Report {
         kind: "context_list",
-        head: Map::from_iter([("current".to_owned(), contexts.current.clone().into())]),
+        head: object! { current: Option<String> = contexts.current.clone() },
         items: Items::Many(
             "contexts",
             contexts.contexts.iter().map(|(name, context)| to_json(name, context)).collect(),
@@ -302,7 +301,7 @@ fn context_view(lang: Lang, name: &str, context: &Context) -> Report {
     }
     Report {
         kind: "context",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One("context", to_json(name, context)),
         table: Table::pairs(lang, fields),
     }

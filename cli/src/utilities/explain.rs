@@ -6,13 +6,12 @@ use crate::failure::Failure;
 use crate::output::{Format, Items, Report, Table};
 use crate::session::Session;
 use clap::Args;
+use plantao_json::{Object, object};
 use plantao_messages::alerts::AlertPage;
 use plantao_messages::codes::Code;
 use plantao_messages::{Lang, alerts, codes};
 use plantao_text::Phrase;
-use serde_json::{Map, json};
 
-/// Which.
 #[derive(Debug, Args)]
 pub(crate) struct ExplainArgs {
     #[arg(help = "help-explain-code")]
@@ -53,16 +52,16 @@ fn view(lang: Lang, code: Code) -> Report {
     let rest = std::iter::once((Phrase("fix"), code.fix(lang).into())).chain(exits);
     Report {
         kind: "explanation",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One(
             "explanation",
-            json!({
-                "code": name,
-                "what": code.what(Lang::En),
-                "cause": code.why(Lang::En),
-                "help": code.fix(Lang::En),
-                "exit_code": exit.map(Exit::code),
-            }),
+            object! {
+                code: &str = &name,
+                what: &str = code.what(Lang::En),
+                cause: Option<&str> = code.why(Lang::En),
+                help: &str = code.fix(Lang::En),
+                exit_code: Option<u8> = exit.map(Exit::code),
+            },
         ),
         table: Table { footer, ..Table::pairs(lang, fields.into_iter().chain(why).chain(rest).collect()) },
     }
@@ -71,17 +70,17 @@ fn view(lang: Lang, code: Code) -> Report {
 fn alert_report(lang: Lang, alert: &AlertPage) -> Report {
     Report {
         kind: "alert",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One(
             "alert",
-            json!({
-                "name": alert.name,
-                "severity": if alert.is_critical() { "critical" } else { "warning" },
-                "meaning": alert.meaning(Lang::En),
-                "first_look": alert.first_commands(),
-                "remedy": alert.remedy(Lang::En),
-                "when_to_call": alert.when_to_call(Lang::En),
-            }),
+            object! {
+                name: &str = alert.name,
+                severity: &str = if alert.is_critical() { "critical" } else { "warning" },
+                meaning: String = alert.meaning(Lang::En),
+                first_look: Vec<&str> = alert.first_commands(),
+                remedy: String = alert.remedy(Lang::En),
+                when_to_call: String = alert.when_to_call(Lang::En),
+            },
         ),
         table: Table::pairs(
             lang,

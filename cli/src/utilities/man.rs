@@ -12,7 +12,6 @@ use plantao_messages::Lang;
 use std::io;
 use std::path::PathBuf;
 
-/// Where to.
 #[derive(Debug, Args)]
 pub(crate) struct ManArgs {
     #[arg(long, value_name = "DIR", help = "help-man-out")]
@@ -21,16 +20,16 @@ pub(crate) struct ManArgs {
     force: bool,
 }
 
-pub(crate) fn run(args: &ManArgs, session: &Session) -> Result<Exit, Failure> {
-    let pages = all_pages(session.out.lang).map_err(|error| Failure::Other { why: error_chain(&error) })?;
+pub(crate) fn run(args: &ManArgs, root: Command, session: &Session) -> Result<Exit, Failure> {
+    let pages = all_pages(root, session.out.lang).map_err(|error| Failure::Other { why: error_chain(&error) })?;
     session.out.print_report(&pages::write("man", &args.out, &pages, args.force)?)?;
     Ok(Exit::Done)
 }
 
 /// Returns the man pages of all commands, the root command's first.
-fn all_pages(lang: Lang) -> io::Result<Vec<RunbookPage>> {
+fn all_pages(root: Command, lang: Lang) -> io::Result<Vec<RunbookPage>> {
     let mut found = Vec::new();
-    let root = help::help_tree(lang);
+    let root = help::help_tree(root, lang);
     let mut waiting = vec![&root];
     while let Some(command) = waiting.pop() {
         found.push(page(command, lang)?);
@@ -98,7 +97,9 @@ fn escape_roff(line: &str) -> String {
 #[allow(clippy::unwrap_used, reason = "tests")]
 mod tests {
     use super::*;
+    use crate::args::Cli;
     use crate::help::examples;
+    use clap::CommandFactory;
     use std::collections::BTreeSet;
 
     #[test]
@@ -107,7 +108,7 @@ mod tests {
             (Lang::PtBr, ["NOME", "SINOPSE", "\"EXEMPLOS\"", "\"CÓDIGOS DE SAÍDA\""]),
             (Lang::En, ["NAME", "SYNOPSIS", "\"EXAMPLES\"", "\"EXIT CODES\""]),
         ] {
-            let pages = all_pages(lang).unwrap();
+            let pages = all_pages(Cli::command(), lang).unwrap();
             let files: BTreeSet<&str> = pages.iter().map(|page| page.file.as_str()).collect();
             let expected: BTreeSet<String> = examples::all()
                 .map(|examples| format!("plantao {}", examples.path).trim_end().replace(' ', "-") + ".1")

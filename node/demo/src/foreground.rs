@@ -1,7 +1,7 @@
 //! `demo` without `--once`: keeps a cluster with a clinic's data running, and prints what to try. It restarts a node or web app
 //! that the visitor kills, and lets the visitor cut a unit off ([`super::internet`]).
 
-use super::control_room::{ControlRoom, Guide};
+use super::control_room::{ControlRoom, DemoParts, Guide};
 use super::link_switches::LinkSwitches;
 use super::printer::Printer;
 use super::{DemoOptions, Interrupts, SYNTHETIC, clinic, name, profile_flag, start, unexpected_exit_error};
@@ -32,13 +32,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const SOFTWARE: &str = "demo";
 const AUDITOR: &str = "demo-auditoria";
 const OPERATOR: &str = "demo-operador";
-
-/// The parts of the demo other than the nodes: link switches, web apps and the guide.
-pub(super) struct DemoParts {
-    pub(super) switches: LinkSwitches,
-    pub(super) web_apps: Vec<super::web_apps::WebApp>,
-    guide: Guide,
-}
 
 /// Starts the cluster, imports the clinic, and prints what to try.
 pub(super) async fn prepare(

@@ -1,9 +1,9 @@
 //! `plantaod demo`: a whole cluster on this computer, as processes of this program. Without `--once` it stays up until Ctrl-C and
-//! prints what to try ([`foreground`]), or on a terminal serves a [`room`].
-//! With `--once` it runs all scenarios and exits ([`story`]).
+//! prints what to try ([`foreground`]), or on a terminal serves a [`control_room`].
+//! With `--once` it runs all scenarios and exits ([`scenarios`]).
 //!
 //! Results go to standard output, progress to standard error. Only the simulation of a broken disk touches a node's files
-//! ([`damage`]). Everything else uses the cluster as an operator or a program would ([`plantao_node_local::local_cluster`]).
+//! ([`scenarios::damage`]). Everything else uses the cluster as an operator or a program would ([`plantao_node_local::local_cluster`]).
 
 mod clinic;
 mod control_room;
@@ -11,6 +11,7 @@ mod figures;
 mod foreground;
 mod gateway;
 mod link_switches;
+mod ports;
 mod printer;
 mod scenarios;
 mod web_apps;

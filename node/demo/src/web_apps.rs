@@ -2,13 +2,14 @@
 
 use super::clinic::people::{WEB_APP_IDENTITY, Welcome};
 use super::gateway::Gateway;
+use super::ports::free_port;
 use super::printer::Printer;
 use plantao_messages::{Lang, say};
 use plantao_net::pki::BrowserCertificates;
 use plantao_net::system::shell::shell_quote;
 use plantao_node_local::local_cluster::{LocalCluster, Node};
 use plantao_node_local::web_app_program;
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::Ipv4Addr;
 use std::process::Stdio;
 use std::time::{Duration, Instant, SystemTime};
 use tokio::process::{Child, Command};
@@ -135,9 +136,4 @@ pub(super) fn start(
 
 fn free_address(usual_port: u16) -> std::io::Result<String> {
     Ok(format!("{}:{}", Ipv4Addr::LOCALHOST, free_port(usual_port)?))
-}
-
-pub(super) fn free_port(usual_port: u16) -> std::io::Result<u16> {
-    let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
-    Ok(bind(usual_port).or_else(|_| bind(0))?.local_addr()?.port())
 }

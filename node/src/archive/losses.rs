@@ -4,13 +4,13 @@
 use super::arguments::ProgressPrinter;
 use super::{restic, timelines};
 use anyhow::Result;
+use plantao_json::{Object, object};
 use plantao_net::archive::chunk_path;
 use plantao_node_clinic::scan::scan_rows;
 use plantao_node_ops::backup::archive::{ArchiveSources, ReplayResult, chunks_of_image};
 use plantao_node_rules::rows::{ImageRow, prefix};
 use plantao_node_rules::{ChunkId, ImageId, View, rows};
 use plantao_text::{Text, text};
-use serde_json::{Value, json};
 use std::io::Write as _;
 
 /// A callback that returns whether the sources have a chunk. It may also store the chunk.
@@ -126,15 +126,19 @@ impl CopyLosses {
         Ok(())
     }
 
-    /// Adds the losses and damage to a JSON report.
-    pub(crate) fn add_to(&self, report: &mut Value) {
-        self.warn_of_files();
-        let outboxes = self.outboxes.iter().map(|(place, requests)| json!({ "place": place, "requests": requests }));
-        (report["damaged"], report["lost"]) = (json!(self.damaged), self.lost.iter().map(Text::english).collect());
-        (report["files_given_up"], report["outboxes"]) = (self.given_up.into(), outboxes.collect());
+    /// Returns the keys that report the losses and the damage.
+    pub(crate) fn to_json(&self) -> Object {
+        let outboxes =
+            self.outboxes.iter().map(|(place, requests)| object! { place: &str = place, requests: usize = *requests });
+        object! {
+            damaged: &[String] = &self.damaged,
+            lost: Vec<String> = self.lost.iter().map(Text::english).collect(),
+            files_given_up: u64 = self.given_up,
+            outboxes: Vec<Object> = outboxes.collect(),
+        }
     }
 
-    fn warn_of_files(&self) {
+    pub(crate) fn warn_of_files(&self) {
         if self.given_up > 0 {
             warn(text!("server-files-missing", count = self.given_up));
         }

@@ -1,7 +1,7 @@
 //! How commands of `plantaod` talk to the person who runs them.
 
-use crate::inspect::directory::Output;
 use anyhow::{Context as _, bail};
+use plantao_json::{Object, object};
 use plantao_messages::Lang;
 use plantao_text::text;
 use std::fmt::Display;
@@ -13,6 +13,20 @@ use std::sync::OnceLock;
 static LANG: OnceLock<Lang> = OnceLock::new();
 
 const ANSWER_BYTES_MAX: u64 = 4_096;
+
+/// The output format.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
+pub enum Output {
+    /// A line each.
+    Text,
+    /// One JSON object.
+    Json,
+}
+
+/// The keys that every JSON document has.
+pub(crate) fn json_header(kind: &str) -> Object {
+    object! { schema_version: u32 = 1, kind: &str = kind }
+}
 
 /// Prints results and asks questions, on a terminal or through pipes.
 #[derive(Clone, Copy, Debug)]
@@ -31,13 +45,13 @@ impl Console {
         Self { lang: LANG.get().copied().unwrap_or(Lang::En), output: Output::Text }
     }
 
-    /// With JSON, standard output gets only the [document](Self::document), and lines for people go to standard error.
+    /// With JSON, standard output gets only the [document](Self::print_json), and lines for people go to standard error.
     pub(crate) const fn with_output(self, output: Output) -> Self {
         Self { output, ..self }
     }
 
     /// Prints the result for a program, if one asked for it.
-    pub(crate) fn print_json(self, document: &serde_json::Value) {
+    pub(crate) fn print_json(self, document: &Object) {
         if self.output == Output::Json {
             let _ = writeln!(std::io::stdout().lock(), "{document:#}");
         }

@@ -59,7 +59,7 @@ pub(crate) enum OwnerError {
 
 /// A system user of this server.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct User {
+pub(crate) struct User {
     id: u32,
     group: u32,
     name: Option<String>,

@@ -1,28 +1,28 @@
 //! `plantaod verify --from`: does all that a restore does with a copy of the archive, and keeps nothing.
 
-use super::directory::Output;
 use crate::archive::arguments::{ArchiveArguments, ProgressPrinter};
 use crate::archive::erasures;
 use crate::archive::losses::{ChunkScan, CopyLosses};
+use crate::common::console::Output;
+use crate::common::console::json_header;
 use plantao_import_read::scratch_directory;
+use plantao_json::object;
 use plantao_net::time::format_rfc3339;
 use plantao_node_clinic::scan::ItemCounts;
 use plantao_node_ops::backup::archive::{replay, scratch_state};
 use plantao_text::text;
-use serde_json::json;
 use std::io::Write as _;
 use std::path::PathBuf;
 use tokio::runtime::Handle;
 
-/// Which copy to replay, in place of a node's directory.
 #[derive(Debug, clap::Args)]
-#[command(group(clap::ArgGroup::new("paper").args(["recovery_file", "ask_paper"])))]
+#[command(group(clap::ArgGroup::new("paper").args(["recovery_file", "ask_recovery_key"])))]
 pub(super) struct ReplayArguments {
     #[arg(long, value_name = "DIR", requires = "paper", help = "help-server-replay-check-from")]
     pub(crate) from: Vec<String>,
     #[arg(long, value_name = "FILE", requires = "from", help = "help-server-replay-check-recovery-file")]
     recovery_file: Option<PathBuf>,
-    #[arg(long = "ask-paper", requires = "from", help = "help-server-replay-check-ask-paper", id = "ask_paper")]
+    #[arg(long = "ask-paper", requires = "from", help = "help-server-replay-check-ask-paper")]
     ask_recovery_key: bool,
     #[arg(
         long = "history",
@@ -51,11 +51,15 @@ impl ReplayArguments {
         let (counts, time) =
             (ItemCounts::without_erased(&state)?, format_rfc3339(replayed.time.millis()).unwrap_or_default());
         if output == Output::Json {
-            let mut report = json!({
-                "schema_version": 1, "kind": "replayed", "history": sources.timeline().id.to_string(),
-                "last_change_at": time, "counts": counts, "erased_patients": replayed.erased_patients,
-            });
-            losses.add_to(&mut report);
+            losses.warn_of_files();
+            let report = object! {
+                history: String = sources.timeline().id.to_string(),
+                last_change_at: &str = &time,
+                counts: &ItemCounts = &counts,
+                erased_patients: u64 = replayed.erased_patients,
+                ..json_header("replayed"),
+                ..losses.to_json(),
+            };
             return Ok(writeln!(std::io::stdout(), "{report:#}")?);
         }
         let mut out = std::io::stdout();

@@ -2,6 +2,7 @@
 
 use super::archive::ReplayArguments;
 use super::log_copies::LogInventory;
+use crate::common::console::Output;
 use crate::common::ownership::OwnershipGuard;
 use crate::common::{ConfigArguments, exit};
 use anyhow::Context;
@@ -24,15 +25,6 @@ use serde::{Deserialize, Serialize};
 use std::io::Write;
 use std::process::ExitCode;
 use std::sync::Arc;
-
-/// The output format.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
-pub enum Output {
-    /// A line each.
-    Text,
-    /// One JSON object.
-    Json,
-}
 
 /// Shows what a stopped node's directory holds.
 #[derive(Debug, clap::Args)]

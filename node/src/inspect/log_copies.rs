@@ -1,7 +1,8 @@
 //! `plantaod log-copies`: combines the reports of `plantaod verify -o json` from several stopped nodes. For each log entry that
 //! one node cannot read, it lists the nodes that have an intact copy. It opens no data directory and changes nothing.
 
-use super::directory::{InspectionReport, Output};
+use super::directory::InspectionReport;
+use crate::common::console::Output;
 use crate::common::exit;
 use anyhow::Context;
 use plantao_node_store::storage::wal::DamageReport;

@@ -30,19 +30,13 @@ pub(super) struct Lock {
         help = "help-server-config"
     )]
     config: PathBuf,
-    #[arg(
-        long = "card-file",
-        global = true,
-        value_name = "FILE",
-        help = "help-server-lock-card-file",
-        id = "card_file"
-    )]
+    #[arg(long = "card-file", global = true, value_name = "FILE", help = "help-server-lock-card-file")]
     unlock_code_file: Option<PathBuf>,
-    #[arg(long = "authority", value_name = "DIR", help = "help-server-lock-authority", id = "authority")]
+    #[arg(long = "authority", value_name = "DIR", help = "help-server-lock-authority")]
     ca: Option<PathBuf>,
     #[arg(long, value_name = "FILE", help = "help-server-archived-archive-recovery-file")]
     recovery_file: Option<PathBuf>,
-    #[arg(long = "new-card", group = "change", help = "help-server-lock-new-card", id = "new_card")]
+    #[arg(long = "new-card", group = "change", help = "help-server-lock-new-card")]
     new_unlock_code: bool,
     #[arg(long, group = "change", help = "help-server-lock-off")]
     off: bool,

@@ -11,10 +11,11 @@ mod tests;
 
 use super::common::ownership::OwnershipGuard;
 use super::common::{ConfigArguments, exit};
-use super::inspect::directory::Output;
+use crate::common::console::Output;
 use anyhow::{Context, anyhow, bail, ensure};
 use bytes::Bytes;
 use error::{RecoverError, format_for_terminal};
+use plantao_json::{Object, object};
 use plantao_net::identity::Identity;
 use plantao_node_app::app::storage_key;
 use plantao_node_app::config::Config;
@@ -131,9 +132,8 @@ fn show(arguments: &Show) -> anyhow::Result<ExitCode> {
     let keep = SurvivorJson::best(&all).map(|best| best.name.clone());
     let mut out = std::io::stdout();
     if arguments.output == Output::Json {
-        let mut value = serde_json::to_value(&ours)?;
-        value["keep"] = keep.into();
-        writeln!(std::io::stdout(), "{}", serde_json::to_string_pretty(&value)?)?;
+        let report = object! { keep: Option<String> = keep, ..Object::new(&ours) };
+        writeln!(std::io::stdout(), "{report:#}")?;
         return Ok(ExitCode::SUCCESS);
     }
     print(&mut out, &ours)?;

@@ -16,12 +16,15 @@ use super::archive::losses::{ChunkScan, CopyLosses};
 use super::bootstrap::init;
 use super::common::ConfigArguments;
 use super::common::ownership::OwnershipGuard;
-use super::inspect::directory::Output;
+use crate::common::console::Output;
+use crate::common::console::json_header;
+use access::Person;
 use anyhow::{Context, bail};
 use directory::RestoringDirectory;
 pub(super) use images::chunk_copier;
 use incarnation::Later;
 pub(super) use incarnation::{ImageTiming, MailChoice, RestoreChoices};
+use plantao_json::object;
 use plantao_net::identity::Identity;
 use plantao_net::time::format_rfc3339;
 use plantao_node_app::app::{Platform, certificates, log_identity, owner};
@@ -43,7 +46,6 @@ use plantao_node_store::storage::threads::Parallelism;
 use plantao_node_store::storage::wal::payload_cipher::PayloadCipher;
 use plantao_node_store::storage::wal::{EntryId, StoredVote, Wal, WalOptions};
 use plantao_text::{Phrase, text};
-use serde_json::json;
 use std::io::Write;
 use std::sync::Arc;
 use tokio::runtime::Handle;
@@ -113,17 +115,27 @@ pub(super) fn restore(
 
     let (time, mut out) = (format_rfc3339(replayed.time.millis()).unwrap_or_default(), std::io::stdout());
     if output == Output::Json {
-        let mut report = json!({
-            "schema_version": 1, "kind": "restored",
-            "cluster": identity.cluster_name, "incarnation": identity.incarnation, "node": identity.node.0,
-            "last_change_at": time, "last_index": replayed.last.index, "counts": counts,
-            "erased_patients": replayed.erased_patients, "consents_revoked_again": consents,
-            "revoked_certificates": revoked.map_or(Some(0), Result::ok),
-            "history": sources.timeline().id.to_string(), "people_to_review": people,
-            "images_later": choices.images == ImageTiming::Later, "images_not_on_copy": absent,
-            "computers": computers, "hidden_patients": hidden, "erasures_until": format_rfc3339(sources.erasures().until_ms),
-        });
-        losses.add_to(&mut report);
+        losses.warn_of_files();
+        let report = object! {
+            cluster: &str = &identity.cluster_name,
+            incarnation: u32 = identity.incarnation,
+            node: u64 = identity.node.0,
+            last_change_at: &str = &time,
+            last_index: u64 = replayed.last.index,
+            counts: &ItemCounts = &counts,
+            erased_patients: u64 = replayed.erased_patients,
+            consents_revoked_again: u64 = consents,
+            revoked_certificates: Option<usize> = revoked.map_or(Some(0), Result::ok),
+            history: String = sources.timeline().id.to_string(),
+            people_to_review: &[Person] = &people,
+            images_later: bool = choices.images == ImageTiming::Later,
+            images_not_on_copy: u64 = absent,
+            computers: &[String] = &computers,
+            hidden_patients: u64 = hidden,
+            erasures_until: Option<String> = format_rfc3339(sources.erasures().until_ms),
+            ..json_header("restored"),
+            ..losses.to_json(),
+        };
         return Ok(writeln!(std::io::stdout(), "{report:#}")?);
     }
     let NodeIdentity { cluster_name, node, name, .. } = identity;

@@ -9,12 +9,13 @@ use crate::archive::arguments::{ArchiveArguments, past_time, zone};
 use crate::bootstrap::{date_check, init};
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
-use crate::inspect::directory::Output;
+use crate::common::console::Output;
 use crate::restore;
 use anyhow::{Context as _, bail, ensure};
 use plantao_client::country::{Basis, Country};
 use plantao_client::operator_access::OperatorAccess;
 use plantao_client::{Cluster, ConnectOptions};
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_net::config::{Contexts, Ports};
 use plantao_net::identity::{Identity, Slug};
@@ -25,6 +26,7 @@ use plantao_node_app::config::Config;
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_store::crypto::recovery_key::RecoveryKey;
 use plantao_text::{Phrase, text};
+use std::borrow::Cow;
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -36,16 +38,11 @@ const CA_FILES: [&str; 2] = ["ca.crt", "authority.json"];
 /// Arguments of `setup`. It asks for the first three, and for `--host`, if they are missing.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Setup {
-    #[arg(long = "network", value_name = "NAME", help = "help-server-install-first-setup-network", id = "network")]
+    #[arg(long = "network", value_name = "NAME", help = "help-server-install-first-setup-network")]
     cluster: Option<Slug>,
     #[arg(long, value_name = "NAME", help = "help-server-install-first-setup-name")]
     name: Option<Slug>,
-    #[arg(
-        long = "authority",
-        value_name = "DIR",
-        help = "help-server-install-first-setup-authority",
-        id = "authority"
-    )]
+    #[arg(long = "authority", value_name = "DIR", help = "help-server-install-first-setup-authority")]
     ca: Option<PathBuf>,
     #[command(flatten)]
     installation: InstallationArguments,
@@ -235,11 +232,16 @@ impl Setup {
     /// Describes a restore by the flags that decide its result.
     fn origin(&self) -> Option<String> {
         let Self { restore, at, timeline, accept_loss, erasures, manager, no_mail, images_later, .. } = self;
-        let flags = serde_json::json!({
-            "restore": restore, "at": at, "history": timeline, "accept_loss": accept_loss, "manager": manager,
-            "erasures": Vec::from_iter(erasures.iter().map(|file| file.to_string_lossy())),
-            "no_mail": no_mail, "images_later": images_later,
-        });
+        let flags = object! {
+            restore: &[String] = restore,
+            at: Option<i64> = *at,
+            history: Option<&str> = timeline.as_deref(),
+            accept_loss: bool = *accept_loss,
+            manager: Option<&str> = manager.as_deref(),
+            erasures: Vec<Cow<'_, str>> = erasures.iter().map(|file| file.to_string_lossy()).collect(),
+            no_mail: bool = *no_mail,
+            images_later: bool = *images_later,
+        };
         (!restore.is_empty()).then(|| flags.to_string())
     }
 

@@ -34,12 +34,11 @@ const DATA_DIR: &str = "/var/lib/plantao";
 /// The message that introduces any failure after [`Installation::commit`].
 pub(super) const NOT_FINISHED: Phrase = Phrase("server-installation-not-finished");
 
-/// What `setup` and `join INVITATION` both take.
 #[derive(Debug, clap::Args)]
 pub(crate) struct InstallationArguments {
     #[arg(long, value_name = "HOST", help = "help-server-install-machine-host")]
     pub(super) host: Vec<SubjectName>,
-    #[arg(long = "page-host", value_name = "HOST", help = "help-server-install-machine-page-host", id = "page_host")]
+    #[arg(long = "page-host", value_name = "HOST", help = "help-server-install-machine-page-host")]
     pub(super) web_app_host: Option<SubjectName>,
     #[arg(long, default_value_t = Ports::FIRST, value_parser = clap::value_parser!(u16).range(1024..=65_455), help = "help-server-install-machine-port")]
     pub(super) port: u16,

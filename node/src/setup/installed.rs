@@ -4,7 +4,9 @@ use super::installation::{Installation, ServerRole};
 use super::service::local_address;
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
+use crate::common::console::json_header;
 use anyhow::{Context as _, ensure};
+use plantao_json::object;
 use plantao_net::config::Ports;
 use plantao_net::identity::Slug;
 use plantao_net::pki::{names_in, roots_in};
@@ -12,7 +14,6 @@ use plantao_node_app::config::Config;
 use plantao_node_store::storage::fs::{DataDir, write_durably};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_text::{Text, text};
-use serde_json::json;
 use std::fmt::Display;
 use std::fs;
 use std::net::TcpStream;
@@ -145,9 +146,12 @@ pub(crate) enum InstallOutcome {
 
 /// Prints the JSON document of `setup` and `join`, if the command line asks for it.
 pub(crate) fn report(identity: &NodeIdentity, change: InstallOutcome, console: Console) {
-    console.print_json(&json!({
-        "schema_version": 1, "kind": "installation", "changed": change == InstallOutcome::Made,
-        "cluster": identity.cluster_name, "cluster_id": identity.cluster.to_string(),
-        "node": identity.node.0, "name": identity.name,
-    }));
+    console.print_json(&object! {
+        changed: bool = change == InstallOutcome::Made,
+        cluster: &str = &identity.cluster_name,
+        cluster_id: String = identity.cluster.to_string(),
+        node: u64 = identity.node.0,
+        name: &str = &identity.name,
+        ..json_header("installation"),
+    });
 }

@@ -4,7 +4,7 @@ use super::{InstallOutcome, InstallationArguments, RequestArguments};
 use crate::bootstrap::unseal::read_recovery_key;
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
-use crate::inspect::directory::Output;
+use crate::common::console::Output;
 use crate::setup;
 use anyhow::{Context, bail, ensure};
 use plantao_net::identity::Identity;
@@ -46,7 +46,7 @@ pub struct Join {
     installation: InstallationArguments,
     #[command(flatten)]
     config: ConfigArguments,
-    #[arg(long, value_name = "HOST:PORT", group = "way", requires = "token_file", conflicts_with_all = ["lock", "card_file", "country"], help = "help-server-join-peer")]
+    #[arg(long, value_name = "HOST:PORT", group = "way", requires = "token_file", conflicts_with_all = ["lock", "unlock_code_file", "country"], help = "help-server-join-peer")]
     peer: Option<String>,
     #[arg(long, value_name = "FILE", requires = "peer", help = "help-server-join-token-file")]
     token_file: Option<PathBuf>,

@@ -11,7 +11,9 @@ use super::installation::{Installation, ServerRole};
 use super::installed::RequestedSettings;
 use super::{installed, join_steps};
 use crate::bootstrap::unseal::obtain_recovery_key;
+use crate::common::console::json_header;
 use anyhow::{Context as _, anyhow, ensure};
+use plantao_json::object;
 use plantao_net::identity::{Identity, Slug};
 use plantao_net::pki::{JoinFile, matches_request, roots_in};
 use plantao_net::time::format_rfc3339;
@@ -20,7 +22,6 @@ use plantao_node_app::config::Config;
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
 use plantao_text::{Phrase, text};
-use serde_json::json;
 use std::fs;
 use std::path::{self, Path, PathBuf};
 use std::time::SystemTime;
@@ -89,9 +90,13 @@ pub(crate) async fn request(arguments: &RequestArguments, mut installation: Inst
         console.print_line(Phrase("install-unchanged"));
     }
     console.print_line(text!("install-requested", name, code, file = out.display(), flags));
-    console.print_json(&json!({
-        "schema_version": 1, "kind": "join_request", "changed": changed, "name": name.as_str(), "code": code, "file": out,
-    }));
+    console.print_json(&object! {
+        changed: bool = changed,
+        name: &str = name.as_str(),
+        code: &str = &code,
+        file: &Path = out,
+        ..json_header("join_request"),
+    });
     Ok(())
 }
 

@@ -27,7 +27,7 @@ pub(super) struct LockArguments {
     pub(super) lock: bool,
     #[arg(long, help = "help-server-install-locking-lock-no-lock")]
     no_lock: bool,
-    #[arg(long = "card-file", value_name = "FILE", conflicts_with_all = ["no_lock", "keys"], help = "help-server-install-locking-lock-card-file", id = "card_file")]
+    #[arg(long = "card-file", value_name = "FILE", conflicts_with_all = ["no_lock", "keys"], help = "help-server-install-locking-lock-card-file")]
     pub(super) unlock_code_file: Option<PathBuf>,
 }
 

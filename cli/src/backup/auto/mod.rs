@@ -6,11 +6,9 @@
 //! Each disk gets one attempt each time it is plugged in. An unknown disk is never mounted.
 //! The service reaches the cluster only through the node's socket, which serves only the RPCs that a backup needs.
 
-pub(super) mod mount;
-
-use super::auto::mount::MountMode;
 use super::job::BackupJob;
-use super::{job, record};
+use super::mount::MountMode;
+use super::{job, mount, record};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;

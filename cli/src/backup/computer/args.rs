@@ -95,7 +95,6 @@ pub(crate) struct Terms {
     pub(super) every_ms: Option<u64>,
 }
 
-/// What a script backs up.
 #[derive(Debug, Default, Args)]
 pub(crate) struct BackupSources {
     #[arg(long, value_name = "PATH", help = "help-protect-sources-folder")]
@@ -112,7 +111,6 @@ pub(crate) struct BackupSources {
     pub(super) omit: Vec<String>,
 }
 
-/// What every command that prints passwords takes.
 #[derive(Debug, Args)]
 pub(crate) struct ScriptArgs {
     #[arg(long, value_enum, value_name = "SYSTEM", default_value = "linux", help = "help-protect-delivery-os")]

@@ -14,9 +14,10 @@ pub(crate) mod view;
 
 pub(crate) use args::ComputerCommand;
 
-use super::view::Formatter;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::monitoring::status::computers;
+use crate::monitoring::todo;
 use crate::session::calls::{ClusterCalls, WriteHeader};
 use crate::session::options::WriteOptions;
 use crate::session::{Session, ids};
@@ -43,7 +44,7 @@ pub(crate) async fn run(command: ComputerCommand, session: &Session) -> Result<E
         }
         ComputerCommand::List => {
             let list = run.cluster.list_computers().await?;
-            session.out.print_report(&view::list(&Formatter::new(session), &list)).map(|()| Exit::Done)
+            session.out.print_report(&view::list(&session.formatter(), &list)).map(|()| Exit::Done)
         }
         ComputerCommand::Set { of, terms } => run.set(&of.computer, terms).await,
         ComputerCommand::Restore { of, at, delivery } => run.restore(&of.computer, at.as_deref(), &delivery).await,
@@ -130,7 +131,7 @@ impl ComputerRun<'_> {
         let server = find_web_app(UnitRef::from_computer(&computer), delivery.via.as_deref(), cluster, session).await?;
         handover::renew_password(name, cluster, session).await?;
         // If this fails, the to-do list names the computer only once its backup is late.
-        let _ = crate::monitoring::todo::mark_done(&plantao_messages::todo::renewal_id(name), session).await;
+        let _ = todo::mark_done(&plantao_messages::todo::renewal_id(name), session).await;
         let access = handover::obtain_secrets((name, server), delivery.wait_ms, cluster, session).await?;
         self.print_installer(&access, delivery.os, &list, computer.every_ms)
     }
@@ -148,7 +149,7 @@ impl ComputerRun<'_> {
         if computer.state() == BackupState::NeedsRepair {
             session.advise(&say!(lang, "computer-files-were-lost"));
         }
-        match as_of_ms.map(|ms| view::time(&Formatter::new(session), ms)) {
+        match as_of_ms.map(|ms| computers::time(&session.formatter(), ms)) {
             Some(time) if asked_ms.is_some() => session.advise(&say!(lang, "computer-reads-as-of", time)),
             Some(time) => session.advise(&say!(lang, "computer-reads-last-protected", time)),
             None if is_stranded => session.advise(&say!(lang, "computer-nothing-protected")),
@@ -159,7 +160,7 @@ impl ComputerRun<'_> {
             ..handover::obtain_secrets((name, server), delivery.wait_ms, cluster, session).await?
         };
         let snapshots = cluster.list_snapshots(name, as_of_ms.unwrap_or(0)).await?;
-        for line in view::describe_snapshot_choice(&Formatter::new(session), &snapshots) {
+        for line in view::describe_snapshot_choice(&session.formatter(), &snapshots) {
             session.advise(&line);
         }
         let choice = SnapshotChoice::from_snapshots(&snapshots);
@@ -234,7 +235,7 @@ impl ComputerRun<'_> {
     }
 
     async fn report(&self, name: &str, change: ComputerChange) -> Result<Exit, Failure> {
-        self.session.print_list(&view::change_report(&Formatter::new(self.session), &self.find(name).await?, change))
+        self.session.print_list(&view::change_report(&self.session.formatter(), &self.find(name).await?, change))
     }
 
     fn print_installer(&self, access: &RepositoryAccess, os: Os, list: &str, every_ms: u64) -> Result<Exit, Failure> {

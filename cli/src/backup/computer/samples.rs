@@ -2,9 +2,9 @@
 
 use super::script::RepositoryAccess;
 use super::view::{self, ComputerChange};
-use crate::backup::view::Formatter;
 use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
-use crate::output::Report;
+use crate::monitoring::status::computers::add_to_status;
+use crate::output::{Formatter, Report};
 use plantao_messages::Lang;
 use plantao_proto::public::v1::{
     BackupState, Computer, ComputerSecrets, Handover, ListComputersResponse, RepositoryServer,
@@ -98,6 +98,6 @@ pub(crate) fn undeleted(lang: Lang) -> Report {
 
 pub(crate) fn status(lang: Lang) -> Report {
     let mut report = crate::monitoring::status::samples::good(lang);
-    view::add_to_status(&mut report, &Formatter { lang, zone: &zone() }, &computers()[1..3]);
+    add_to_status(&mut report, &Formatter { lang, zone: &zone() }, &computers()[1..3]);
     report
 }

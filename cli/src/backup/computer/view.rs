@@ -1,15 +1,13 @@
 //! Computers as tables and as JSON, with what to do about each.
 
 use super::script::{RepositoryAccess, SnapshotChoice, short_id};
-use crate::backup::view::Formatter;
+use crate::monitoring::status::computers::{state, time, to_json};
 use crate::output::json::list_head;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
-use crate::session::ids;
-use crate::time::rfc3339_if_set;
-use plantao_messages::{Lang, say, size, span};
+use crate::output::{Column, Formatter, Items, Report, Table};
+use plantao_json::object;
+use plantao_messages::{say, size, span};
 use plantao_proto::public::v1::{BackupState, Computer, ListComputersResponse, ListSnapshotsResponse};
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
 
 const DAY_MS: i64 = 24 * 3_600_000;
 
@@ -93,13 +91,12 @@ pub(super) fn change_report(reader: &Formatter<'_>, computer: &Computer, change:
     };
     table.footer.extend(lines);
     let files = if let ComputerChange::Undelete { files, .. } = change { Some(files) } else { None };
-    let head = [
-        ("action", json!(action)),
-        ("changed", json!(is_changed)),
-        ("restored_files", json!(files)),
-        ("commands", json!(commands)),
-    ];
-    let head = head.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
+    let head = object! {
+        action: &str = action,
+        changed: bool = is_changed,
+        restored_files: Option<u64> = files,
+        commands: &[String] = &commands,
+    };
     Report { kind: "computer_change", head, items: Items::One("computer", to_json(computer)), table }
 }
 
@@ -130,42 +127,16 @@ pub(super) fn describe_snapshot_choice(reader: &Formatter<'_>, found: &ListSnaps
 
 /// The JSON report for programs. People get the script itself.
 pub(super) fn access(access: &RepositoryAccess, script: &str, choice: Option<&SnapshotChoice>) -> Report {
-    let head = [
-        ("computer", json!(access.computer)),
-        ("node", json!(access.server.node)),
-        ("repository", json!(access.repository())),
-        ("password", json!(access.secrets.restic_password)),
-        ("ca_pem", json!(access.server.ca_pem)),
-        ("snapshot", json!(choice.map(|choice| &choice.complete).filter(|id| !id.is_empty()))),
-        ("incomplete_snapshots", json!(choice.map_or(&[][..], |choice| &choice.newer_incomplete))),
-    ];
-    let head: Map<_, _> = head.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
-    Report { kind: "computer_access", head, items: Items::One("script", script.into()), table: Table::default() }
-}
-
-/// Adds each computer to the report of `plantao status`. The leader's warnings there say what to do.
-pub(crate) fn add_to_status(report: &mut Report, reader: &Formatter<'_>, computers: &[Computer]) {
-    if computers.is_empty() {
-        return;
-    }
-    report.head.insert("computers".to_owned(), computers.iter().map(to_json).collect());
-    report.table.footer.extend(computers.iter().map(|one| {
-        say!(
-            reader.lang,
-            "computer-last-protected",
-            name = one.name,
-            time = time(reader, one.last_protected_ms),
-            state = state(reader.lang, one).text
-        )
-    }));
-}
-
-pub(super) fn time(reader: &Formatter<'_>, ms: i64) -> String {
-    if ms == 0 {
-        reader.lang.word(Phrase("computer-never")).to_owned()
-    } else {
-        reader.zone.format_minute(ms, reader.lang)
-    }
+    let head = object! {
+        computer: &str = &access.computer,
+        node: &str = &access.server.node,
+        repository: String = access.repository(),
+        password: &str = &access.secrets.restic_password,
+        ca_pem: &str = &access.server.ca_pem,
+        snapshot: Option<&String> = choice.map(|choice| &choice.complete).filter(|id| !id.is_empty()),
+        incomplete_snapshots: &[String] = choice.map_or(&[][..], |choice| &choice.newer_incomplete),
+    };
+    Report { kind: "computer_access", head, items: Items::Text("script", script.into()), table: Table::default() }
 }
 
 fn table(reader: &Formatter<'_>, computers: &[Computer]) -> Table {
@@ -197,38 +168,6 @@ fn table(reader: &Formatter<'_>, computers: &[Computer]) -> Table {
     ];
     let footer = computers.iter().flat_map(|one| advice(reader, one)).collect();
     Table { footer, ..Table::new(columns, computers.iter().map(row).collect()) }
-}
-
-fn state_names(computer: &Computer) -> (&'static str, Phrase, Tone) {
-    match computer.state() {
-        BackupState::Protected => ("protected", Phrase("computer-protected"), Tone::Good),
-        BackupState::OnlyInUnit => ("only_in_unit", Phrase("computer-only-in-unit"), Tone::Warn),
-        BackupState::NeedsRepair => ("needs_repair", Phrase("computer-needs-repair"), Tone::Bad),
-        BackupState::Removed => ("removed", Phrase("computer-removed"), Tone::Plain),
-        BackupState::NoBackup | BackupState::Unspecified => ("no_backup", Phrase("computer-no-backup"), Tone::Warn),
-    }
-}
-
-/// The state of the newest snapshot. A computer whose backups have stopped since then is not called protected.
-fn state(lang: Lang, computer: &Computer) -> Cell {
-    let (_, word, tone) = state_names(computer);
-    let mut text = lang.word(word).to_owned();
-    if let Some(ms) = computer.time_left_ms.filter(|_| computer.state() == BackupState::OnlyInUnit) {
-        text = format!("{text}, {}", say!(lang, "computer-time-left", span = span(ms)));
-    }
-    let troubles = [
-        (computer.account_expired, Phrase("computer-expired")),
-        (computer.failed_at_ms != 0, Phrase("not-done")),
-        (computer.needs_script, Phrase("computer-needs-script")),
-        (computer.late, Phrase("computer-late")),
-    ];
-    match troubles.into_iter().find(|(is, _)| *is && computer.state() != BackupState::Removed) {
-        Some((_, trouble)) if word == Phrase("computer-protected") => {
-            Cell { text: lang.word(trouble).into(), tone: Tone::Bad }
-        }
-        Some((_, trouble)) => Cell { text: format!("{} ({text})", lang.word(trouble)), tone: Tone::Bad },
-        None => Cell { text, tone },
-    }
 }
 
 fn advice(reader: &Formatter<'_>, one: &Computer) -> Vec<String> {
@@ -268,35 +207,4 @@ fn advice(reader: &Formatter<'_>, one: &Computer) -> Vec<String> {
         }),
     ];
     lines.into_iter().flatten().collect()
-}
-
-fn to_json(one: &Computer) -> Value {
-    let handover = one.handover.as_ref().map(|open| {
-        json!({ "number": open.number, "asked_at": rfc3339_if_set(open.asked_at_ms), "confirmed": open.confirmed })
-    });
-    json!({
-        "name": one.name,
-        "id": ids::format_id(&one.id),
-        "unit": one.unit,
-        "unit_id": ids::format_id(&one.unit_id),
-        "state": state_names(one).0,
-        "added_at": rfc3339_if_set(one.added_at_ms),
-        "last_backup_at": rfc3339_if_set(one.last_backup_ms),
-        "last_protected_at": rfc3339_if_set(one.last_protected_ms),
-        "every_ms": one.every_ms,
-        "late": one.late,
-        "failed_at": rfc3339_if_set(one.failed_at_ms),
-        "account_expired": one.account_expired,
-        "needs_script": one.needs_script,
-        "quota_bytes": one.quota_bytes,
-        "used_bytes": one.used_bytes,
-        "deleted_files": one.deleted_files,
-        "deleted_bytes": one.deleted_bytes,
-        "waiting_bytes": one.waiting_bytes,
-        "time_left_ms": one.time_left_ms,
-        "pruning_until": rfc3339_if_set(one.pruning_until_ms),
-        "restorable_until": rfc3339_if_set(one.restorable_until_ms),
-        "lost_files": one.lost_files,
-        "handover": handover,
-    })
 }

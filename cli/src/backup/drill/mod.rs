@@ -3,7 +3,6 @@
 pub(crate) mod view;
 
 use super::NodeArchives;
-use super::view::Formatter;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -34,7 +33,6 @@ pub(crate) enum DrillCommand {
     },
 }
 
-/// Which disaster, where.
 #[derive(Debug, Args)]
 pub(crate) struct RunArgs {
     #[arg(value_enum, help = "help-drill-run-scenario")]
@@ -61,10 +59,10 @@ pub(crate) async fn run(command: DrillCommand, session: &Session) -> Result<Exit
             let (node, _) = NodeArchives::fetch(session).await?.most_up_to_date_unit();
             let mut listed = node.list_drills(v1::ListDrillsRequest {}).await?;
             if !overdue {
-                return session.print_list(&view::list(&Formatter::new(session), &listed.drills));
+                return session.print_list(&view::list(&session.formatter(), &listed.drills));
             }
             listed.scenarios.retain(|scenario| scenario.overdue);
-            session.out.print_report(&view::overdue(&Formatter::new(session), &listed.scenarios))?;
+            session.out.print_report(&view::overdue(&session.formatter(), &listed.scenarios))?;
             Ok(if listed.scenarios.is_empty() { Exit::Done } else { Exit::GoalNotMet })
         }
         DrillCommand::Report { number, out } => report(number, &out, session).await,

@@ -1,13 +1,13 @@
 //! Drills as tables and as JSON.
 
-use crate::backup::view::Formatter;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::json::signed_files_json;
+use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone};
 use crate::time::rfc3339;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say, span};
 use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::{Drill, DrillDue, DrillMeasure, DrillScenario, DrillVerdict};
 use plantao_text::{Phrase, text};
-use serde_json::{Map, Value, json};
 
 /// Returns the scenario's command-line name, which is the same in every language.
 pub(crate) fn scenario(scenario: DrillScenario) -> String {
@@ -40,27 +40,32 @@ fn rpo_rto_cells(drill: &Drill, measures: &[DrillMeasure]) -> [Cell; 2] {
     [cell("", |one| one.rpo_ms, drill.rpo_goal_ms), cell(mark, |one| one.rto_ms, drill.rto_goal_ms)]
 }
 
-fn to_json(drill: &Drill) -> Value {
+fn to_json(drill: &Drill) -> Object {
     let measure = |one: &DrillMeasure| {
         let DrillMeasure { module, restored, live, compared, rpo_ms, rto_ms, estimated } = one;
-        json!({
-            "module": module, "restored": restored, "live": live, "compared": compared,
-            "rpo_ms": rpo_ms, "rto_ms": rto_ms, "estimated": estimated,
-        })
+        object! {
+            module: &str = module,
+            restored: u64 = *restored,
+            live: u64 = *live,
+            compared: u64 = *compared,
+            rpo_ms: u64 = *rpo_ms,
+            rto_ms: u64 = *rto_ms,
+            estimated: bool = *estimated,
+        }
     };
-    json!({
-        "number": drill.number,
-        "scenario": scenario(drill.scenario()),
-        "node": drill.node_name,
-        "source": if drill.scenario() == DrillScenario::Ransomware { "backup" } else { "node_archive" },
-        "started_at": rfc3339(drill.started_ms),
-        "ended_at": (drill.ended_ms != 0).then(|| rfc3339(drill.ended_ms)),
-        "verdict": verdict(drill).0,
-        "finding": drill.finding,
-        "rpo_goal_ms": drill.rpo_goal_ms,
-        "rto_goal_ms": drill.rto_goal_ms,
-        "measures": drill.measures.iter().map(measure).collect::<Vec<_>>(),
-    })
+    object! {
+        number: u32 = drill.number,
+        scenario: String = scenario(drill.scenario()),
+        node: &str = &drill.node_name,
+        source: &str = if drill.scenario() == DrillScenario::Ransomware { "backup" } else { "node_archive" },
+        started_at: Option<String> = rfc3339(drill.started_ms),
+        ended_at: Option<String> = (drill.ended_ms != 0).then(|| rfc3339(drill.ended_ms)).flatten(),
+        verdict: &str = verdict(drill).0,
+        finding: &str = &drill.finding,
+        rpo_goal_ms: u64 = drill.rpo_goal_ms,
+        rto_goal_ms: u64 = drill.rto_goal_ms,
+        measures: Vec<Object> = drill.measures.iter().map(measure).collect(),
+    }
 }
 
 pub(super) fn drill_report(lang: Lang, drill: &Drill) -> Report {
@@ -94,7 +99,7 @@ pub(super) fn drill_report(lang: Lang, drill: &Drill) -> Report {
         footer: footer.into_iter().flatten().collect(),
         ..Table::new(columns, drill.measures.iter().map(row).collect())
     };
-    Report { kind: "drill", head: Map::new(), items: Items::One("drill", to_json(drill)), table }
+    Report { kind: "drill", head: Object::default(), items: Items::One("drill", to_json(drill)), table }
 }
 
 pub(super) fn list(reader: &Formatter<'_>, drills: &[Drill]) -> Report {
@@ -117,7 +122,7 @@ pub(super) fn list(reader: &Formatter<'_>, drills: &[Drill]) -> Report {
     let table = Table { footer, ..Table::new(columns.collect(), drills.iter().map(row).collect()) };
     Report {
         kind: "drills",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::Many("drills", drills.iter().map(to_json).collect()),
         table,
     }
@@ -130,14 +135,18 @@ pub(super) fn overdue(reader: &Formatter<'_>, overdue: &[DrillDue]) -> Report {
             last(one).map_or_else(|| reader.lang.word(Phrase("backup-never-word")).to_owned(), |ms| reader.time(ms));
         vec![scenario(one.scenario()).into(), last.into()]
     };
-    let value =
-        |one: &DrillDue| json!({ "scenario": scenario(one.scenario()), "restored_at": last(one).and_then(rfc3339) });
+    let value = |one: &DrillDue| {
+        object! {
+            scenario: String = scenario(one.scenario()),
+            restored_at: Option<String> = last(one).and_then(rfc3339),
+        }
+    };
     let first = overdue.first().map(|one| scenario(one.scenario()));
     let next = first.as_ref().map_or(text!("backup-none-overdue"), |scenario| text!("backup-run-next", scenario));
     let columns = [Phrase("backup-scenario"), Phrase("backup-last-restore")].map(Column::left).into();
     Report {
         kind: "drills_overdue",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::Many("scenarios", overdue.iter().map(value).collect()),
         table: Table { footer: vec![reader.lang.say(next)], ..Table::new(columns, overdue.iter().map(row).collect()) },
     }
@@ -151,12 +160,12 @@ pub(crate) fn verify_command_hint(lang: Lang, paths: &[String; 3]) -> String {
 }
 
 pub(super) fn saved_report(lang: Lang, paths: &[String; 3]) -> Report {
-    let [report, signature, key] = paths;
+    let [report, _, key] = paths;
     let table = Table::pairs(lang, vec![(Phrase("file"), report.into()), (Phrase("public-key"), key.into())]);
     Report {
         kind: "drill_report",
-        head: Map::new(),
-        items: Items::One("files", json!({ "report": report, "signature": signature, "public_key": key })),
+        head: Object::default(),
+        items: Items::One("files", signed_files_json(paths)),
         table: Table { footer: vec![verify_command_hint(lang, paths)], ..table },
     }
 }

@@ -13,13 +13,13 @@ use super::outboxes::OutboxBackup;
 use super::progress::ProgressDisplay;
 use super::source_nodes::{BackupResult, copy_from_any_node, restorable_timeline};
 use super::target::RememberedDisks;
-use super::view::Formatter;
 use super::{LocationArgs, NodeArchives, identity, naming, outboxes, record, target, unplugged_disks};
+use crate::backup::view::checks_json;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::output::failure_message::RefusalSubject;
 use crate::output::format_failure;
 use crate::session::country::{CountryArgs, CountryPrompt};
-use crate::session::names::RefusalSubject;
 use crate::session::{Session, country};
 use crate::time;
 use clap::Args;
@@ -31,11 +31,9 @@ use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::{self, CopyKind, GetArchiveResponse};
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
 use plantao_proto::public::v1::{BackupProgress, backup_progress::Step};
-use serde_json::json;
 use std::path::Path;
 use tokio::sync::watch;
 
-/// Where to, and from where.
 #[derive(Debug, Args)]
 pub(crate) struct BackUpArgs {
     #[command(flatten)]
@@ -320,7 +318,7 @@ async fn write_backup(
     }
     super::job::bucket_warnings::warn(&warnings, session);
 
-    let reader = Formatter::new(session);
+    let reader = session.formatter();
     let mut report = reader.backup_report(&copy_record, progress, job.cluster_archive);
     if checked.damaged > 0 {
         report.table.footer[0] =
@@ -329,10 +327,8 @@ async fn write_backup(
         report.table.footer[0] = say!(lang, "outbox-written-without-all");
     }
     report.table.footer.splice(..0, outboxes.lines);
-    report.head.insert("outbox_requests".to_owned(), outboxes.copied.into());
-    report.head.insert("outboxes_lacking".to_owned(), json!(outboxes.incomplete_nodes));
-    report.head.insert("damaged_files".to_owned(), checked.damaged.into());
-    report.head.insert("trial".to_owned(), checked.trial.json_key().into());
+    let trial = checked.trial.json_key();
+    report.head.extend(checks_json(outboxes.copied, &outboxes.incomplete_nodes, checked.damaged, trial));
     let repaired = progress.repaired_files.saturating_sub(checked.damaged as u64);
     let repaired = (repaired > 0).then(|| say!(lang, "backup-repaired", files = repaired));
     holding.remarks = backup_result.remarks.into_iter().chain(repaired).chain(checked.trial.line(lang)).collect();

@@ -2,8 +2,8 @@
 
 use crate::backup::source_nodes::BackupResult;
 use crate::failure::Failure;
+use crate::output::failure_message::RefusalSubject;
 use crate::output::format_failure;
-use crate::session::names::RefusalSubject;
 use plantao_client::AdminNode;
 use plantao_messages::{Lang, say};
 use plantao_net::archive::{ArchiveLocation, Error};

@@ -9,7 +9,6 @@ use clap::Args;
 use plantao_proto::public::v1::AmendAppointmentRequest;
 use plantao_proto::public::v1::amend_appointment_request::Amendment;
 
-/// Which, and what changes.
 #[derive(Debug, Args)]
 pub(crate) struct AmendArgs {
     #[arg(help = "help-agenda-step-appointment")]

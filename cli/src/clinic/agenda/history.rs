@@ -8,13 +8,12 @@ use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::{Session, ids};
 use crate::time;
 use clap::Args;
+use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_proto::public::v1::{Appointment, AppointmentVersion, ListAppointmentVersionsResponse};
 use plantao_text::{Phrase, text};
-use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// Which.
 #[derive(Debug, Args)]
 pub(crate) struct HistoryArgs {
     #[arg(help = "help-agenda-step-appointment")]
@@ -36,17 +35,18 @@ fn version_to_booking(one: &AppointmentVersion) -> Appointment {
     Appointment { slot: one.slot.clone(), state: one.state, encaixe: one.encaixe, ..Appointment::default() }
 }
 
-fn to_json(one: &AppointmentVersion) -> Value {
-    let mut value = slot_json(&version_to_booking(one));
-    value["version"] = one.version.into();
-    value["at"] = time::rfc3339(one.at_ms).into();
-    value["author_id"] = ids::format_id(&one.author_id).into();
-    value["author"] = (!one.author.is_empty()).then_some(one.author.as_str()).into();
-    value["service"] = one.service.as_str().into();
-    value["confirmed"] = one.confirmed.into();
-    value["reason"] = one.reason.as_str().into();
-    value["restored_version"] = (one.restored_version > 0).then_some(one.restored_version).into();
-    value
+fn to_json(one: &AppointmentVersion) -> Object {
+    object! {
+        version: u32 = one.version,
+        at: Option<String> = time::rfc3339(one.at_ms),
+        author_id: String = ids::format_id(&one.author_id),
+        author: Option<&str> = (!one.author.is_empty()).then_some(one.author.as_str()),
+        service: &str = one.service.as_str(),
+        confirmed: bool = one.confirmed,
+        reason: &str = one.reason.as_str(),
+        restored_version: Option<u32> = (one.restored_version > 0).then_some(one.restored_version),
+        ..slot_json(&version_to_booking(one)),
+    }
 }
 
 fn view(formatter: &BookingFormatter<'_>, id: &str, found: &ListAppointmentVersionsResponse) -> Report {
@@ -71,10 +71,12 @@ fn view(formatter: &BookingFormatter<'_>, id: &str, found: &ListAppointmentVersi
             one.service.as_str().into(),
         ]
     };
-    let mut head = list_head(found.as_of.as_ref());
-    head.insert("appointment_id".to_owned(), id.into());
-    head.insert("patient_id".to_owned(), ids::format_id(&found.patient_id).into());
-    head.insert("older_missing".to_owned(), found.older_missing.into());
+    let head = object! {
+        appointment_id: &str = id,
+        patient_id: String = ids::format_id(&found.patient_id),
+        older_missing: bool = found.older_missing,
+        ..list_head(found.as_of.as_ref()),
+    };
     let columns = vec![
         Column::number(Phrase("version")),
         Column::left(Phrase("at")),

@@ -14,6 +14,7 @@ use crate::session::{Session, WriteTarget, ids};
 use crate::time::Zone;
 use crate::{input, time};
 use clap::{Args, Subcommand};
+use plantao_json::{Object, object};
 use plantao_messages::Lang;
 use plantao_net::id::{Id, LabelKind};
 use plantao_proto::public::v1::list_appointments_request::Of;
@@ -21,7 +22,6 @@ use plantao_proto::public::v1::{
     Appointment, AppointmentState, AsOf, BookRequest, ChangeAppointmentStateRequest, MoveAppointmentRequest, Slot,
 };
 use plantao_text::Phrase;
-use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
@@ -55,7 +55,6 @@ pub(crate) enum AgendaCommand {
     Reopen(StateChangeArgs),
 }
 
-/// Whose, and when.
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
     #[command(flatten)]
@@ -97,7 +96,6 @@ struct AgendaFilter {
     patient: Option<String>,
 }
 
-/// Which.
 #[derive(Debug, Args)]
 pub(crate) struct GetArgs {
     #[arg(help = "help-agenda-step-appointment")]
@@ -108,7 +106,6 @@ pub(crate) struct GetArgs {
     raw: bool,
 }
 
-/// Where and when.
 #[derive(Debug, Args)]
 struct SlotArgs {
     #[arg(long, value_name = "UNIT", help = "help-agenda-slot-unit")]
@@ -142,7 +139,6 @@ impl SlotArgs {
     }
 }
 
-/// Whom, where and when.
 #[derive(Debug, Args)]
 pub(crate) struct BookArgs {
     #[arg(long, value_name = "PATIENT", help = "help-of-patient")]
@@ -157,7 +153,6 @@ pub(crate) struct BookArgs {
     write: WriteOptions,
 }
 
-/// Which, and where to.
 #[derive(Debug, Args)]
 pub(crate) struct MoveArgs {
     #[arg(help = "help-agenda-step-appointment")]
@@ -170,7 +165,6 @@ pub(crate) struct MoveArgs {
     write: WriteOptions,
 }
 
-/// Which.
 #[derive(Debug, Args)]
 pub(crate) struct StateChangeArgs {
     #[arg(help = "help-agenda-step-appointment")]
@@ -373,26 +367,27 @@ pub(crate) fn state_name(state: AppointmentState) -> &'static str {
     }
 }
 
-fn to_json(one: &Appointment) -> Value {
-    let mut value = slot_json(one);
-    value["id"] = ids::format_id(&one.id).into();
-    value["patient_id"] = ids::format_id(&one.patient_id).into();
-    value["version"] = one.version.into();
-    value
+fn to_json(one: &Appointment) -> Object {
+    object! {
+        id: String = ids::format_id(&one.id),
+        patient_id: String = ids::format_id(&one.patient_id),
+        version: u32 = one.version,
+        ..slot_json(one),
+    }
 }
 
 /// Returns a booking's slot and state as JSON.
-pub(super) fn slot_json(one: &Appointment) -> Value {
+pub(super) fn slot_json(one: &Appointment) -> Object {
     let slot = one.slot.clone().unwrap_or_default();
-    json!({
-        "unit_id": ids::format_id(&slot.unit_id),
-        "practitioner_id": ids::format_id(&slot.practitioner_id),
-        "room_id": ids::format_id(&slot.room_id),
-        "start": time::rfc3339(slot.start_ms),
-        "end": time::rfc3339(slot.end_ms),
-        "state": state_name(one.state()),
-        "encaixe": one.encaixe,
-    })
+    object! {
+        unit_id: String = ids::format_id(&slot.unit_id),
+        practitioner_id: String = ids::format_id(&slot.practitioner_id),
+        room_id: String = ids::format_id(&slot.room_id),
+        start: Option<String> = time::rfc3339(slot.start_ms),
+        end: Option<String> = time::rfc3339(slot.end_ms),
+        state: &str = state_name(one.state()),
+        encaixe: bool = one.encaixe,
+    }
 }
 
 fn list_view(formatter: &BookingFormatter<'_>, at: Option<&AsOf>, appointments: &[Appointment]) -> Report {
@@ -438,7 +433,7 @@ fn list_view(formatter: &BookingFormatter<'_>, at: Option<&AsOf>, appointments: 
 
 fn booking_view(formatter: &BookingFormatter<'_>, at: Option<&AsOf>, one: &Appointment, content: bool) -> Report {
     let slot = one.slot.clone().unwrap_or_default();
-    let mut item = to_json(one);
+    let mut item = object! { confirmed: bool = one.confirmed, ..to_json(one) };
     let mut fields: Vec<(Phrase, Cell)> = vec![
         (Phrase("id"), ids::format_id(&one.id).into()),
         (Phrase("patient"), formatter.names.of(&one.patient_id).into()),
@@ -452,13 +447,11 @@ fn booking_view(formatter: &BookingFormatter<'_>, at: Option<&AsOf>, one: &Appoi
         (Phrase("confirmed"), formatter.yes_or_no(one.confirmed)),
         (Phrase("version"), Cell::version(one.version)),
     ];
-    item["confirmed"] = one.confirmed.into();
     if content {
         let document = String::from_utf8_lossy(&one.document);
         fields.push((Phrase("service"), one.service.as_str().into()));
-        item["service"] = one.service.as_str().into();
         fields.push((Phrase("document"), document.as_ref().into()));
-        item["document"] = document.into();
+        item.extend(object! { service: &str = &one.service, document: &str = &document });
     }
     Report {
         kind: "appointment",

@@ -11,11 +11,11 @@ use crate::session::{Session, ids};
 use crate::time;
 use crate::time::Zone;
 use clap::{Args, Subcommand};
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::id::Id;
 use plantao_proto::public::v1::{AsOf, AuditEntry, ListEntriesRequest, Module, VerifyTrailResponse};
 use plantao_text::{Phrase, text};
-use serde_json::{Value, json};
 
 /// The largest page that the cluster returns.
 const PAGE_ITEMS: u32 = 500;
@@ -96,7 +96,6 @@ pub(crate) fn module_name(module: Module) -> &'static str {
     }
 }
 
-/// Which.
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
     #[arg(
@@ -170,27 +169,27 @@ pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit
     }
 }
 
-fn to_json(entry: &AuditEntry) -> Value {
-    json!({
-        "sequence": entry.sequence,
-        "index": entry.index,
-        "at": time::rfc3339(entry.at_ms),
-        "actor_id": ids::format_id(&entry.actor_id),
-        "role": entry.role,
-        "actor_unit_id": ids::format_id(&entry.actor_unit_id),
-        "via_node_id": entry.via_node_id,
-        "module": module_name(entry.module()),
-        "action": entry.action,
-        "object_kind": entry.object_kind,
-        "object_id": ids::format_id(&entry.object_id),
-        "version": entry.version,
-        "patient_id": ids::format_id(&entry.patient_id),
-        "unit_id": ids::format_id(&entry.unit_id),
-        "request_id": ids::format_id(&entry.request_id),
-        "refusal": (entry.refusal != 0).then(|| format!("PLT-{:04}", entry.refusal)),
-        "previous": ids::hex(&entry.previous),
-        "made": time::rfc3339_if_set(entry.made_ms),
-    })
+fn to_json(entry: &AuditEntry) -> Object {
+    object! {
+        sequence: u64 = entry.sequence,
+        index: u64 = entry.index,
+        at: Option<String> = time::rfc3339(entry.at_ms),
+        actor_id: String = ids::format_id(&entry.actor_id),
+        role: &str = &entry.role,
+        actor_unit_id: String = ids::format_id(&entry.actor_unit_id),
+        via_node_id: u64 = entry.via_node_id,
+        module: &str = module_name(entry.module()),
+        action: &str = &entry.action,
+        object_kind: &str = &entry.object_kind,
+        object_id: String = ids::format_id(&entry.object_id),
+        version: u32 = entry.version,
+        patient_id: String = ids::format_id(&entry.patient_id),
+        unit_id: String = ids::format_id(&entry.unit_id),
+        request_id: String = ids::format_id(&entry.request_id),
+        refusal: Option<String> = (entry.refusal != 0).then(|| format!("PLT-{:04}", entry.refusal)),
+        previous: String = ids::hex(&entry.previous),
+        made: Option<String> = time::rfc3339_if_set(entry.made_ms),
+    }
 }
 
 /// Returns the name of an entry's object. An object without a name shows its full id, which a next command may need.
@@ -259,12 +258,12 @@ fn verify_view(lang: Lang, answer: &VerifyTrailResponse) -> Report {
         head: list_head(answer.as_of.as_ref()),
         items: Items::One(
             "trail",
-            json!({
-                "whole": answer.whole,
-                "entries": answer.entries,
-                "broken_at": (answer.broken_at != 0).then_some(answer.broken_at),
-                "head": ids::hex(&answer.head),
-            }),
+            object! {
+                whole: bool = answer.whole,
+                entries: u64 = answer.entries,
+                broken_at: Option<u64> = (answer.broken_at != 0).then_some(answer.broken_at),
+                head: String = ids::hex(&answer.head),
+            },
         ),
         table: Table::pairs(
             lang,

@@ -7,10 +7,10 @@ use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::{Session, ids};
 use crate::time;
 use clap::Args;
+use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_proto::public::v1::{Access, ListAccessesRequest};
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
 
 #[derive(Debug, Args)]
 pub(crate) struct WhoArgs {
@@ -49,24 +49,34 @@ pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failur
     let made = Column { wide: !has_provisional, ..Column::left(Phrase("outbox-made")) };
     session.print_list(&Report {
         kind: "access_list",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::Many("accesses", items),
         table: Table::new(columns.into_iter().map(Column::left).chain([made]).collect(), rows),
     })
 }
 
-fn view(access: Access, session: &Session) -> (Value, Vec<Cell>) {
+fn view(access: Access, session: &Session) -> (Object, Vec<Cell>) {
     let Access { entry, name, name_then, program, unit, repetitions, first_ms } = access;
     let (entry, lang) = (entry.unwrap_or_default(), session.out.lang);
-    let item = json!({
-        "sequence": entry.sequence, "at": time::rfc3339(entry.at_ms), "actor_id": ids::format_id(&entry.actor_id),
-        "name": name, "role": entry.role, "unit": unit, "program": program, "asserted": entry.asserted,
-        "module": module_name(entry.module()), "action": entry.action, "object_kind": entry.object_kind,
-        "object_id": ids::format_id(&entry.object_id), "refused": entry.refusal != 0,
-        "count": repetitions + 1, "first_at": time::rfc3339(first_ms),
-        "made": time::rfc3339_if_set(entry.made_ms),
-        "name_then": (!name_then.is_empty()).then_some(&name_then),
-    });
+    let item = object! {
+        sequence: u64 = entry.sequence,
+        at: Option<String> = time::rfc3339(entry.at_ms),
+        actor_id: String = ids::format_id(&entry.actor_id),
+        name: &str = &name,
+        role: &str = &entry.role,
+        unit: &str = &unit,
+        program: &str = &program,
+        asserted: bool = entry.asserted,
+        module: &str = module_name(entry.module()),
+        action: &str = &entry.action,
+        object_kind: &str = &entry.object_kind,
+        object_id: String = ids::format_id(&entry.object_id),
+        refused: bool = entry.refusal != 0,
+        count: u32 = repetitions + 1,
+        first_at: Option<String> = time::rfc3339(first_ms),
+        made: Option<String> = time::rfc3339_if_set(entry.made_ms),
+        name_then: Option<&String> = (!name_then.is_empty()).then_some(&name_then),
+    };
     let name = if name.is_empty() { ids::format_id(&entry.actor_id) } else { name };
     let name = if name_then.is_empty() { name } else { say!(lang, "cli-named-then", name, then = name_then) };
     let name = if entry.asserted { say!(lang, "cli-asserted", name) } else { name };

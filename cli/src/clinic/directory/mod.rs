@@ -12,10 +12,10 @@ use crate::session::{Session, ids};
 use crate::time;
 use crate::time::{ZONE_DEFAULT, Zone};
 use clap::{Args, Subcommand};
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::{AsOf, EntryKind, FormerName, Practitioner, Room, Unit};
 use plantao_text::Phrase;
-use serde_json::json;
 
 /// Units.
 #[derive(Debug, Subcommand)]
@@ -58,7 +58,6 @@ pub(crate) enum RoomCommand {
     Retire(change::RetireArgs),
 }
 
-/// Of which unit.
 #[derive(Debug, Args)]
 pub(crate) struct UnitFilter {
     #[arg(long, value_name = "UNIT", help = "help-directory-of-unit")]
@@ -127,10 +126,14 @@ pub(crate) async fn rooms(command: RoomCommand, session: &Session) -> Result<Exi
 fn unit_view(zone: &Zone, at: Option<&AsOf>, units: &[Unit], lang: Lang) -> Report {
     let values = units.iter().map(|unit| {
         let own = zone.of_unit(&unit.id);
-        json!({
-            "id": ids::format_id(&unit.id), "slug": unit.slug, "name": unit.name, "time_zone": own.name(),
-            "retired_at": retired_at(unit.retired_ms), "former_names": former_names(&unit.former_names),
-        })
+        object! {
+            id: String = ids::format_id(&unit.id),
+            slug: &str = &unit.slug,
+            name: &str = &unit.name,
+            time_zone: &str = own.name(),
+            retired_at: Option<String> = retired_at(unit.retired_ms),
+            former_names: Vec<&str> = former_names(&unit.former_names),
+        }
     });
     let mut sorted: Vec<&Unit> = units.iter().collect();
     sorted.sort_by_cached_key(|unit| (unit.retired_ms != 0, natural_sort_key(&unit.slug)));
@@ -233,10 +236,14 @@ fn labelled_view(
     lang: Lang,
 ) -> Report {
     let values = rows.iter().map(|one| {
-        json!({
-            "id": one.id, "unit_id": one.unit, "name": one.name, "label": one.label,
-            "retired_at": retired_at(one.retired_ms), "former_names": former_names(one.former_names),
-        })
+        object! {
+            id: &str = &one.id,
+            unit_id: &str = &one.unit,
+            name: &str = one.name,
+            label: &str = one.label,
+            retired_at: Option<String> = retired_at(one.retired_ms),
+            former_names: Vec<&str> = former_names(one.former_names),
+        }
     });
     let mut sorted: Vec<&LabelledEntry<'_>> = rows.iter().collect();
     sorted.sort_by_cached_key(|one| {

@@ -36,7 +36,6 @@ pub(crate) enum FileCommand {
     Restore(FileIdArgs),
 }
 
-/// Which, and where to.
 #[derive(Debug, Args)]
 pub(crate) struct GetArgs {
     #[arg(value_name = "ID", help = "help-file-get-document")]
@@ -47,7 +46,6 @@ pub(crate) struct GetArgs {
     force: bool,
 }
 
-/// Whose.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("owner").required(true)))]
 pub(crate) struct ListArgs {
@@ -63,7 +61,6 @@ pub(crate) struct ListArgs {
     newest_first: bool,
 }
 
-/// Which.
 #[derive(Debug, Args)]
 pub(crate) struct FileIdArgs {
     #[arg(value_name = "ID", help = "help-file-one-file")]
@@ -72,7 +69,6 @@ pub(crate) struct FileIdArgs {
     write: WriteOptions,
 }
 
-/// Which, and why.
 #[derive(Debug, Args)]
 pub(crate) struct WithdrawArgs {
     #[command(flatten)]

@@ -24,7 +24,6 @@ const ID_CANDIDATES_MAX: u32 = 1_000;
 /// Error codes that mean that the id is taken: by another description, a removed file, other bytes, or another digest.
 const CODES_OF_TAKEN_ID: [u32; 4] = [code::ALREADY_EXISTS, code::FILE_WITHDRAWN, code::OTHER_BYTES, code::OTHER_DIGEST];
 
-/// What, and of whom.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("owner").required(true).multiple(true)))]
 pub(crate) struct PutArgs {

@@ -1,42 +1,43 @@
 //! Documents as tables and as JSON. The functions are pure, and golden files cover them.
 
-use crate::clinic::image::{status_name, text_or_null, waiting_request};
+use crate::clinic::image::{status_name, waiting_request};
 use crate::output::json::list_head;
+use crate::output::json::text_or_null;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::ids;
 use crate::time;
 use crate::time::Zone;
 use plantao_client::images::is_new;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say, size};
 use plantao_proto::public::v1::{AsOf, File, Image, ImageCommitted, MediaType};
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
 use std::path::Path;
 
-fn to_json(file: &File) -> Value {
+fn to_json(file: &File) -> Object {
     let stored = file.stored.clone().unwrap_or_default();
     let withdrawal = file.withdrawal.as_ref();
     let restorable_until = withdrawal.map(|it| it.restorable_until_ms).filter(|until| *until != 0);
-    json!({
-        "id": ids::format_id(&stored.id),
-        "patient_id": text_or_null(&ids::format_id(&stored.patient_id)),
-        "unit_id": ids::format_id(&stored.unit_id),
-        "consent_id": text_or_null(&ids::format_id(&stored.consent_id)),
-        "file_kind": stored.kind,
-        "is_image": stored.media_type() != MediaType::Document,
-        "name": text_or_null(&stored.name),
-        "remarks": text_or_null(&stored.remarks),
-        "bytes": stored.bytes,
-        "sha256": text_or_null(&ids::hex(&stored.sha256)),
-        "date": time::rfc3339(stored.taken_ms),
-        "committed": time::rfc3339(stored.committed_ms),
-        "status": status_name(&stored),
-        "copies": stored.copies,
-        "sites": stored.sites,
-        "withdrawn": withdrawal.and_then(|it| time::rfc3339(it.at_ms)),
-        "reason": withdrawal.map(|it| it.reason.as_str()).filter(|reason| !reason.is_empty()),
-        "restorable_until": restorable_until.and_then(time::rfc3339),
-    })
+    object! {
+        id: String = ids::format_id(&stored.id),
+        patient_id: Option<String> = text_or_null(&ids::format_id(&stored.patient_id)),
+        unit_id: String = ids::format_id(&stored.unit_id),
+        consent_id: Option<String> = text_or_null(&ids::format_id(&stored.consent_id)),
+        file_kind: &str = &stored.kind,
+        is_image: bool = stored.media_type() != MediaType::Document,
+        name: Option<String> = text_or_null(&stored.name),
+        remarks: Option<String> = text_or_null(&stored.remarks),
+        bytes: u64 = stored.bytes,
+        sha256: Option<String> = text_or_null(&ids::hex(&stored.sha256)),
+        date: Option<String> = time::rfc3339(stored.taken_ms),
+        committed: Option<String> = time::rfc3339(stored.committed_ms),
+        status: &str = status_name(&stored),
+        copies: u32 = stored.copies,
+        sites: u32 = stored.sites,
+        withdrawn: Option<String> = withdrawal.and_then(|it| time::rfc3339(it.at_ms)),
+        reason: Option<&str> = withdrawal.map(|it| it.reason.as_str()).filter(|reason| !reason.is_empty()),
+        restorable_until: Option<String> = restorable_until.and_then(time::rfc3339),
+    }
 }
 
 pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, files: &[File]) -> Report {
@@ -90,27 +91,39 @@ pub(super) fn put(lang: Lang, path: &Path, committed: &ImageCommitted) -> Report
         false => ("unchanged", Phrase("already-so")),
     };
     let (mut item, mut fields) = transferred(lang, path, &stored);
-    item["outcome"] = outcome.into();
-    item["status"] = status_name(&stored).into();
-    item["copies"] = stored.copies.into();
-    item["sites"] = stored.sites.into();
+    item.extend(object! {
+        outcome: &str = outcome,
+        status: &str = status_name(&stored),
+        copies: u32 = stored.copies,
+        sites: u32 = stored.sites,
+    });
     fields.insert(0, (Phrase("outcome"), lang.word(word).into()));
     fields.push((Phrase("sites"), stored.sites.to_string().into()));
     if let Some(request_id) = waiting_request(committed) {
-        item["request_id"] = request_id.to_string().into();
+        item.extend(object! { request_id: String = request_id.to_string() });
         fields.push((Phrase("request"), request_id.to_string().into()));
     }
-    Report { kind: "file_put", head: Map::new(), items: Items::One("file", item), table: Table::pairs(lang, fields) }
+    Report {
+        kind: "file_put",
+        head: Object::default(),
+        items: Items::One("file", item),
+        table: Table::pairs(lang, fields),
+    }
 }
 
 pub(super) fn get_report(lang: Lang, path: &Path, stored: &Image) -> Report {
     let (item, fields) = transferred(lang, path, stored);
-    Report { kind: "file_get", head: Map::new(), items: Items::One("file", item), table: Table::pairs(lang, fields) }
+    Report {
+        kind: "file_get",
+        head: Object::default(),
+        items: Items::One("file", item),
+        table: Table::pairs(lang, fields),
+    }
 }
 
-fn transferred(lang: Lang, path: &Path, stored: &Image) -> (Value, Vec<(Phrase, Cell)>) {
+fn transferred(lang: Lang, path: &Path, stored: &Image) -> (Object, Vec<(Phrase, Cell)>) {
     let (id, path, sha256) = (ids::format_id(&stored.id), path.display().to_string(), ids::hex(&stored.sha256));
-    let item = json!({ "id": id, "path": path, "bytes": stored.bytes, "sha256": sha256 });
+    let item = object! { id: &str = &id, path: &str = &path, bytes: u64 = stored.bytes, sha256: &str = &sha256 };
     let fields = vec![
         (Phrase("id"), id.into()),
         (Phrase("file"), path.into()),

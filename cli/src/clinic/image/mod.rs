@@ -30,7 +30,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use view::{UploadResult, UploadTotals};
-pub(super) use view::{status_name, text_or_null, waiting_request};
+pub(super) use view::{status_name, waiting_request};
 
 /// The read limit for remarks, in bytes. It is no lower than the cluster's limit.
 const REMARKS_BYTES_MAX: u64 = 4 << 10;
@@ -58,7 +58,6 @@ pub(crate) enum ImageCommand {
     },
 }
 
-/// What, and of whom.
 #[derive(Debug, Args)]
 pub(crate) struct PutArgs {
     #[arg(required = true, value_name = "FILE|DIR", help = "help-image-put-paths")]
@@ -89,7 +88,6 @@ pub(crate) struct PutArgs {
     wait: u64,
 }
 
-/// Which, and where to.
 #[derive(Debug, Args)]
 pub(crate) struct GetArgs {
     #[arg(required = true, value_name = "IMAGE", help = "help-image-get-images")]

@@ -3,19 +3,20 @@
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::json::list_head;
+use crate::output::json::text_or_null;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::ids;
 use crate::session::names::Names;
 use crate::time;
 use crate::time::Zone;
 use plantao_client::images::{PutError, is_new, name, provisional_request_id};
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say, size};
 use plantao_net::id::Id;
 use plantao_proto::public::v1::{
     AsOf, Image, ImageCommitted, ImageCopy, ImageHeader, ImageStatus, MediaType, VerifyImageResponse,
 };
 use plantao_text::{Phrase, text};
-use serde_json::{Map, Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -135,37 +136,32 @@ pub(in crate::clinic) fn status_name(image: &Image) -> &'static str {
     }
 }
 
-/// Turns an empty string into `null`. List responses leave some fields empty.
-pub(in crate::clinic) fn text_or_null(text: &str) -> Value {
-    if text.is_empty() { Value::Null } else { text.into() }
-}
-
-fn to_json(image: &Image, now_ms: i64) -> Value {
+fn to_json(image: &Image, now_ms: i64) -> Object {
     let waited_ms = off_site_wait_ms(image, now_ms);
-    json!({
-        "id": ids::format_id(&image.id),
-        "upload_id": ids::format_id(&image.upload_id),
-        "patient_id": ids::format_id(&image.patient_id),
-        "unit_id": ids::format_id(&image.unit_id),
-        "visit_id": text_or_null(&ids::format_id(&image.visit_id)),
-        "consent_id": ids::format_id(&image.consent_id),
-        "image_kind": image.kind,
-        "media_type": name(image.media_type()),
-        "bytes": image.bytes,
-        "taken": time::rfc3339(image.taken_ms),
-        "committed": time::rfc3339(image.committed_ms),
-        "sender_id": ids::format_id(&image.sender_id),
-        "thumbnail": image.thumbnail,
-        "status": status_name(image),
-        "copies": image.copies,
-        "sites": image.sites,
-        "off_site": image.off_site,
-        "awaits_off_site": !image.off_site,
-        "awaits_off_site_ms": waited_ms,
-        "off_site_late": waited_ms.is_some_and(|waited_ms| waited_ms >= OFF_SITE_MS_MAX),
-        "sha256": text_or_null(&ids::hex(&image.sha256)),
-        "treatment_only": is_for_treatment_only(image),
-    })
+    object! {
+        id: String = ids::format_id(&image.id),
+        upload_id: String = ids::format_id(&image.upload_id),
+        patient_id: String = ids::format_id(&image.patient_id),
+        unit_id: String = ids::format_id(&image.unit_id),
+        visit_id: Option<String> = text_or_null(&ids::format_id(&image.visit_id)),
+        consent_id: String = ids::format_id(&image.consent_id),
+        image_kind: &str = &image.kind,
+        media_type: &str = name(image.media_type()),
+        bytes: u64 = image.bytes,
+        taken: Option<String> = time::rfc3339(image.taken_ms),
+        committed: Option<String> = time::rfc3339(image.committed_ms),
+        sender_id: String = ids::format_id(&image.sender_id),
+        thumbnail: bool = image.thumbnail,
+        status: &str = status_name(image),
+        copies: u32 = image.copies,
+        sites: u32 = image.sites,
+        off_site: bool = image.off_site,
+        awaits_off_site: bool = !image.off_site,
+        awaits_off_site_ms: Option<u64> = waited_ms,
+        off_site_late: bool = waited_ms.is_some_and(|waited_ms| waited_ms >= OFF_SITE_MS_MAX),
+        sha256: Option<String> = text_or_null(&ids::hex(&image.sha256)),
+        treatment_only: bool = is_for_treatment_only(image),
+    }
 }
 
 pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, now_ms: i64, images: &[Image]) -> Report {
@@ -209,9 +205,11 @@ pub(super) struct ImageFormatter<'a> {
 
 pub(super) fn show(shown: &ImageFormatter<'_>, at: Option<&AsOf>, image: &Image, names: &Names) -> Report {
     let ImageFormatter { lang, zone, now_ms } = *shown;
-    let mut item = to_json(image, now_ms);
-    item["name"] = text_or_null(&image.name);
-    item["remarks"] = text_or_null(&image.remarks);
+    let item = object! {
+        name: Option<String> = text_or_null(&image.name),
+        remarks: Option<String> = text_or_null(&image.remarks),
+        ..to_json(image, now_ms),
+    };
     let consent = if is_for_treatment_only(image) {
         say!(lang, "image-without-consent")
     } else {
@@ -239,6 +237,44 @@ pub(super) fn show(shown: &ImageFormatter<'_>, at: Option<&AsOf>, image: &Image,
     fields.retain(|(_, cell)| !cell.text.is_empty());
     let table = with_restriction(Table::pairs(lang, fields), lang, std::iter::once(image));
     Report { kind: "image", head: list_head(at), items: Items::One("image", item), table }
+}
+
+fn upload_json(put: &UploadResult) -> Object {
+    let (outcome, details) = match &put.result {
+        Ok(committed) => {
+            let image = committed.image.clone().unwrap_or_default();
+            let request_id = waiting_request(committed);
+            let outcome = match request_id {
+                Some(_) => "provisional",
+                None if is_new(committed) => "stored",
+                None => "unchanged",
+            };
+            let details = object! {
+                sha256: Option<String> = text_or_null(&ids::hex(&image.sha256)),
+                status: &str = status_name(&image),
+                copies: u32 = image.copies,
+                sites: u32 = image.sites,
+                off_site: bool = image.off_site,
+                ..request_id.map(|id| object! { request_id: String = id.to_string() }),
+            };
+            (outcome, details)
+        }
+        Err(error) => {
+            let details = object! {
+                code: Option<String> = error.code().map(|code| format!("PLT-{code:04}")),
+                why: String = error.to_string(),
+                help: &str = error.help(),
+            };
+            (if error.is_unknown() { "unknown" } else { "failed" }, details)
+        }
+    };
+    object! {
+        file: String = put.file.display().to_string(),
+        id: String = put.id.to_string(),
+        bytes: u64 = put.bytes,
+        outcome: &str = outcome,
+        ..details,
+    }
 }
 
 pub(super) fn put(lang: Lang, now_ms: i64, puts: &[UploadResult], totals: &UploadTotals) -> Report {
@@ -276,49 +312,16 @@ pub(super) fn put(lang: Lang, now_ms: i64, puts: &[UploadResult], totals: &Uploa
         }
         cells
     };
-    let item = |put: &UploadResult| {
-        let mut item = json!({
-            "file": put.file.display().to_string(),
-            "id": put.id.to_string(),
-            "bytes": put.bytes,
-            "outcome": "failed",
-        });
-        match &put.result {
-            Ok(committed) => {
-                let image = committed.image.clone().unwrap_or_default();
-                item["outcome"] = if is_new(committed) { "stored".into() } else { "unchanged".into() };
-                if let Some(request_id) = waiting_request(committed) {
-                    item["outcome"] = "provisional".into();
-                    item["request_id"] = request_id.to_string().into();
-                }
-                item["sha256"] = text_or_null(&ids::hex(&image.sha256));
-                item["status"] = status_name(&image).into();
-                item["copies"] = image.copies.into();
-                item["sites"] = image.sites.into();
-                item["off_site"] = image.off_site.into();
-            }
-            Err(error) => {
-                if error.is_unknown() {
-                    item["outcome"] = "unknown".into();
-                }
-                item["code"] = error.code().map(|code| format!("PLT-{code:04}")).into();
-                item["why"] = error.to_string().into();
-                item["help"] = error.help().into();
-            }
-        }
-        item
+    let head = object! {
+        stored: u64 = totals.put,
+        unchanged: u64 = totals.unchanged,
+        failed: u64 = totals.failed,
+        provisional: u64 = totals.provisional,
+        skipped_files: &[String] = &totals.skipped,
+        stored_bytes: u64 = totals.bytes,
+        elapsed_ms: u64 = u64::try_from(totals.elapsed.as_millis()).unwrap_or(u64::MAX),
+        bytes_per_second: u64 = totals.rate(),
     };
-    let head = json!({
-        "stored": totals.put,
-        "unchanged": totals.unchanged,
-        "failed": totals.failed,
-        "provisional": totals.provisional,
-        "skipped_files": totals.skipped,
-        "stored_bytes": totals.bytes,
-        "elapsed_ms": u64::try_from(totals.elapsed.as_millis()).unwrap_or(u64::MAX),
-        "bytes_per_second": totals.rate(),
-    });
-    let Value::Object(head) = head else { unreachable!("an object was written") };
     let mut columns = vec![
         Column::left(Phrase("file")),
         Column::left(Phrase("outcome")),
@@ -331,7 +334,7 @@ pub(super) fn put(lang: Lang, now_ms: i64, puts: &[UploadResult], totals: &Uploa
     Report {
         kind: "image_put",
         head,
-        items: Items::Many("images", puts.iter().map(item).collect()),
+        items: Items::Many("images", puts.iter().map(upload_json).collect()),
         table: Table::new(columns, puts.iter().map(row).collect()),
     }
 }
@@ -341,21 +344,23 @@ pub(super) fn get_report(lang: Lang, files: &[(Id, PathBuf, ImageHeader)]) -> Re
         vec![path.display().to_string().into(), size(lang, header.length).into(), id.to_string().into()]
     });
     let items = files.iter().map(|(id, path, header)| {
-        json!({
-            "id": id.to_string(),
-            "file": path.display().to_string(),
-            "media_type": name(header.media_type()),
-            "bytes": header.length,
-            "offset": header.offset,
-            "sha256": text_or_null(&header.image.as_ref().map(|image| ids::hex(&image.sha256)).unwrap_or_default()),
-            "treatment_only": header.image.as_ref().is_some_and(is_for_treatment_only),
-        })
+        object! {
+            id: String = id.to_string(),
+            file: String = path.display().to_string(),
+            media_type: &str = name(header.media_type()),
+            bytes: u64 = header.length,
+            offset: u64 = header.offset,
+            sha256: Option<String> = text_or_null(
+                &header.image.as_ref().map(|image| ids::hex(&image.sha256)).unwrap_or_default(),
+            ),
+            treatment_only: bool = header.image.as_ref().is_some_and(is_for_treatment_only),
+        }
     });
     let columns = vec![Column::left(Phrase("file")), Column::number(Phrase("size")), Column::left(Phrase("id"))];
     let images = files.iter().filter_map(|(_, _, header)| header.image.as_ref());
     Report {
         kind: "image_get",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::Many("files", items.collect()),
         table: with_restriction(Table::new(columns, rows.collect()), lang, images),
     }
@@ -380,24 +385,26 @@ pub(super) fn verify(lang: Lang, now_ms: i64, answer: &VerifyImageResponse) -> R
         ]
     };
     let item = |copy: &ImageCopy| {
-        json!({
-            "node_id": copy.node_id,
-            "site": copy.site,
-            "country": copy.country,
-            "medium": copy.medium,
-            "off_site": copy.off_site,
-            "placed": copy.placed,
-            "receipt": copy.receipt,
-            "chunks": copy.chunks,
-            "good": copy.good,
-            "bad": copy.bad,
-            "unknown": copy.unknown,
-        })
+        object! {
+            node_id: u64 = copy.node_id,
+            site: &str = &copy.site,
+            country: &str = &copy.country,
+            medium: &str = &copy.medium,
+            off_site: bool = copy.off_site,
+            placed: bool = copy.placed,
+            receipt: bool = copy.receipt,
+            chunks: u32 = copy.chunks,
+            good: u32 = copy.good,
+            bad: u32 = copy.bad,
+            unknown: u32 = copy.unknown,
+        }
     };
     let image = answer.image.clone().unwrap_or_default();
-    let mut head = list_head(answer.as_of.as_ref());
-    head.insert("image".to_owned(), to_json(&image, now_ms));
-    head.insert("whole".to_owned(), answer.whole.into());
+    let head = object! {
+        image: Object = to_json(&image, now_ms),
+        whole: bool = answer.whole,
+        ..list_head(answer.as_of.as_ref()),
+    };
     let mut table = Table::new(
         vec![
             Column::left(Phrase("site")),

@@ -43,7 +43,6 @@ pub(super) struct UndoArgs {
     pub(super) yes: bool,
 }
 
-/// What to import, how, and what to prove afterwards.
 #[derive(Debug, Default, PartialEq, Args)]
 pub(super) struct FileArgs {
     #[arg(value_name = "PATH", required_unless_present = "every", help = "help-import-file-paths")]

@@ -10,6 +10,7 @@ use crate::session::calls::ClusterCalls;
 use crate::session::{Session, ids};
 use crate::time;
 use crate::time::Zone;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say, span};
 use plantao_net::id::Id;
 use plantao_proto::imports::OPEN_QUESTIONS;
@@ -18,7 +19,6 @@ use plantao_proto::public::v1::{
     RegularSource, Shortfall,
 };
 use plantao_text::Phrase;
-use serde_json::{Value, json};
 use std::time::SystemTime;
 
 const PAGE_ITEMS: u32 = 500;
@@ -117,9 +117,11 @@ pub(super) fn view(lang: Lang, zone: &Zone, listed: &ListImportsResponse) -> Rep
     let has_more = !listed.next_page_token.is_empty();
     let mut footer: Vec<String> = has_more.then(|| say!(lang, "import-more-imports")).into_iter().collect();
     footer.extend(listed.sources.iter().map(|source| source_line(source, zone, lang)));
-    let mut head = list_head(listed.as_of.as_ref());
-    head.insert("has_more".to_owned(), has_more.into());
-    head.insert("sources".to_owned(), listed.sources.iter().map(source_json).collect());
+    let head = object! {
+        has_more: bool = has_more,
+        sources: Vec<Object> = listed.sources.iter().map(source_json).collect(),
+        ..list_head(listed.as_of.as_ref()),
+    };
     Report {
         kind: "import_list",
         head,
@@ -142,27 +144,27 @@ fn source_line(source: &RegularSource, zone: &Zone, lang: Lang) -> String {
     }
 }
 
-fn source_json(source: &RegularSource) -> Value {
-    json!({
-        "name": source.name,
-        "every_ms": source.every_ms,
-        "last_export": time::rfc3339_if_set(source.last_ms),
-        "is_late": source.is_late,
-    })
+fn source_json(source: &RegularSource) -> Object {
+    object! {
+        name: &str = &source.name,
+        every_ms: i64 = source.every_ms,
+        last_export: Option<String> = time::rfc3339_if_set(source.last_ms),
+        is_late: bool = source.is_late,
+    }
 }
 
-fn import_json(import: &Import) -> Value {
-    json!({
-        "id": ids::format_id(&import.id),
-        "source": import.source,
-        "author_name": import.author_name,
-        "begun": time::rfc3339(import.begun_ms),
-        "exported": time::rfc3339_if_set(import.exported_ms),
-        "undone": time::rfc3339_if_set(import.undone_ms),
-        "is_update": import.is_update,
-        "is_finished": import.is_finished,
-        "created": import.created,
-        "changed": import.changed,
-        "problems": import.problems,
-    })
+fn import_json(import: &Import) -> Object {
+    object! {
+        id: String = ids::format_id(&import.id),
+        source: &str = &import.source,
+        author_name: &str = &import.author_name,
+        begun: Option<String> = time::rfc3339(import.begun_ms),
+        exported: Option<String> = time::rfc3339_if_set(import.exported_ms),
+        undone: Option<String> = time::rfc3339_if_set(import.undone_ms),
+        is_update: bool = import.is_update,
+        is_finished: bool = import.is_finished,
+        created: u64 = import.created,
+        changed: u64 = import.changed,
+        problems: u64 = import.problems,
+    }
 }

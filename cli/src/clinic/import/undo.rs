@@ -11,11 +11,11 @@ use crate::output::{Column, Items, Report, Table, Tone};
 use crate::session::{Session, ids};
 use crate::time::Zone;
 use plantao_import::{UndoMode, undo_import};
+use plantao_json::object;
 use plantao_messages::{Lang, say};
 use plantao_net::id::{Id, LabelKind};
 use plantao_proto::public::v1::{Import, UndoCount, UndoStep};
 use plantao_text::Phrase;
-use serde_json::{Map, json};
 
 const IDS_SHOWN: usize = 3;
 const CHANGING_STEPS: [UndoStep; 2] = [UndoStep::Withdrawn, UndoStep::Restored];
@@ -140,17 +140,19 @@ pub(super) fn view(lang: Lang, zone: &Zone, import: &Import, counts: &[UndoCount
                 ids = first.join(", ") + &more
             ));
         }
-        items.push(json!({"item": kind, "step": step, "count": counted.count, "ids": staying}));
+        items.push(object! {
+            item: &str = &kind,
+            step: &str = &step,
+            count: u64 = counted.count,
+            ids: &[String] = &staying,
+        });
     }
     let (id, source) = (ids::format_id(&import.id), list::source_name(&import.source, lang));
     let title = say!(lang, "import-undo-title", id, source, at = zone.format_minute(import.begun_ms, lang));
     let columns = vec![Column::left(Phrase("kind")), Column::number(Phrase("count")), Column::left(Phrase("outcome"))];
     Report {
         kind: "import_undo",
-        head: Map::from_iter([
-            ("import_id".to_owned(), id.into()),
-            ("is_applied".to_owned(), matches!(mode, UndoMode::Apply).into()),
-        ]),
+        head: object! { import_id: &str = &id, is_applied: bool = matches!(mode, UndoMode::Apply) },
         items: Items::Many("counts", items),
         table: Table { title: Some(title), footer, ..Table::new(columns, rows) },
     }

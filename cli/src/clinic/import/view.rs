@@ -3,9 +3,9 @@
 use super::proofs::ImportChecks;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use plantao_import::{ConflictReport, ImportReport, ItemCounts, ReadBackReport};
+use plantao_json::{Object, object};
 use plantao_messages::Lang;
 use plantao_text::{Phrase, Text, text};
-use serde_json::{Map, Value, json};
 
 /// Scripts address rows and columns by position, so new rows and columns go last.
 pub(super) fn report(lang: Lang, import: &ImportReport, proofs: &ImportChecks) -> Report {
@@ -45,13 +45,13 @@ pub(super) fn report(lang: Lang, import: &ImportReport, proofs: &ImportChecks) -
     let footer = proofs.conflicting.iter().map(|report| lang.say(conflicts(report))).collect();
     Report {
         kind: "import",
-        head: Map::from_iter([
-            ("nothing_changed".to_owned(), import.nothing_changed().into()),
-            ("read_back".to_owned(), by_endpoint(&proofs.read_back)),
-            ("images_read_back".to_owned(), by_endpoint(&proofs.images_read_back)),
-            ("conflicting".to_owned(), json!(proofs.conflicting)),
-        ]),
-        items: Items::One("import", json!(import)),
+        head: object! {
+            nothing_changed: bool = import.nothing_changed(),
+            read_back: Vec<Object> = by_endpoint(&proofs.read_back),
+            images_read_back: Vec<Object> = by_endpoint(&proofs.images_read_back),
+            conflicting: &Option<ConflictReport> = &proofs.conflicting,
+        },
+        items: Items::One("import", Object::new(import)),
         table: Table { footer, ..Table::new(columns, rows.map(row).to_vec()) },
     }
 }
@@ -61,8 +61,11 @@ pub(super) fn count(number: u64, tone: Tone) -> Cell {
     Cell { text: number.to_string(), tone: if number == 0 { Tone::Plain } else { tone } }
 }
 
-fn by_endpoint(reports: &[(String, ReadBackReport)]) -> Value {
-    reports.iter().map(|(endpoint, report)| json!({"endpoint": endpoint, "report": report})).collect()
+fn by_endpoint(reports: &[(String, ReadBackReport)]) -> Vec<Object> {
+    reports
+        .iter()
+        .map(|(endpoint, report)| object! { endpoint: &str = endpoint, report: &ReadBackReport = report })
+        .collect()
 }
 
 fn conflicts(report: &ConflictReport) -> Text {

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 /// The name that JSON gives to a variant of an enum.
 pub(super) fn json_key(variant: impl Serialize) -> String {
-    serde_json::json!(variant).as_str().unwrap_or_default().to_owned()
+    serde_json::to_value(variant).unwrap_or_default().as_str().unwrap_or_default().to_owned()
 }
 
 pub(super) fn problem(issue: &Issue) -> ImportProblem<'_> {

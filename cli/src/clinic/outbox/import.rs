@@ -13,10 +13,10 @@ use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use clap::Args;
 use plantao_client::AdminNode;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::{ImportOutboxRequest, ImportResult, OutboxState};
 use plantao_text::{Phrase, text};
-use serde_json::{Map, Value, json};
 use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
@@ -26,7 +26,6 @@ const PART_BYTES_MAX: u64 = 2 << 20;
 /// The largest file has 2,048 chunks and a thumbnail. The factor of three allows for a node that restarts meanwhile.
 const PARTS_MAX: usize = 3 * 2_049;
 
-/// From where, and through whom.
 #[derive(Debug, Args)]
 pub(super) struct ImportArgs {
     #[arg(value_name = "DIR", help = "help-outbox-import-directory")]
@@ -174,14 +173,15 @@ fn read(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
 }
 
 pub(super) fn view(lang: Lang, node: &str, tally: &ImportCounts) -> Report {
-    let failure = |(file, why): &(PathBuf, String)| json!({ "file": file.display().to_string(), "why": why });
-    let item = json!({
-        "node": node,
-        "taken": tally.taken,
-        "already_waiting": tally.already_waiting,
-        "already_delivered": tally.already_delivered,
-        "failures": tally.failures.iter().map(failure).collect::<Vec<Value>>(),
-    });
+    let failure =
+        |(file, why): &(PathBuf, String)| object! { file: String = file.display().to_string(), why: &str = why };
+    let item = object! {
+        node: &str = node,
+        taken: u32 = tally.taken,
+        already_waiting: u32 = tally.already_waiting,
+        already_delivered: u32 = tally.already_delivered,
+        failures: Vec<Object> = tally.failures.iter().map(failure).collect(),
+    };
     let fields = vec![
         (Phrase("outbox-node"), node.into()),
         (Phrase("outbox-taken"), tally.taken.to_string().into()),
@@ -194,7 +194,7 @@ pub(super) fn view(lang: Lang, node: &str, tally: &ImportCounts) -> Report {
         table.footer.push(say!(lang, "outbox-not-imported", file = file.display(), why));
     }
     table.footer.extend((!tally.failures.is_empty()).then(|| say!(lang, "outbox-import-incomplete")));
-    Report { kind: "outbox_import", head: Map::new(), items: Items::One("import", item), table }
+    Report { kind: "outbox_import", head: Object::default(), items: Items::One("import", item), table }
 }
 
 #[cfg(test)]

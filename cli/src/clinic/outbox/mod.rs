@@ -17,7 +17,6 @@ use plantao_client::{AdminNode, Id};
 use plantao_proto::admin::v1::GetOutboxResponse;
 use plantao_text::Phrase;
 
-/// Whose, and how much.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct OutboxArgs {

@@ -1,17 +1,17 @@
 //! `plantao outbox result`: the results of provisional requests. The exit code lets a script wait for the decision.
 
-use crate::clinic::image::text_or_null;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::output::json::text_or_null;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::{Session, ids};
 use crate::time;
 use crate::time::Zone;
 use plantao_client::Id;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::{RequestResult, ResultState};
 use plantao_text::Phrase;
-use serde_json::{Map, json};
 
 pub(super) async fn run(requests: &[Id], session: &Session) -> Result<Exit, Failure> {
     let results = session.cluster()?.accepting_provisional().request_results(requests).await?;
@@ -49,15 +49,15 @@ pub(super) fn view(lang: Lang, zone: &Zone, results: &[RequestResult]) -> Report
     let version = |result: &RequestResult| (result.state() == ResultState::Confirmed).then_some(result.version);
     let code = |result: &RequestResult| (result.code != 0).then(|| format!("PLT-{:04}", result.code));
     let item = |result: &RequestResult| {
-        json!({
-            "request_id": ids::format_id(&result.request_id),
-            "state": state(result).0,
-            "version": version(result),
-            "code": code(result),
-            "pending_id": text_or_null(&ids::format_id(&result.pending_id)),
-            "made": time::rfc3339_if_set(result.made_ms),
-            "decided": time::rfc3339_if_set(result.decided_ms),
-        })
+        object! {
+            request_id: String = ids::format_id(&result.request_id),
+            state: &str = state(result).0,
+            version: Option<u32> = version(result),
+            code: Option<String> = code(result),
+            pending_id: Option<String> = text_or_null(&ids::format_id(&result.pending_id)),
+            made: Option<String> = time::rfc3339_if_set(result.made_ms),
+            decided: Option<String> = time::rfc3339_if_set(result.decided_ms),
+        }
     };
     let row = |result: &RequestResult| {
         let (_, word, tone) = state(result);
@@ -86,7 +86,7 @@ pub(super) fn view(lang: Lang, zone: &Zone, results: &[RequestResult]) -> Report
     table.footer.extend(has(ResultState::Unspecified).then(|| say!(lang, "outbox-unknown-request")));
     Report {
         kind: "outbox_result",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::Many("results", results.iter().map(item).collect()),
         table,
     }

@@ -1,14 +1,14 @@
 //! Outboxes as tables and as JSON. The functions are pure, and golden files cover them.
 
-use crate::clinic::image::text_or_null;
+use crate::output::json::text_or_null;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::ids;
 use crate::time;
 use crate::time::Zone;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say, size};
 use plantao_proto::admin::v1::{GetOutboxResponse, MirrorState, OutboxEntry, OutboxState};
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
 
 pub(super) struct OutboxFormatter<'a> {
     pub(super) lang: Lang,
@@ -30,11 +30,11 @@ impl OutboxFormatter<'_> {
         let best = outboxes.iter().min_by_key(|outbox| outbox.cut_off_since_ms != 0);
         let open = best.map_or(0, |outbox| outbox.pending.len());
         table.footer.extend((open > 0).then(|| say!(lang, "outbox-open-items", count = open)));
-        let silent: Vec<Value> =
-            silent.iter().map(|(address, why)| json!({ "address": address, "why": why })).collect();
+        let silent: Vec<Object> =
+            silent.iter().map(|(address, why)| object! { address: &str = address, why: &str = why }).collect();
         Report {
             kind: "outbox",
-            head: Map::from_iter([("open_pending".to_owned(), open.into()), ("silent".to_owned(), silent.into())]),
+            head: object! { open_pending: usize = open, silent: Vec<Object> = silent },
             items: Items::Many("nodes", outboxes.iter().map(to_json).collect()),
             table,
         }
@@ -169,16 +169,16 @@ fn has_work(outbox: &GetOutboxResponse) -> bool {
     outbox.requests > 0 || outbox.files > 0
 }
 
-fn to_json(outbox: &GetOutboxResponse) -> Value {
+fn to_json(outbox: &GetOutboxResponse) -> Object {
     let entry = |entry: &OutboxEntry| {
-        json!({
-            "position": entry.position,
-            "request_id": ids::format_id(&entry.request_id),
-            "action": entry.action,
-            "made": time::rfc3339(entry.made_ms),
-            "bytes": entry.bytes,
-            "held": entry.held,
-        })
+        object! {
+            position: u32 = entry.position,
+            request_id: String = ids::format_id(&entry.request_id),
+            action: &str = &entry.action,
+            made: Option<String> = time::rfc3339(entry.made_ms),
+            bytes: u64 = entry.bytes,
+            held: bool = entry.held,
+        }
     };
     let state = match outbox.state() {
         OutboxState::Unspecified => "unknown".to_owned(),
@@ -189,19 +189,19 @@ fn to_json(outbox: &GetOutboxResponse) -> Value {
         MirrorState::Whole => "whole",
         MirrorState::Failing => "failing",
     };
-    json!({
-        "node_id": outbox.node_id,
-        "name": outbox.node_name,
-        "unit": text_or_null(&outbox.unit),
-        "state": state,
-        "cut_off_since": time::rfc3339_if_set(outbox.cut_off_since_ms),
-        "until": time::rfc3339_if_set(outbox.until_ms),
-        "requests": outbox.requests,
-        "files": outbox.files,
-        "file_bytes": outbox.file_bytes,
-        "sign_ins": outbox.sign_ins,
-        "held_files": outbox.held_files,
-        "mirror": mirror,
-        "entries": outbox.entries.iter().map(entry).collect::<Vec<_>>(),
-    })
+    object! {
+        node_id: u64 = outbox.node_id,
+        name: &str = &outbox.node_name,
+        unit: Option<String> = text_or_null(&outbox.unit),
+        state: &str = &state,
+        cut_off_since: Option<String> = time::rfc3339_if_set(outbox.cut_off_since_ms),
+        until: Option<String> = time::rfc3339_if_set(outbox.until_ms),
+        requests: u32 = outbox.requests,
+        files: u32 = outbox.files,
+        file_bytes: u64 = outbox.file_bytes,
+        sign_ins: u32 = outbox.sign_ins,
+        held_files: u32 = outbox.held_files,
+        mirror: &str = mirror,
+        entries: Vec<Object> = outbox.entries.iter().map(entry).collect(),
+    }
 }

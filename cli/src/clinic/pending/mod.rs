@@ -23,7 +23,6 @@ use plantao_proto::admin::v1::{OutboxState, PendingSummary};
 use plantao_proto::public::v1::{Pending, ResolvePendingRequest, Slot, Unit};
 use plantao_text::Phrase;
 
-/// Whose.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct PendingArgs {

@@ -1,18 +1,18 @@
 //! Pending items as tables and as JSON. The functions are pure, and golden files cover them.
 
 use crate::clinic::agenda::{BookingFormatter, slot_json};
-use crate::clinic::image::text_or_null;
+use crate::output::json::text_or_null;
 use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::ids;
 use crate::time;
 use crate::time::Zone;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, codes, say, size};
 use plantao_proto::admin::v1::PendingSummary;
 use plantao_proto::public::v1::{
     Appointment, Demographics, Pending, PendingContent, PendingStep, PendingTopic, Slot, SlotHolder,
 };
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
 
 /// Converts an item to the admin plane's summary, so that all roles get the same list.
 pub(super) fn summary(item: &Pending, unit: String) -> PendingSummary {
@@ -62,7 +62,7 @@ pub(super) fn list(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> Report 
     });
     Report {
         kind: "pending_list",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::Many("items", items.iter().map(summary_json).collect()),
         table: Table { footer: footer.collect(), ..Table::new(columns, items.iter().map(row).collect()) },
     }
@@ -81,13 +81,15 @@ pub(super) fn show(formatter: &BookingFormatter<'_>, item: &Pending, unit: Strin
     ];
     fields.extend(item.content.iter().flat_map(|content| content_fields(formatter, content)));
     let fields = fields.into_iter().filter(|(_, text)| !text.is_empty()).map(|(word, text)| (word, Cell::from(text)));
-    let mut value = summary_json(&summary);
-    value["may_apply"] = item.may_apply.into();
-    value["may_discard"] = item.may_discard.into();
-    value["content"] = item.content.as_ref().map(content_json).into();
+    let value = object! {
+        may_apply: bool = item.may_apply,
+        may_discard: bool = item.may_discard,
+        content: Option<Object> = item.content.as_ref().map(content_json),
+        ..summary_json(&summary),
+    };
     Report {
         kind: "pending",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One("item", value),
         table: Table { footer: advice(formatter, item), ..Table::pairs(lang, fields.collect()) },
     }
@@ -190,55 +192,61 @@ fn action(step: &PendingStep) -> String {
     step.action().as_str_name().trim_start_matches("PENDING_ACTION_").to_lowercase()
 }
 
-fn summary_json(item: &PendingSummary) -> Value {
-    json!({
-        "id": ids::format_id(&item.id),
-        "unit": item.unit,
-        "topic": item.topic,
-        "code": code(item.code),
-        "made": time::rfc3339(item.made_ms),
-        "last_made": time::rfc3339(item.last_made_ms),
-        "opened": time::rfc3339(item.opened_ms),
-        "count": item.count,
-        "node_id": item.node_id,
-    })
+fn summary_json(item: &PendingSummary) -> Object {
+    object! {
+        id: String = ids::format_id(&item.id),
+        unit: &str = &item.unit,
+        topic: &str = &item.topic,
+        code: Option<String> = code(item.code),
+        made: Option<String> = time::rfc3339(item.made_ms),
+        last_made: Option<String> = time::rfc3339(item.last_made_ms),
+        opened: Option<String> = time::rfc3339(item.opened_ms),
+        count: u32 = item.count,
+        node_id: u64 = item.node_id,
+    }
 }
 
-fn content_json(content: &PendingContent) -> Value {
+fn content_json(content: &PendingContent) -> Object {
     let holder = |holder: &SlotHolder| {
-        json!({
-            "resource_id": holder.resource.as_ref().map(|resource| ids::format_id(&resource.id)),
-            "start": holder.slot.as_ref().and_then(|slot| time::rfc3339(slot.start_ms)),
-            "end": holder.slot.as_ref().and_then(|slot| time::rfc3339(slot.end_ms)),
-            "unit_name": text_or_null(&holder.unit_name),
-            "patient_name": text_or_null(&holder.patient_name),
-        })
+        object! {
+            resource_id: Option<String> = holder.resource.as_ref().map(|resource| ids::format_id(&resource.id)),
+            start: Option<String> = holder.slot.as_ref().and_then(|slot| time::rfc3339(slot.start_ms)),
+            end: Option<String> = holder.slot.as_ref().and_then(|slot| time::rfc3339(slot.end_ms)),
+            unit_name: Option<String> = text_or_null(&holder.unit_name),
+            patient_name: Option<String> = text_or_null(&holder.patient_name),
+        }
     };
-    json!({
-        "author": text_or_null(&content.author_name),
-        "patient_id": text_or_null(&ids::format_id(&content.patient_id)),
-        "patient_name": text_or_null(&content.patient_name),
-        "phones": content.phones,
-        "existing_patient_id": text_or_null(&ids::format_id(&content.existing_patient_id)),
-        "wanted": content.wanted.as_ref().map(slot_json),
-        "current": content.current.as_ref().map(slot_json),
-        "holder": content.holder.as_ref().map(holder),
-        "steps": content.steps.iter().map(step_json).collect::<Vec<_>>(),
-    })
+    object! {
+        author: Option<String> = text_or_null(&content.author_name),
+        patient_id: Option<String> = text_or_null(&ids::format_id(&content.patient_id)),
+        patient_name: Option<String> = text_or_null(&content.patient_name),
+        phones: &[String] = &content.phones,
+        existing_patient_id: Option<String> = text_or_null(&ids::format_id(&content.existing_patient_id)),
+        wanted: Option<Object> = content.wanted.as_ref().map(slot_json),
+        current: Option<Object> = content.current.as_ref().map(slot_json),
+        holder: Option<Object> = content.holder.as_ref().map(holder),
+        steps: Vec<Object> = content.steps.iter().map(step_json).collect(),
+    }
 }
 
-fn step_json(step: &PendingStep) -> Value {
+fn step_json(step: &PendingStep) -> Object {
     let demographics = step.demographics.as_ref().map(|who| {
-        json!({ "name": who.name, "cpf": who.cpf, "birth_date": who.birth_date, "phones": who.phones, "email": who.email })
+        object! {
+            name: &str = &who.name,
+            cpf: &str = &who.cpf,
+            birth_date: &str = &who.birth_date,
+            phones: &[String] = &who.phones,
+            email: &str = &who.email,
+        }
     });
-    json!({
-        "request_id": ids::format_id(&step.request_id),
-        "made": time::rfc3339(step.made_ms),
-        "action": action(step),
-        "object_id": ids::format_id(&step.object_id),
-        "object_kind": text_or_null(&step.kind),
-        "reason": text_or_null(&step.reason),
-        "document": text_or_null(&String::from_utf8_lossy(&step.document)),
-        "demographics": demographics,
-    })
+    object! {
+        request_id: String = ids::format_id(&step.request_id),
+        made: Option<String> = time::rfc3339(step.made_ms),
+        action: String = action(step),
+        object_id: String = ids::format_id(&step.object_id),
+        object_kind: Option<String> = text_or_null(&step.kind),
+        reason: Option<String> = text_or_null(&step.reason),
+        document: Option<String> = text_or_null(&String::from_utf8_lossy(&step.document)),
+        demographics: Option<Object> = demographics,
+    }
 }

@@ -10,6 +10,7 @@ use crate::session::{Session, gaps, ids};
 use clap::{ArgGroup, Args, Subcommand};
 use plantao_client::services::{Amended, Invited, roles_of};
 use plantao_client::{Id, Written};
+use plantao_json::object;
 use plantao_messages::say;
 use plantao_net::identity::Kind;
 use plantao_proto::public::v1::{
@@ -45,9 +46,14 @@ pub(crate) enum PersonCommand {
     Confirm {
         #[command(flatten)]
         who: Login,
-        #[arg(long = "ask-paper", help = "help-person-confirm-ask-paper", id = "ask_paper")]
+        #[arg(long = "ask-paper", help = "help-person-confirm-ask-paper")]
         ask_recovery_key: bool,
-        #[arg(long, value_name = "FILE", conflicts_with = "ask_paper", help = "help-person-confirm-recovery-file")]
+        #[arg(
+            long,
+            value_name = "FILE",
+            conflicts_with = "ask_recovery_key",
+            help = "help-person-confirm-recovery-file"
+        )]
         recovery_file: Option<PathBuf>,
     },
     #[command(about = "help-person-decline")]
@@ -143,7 +149,7 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
             let (person, written) = who.manage(&calls, PersonChange::End).await?;
             if written.is_provisional {
                 let mut report = view::report(&[person], None, &calls, session).await;
-                report.head.insert("provisional_request_id".to_owned(), written.request_id.to_string().into());
+                report.head.extend(object! { provisional_request_id: String = written.request_id.to_string() });
                 session.out.print_report(&report)?;
                 return Ok(session.print_provisional(written.request_id));
             }

@@ -7,11 +7,11 @@ use crate::session::web_app_addresses::WebAppAddress;
 use crate::session::{Session, ids, web_app_addresses};
 use crate::time;
 use plantao_client::services::roles_of;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::identity::Kind;
 use plantao_proto::public::v1::{Person, PersonState, Unit};
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
 
 /// `token` belongs to a new invitation for the only person in `people`.
 pub(super) async fn report(
@@ -42,7 +42,7 @@ pub(super) async fn report(
         .into();
     Report {
         kind: "person_list",
-        head: Map::from_iter([("link".to_owned(), link.into())]),
+        head: object! { link: Option<String> = link },
         items: Items::Many("people", people.iter().map(|one| words.item(one)).collect()),
         table: Table { footer, ..Table::new(columns, people.iter().map(|one| words.row(one)).collect()) },
     }
@@ -54,17 +54,26 @@ struct PersonFormatter {
 }
 
 impl PersonFormatter {
-    fn item(&self, one: &Person) -> Value {
-        let proposed =
-            one.proposed.as_ref().map(|duties| json!({"roles": duties.roles, "units": self.slugs(&duties.unit_ids)}));
-        json!({
-            "id": ids::format_id(&one.id), "login": one.login, "name": one.name, "role": one.role, "roles": roles_of(one),
-            "units": self.slugs(&one.unit_ids), "state": state(one), "proposed": proposed,
-            "practitioner_id": (!one.practitioner_id.is_empty()).then(|| ids::format_id(&one.practitioner_id)),
-            "former_names": former_names(&one.former_names),
-            "reviewed_at": time::rfc3339(one.reviewed_ms), "review_due": one.review_due,
-            "wait_minutes": (one.wait_minutes > 0).then_some(one.wait_minutes),
-        })
+    fn item(&self, one: &Person) -> Object {
+        let proposed = one.proposed.as_ref().map(|duties| {
+            object! { roles: &[String] = &duties.roles, units: Vec<String> = self.slugs(&duties.unit_ids) }
+        });
+        object! {
+            id: String = ids::format_id(&one.id),
+            login: &str = &one.login,
+            name: &str = &one.name,
+            role: &str = &one.role,
+            roles: &[String] = roles_of(one),
+            units: Vec<String> = self.slugs(&one.unit_ids),
+            state: String = state(one),
+            proposed: Option<Object> = proposed,
+            practitioner_id: Option<String> = (!one.practitioner_id.is_empty())
+                .then(|| ids::format_id(&one.practitioner_id)),
+            former_names: Vec<&str> = former_names(&one.former_names),
+            reviewed_at: Option<String> = time::rfc3339(one.reviewed_ms),
+            review_due: bool = one.review_due,
+            wait_minutes: Option<u64> = (one.wait_minutes > 0).then_some(one.wait_minutes),
+        }
     }
 
     fn row(&self, one: &Person) -> Vec<Cell> {

@@ -32,7 +32,6 @@ pub(crate) enum UndoCommand {
     Apply(ApplyArgs),
 }
 
-/// What, why, and whether to ask.
 #[derive(Debug, Args)]
 pub(crate) struct ApplyArgs {
     #[command(flatten)]

@@ -19,7 +19,6 @@ pub(super) enum UndoModule {
     Records,
 }
 
-/// What, and to which time.
 #[derive(Debug, Args)]
 pub(crate) struct ScopeArgs {
     #[command(flatten)]

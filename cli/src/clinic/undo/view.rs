@@ -10,11 +10,11 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::ids;
 use crate::time;
 use plantao_client::services::RestorePlan;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::apply_restore_response::Done as Restored;
 use plantao_proto::public::v1::{Appointment, Module, RestoreAction, RestoreItem, RestoreObstacle};
 use plantao_text::{Phrase, Text, text};
-use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// The counts of the items that have been restored so far.
@@ -184,23 +184,28 @@ impl PlanView {
         footer: Vec<String>,
     ) -> Report {
         let summary = &self.plan.summary;
-        let mut head = list_head(summary.as_of.as_ref());
-        head.insert("at".to_owned(), time::rfc3339(self.scope.at_ms).into());
-        head.insert("zone".to_owned(), self.scope.zone.name().into());
-        if let Some(UndoProgress(counts)) = done {
-            let ItemCounts { appointments, patients, records } = counts;
-            let restored = json!({ "appointments": appointments, "patients": patients, "records": records });
-            head.insert("restored".to_owned(), restored);
-        }
-        head.insert("returns".to_owned(), summary.returns.into());
-        head.insert("cancels".to_owned(), summary.cancels.into());
-        head.insert("left".to_owned(), summary.left.into());
-        let denied = summary.denied.iter().map(
-            |denied| json!({ "module": module_name(denied.module()), "count": denied.count, "roles": denied.roles }),
-        );
-        head.insert("denied".to_owned(), denied.collect());
-        head.insert("plan".to_owned(), self.digest().into());
-        head.insert("level_needed".to_owned(), (summary.level_needed > 0).then_some(summary.level_needed).into());
+        let restored = done.map(|UndoProgress(ItemCounts { appointments, patients, records })| {
+            object! { appointments: u64 = appointments, patients: u64 = patients, records: u64 = records }
+        });
+        let denied = summary.denied.iter().map(|denied| {
+            object! {
+                module: &str = module_name(denied.module()),
+                count: u64 = denied.count,
+                roles: &[String] = &denied.roles,
+            }
+        });
+        let head = object! {
+            at: Option<String> = time::rfc3339(self.scope.at_ms),
+            zone: &str = self.scope.zone.name(),
+            returns: u64 = summary.returns,
+            cancels: u64 = summary.cancels,
+            left: u64 = summary.left,
+            denied: Vec<Object> = denied.collect(),
+            plan: String = self.digest(),
+            level_needed: Option<u32> = (summary.level_needed > 0).then_some(summary.level_needed),
+            ..restored.map(|counts| object! { restored: Object = counts }),
+            ..list_head(summary.as_of.as_ref()),
+        };
         let table = match self.plan.items.as_slice() {
             [] => self.summary(formatter.lang, footer),
             _ => Table { footer, ..self.table(formatter) },
@@ -316,7 +321,7 @@ fn obstacle(item: &RestoreItem) -> Phrase {
     }
 }
 
-fn to_json(item: &RestoreItem) -> Value {
+fn to_json(item: &RestoreItem) -> Object {
     let some = |bytes: &[u8]| (!bytes.is_empty()).then(|| ids::format_id(bytes));
     let name = |name: &str| (!name.is_empty()).then(|| name.to_owned());
     let action = match item.action() {
@@ -325,26 +330,28 @@ fn to_json(item: &RestoreItem) -> Value {
         RestoreAction::Leave | RestoreAction::Unspecified => "leave",
     };
     let obstacle = item.obstacle().as_str_name().trim_start_matches("RESTORE_OBSTACLE_").to_lowercase();
-    json!({
-        "module": module_name(item.module()),
-        "id": ids::format_id(&item.id),
-        "patient_id": ids::format_id(&item.patient_id),
-        "patient_name": item.patient_name,
-        "patient_name_then": name(&item.patient_name_then),
-        "unit_id": ids::format_id(&item.unit_id),
-        "action": action,
-        "obstacle": (item.obstacle() != RestoreObstacle::Unspecified).then_some(obstacle),
-        "holder_appointment_id": some(&item.holder_appointment_id),
-        "version": item.seen_version,
-        "to_version": (item.to_version > 0).then_some(item.to_version),
-        "now": item.now.as_ref().map(slot_json),
-        "then": item.then.as_ref().map(slot_json),
-        "record_kind": name(&item.record_kind),
-        "authored": (item.module() == Module::Records).then(|| time::rfc3339(item.authored_ms)),
-        "changed_at": time::rfc3339(item.changed_ms),
-        "changed_by_id": ids::format_id(&item.changed_by_id),
-        "changed_by": name(&item.changed_by),
-    })
+    object! {
+        module: &str = module_name(item.module()),
+        id: String = ids::format_id(&item.id),
+        patient_id: String = ids::format_id(&item.patient_id),
+        patient_name: &str = &item.patient_name,
+        patient_name_then: Option<String> = name(&item.patient_name_then),
+        unit_id: String = ids::format_id(&item.unit_id),
+        action: &str = action,
+        obstacle: Option<String> = (item.obstacle() != RestoreObstacle::Unspecified).then_some(obstacle),
+        holder_appointment_id: Option<String> = some(&item.holder_appointment_id),
+        version: u32 = item.seen_version,
+        to_version: Option<u32> = (item.to_version > 0).then_some(item.to_version),
+        now: Option<Object> = item.now.as_ref().map(slot_json),
+        then: Option<Object> = item.then.as_ref().map(slot_json),
+        record_kind: Option<String> = name(&item.record_kind),
+        authored: Option<String> = (item.module() == Module::Records)
+            .then(|| time::rfc3339(item.authored_ms))
+            .flatten(),
+        changed_at: Option<String> = time::rfc3339(item.changed_ms),
+        changed_by_id: String = ids::format_id(&item.changed_by_id),
+        changed_by: Option<String> = name(&item.changed_by),
+    }
 }
 
 #[cfg(test)]

@@ -6,15 +6,17 @@
 //! These are the steps of a join by hand. The CLI spends the token for the server, which may have no way to call a member yet.
 //! No node keeps anything in memory between the steps, so they go on after a change of leader.
 
+use super::catch_up;
 use super::catch_up::{POLL_INTERVAL, next_node_gets_vote};
-use super::{catch_up, is_reachable, leader_and_members};
 use crate::certificates::ca::start_lease;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::idempotence::Differences;
+use crate::session::members::{is_reachable, leader_and_members};
 use crate::session::{Session, country};
 use plantao_client::AdminNode;
 use plantao_client::country::Country;
+use plantao_json::Object;
 use plantao_net::identity::{Identity, Slug};
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, Request, serial_ending};
 use plantao_proto::admin::v1::{self, AcceptApplicantRequest, Applicant, GetMembersResponse, NodeStanding};
@@ -22,7 +24,6 @@ use plantao_proto::peer::v1::{ApplyResponse, JoinRequest};
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
 use plantao_text::{code, text};
 use prost::Message as _;
-use serde_json::{Map, Value};
 use std::time::{Duration, SystemTime};
 use tokio::time::{Instant, sleep};
 
@@ -32,7 +33,7 @@ pub(super) const OUTAGE_MAX: Duration = Duration::from_secs(30);
 /// Whether the server joins as an additional node or as a replacement.
 pub(super) enum JoinKind {
     New { keyed: bool },
-    Replacement { old: Box<NodeStanding>, reason: String, verdicts: Map<String, Value> },
+    Replacement { old: Box<NodeStanding>, reason: String, verdicts: Object },
 }
 
 pub(super) struct Admission<'a> {

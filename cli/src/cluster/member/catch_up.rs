@@ -1,17 +1,17 @@
 //! The end of `member add`: waits until the new node has caught up, and chooses the voters. A repeated command does the same.
 
-use super::{is_reachable, leader_and_members};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::monitoring::status;
 use crate::monitoring::status::Status;
 use crate::output::{Items, Report, Table};
+use crate::session::members::{is_reachable, leader_and_members};
 use crate::session::{Session, context};
 use plantao_client::AdminNode;
+use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_proto::admin::v1::{self, GetMembersResponse, NodeStanding, Standing};
 use plantao_text::text;
-use serde_json::{Map, json};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -146,9 +146,14 @@ pub(super) async fn print_next_steps(
 /// Describes a node for a program. A person has read the same in sentences.
 pub(super) fn report(id: u64, members: &GetMembersResponse) -> Report {
     let node = members.nodes.iter().find(|node| node.node_id == id).cloned().unwrap_or_default();
-    let item = json!({"node_id": id, "name": node.name, "voter": node.voter, "answers": is_reachable(members, &node)});
+    let item = object! {
+        node_id: u64 = id,
+        name: &str = &node.name,
+        voter: bool = node.voter,
+        answers: bool = is_reachable(members, &node),
+    };
     let table = Table::new(Vec::new(), Vec::new());
-    Report { kind: "new_member", head: Map::new(), items: Items::One("new_member", item), table }
+    Report { kind: "new_member", head: Object::default(), items: Items::One("new_member", item), table }
 }
 
 /// Waits until the reachable units that `meant` selects have the root key. A unit cannot work without that key.

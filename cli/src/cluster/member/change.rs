@@ -1,6 +1,6 @@
 //! Membership changes: each gets a dry run, is shown and confirmed, is committed, and is followed until it is complete.
 
-use super::{find, leader_and_members, role_word};
+use super::role_word;
 use crate::certificates::leaving_server::ServerCertificates;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -9,15 +9,16 @@ use crate::monitoring::status::Status;
 use crate::output::{Items, Report, Table};
 use crate::security::lock::departing_servers::DepartingServers;
 use crate::session::Session;
+use crate::session::members::{find, leader_and_members};
 use clap::Args;
 use plantao_client::{AdminNode, Cluster, Error};
+use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_proto::admin::v1::{
     ChangeMembersRequest, ChangeMembersResponse, GetMembersResponse, MemberChange, MemberStep, NodeStanding, Standing,
     StepState,
 };
 use plantao_text::{Phrase, code, text};
-use serde_json::{Map, json};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -107,7 +108,7 @@ pub(super) async fn commit_change(
     let members = wait_until_complete(cluster, session, decided.layout_version, keys).await?;
     let may_lose = current_status(cluster).await.and_then(|status| status.failure_margin()).unwrap_or(0);
     let mut report = locks.add_to_report(session, completion_report(session, &decided, &members, may_lose));
-    report.head.insert("closed".to_owned(), json!(keys.revoke(session).await?));
+    report.head.extend(object! { closed: Vec<u64> = keys.revoke(session).await? });
     session.out.print_report(&report)?;
     Ok(Exit::Done)
 }
@@ -176,15 +177,15 @@ fn completion_report(
     let say = text!("member-done", version = members.layout_version);
     Report {
         kind: "member_change",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One(
             "member_change",
-            json!({
-                "layout_version": members.layout_version,
-                "changed": decided.changed,
-                "voters": voters,
-                "may_lose": may_lose,
-            }),
+            object! {
+                layout_version: u32 = members.layout_version,
+                changed: bool = decided.changed,
+                voters: &[u64] = &voters,
+                may_lose: usize = may_lose,
+            },
         ),
         table: Table::pairs(
             lang,

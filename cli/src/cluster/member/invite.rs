@@ -5,23 +5,23 @@
 //! ```
 
 use super::admission::{Admission, JoinKind, OUTAGE_MAX};
+use super::catch_up;
 use super::catch_up::{POLL_INTERVAL, current_members};
-use super::join::is_shell_safe;
-use super::{catch_up, leader_and_members};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
+use crate::session::members::leader_and_members;
 use crate::{input, time};
 use clap::Args;
 use plantao_client::country::Country;
 use plantao_client::{AdminNode, Cluster};
+use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_net::config::Ports;
 use plantao_net::pki::{Invitation, SubjectName, confirmation_code};
 use plantao_proto::admin::v1::{self, Applicant, GetStatusResponse, InviteRequest, InviteResponse};
 use prost::Message as _;
-use serde_json::{Map, Value, json};
 use std::net::Ipv4Addr;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -66,7 +66,7 @@ pub(super) async fn run(admission: &Admission<'_>, call: &CallArgs, lifetime: Du
     let mut invitation = Invitation::new(name.clone(), address)?;
     invitation.is_called = call.address().is_some();
     let (site, head) = match place {
-        JoinKind::New { .. } => (String::new(), Map::new()),
+        JoinKind::New { .. } => (String::new(), Object::default()),
         JoinKind::Replacement { old, verdicts, .. } => (old.site.clone(), verdicts.clone()),
     };
     let (key, keyed) = (invitation.key()?.as_bytes().to_vec().into(), admission.is_keyed());
@@ -205,7 +205,7 @@ fn print_invitation(
     invitation: &Invitation,
     country: Option<&Country>,
     lifetime: Duration,
-    head: Map<String, Value>,
+    head: Object,
     session: &Session,
 ) -> Result<(), Failure> {
     let (out, until_ms) = (&session.out, time::now_ms().saturating_add_unsigned(lifetime.as_secs() * 1_000));
@@ -221,7 +221,16 @@ fn print_invitation(
     if !out.format.is_json() {
         return out.write_raw(format!("    {command}\n").as_bytes());
     }
-    let item = json!({"invitation": invitation.to_string(), "not_after": time::rfc3339(until_ms), "command": command});
+    let item = object! {
+        invitation: String = invitation.to_string(),
+        not_after: Option<String> = time::rfc3339(until_ms),
+        command: &str = &command,
+    };
     let table = Table::new(Vec::new(), Vec::new());
     session.report_change(Report { kind: "invitation", head, items: Items::One("invitation", item), table }, true)
+}
+
+/// Whether an address is safe inside a command that somebody will paste into a shell.
+pub(super) fn is_shell_safe(address: &str) -> bool {
+    address.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':' | '[' | ']'))
 }

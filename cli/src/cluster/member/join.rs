@@ -6,10 +6,7 @@ use super::catch_up::wait_for_root_key;
 use super::invite::CallArgs;
 use super::removal::{ForcedRemovalArgs, RemoveArgs};
 use super::request_file::{FileArgs, RequestFile};
-use super::{
-    catch_up, change, find, find_to_remove, invite, is_reachable, leader_and_members, removal, request_file,
-    warn_of_outbox,
-};
+use super::{catch_up, change, find_to_remove, invite, removal, request_file, warn_of_outbox};
 use crate::certificates::ca::CaArgs;
 use crate::certificates::leaving_server::{ServerCertificates, warn_of_own};
 use crate::certificates::operator_certificate;
@@ -19,10 +16,12 @@ use crate::output::{Items, Report, Table};
 use crate::security::lock::departing_servers::DepartingServers;
 use crate::session::country::{CountryArgs, CountryPrompt};
 use crate::session::idempotence::Differences;
+use crate::session::members::{find, is_reachable, leader_and_members};
 use crate::session::reachability::MAJORITY_WAIT;
 use crate::session::{ConfirmationSubject, Session};
 use crate::time;
 use clap::{ArgGroup, Args};
+use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_net::identity::Slug;
 use plantao_net::pki::CertificateAuthority;
@@ -31,12 +30,10 @@ use plantao_proto::admin::v1::{
     PlanReplacementRequest, Standing,
 };
 use plantao_text::{Phrase, text};
-use serde_json::{Map, json};
 use std::time::Duration;
 
 const HOUR_MS: u64 = 3_600_000;
 
-/// For what kind of node.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("residence").args(["country", "basis"]).multiple(true).requires("invitation")))]
 #[command(group(ArgGroup::new("by_files").arg("request").requires("invitation")))]
@@ -61,7 +58,6 @@ pub(crate) struct AddArgs {
     yes: bool,
 }
 
-/// Whose place, and who takes it.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("residence").args(["country", "basis"]).multiple(true).requires("invitation")))]
 #[command(group(ArgGroup::new("invitation").args(["invite", "request"]).conflicts_with("with")))]
@@ -90,7 +86,6 @@ pub(crate) struct ReplaceArgs {
     ca: CaArgs,
 }
 
-/// Whose disk is lost.
 #[derive(Debug, Args)]
 pub(crate) struct ReinitArgs {
     #[arg(value_name = "NODE", help = "help-member-join-reinit-node")]
@@ -303,7 +298,7 @@ async fn replace_by_request_file(
     removal::print_files_at_risk(session, old, false).await?;
     let keys = ReplacedCertificates::announce(session, old, members, Some(ca)).await?;
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &old.name, label)?;
-    let place = JoinKind::Replacement { old: Box::new(old.clone()), reason: args.reason, verdicts: Map::new() };
+    let place = JoinKind::Replacement { old: Box::new(old.clone()), reason: args.reason, verdicts: Object::default() };
     let (report, has_changed) =
         request_file::run(&Admission { session, ca, name, place, country }, files, lifetime).await?;
     session.report_change(report, has_changed)?;
@@ -430,8 +425,10 @@ pub(super) async fn reinit(args: ReinitArgs, session: &Session) -> Result<Exit, 
 fn token_report(session: &Session, token: &str, not_after_ms: i64, members: &GetMembersResponse) -> Report {
     let lang = session.out.lang;
     let leader = members.nodes.iter().find(|node| node.node_id == members.leader_id);
-    let peer =
-        leader.map(|node| node.peer_address.as_str()).filter(|address| is_shell_safe(address)).unwrap_or("HOST:PORT");
+    let peer = leader
+        .map(|node| node.peer_address.as_str())
+        .filter(|address| invite::is_shell_safe(address))
+        .unwrap_or("HOST:PORT");
     let command = format!(
         "plantaod join --config /etc/plantao/plantaod.toml --peer {peer} --token-file TOKEN --certificate new.crt --key new.key"
     );
@@ -442,16 +439,15 @@ fn token_report(session: &Session, token: &str, not_after_ms: i64, members: &Get
     ];
     Report {
         kind: "join_token",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One(
             "join_token",
-            json!({ "token": token, "not_after": time::rfc3339(not_after_ms), "command": command }),
+            object! {
+                token: &str = token,
+                not_after: Option<String> = time::rfc3339(not_after_ms),
+                command: &str = &command,
+            },
         ),
         table: Table::pairs(lang, fields),
     }
-}
-
-/// Whether an address is safe inside a command that somebody will paste into a shell.
-pub(super) fn is_shell_safe(address: &str) -> bool {
-    address.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':' | '[' | ']'))
 }

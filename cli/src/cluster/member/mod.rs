@@ -24,19 +24,16 @@ use crate::failure::{Failure, error_chain};
 use crate::monitoring::status;
 use crate::monitoring::status::Status;
 use crate::session::Session;
+use crate::session::members::{find, is_reachable, leader_and_members};
 use crate::time;
 use clap::{Args, Subcommand};
 use plantao_client::{AdminNode, Cluster};
 use plantao_messages::say;
 use plantao_proto::admin::v1::{GetMembersResponse, MemberChange, NodeStanding, Standing};
-use plantao_text::{Phrase, text};
+use plantao_text::Phrase;
 use std::collections::BTreeMap;
 use view::{MemberFormatter, MembershipOverview};
 
-/// A node counts as reachable if the leader heard from it within this time.
-const REACHABLE_WITHIN_MS: u64 = 2_000;
-
-/// Who is a member.
 #[derive(Debug, Subcommand)]
 pub(crate) enum MemberCommand {
     #[command(about = "help-member-list")]
@@ -59,14 +56,12 @@ pub(crate) enum MemberCommand {
     Reinit(join::ReinitArgs),
 }
 
-/// Which of them.
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
     #[arg(long, help = "help-member-list-all")]
     all: bool,
 }
 
-/// Which one.
 #[derive(Debug, Args)]
 pub(crate) struct ShowArgs {
     #[arg(value_name = "NODE", help = "help-member-join-reinit-node")]
@@ -130,39 +125,6 @@ async fn newest_members(cluster: &Cluster) -> Result<GetMembersResponse, Failure
         .ok_or(Failure::Connect { why })
 }
 
-/// Returns the leader and its view of the members.
-async fn leader_and_members(cluster: &Cluster) -> Result<(AdminNode, GetMembersResponse), Failure> {
-    let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
-    let members = leader.get_members().await?;
-    Ok((leader, members))
-}
-
-/// Finds a node by name, id or name prefix. Among nodes with the same name, the node that was not removed wins.
-fn find<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStanding, Failure> {
-    let number = text.parse::<u64>().ok();
-    if let Some(node) = members.nodes.iter().find(|node| Some(node.node_id) == number) {
-        return Ok(node);
-    }
-    let of = |fits: &dyn Fn(&NodeStanding) -> bool| -> Vec<&'a NodeStanding> {
-        let all: Vec<_> = members.nodes.iter().filter(|node| fits(node)).collect();
-        let here: Vec<_> = all.iter().copied().filter(|node| node.standing() != Standing::Removed).collect();
-        if here.is_empty() { all } else { here }
-    };
-    let mut found = of(&|node| node.name == text);
-    if found.is_empty() && !text.is_empty() {
-        found = of(&|node| node.name.starts_with(text));
-    }
-    match found.as_slice() {
-        [node] => Ok(node),
-        [] => Err(Failure::NotFound { what: Phrase("node"), text: text.to_owned() }),
-        many => Err(Failure::AmbiguousId {
-            what: Phrase("node"),
-            text: text.to_owned(),
-            matches: many.iter().take(5).map(|node| format!("{} ({})", node.name, node.node_id)).collect(),
-        }),
-    }
-}
-
 /// As [`find`], for a command that removes a node. A repeated command means the node of that name that is leaving, and never its
 /// replacement.
 fn find_to_remove<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStanding, Failure> {
@@ -170,39 +132,11 @@ fn find_to_remove<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a
     leaving.map_or_else(|| find(members, text), Ok)
 }
 
-/// Whether the leader has recently heard from this node.
-fn is_reachable(members: &GetMembersResponse, node: &NodeStanding) -> bool {
-    node.node_id == members.leader_id || node.last_contact_ms.is_some_and(|silent| silent <= REACHABLE_WITHIN_MS)
-}
-
 /// Warns that a unit's unreachable node may hold provisional work that no other node has.
 fn warn_of_outbox(session: &Session, members: &GetMembersResponse, node: &NodeStanding) {
     if node.keyed && !is_reachable(members, node) {
         session.advise(&say!(session.out.lang, "outbox-keep-the-disk", node = node.name));
     }
-}
-
-/// Returns the nodes with this name or id whose servers are gone: removed or unreachable.
-pub(crate) async fn find_gone_nodes(session: &Session, text: &str) -> Result<Vec<NodeStanding>, Failure> {
-    let (_, members) = leader_and_members(&session.admin()?.0).await?;
-    let found =
-        find(&members, text).or_else(|failure| members.nodes.iter().find(|node| node.name == text).ok_or(failure))?;
-    let is_meant = |node: &&NodeStanding| match text.parse::<u64>() {
-        Ok(_) => node.node_id == found.node_id,
-        Err(_) => node.name == found.name,
-    };
-    let gone: Vec<NodeStanding> = members
-        .nodes
-        .iter()
-        .filter(is_meant)
-        .filter(|node| !(node.member && is_reachable(&members, node)))
-        .cloned()
-        .collect();
-    if gone.is_empty() {
-        let why = text!("cli-node-works", text).to_string();
-        return Err(Failure::BadValue { field: "--machine", why });
-    }
-    Ok(gone)
 }
 
 fn role_word(standing: Standing) -> Phrase {

@@ -1,10 +1,11 @@
 //! Removes a node. A reachable node stays until other nodes have its files. The operator first sees which files rely on the node.
 
 use super::change::{self, current_status};
-use super::{find_to_remove, is_reachable, leader_and_members, warn_of_outbox};
+use super::{find_to_remove, warn_of_outbox};
 use crate::certificates::leaving_server::{ServerCertificates, warn_of_own};
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::session::members::{is_reachable, leader_and_members};
 use crate::session::{ConfirmationSubject, Session};
 use clap::Args;
 use plantao_messages::say;
@@ -32,7 +33,6 @@ pub(crate) struct RemoveArgs {
     pub(super) dir: Option<PathBuf>,
 }
 
-/// Whether the cluster waits for the files of a node that leaves.
 #[derive(Debug, Args)]
 pub(super) struct ForcedRemovalArgs {
     #[arg(long, help = "help-member-removal-haste-now")]

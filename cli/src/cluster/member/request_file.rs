@@ -4,14 +4,16 @@
 //! one that was wiped and asks again under the same name, and no request gets a second node id.
 
 use super::admission::{Admission, JoinKind};
-use super::{catch_up, is_reachable, leader_and_members};
+use super::catch_up;
 use crate::certificates::ca::refuse_untrusted;
 use crate::failure::Failure;
 use crate::input;
 use crate::output::Report;
 use crate::session::Session;
 use crate::session::idempotence::Differences;
+use crate::session::members::{is_reachable, leader_and_members};
 use clap::Args;
+use plantao_json::object;
 use plantao_messages::say;
 use plantao_net::identity::Identity;
 use plantao_net::pki::{
@@ -133,8 +135,8 @@ pub(super) async fn run(
 
     let expiry = find_issued_record(ca, &answer.new_node_certificate_pem).map(|record| record.not_after);
     let until_ms = expiry.unwrap_or_default().saturating_mul(1_000);
-    let mut report = catch_up::report(id, &super::leader_and_members(&cluster).await?.1);
-    report.head.insert("not_after".to_owned(), crate::time::rfc3339(until_ms).into());
+    let mut report = catch_up::report(id, &leader_and_members(&cluster).await?.1);
+    report.head.extend(object! { not_after: Option<String> = crate::time::rfc3339(until_ms) });
     if started.is_none() {
         let (until, flags) =
             (session.zone.format_minute(until_ms, lang), if admission.is_keyed() { "" } else { " --off-site" });

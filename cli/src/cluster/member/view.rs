@@ -5,10 +5,10 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::ids;
 use crate::time;
 use crate::time::Zone;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::{GetMembersResponse, MemberStep, NodeStanding, Standing, StepState};
 use plantao_text::{Phrase, Text, text};
-use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Entries that a healthy follower may lack at any moment.
@@ -197,17 +197,21 @@ impl MembershipOverview {
         ];
         let rows = nodes.iter().map(row).collect();
         let table = Table { title: Some(self.title(view)), footer, ..Table::new(columns, rows) };
-        let mut head = self.json_head();
-        let figures = |(voters, sites): (usize, usize), may_lose: usize| json!({"voters": voters, "may_lose": may_lose, "sites": sites});
-        head.insert("now".into(), figures(now, self.may_lose.0));
-        head.insert("after".into(), figures(then, self.may_lose.1));
+        let figures = |(voters, sites): (usize, usize), may_lose: usize| {
+            object! { voters: usize = voters, may_lose: usize = may_lose, sites: usize = sites }
+        };
+        let head = object! {
+            now: Object = figures(now, self.may_lose.0),
+            after: Object = figures(then, self.may_lose.1),
+            ..self.json_head(),
+        };
         let items = nodes.iter().map(|node| {
-            json!({
-                "node_id": node.node_id,
-                "name": node.name,
-                "site": node.site,
-                "standing": standing_name(node.standing()),
-            })
+            object! {
+                node_id: u64 = node.node_id,
+                name: &str = &node.name,
+                site: &str = &node.site,
+                standing: &str = standing_name(node.standing()),
+            }
         });
         Report { kind: "member_diff", head, items: Items::Many("members", items.collect()), table }
     }
@@ -239,58 +243,60 @@ impl MembershipOverview {
         footer
     }
 
-    fn json_head(&self) -> Map<String, Value> {
+    fn json_head(&self) -> Object {
         let step = |step: &MemberStep| {
-            json!({
-                "node_id": step.node_id,
-                "to": standing_name(step.to()),
-                "state": state_name(step.state()),
-                "lag_entries": step.lag_entries,
-                "files": step.files,
-            })
+            object! {
+                node_id: u64 = step.node_id,
+                to: &str = standing_name(step.to()),
+                state: &str = state_name(step.state()),
+                lag_entries: u64 = step.lag_entries,
+                files: u64 = step.files,
+            }
         };
         let voters = self.voters();
-        let value = json!({
-            "cluster_name": self.members.cluster_name,
-            "cluster_id": ids::hex(&self.members.cluster_id),
-            "leader_id": (self.members.leader_id != 0).then_some(self.members.leader_id),
-            "layout_version": self.members.layout_version,
-            "voters": voters,
-            "may_lose": self.may_lose.0,
-            "steps": self.members.steps.iter().map(step).collect::<Vec<_>>(),
-            "replace_silent_after_ms": self.members.replace_silent_after_ms,
-        });
-        match value {
-            Value::Object(map) => map,
-            _ => Map::new(),
+        object! {
+            cluster_name: &str = &self.members.cluster_name,
+            cluster_id: String = ids::hex(&self.members.cluster_id),
+            leader_id: Option<u64> = (self.members.leader_id != 0).then_some(self.members.leader_id),
+            layout_version: u32 = self.members.layout_version,
+            voters: usize = voters,
+            may_lose: usize = self.may_lose.0,
+            steps: Vec<Object> = self.members.steps.iter().map(step).collect(),
+            replace_silent_after_ms: u64 = self.members.replace_silent_after_ms,
         }
     }
 
-    fn member_json(&self, node: &NodeStanding) -> Value {
-        json!({
-            "node_id": node.node_id,
-            "name": node.name,
-            "role": if !node.member { "none" }
-                else if node.node_id == self.members.leader_id { "leader" }
-                else if node.voter { "voter" } else { "learner" },
-            "standing": standing_name(node.standing()),
-            "site": node.site,
-            "country": node.country,
-            "medium": node.medium,
-            "keyed": node.keyed,
-            "lag_entries": node.lag_entries,
-            "lag_ms": node.lag_ms,
-            "last_contact_ms": node.last_contact_ms,
-            "expected_chunks": node.expected_chunks,
-            "received_chunks": node.received_chunks,
-            "version": self.versions.get(&node.node_id),
-            "peer_address": node.peer_address,
-            "joined": time::rfc3339(node.joined_ms),
-            "decided": (node.decided_ms != 0).then(|| time::rfc3339(node.decided_ms)),
-            "decided_by": (!node.decided_by.is_empty()).then(|| ids::format_id(&node.decided_by)),
-            "reason": node.reason,
-            "replaces_node_id": (node.replaces_node_id != 0).then_some(node.replaces_node_id),
-        })
+    fn member_json(&self, node: &NodeStanding) -> Object {
+        object! {
+            node_id: u64 = node.node_id,
+            name: &str = &node.name,
+            role: &str = if !node.member {
+                "none"
+            } else if node.node_id == self.members.leader_id {
+                "leader"
+            } else if node.voter {
+                "voter"
+            } else {
+                "learner"
+            },
+            standing: &str = standing_name(node.standing()),
+            site: &str = &node.site,
+            country: &str = &node.country,
+            medium: &str = &node.medium,
+            keyed: bool = node.keyed,
+            lag_entries: Option<u64> = node.lag_entries,
+            lag_ms: Option<u64> = node.lag_ms,
+            last_contact_ms: Option<u64> = node.last_contact_ms,
+            expected_chunks: u64 = node.expected_chunks,
+            received_chunks: u64 = node.received_chunks,
+            version: Option<&String> = self.versions.get(&node.node_id),
+            peer_address: &str = &node.peer_address,
+            joined: Option<String> = time::rfc3339(node.joined_ms),
+            decided: Option<String> = (node.decided_ms != 0).then(|| time::rfc3339(node.decided_ms)).flatten(),
+            decided_by: Option<String> = (!node.decided_by.is_empty()).then(|| ids::format_id(&node.decided_by)),
+            reason: &str = &node.reason,
+            replaces_node_id: Option<u64> = (node.replaces_node_id != 0).then_some(node.replaces_node_id),
+        }
     }
 
     fn role(&self, node: &NodeStanding, lang: Lang) -> String {

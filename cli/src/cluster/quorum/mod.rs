@@ -10,10 +10,10 @@ use crate::monitoring::status::StatusProbe;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use clap::Subcommand;
+use plantao_json::object;
 use plantao_messages::Lang;
 use plantao_proto::admin::v1::{GetStatusResponse, NodeRole};
 use plantao_text::{Phrase, Text, text};
-use serde_json::{Map, json};
 use std::collections::BTreeMap;
 
 /// Inspect the quorum, or recover from its loss.
@@ -109,27 +109,27 @@ impl QuorumOverview {
             ]
         });
         let values = self.nodes.iter().map(|(id, node)| {
-            json!({
-                "node_id": id,
-                "name": node.name,
-                "voter": node.voter,
-                "answers": node.last_log_index.is_some(),
-                "last_index": node.last_log_index,
-                "lost_entries_at_least": node.lost,
-            })
+            object! {
+                node_id: u64 = *id,
+                name: &str = &node.name,
+                voter: bool = node.voter,
+                answers: bool = node.last_log_index.is_some(),
+                last_index: Option<u64> = node.last_log_index,
+                lost_entries_at_least: Option<u64> = node.lost,
+            }
         });
         Report {
             kind: "quorum",
-            head: Map::from_iter([
-                ("cluster".to_owned(), json!(self.cluster)),
-                ("incarnation".to_owned(), json!(self.incarnation)),
-                ("leader".to_owned(), json!(self.leader)),
-                ("has_quorum".to_owned(), json!(self.has_quorum())),
-                ("voters".to_owned(), json!(self.voters())),
-                ("voters_answering".to_owned(), json!(self.answering_voters())),
-                ("last_known_index".to_owned(), json!(self.highest_known_index)),
-                ("latest_node".to_owned(), json!(self.best_survivor().map(|node| &node.name))),
-            ]),
+            head: object! {
+                cluster: &str = &self.cluster,
+                incarnation: u32 = self.incarnation,
+                leader: Option<&str> = self.leader.as_deref(),
+                has_quorum: bool = self.has_quorum(),
+                voters: usize = self.voters(),
+                voters_answering: usize = self.answering_voters(),
+                last_known_index: u64 = self.highest_known_index,
+                latest_node: Option<&String> = self.best_survivor().map(|node| &node.name),
+            },
             items: Items::Many("nodes", values.collect()),
             table: Table::new(
                 vec![

@@ -10,17 +10,16 @@ use crate::session::{ConfirmationSubject, Session};
 use crate::time;
 use clap::Args;
 use plantao_client::{AdminNode, Cluster};
+use plantao_json::{Object, object};
 use plantao_messages::Lang;
 use plantao_proto::admin::v1::{GetStatusResponse, NodeRole, RecoverQuorumRequest, RecoverQuorumResponse};
 use plantao_text::{Phrase, text};
-use serde_json::{Map, json};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// The interval for polling the node.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Who goes on, and why.
 #[derive(Debug, Args)]
 pub(crate) struct RecoverArgs {
     #[arg(long, value_name = "NODE", help = "help-quorum-recover-keep")]
@@ -116,29 +115,29 @@ async fn wait_until_leader(node: &AdminNode, incarnation: u32, session: &Session
 
 fn report(lang: Lang, node: &GetStatusResponse, response: &RecoverQuorumResponse, done: bool) -> Report {
     let voters = response.voters.iter().map(|voter| {
-        json!({
-            "node_id": voter.node_id,
-            "name": voter.name,
-            "answers": voter.answers,
-            "applied_index": voter.answers.then_some(voter.applied_index),
-        })
+        object! {
+            node_id: u64 = voter.node_id,
+            name: &str = &voter.name,
+            answers: bool = voter.answers,
+            applied_index: Option<u64> = voter.answers.then_some(voter.applied_index),
+        }
     });
     let say = if done { text!("quorum-done", incarnation = response.incarnation) } else { text!("quorum-would-do") };
     Report {
         kind: "quorum_recovery",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One(
             "quorum_recovery",
-            json!({
-                "cluster_name": node.cluster_name,
-                "node_id": node.node_id,
-                "name": node.node_name,
-                "recovered": done,
-                "incarnation": response.incarnation,
-                "last_index": response.last_log_index,
-                "last_write_at": time::rfc3339(response.last_write_ms),
-                "voters": voters.collect::<Vec<_>>(),
-            }),
+            object! {
+                cluster_name: &str = &node.cluster_name,
+                node_id: u64 = node.node_id,
+                name: &str = &node.node_name,
+                recovered: bool = done,
+                incarnation: u32 = response.incarnation,
+                last_index: u64 = response.last_log_index,
+                last_write_at: Option<String> = time::rfc3339(response.last_write_ms),
+                voters: Vec<Object> = voters.collect(),
+            },
         ),
         table: Table::pairs(
             lang,

@@ -12,6 +12,7 @@ mod client_checks;
 #[allow(clippy::unwrap_used, reason = "tests")]
 pub(crate) mod samples;
 
+use super::status::gateway::staff_lines;
 use crate::certificates::operator_certificate;
 use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
@@ -23,12 +24,12 @@ use crate::time;
 use clap::Args;
 use client_checks::{Credential, Diagnostics, NodeAnswer};
 use plantao_client::{AdminNode, Cluster};
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::config::{Context, KnownNode};
 use plantao_net::transport::{Credentials, CredentialsPaths};
 use plantao_proto::admin::v1::{Check, CheckVerdict, Urgency, Warning, warning::Scope};
 use plantao_text::{Phrase, Text, text};
-use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
@@ -40,7 +41,6 @@ const PAIRS_SHOWN_MAX: usize = 10;
 /// The check id for faults that belong to no other check.
 const OTHER_FAULTS_CHECK_ID: &str = "D40";
 
-/// How much.
 #[derive(Debug, Args)]
 pub(crate) struct DoctorArgs {
     #[arg(long, help = "help-doctor-all")]
@@ -281,12 +281,12 @@ fn report(diagnostics: &Diagnostics, findings: &[Finding], all: bool, lang: Lang
     let mut report = view(findings, all, lang);
     let status = status(diagnostics);
     add_pairs(&mut report, &status.as_ref().map(Status::pairs).unwrap_or_default(), all, lang);
-    report.head.insert("claims".to_owned(), status.as_ref().map_or(json!([]), Status::claims_json));
+    report.head.extend(object! { claims: Vec<Object> = status.as_ref().map(Status::claims_json).unwrap_or_default() });
     if let Some(status) = status {
         report.table.footer.splice(0..0, status.claims_table(lang));
     }
     if let Some(gateway) = client_checks::gateway_state(diagnostics).filter(|gateway| !gateway.open) {
-        report.table.footer.extend(crate::cluster::gateway::staff_lines(gateway, lang));
+        report.table.footer.extend(staff_lines(gateway, lang));
     }
     report
 }
@@ -301,7 +301,7 @@ fn status(diagnostics: &Diagnostics) -> Option<Status> {
 
 /// Adds how each pair of nodes is connected. In a large cluster, the direct links are listed only with `all`.
 fn add_pairs(report: &mut Report, pairs: &[NodePair], all: bool, lang: Lang) {
-    report.head.insert("pairs".to_owned(), pairs.iter().map(NodePair::json).collect());
+    report.head.extend(object! { pairs: Vec<Object> = pairs.iter().map(NodePair::json).collect() });
     let shown = pairs.iter().filter(|pair| all || pairs.len() <= PAIRS_SHOWN_MAX || !pair.is_direct());
     let lines: Vec<(String, String)> = shown.map(|pair| (pair.ends.join(" ⇄ "), pair.describe(lang))).collect();
     let Some(width) = lines.iter().map(|(ends, _)| ends.chars().count()).max() else { return };
@@ -316,16 +316,16 @@ fn view(findings: &[Finding], all: bool, lang: Lang) -> Report {
     let unknown = findings.len() - fine - attention - bad;
     let items = findings.iter().map(|finding| {
         let (observation, help) = finding.describe(Lang::En);
-        json!({
-            "id": finding.id,
-            "case": finding.case,
-            "verdict": verdict_key(finding.verdict),
-            "limit": finding.is_limit,
-            "about": (!finding.subject.is_empty()).then_some(&finding.subject),
-            "seen": observation,
-            "help": (!help.is_empty()).then_some(help),
-            "values": finding.values,
-        })
+        object! {
+            id: &str = &finding.id,
+            case: &str = &finding.case,
+            verdict: &str = verdict_key(finding.verdict),
+            limit: bool = finding.is_limit,
+            about: Option<&String> = (!finding.subject.is_empty()).then_some(&finding.subject),
+            seen: &str = &observation,
+            help: Option<String> = (!help.is_empty()).then_some(help),
+            values: &[String] = &finding.values,
+        }
     });
     let rows = findings.iter().filter(|finding| all || !finding.is_ok() || finding.is_limit).map(|finding| {
         let (mark, word, tone) = match finding.verdict {
@@ -345,8 +345,7 @@ fn view(findings: &[Finding], all: bool, lang: Lang) -> Report {
     });
     let mut footer = vec![say!(lang, "health-looked", fine, attention, bad, unknown)];
     footer.extend(advice(findings, lang).into_iter().map(|now| lang.say(&now)));
-    let head: [(&str, Value); 4] =
-        [("ok", fine.into()), ("attention", attention.into()), ("bad", bad.into()), ("unknown", unknown.into())];
+    let head = object! { ok: usize = fine, attention: usize = attention, bad: usize = bad, unknown: usize = unknown };
     let columns = [Phrase("health-check"), Phrase("health-subject")].map(Column::left).into_iter();
     let columns = columns.chain([
         Column::left(Phrase("node")),
@@ -355,7 +354,7 @@ fn view(findings: &[Finding], all: bool, lang: Lang) -> Report {
     ]);
     Report {
         kind: "doctor",
-        head: Map::from_iter(head.map(|(key, value)| (key.to_owned(), value))),
+        head,
         items: Items::Many("checks", items.collect()),
         table: Table { footer, ..Table::new(columns.collect(), rows.collect()) },
     }

@@ -1,11 +1,11 @@
 //! Shows the health claims that the nodes have evaluated, for `status` and `doctor`.
 
 use super::Status;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, claims as say, say};
 use plantao_proto::admin::v1::GetStatusResponse;
 use plantao_proto::public::v1::Claim;
 use plantao_proto::public::v1::claim::Weight;
-use serde_json::{Value, json};
 
 /// A row with more subjects than this shows only their number, if nothing is wrong with them.
 const NAMES_MAX: usize = 5;
@@ -36,21 +36,21 @@ impl Status {
         [String::new()].into_iter().chain(lines).chain([String::new()]).filter(|_| !groups.is_empty()).collect()
     }
 
-    pub(crate) fn claims_json(&self) -> Value {
+    pub(crate) fn claims_json(&self) -> Vec<Object> {
         let json = |claim: &Claim| {
             let (why, help) = (claim.why().english(), claim.help().english());
             let text = |text: &str| (!text.is_empty()).then(|| text.to_owned());
-            json!({
-                "claim": claim.kind,
-                "subject": text(&claim.subject),
-                "state": claim.status(),
-                "age_ms": claim.age_ms,
-                "oldest_read_age_ms": claim.read_age_ms,
-                "left_ms": (claim.left_ms != 0).then_some(claim.left_ms),
-                "alarm": claim.weight() == Weight::Alarm,
-                "why": text(&why),
-                "help": text(&help),
-            })
+            object! {
+                claim: &str = &claim.kind,
+                subject: Option<String> = text(&claim.subject),
+                state: &str = claim.status(),
+                age_ms: u64 = claim.age_ms,
+                oldest_read_age_ms: Option<u64> = claim.read_age_ms,
+                left_ms: Option<u64> = (claim.left_ms != 0).then_some(claim.left_ms),
+                alarm: bool = claim.weight() == Weight::Alarm,
+                why: Option<String> = text(&why),
+                help: Option<String> = text(&help),
+            }
         };
         self.claims.iter().map(json).collect()
     }

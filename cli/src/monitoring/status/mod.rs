@@ -7,8 +7,11 @@
 //! ```
 
 mod claims;
+pub(crate) mod computers;
 mod faults;
+pub(crate) mod gateway;
 mod lag;
+pub(crate) mod locks;
 mod pairs;
 mod poll;
 mod readiness;
@@ -23,8 +26,6 @@ pub(crate) use poll::{StatusProbe, poll_status};
 pub(crate) use readiness::unserved_level_warning;
 pub(crate) use view::StatusFormatter;
 
-use crate::backup::computer;
-use crate::backup::view::Formatter;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::{Session, ids};
@@ -50,7 +51,6 @@ const ELECTION_MS_MAX: u64 = 15_000;
 const WATCH_SECONDS: u64 = 2;
 const DAY_MS: i64 = 86_400_000;
 
-/// How often.
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
     #[arg(long, help = "help-status-check")]
@@ -90,7 +90,7 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
                 .footer
                 .extend(plantao_messages::relay::lost_relay_advice(session.out.lang, relay).lines().map(str::to_owned));
         }
-        computer::view::add_to_status(&mut report, &Formatter::new(session), &computers);
+        computers::add_to_status(&mut report, &session.formatter(), &computers);
         // Only a person who sees a healthy status needs the count of to-do items. Other callers must not wait for it.
         let looks_good = status.exit_code() == Exit::Done && pause.is_none() && !session.out.format.is_json();
         let left = if looks_good { super::todo::summary(session).await } else { None };

@@ -2,10 +2,10 @@
 
 use super::{NodeStatus, Status, is_voter_role};
 use plantao_client::topology::Topology;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::config::KnownNode;
 use plantao_proto::admin::v1::Link;
-use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 /// A node whose failure would cut others off.
@@ -66,7 +66,7 @@ impl NodePair {
         }
     }
 
-    pub(crate) fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Object {
         let (way, caller, relay) = match &self.route {
             Route::Direct => ("direct", None, None),
             Route::OneSided { caller } => ("one_sided", Some(caller), None),
@@ -74,7 +74,12 @@ impl NodePair {
             Route::Cut { relay } => ("cut", None, relay.as_ref()),
             Route::EndDown => ("silent", None, None),
         };
-        json!({"nodes": self.ends, "way": way, "caller": caller, "relay": relay})
+        object! {
+            nodes: &[String; 2] = &self.ends,
+            way: &str = way,
+            caller: Option<&String> = caller,
+            relay: Option<&String> = relay,
+        }
     }
 }
 

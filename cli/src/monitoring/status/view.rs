@@ -1,16 +1,14 @@
 //! A status as a table and as JSON. The parent module decides the content.
 
-use super::{NodeStatus, Status};
-use crate::cluster::gateway;
+use super::{NodeStatus, Status, gateway, locks};
 use crate::exit::Exit;
 use crate::output::{Cell, Column, Items, Report, Table, Tone, title_label};
-use crate::security::lock::view;
 use crate::time;
 use crate::time::Zone;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say, span};
 use plantao_proto::admin::v1::{GetStatusResponse, LeadPause, Link, NodeCopies, NodeRole};
 use plantao_text::{Phrase, Text, text};
-use serde_json::{Map, Value, json};
 
 pub(crate) struct StatusFormatter<'a> {
     pub(crate) lang: Lang,
@@ -57,7 +55,7 @@ impl Status {
             .iter()
             .filter(|gateway| !gateway.risk_accepted)
             .flat_map(|gateway| gateway::staff_lines(gateway, view.lang));
-        let locks = view::states_line(self.nodes.iter().map(|node| &node.member), view.lang);
+        let locks = locks::states_line(self.nodes.iter().map(|node| &node.member), view.lang);
         let footer = std::iter::once(view.lang.say(&situation))
             .chain(self.claims_table(view.lang))
             .chain(said.map(|say| view.lang.say(say)))
@@ -94,7 +92,7 @@ impl Status {
         Report { kind: "status", head: self.json_head(word), items: self.items(view.now_ms), table }
     }
 
-    fn json_head(&self, word: Phrase) -> Map<String, Value> {
+    fn json_head(&self, word: Phrase) -> Object {
         let situation = match word {
             Phrase("ok") => "ok",
             Phrase("electing") => "electing",
@@ -102,117 +100,113 @@ impl Status {
             Phrase("no-quorum") => "no_quorum",
             _ => "attention",
         };
-        let value = json!({
-            "cluster_id": self.cluster_id,
-            "cluster_name": self.cluster_name,
-            "situation": situation,
-            "leader_id": self.leader.as_ref().map(|leader| leader.id),
-            "term": self.leader.as_ref().map(|leader| leader.term),
-            "last_log_index": self.last_log_index,
-            "view": {
-                "node_id": self.source.id,
-                "node": self.source.name,
-                "leader_contact_ms": self.source.heard_ms,
+        object! {
+            cluster_id: &str = &self.cluster_id,
+            cluster_name: &str = &self.cluster_name,
+            situation: &str = situation,
+            leader_id: Option<u64> = self.leader.as_ref().map(|leader| leader.id),
+            term: Option<u64> = self.leader.as_ref().map(|leader| leader.term),
+            last_log_index: u64 = self.last_log_index,
+            view: Object = object! {
+                node_id: u64 = self.source.id,
+                node: &str = &self.source.name,
+                leader_contact_ms: Option<u64> = self.source.heard_ms,
             },
-            "voters": self.voters,
-            "voters_alive": self.alive,
-            "may_lose": self.failure_margin(),
-            "claims": self.claims_json(),
-            "hubs": self.relays().into_iter().map(|relay| relay.name).collect::<Vec<_>>(),
-            "images": self.images.as_ref().map(|images| json!({
-                "images": images.images,
-                "image_bytes": images.image_bytes,
-                "open_uploads": images.open_uploads,
-                "tombstones": images.tombstones,
-            })),
-            "lead": self.leadership_json(),
-            "door": self.gateway.as_ref().map(gateway::gateway_json),
-            "links": self.links.values().map(|link| self.link(link)).collect::<Vec<_>>(),
-            "warnings": self.warnings().iter().map(|say| Lang::En.say(say)).collect::<Vec<_>>(),
-        });
-        match value {
-            Value::Object(map) => map,
-            _ => Map::new(),
+            voters: usize = self.voters,
+            voters_alive: usize = self.alive,
+            may_lose: Option<usize> = self.failure_margin(),
+            claims: Vec<Object> = self.claims_json(),
+            hubs: Vec<String> = self.relays().into_iter().map(|relay| relay.name).collect(),
+            images: Option<Object> = self.images.as_ref().map(|images| object! {
+                images: u64 = images.images,
+                image_bytes: u64 = images.image_bytes,
+                open_uploads: u64 = images.open_uploads,
+                tombstones: u64 = images.tombstones,
+            }),
+            lead: Object = self.leadership_json(),
+            door: Option<Object> = self.gateway.as_ref().map(gateway::gateway_json),
+            links: Vec<Object> = self.links.values().map(|link| self.link(link)).collect(),
+            warnings: Vec<String> = self.warnings().iter().map(|say| Lang::En.say(say)).collect(),
         }
     }
 
-    fn leadership_json(&self) -> Value {
+    fn leadership_json(&self) -> Object {
         let pause = |pause: &Option<LeadPause>| {
             pause.as_ref().map(|pause| {
-                json!({
-                    "since": time::rfc3339(pause.since_ms),
-                    "until": time::rfc3339(pause.until_ms),
-                    "reason": pause.reason,
-                })
+                object! {
+                    since: Option<String> = time::rfc3339(pause.since_ms),
+                    until: Option<String> = time::rfc3339(pause.until_ms),
+                    reason: &str = &pause.reason,
+                }
             })
         };
         let some = |id: u64| (id != 0).then_some(id);
-        json!({
-            "preferred_node_id": some(self.leadership.preferred_node_id),
-            "pause": pause(&self.leadership.pause),
-            "maintenance": pause(&self.leadership.maintenance),
-            "maintained_node_id": some(self.leadership.maintained_node_id),
-            "node_maintenance": pause(&self.leadership.node_maintenance),
-            "scheduled_switchover": self.leadership.schedule.as_ref().map(|schedule| json!({
-                "at": time::rfc3339(schedule.at_ms),
-                "to_node_id": some(schedule.to_node_id),
-                "reason": schedule.reason,
-                "missed": schedule.missed,
-            })),
-            "drained_node_ids": self.leadership.drained_node_ids,
-        })
+        object! {
+            preferred_node_id: Option<u64> = some(self.leadership.preferred_node_id),
+            pause: Option<Object> = pause(&self.leadership.pause),
+            maintenance: Option<Object> = pause(&self.leadership.maintenance),
+            maintained_node_id: Option<u64> = some(self.leadership.maintained_node_id),
+            node_maintenance: Option<Object> = pause(&self.leadership.node_maintenance),
+            scheduled_switchover: Option<Object> = self.leadership.schedule.as_ref().map(|schedule| object! {
+                at: Option<String> = time::rfc3339(schedule.at_ms),
+                to_node_id: Option<u64> = some(schedule.to_node_id),
+                reason: &str = &schedule.reason,
+                missed: bool = schedule.missed,
+            }),
+            drained_node_ids: &[u64] = &self.leadership.drained_node_ids,
+        }
     }
 
-    fn link(&self, link: &Link) -> Value {
+    fn link(&self, link: &Link) -> Object {
         let name = |id: u64| self.node(id).map(NodeStatus::name);
-        json!({
-            "from_id": link.from_node_id,
-            "from": name(link.from_node_id),
-            "to_id": link.to_node_id,
-            "to": name(link.to_node_id),
-            "reachable": link.reachable,
-            "since": time::rfc3339(link.since_ms),
-            "cut": link.cut,
-            "reverse": link.reverse,
-            "relay": name(link.relay_node_id),
-        })
+        object! {
+            from_id: u64 = link.from_node_id,
+            from: Option<String> = name(link.from_node_id),
+            to_id: u64 = link.to_node_id,
+            to: Option<String> = name(link.to_node_id),
+            reachable: bool = link.reachable,
+            since: Option<String> = time::rfc3339(link.since_ms),
+            cut: bool = link.cut,
+            reverse: bool = link.reverse,
+            relay: Option<String> = name(link.relay_node_id),
+        }
     }
 
     fn items(&self, now_ms: i64) -> Items {
         let nodes = self.nodes.iter().map(|node| {
             let own = node.own_status.as_ref();
-            json!({
-                "node_id": node.member.node_id,
-                "name": node.member.name,
-                "role": role_name(node.role(self)),
-                "alive": node.alive,
-                "disk_fails": node.member.disk_fails,
-                "lag_entries": node.lag,
-                "lag_ms": node.member.behind_ms,
-                "observed_rpo_ms": node.member.behind_ms,
-                "clock_offset_ms": node.member.clock_offset_ms,
-                "clock_uncertainty_ms": node.member.clock_uncertainty_ms,
-                "site": node.member.site,
-                "country": node.member.country,
-                "medium": node.member.medium,
-                "keyed": node.member.keyed,
-                "lock": view::member_state(&node.member),
-                "unsealed": own.map(|own| own.unsealed),
-                "last_contact_ms": node.member.last_contact_ms,
-                "certificate_days": node.certificate_days(now_ms),
-                "term": own.map(|own| own.term),
-                "last_log_index": own.map(|own| own.last_log_index),
-                "committed_index": own.map(|own| own.committed_index),
-                "applied_index": own.map(|own| own.applied_index),
-                "snapshot_index": own.map(|own| own.snapshot_index),
-                "purged_index": own.map(|own| own.purged_index),
-                "engine": own.map(|own| own.engine.clone()),
-                "version": own.map(|own| own.version.clone()),
-                "uptime_ms": own.map(|own| own.uptime_ms),
-                "journal_backlog": own.map(|own| own.journal_backlog),
-                "image_copies": self.copies.get(&node.member.node_id).map(copies),
-                "peer_address": node.member.peer_address,
-            })
+            object! {
+                node_id: u64 = node.member.node_id,
+                name: &str = &node.member.name,
+                role: &str = role_name(node.role(self)),
+                alive: bool = node.alive,
+                disk_fails: bool = node.member.disk_fails,
+                lag_entries: Option<u64> = node.lag,
+                lag_ms: Option<u64> = node.member.behind_ms,
+                observed_rpo_ms: Option<u64> = node.member.behind_ms,
+                clock_offset_ms: Option<i64> = node.member.clock_offset_ms,
+                clock_uncertainty_ms: Option<u64> = node.member.clock_uncertainty_ms,
+                site: &str = &node.member.site,
+                country: &str = &node.member.country,
+                medium: &str = &node.member.medium,
+                keyed: bool = node.member.keyed,
+                lock: Option<&str> = locks::member_state(&node.member),
+                unsealed: Option<bool> = own.map(|own| own.unsealed),
+                last_contact_ms: Option<u64> = node.member.last_contact_ms,
+                certificate_days: Option<i64> = node.certificate_days(now_ms),
+                term: Option<u64> = own.map(|own| own.term),
+                last_log_index: Option<u64> = own.map(|own| own.last_log_index),
+                committed_index: Option<u64> = own.map(|own| own.committed_index),
+                applied_index: Option<u64> = own.map(|own| own.applied_index),
+                snapshot_index: Option<u64> = own.map(|own| own.snapshot_index),
+                purged_index: Option<u64> = own.map(|own| own.purged_index),
+                engine: Option<String> = own.map(|own| own.engine.clone()),
+                version: Option<String> = own.map(|own| own.version.clone()),
+                uptime_ms: Option<u64> = own.map(|own| own.uptime_ms),
+                journal_backlog: Option<u64> = own.map(|own| own.journal_backlog),
+                image_copies: Option<Object> = self.copies.get(&node.member.node_id).map(copies),
+                peer_address: &str = &node.member.peer_address,
+            }
         });
         Items::Many("nodes", nodes.collect())
     }
@@ -292,23 +286,23 @@ fn format_image_share(copies: &NodeCopies, lang: Lang) -> Option<String> {
     })
 }
 
-fn copies(copies: &NodeCopies) -> Value {
+fn copies(copies: &NodeCopies) -> Object {
     let held = copies.held.as_ref();
-    json!({
-        "medium": copies.medium,
-        "expected_chunks": copies.expected_chunks,
-        "expected_bytes": copies.expected_bytes,
-        "received_chunks": copies.received_chunks,
-        "received_bytes": copies.received_bytes,
-        "backlog_parts": copies.backlog_parts,
-        "backlog_chunks": copies.backlog_chunks,
-        "backlog_bytes": copies.backlog_bytes,
-        "backlog_ms": copies.backlog_ms,
-        "held_chunks": held.map(|held| held.chunks),
-        "held_bytes": held.map(|held| held.bytes),
-        "oldest_check_age_ms": held.map(|held| held.oldest_check_age_ms),
-        "bad_total": held.map(|held| held.bad_total),
-    })
+    object! {
+        medium: &str = &copies.medium,
+        expected_chunks: u64 = copies.expected_chunks,
+        expected_bytes: u64 = copies.expected_bytes,
+        received_chunks: u64 = copies.received_chunks,
+        received_bytes: u64 = copies.received_bytes,
+        backlog_parts: u64 = copies.backlog_parts,
+        backlog_chunks: u64 = copies.backlog_chunks,
+        backlog_bytes: u64 = copies.backlog_bytes,
+        backlog_ms: Option<u64> = copies.backlog_ms,
+        held_chunks: Option<u64> = held.map(|held| held.chunks),
+        held_bytes: Option<u64> = held.map(|held| held.bytes),
+        oldest_check_age_ms: Option<u64> = held.map(|held| held.oldest_check_age_ms),
+        bad_total: Option<u64> = held.map(|held| held.bad_total),
+    }
 }
 
 fn role_name(role: NodeRole) -> &'static str {

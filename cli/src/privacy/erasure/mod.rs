@@ -3,7 +3,6 @@
 
 pub(crate) mod view;
 
-use crate::backup::view::Formatter;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input;
@@ -71,7 +70,6 @@ pub(crate) enum ErasureCommand {
     },
 }
 
-/// Which place.
 #[derive(Debug, Args)]
 pub(crate) struct DestroyedArgs {
     #[arg(
@@ -99,7 +97,7 @@ pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Ex
     match command {
         ErasureCommand::List => {
             let (privacy, (at, erasures)) = (cluster.privacy_state().await?, cluster.erasures().await?);
-            session.print_list(&view::list(&Formatter::new(session), at.as_ref(), &privacy, &erasures))
+            session.print_list(&view::list(&session.formatter(), at.as_ref(), &privacy, &erasures))
         }
         ErasureCommand::Report { number, out } => report(number, out.as_deref(), &cluster, session).await,
         ErasureCommand::Cancel { number, yes } => {
@@ -135,7 +133,7 @@ async fn report(number: u32, out: Option<&Path>, cluster: &ClusterCalls, session
     };
     let contents = [signed.report.as_bytes(), &signed.signature, signed.public_key_pem.as_bytes()];
     let files = out.map(|out| files::write_signed(out, &format!("erasure-{number}"), contents)).transpose()?;
-    session.out.print_report(&view::report(&Formatter::new(session), &signed, files.as_ref()))?;
+    session.out.print_report(&view::report(&session.formatter(), &signed, files.as_ref()))?;
     Ok(if signed.complete { Exit::Done } else { Exit::GoalNotMet })
 }
 
@@ -163,7 +161,7 @@ async fn load_list(file: Option<&Path>, yes: bool, cluster: &ClusterCalls, sessi
         ),
     )?;
     let loaded = cluster.load_erasure_list(list.unwrap_or_default()).await?;
-    session.print_list(&view::list_loaded_report(&Formatter::new(session), &loaded))
+    session.print_list(&view::list_loaded_report(&session.formatter(), &loaded))
 }
 
 async fn declare_disposal(args: DestroyedArgs, fate: Disposal, session: &Session) -> Result<Exit, Failure> {

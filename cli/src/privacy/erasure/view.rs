@@ -1,18 +1,18 @@
 //! Erasures, their reports and the erasure list as tables and as JSON.
 
 use crate::backup::drill::view::verify_command_hint;
-use crate::backup::view::Formatter;
 use crate::output::json::list_head;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::json::signed_files_json;
+use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone, format_wait};
 use crate::session::ids;
 use crate::time::rfc3339_if_set;
-use plantao_messages::{Lang, say, span};
+use plantao_json::{Object, object};
+use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::{
     AsOf, Erasure, ErasureBasis, ErasureInterruption, ErasurePlace, ErasureStage, GetErasureReportResponse,
     GetPrivacyResponse, LoadErasureListResponse, PlaceKind, PlaceState,
 };
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
 
 fn basis(erasure: &Erasure) -> (&'static str, Phrase) {
     match erasure.basis() {
@@ -73,26 +73,20 @@ pub(crate) fn yes_or_no(lang: Lang, yes: bool) -> Cell {
     lang.word(if yes { Phrase("yes") } else { Phrase("no") }).into()
 }
 
-/// Days are rounded to the nearest, so that a wait of seven days does not show as six in its first minute.
-pub(crate) fn format_wait(minutes: u64) -> String {
-    let rounded = if minutes > 2 * 24 * 60 { minutes.saturating_add(12 * 60) } else { minutes };
-    span(rounded.saturating_mul(60_000))
-}
-
-fn to_json(erasure: &Erasure) -> Value {
-    json!({
-        "number": erasure.number,
-        "basis": basis(erasure).0,
-        "stage": stage(erasure).0,
-        "patient_ids": erasure.patients.iter().map(|one| ids::format_id(&one.patient_id)).collect::<Vec<_>>(),
-        "opened_at": rfc3339_if_set(erasure.opened_ms),
-        "confirmed_at": rfc3339_if_set(erasure.confirmed_ms),
-        "minutes_left": erasure.minutes_left,
-        "awaited_units": erasure.awaited_units,
-        "ended_at": rfc3339_if_set(erasure.ended_ms),
-        "interruption": interruption(erasure).map(|(key, _)| key),
-        "sources": erasure.sources,
-    })
+fn to_json(erasure: &Erasure) -> Object {
+    object! {
+        number: u32 = erasure.number,
+        basis: &str = basis(erasure).0,
+        stage: &str = stage(erasure).0,
+        patient_ids: Vec<String> = erasure.patients.iter().map(|one| ids::format_id(&one.patient_id)).collect(),
+        opened_at: Option<String> = rfc3339_if_set(erasure.opened_ms),
+        confirmed_at: Option<String> = rfc3339_if_set(erasure.confirmed_ms),
+        minutes_left: u64 = erasure.minutes_left,
+        awaited_units: &[String] = &erasure.awaited_units,
+        ended_at: Option<String> = rfc3339_if_set(erasure.ended_ms),
+        interruption: Option<&str> = interruption(erasure).map(|(key, _)| key),
+        sources: &[String] = &erasure.sources,
+    }
 }
 
 pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, privacy: &GetPrivacyResponse, all: &[Erasure]) -> Report {
@@ -122,9 +116,11 @@ pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, privacy: &GetPriva
     let held_up = held_up
         .map(|one| say!(lang, "erasure-awaits-units", number = one.number, units = one.awaited_units.join(", ")));
     let footer = held_up.chain(privacy.list_unchecked.then(|| say!(lang, "erasure-list-unchecked"))).collect();
-    let mut head = list_head(at);
-    head.insert("erased_keys".to_owned(), privacy.erased_keys.into());
-    head.insert("list_unchecked".to_owned(), privacy.list_unchecked.into());
+    let head = object! {
+        erased_keys: u64 = privacy.erased_keys,
+        list_unchecked: bool = privacy.list_unchecked,
+        ..list_head(at),
+    };
     Report {
         kind: "erasures",
         head,
@@ -155,21 +151,24 @@ pub(super) fn report(reader: &Formatter<'_>, signed: &GetErasureReportResponse, 
         Column::left(Phrase("valid-from")),
     ];
     let place = |place: &ErasurePlace| {
-        json!({
-            "kind": place_kind(place.kind()).0, "id": place_id(place), "name": place.name,
-            "state": place_state(place).0, "since": rfc3339_if_set(place.since_ms), "in_use": place.in_use,
-            "chunks_left": place.chunks_left, "label": place.label,
-        })
+        object! {
+            kind: &str = place_kind(place.kind()).0,
+            id: String = place_id(place),
+            name: &str = &place.name,
+            state: &str = place_state(place).0,
+            since: Option<String> = rfc3339_if_set(place.since_ms),
+            in_use: bool = place.in_use,
+            chunks_left: u64 = place.chunks_left,
+            label: &str = &place.label,
+        }
     };
-    let written =
-        |[report, signature, key]: &[String; 3]| json!({ "report": report, "signature": signature, "public_key": key });
-    let document = json!({
-        "erasure": to_json(&signed.erasure.clone().unwrap_or_default()),
-        "complete": signed.complete,
-        "pending_items": signed.pending_items,
-        "places": signed.places.iter().map(place).collect::<Vec<_>>(),
-        "files": files.map(written),
-    });
+    let document = object! {
+        erasure: Object = to_json(&signed.erasure.clone().unwrap_or_default()),
+        complete: bool = signed.complete,
+        pending_items: u32 = signed.pending_items,
+        places: Vec<Object> = signed.places.iter().map(place).collect(),
+        files: Option<Object> = files.map(signed_files_json),
+    };
     let footer =
         next_steps(reader, signed).into_iter().chain(files.map(|files| verify_command_hint(lang, files))).collect();
     Report {
@@ -223,8 +222,8 @@ fn next_steps(reader: &Formatter<'_>, signed: &GetErasureReportResponse) -> Vec<
 pub(super) fn list_saved_report(lang: Lang, file: &str) -> Report {
     Report {
         kind: "erasure_list",
-        head: Map::new(),
-        items: Items::One("list", json!({ "file": file })),
+        head: Object::default(),
+        items: Items::One("list", object! { file: &str = file }),
         table: Table {
             footer: vec![say!(lang, "erasure-keep-list")],
             ..Table::pairs(lang, vec![(Phrase("file"), file.into())])
@@ -246,10 +245,16 @@ pub(super) fn list_loaded_report(reader: &Formatter<'_>, loaded: &LoadErasureLis
     let until = rfc3339_if_set(*until_ms);
     Report {
         kind: "erasure_list_loaded",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One(
             "list",
-            json!({ "verified": verified, "until": until, "erasures": erasures, "patients": patients, "hidden": hidden }),
+            object! {
+                verified: bool = *verified,
+                until: Option<String> = until,
+                erasures: &[u32] = erasures,
+                patients: u32 = *patients,
+                hidden: u32 = *hidden,
+            },
         ),
         table: Table { footer, ..Table::pairs(lang, fields) },
     }
@@ -260,8 +265,8 @@ pub(crate) fn change_report(lang: Lang, action: &str, changed: bool) -> Report {
     let outcome = lang.word(if changed { Phrase("confirmed") } else { Phrase("already-so") });
     Report {
         kind: "privacy_change",
-        head: Map::new(),
-        items: Items::One("change", json!({ "action": action, "changed": changed })),
+        head: Object::default(),
+        items: Items::One("change", object! { action: &str = action, changed: bool = changed }),
         table: Table::pairs(lang, vec![(Phrase("outcome"), outcome.into())]),
     }
 }

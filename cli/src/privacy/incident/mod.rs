@@ -5,7 +5,6 @@ pub(super) mod view;
 
 use super::actors;
 use super::view::{PrivacyChange, SignedFiles, spreadsheet_report};
-use crate::backup::view::Formatter;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::files::{NewFile, write_failure};
@@ -94,7 +93,6 @@ pub(super) enum IncidentCommand {
     },
 }
 
-/// What happened, and since when the clinic knows.
 #[derive(Debug, Args)]
 pub(super) struct OpenArgs {
     #[arg(help = "help-privacy-incident-open-title")]
@@ -109,7 +107,6 @@ pub(super) struct OpenArgs {
     write: WriteOptions,
 }
 
-/// What every entry has.
 #[derive(Debug, Args)]
 pub(super) struct EntryArgs {
     #[arg(help = "help-privacy-incident-entry-number")]
@@ -208,14 +205,14 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
     let (action, entry, step) = match command {
         IncidentCommand::List => {
             let (at, incidents) = cluster.incidents().await?;
-            return session.print_list(&view::list(&Formatter::new(session), at.as_ref(), &incidents));
+            return session.print_list(&view::list(&session.formatter(), at.as_ref(), &incidents));
         }
         IncidentCommand::Open(args) => return open(args, cluster, session).await,
         IncidentCommand::Show { number, out } => {
             let (file, known) = (read(number, cluster).await?, actors::list_actors(cluster).await?);
             let files = SignedFiles::write(out.as_deref(), &format!("incident-{number}"), file.report.as_ref())?;
             let lost = theft::lost_servers(cluster.client(), &file.theft.clone().unwrap_or_default()).await;
-            return session.print_list(&view::file(&Formatter::new(session), &file, lost.as_deref(), &known, &files));
+            return session.print_list(&view::file(&session.formatter(), &file, lost.as_deref(), &known, &files));
         }
         IncidentCommand::Affected { number, to } => return affected(number, to.as_deref(), cluster, session).await,
         IncidentCommand::Draft { number, recipient, out } => {

@@ -1,11 +1,11 @@
 //! The part of an incident's file about a theft, as lines and as JSON.
 
-use crate::backup::view::Formatter;
+use crate::output::Formatter;
 use crate::privacy::inventory::lock_word;
 use crate::time::rfc3339_if_set;
+use plantao_json::{Object, object};
 use plantao_privacy::theft::findings;
 use plantao_proto::public::v1::{ComputerLock, DoorVisit, LockVerdict, Theft};
-use serde_json::{Value, json};
 
 pub(super) fn lines(reader: &Formatter<'_>, theft: &Theft, lost: Option<&[ComputerLock]>) -> Vec<String> {
     let mut lines = Vec::new();
@@ -16,29 +16,38 @@ pub(super) fn lines(reader: &Formatter<'_>, theft: &Theft, lost: Option<&[Comput
     lines
 }
 
-pub(super) fn to_json(theft: &Theft, lost: Option<&[ComputerLock]>) -> Value {
-    json!({
-        "since": rfc3339_if_set(theft.since_ms), "computers": lost.map(|lost| Value::from_iter(lost.iter().map(server_lock_json))),
-        "visits_since": rfc3339_if_set(theft.visits_since_ms), "visits_incomplete": theft.visits_incomplete,
-        "visits": Value::from_iter(theft.visits.iter().map(gateway_visit_json)),
-    })
+pub(super) fn to_json(theft: &Theft, lost: Option<&[ComputerLock]>) -> Object {
+    object! {
+        since: Option<String> = rfc3339_if_set(theft.since_ms),
+        computers: Option<Vec<Object>> = lost.map(|lost| Vec::from_iter(lost.iter().map(server_lock_json))),
+        visits_since: Option<String> = rfc3339_if_set(theft.visits_since_ms),
+        visits_incomplete: bool = theft.visits_incomplete,
+        visits: Vec<Object> = theft.visits.iter().map(gateway_visit_json).collect(),
+    }
 }
 
-fn server_lock_json(one: &ComputerLock) -> Value {
+fn server_lock_json(one: &ComputerLock) -> Object {
     let verdict = match one.verdict() {
         LockVerdict::NotOpened => "not_opened",
         LockVerdict::Opened => "opened",
         LockVerdict::Unknown | LockVerdict::Unspecified => "unknown",
     };
-    json!({
-        "name": one.name, "lock": lock_word(one.state()), "verdict": verdict, "running": one.is_running,
-        "last_open_at": rfc3339_if_set(one.last_open_ms),
-    })
+    object! {
+        name: &str = &one.name,
+        lock: &str = lock_word(one.state()),
+        verdict: &str = verdict,
+        running: bool = one.is_running,
+        last_open_at: Option<String> = rfc3339_if_set(one.last_open_ms),
+    }
 }
 
-fn gateway_visit_json(one: &DoorVisit) -> Value {
-    json!({
-        "person": (!one.actor_id.is_empty()).then_some(&one.person), "browser": one.browser_code, "browser_kind": one.browser_kind,
-        "node": one.node_name, "first_at": rfc3339_if_set(one.first_ms), "last_at": rfc3339_if_set(one.last_ms),
-    })
+fn gateway_visit_json(one: &DoorVisit) -> Object {
+    object! {
+        person: Option<&String> = (!one.actor_id.is_empty()).then_some(&one.person),
+        browser: &str = &one.browser_code,
+        browser_kind: &str = &one.browser_kind,
+        node: &str = &one.node_name,
+        first_at: Option<String> = rfc3339_if_set(one.first_ms),
+        last_at: Option<String> = rfc3339_if_set(one.last_ms),
+    }
 }

@@ -1,13 +1,13 @@
 //! Incidents, their affected patients and their drafts as tables and as JSON.
 
 use super::theft_view;
-use crate::backup::view::Formatter;
 use crate::output::json::list_head;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone};
 use crate::privacy::erasure::view::yes_or_no;
 use crate::privacy::view::{SignedFiles, cell_with_tone, format_day, if_set};
 use crate::session::ids;
 use crate::time::{format_birth_date, rfc3339_if_set};
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::incident_entry::Step;
 use plantao_proto::public::v1::{
@@ -15,7 +15,6 @@ use plantao_proto::public::v1::{
     IncidentPhase, IncidentScope, KnownActor,
 };
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
 
 fn phase(wire: i32) -> (&'static str, Phrase) {
     match IncidentPhase::try_from(wire).unwrap_or_default() {
@@ -57,12 +56,14 @@ fn state(lang: Lang, incident: &Incident) -> Cell {
     }
 }
 
-fn scope_json(scope: &IncidentScope) -> Value {
-    json!({
-        "actor_ids": scope.actor_ids.iter().map(|id| ids::format_id(id)).collect::<Vec<_>>(),
-        "from": rfc3339_if_set(scope.from_ms), "to": rfc3339_if_set(scope.to_ms),
-        "lost_place": if_set(scope.lost_place.as_str()), "keys_lost": scope.keys_lost,
-    })
+fn scope_json(scope: &IncidentScope) -> Object {
+    object! {
+        actor_ids: Vec<String> = scope.actor_ids.iter().map(|id| ids::format_id(id)).collect(),
+        from: Option<String> = rfc3339_if_set(scope.from_ms),
+        to: Option<String> = rfc3339_if_set(scope.to_ms),
+        lost_place: Option<&str> = if_set(scope.lost_place.as_str()),
+        keys_lost: bool = scope.keys_lost,
+    }
 }
 
 fn scope_text(reader: &Formatter<'_>, scope: &IncidentScope, known: &[KnownActor]) -> String {
@@ -80,8 +81,13 @@ fn scope_text(reader: &Formatter<'_>, scope: &IncidentScope, known: &[KnownActor
     }
 }
 
-fn count_json(count: AffectedCount) -> Value {
-    json!({ "patients": count.patients, "minors": count.minors, "elderly": count.elderly, "without_age": count.without_age })
+fn count_json(count: AffectedCount) -> Object {
+    object! {
+        patients: u32 = count.patients,
+        minors: u32 = count.minors,
+        elderly: u32 = count.elderly,
+        without_age: u32 = count.without_age,
+    }
 }
 
 fn count_text(lang: Lang, count: AffectedCount) -> String {
@@ -99,17 +105,26 @@ pub(super) fn count_line(lang: Lang, incident: &Incident) -> Option<String> {
     incident.affected.map(|count| format!("{}: {}", lang.word(Phrase("privacy-patients")), count_text(lang, count)))
 }
 
-fn to_json(incident: &Incident) -> Value {
-    json!({
-        "number": incident.number, "title": incident.title, "practice": incident.practice,
-        "known_at": rfc3339_if_set(incident.known_ms), "due_day": incident.due_day, "phase": current_phase(incident).0,
-        "authority_told_at": rfc3339_if_set(incident.authority_told_ms),
-        "patients_told_at": rfc3339_if_set(incident.patients_told_ms), "closed_at": rfc3339_if_set(incident.closed_ms),
-        "supplement_due_day": if_set(incident.supplement_due_day.as_str()), "no_notice": incident.no_notice,
-        "scope": incident.scope.as_ref().map(scope_json), "affected": incident.affected.map(count_json),
-        "declaration_due_day": if_set(incident.declaration_due_day.as_str()), "declared_at": rfc3339_if_set(incident.declared_ms),
-        "can_close": incident.can_close, "alert": if_set(incident.alert),
-    })
+fn to_json(incident: &Incident) -> Object {
+    object! {
+        number: u32 = incident.number,
+        title: &str = &incident.title,
+        practice: bool = incident.practice,
+        known_at: Option<String> = rfc3339_if_set(incident.known_ms),
+        due_day: &str = &incident.due_day,
+        phase: &str = current_phase(incident).0,
+        authority_told_at: Option<String> = rfc3339_if_set(incident.authority_told_ms),
+        patients_told_at: Option<String> = rfc3339_if_set(incident.patients_told_ms),
+        closed_at: Option<String> = rfc3339_if_set(incident.closed_ms),
+        supplement_due_day: Option<&str> = if_set(incident.supplement_due_day.as_str()),
+        no_notice: bool = incident.no_notice,
+        scope: Option<Object> = incident.scope.as_ref().map(scope_json),
+        affected: Option<Object> = incident.affected.map(count_json),
+        declaration_due_day: Option<&str> = if_set(incident.declaration_due_day.as_str()),
+        declared_at: Option<String> = rfc3339_if_set(incident.declared_ms),
+        can_close: bool = incident.can_close,
+        alert: Option<u32> = if_set(incident.alert),
+    }
 }
 
 /// Lists the legally required entries that are missing. They can still be added after the file is closed.
@@ -176,22 +191,18 @@ pub(in crate::privacy) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, incide
     }
 }
 
-fn entry_json(entry: &IncidentEntry) -> Value {
-    let mut value = json!({ "at": rfc3339_if_set(entry.at_ms), "by": entry.by, "text": entry.text });
-    match &entry.step {
-        Some(Step::Phase(wire)) => value["phase"] = phase(*wire).0.into(),
-        Some(Step::Decision(wire)) => {
-            value["decision"] = decision(*wire).0.into();
-            value["done_at"] = rfc3339_if_set(entry.done_ms).into();
+fn entry_json(entry: &IncidentEntry) -> Object {
+    let step = entry.step.as_ref().map(|step| match step {
+        Step::Phase(wire) => object! { phase: &str = phase(*wire).0 },
+        Step::Decision(wire) => {
+            object! { decision: &str = decision(*wire).0, done_at: Option<String> = rfc3339_if_set(entry.done_ms) }
         }
-        Some(Step::KnownMs(ms)) => value["known_at"] = rfc3339_if_set(*ms).into(),
-        Some(Step::Scope(scope)) => {
-            value["scope"] = scope_json(scope);
-            value["affected"] = entry.affected.map(count_json).into();
+        Step::KnownMs(ms) => object! { known_at: Option<String> = rfc3339_if_set(*ms) },
+        Step::Scope(scope) => {
+            object! { scope: Object = scope_json(scope), affected: Option<Object> = entry.affected.map(count_json) }
         }
-        None => {}
-    }
-    value
+    });
+    object! { at: Option<String> = rfc3339_if_set(entry.at_ms), by: &str = &entry.by, text: &str = &entry.text, ..step }
 }
 
 /// Returns an entry's heading, and the text below it.
@@ -251,13 +262,19 @@ pub(in crate::privacy) fn file(
     let parts = [findings, history, advice].into_iter().filter(|lines| !lines.is_empty());
     let footer = parts.flat_map(|lines| std::iter::once(String::new()).chain(lines)).collect();
     let missing = Vec::from_iter(file.missing.iter().map(|wire| phase(*wire).0));
-    let entries: Vec<Value> = file.entries.iter().map(entry_json).collect();
+    let entries: Vec<Object> = file.entries.iter().map(entry_json).collect();
     Report {
         kind: "incident",
         head: list_head(file.as_of.as_ref()),
         items: Items::One(
             "file",
-            json!({ "incident": to_json(incident), "entries": entries, "missing": missing, "theft": theft, "files": files.to_json() }),
+            object! {
+                incident: Object = to_json(incident),
+                entries: Vec<Object> = entries,
+                missing: &[&str] = &missing,
+                theft: Option<Object> = theft,
+                files: Option<Object> = files.to_json(),
+            },
         ),
         table: Table { footer, ..Table::pairs(lang, fields) },
     }
@@ -278,10 +295,14 @@ pub(in crate::privacy) fn affected(lang: Lang, patients: &[AffectedPatient]) -> 
         .into()
     };
     let value = |patient: &AffectedPatient| {
-        json!({
-            "id": ids::format_id(&patient.id), "name": patient.name, "birth_date": patient.birth_date,
-            "phones": patient.phones, "email": patient.email, "civil_name": if_set(patient.civil_name.as_str()),
-        })
+        object! {
+            id: String = ids::format_id(&patient.id),
+            name: &str = &patient.name,
+            birth_date: &str = &patient.birth_date,
+            phones: &[String] = &patient.phones,
+            email: &str = &patient.email,
+            civil_name: Option<&str> = if_set(patient.civil_name.as_str()),
+        }
     };
     let mut columns =
         Vec::from([Phrase("name"), Phrase("birth-date"), Phrase("phones"), Phrase("email")].map(Column::left));
@@ -289,7 +310,7 @@ pub(in crate::privacy) fn affected(lang: Lang, patients: &[AffectedPatient]) -> 
     columns.extend([Column::left(Phrase("id")).wide(), Column::left(Phrase("privacy-civil-name"))]);
     Report {
         kind: "affected_patients",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::Many("patients", patients.iter().map(value).collect()),
         table: Table::new(columns, patients.iter().map(row).collect()),
     }
@@ -309,10 +330,16 @@ pub(in crate::privacy) fn drafts(lang: Lang, drafts: &[Draft<'_>], files: &Signe
     let shown: Vec<&str> =
         drafts.iter().filter(|draft| draft.file.is_none()).map(|draft| draft.text.trim_end()).collect();
     let footer = shown.join("\n\n-----\n\n").lines().map(str::to_owned).chain(files.advice(lang)).collect();
-    let value = |draft: &Draft<'_>| json!({ "recipient": draft.recipient, "text": draft.text, "file": draft.file });
+    let value = |draft: &Draft<'_>| {
+        object! {
+            recipient: &str = draft.recipient,
+            text: &str = draft.text,
+            file: Option<&str> = draft.file.as_deref(),
+        }
+    };
     Report {
         kind: "incident_drafts",
-        head: Map::from_iter([("files".to_owned(), files.to_json())]),
+        head: object! { files: Option<Object> = files.to_json() },
         items: Items::Many("drafts", drafts.iter().map(value).collect()),
         table: Table { footer, ..Table::pairs(lang, written.collect()) },
     }

@@ -6,7 +6,6 @@ mod rotate;
 pub(crate) mod view;
 
 use crate::backup::computer;
-use crate::backup::view::Formatter;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::Report;
@@ -69,7 +68,7 @@ async fn status(
 ) -> Result<Report, Failure> {
     let computers = computer::list_active_computers(cluster).await?.into_iter();
     let expired: Vec<String> = computers.filter(|one| one.account_expired).map(|one| one.name).collect();
-    Ok(view::status(&Formatter::new(session), keys, ca_drive, &expired))
+    Ok(view::status(&session.formatter(), keys, ca_drive, &expired))
 }
 
 async fn check_recovery_key(file: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
@@ -77,7 +76,7 @@ async fn check_recovery_key(file: Option<&Path>, cluster: &ClusterCalls, session
     session.advise(&say!(
         session.out.lang,
         "keys-paper-in-use",
-        name = Formatter::new(session).recovery_key_name(keys.epoch, keys.paper_made_ms)
+        name = session.formatter().recovery_key_name(keys.epoch, keys.paper_made_ms)
     ));
     RootKeyUnits::new(&keys, session)
         .read_checked_key(file, &say!(session.out.lang, "install-ask-paper"), None)

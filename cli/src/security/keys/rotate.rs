@@ -29,16 +29,15 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The longest wait for a manager's confirmation. The proposal stays open afterwards.
 const CONFIRMATION_WAIT_MAX: Duration = Duration::from_secs(3_600);
 
-/// What is lost, and where the papers and the stick are.
 #[derive(Debug, Args)]
 pub(crate) struct RotateArgs {
-    #[arg(long, value_name = "FILE", conflicts_with = "paper_lost", help = "help-keys-rotate-recovery-file")]
+    #[arg(long, value_name = "FILE", conflicts_with = "recovery_key_lost", help = "help-keys-rotate-recovery-file")]
     recovery_file: Option<PathBuf>,
-    #[arg(long = "paper-lost", help = "help-keys-rotate-paper-lost", id = "paper_lost")]
+    #[arg(long = "paper-lost", help = "help-keys-rotate-paper-lost")]
     recovery_key_lost: bool,
-    #[arg(long = "stick-lost", help = "help-keys-rotate-stick-lost", id = "stick_lost")]
+    #[arg(long = "stick-lost", help = "help-keys-rotate-stick-lost")]
     ca_drive_lost: bool,
-    #[arg(long, conflicts_with_all = ["paper_lost", "stick_lost"], help = "help-keys-rotate-not-exposed")]
+    #[arg(long, conflicts_with_all = ["recovery_key_lost", "ca_drive_lost"], help = "help-keys-rotate-not-exposed")]
     not_exposed: bool,
     #[arg(long, value_name = "FILE", help = "help-keys-rotate-new-recovery-file")]
     new_recovery_file: Option<PathBuf>,
@@ -81,7 +80,7 @@ pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Ses
         ca_drive::update_ca(args.dir.as_deref(), rotation.cause(), run.recovery_keys, &units, session).await?;
     if !ca_drive.needs_another_run() && ca_drive != ca_drive::CaDriveState::Unknown && !rotation.stick_checked {
         // If this fails, the reminder stays, but the rotation is still done.
-        let _ = crate::monitoring::todo::mark_done(plantao_messages::todo::CA_DRIVE, session).await;
+        let _ = todo::mark_done(plantao_messages::todo::CA_DRIVE, session).await;
     }
     session.out.print_report(&status(&fetch_keys(cluster).await?, Some(&ca_drive), cluster, session).await?)?;
     Ok(if ca_drive.needs_another_run() { Exit::GoalNotMet } else { Exit::Done })
@@ -179,7 +178,7 @@ impl RotationRun<'_> {
         session.advise(&say!(
             lang,
             "keys-write-on-paper",
-            name = super::Formatter::new(session).recovery_key_name(number, crate::time::now_ms())
+            name = session.formatter().recovery_key_name(number, crate::time::now_ms())
         ));
         // A file is read back too, so that the cluster switches only to a recovery key that was really saved.
         let new = units

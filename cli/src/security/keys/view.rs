@@ -1,15 +1,13 @@
 //! The state of the keys as a table and as JSON, with the remaining steps of a rotation.
 
 use super::ca_drive::CaDriveState;
-use crate::backup::view::Formatter;
-use crate::output::{Cell, Items, Report, Table};
-use crate::privacy::erasure::view::format_wait;
+use crate::output::{Cell, Formatter, Items, Report, Table, format_wait};
 use crate::session::ids;
 use crate::time::rfc3339_if_set;
+use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_proto::public::v1::{KeyHolder, Keys, OutdatedCopy, Rotation, RotationCause, RotationStage};
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
 
 /// Returns the digits of a rotation's id that the operator and the manager compare.
 pub(super) fn short_id(rotation: &Rotation) -> String {
@@ -84,7 +82,7 @@ pub(super) fn status(
     });
     Report {
         kind: "keys",
-        head: Map::from_iter([("authority".to_owned(), json!(ca)), ("computers_to_renew".to_owned(), json!(expired))]),
+        head: object! { authority: Option<&str> = ca, computers_to_renew: &[String] = expired },
         items: Items::One("keys", to_json(keys, ca_drive)),
         table: Table { footer, ..Table::pairs(lang, fields) },
     }
@@ -162,33 +160,40 @@ fn checklist(reader: &Formatter<'_>, keys: &Keys, rotation: &Rotation, ca_drive:
     lines
 }
 
-fn to_json(keys: &Keys, ca_drive: Option<&CaDriveState>) -> Value {
-    let unit = |unit: &KeyHolder| json!({ "node_id": unit.node_id, "name": unit.name, "answers": unit.answers, "has_new_root": unit.has_new_root });
-    let rotation = |rotation: &Rotation| {
-        json!({
-            "id": ids::hex(&rotation.id),
-            "epoch": rotation.epoch,
-            "cause": cause(rotation).0,
-            "stage": stage(rotation).0,
-            "proposed_at": rfc3339_if_set(rotation.proposed_ms),
-            "minutes_left": rotation.minutes_left,
-            "ended_at": rfc3339_if_set(rotation.ended_ms),
-            "unpurged_nodes": rotation.unpurged_nodes,
-            "outdated_copies": rotation.outdated_copies,
-            "has_new_copy": rotation.has_new_copy,
-            "has_passed_drill": rotation.has_passed_drill,
-            "may_destroy_old_paper": may_destroy_old_recovery_key(rotation, ca_drive),
-        })
+fn to_json(keys: &Keys, ca_drive: Option<&CaDriveState>) -> Object {
+    let unit = |unit: &KeyHolder| {
+        object! {
+            node_id: u64 = unit.node_id,
+            name: &str = &unit.name,
+            answers: bool = unit.answers,
+            has_new_root: bool = unit.has_new_root,
+        }
     };
-    json!({
-        "epoch": keys.epoch,
-        "paper_made_at": rfc3339_if_set(keys.paper_made_ms),
-        "paper_checked_at": rfc3339_if_set(keys.paper_checked_ms),
-        "paper_check_due": keys.paper_check_due,
-        "units": keys.units.iter().map(unit).collect::<Vec<_>>(),
-        "exposed_person_ids": keys.exposed_person_ids.iter().map(|id| ids::format_id(id)).collect::<Vec<_>>(),
-        "rotation": keys.rotation.as_ref().map(rotation),
-    })
+    let rotation = |rotation: &Rotation| {
+        object! {
+            id: String = ids::hex(&rotation.id),
+            epoch: u32 = rotation.epoch,
+            cause: &str = cause(rotation).0,
+            stage: &str = stage(rotation).0,
+            proposed_at: Option<String> = rfc3339_if_set(rotation.proposed_ms),
+            minutes_left: u64 = rotation.minutes_left,
+            ended_at: Option<String> = rfc3339_if_set(rotation.ended_ms),
+            unpurged_nodes: &[String] = &rotation.unpurged_nodes,
+            outdated_copies: &[String] = &rotation.outdated_copies,
+            has_new_copy: bool = rotation.has_new_copy,
+            has_passed_drill: bool = rotation.has_passed_drill,
+            may_destroy_old_paper: bool = may_destroy_old_recovery_key(rotation, ca_drive),
+        }
+    };
+    object! {
+        epoch: u32 = keys.epoch,
+        paper_made_at: Option<String> = rfc3339_if_set(keys.paper_made_ms),
+        paper_checked_at: Option<String> = rfc3339_if_set(keys.paper_checked_ms),
+        paper_check_due: bool = keys.paper_check_due,
+        units: Vec<Object> = keys.units.iter().map(unit).collect(),
+        exposed_person_ids: Vec<String> = keys.exposed_person_ids.iter().map(|id| ids::format_id(id)).collect(),
+        rotation: Option<Object> = keys.rotation.as_ref().map(rotation),
+    }
 }
 
 #[cfg(test)]

@@ -5,12 +5,13 @@
 use super::client::{LockAction, LockClient};
 use super::view::{self, LockView};
 use crate::failure::Failure;
+use crate::monitoring::status::locks::state_of;
 use crate::output::Report;
 use crate::session::Session;
+use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_proto::admin::v1::Member;
 use plantao_proto::public::v1::{ComputerLock, LockVerdict};
-use serde_json::{Map, Value};
 
 /// The locked servers that are leaving. Empty if none of the leaving nodes is locked.
 #[derive(Default)]
@@ -29,7 +30,7 @@ impl DepartingServers {
             let server = leaving.block_one(session, member.node_id).await.unwrap_or_else(|_| ComputerLock {
                 node_id: member.node_id,
                 name: member.name.clone(),
-                state: view::state_of(member).into(),
+                state: state_of(member).into(),
                 verdict: LockVerdict::Unknown.into(),
                 ..ComputerLock::default()
             });
@@ -66,9 +67,9 @@ impl DepartingServers {
     }
 
     /// The verdicts, for the head of a JSON document.
-    pub(crate) fn json_head(&self) -> Map<String, Value> {
-        let locks = || ("locks".to_owned(), self.servers.iter().map(view::lock_json).collect());
-        Map::from_iter((!self.servers.is_empty()).then(locks))
+    pub(crate) fn json_head(&self) -> Object {
+        let locks = || object! { locks: Vec<Object> = self.servers.iter().map(view::lock_json).collect() };
+        (!self.servers.is_empty()).then(locks).unwrap_or_default()
     }
 
     pub(crate) fn verdicts(&self, session: &Session) -> Vec<String> {

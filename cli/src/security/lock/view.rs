@@ -1,16 +1,16 @@
 //! Locks and their verdicts as tables and as JSON. These are pure functions of the nodes' responses.
 
 use super::client::{LockAction, LockActionResult, silent_unlock_servers};
+use crate::monitoring::status::locks::{state_key, state_word};
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use crate::time;
 use crate::time::Zone;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_privacy::theft::lock_status_sentence;
-use plantao_proto::admin::v1::Member;
 use plantao_proto::public::v1::{ComputerLock, LockEvent, LockEventKind, LockKeeper, LockState, LockVerdict};
 use plantao_text::Phrase;
-use serde_json::{Map, Value, json};
 
 pub(super) struct LockView<'a> {
     pub(super) lang: Lang,
@@ -50,7 +50,7 @@ impl<'a> LockView<'a> {
         }
         Report {
             kind: "lock_status",
-            head: Map::from_iter([("since".to_owned(), since_ms.and_then(time::rfc3339).into())]),
+            head: object! { since: Option<String> = since_ms.and_then(time::rfc3339) },
             items: Items::Many("locks", servers.iter().map(lock_json).collect()),
             table: self.table(servers, footer),
         }
@@ -74,7 +74,7 @@ impl<'a> LockView<'a> {
         let order = if order == LockAction::Block { "block" } else { "allow" };
         Report {
             kind: "lock_order",
-            head: Map::from_iter([("order".to_owned(), order.into()), ("logged".to_owned(), (*is_logged).into())]),
+            head: object! { order: &str = order, logged: bool = (*is_logged) },
             items: Items::One("lock", lock_json(server)),
             table: self.table(std::slice::from_ref(server), footer),
         }
@@ -171,33 +171,14 @@ impl<'a> LockView<'a> {
     }
 }
 
-/// The line of `plantao status`: the units, grouped by the state of their locks.
-pub(crate) fn states_line<'a>(members: impl Iterator<Item = &'a Member>, lang: Lang) -> Option<String> {
-    let units: Vec<&Member> = members.filter(|member| member.keyed).collect();
-    let group = |state: LockState| {
-        let names: Vec<&str> = units.iter().filter(|unit| state_of(unit) == state).map(|unit| &*unit.name).collect();
-        (!names.is_empty()).then(|| format!("{} ({})", names.join(", "), lang.word(state_word(state).0)))
+pub(super) fn lock_json(server: &ComputerLock) -> Object {
+    let unlock_server = |unlock_server: &LockKeeper| {
+        object! {
+            node_id: u64 = unlock_server.node_id,
+            name: &str = &unlock_server.name,
+            answers: bool = unlock_server.answers,
+        }
     };
-    let states = [LockState::Locked, LockState::OldKeysMayRemain, LockState::NotLocked];
-    let groups: Vec<String> = states.into_iter().filter_map(group).collect();
-    (!groups.is_empty()).then(|| say!(lang, "lock-states", groups = groups.join("; ")))
-}
-
-/// Returns the lock's state for JSON. `None` for an off-site node, which is never locked.
-pub(crate) fn member_state(member: &Member) -> Option<&'static str> {
-    member.keyed.then(|| state_key(state_of(member)))
-}
-
-pub(super) fn state_of(member: &Member) -> LockState {
-    match (member.is_locked, member.may_hold_old_keys) {
-        (false, _) => LockState::NotLocked,
-        (true, false) => LockState::Locked,
-        (true, true) => LockState::OldKeysMayRemain,
-    }
-}
-
-pub(super) fn lock_json(server: &ComputerLock) -> Value {
-    let unlock_server = |unlock_server: &LockKeeper| json!({"node_id": unlock_server.node_id, "name": unlock_server.name, "answers": unlock_server.answers});
     let event = |event: &LockEvent| {
         let kind = match event.kind() {
             LockEventKind::OpenedByKeeper => "opened_by_keeper",
@@ -205,30 +186,30 @@ pub(super) fn lock_json(server: &ComputerLock) -> Value {
             LockEventKind::Refused => "refused",
             LockEventKind::Unspecified => "unknown",
         };
-        json!({"at": time::rfc3339(event.at_ms), "kind": kind, "address": event.address})
+        object! { at: Option<String> = time::rfc3339(event.at_ms), kind: &str = kind, address: &str = &event.address }
     };
     let verdict = match server.verdict() {
         LockVerdict::NotOpened => "not_opened",
         LockVerdict::Opened => "opened",
         LockVerdict::Unknown | LockVerdict::Unspecified => "unknown",
     };
-    json!({
-        "node_id": server.node_id,
-        "name": server.name,
-        "state": state_key(server.state()),
-        "removed": server.is_removed,
-        "closed_at": time::rfc3339_if_set(server.closed_ms),
-        "router_portable": server.has_portable_router,
-        "keys_replaced": server.keys_replaced,
-        "running": is_locked(server).then_some(server.is_running),
-        "blocked": server.is_blocked,
-        "moved": server.has_moved,
-        "router_known": server.has_router,
-        "keepers": Vec::from_iter(server.keepers.iter().map(unlock_server)),
-        "verdict": is_locked(server).then_some(verdict),
-        "last_open": time::rfc3339_if_set(server.last_open_ms),
-        "events": Vec::from_iter(server.events.iter().map(event)),
-    })
+    object! {
+        node_id: u64 = server.node_id,
+        name: &str = &server.name,
+        state: &str = state_key(server.state()),
+        removed: bool = server.is_removed,
+        closed_at: Option<String> = time::rfc3339_if_set(server.closed_ms),
+        router_portable: bool = server.has_portable_router,
+        keys_replaced: bool = server.keys_replaced,
+        running: Option<bool> = is_locked(server).then_some(server.is_running),
+        blocked: bool = server.is_blocked,
+        moved: bool = server.has_moved,
+        router_known: bool = server.has_router,
+        keepers: Vec<Object> = server.keepers.iter().map(unlock_server).collect(),
+        verdict: Option<&str> = is_locked(server).then_some(verdict),
+        last_open: Option<String> = time::rfc3339_if_set(server.last_open_ms),
+        events: Vec<Object> = server.events.iter().map(event).collect(),
+    }
 }
 
 fn is_locked(server: &ComputerLock) -> bool {
@@ -249,21 +230,5 @@ fn condition(server: &ComputerLock) -> (Phrase, Tone) {
         ComputerLock { has_moved: true, .. } => (Phrase("lock-moved"), Tone::Bad),
         ComputerLock { is_running: true, .. } => (Phrase("lock-running-word"), Tone::Good),
         _ => (Phrase("state-silent"), Tone::Warn),
-    }
-}
-
-fn state_word(state: LockState) -> (Phrase, Tone) {
-    match state {
-        LockState::Locked => (Phrase("lock-locked-word"), Tone::Good),
-        LockState::OldKeysMayRemain => (Phrase("lock-old-keys-may-remain"), Tone::Warn),
-        LockState::NotLocked | LockState::Unspecified => (Phrase("lock-not-locked-word"), Tone::Warn),
-    }
-}
-
-fn state_key(state: LockState) -> &'static str {
-    match state {
-        LockState::Locked => "locked",
-        LockState::OldKeysMayRemain => "old_keys_may_remain",
-        LockState::NotLocked | LockState::Unspecified => "not_locked",
     }
 }

@@ -11,10 +11,10 @@ use clap::Args;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use plantao_client::{AdminNode, Cluster};
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::admin::v1::{Certificate, KnownCertificate, NodeStanding};
 use plantao_text::Phrase;
-use serde_json::{Map, json};
 use std::collections::BTreeMap;
 
 /// `--due` shows the certificates that expire within this many days.
@@ -131,10 +131,15 @@ pub(super) fn view(
             let is_replaced = !leased && known.revoked_ms.is_none() && lasting.contains(&identity);
             let told = if is_replaced { say!(lang, "install-lease-provisional", state = told) } else { told };
             let server = servers.get(&identity);
-            let item = json!({
-                "serial": serial, "identity": identity, "state": state, "leased": leased,
-                "not_after": time::rfc3339(not_after_ms), "lease_days_left": known.lease_days_left, "node": server,
-            });
+            let item = object! {
+                serial: &str = &serial,
+                identity: &str = &identity,
+                state: &str = state,
+                leased: bool = leased,
+                not_after: Option<String> = time::rfc3339(not_after_ms),
+                lease_days_left: Option<u32> = known.lease_days_left,
+                node: Option<&String> = server,
+            };
             let server = server.map_or("–", String::as_str);
             (
                 item,
@@ -153,7 +158,7 @@ pub(super) fn view(
         .into();
     Report {
         kind: "lease_list",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::Many("certificates", items),
         table: Table::new(columns, rows),
     }

@@ -17,14 +17,14 @@ use crate::session::Session;
 use crate::time;
 use crate::time::Zone;
 use clap::Subcommand;
+use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::pki::{CertificateAuthority, IssuedLeaf, IssuedRecord, ReportKey};
 use plantao_net::transport::unix_seconds;
 use plantao_text::{Phrase, text};
-use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::time::SystemTime;
 
@@ -35,7 +35,8 @@ pub(crate) enum PkiCommand {
     Init {
         #[arg(long, value_name = "DIR", help = "help-pki-init-dir")]
         dir: PathBuf,
-        #[arg(long = "network", value_name = "NAME", help = "help-pki-init-network", id = "network")]
+        // The global option `--cluster` already has this field's name as its id.
+        #[arg(long = "network", id = "network", value_name = "NAME", help = "help-pki-init-network")]
         cluster: String,
     },
     #[command(about = "help-pki-issue")]
@@ -72,10 +73,14 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
             session.out.print_note(&text!("cli-root-made", directory = dir.display().to_string()));
             session.out.print_report(&Report {
                 kind: "authority",
-                head: Map::new(),
+                head: Object::default(),
                 items: Items::One(
                     "authority",
-                    json!({"cluster": ca.cluster().as_str(), "directory": dir, "roots": dir.join("ca.crt")}),
+                    object! {
+                        cluster: &str = ca.cluster().as_str(),
+                        directory: &Path = &dir,
+                        roots: PathBuf = dir.join("ca.crt"),
+                    },
                 ),
                 table: Table::pairs(
                     session.out.lang,
@@ -101,8 +106,8 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
             }
             let report = Report {
                 kind: "report_key",
-                head: Map::new(),
-                items: Items::One("report_key", json!({"key": file, "public": public})),
+                head: Object::default(),
+                items: Items::One("report_key", object! { key: &Path = &file, public: &Path = &public }),
                 table: Table::pairs(
                     session.out.lang,
                     vec![
@@ -137,30 +142,32 @@ fn parse<T: FromStr<Err: fmt::Display>>(field: &'static str, text: &str) -> Resu
     text.parse().map_err(|error: T::Err| Failure::BadValue { field, why: error.to_string() })
 }
 
-fn to_json(record: &IssuedRecord) -> Value {
+fn to_json(record: &IssuedRecord) -> Object {
     let seconds = |at: i64| time::rfc3339(at.saturating_mul(1_000));
-    json!({
-        "serial": record.serial,
-        "identity": record.identity,
-        "names": record.names,
-        "not_before": seconds(record.not_before),
-        "not_after": seconds(record.not_after),
-        "fingerprint": record.fingerprint,
-        "root": record.root,
-        "renewal_due": seconds(record.renewal_due()),
-        "revoked_at": record.revoked.and_then(|revoked| seconds(revoked.at)),
-        "revocation_reason": record.revoked.map(|revoked| revoked.reason.as_str()),
-    })
+    object! {
+        serial: &str = &record.serial,
+        identity: &str = &record.identity,
+        names: &[String] = &record.names,
+        not_before: Option<String> = seconds(record.not_before),
+        not_after: Option<String> = seconds(record.not_after),
+        fingerprint: &str = &record.fingerprint,
+        root: Option<&str> = record.root.as_deref(),
+        renewal_due: Option<String> = seconds(record.renewal_due()),
+        revoked_at: Option<String> = record.revoked.and_then(|revoked| seconds(revoked.at)),
+        revocation_reason: Option<&str> = record.revoked.map(|revoked| revoked.reason.as_str()),
+    }
 }
 
 fn issued_view(lang: Lang, zone: &Zone, issued: &IssuedLeaf) -> Report {
-    let mut item = to_json(&issued.record);
-    item["certificate"] = json!(issued.certificate);
-    item["key"] = json!(issued.key);
-    item["roots"] = json!(issued.roots);
+    let item = object! {
+        certificate: &Path = &issued.certificate,
+        key: &Path = &issued.key,
+        roots: &Path = &issued.roots,
+        ..to_json(&issued.record),
+    };
     Report {
         kind: "certificate",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::One("certificate", item),
         table: Table::pairs(
             lang,
@@ -192,7 +199,7 @@ fn list_view(lang: Lang, zone: &Zone, issued: &[IssuedRecord]) -> Report {
     });
     Report {
         kind: "certificate_list",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::Many("certificates", issued.iter().map(to_json).collect()),
         table: Table::new(
             vec![
@@ -249,8 +256,7 @@ pub(crate) mod samples {
                 outcome: Err(format!("10.0.0.2:7401: {}", crate::golden::timed_out())),
             },
         ];
-        let mut head = Map::new();
-        head.insert("number".to_owned(), json!(7));
+        let head = object! { number: u64 = 7 };
         nodes::install_results_view("revocation_list", head, lang, &done)
     }
 }

@@ -6,13 +6,13 @@ use crate::failure::{Failure, error_chain};
 use crate::output::{Column, Items, Report, Table};
 use crate::session::Session;
 use plantao_client::AdminNode;
+use plantao_json::{Object, object};
 use plantao_messages::Lang;
 use plantao_net::pki::CertificateAuthority;
 use plantao_proto::admin::v1::{
     GetCertificateRequest, GetCertificateResponse, GetStatusResponse, InstallRevocationsRequest, InstallRootsRequest,
 };
 use plantao_text::{Phrase, text};
-use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 use std::future::Future;
 
@@ -150,19 +150,14 @@ pub(super) fn failure_detail(failure: &Failure) -> String {
 }
 
 /// Returns the table of each node's result.
-pub(super) fn install_results_view(
-    kind: &'static str,
-    head: Map<String, Value>,
-    lang: Lang,
-    done: &[InstallResult],
-) -> Report {
+pub(super) fn install_results_view(kind: &'static str, head: Object, lang: Lang, done: &[InstallResult]) -> Report {
     let items = done.iter().map(|one| {
-        json!({
-            "node": one.node,
-            "done": one.outcome.is_ok(),
-            "detail": one.outcome.as_ref().ok().filter(|detail| !detail.is_empty()),
-            "error": one.outcome.as_ref().err(),
-        })
+        object! {
+            node: &str = &one.node,
+            done: bool = one.outcome.is_ok(),
+            detail: Option<&String> = one.outcome.as_ref().ok().filter(|detail| !detail.is_empty()),
+            error: Option<&String> = one.outcome.as_ref().err(),
+        }
     });
     let rows = done.iter().map(|one| {
         let (word, detail) = match &one.outcome {
@@ -186,7 +181,7 @@ pub(super) fn install_results_view(
 pub(super) fn report(
     session: &Session,
     kind: &'static str,
-    head: Map<String, Value>,
+    head: Object,
     done: &[InstallResult],
 ) -> Result<Exit, Failure> {
     session.out.print_report(&install_results_view(kind, head, session.out.lang, done))?;

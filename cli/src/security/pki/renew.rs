@@ -15,16 +15,15 @@ use crate::failure::Failure;
 use crate::session::Session;
 use crate::time;
 use clap::Args;
+use plantao_json::Object;
 use plantao_messages::Lang;
 use plantao_net::config::Ports;
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, LIST_LIFETIME, RenewWhen, Renewal, Request};
 use plantao_proto::admin::v1::{GetCertificateRequest, InstallCertificateRequest, RequestCertificateRequest};
 use plantao_text::{Phrase, text};
-use serde_json::Map;
 use std::path::PathBuf;
 use std::time::SystemTime;
 
-/// Whose certificates.
 #[derive(Debug, Args)]
 pub(crate) struct RenewArgs {
     #[command(flatten)]
@@ -130,7 +129,7 @@ async fn nodes(args: &RenewArgs, ca: &CertificateAuthority, session: &Session) -
     if done.iter().all(|one| one.outcome.is_ok()) {
         refresh_revocation_lists(ca, &nodes, &mut done).await?;
     }
-    report(session, "renewal", Map::new(), &done)
+    report(session, "renewal", Object::default(), &done)
 }
 
 /// Renews these nodes' certificates one at a time, and stops at the first failure.

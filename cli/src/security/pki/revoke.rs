@@ -6,32 +6,31 @@ use super::parse;
 use crate::certificates::ca::CaArgs;
 use crate::certificates::leaving_server;
 use crate::certificates::leaving_server::ServerCertificates;
-use crate::cluster::member;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
+use crate::session::members::find_gone_nodes;
 use crate::time;
 use clap::Args;
+use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_net::identity::Identity;
 use plantao_net::pki::{CertificateAuthority, IssuedRecord, RevocationReason, SignedLists};
 use plantao_proto::admin::v1::{Certificate, KnownCertificate};
 use plantao_text::{Phrase, text};
-use serde_json::{Map, json};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 const DAY_SECONDS: u64 = 86_400;
 
-/// What is taken back.
 #[derive(Debug, Args)]
 pub(crate) struct RevokeArgs {
     #[command(flatten)]
     ca: CaArgs,
     #[arg(help = "help-pki-revoke-whom")]
     whom: String,
-    #[arg(long = "machine", conflicts_with_all = ["dir", "push"], help = "help-pki-revoke-machine", id = "machine")]
+    #[arg(long = "machine", conflicts_with_all = ["dir", "push"], help = "help-pki-revoke-machine")]
     server: bool,
     #[arg(long, conflicts_with = "dir", help = "help-pki-revoke-cascade")]
     cascade: bool,
@@ -46,7 +45,6 @@ pub(crate) struct RevokeArgs {
     yes: bool,
 }
 
-/// Where the lists go.
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("where").required(true).multiple(true).args(["out", "push"]))]
 pub(crate) struct CrlArgs {
@@ -77,8 +75,7 @@ pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit, 
     if args.push {
         let lists = sign_revocation_lists(&ca, args.days, session)?;
         let nodes = NodeCertificates::fetch(session, &ca).await?;
-        let mut head = json_head(&lists);
-        head.insert("revoked".to_owned(), revoked.iter().map(super::to_json).collect());
+        let head = object! { revoked: Vec<Object> = revoked.iter().map(super::to_json).collect(), ..json_head(&lists) };
         let done = nodes.push_revocation_lists(&lists.pem).await;
         if nodes.responding.iter().any(|one| one.status.leader_id != 0) {
             // Also records the revocation in the cluster, for nodes that are down or join later. Only the list, which needs no
@@ -126,7 +123,7 @@ async fn cancel_revoked_operators_work(
 
 async fn revoke_server(args: &RevokeArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
-    let keys = ServerCertificates::find(session, member::find_gone_nodes(session, &args.whom).await?, None).await?;
+    let keys = ServerCertificates::find(session, find_gone_nodes(session, &args.whom).await?, None).await?;
     let servers = leases::server_names_by_identity(&cluster).await;
     confirm(&keys.certificates, args.yes, label, session)?;
     keys.revoke(session).await?;
@@ -157,7 +154,7 @@ pub(crate) async fn crl(args: CrlArgs, session: &Session) -> Result<Exit, Failur
     let mut head = json_head(&lists);
     if let Some(file) = &args.out {
         write_atomically(file, &lists.pem)?;
-        head.insert("file".to_owned(), json!(file));
+        head.extend(object! { file: &Path = file });
     }
     if args.push {
         let nodes = NodeCertificates::fetch(session, &ca).await?;
@@ -167,8 +164,8 @@ pub(crate) async fn crl(args: CrlArgs, session: &Session) -> Result<Exit, Failur
     let until = session.zone.format_minute(lists.next_update.saturating_mul(1_000), session.out.lang);
     session.out.print_report(&Report {
         kind: "revocation_list",
-        head: Map::new(),
-        items: Items::One("revocation_list", head.into()),
+        head: Object::default(),
+        items: Items::One("revocation_list", head),
         table: Table::pairs(
             session.out.lang,
             vec![
@@ -191,12 +188,12 @@ fn sign_revocation_lists(ca: &CertificateAuthority, days: u64, session: &Session
     Ok(lists)
 }
 
-fn json_head(lists: &SignedLists) -> Map<String, serde_json::Value> {
-    let mut head = Map::new();
-    head.insert("number".to_owned(), lists.number.into());
-    head.insert("next_update".to_owned(), time::rfc3339(lists.next_update.saturating_mul(1_000)).into());
-    head.insert("revoked_count".to_owned(), lists.revoked.into());
-    head
+fn json_head(lists: &SignedLists) -> Object {
+    object! {
+        number: u64 = lists.number,
+        next_update: Option<String> = time::rfc3339(lists.next_update.saturating_mul(1_000)),
+        revoked_count: usize = lists.revoked,
+    }
 }
 
 /// Replaces the file atomically, because a node may be reading it.

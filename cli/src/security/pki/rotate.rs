@@ -17,13 +17,13 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::{Session, context};
 use clap::{Args, Subcommand};
+use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_net::identity::Identity;
 use plantao_net::pki::{CertificateAuthority, IssuedRecord, LIST_LIFETIME};
 use plantao_net::transport::{Fingerprint, unix_seconds};
 use plantao_proto::admin::v1::{Certificate, KnownCertificate};
 use plantao_text::{Phrase, text};
-use serde_json::{Map, json};
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
@@ -40,7 +40,6 @@ pub(crate) enum RotateCommand {
     Finish(FinishArgs),
 }
 
-/// Where the authority is.
 #[derive(Debug, Args)]
 pub(crate) struct StepArgs {
     #[command(flatten)]
@@ -49,7 +48,6 @@ pub(crate) struct StepArgs {
     yes: bool,
 }
 
-/// Where the authority is, and who may be left behind.
 #[derive(Debug, Args)]
 pub(crate) struct FinishArgs {
     #[command(flatten)]
@@ -323,11 +321,8 @@ fn is_root(bytes: &[u8], root: &Fingerprint) -> bool {
     bytes == root.as_bytes()
 }
 
-fn json_head(step: &str, root: &Fingerprint) -> Map<String, serde_json::Value> {
-    let mut head = Map::new();
-    head.insert("step".to_owned(), json!(step));
-    head.insert("root".to_owned(), json!(root.to_string()));
-    head
+fn json_head(step: &str, root: &Fingerprint) -> Object {
+    object! { step: &str = step, root: String = root.to_string() }
 }
 
 #[cfg(test)]

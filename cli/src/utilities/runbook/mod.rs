@@ -18,13 +18,13 @@ use crate::output::{Items, Report, Table, pages as output};
 use crate::session::{Session, ids};
 use crate::time;
 use clap::Args;
+use plantao_json::{Object, object};
 use plantao_messages::runbook::{RunbookCluster, RunbookNode};
 use plantao_messages::todo::RUNBOOKS;
 use plantao_messages::{Lang, runbook};
 use plantao_proto::admin::v1::settle_todo_request::Decision;
 use plantao_proto::admin::v1::{GetStatusResponse, Member, NodeRole, SettleTodoRequest, StepDone};
 use plantao_text::{Phrase, text};
-use serde_json::{Map, json};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -32,7 +32,6 @@ use std::path::{Path, PathBuf};
 const CONTACTS_MAX: usize = 12;
 const CONTACT_BYTES_MAX: usize = 120;
 
-/// Where to, and whom to call.
 #[derive(Debug, Args)]
 pub(crate) struct RunbookArgs {
     #[arg(long, value_name = "DIR", help = "help-runbook-out")]
@@ -144,10 +143,11 @@ fn join_pages(pages: &[RunbookPage]) -> String {
 }
 
 fn document(pages: &[RunbookPage]) -> Report {
-    let item = |page: &RunbookPage| json!({ "file": page.file, "title": page.title, "text": page.text });
+    let item =
+        |page: &RunbookPage| object! { file: &str = &page.file, title: &str = &page.title, text: &str = &page.text };
     Report {
         kind: "runbook",
-        head: Map::new(),
+        head: Object::default(),
         items: Items::Many("pages", pages.iter().map(item).collect()),
         table: Table::default(),
     }

@@ -1,8 +1,10 @@
 //! A fixed cluster of two units and an off-site node, and variants with another leader or with no leader.
 
 use super::*;
+use crate::args::Cli;
 use crate::golden::{SAMPLE_TIME_MS, commands_in, shell_words, zone};
 use crate::help;
+use clap::CommandFactory;
 
 fn member(node_id: u64, name: &str, role: NodeRole, keyed: bool) -> Member {
     Member {
@@ -69,7 +71,7 @@ fn every_runbook_command_parses() {
         let pages = runbook::pages(&named(&answers, &[]));
         for page in &pages {
             for command in commands_in(&page.text) {
-                let parsed = help::help_tree(Lang::En).try_get_matches_from(shell_words(&command));
+                let parsed = help::help_tree(Cli::command(), Lang::En).try_get_matches_from(shell_words(&command));
                 assert!(parsed.is_ok(), "{}: {command}\n{}", page.file, parsed.unwrap_err());
             }
             assert!(page.text.starts_with(&format!("# {}\n", page.title)));

@@ -3,12 +3,12 @@
 
 use super::super::clinic::people::{CODE, PASSWORD};
 use plantao_client::AdminNode;
+use plantao_json::{Object, object};
 use plantao_messages::Lang;
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_node_local::local_cluster::load::Load;
 use plantao_proto::admin::v1::{GetStatusResponse, NodeRole};
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
@@ -89,7 +89,7 @@ struct State {
 
 struct ObservedNode {
     id: u64,
-    description: Value,
+    description: Object,
     status: Option<(Instant, GetStatusResponse)>,
 }
 
@@ -97,7 +97,11 @@ impl Dashboard {
     pub(super) fn new(cluster: &LocalCluster, port: u16, lang: Lang, guide: Guide) -> Self {
         let nodes = cluster.nodes().iter().map(|node| ObservedNode {
             id: node.id(),
-            description: json!({ "name": node.name(), "is_unit": node.spec().keyed, "address": node.public() }),
+            description: object! {
+                name: &str = node.name(),
+                is_unit: bool = node.spec().keyed,
+                address: String = node.public(),
+            },
             status: None,
         });
         Self {
@@ -165,18 +169,18 @@ impl Dashboard {
     }
 
     /// Returns the data that never changes while the control room runs.
-    pub(super) fn introduction(&self) -> Value {
-        json!({
-            "lang": if self.lang == Lang::PtBr { "pt-BR" } else { "en" },
-            "nodes": Vec::from_iter(self.state().nodes.iter().map(|seen| &seen.description)),
-            "guide": self.guide,
-            "password": PASSWORD,
-            "code": CODE,
-            "has_browser": super::server::chromium().is_some(),
-        })
+    pub(super) fn introduction(&self) -> Object {
+        object! {
+            lang: &str = if self.lang == Lang::PtBr { "pt-BR" } else { "en" },
+            nodes: Vec<&Object> = self.state().nodes.iter().map(|seen| &seen.description).collect(),
+            guide: &Guide = &self.guide,
+            password: &str = PASSWORD,
+            code: &str = CODE,
+            has_browser: bool = super::server::chromium().is_some(),
+        }
     }
 
-    pub(super) fn snapshot(&self) -> Value {
+    pub(super) fn snapshot(&self) -> Object {
         let mut state = self.state();
         state.looked_at = Some(Instant::now());
         let reached_by = |from: &ObservedNode| {
@@ -186,14 +190,14 @@ impl Dashboard {
             };
             Some(Vec::from_iter(state.nodes.iter().map(reaches)))
         };
-        json!({
-            "reaches": Vec::from_iter(state.nodes.iter().map(reached_by)),
-            "leader": state.leader(),
-            "confirmed": self.load.get().map_or(0, Load::acknowledged_count),
-            "order": state.order,
-            "fault": state.fault(),
-            "events": state.events,
-        })
+        object! {
+            reaches: Vec<Option<Vec<bool>>> = state.nodes.iter().map(reached_by).collect(),
+            leader: Option<usize> = state.leader(),
+            confirmed: usize = self.load.get().map_or(0, Load::acknowledged_count),
+            order: &Option<FaultOrder> = &state.order,
+            fault: Option<FaultOrder> = state.fault(),
+            events: &VecDeque<Event> = &state.events,
+        }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {

@@ -1,7 +1,7 @@
 //! The control room: a web page on loopback whose buttons inject and repair faults in the demo's cluster, one at a time.
 //!
 //! ```text
-//! button ─► server ─► Board.order ─► Room::follow: the fault ─► writes flow again ─► all are read back ─► Board.events
+//! button ─► server ─► Dashboard ─► run_pending_order: the fault ─► writes flow again ─► all are read back ─► Dashboard
 //! ```
 
 mod board;
@@ -10,9 +10,10 @@ mod server;
 pub(super) use board::Guide;
 
 use super::figures::millis;
-use super::foreground::DemoParts;
+use super::link_switches::LinkSwitches;
 use super::printer::Printer;
 use super::scenarios::damage;
+use super::web_apps::WebApp;
 use anyhow::{Context as _, ensure};
 use board::{Dashboard, Event, Fault, FaultOrder, Proof};
 use plantao_client::{Cluster, ConnectOptions};
@@ -35,6 +36,13 @@ const LOAD: LoadOptions =
 /// This many writes after a change show that the cluster works. Fewer could have been in flight before the change.
 const WRITES_TO_CONFIRM: usize = 20;
 
+/// The parts of the demo other than the nodes: link switches, web apps and the guide.
+pub(super) struct DemoParts {
+    pub(super) switches: LinkSwitches,
+    pub(super) web_apps: Vec<WebApp>,
+    pub(super) guide: Guide,
+}
+
 pub(super) struct ControlRoom {
     board: Arc<Dashboard>,
     client: Cluster,
@@ -44,7 +52,7 @@ pub(super) struct ControlRoom {
 
 impl ControlRoom {
     pub(super) async fn open(cluster: &LocalCluster, lang: Lang, guide: Guide) -> anyhow::Result<Self> {
-        let port = super::web_apps::free_port(USUAL_PORT)?;
+        let port = super::ports::free_port(USUAL_PORT)?;
         let listener =
             TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await.context(Phrase("server-control-room-no-port"))?;
         let (board, mut tasks) = (Arc::new(Dashboard::new(cluster, port, lang, guide)), JoinSet::new());
@@ -103,7 +111,7 @@ impl ControlRoom {
             }
             (Fault::Plug, true) => {
                 cluster.start(at).await?;
-                web_app.map_or(Ok(()), super::web_apps::WebApp::plug_in)?;
+                web_app.map_or(Ok(()), WebApp::plug_in)?;
             }
             (Fault::Cut, false) => std::fs::write(stage.switches.file(node), [])?,
             (Fault::Cut, true) => drop(std::fs::remove_file(stage.switches.file(node))),

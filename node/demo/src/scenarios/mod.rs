@@ -3,6 +3,7 @@
 pub(crate) mod cut_off;
 pub(crate) mod damage;
 pub(crate) mod drill;
+mod gateway;
 mod images;
 mod proof;
 pub(crate) mod sequence;

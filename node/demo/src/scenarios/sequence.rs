@@ -67,7 +67,7 @@ pub(crate) async fn run_scenario(
     Box::pin(images::run_scenario(cluster, &client, &files, &mut figures, printer)).await?;
     Box::pin(faults(options, cluster, &client, &mut figures, printer)).await?;
     Box::pin(super::cut_off::run_scenario(cluster, &client, &mut figures, printer)).await?;
-    Box::pin(crate::gateway::run_scenario(cluster, &mut figures, printer)).await?;
+    Box::pin(super::gateway::run_scenario(cluster, &mut figures, printer)).await?;
     proof::run_scenario(cluster, &mut figures, printer).await?;
     super::drill::run_scenario(cluster, &mut figures, printer).await?;
 

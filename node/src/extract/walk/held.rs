@@ -5,11 +5,11 @@ use super::{Extractor, uuid};
 use anyhow::Result;
 use data_encoding::BASE64;
 use plantao_import::{CarriedLine, CarriedRecord};
+use plantao_json::object;
 use plantao_node_rules::rows::{HeldReason, HeldRow, PAGE_ROWS_MAX, prefix};
 use plantao_node_rules::{PatientId, RecordId, rows};
 use plantao_node_store::crypto::Kind;
 use plantao_node_store::storage::fs::create_dir_durably;
-use serde_json::json;
 
 const FOLDER: &str = "held";
 
@@ -30,7 +30,11 @@ impl Extractor<'_> {
 
     fn held_item(&mut self, patient: PatientId, item: RecordId, row: &HeldRow) -> Result<()> {
         let source = rows::import(self.plain.view(), row.import)?.map(|import| import.source).unwrap_or_default();
-        let mut line = json!({ "patient": patient.to_string(), "source": source, "reason": reason(row.reason) });
+        let mut line = object! {
+            patient: String = patient.to_string(),
+            source: &str = &source,
+            reason: &str = reason(row.reason),
+        };
         let mut carried = None;
         if let Some(record) = &row.record {
             let document =
@@ -38,8 +42,11 @@ impl Extractor<'_> {
             let path = format!("{FOLDER}/{}", uuid(*item.as_bytes()));
             create_dir_durably(&self.out.path(FOLDER))?;
             std::fs::write(self.out.path(&path), &document)?;
-            (line["kind"], line["path"]) = (record.kind.as_str().into(), path.into());
-            line["authored_at"] = convert::time(record.authored_at).into();
+            line.extend(object! {
+                kind: &str = &record.kind,
+                path: &str = &path,
+                authored_at: String = convert::time(record.authored_at),
+            });
             let (kind, authored_ms) = (record.kind.clone(), record.authored_at.millis());
             carried = Some(CarriedRecord { kind, authored_ms, base64: BASE64.encode(&document) });
         }

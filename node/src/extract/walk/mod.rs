@@ -15,6 +15,7 @@ use minicbor::Decode;
 use plantao_client::record_fingerprint::fingerprint;
 use plantao_import::{CLUSTER_LABEL, CarriedLine};
 use plantao_import_read::is_fhir_id;
+use plantao_json::{Object, object};
 use plantao_net::id::{LabelKind, id_for_label};
 use plantao_net::time::TIME_MS_MIN;
 use plantao_node_clinic::agenda::details::BookingDetails;
@@ -30,7 +31,6 @@ use plantao_node_rules::rows::{
 use plantao_node_rules::{rows, *};
 use plantao_node_store::crypto::Kind;
 use plantao_text::{Phrase, text};
-use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
 
@@ -396,10 +396,15 @@ impl<'a> Extractor<'a> {
         let (bytes, _) = open(&self.plain, row.version)?;
         let (by, unit) = (open(&self.plain, 1)?.1.by, self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id);
         let ending = if row.withdrawn_in.is_some() { ".withdrawn" } else { "" };
-        let mut line = self.store(&document, format!("records/{}{ending}", uuid(id)), &bytes)?;
-        line["authored_at"] = json!((row.authored_at.millis() > TIME_MS_MIN).then(|| convert::time(row.authored_at)));
-        (line["unit"], line["by"], line["author"]) =
-            (unit.as_str().into(), by.to_string().into(), json!(self.authors.get(&by)));
+        let file = self.store(&document, format!("records/{}{ending}", uuid(id)), &bytes)?;
+        let mut line = object! {
+            authored_at: Option<String> = (row.authored_at.millis() > TIME_MS_MIN)
+                .then(|| convert::time(row.authored_at)),
+            unit: &str = &unit,
+            by: String = by.to_string(),
+            author: Option<&String> = self.authors.get(&by),
+            ..file,
+        };
         let subject = ImportSubject::Record(RecordId::from_bytes(id));
         let imported = self.imported(subject)?;
         let imported_digests =
@@ -411,7 +416,7 @@ impl<'a> Extractor<'a> {
             // A withdrawn record stays in the extract, but an import must not put it back into the chart.
             let frame = open(&self.plain, version)?.1.reason.unwrap_or_default();
             let reason = self.plain.decrypt_for_patient(row.patient, &id, version, Kind::Reason, &frame)?;
-            line["withdrawn"] = String::from_utf8_lossy(&reason).into();
+            line.extend(object! { withdrawn: &str = &String::from_utf8_lossy(&reason) });
         } else {
             let mut resource = convert::record(&uuid(id), row, &bytes);
             // An imported record keeps the authorship that its source gave it. The person who imported it is not its author.
@@ -454,22 +459,29 @@ impl<'a> Extractor<'a> {
     fn version(&mut self, document: &DocumentVersion<'_>, change: &VersionChange<'_>, bytes: &[u8]) -> Result<()> {
         let mut line =
             self.store(document, format!("{}/{}.v{}", document.folder, uuid(document.id), document.version), bytes)?;
-        (line["at"], line["by"]) = (convert::time(change.at).into(), change.by.to_string().into());
-        line["author"] = json!(self.authors.get(&change.by));
+        line.extend(object! {
+            at: String = convert::time(change.at),
+            by: String = change.by.to_string(),
+            author: Option<&String> = self.authors.get(&change.by),
+        });
         if let Some((version, frame)) = change.reason {
             let reason =
                 self.plain.decrypt_for_patient(document.patient, &document.id, version, Kind::Reason, frame)?;
-            line["reason"] = String::from_utf8_lossy(&reason).into();
+            line.extend(object! { reason: &str = &String::from_utf8_lossy(&reason) });
         }
         Ok(self.out.line("versions.ndjson", line)?)
     }
 
-    fn store(&self, document: &DocumentVersion<'_>, path: String, bytes: &[u8]) -> Result<Value> {
+    fn store(&self, document: &DocumentVersion<'_>, path: String, bytes: &[u8]) -> Result<Object> {
         std::fs::write(self.out.path(&path), bytes)?;
         let DocumentVersion { patient, kind, version, .. } = document;
-        Ok(
-            json!({ "path": path, "patient": patient.to_string(), "kind": kind, "version": version, "bytes": bytes.len() }),
-        )
+        Ok(object! {
+            path: &str = &path,
+            patient: String = patient.to_string(),
+            kind: &str = kind,
+            version: u32 = *version,
+            bytes: usize = bytes.len(),
+        })
     }
 }
 

@@ -5,6 +5,7 @@ use super::{Extractor, state_in_portuguese};
 use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_fhir::purpose_code;
+use plantao_json::{Object, object};
 use plantao_node_clinic::outbox::{OutboxAction, OutboxEntry};
 use plantao_node_clinic::pipeline::handle::{DemographicsContent, Draft, Error};
 use plantao_node_rules::Command;
@@ -12,7 +13,6 @@ use plantao_node_rules::clinic::agenda::{BookingAmendment, Slot};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
 use plantao_node_rules::rows::{PendingRow, prefix};
 use plantao_node_store::storage::fs::create_dir_durably;
-use serde_json::{Value, json};
 
 const FOLDER: &str = "pending";
 
@@ -23,71 +23,81 @@ impl Extractor<'_> {
             return Err(Error::Erased.into());
         }
         let requests = self.plain.pending_steps(row)?;
-        let line = json!({
-            "id": row.id.to_string(),
-            "unit": self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id,
-            "topic": row.topic.name(),
-            "code": row.code,
-            "patient": row.patient.map(|patient| patient.to_string()),
-            "made_at": convert::time(row.made_at),
-            "last_made_at": convert::time(row.last_made_at),
-            "node": row.node.0,
-            "requests": requests.iter().map(|entry| self.request(entry)).collect::<Result<Vec<_>>>()?,
-        });
+        let line = object! {
+            id: String = row.id.to_string(),
+            unit: String = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id,
+            topic: &str = row.topic.name(),
+            code: u32 = row.code,
+            patient: Option<String> = row.patient.map(|patient| patient.to_string()),
+            made_at: String = convert::time(row.made_at),
+            last_made_at: String = convert::time(row.last_made_at),
+            node: u64 = row.node.0,
+            requests: Vec<Object> = requests.iter().map(|entry| self.request(entry)).collect::<Result<Vec<_>>>()?,
+        };
         Ok(self.out.line("pending.ndjson", line)?)
     }
 
-    fn request(&self, entry: &OutboxEntry) -> Result<Value> {
-        let mut line = entry.draft().map_or_else(|| json!({}), |draft| self.fields(draft));
-        line["action"] = entry.action().map(OutboxAction::name).into();
-        line["made_at"] = convert::time(entry.origin.made_at).into();
-        line["by"] = entry.actor.id.to_string().into();
+    fn request(&self, entry: &OutboxEntry) -> Result<Object> {
+        let mut line = object! {
+            action: Option<&str> = entry.action().map(OutboxAction::name),
+            made_at: String = convert::time(entry.origin.made_at),
+            by: String = entry.actor.id.to_string(),
+            ..entry.draft().map(|draft| self.fields(draft)).unwrap_or_default(),
+        };
         if let Some(file) = entry.file() {
-            line["file"] = json!({
-                "id": file.image.image.to_string(),
-                "name": file.content.name,
-                "remarks": file.content.remarks,
-                "bytes": file.image.bytes,
-                "sha256": HEXLOWER.encode(&file.found.sha256),
+            line.extend(object! {
+                file: Object = object! {
+                    id: String = file.image.image.to_string(),
+                    name: &str = &file.content.name,
+                    remarks: &str = &file.content.remarks,
+                    bytes: u64 = file.image.bytes,
+                    sha256: String = HEXLOWER.encode(&file.found.sha256),
+                },
             });
         }
         if let Some(document) = entry.draft().map(document).filter(|document| !document.is_empty()) {
             let path = format!("{FOLDER}/{}", entry.origin.request);
             create_dir_durably(&self.out.path(FOLDER))?;
             std::fs::write(self.out.path(&path), document)?;
-            line["path"] = path.into();
+            line.extend(object! { path: &str = &path });
         }
         Ok(line)
     }
 
     /// Returns the fields of a request, without its document.
-    fn fields(&self, draft: &Draft) -> Value {
+    fn fields(&self, draft: &Draft) -> Object {
         match draft {
             Draft::Patient { content, .. } | Draft::AmendPatient { content, .. } => person(content),
-            Draft::Book { id, slot, encaixe_reason, .. } | Draft::Move { id, slot, encaixe_reason, .. } => {
-                json!({ "booking": id.to_string(), "slot": self.slot(slot), "encaixe_reason": encaixe_reason })
-            }
-            Draft::State { id, state, reason, .. } => {
-                json!({ "booking": id.to_string(), "state": state_in_portuguese(*state), "reason": reason })
-            }
-            Draft::Service { id, service, .. } => json!({ "booking": id.to_string(), "service": service }),
+            Draft::Book { id, slot, encaixe_reason, .. } | Draft::Move { id, slot, encaixe_reason, .. } => object! {
+                booking: String = id.to_string(),
+                slot: Object = self.slot(slot),
+                encaixe_reason: Option<&str> = encaixe_reason.as_deref(),
+            },
+            Draft::State { id, state, reason, .. } => object! {
+                booking: String = id.to_string(),
+                state: &str = state_in_portuguese(*state),
+                reason: &str = reason,
+            },
+            Draft::Service { id, service, .. } => object! { booking: String = id.to_string(), service: &str = service },
             Draft::Plain(Command::AmendAppointment(amend)) => {
                 let is_confirmed = amend.amendment == BookingAmendment::Confirmed(true);
-                json!({ "booking": amend.appointment.to_string(), "confirmed": is_confirmed })
+                object! { booking: String = amend.appointment.to_string(), confirmed: bool = is_confirmed }
             }
-            Draft::Record { id, kind, .. } => json!({ "record": id.to_string(), "kind": kind }),
-            Draft::AmendRecord { id, reason, .. } => json!({ "record": id.to_string(), "reason": reason }),
+            Draft::Record { id, kind, .. } => object! { record: String = id.to_string(), kind: &str = kind },
+            Draft::AmendRecord { id, reason, .. } => object! { record: String = id.to_string(), reason: &str = reason },
             Draft::WithdrawRecord { id, reason, undo, .. } => {
-                json!({ "record": id.to_string(), "reason": reason, "undo": undo })
+                object! { record: String = id.to_string(), reason: &str = reason, undo: bool = *undo }
             }
             Draft::Consent { id, purposes, .. } => {
                 let purposes: Vec<_> =
                     purposes.iter().map(|purpose| purpose_code(&convert::purpose(purpose))).collect();
-                json!({ "consent": id.to_string(), "purposes": purposes })
+                object! { consent: String = id.to_string(), purposes: &[&str] = &purposes }
             }
-            Draft::RevokeConsent { id, reason, .. } => json!({ "consent": id.to_string(), "reason": reason }),
-            Draft::BreakGlass(_, reason) => json!({ "reason": reason }),
-            Draft::Plain(Command::ManagePerson(manage)) => json!({ "person": manage.0.to_string() }),
+            Draft::RevokeConsent { id, reason, .. } => {
+                object! { consent: String = id.to_string(), reason: &str = reason }
+            }
+            Draft::BreakGlass(_, reason) => object! { reason: &str = reason },
+            Draft::Plain(Command::ManagePerson(manage)) => object! { person: String = manage.0.to_string() },
             // No other request becomes a pending item.
             Draft::Unit { .. }
             | Draft::Practitioner { .. }
@@ -99,27 +109,32 @@ impl Extractor<'_> {
             | Draft::Rename(..)
             | Draft::BookingDocument { .. }
             | Draft::Hold(..)
-            | Draft::Block(..) => json!({}),
+            | Draft::Block(..) => Object::default(),
         }
     }
 
-    fn slot(&self, slot: &Slot) -> Value {
+    fn slot(&self, slot: &Slot) -> Object {
         let name = |kind, id| self.directory_entry(kind, id).ok().map(|directory_entry| directory_entry.name);
-        json!({
-            "start": convert::time(slot.interval.start),
-            "end": convert::time(slot.interval.end),
-            "practitioner": name(prefix::PRACTITIONER, slot.practitioner.as_bytes()),
-            "room": name(prefix::ROOM, slot.room.as_bytes()),
-        })
+        object! {
+            start: String = convert::time(slot.interval.start),
+            end: String = convert::time(slot.interval.end),
+            practitioner: Option<String> = name(prefix::PRACTITIONER, slot.practitioner.as_bytes()),
+            room: Option<String> = name(prefix::ROOM, slot.room.as_bytes()),
+        }
     }
 }
 
-fn person(content: &DemographicsContent) -> Value {
+fn person(content: &DemographicsContent) -> Object {
     let DemographicsContent { name, social_name, cpf, birth_date, phones, email, death, document: _ } = content;
-    json!({
-        "name": name, "social_name": social_name, "cpf": cpf, "birth_date": birth_date, "phones": phones, "email": email,
-        "death": death,
-    })
+    object! {
+        name: &str = name,
+        social_name: Option<&str> = social_name.as_deref(),
+        cpf: &str = cpf,
+        birth_date: &str = birth_date,
+        phones: &[String] = phones,
+        email: &str = email,
+        death: Option<&str> = death.as_deref(),
+    }
 }
 
 /// Returns the request's document, exactly as the client sent it.

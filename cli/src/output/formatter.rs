@@ -1,0 +1,35 @@
+//! Formats times and names in the user's language and time zone.
+
+use crate::time::Zone;
+use plantao_messages::{Lang, say, span};
+
+/// The user's language and time zone.
+pub(crate) struct Formatter<'a> {
+    pub(crate) lang: Lang,
+    pub(crate) zone: &'a Zone,
+}
+
+impl Formatter<'_> {
+    pub(crate) fn time(&self, ms: i64) -> String {
+        self.zone.format_second(ms, self.lang)
+    }
+
+    /// Returns the name that messages use for a recovery key. `made_ms` is 0 if the key's date is unknown.
+    pub(crate) fn recovery_key_name(&self, number: u32, made_ms: i64) -> String {
+        match made_ms {
+            0 => say!(self.lang, "keys-paper-without-date", number),
+            ms => say!(
+                self.lang,
+                "keys-paper-name",
+                number,
+                date = self.zone.format_minute(ms, self.lang).split(' ').next().unwrap_or_default()
+            ),
+        }
+    }
+}
+
+/// Days are rounded to the nearest, so that a wait of seven days does not show as six in its first minute.
+pub(crate) fn format_wait(minutes: u64) -> String {
+    let rounded = if minutes > 2 * 24 * 60 { minutes.saturating_add(12 * 60) } else { minutes };
+    span(rounded.saturating_mul(60_000))
+}
