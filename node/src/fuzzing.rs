@@ -2,7 +2,6 @@
 //! bytes and encodes them again, or returns `None` if they are rejected. No other code calls these functions, and they contain no
 //! logic of their own.
 
-use plantao_node_clinic::grpc;
 use plantao_node_clinic::journal;
 use plantao_node_raft::consensus;
 use plantao_node_rules::base::view::Row;
@@ -99,15 +98,15 @@ pub fn peer_calls(bytes: &[u8]) -> [Option<Vec<u8>>; 2] {
 
 /// Decodes a public request of this kind, 0 to 11, and returns its typed texts and its documents.
 pub fn parse_request_texts(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<Vec<u8>>)> {
-    grpc::convert::parse_request_texts(kind, bytes)
+    plantao_node_clinic::fuzzing::parse_request_texts(kind, bytes)
 }
 
 /// Normalises `text` as a CPF, as a telephone number and as a day.
 pub fn normalize(text: &str) -> [Option<String>; 3] {
-    grpc::convert::normalize(text)
+    plantao_node_clinic::fuzzing::normalize(text)
 }
 
 /// Decodes a pagination token. The inner `None` means the first page.
 pub fn page_token(bytes: &[u8]) -> Option<Option<bytes::Bytes>> {
-    grpc::convert::round_trip_page_token(bytes)
+    plantao_node_clinic::fuzzing::round_trip_page_token(bytes)
 }

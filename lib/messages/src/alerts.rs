@@ -1,4 +1,4 @@
-//! The pages of the alerts, as they stand in `docs/operations`: what `plantao explain PlantaoNoLeader` prints. An operator
+//! The pages of the alerts, as they are in `docs/operations`: what `plantao explain PlantaoNoLeader` prints. An operator
 //! on call may have the CLI and no manual. The rules themselves are in `deploy/prometheus/rules.yml`; a test of the
 //! workspace checks this list against them.
 //!

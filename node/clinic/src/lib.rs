@@ -1,26 +1,40 @@
-//! A node's handling of clinic data: reads and writes, images, the proof of their copies, the archive and its drills.
+//! A node's handling of a clinic's data: the pipeline that all requests share, and each feature with its gRPC service.
 //!
 //! ```text
-//! drill ─► archive, proof ─► images ─► requests ─► deadline          metrics: named here, recorded by all
+//! plaintext, programs, people, batches, fuzzing
+//! imports, privacy, pending, computers                  the features: each imports only from the rows below it
+//! undo, records, images
+//! agenda
+//! patients, audit, directory
+//! grpc        parses calls, and converts ids, pages, errors and outcomes
+//! calls       identifies the caller, and sends a write to the log or to the outbox
+//! outbox      accepts and delivers writes while the node has no majority
+//! drafts      encrypts every kind of write into its command
+//! pipeline    `Requests`: rows, keys, rights, the audited read and the proposal
+//! journal, scan, state_machine, metrics    the journal of reads, scans of the rows, and the rules as Raft sees them
 //! ```
-//! Functions here take domain values. `plantao-node-ops` translates the public and admin APIs into them.
+//! `Requests` has only what all features share. A feature's methods are on its own handle, which borrows a `Requests`:
+//! `Agenda::new(&requests).free_times(…)`.
 
 pub mod agenda;
 pub mod audit;
 mod batches;
-pub mod board;
+pub mod calls;
 pub mod computers;
 pub mod directory;
-mod fuzzing;
+mod drafts;
+pub mod fuzzing;
 pub mod grpc;
 pub mod images;
 pub mod imports;
 pub mod journal;
 pub mod metrics;
 pub mod outbox;
-mod patients;
+pub mod patients;
+pub mod pending;
 pub mod people;
 pub mod pipeline;
+pub mod plaintext;
 pub mod privacy;
 pub mod programs;
 mod records;

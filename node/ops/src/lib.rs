@@ -1,8 +1,12 @@
-//! The gRPC services for programs (`api`) and operators (`admin`), and the background work of running a cluster.
+//! The background work of running a cluster, and the gRPC services for operators. Imports run down and along the arrows.
 //!
 //! ```text
-//! admin ─► join ─► api ─► monitoring, with about and door ─► tasks ◄─ telemetry
-//!       └► keys, privacy, oversight, lead, leases, members, survivor, upgrade
+//! cluster   notices
+//! leadership   privacy
+//! health                                  judges what the features below report
+//! upgrade ─► members ─► keys, lock ─► erasure ─► backup        computers ─► erasure
+//! certificates   gateway   maintenance   processes   telemetry ─► tasks
+//! signals   operator
 //! ```
 //! No service knows the whole configuration or starts another one. `plantao-node-app` does that.
 
@@ -19,6 +23,7 @@ pub mod lock;
 pub mod maintenance;
 pub mod members;
 pub mod notices;
+mod operator;
 pub mod privacy;
 pub mod processes;
 pub mod signals;

@@ -5,7 +5,7 @@ use super::losses::{ChunkScan, ChunkVisitor};
 use anyhow::{Result, ensure};
 use data_encoding::HEXLOWER;
 use plantao_net::archive::sha256;
-use plantao_node_clinic::pipeline::handle::Plaintext;
+use plantao_node_clinic::plaintext::Plaintext;
 use plantao_node_ops::backup::archive::{ArchiveSources, chunks_of_upload};
 use plantao_node_rules::rows::{KeyOwner, PAGE_ROWS_MAX};
 use plantao_node_rules::security::computers::{

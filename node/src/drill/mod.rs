@@ -11,7 +11,7 @@ use super::restore::{ImageTiming, MailChoice, NewNode, RestoreChoices, chunk_cop
 use anyhow::Context;
 use plantao_net::archive::{DAY_MS, ErasedKey};
 use plantao_node_app::app::{App, Platform};
-use plantao_node_clinic::pipeline::handle::Plaintext;
+use plantao_node_clinic::plaintext::Plaintext;
 use plantao_node_clinic::scan::{ItemCounts, scan_rows};
 use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, ReadError};
 use plantao_node_ops::backup::drill::{

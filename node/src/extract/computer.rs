@@ -6,7 +6,7 @@ use crate::archive::restic;
 use anyhow::{Context as _, Result, bail};
 use data_encoding::HEXLOWER;
 use plantao_net::time::format_rfc3339;
-use plantao_node_clinic::pipeline::handle::Plaintext;
+use plantao_node_clinic::plaintext::Plaintext;
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
 use plantao_node_rules::security::computers::{FileKind, first_key_number, rows, snapshots};
 use plantao_text::{Phrase, Text, text};

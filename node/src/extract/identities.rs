@@ -9,7 +9,7 @@
 use anyhow::{Result, bail};
 use plantao_client::Id;
 use plantao_net::identity::Identity;
-use plantao_node_clinic::pipeline::handle::Plaintext;
+use plantao_node_clinic::plaintext::Plaintext;
 use plantao_node_clinic::scan::scan_rows;
 use plantao_node_rules::rows::{PAGE_ROWS_MAX, prefix};
 use plantao_node_rules::{ActorId, Sealed, View, rows};

@@ -23,7 +23,7 @@ use anyhow::{Context, ensure};
 use output::OutputFiles;
 use plantao_net::archive::{FILE_BYTES_MAX, chunk_path};
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_clinic::pipeline::handle::Plaintext;
+use plantao_node_clinic::plaintext::Plaintext;
 use plantao_node_ops::backup::archive::{ErasureLists, ReadError, replay, scratch_state};
 use plantao_node_rules::security::privacy;
 use plantao_node_rules::{ChunkId, ClusterId, ClusterTime, Overlay, View, rows};

@@ -2,7 +2,7 @@
 //!
 //! Its caller needs no certificate: the file's mode admits only root and the node's own user.
 
-use plantao_node_ops::cluster::ArchiveServices;
+use plantao_node_ops::backup::service::ArchiveServices;
 use plantao_proto::rpc::{Router, admin};
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{FileTypeExt as _, PermissionsExt as _};

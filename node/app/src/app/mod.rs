@@ -33,8 +33,9 @@ use plantao_node_clinic::images::{
     Bandwidth, ChunkPeers, DirectoryRegistration, Images, ImagesDependencies as ImageParts, LocalChunks,
 };
 use plantao_node_clinic::journal::{Journal, JournalOptions};
-use plantao_node_clinic::outbox::Outbox;
+use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::pipeline::handle::{Requests, RequestsDependencies as RequestParts, node_actor};
+use plantao_node_clinic::pipeline::provisional::Outbox;
 use plantao_node_ops::backup::archive::{ArchivePeers, ArchiveSender, Archiver, ArchiverDependencies as ArchiveParts};
 use plantao_node_ops::backup::drill::Drills;
 use plantao_node_ops::backup::proof::OwnEvidence;
@@ -209,7 +210,7 @@ impl App {
         // Before any call is served, so that no reception client misses what it entered. If this fails, the delivery tries again
         // and says why.
         if !core.keyring.is_sealed() {
-            let _ = requests.load_outbox().await;
+            let _ = OutboxRequests::new(&requests).load_outbox().await;
         }
         let bandwidth =
             Bandwidth::new(config.links.caps.clone(), config.links.zone.clone(), clock.clone(), core.consensus.clone());

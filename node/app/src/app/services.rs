@@ -8,18 +8,22 @@ use crate::config::Config;
 use anyhow::Context;
 use plantao_net::transport::Stream;
 use plantao_node_clinic::computers::repositories::Repositories;
-use plantao_node_clinic::grpc;
-use plantao_node_clinic::grpc::{ImageServices, PrivacyOfficerServices, PublicServices, RepositoryServices};
+use plantao_node_clinic::computers::repositories::service::RepositoryServices;
+use plantao_node_clinic::grpc::PublicServices;
 use plantao_node_clinic::images::chunks::service::PeerChunkService;
+use plantao_node_clinic::images::service::ImageServices;
+use plantao_node_clinic::pending;
 use plantao_node_clinic::pipeline::handle::node_actor;
+use plantao_node_clinic::privacy::service::PrivacyOfficerServices;
 use plantao_node_ops::backup::archive::PeerArchiveService;
+use plantao_node_ops::backup::outbox_service::OutboxServices;
 use plantao_node_ops::backup::proof::evidence::service::PeerEvidenceService;
+use plantao_node_ops::backup::proof::service::ProofServices;
 use plantao_node_ops::backup::proof::{ClusterCopySource, EvidencePeers, Prover};
+use plantao_node_ops::backup::service::ArchiveServices;
 use plantao_node_ops::certificates::leases::Leases;
-use plantao_node_ops::cluster::{
-    AdminServices, ArchiveServices, CertificateServices, KeyServices, LeadershipServices, MembersServices,
-    OutboxServices, ProofServices, QuorumServices, UpgradeServices,
-};
+use plantao_node_ops::certificates::service::CertificateServices;
+use plantao_node_ops::cluster::{AdminServices, MembersServices};
 use plantao_node_ops::computers::service::ComputerServices;
 use plantao_node_ops::gateway::{Gateway, GatewayParts};
 use plantao_node_ops::health::about::NodeComponents;
@@ -30,10 +34,13 @@ use plantao_node_ops::health::diagnosis::{EventRing, HealthParts, HealthServices
 use plantao_node_ops::health::findings::{CheckedSettings, FindingParts, Findings, ServerSurvey};
 use plantao_node_ops::health::protection::Protection;
 use plantao_node_ops::health::todo::{FindingsCollector, Todo};
+use plantao_node_ops::keys::service::KeyServices;
+use plantao_node_ops::leadership::service::LeadershipServices;
 use plantao_node_ops::lock::{LockParts, Locks};
 use plantao_node_ops::maintenance::{time_floor, time_of_day};
 use plantao_node_ops::members::join::{Invitations, JoinServer};
 use plantao_node_ops::members::quorum::recovery::QuorumRecoverer;
+use plantao_node_ops::members::quorum::service::QuorumServices;
 use plantao_node_ops::notices::Notices;
 use plantao_node_ops::privacy::service::PrivacyServices;
 use plantao_node_ops::processes::control::Processes;
@@ -44,6 +51,7 @@ use plantao_node_ops::tasks::Task;
 use plantao_node_ops::telemetry::RequestMeter;
 use plantao_node_ops::telemetry::grpc_health::add_reflection;
 use plantao_node_ops::upgrade::level::Upgrades;
+use plantao_node_ops::upgrade::service::UpgradeServices;
 use plantao_node_raft::peer::{PeerAuthorizer, PeerForwardService, PeerRaftService, PeerSuccessionService};
 use plantao_node_raft::transport::{Plane, PlaneLayer};
 use plantao_proto::rpc::{Router, admin, peer, public};
@@ -265,7 +273,9 @@ impl App {
                 .with(public::computer(computers))
                 .with(public::repository(RepositoryServices(repositories)))
                 .with(public::image(ImageServices::new(self.images.clone())).request_bytes_max(limit))
-                .with(public::outbox(grpc::OutboxServices::new(self.images.clone())).request_bytes_max(limit))
+                .with(
+                    public::outbox(pending::service::OutboxServices::new(self.images.clone())).request_bytes_max(limit),
+                )
                 .with(public::change(services));
         let direct = ConditionServices { web_apps: Some(notices.web_apps.clone()), ..condition.clone() };
         let local = services_of(
@@ -331,11 +341,12 @@ impl App {
         let upgrades = Upgrades::new(self.requests.clone(), self.core.cluster_identity(), self.core.channels.clone());
         let (raising, node) = (upgrades.clone(), node_actor(&self.core.tls.identity()));
         self.tasks.supervise(Task::Upgrade, move || raising.clone().raise_until_served(node));
-        let upgrades = UpgradeServices::new(self.requests.clone(), upgrades, about.clone());
+        let upgrades = UpgradeServices::new(self.requests.clone(), upgrades, about.node.clone());
         let quorum = QuorumServices::new(self.requests.clone(), recoverer);
         let archive = ArchiveServices::new(
             self.requests.clone(),
-            about.clone(),
+            about.node.clone(),
+            about.archiver.clone(),
             self.archive_sender.clone(),
             self.drills.clone(),
             self.chunk_maintenance.clone(),
@@ -346,8 +357,8 @@ impl App {
         self.tasks.supervise(Task::ArchiveSocket, move || {
             super::archive_socket::serve(socket.clone(), local.clone(), stopping.clone())
         });
-        let outbox = OutboxServices::new(self.requests.clone(), about.clone());
-        let proofs = ProofServices::new(self.requests.clone(), about, self.core.entropy.clone(), self.prover());
+        let outbox = OutboxServices::new(self.requests.clone(), about.node.clone());
+        let proofs = ProofServices::new(self.requests.clone(), about.node, self.core.entropy.clone(), self.prover());
         let mut reflection = Routes::builder();
         add_reflection(&mut reflection, &[plantao_proto::ADMIN_DESCRIPTORS])?;
         let routes = Router::new(reflection.routes())

@@ -16,8 +16,8 @@ pub use load::{LoadError, Sources, load};
 pub use plantao_node_base::config::{ConfigFault, LimitSettings, ListenSettings, NodeSettings, ValueOrigin, address};
 
 use plantao_node_base::config::{Presence, SettingKey, SettingValues};
-use plantao_node_clinic::outbox::OutboxSettings;
-use plantao_node_clinic::pipeline::handle::PeopleSettings;
+use plantao_node_clinic::people::settings::PeopleSettings;
+use plantao_node_clinic::pipeline::provisional::settings::OutboxSettings;
 use plantao_node_ops::backup::archive::ArchiveSettings;
 use plantao_node_ops::backup::drill::DrillSettings;
 use plantao_node_ops::erasure::PrivacySettings;

@@ -1,27 +1,20 @@
 //! Converts bookings and agenda queries.
 
-use super::booked_service::SERVICE_CHARS_MAX;
 use super::days::AgendaDays;
 use super::vacancies::{FreeRoom, VacancyQuery};
-use crate::grpc::convert::appointment_id;
-use crate::grpc::convert::patient_id;
-use crate::grpc::convert::practitioner_id;
-use crate::grpc::convert::room_id;
-use crate::grpc::convert::unit_id;
-use crate::grpc::convert::{Checked, invalid, optional, page_token, parse_page_token, time_after_1970, wire};
-use crate::grpc::validate::REASON_CHARS_MAX;
-use crate::grpc::validate::document;
-use crate::grpc::validate::line;
-use crate::pipeline::handle::Draft;
-use crate::pipeline::handle::Requests;
+use crate::grpc::convert::{
+    Checked, appointment_id, invalid, optional, page_token, parse_page_token, patient_id, practitioner_id, room_id,
+    time_after_1970, unit_id, wire,
+};
+use crate::grpc::validate::{REASON_CHARS_MAX, document, line};
+use crate::pipeline::booked_service::SERVICE_CHARS_MAX;
+use crate::pipeline::handle::{Draft, Requests};
 use bytes::Bytes;
-use plantao_node_rules::Command;
 use plantao_node_rules::clinic::agenda::{AmendAppointment, Block, BlockTime, BookingAmendment, Slot};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::model::outcome::Resource;
 use plantao_node_rules::rows::{AgendaCursor, AgendaOwner};
-use plantao_node_rules::{AppointmentId, ClusterTime, Interval, Sealed};
-use plantao_node_rules::{command, rows};
+use plantao_node_rules::{AppointmentId, ClusterTime, Command, Interval, Sealed, command, rows};
 use plantao_proto::limits::APPOINTMENT_DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use plantao_text::Phrase;

@@ -1,7 +1,11 @@
 //! Reads days of a unit's agenda for reception, and finds out which days have changed.
 
-use crate::people::default_if_erased;
-use crate::pipeline::handle::{Error, Gap, Requests};
+use super::Agenda;
+use crate::outbox::OutboxRequests;
+use crate::outbox::gaps::Gap;
+use crate::patients::PatientRegistry;
+use crate::pipeline::error::default_if_erased;
+use crate::pipeline::handle::Error;
 use crate::pipeline::read::{Booking, sees_agenda_texts};
 use plantao_node_rules::clinic::agenda::{Block, Slot, blocks, check_in};
 use plantao_node_rules::clinic::audit::{Action, Module, OPENED_AGENDA_MS_MAX, Object};
@@ -54,7 +58,7 @@ pub struct PatientContact {
     pub has_died: bool,
 }
 
-impl Requests {
+impl Agenda<'_> {
     pub async fn open_agenda(&self, actor: &Actor, unit: UnitId, days: Interval) -> Result<AgendaDays, Error> {
         if days.length_ms() > OPENED_AGENDA_MS_MAX {
             return Err(Error::Invalid { field: "to_ms", why: Phrase("request-more-than-week-after") });
@@ -69,7 +73,7 @@ impl Requests {
             self.audit_read(actor, Object::Agenda { unit, days, as_of }, None, Some(0)).await?;
         }
         let blocks = self.blocks(actor, unit, days)?;
-        let gaps = self.gaps_of_cluster(Some(unit))?;
+        let gaps = OutboxRequests::new(self).gaps_of_cluster(Some(unit))?;
         let mut open = AgendaDays { has_more: bookings.len() >= BOOKINGS_MAX, blocks, gaps, ..AgendaDays::default() };
         for (id, row) in bookings {
             // An erased patient's rows are deleted shortly after the key, and open pages are not notified of that. A hidden
@@ -98,7 +102,7 @@ impl Requests {
     pub(crate) fn contact_of(&self, patient: PatientId) -> Result<PatientContact, Error> {
         let main = rows::merged_registrations(self.view(), patient)?.first().copied().unwrap_or(patient);
         let row = rows::patient(self.view(), main)?.ok_or(Error::Damaged)?;
-        let open = self.decrypt_with_duplicates(main, &row)?;
+        let open = PatientRegistry::new(self).decrypt_with_duplicates(main, &row)?;
         let who = open.combined.unwrap_or(open.content);
         Ok(PatientContact {
             name: who.display_name().to_owned(),

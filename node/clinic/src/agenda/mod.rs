@@ -1,8 +1,14 @@
 //! Agendas: days, free times and blocks, and the gRPC service for bookings.
 
-pub mod booked_service;
 pub(crate) mod convert;
 pub mod days;
-pub mod details;
+mod read;
 mod service;
 pub mod vacancies;
+
+use crate::pipeline::handle::handle;
+
+handle! {
+    /// Reads bookings, blocks and free times.
+    pub struct Agenda;
+}

@@ -1,7 +1,7 @@
 //! The public service for bookings.
 
-use crate::grpc::PublicServices;
-use crate::grpc::{convert, to_status};
+use super::{Agenda, convert};
+use crate::grpc::{PublicServices, convert as common, to_status};
 use crate::writes;
 use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
@@ -20,10 +20,10 @@ writes! {
         request: Request<v1::GetAppointmentRequest>,
     ) -> Result<Response<v1::GetAppointmentResponse>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
-        let id = convert::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(to_status)?;
-        let (row, document, service) = requests.appointment(&actor, id, request.get_ref().content).await.map_err(to_status)?;
+        let id = common::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(to_status)?;
+        let (row, document, service) = Agenda::new(&requests).appointment(&actor, id, request.get_ref().content).await.map_err(to_status)?;
         let appointment = Some(v1::Appointment { service, ..convert::appointment(&requests, id, &row, document) });
-        let as_of = convert::as_of(&reading, requests.node());
+        let as_of = common::as_of(&reading, requests.node());
         Ok(Response::new(v1::GetAppointmentResponse { as_of, appointment }))
     }
 
@@ -33,14 +33,14 @@ writes! {
     ) -> Result<Response<v1::ListAppointmentsResponse>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let (size, token) = convert::page(message.page.as_ref()).map_err(to_status)?;
+        let (size, token) = common::page(message.page.as_ref()).map_err(to_status)?;
         let after = convert::agenda_cursor(&token).map_err(to_status)?;
         let of = convert::agenda_owner(message.of.as_ref()).map_err(to_status)?;
-        let interval = convert::interval(message.from_ms, message.to_ms).map_err(to_status)?;
-        let (found, last) = requests.agenda(&actor, of, interval, after, size).await.map_err(to_status)?;
+        let interval = common::interval(message.from_ms, message.to_ms).map_err(to_status)?;
+        let (found, last) = Agenda::new(&requests).agenda(&actor, of, interval, after, size).await.map_err(to_status)?;
         let next_page_token = last.as_ref().map(convert::agenda_token).unwrap_or_default();
         let appointments = found.iter().map(|(id, row)| convert::appointment(&requests, *id, row, Vec::new())).collect();
-        let as_of = convert::as_of(&reading, requests.node());
+        let as_of = common::as_of(&reading, requests.node());
         Ok(Response::new(v1::ListAppointmentsResponse { as_of, appointments, next_page_token }))
     }
 
@@ -50,10 +50,10 @@ writes! {
     ) -> Result<Response<v1::ListBlocksResponse>, Status> {
         let (actor, reading) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let unit = convert::unit_id("unit_id", &message.unit_id).map_err(to_status)?;
-        let days = convert::interval(message.from_ms, message.to_ms).map_err(to_status)?;
-        let blocks = convert::blocks(self.0.list_blocks(&actor, unit, days).await.map_err(to_status)?);
-        Ok(Response::new(v1::ListBlocksResponse { as_of: convert::as_of(&reading, self.0.node()), blocks }))
+        let unit = common::unit_id("unit_id", &message.unit_id).map_err(to_status)?;
+        let days = common::interval(message.from_ms, message.to_ms).map_err(to_status)?;
+        let blocks = convert::blocks(Agenda::new(&self.0).list_blocks(&actor, unit, days).await.map_err(to_status)?);
+        Ok(Response::new(v1::ListBlocksResponse { as_of: common::as_of(&reading, self.0.node()), blocks }))
     }
 
     async fn find_free_times(
@@ -62,8 +62,8 @@ writes! {
     ) -> Result<Response<v1::FindFreeTimesResponse>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
         let wish = convert::vacancy_query(request.get_ref()).map_err(to_status)?;
-        let found = requests.free_times(&actor, wish).await.map_err(to_status)?;
-        Ok(Response::new(convert::free_times(found, convert::as_of(&reading, requests.node()))))
+        let found = Agenda::new(&requests).free_times(&actor, wish).await.map_err(to_status)?;
+        Ok(Response::new(convert::free_times(found, common::as_of(&reading, requests.node()))))
     }
 
     async fn list_blocked_bookings(
@@ -72,12 +72,12 @@ writes! {
     ) -> Result<Response<v1::ListBlockedBookingsResponse>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let unit = convert::unit_id("unit_id", &message.unit_id).map_err(to_status)?;
+        let unit = common::unit_id("unit_id", &message.unit_id).map_err(to_status)?;
         let blocks = message.blocks.iter().map(|block| convert::block_parts(Some(block)).map(|(of, during, _)| (of, during)));
         let blocks = blocks.collect::<Result<Vec<_>, _>>().map_err(to_status)?;
-        let (found, elsewhere) = requests.blocked_bookings(&actor, unit, &blocks).await.map_err(to_status)?;
+        let (found, elsewhere) = Agenda::new(&requests).blocked_bookings(&actor, unit, &blocks).await.map_err(to_status)?;
         Ok(Response::new(v1::ListBlockedBookingsResponse {
-            as_of: convert::as_of(&reading, requests.node()),
+            as_of: common::as_of(&reading, requests.node()),
             appointments: found.iter().map(|(id, row)| convert::appointment(&requests, *id, row, Vec::new())).collect(),
             elsewhere: u32::try_from(elsewhere).unwrap_or(u32::MAX),
         }))
@@ -89,9 +89,9 @@ writes! {
     ) -> Result<Response<v1::OpenAgendaResponse>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let unit = convert::unit_id("unit_id", &message.unit_id).map_err(to_status)?;
-        let days = convert::interval(message.from_ms, message.to_ms).map_err(to_status)?;
-        let open = requests.open_agenda(&actor, unit, days).await.map_err(to_status)?;
-        Ok(Response::new(convert::days(&requests, open, convert::as_of(&reading, requests.node()))))
+        let unit = common::unit_id("unit_id", &message.unit_id).map_err(to_status)?;
+        let days = common::interval(message.from_ms, message.to_ms).map_err(to_status)?;
+        let open = Agenda::new(&requests).open_agenda(&actor, unit, days).await.map_err(to_status)?;
+        Ok(Response::new(convert::days(&requests, open, common::as_of(&reading, requests.node()))))
     }
 }

@@ -1,7 +1,8 @@
 //! Finds the free times that the booking rule would accept, and the bookings that overlap blocks. Both searches consider every
 //! unit, but show only the caller's unit.
 
-use crate::pipeline::handle::{Error, Requests};
+use super::Agenda;
+use crate::pipeline::handle::Error;
 use crate::pipeline::read::{Booking, sees_agenda_texts};
 use plantao_node_rules::clinic::agenda;
 use plantao_node_rules::clinic::agenda::{LENGTH_MS_MAX, Overlap, Slot, SlotConflict};
@@ -38,7 +39,7 @@ pub struct FreeRoom {
     pub obstacle: Option<SlotConflict>,
 }
 
-impl Requests {
+impl Agenda<'_> {
     /// Returns the unit's rooms with their free times, best first, and the slot that the booking being moved holds in this unit.
     pub async fn free_times(&self, actor: &Actor, query: VacancyQuery) -> Result<(Vec<FreeRoom>, Option<Slot>), Error> {
         let (view, VacancyQuery { slot, patient, moved, hours }) = (self.view(), query);

@@ -1,8 +1,11 @@
 //! Lists by name the people who read or changed one patient's data.
 
-use crate::pipeline::former_names::name_at;
-use crate::pipeline::handle::{Error, Gap, Requests};
-use crate::undo::authors::{certificates, short_name};
+use super::Audit;
+use crate::outbox::OutboxRequests;
+use crate::outbox::gaps::Gap;
+use crate::pipeline::content::former_names::name_at;
+use crate::pipeline::handle::Error;
+use crate::pipeline::profiles::{Profiles, certificates, short_name};
 use plantao_net::time::ZONE_DEFAULT;
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object, visit_patient_audit};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, PatientId, UnitId, View, rows};
@@ -35,22 +38,25 @@ pub struct Access {
     pub unit: String,
 }
 
-impl Requests {
-    pub async fn accesses(&self, actor: &Actor, query: AccessQuery) -> Result<Vec<Access>, Error> {
+impl Audit<'_> {
+    pub(crate) async fn accesses(&self, actor: &Actor, query: AccessQuery) -> Result<Vec<Access>, Error> {
         let actor = &self.in_role_for(actor, Module::Audit, Action::Read)?;
         self.authorize_read(actor, Module::Audit, actor.unit, Object::Many, Some(query.patient)).await?;
-        let (requests, actor) = (self.clone(), *actor);
-        plantao_node_base::work::blocking(move || requests.with_names(requests.access_events(&actor, query)?))
-            .await
-            .map_err(|_| Error::Damaged)?
+        let (requests, actor) = (self.requests.clone(), *actor);
+        plantao_node_base::work::blocking(move || {
+            Audit::new(&requests).with_names(Audit::new(&requests).access_events(&actor, query)?)
+        })
+        .await
+        .map_err(|_| Error::Damaged)?
     }
 
     /// Returns the reasons why the list of [`Self::accesses`] may be incomplete.
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn gaps_of_accesses(&self, actor: &Actor, patient: PatientId) -> Result<Vec<Gap>, Error> {
-        let (actor, mut gaps) = (self.in_role_for(actor, Module::Audit, Action::Read)?, self.gaps_of_cluster(None)?);
+    pub(crate) fn gaps_of_accesses(&self, actor: &Actor, patient: PatientId) -> Result<Vec<Gap>, Error> {
+        let (actor, mut gaps) =
+            (self.in_role_for(actor, Module::Audit, Action::Read)?, OutboxRequests::new(self).gaps_of_cluster(None)?);
         if let Some(unit) = self.unit_filter(&actor, &rows::merged_registrations(self.view(), patient)?)? {
             gaps.push(Gap::OwnUnit { unit, name: self.unit_name(unit)? });
         }
@@ -101,12 +107,13 @@ impl Requests {
     pub(crate) fn with_names(&self, access_events: Vec<AccessEvent>) -> Result<Vec<Access>, Error> {
         let view = &**self.state();
         let certificates = certificates(view)?;
-        let name = |id: ActorId| certificates.get(&id).map(short_name).map_or_else(|| self.name_of(id), Ok);
+        let name =
+            |id: ActorId| certificates.get(&id).map(short_name).map_or_else(|| Profiles::new(self).name_of(id), Ok);
         access_events
             .into_iter()
             .map(|event| {
                 let entry = &event.entry;
-                let former_names = self.profile_of(entry.actor.id)?.unwrap_or_default().former_names;
+                let former_names = Profiles::new(self).profile_of(entry.actor.id)?.unwrap_or_default().former_names;
                 Ok(Access {
                     name: name(entry.actor.id)?,
                     name_then: name_at(&former_names, entry.at).unwrap_or_default().to_owned(),

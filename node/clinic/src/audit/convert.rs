@@ -1,10 +1,10 @@
 //! Converts audit entries and the changes that a watch streams.
 
-use crate::grpc::convert::{Checked, invalid, wire};
+use crate::grpc::convert::{Checked, invalid, role, wire};
 use bytes::Bytes;
 use plantao_node_rules::clinic::audit;
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Object};
-use plantao_node_rules::{ClusterTime, PatientId, RequestId, Role, UnitId};
+use plantao_node_rules::{ClusterTime, PatientId, RequestId, UnitId};
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
 
@@ -102,20 +102,6 @@ pub(crate) fn object(object: Object) -> (&'static str, Bytes) {
         Object::Many => ("many", Bytes::new()),
         Object::Document(id) => ("document", wire(id.as_bytes())),
         Object::Image(id) => ("image", wire(id.as_bytes())),
-    }
-}
-
-pub fn role(role: Role) -> &'static str {
-    match role {
-        Role::Reception => "reception",
-        Role::Clinician => "clinician",
-        Role::Finance => "finance",
-        Role::Manager => "manager",
-        Role::Operator => "operator",
-        Role::Auditor => "auditor",
-        Role::Dpo => "dpo",
-        Role::Integration => "integration",
-        Role::Node => "node",
     }
 }
 

@@ -1,8 +1,15 @@
 //! Reads, verifies and watches the audit trail, with the gRPC services for both.
 
 pub mod accesses;
-pub(crate) mod convert;
+pub mod convert;
 mod service;
 pub(super) mod trail;
 pub mod unit_changes;
 pub(crate) mod watch_service;
+
+use crate::pipeline::handle::handle;
+
+handle! {
+    /// Reads, watches and checks the audit trail.
+    pub(crate) struct Audit;
+}

@@ -1,8 +1,9 @@
 //! The public service that lists and verifies the audit trail.
 
 use super::accesses::{AccessQuery, PAGE_MAX};
-use crate::grpc::{PublicServices, convert, to_status};
-use crate::pipeline::handle::AuditFilter;
+use super::{Audit, convert};
+use crate::audit::trail::AuditFilter;
+use crate::grpc::{PublicServices, convert as common, to_status};
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
@@ -14,17 +15,18 @@ impl rpc::public::AuditService for PublicServices {
     ) -> Result<Response<v1::ListEntriesResponse>, Status> {
         let (actor, reading) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let size = convert::page_size(message.page_size).map_err(to_status)?;
+        let size = common::page_size(message.page_size).map_err(to_status)?;
         let filter = AuditFilter {
-            patient: convert::optional(&message.patient_id, |t| convert::patient_id("patient_id", t))
+            patient: common::optional(&message.patient_id, |t| common::patient_id("patient_id", t))
                 .map_err(to_status)?,
-            by: convert::optional(&message.actor_id, |t| convert::actor_id("actor_id", t)).map_err(to_status)?,
+            by: common::optional(&message.actor_id, |t| common::actor_id("actor_id", t)).map_err(to_status)?,
             module: convert::module_filter(message.module).map_err(to_status)?,
-            unit: convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(to_status)?,
+            unit: common::optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?,
         };
-        let page = self.0.audit_trail(&actor, filter, message.from_sequence, size).await.map_err(to_status)?;
+        let page =
+            Audit::new(&self.0).audit_trail(&actor, filter, message.from_sequence, size).await.map_err(to_status)?;
         Ok(Response::new(v1::ListEntriesResponse {
-            as_of: convert::as_of(&reading, self.0.node()),
+            as_of: common::as_of(&reading, self.0.node()),
             entries: page.entries.iter().map(convert::audit_entry).collect(),
             next_sequence: page.next_sequence,
         }))
@@ -35,9 +37,9 @@ impl rpc::public::AuditService for PublicServices {
         request: Request<v1::VerifyTrailRequest>,
     ) -> Result<Response<v1::VerifyTrailResponse>, Status> {
         let (actor, reading) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
-        let check = self.0.check_audit_trail(&actor, reading.index).await.map_err(to_status)?;
+        let check = Audit::new(&self.0).check_audit_trail(&actor, reading.index).await.map_err(to_status)?;
         Ok(Response::new(v1::VerifyTrailResponse {
-            as_of: convert::as_of(&reading, self.0.node()),
+            as_of: common::as_of(&reading, self.0.node()),
             entries: check.entries,
             whole: check.broken_at == 0,
             broken_at: check.broken_at,
@@ -51,15 +53,15 @@ impl rpc::public::AuditService for PublicServices {
     ) -> Result<Response<v1::ListAccessesResponse>, Status> {
         let (actor, reading) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
         let v1::ListAccessesRequest { patient_id, since_ms, after_sequence, .. } = request.into_inner();
-        let patient = convert::patient_id("patient_id", &patient_id).map_err(to_status)?;
+        let patient = common::patient_id("patient_id", &patient_id).map_err(to_status)?;
         let question =
-            AccessQuery { patient, since: convert::time("since_ms", since_ms).map_err(to_status)?, after_sequence };
-        let found = self.0.accesses(&actor, question).await.map_err(to_status)?;
+            AccessQuery { patient, since: common::time("since_ms", since_ms).map_err(to_status)?, after_sequence };
+        let found = Audit::new(&self.0).accesses(&actor, question).await.map_err(to_status)?;
         Ok(Response::new(v1::ListAccessesResponse {
-            as_of: convert::as_of(&reading, self.0.node()),
+            as_of: common::as_of(&reading, self.0.node()),
             more: found.len() == PAGE_MAX,
             accesses: found.into_iter().map(convert::access).collect(),
-            gaps: convert::gaps(self.0.gaps_of_accesses(&actor, patient).map_err(to_status)?),
+            gaps: common::gaps(Audit::new(&self.0).gaps_of_accesses(&actor, patient).map_err(to_status)?),
         }))
     }
 }

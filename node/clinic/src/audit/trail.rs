@@ -1,5 +1,6 @@
 //! Reads, verifies and watches the audit trail for callers who have the right.
 
+use super::Audit;
 use crate::pipeline::handle::{Consistency, Error, Requests};
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object, verify_chain};
@@ -30,7 +31,7 @@ const WATCHED_MODULES: [Module; 10] = [
 
 /// Selects audit entries. A field that is `None` matches every entry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct AuditFilter {
+pub(crate) struct AuditFilter {
     pub patient: Option<PatientId>,
     pub by: Option<ActorId>,
     pub module: Option<Module>,
@@ -49,7 +50,7 @@ impl AuditFilter {
 
 /// One page of the audit trail.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct AuditPage {
+pub(crate) struct AuditPage {
     /// The entries, in sequence order.
     pub entries: Vec<AuditEntry>,
     /// The sequence number at which the next page begins; 0 if there is no next page.
@@ -58,7 +59,7 @@ pub struct AuditPage {
 
 /// The result of verifying the whole audit trail.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct AuditChainCheck {
+pub(crate) struct AuditChainCheck {
     /// The number of correctly chained entries.
     pub entries: u64,
     /// The sequence number of the first entry that breaks the chain; 0 if none does.
@@ -67,12 +68,12 @@ pub struct AuditChainCheck {
     pub head: [u8; 32],
 }
 
-impl Requests {
+impl Audit<'_> {
     /// Returns up to `size` entries from a sequence number on. A selective filter may return fewer.
     ///
     /// # Errors
     /// The caller may not read the audit trail there, or the state cannot be read.
-    pub async fn audit_trail(
+    pub(crate) async fn audit_trail(
         &self,
         actor: &Actor,
         filter: AuditFilter,
@@ -119,7 +120,12 @@ impl Requests {
     ///
     /// # Errors
     /// `Denied`.
-    pub async fn authorize_watch(&self, actor: &Actor, unit: Option<UnitId>, modules: &[Module]) -> Result<(), Error> {
+    pub(crate) async fn authorize_watch(
+        &self,
+        actor: &Actor,
+        unit: Option<UnitId>,
+        modules: &[Module],
+    ) -> Result<(), Error> {
         let (unit, wanted) = (unit.or(actor.unit), if modules.is_empty() { &WATCHED_MODULES } else { modules });
         let may_see = |module: &Module| check_access(actor, *module, Action::Read, unit) == AccessDecision::Allowed;
         match wanted.first() {
@@ -132,7 +138,7 @@ impl Requests {
 
     /// Returns the cluster's incarnation and the time of its last recovery or restore. The incarnation starts at 1, and each
     /// recovery or restore raises it. It is 0 while the rows cannot be read.
-    pub fn incarnation(&self) -> (u32, Option<ClusterTime>) {
+    pub(crate) fn incarnation(&self) -> (u32, Option<ClusterTime>) {
         let Ok(Some(cluster)) = rows::cluster(&**self.state()) else { return (0, None) };
         (cluster.incarnation(), cluster.recoveries.iter().flatten().last().map(|recovery| recovery.at))
     }
@@ -142,7 +148,7 @@ impl Requests {
     ///
     /// # Errors
     /// No leader answers.
-    pub async fn is_log_index_reached(&self, from_index: u64) -> Result<bool, Error> {
+    pub(crate) async fn is_log_index_reached(&self, from_index: u64) -> Result<bool, Error> {
         let is_there = || from_index <= self.consensus().progress().index.saturating_add(1);
         if !is_there() {
             self.wait_for_consistency(Consistency::Linearizable).await?;
@@ -152,15 +158,21 @@ impl Requests {
 
     /// Starts a watch on the changes from a log index on, in one unit or all units, and in these modules or, if none is named, in
     /// all. The audit trail is never truncated.
-    pub fn watch(&self, actor: Actor, unit: Option<UnitId>, modules: Vec<Module>, from_index: u64) -> ChangeWatch {
-        ChangeWatch { requests: self.clone(), actor, unit, modules, from: AuditStart::Index(from_index) }
+    pub(crate) fn watch(
+        &self,
+        actor: Actor,
+        unit: Option<UnitId>,
+        modules: Vec<Module>,
+        from_index: u64,
+    ) -> ChangeWatch {
+        ChangeWatch { requests: self.requests.clone(), actor, unit, modules, from: AuditStart::Index(from_index) }
     }
 
     /// Follows the chain of digests through all entries up to a log index.
     ///
     /// # Errors
     /// The caller may not read the audit trail, or the state cannot be read.
-    pub async fn check_audit_trail(&self, actor: &Actor, index: u64) -> Result<AuditChainCheck, Error> {
+    pub(crate) async fn check_audit_trail(&self, actor: &Actor, index: u64) -> Result<AuditChainCheck, Error> {
         self.authorize_read(actor, Module::Audit, actor.unit, Object::Many, None).await?;
         let state = Arc::clone(self.state());
         let checked = plantao_node_base::work::blocking(move || verify_audit_chain(&*state, index)).await;
@@ -169,7 +181,7 @@ impl Requests {
 }
 
 /// One caller's watch. It yields the changes that the caller may read, and omits rejected requests and reads.
-pub struct ChangeWatch {
+pub(crate) struct ChangeWatch {
     requests: Requests,
     actor: Actor,
     unit: Option<UnitId>,
@@ -183,7 +195,7 @@ impl ChangeWatch {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn next(&mut self, applied: u64) -> Result<Option<Vec<AuditEntry>>, Error> {
+    pub(crate) fn next(&mut self, applied: u64) -> Result<Option<Vec<AuditEntry>>, Error> {
         let page = rows::audit(&**self.requests.state(), self.from, applied.saturating_add(1), WATCH_PAGE)?;
         let Some((place, _)) = page.last() else { return Ok(None) };
         self.from = AuditStart::After(*place);

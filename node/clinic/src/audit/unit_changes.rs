@@ -3,7 +3,9 @@
 //!
 //! The audit trail is the source. The response names objects and authors; their content requires the usual, audited reads.
 
-use crate::pipeline::handle::{Error, Requests};
+use super::Audit;
+use crate::pipeline::handle::Error;
+use crate::pipeline::profiles::Profiles;
 use crate::pipeline::read::sees_agenda_texts;
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
@@ -37,18 +39,23 @@ pub struct UnitChanges {
     pub hidden: u32,
 }
 
-impl Requests {
+impl Audit<'_> {
     /// Lists a unit's changes since `since`. Changes by programs are left out, because the programs already have them.
     ///
     /// # Errors
     /// The caller may not read the unit's agenda with its names, or there are too many changes.
-    pub async fn unit_changes(&self, actor: &Actor, unit: UnitId, since: ClusterTime) -> Result<UnitChanges, Error> {
+    pub(crate) async fn unit_changes(
+        &self,
+        actor: &Actor,
+        unit: UnitId,
+        since: ClusterTime,
+    ) -> Result<UnitChanges, Error> {
         self.authorize_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
         if !sees_agenda_texts(actor, unit) {
             self.audit_read(actor, Object::Many, None, None).await?;
             return Err(Error::Denied);
         }
-        let requests = self.clone();
+        let requests = self.requests.clone();
         let found = plantao_node_base::work::blocking(move || last_changes(&**requests.state(), unit, since));
         let mut found = found.await.map_err(|_| Error::Damaged)??;
         let count = found.len();
@@ -64,7 +71,7 @@ impl Requests {
                 self.audit_read(actor, Object::Many, Some(patient), Some(0)).await?;
             }
         }
-        let authors = self.author_names(found.iter().map(|(entry, _)| entry.actor.id))?;
+        let authors = Profiles::new(self).author_names(found.iter().map(|(entry, _)| entry.actor.id))?;
         let hidden = u32::try_from(count - found.len()).unwrap_or(u32::MAX);
         let changes = found.into_iter().map(|(entry, version_before)| UnitChange {
             author: authors.get(&entry.actor.id).cloned().unwrap_or_default(),

@@ -1,74 +1,43 @@
 //! The watch service. It streams the audit trail from a log index on, without gaps or duplicates.
 
-use crate::grpc::{PublicServices, caller, convert, to_status};
-use crate::pipeline::handle::{ChangeWatch, Requests};
+use super::{Audit, convert};
+use crate::audit::trail::ChangeWatch;
+use crate::calls::Calls;
+use crate::grpc::{PublicServices, caller, convert as common, to_status};
+use crate::pipeline::handle::Requests;
 use futures_util::{Stream, StreamExt as _};
 use plantao_node_base::work;
-use plantao_node_raft::transport::{QuotaPermit, Quotas};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::watch_response::{Compacted, Event, Progress, Started};
-use plantao_proto::refusal::error_status;
 use plantao_proto::rpc;
-use plantao_text::code;
 use std::pin::Pin;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
-use tonic::{Code, Request, Response, Status};
+use tonic::{Request, Response, Status};
 
 /// An idle watch sends its client a message at this interval.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
 /// Timeout of one request that asks the leader whether the log has reached an index. The client must get messages meanwhile.
 const READ_INDEX_TIMEOUT: Duration = Duration::from_secs(3);
-/// Each watch holds up to 220 KiB while its client is not reading.
-const WATCHES_MAX: usize = 256;
-const WATCHES_PER_CALLER_MAX: usize = 64;
-
-/// The id of an actor.
-type CallerId = [u8; 16];
-
-/// The open watches of one node.
-#[derive(Clone)]
-pub(crate) struct Watches {
-    all: Arc<Quotas<()>>,
-    by_caller: Arc<Quotas<CallerId>>,
-    stopping: CancellationToken,
-}
-
-impl Watches {
-    pub(crate) fn until(stopping: CancellationToken) -> Self {
-        Self { all: Quotas::new(WATCHES_MAX), by_caller: Quotas::new(WATCHES_PER_CALLER_MAX), stopping }
-    }
-
-    #[allow(clippy::result_large_err)]
-    fn admit(&self, caller: CallerId) -> Result<(QuotaPermit<()>, QuotaPermit<CallerId>), Status> {
-        Quotas::try_acquire(&self.all, ()).zip(Quotas::try_acquire(&self.by_caller, caller)).ok_or_else(|| {
-            let text =
-                format!("a node serves {WATCHES_MAX} watches, and {WATCHES_PER_CALLER_MAX} of them to one caller");
-            let help = "close the watches that you no longer read, or watch at another node";
-            error_status(Code::ResourceExhausted, text, code::BUSY, help, true)
-        })
-    }
-}
 
 impl rpc::public::ChangeService for PublicServices {
     type WatchStream = Pin<Box<dyn Stream<Item = Result<v1::WatchResponse, Status>> + Send>>;
 
     async fn watch(&self, request: Request<v1::WatchRequest>) -> Result<Response<Self::WatchStream>, Status> {
         let who = caller(&request)?;
-        let actor = self.0.caller(&who).await.map_err(to_status)?;
+        let actor = Calls::new(&self.0).caller(&who).await.map_err(to_status)?;
         let message = request.into_inner();
-        let unit = convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(to_status)?;
+        let unit = common::optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?;
         let modules = convert::module_filters(&message.modules).map_err(to_status)?;
-        self.0.authorize_watch(&actor, unit, &modules).await.map_err(to_status)?;
+        Audit::new(&self.0).authorize_watch(&actor, unit, &modules).await.map_err(to_status)?;
         let place = self.1.admit(*actor.id.as_bytes())?;
         let applied = self.0.consensus().progress().index;
         let from_index = if message.from_index == 0 { applied + 1 } else { message.from_index };
         let (sender, stream) = mpsc::channel(64);
-        let following = self.0.watch(actor, unit, modules, from_index);
+        let following = Audit::new(&self.0).watch(actor, unit, modules, from_index);
         let watcher = Watcher { who, requests: self.0.clone(), following, sender, stopping: self.1.stopping.clone() };
         work::spawn(watcher.run(from_index));
         // The stream holds the watch's slot, so the slot stays taken while events are queued, even after the watcher task has
@@ -94,20 +63,20 @@ impl Watcher {
 
     /// Whether the log has reached `from_index`. Returns `None` if no leader has answered yet.
     async fn has_reached(&self, from_index: u64) -> Option<bool> {
-        timeout(READ_INDEX_TIMEOUT, self.requests.is_log_index_reached(from_index)).await.ok()?.ok()
+        timeout(READ_INDEX_TIMEOUT, Audit::new(&self.requests).is_log_index_reached(from_index)).await.ok()?.ok()
     }
 
     async fn run(mut self, from_index: u64) {
         let mut progress = self.requests.consensus().watch_progress();
         let mut has_reached = self.has_reached(from_index).await;
-        let (incarnation, recovered_at) = self.requests.incarnation();
+        let (incarnation, recovered_at) = Audit::new(&self.requests).incarnation();
         let started = Started { from_index, incarnation, recovered_ms: recovered_at.map_or(0, |at| at.millis()) };
         if has_reached != Some(false) && !self.send(Event::Started(started)).await {
             return;
         }
         loop {
             // The caller's session may have ended since the watch began.
-            if self.who.person.is_some() && self.requests.caller(&self.who).await.is_err() {
+            if self.who.person.is_some() && Calls::new(&self.requests).caller(&self.who).await.is_err() {
                 return;
             }
             if has_reached.is_none() {

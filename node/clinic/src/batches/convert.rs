@@ -1,8 +1,11 @@
 //! Converts the writes of a batch, with the same validation as when each write is sent alone.
 
-use crate::grpc::convert;
+use crate::agenda;
+use crate::batches::write::BatchDraft;
 use crate::imports::convert::put_draft;
-use crate::pipeline::handle::{BatchDraft, Error};
+use crate::patients;
+use crate::pipeline::handle::Error;
+use crate::records;
 use plantao_node_rules::command::{Batch, BatchGrouping};
 use plantao_proto::limits;
 use plantao_proto::public::v1::batch_write::Write;
@@ -30,17 +33,19 @@ pub(super) fn grouping(request: &v1::WriteBatchRequest) -> Result<BatchGrouping,
 pub(super) fn draft(write: &v1::BatchWrite) -> Result<BatchDraft, Error> {
     let (header, draft) =
         match write.write.as_ref().ok_or(Error::Invalid { field: "write", why: Phrase("request-missing") })? {
-            Write::RegisterPatient(request) => (&request.header, convert::patient_draft(request)?),
-            Write::AmendPatient(request) => (&request.header, convert::amend_patient_draft(request)?),
-            Write::Book(request) => (&request.header, convert::book_draft(request)?),
-            Write::MoveAppointment(request) => (&request.header, convert::move_draft(request)?),
-            Write::ChangeAppointmentState(request) => (&request.header, convert::state_draft(request)?),
-            Write::AmendAppointment(request) => (&request.header, convert::amendment_draft(request)?),
-            Write::AddRecord(request) => (&request.header, convert::record_draft(request)?),
-            Write::AmendRecord(request) => (&request.header, convert::amend_record_draft(request)?),
-            Write::WithdrawRecord(request) => (&request.header, convert::withdraw_record_draft(request)?),
-            Write::GrantConsent(request) => (&request.header, convert::consent_draft(request)?),
-            Write::RevokeConsent(request) => (&request.header, convert::revoke_consent_draft(request)?),
+            Write::RegisterPatient(request) => (&request.header, patients::convert::patient_draft(request)?),
+            Write::AmendPatient(request) => (&request.header, patients::convert::amend_patient_draft(request)?),
+            Write::Book(request) => (&request.header, agenda::convert::book_draft(request)?),
+            Write::MoveAppointment(request) => (&request.header, agenda::convert::move_draft(request)?),
+            Write::ChangeAppointmentState(request) => (&request.header, agenda::convert::state_draft(request)?),
+            Write::AmendAppointment(request) => (&request.header, agenda::convert::amendment_draft(request)?),
+            Write::AddRecord(request) => (&request.header, records::convert::record_draft(request)?),
+            Write::AmendRecord(request) => (&request.header, records::convert::amend_record_draft(request)?),
+            Write::WithdrawRecord(request) => (&request.header, records::convert::withdraw_record_draft(request)?),
+            Write::GrantConsent(request) => (&request.header, patients::consents::convert::consent_draft(request)?),
+            Write::RevokeConsent(request) => {
+                (&request.header, patients::consents::convert::revoke_consent_draft(request)?)
+            }
             Write::PutAppointment(request) => {
                 return without_header(request.header.as_ref(), BatchDraft::Import(put_draft(request)?));
             }

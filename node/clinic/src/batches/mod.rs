@@ -1,4 +1,12 @@
-//! The gRPC service that takes many writes in one call. `pipeline::batch` encrypts and proposes them.
+//! Many writes in one call, with their gRPC service. `pipeline::batch` proposes them as one entry.
 
 mod convert;
 mod service;
+pub(crate) mod write;
+
+use crate::pipeline::handle::handle;
+
+handle! {
+    /// Writes batches.
+    pub(crate) struct Batches;
+}

@@ -1,7 +1,9 @@
 //! The public service that takes many writes in one call.
 
+use super::Batches;
+use crate::batches::write::BatchDraft;
+use crate::drafts::Drafts;
 use crate::grpc::{PublicServices, caller_allowing_token, convert, to_status};
-use crate::pipeline::handle::BatchDraft;
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
 use prost::Message as _;
@@ -19,12 +21,13 @@ impl rpc::public::BatchService for PublicServices {
             super::convert::draft(write).map_err(|error| with_write_position(number, &to_status(error)))
         };
         let drafts = message.writes.iter().enumerate().map(draft).collect::<Result<Vec<_>, Status>>()?;
-        let answers = self.0.write_batch(&who, header, &message.encode_to_vec(), (grouping, &drafts)).await;
+        let answers =
+            Batches::new(&self.0).write_batch(&who, header, &message.encode_to_vec(), (grouping, &drafts)).await;
         let mut outcomes = Vec::with_capacity(drafts.len());
         for (written, draft) in answers.map_err(to_status)?.into_iter().zip(&drafts) {
             let is_kept = match draft {
                 BatchDraft::Write(draft) if convert::is_unchanged(&written) => {
-                    self.0.has_same_content(written.index, draft).await
+                    Drafts::new(&self.0).has_same_content(written.index, draft).await
                 }
                 _ => None,
             };

@@ -1,8 +1,9 @@
 //! Creates, checks and decrypts the passwords of the clinic's other computers. `repositories` has their files.
 
+use super::ComputerAccounts;
 use crate::pipeline::content;
-use crate::pipeline::encrypt::Binding;
-use crate::pipeline::handle::{Draft, Error, Requests};
+use crate::pipeline::frames::Binding;
+use crate::pipeline::handle::{Draft, Error};
 use data_encoding::HEXLOWER;
 use minicbor::{Decode, Encode};
 use plantao_node_base::entropy::random;
@@ -51,7 +52,7 @@ pub(crate) fn is_password_of(computer: &ComputerRow, password: &str) -> bool {
     blake3::Hash::from(digest(password).0) == blake3::Hash::from(computer.account.digest.0)
 }
 
-impl Requests {
+impl ComputerAccounts<'_> {
     /// The computers whose backups the actor may see.
     ///
     /// # Errors

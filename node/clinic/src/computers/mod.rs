@@ -2,3 +2,10 @@
 
 pub mod accounts;
 pub mod repositories;
+
+use crate::pipeline::handle::handle;
+
+handle! {
+    /// Manages the backup accounts of computers.
+    pub struct ComputerAccounts;
+}

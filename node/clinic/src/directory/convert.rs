@@ -1,20 +1,12 @@
 //! Converts the messages about units, professionals and rooms.
 
-use crate::grpc::convert::practitioner_id;
-use crate::grpc::convert::room_id;
-use crate::grpc::convert::unit_id;
-use crate::grpc::convert::{Checked, invalid, wire};
-use crate::grpc::validate::NAME_CHARS_MAX;
-use crate::grpc::validate::document;
-use crate::grpc::validate::line;
-use crate::pipeline::former_names::FormerNames;
-use crate::pipeline::handle::DirectoryContent;
-use crate::pipeline::handle::Draft;
-use plantao_node_rules::Command;
+use crate::grpc::convert::{Checked, invalid, practitioner_id, room_id, unit_id, wire};
+use crate::grpc::validate::{NAME_CHARS_MAX, document, line};
+use crate::pipeline::content::former_names::FormerNames;
+use crate::pipeline::handle::{DirectoryContent, Draft};
 use plantao_node_rules::clinic::directory::DirectoryEntryId;
 use plantao_node_rules::clinic::retirement::Retire;
-use plantao_node_rules::rows;
-use plantao_node_rules::{ClusterTime, PractitionerId, RoomId, UnitId, View};
+use plantao_node_rules::{ClusterTime, Command, PractitionerId, RoomId, UnitId, View, rows};
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use plantao_text::Phrase;

@@ -4,3 +4,10 @@ pub(crate) mod convert;
 pub(super) mod entries;
 mod service;
 pub mod units;
+
+use crate::pipeline::handle::handle;
+
+handle! {
+    /// Lists units, professionals and rooms.
+    pub(crate) struct Directory;
+}

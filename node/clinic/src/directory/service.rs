@@ -1,7 +1,7 @@
 //! The public service for units, professionals and rooms.
 
-use crate::grpc::PublicServices;
-use crate::grpc::{convert, to_status};
+use super::{Directory, convert};
+use crate::grpc::{PublicServices, convert as common, to_status};
 use crate::writes;
 use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
@@ -23,12 +23,12 @@ writes! {
         request: Request<v1::ListUnitsRequest>,
     ) -> Result<Response<v1::ListUnitsResponse>, Status> {
         let (actor, reading) = self.begin_read_allowing_token(&request, request.get_ref().read.as_ref()).await?;
-        let (size, token) = convert::page(request.get_ref().page.as_ref()).map_err(to_status)?;
-        let after = convert::optional(&token, |t| convert::unit_id("page.token", t)).map_err(to_status)?;
-        let found = self.0.units(&actor, after, size).await.map_err(to_status)?;
-        let next_page_token = convert::next_page_token_of(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
+        let (size, token) = common::page(request.get_ref().page.as_ref()).map_err(to_status)?;
+        let after = common::optional(&token, |t| common::unit_id("page.token", t)).map_err(to_status)?;
+        let found = Directory::new(&self.0).units(&actor, after, size).await.map_err(to_status)?;
+        let next_page_token = common::next_page_token_of(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
         let zones = convert::zones(&**self.0.state(), found.iter().map(|(id, ..)| *id)).map_err(to_status)?;
-        let as_of = convert::as_of(&reading, self.0.node());
+        let as_of = common::as_of(&reading, self.0.node());
         let units = found.into_iter().map(|(id, row, content)| convert::unit(id, &row, content)).collect();
         Ok(Response::new(v1::ListUnitsResponse { as_of, units, next_page_token, zones }))
     }
@@ -39,13 +39,13 @@ writes! {
     ) -> Result<Response<v1::ListPractitionersResponse>, Status> {
         let (actor, reading) = self.begin_read_allowing_token(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let (size, token) = convert::page(message.page.as_ref()).map_err(to_status)?;
-        let unit = convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(to_status)?;
-        let after = convert::optional(&token, |t| convert::practitioner_id("page.token", t)).map_err(to_status)?;
-        let found = self.0.practitioners(&actor, unit, after, size).await.map_err(to_status)?;
-        let next_page_token = convert::next_page_token_of(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
+        let (size, token) = common::page(message.page.as_ref()).map_err(to_status)?;
+        let unit = common::optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?;
+        let after = common::optional(&token, |t| common::practitioner_id("page.token", t)).map_err(to_status)?;
+        let found = Directory::new(&self.0).practitioners(&actor, unit, after, size).await.map_err(to_status)?;
+        let next_page_token = common::next_page_token_of(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
         let practitioners = found.into_iter().map(convert::practitioner).collect();
-        let as_of = convert::as_of(&reading, self.0.node());
+        let as_of = common::as_of(&reading, self.0.node());
         Ok(Response::new(v1::ListPractitionersResponse { as_of, practitioners, next_page_token }))
     }
 
@@ -55,13 +55,13 @@ writes! {
     ) -> Result<Response<v1::ListRoomsResponse>, Status> {
         let (actor, reading) = self.begin_read_allowing_token(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let (size, token) = convert::page(message.page.as_ref()).map_err(to_status)?;
-        let unit = convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(to_status)?;
-        let after = convert::optional(&token, |t| convert::room_id("page.token", t)).map_err(to_status)?;
-        let found = self.0.rooms(&actor, unit, after, size).await.map_err(to_status)?;
-        let next_page_token = convert::next_page_token_of(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
+        let (size, token) = common::page(message.page.as_ref()).map_err(to_status)?;
+        let unit = common::optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?;
+        let after = common::optional(&token, |t| common::room_id("page.token", t)).map_err(to_status)?;
+        let found = Directory::new(&self.0).rooms(&actor, unit, after, size).await.map_err(to_status)?;
+        let next_page_token = common::next_page_token_of(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
         let rooms = found.into_iter().map(convert::room).collect();
-        let as_of = convert::as_of(&reading, self.0.node());
+        let as_of = common::as_of(&reading, self.0.node());
         Ok(Response::new(v1::ListRoomsResponse { as_of, rooms, next_page_token }))
     }
 }

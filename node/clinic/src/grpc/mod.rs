@@ -1,35 +1,37 @@
-//! The public gRPC services. Each handler validates its input, calls the request layer and converts the answer.
+//! What the public gRPC services share. Each handler validates its input, calls the request layer and converts the answer.
 
 pub mod convert;
+pub mod credentials;
 pub mod validate;
+mod watches;
 
-pub use crate::computers::repositories::service::RepositoryServices;
-pub use crate::images::service::ImageServices;
-pub use crate::outbox::service::OutboxServices;
-pub use crate::privacy::service::PrivacyOfficerServices;
-
-use crate::audit::watch_service;
+use crate::calls::Calls;
+use crate::drafts::Drafts;
+use crate::grpc::credentials::parse_caller;
+use crate::grpc::watches::Watches;
+use crate::outbox::OutboxRequests;
 use crate::pipeline::caller::CallerCredential;
 use crate::pipeline::draft::Draft;
 use crate::pipeline::handle::{Caller, Error, ReadContext, Requests};
 use plantao_node_raft::transport::peer_identity;
+use plantao_node_rules::clinic::agenda::Slot;
 use plantao_proto::public::v1;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Status};
 
 /// All public services of one node.
 #[derive(Clone)]
-pub struct PublicServices(pub(crate) Requests, pub(crate) watch_service::Watches);
+pub struct PublicServices(pub(crate) Requests, pub(crate) Watches);
 
 impl PublicServices {
     pub fn new(requests: Requests) -> Self {
-        Self(requests, watch_service::Watches::until(CancellationToken::new()))
+        Self(requests, Watches::until(CancellationToken::new()))
     }
 
     /// Ends the watch streams when `stopping` is cancelled, because an open stream would delay the server's shutdown.
     #[must_use]
     pub fn with_shutdown(self, stopping: CancellationToken) -> Self {
-        Self(self.0, watch_service::Watches::until(stopping))
+        Self(self.0, Watches::until(stopping))
     }
 
     pub fn requests(&self) -> &Requests {
@@ -48,16 +50,16 @@ impl PublicServices {
         let header = convert::header(header, self.0.clock().now()).map_err(to_status)?;
         let draft = parse().map_err(to_status)?;
         let slot = draft.slot();
-        let written = self.0.write(who, header, label, canonical, draft).await.map_err(to_status)?;
+        let written = Calls::new(&self.0).write(who, header, label, canonical, draft).await.map_err(to_status)?;
         let is_kept = if convert::is_unchanged(&written) {
             // An unchanged write is rare, so parse the message again instead of keeping a copy of every draft.
-            self.0.has_same_content(written.index, &parse().map_err(to_status)?).await
+            Drafts::new(&self.0).has_same_content(written.index, &parse().map_err(to_status)?).await
         } else {
             None
         };
         let mut outcome = convert::outcome_comparing(written, is_kept);
         if let Some(slot) = slot.filter(|_| who.accepts_provisional) {
-            crate::outbox::service::convert::mark_silent_unit(&self.0, &slot, &mut outcome);
+            mark_silent_unit(&self.0, &slot, &mut outcome);
         }
         Ok(outcome)
     }
@@ -96,7 +98,7 @@ impl PublicServices {
     ) -> Result<(Requests, ReadContext), Status> {
         let requests = self.request_layer_for(who, read);
         let consistency = convert::consistency(read).map_err(to_status)?;
-        let asked = requests.begin_read(who, consistency).await.map_err(to_status)?;
+        let asked = Calls::new(&requests).begin_read(who, consistency).await.map_err(to_status)?;
         Ok((requests, asked))
     }
 
@@ -116,7 +118,7 @@ pub fn caller<T>(request: &Request<T>) -> Result<Caller, Status> {
 
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub fn caller_allowing_token<T>(request: &Request<T>) -> Result<Caller, Status> {
-    crate::people::convert::caller(peer_identity(request)?, request.metadata()).map_err(to_status)
+    parse_caller(peer_identity(request)?, request.metadata()).map_err(to_status)
 }
 
 pub fn to_status(error: Error) -> Status {
@@ -145,4 +147,12 @@ macro_rules! writes {
             $($rest)*
         }
     };
+}
+
+/// Marks a booking's outcome if its unit is silent. The booking stands either way, so a failure here only loses the warning.
+pub(crate) fn mark_silent_unit(requests: &Requests, slot: &Slot, outcome: &mut Option<v1::WriteOutcome>) {
+    if let Some(v1::WriteOutcome { outcome: Some(v1::write_outcome::Outcome::Confirmed(confirmed)), .. }) = outcome {
+        confirmed.unit_is_silent =
+            OutboxRequests::new(requests).silent_units(slot).is_ok_and(|units| !units.is_empty());
+    }
 }

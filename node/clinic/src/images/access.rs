@@ -1,88 +1,22 @@
-//! Access checks, keys, encryption and audit entries for images and documents. This module decrypts only an image's metadata;
-//! `crate::images` handles its bytes.
+//! Access checks and audit entries for images and documents. `crate::images` handles their bytes.
 
-use crate::pipeline::content;
-use crate::pipeline::content::{ImageContent, ImageDigests};
-use crate::pipeline::encrypt::Binding;
-use crate::pipeline::handle::{Error, Requests};
+use super::Files;
+use crate::pipeline::handle::Error;
+use crate::pipeline::read::readable_registrations;
 use crate::pipeline::write::{RequestHeader, WriteResult, envelope};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::images::FileCategory;
-use plantao_node_rules::command::{Command, Envelope, Sealed};
+use plantao_node_rules::command::{Command, Envelope};
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
-use plantao_node_rules::rows::{ImageCursor, ImageRow, KeyOwner, UploadRow};
+use plantao_node_rules::rows::{ImageCursor, ImageRow, UploadRow};
+use plantao_node_rules::security::dpo::CopyRequestRow;
+use plantao_node_rules::security::dpo::matter;
 use plantao_node_rules::{rows, *};
-use plantao_node_store::crypto::{DataKey, Kind};
-use std::sync::Arc;
 
-/// Version of the frame that comes with the intent.
-pub(crate) const CONTENT_VERSION: u32 = 1;
-/// Version of the frame that comes with the commit.
-pub(crate) const DIGESTS_VERSION: u32 = 2;
-/// Version of the frame with the reason of a withdrawal.
-pub(crate) const REASON_VERSION: u32 = 3;
-
-pub(crate) fn binding(owner: KeyOwner, image: &ImageId, version: u32) -> Binding<'_> {
-    Binding { owner: owner.into(), object: image.as_bytes(), version, kind: Kind::Image }
-}
-
-impl Requests {
-    /// Returns the key of a patient or a unit. If this node does not know the owner, it looks again at the read index.
-    pub(crate) async fn key_of_owner(&self, owner: KeyOwner) -> Result<Arc<DataKey>, Error> {
-        if self.keyring().is_sealed() {
-            return Err(Error::Sealed);
-        }
-        let what = if matches!(owner, KeyOwner::Unit(_)) { ObjectKind::Unit } else { ObjectKind::Patient };
-        self.existing_key(owner, what).await
-    }
-
-    /// Encrypts an image's metadata.
-    pub(crate) fn encrypt_image_metadata(
-        &self,
-        key: &DataKey,
-        owner: KeyOwner,
-        image: ImageId,
-        content: &ImageContent,
-    ) -> Sealed {
-        self.encrypt(key, binding(owner, &image, CONTENT_VERSION), &content::encode(content))
-    }
-
-    /// Encrypts the digests that the node computed from an image's bytes.
-    pub(crate) fn encrypt_image_digests(
-        &self,
-        key: &DataKey,
-        owner: KeyOwner,
-        image: ImageId,
-        found: &ImageDigests,
-    ) -> Sealed {
-        self.encrypt(key, binding(owner, &image, DIGESTS_VERSION), &content::encode(found))
-    }
-
-    /// Decrypts an image's metadata.
-    pub(crate) fn decrypt_image_metadata(
-        &self,
-        key: &DataKey,
-        owner: KeyOwner,
-        image: ImageId,
-        frame: &Sealed,
-    ) -> Result<ImageContent, Error> {
-        content::decode(&self.decrypt(key, binding(owner, &image, CONTENT_VERSION), frame)?).ok_or(Error::Damaged)
-    }
-
-    /// Decrypts the digests that the node computed from an image's bytes. They are empty if the row has none.
-    pub(crate) fn decrypt_image_digests(
-        &self,
-        key: &DataKey,
-        image: ImageId,
-        row: &ImageRow,
-    ) -> Result<ImageDigests, Error> {
-        let Some(frame) = &row.extracted else { return Ok(ImageDigests::default()) };
-        content::decode(&self.decrypt(key, binding(row.owner(), &image, DIGESTS_VERSION), frame)?).ok_or(Error::Damaged)
-    }
-
-    /// Wraps an already encrypted command as the caller's request; see [`Requests::write`].
+impl Files<'_> {
+    /// Wraps an already encrypted command as the caller's request; see `Calls::write`.
     ///
     /// # Errors
     /// This node has no keys.
@@ -101,7 +35,7 @@ impl Requests {
     /// Proposes an envelope that `envelope_for` has built.
     ///
     /// # Errors
-    /// As [`Requests::write`].
+    /// As `Calls::write`.
     pub(crate) async fn write_request(&self, envelope_for: Envelope) -> Result<WriteResult, Error> {
         let _permit = self.acquire_permit()?;
         self.propose(envelope_for).await
@@ -115,14 +49,6 @@ impl Requests {
         let envelope_for = Envelope { proposed_at: self.consensus().cluster_time(), ..envelope_for.clone() };
         let last = self.state().meta().applied.unwrap_or_default();
         apply(self.view(), LogId { term: last.term, index: last.index + 1 }, &envelope_for)
-    }
-
-    /// Waits until this node has applied every entry that was committed when the call began.
-    ///
-    /// # Errors
-    /// No leader answers, or this node lags.
-    pub async fn catch_up_committed(&self) -> Result<u64, Error> {
-        self.catch_up().await
     }
 
     /// Checks that the caller may perform `action` on an upload, and audits a refusal.
@@ -177,7 +103,7 @@ impl Requests {
     ///
     /// # Errors
     /// See [`Error`].
-    pub async fn images(
+    pub(crate) async fn images(
         &self,
         actor: &Actor,
         patient: PatientId,
@@ -197,5 +123,32 @@ impl Requests {
             list,
             |(id, row)| (row.taken_at, *id),
         )?)
+    }
+
+    /// Returns the row of a file of the copy. Withdrawn files are not part of the copy.
+    pub(crate) async fn file_of_copy(&self, actor: &Actor, number: u32, id: ImageId) -> Result<ImageRow, Error> {
+        let (actor, people) = self.copy_permission(actor, number).await?;
+        let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Image))?;
+        if row.withdrawal.is_some() || row.patient.is_none_or(|patient| !people.contains(&patient)) {
+            self.audit_read(&actor, row.category().object(id), row.patient, None).await?;
+            return Err(Error::Denied);
+        }
+        Ok(row)
+    }
+
+    /// Returns the actor as a clinician, and the registrations to which the request grants access. A refusal is audited.
+    pub(crate) async fn copy_permission(&self, actor: &Actor, number: u32) -> Result<(Actor, Vec<PatientId>), Error> {
+        let actor = self.in_role(actor, |role| role == Role::Clinician)?;
+        let row = matter::<CopyRequestRow>(self.view(), number)?;
+        let Some(patient) = row
+            .as_ref()
+            .filter(|row| row.permits(&actor, self.consensus().cluster_time()))
+            .map(|row| row.request.patient)
+        else {
+            self.audit_read(&actor, Object::Many, row.map(|row| row.request.patient), None).await?;
+            return Err(Error::Denied);
+        };
+        self.check_not_erased(patient)?;
+        Ok((actor, readable_registrations(self.view(), patient)?))
     }
 }

@@ -1,10 +1,10 @@
 //! Converts image requests between protobuf messages and domain types.
 
+use crate::drafts::search_tokens::SearchTokens;
 use crate::grpc::convert::{
-    Checked, as_of, consent_id, image_id, invalid, optional, page_token, parse_page_token, patient_id, rejection,
-    unit_id, upload_id, wire,
+    Checked, as_of, consent_id, image_id, invalid, optional, outcome, page_token, parse_page_token, patient_id,
+    rejection, time, unit_id, upload_id, wire,
 };
-use crate::grpc::convert::{outcome, time};
 use crate::grpc::validate::{NAME_CHARS_MAX, document, line};
 use crate::images::{
     CopyReport, Error, ErrorClass, FinishResult, ImageReader, ImageVariant, NewUpload, UploadProgress,
@@ -285,7 +285,10 @@ pub(crate) fn wire_image_with_details(
 ) -> Checked<v1::Image> {
     Ok(v1::Image {
         document: content.map(|content| Bytes::copy_from_slice(content.document())).unwrap_or_default(),
-        replaced_by_id: requests.replacement_of(id, row)?.map(|newer| wire(newer.as_bytes())).unwrap_or_default(),
+        replaced_by_id: SearchTokens::new(requests)
+            .replacement_of(id, row)?
+            .map(|newer| wire(newer.as_bytes()))
+            .unwrap_or_default(),
         ..wire_image(id, row, content, requests.view())?
     })
 }

@@ -21,7 +21,7 @@ pub mod files;
 pub mod maintenance;
 mod provisional;
 mod read;
-pub(crate) mod service;
+pub mod service;
 mod uploads;
 mod verify;
 
@@ -38,7 +38,7 @@ pub use uploads::steps::{CALL_TIME_MAX, FinishResult, NewUpload, UploadProgress,
 pub use verify::{CopyReport, ImageVerification};
 
 use crate::metrics;
-use crate::pipeline::handle::Requests;
+use crate::pipeline::handle::{Requests, handle};
 use plantao_net::identity::Identity;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_rules::clinic::images::MediaType;
@@ -202,4 +202,9 @@ pub const fn content_type(media_type: MediaType) -> ContentType {
         MediaType::Bmp => ContentType::Bmp,
         MediaType::Document | MediaType::Backup => ContentType::Document,
     }
+}
+
+handle! {
+    /// Authorizes, lists and registers images and documents. [`Images`] moves their bytes.
+    pub(crate) struct Files;
 }

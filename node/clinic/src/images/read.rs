@@ -3,9 +3,9 @@
 //! missing or bad local copy is replaced with the bytes from another node.
 
 use super::error::Error;
-use super::{Images, content_type};
+use super::{Files, Images, content_type};
 use crate::metrics;
-use crate::outbox::FileParts;
+use crate::outbox::{FileParts, OutboxRequests};
 use crate::pipeline::handle;
 use crate::pipeline::handle::ImageContent;
 use bytes::Bytes;
@@ -89,7 +89,7 @@ impl Images {
         if self.requests().keyring().is_sealed() {
             return Err(handle::Error::Sealed.into());
         }
-        let (row, blocked) = self.requests().readable_image(actor, id).await?;
+        let (row, blocked) = Files::new(self.requests()).readable_image(actor, id).await?;
         if let Some(rejection) = blocked {
             return Err(Error::Blocked(rejection));
         }
@@ -110,7 +110,7 @@ impl Images {
     /// See [`Error`].
     pub async fn image(&self, actor: &Actor, id: ImageId) -> Result<(ImageRow, ImageContent), Error> {
         let opened = self.authorize_read(actor, id).await?;
-        self.requests().audit_image_read(actor, id, &opened.row).await?;
+        Files::new(self.requests()).audit_image_read(actor, id, &opened.row).await?;
         let content = self.decrypt_metadata(id, &opened)?;
         Ok((opened.row, content))
     }
@@ -141,7 +141,7 @@ impl Images {
         number: u32,
         range: (u64, u64),
     ) -> Result<ImageReader, Error> {
-        let row = self.requests().file_of_copy(actor, number, id).await?;
+        let row = Files::new(self.requests()).file_of_copy(actor, number, id).await?;
         let key = self.requests().key_of_owner(row.owner()).await?;
         self.begin_read(actor, id, AuthorizedImage { row, key }, ImageVariant::Original, range).await
     }
@@ -173,7 +173,7 @@ impl Images {
             Err(Error::NoCopy) if rows::awaits_images(&**self.requests().state())? => return Err(Error::NotRestored),
             first => first?,
         };
-        self.requests().audit_image_read(actor, id, row).await?;
+        Files::new(self.requests()).audit_image_read(actor, id, row).await?;
         let content = self.decrypt_metadata(id, &opened)?;
         let content_type =
             if variant == ImageVariant::Original { content_type(row.media_type) } else { ContentType::Jpeg };
@@ -213,7 +213,7 @@ impl Images {
 
     /// Locates a variant in the outbox. If the file was delivered a moment ago, the client's retry finds it in the chunk stores.
     fn locate_in_outbox(&self, id: ImageId, variant: ImageVariant) -> Result<(ChunkLocation, u64), Error> {
-        let waiting = self.requests().waiting_file(id).ok_or(Error::NoCopy)?;
+        let waiting = OutboxRequests::new(self.requests()).waiting_file(id).ok_or(Error::NoCopy)?;
         let file = waiting.entry.file().ok_or(Error::NoCopy)?;
         let (first, bytes) = match variant {
             ImageVariant::Original => (0, file.image.bytes),
@@ -233,7 +233,9 @@ impl Images {
                 )
                 .await
             }
-            ChunkLocation::Outbox { parts, first } => Ok(self.requests().read_part(parts, first + chunk).await?),
+            ChunkLocation::Outbox { parts, first } => {
+                Ok(OutboxRequests::new(self.requests()).read_part(parts, first + chunk).await?)
+            }
         }
     }
 

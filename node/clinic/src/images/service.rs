@@ -1,6 +1,7 @@
 //! The public service that uploads, reads and verifies images.
 
-use super::convert;
+use super::{Files, convert};
+use crate::calls::Calls;
 use crate::grpc::{PublicServices, caller_allowing_token, convert as common};
 use crate::images::{Error, Images, UploadProgress, UploadSlot};
 use crate::pipeline::handle;
@@ -32,8 +33,8 @@ impl ImageServices {
 
     async fn actor<T>(&self, request: &Request<T>) -> Result<convert::Actor, Status> {
         let who = &caller_allowing_token(request)?;
-        self.images.requests().writing_program(who).await.map_err(request_error_status)?;
-        self.images.requests().caller(who).await.map_err(request_error_status)
+        Calls::new(self.images.requests()).writing_program(who).await.map_err(request_error_status)?;
+        Calls::new(self.images.requests()).caller(who).await.map_err(request_error_status)
     }
 }
 
@@ -72,8 +73,7 @@ impl rpc::public::ImageService for ImageServices {
         let now = self.images.requests().clock().now();
         let header = common::header(message.header.as_ref(), now).map_err(request_error_status)?;
         let begin = convert::begin(&message, who.import).map_err(request_error_status)?;
-        self.images
-            .requests()
+        Calls::new(self.images.requests())
             .check_upload_of_program(&who, begin.image.patient)
             .await
             .map_err(request_error_status)?;
@@ -140,7 +140,7 @@ impl rpc::public::ImageService for ImageServices {
         let header = common::header(message.header.as_ref(), now).map_err(request_error_status)?;
         let upload = convert::upload(&message.upload_id).map_err(request_error_status)?;
         let canonical = message.encode_to_vec();
-        self.images.requests().writing_program(&who).await.map_err(request_error_status)?;
+        Calls::new(self.images.requests()).writing_program(&who).await.map_err(request_error_status)?;
         let written = self.images.abandon(&who, header, &canonical, upload).await.map_err(to_status)?;
         Ok(Response::new(v1::AbandonUploadResponse { outcome: common::outcome(written) }))
     }
@@ -158,8 +158,7 @@ impl rpc::public::ImageService for ImageServices {
         let now = self.images.requests().clock().now();
         let header = common::header(message.header.as_ref(), now).map_err(request_error_status)?;
         let begin = convert::begin(&message, who.import).map_err(request_error_status)?;
-        self.images
-            .requests()
+        Calls::new(self.images.requests())
             .check_upload_of_program(&who, begin.image.patient)
             .await
             .map_err(request_error_status)?;
@@ -207,7 +206,8 @@ impl rpc::public::ImageService for ImageServices {
         let after = convert::cursor(&token).map_err(request_error_status)?;
         let patient = convert::patient(&message.patient_id).map_err(request_error_status)?;
         let order = common::order(message.newest_first);
-        let found = requests.images(&actor, patient, order, after, size).await.map_err(request_error_status)?;
+        let found =
+            Files::new(&requests).images(&actor, patient, order, after, size).await.map_err(request_error_status)?;
         let next_page_token = common::next_page_token_of(&found, size, convert::token);
         let state = requests.view();
         let in_use = found.iter().filter(|(_, row)| row.withdrawal.is_none());
@@ -227,7 +227,7 @@ impl rpc::public::ImageService for ImageServices {
         let (who, message) = (caller_allowing_token(&request)?, request.get_ref());
         let (requests, (actor, reading)) = self.common.open_read_for(&who, message.read.as_ref()).await?;
         let id = convert::image(&message.image_id).map_err(request_error_status)?;
-        requests.check_download_of_program(&who, id).await.map_err(request_error_status)?;
+        Calls::new(&requests).check_download_of_program(&who, id).await.map_err(request_error_status)?;
         let variant = convert::variant(message.variant).map_err(request_error_status)?;
         let reader = match message.copy_request {
             0 => {

@@ -1,10 +1,10 @@
 //! Verifies an image and each of its copies. This node reads the whole image and compares its SHA-256. Every holder
 //! must then prove each chunk with a fresh nonce (`chunks::challenge`).
 
-use super::Images;
 use super::chunks::peers;
 use super::error::Error;
 use super::read::AuthorizedImage;
+use super::{Files, Images};
 use crate::pipeline::handle::ImageContent;
 use bytes::Bytes;
 use plantao_node_base::entropy::random;
@@ -64,7 +64,7 @@ impl Images {
         let opened = self.authorize_read(actor, id).await?;
         let waiting = Arc::clone(&self.0.readers).acquire_owned();
         let Ok(Ok(_permit)) = timeout(PERMIT_TIMEOUT, waiting).await else { return Err(Error::Busy) };
-        self.requests().audit_image_read(actor, id, &opened.row).await?;
+        Files::new(self.requests()).audit_image_read(actor, id, &opened.row).await?;
         let content = self.decrypt_metadata(id, &opened)?;
         let mut copies = self.expected_copies(&opened.row)?;
         let is_intact = self.read_and_challenge(&opened, &content, &mut copies).await?;

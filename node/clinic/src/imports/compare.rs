@@ -1,11 +1,12 @@
 //! Compares the items of an import source with the cluster's data. It returns no content, so it writes no audit entries.
 
 use super::write::ImportedBooking;
-use super::{ItemKind, RoleActors};
-use crate::agenda::details::BookingDetails;
-use crate::people::default_if_erased;
+use super::{Imports, ItemKind, RoleActors};
+use crate::drafts::hidden_fields::{HiddenFields, hide_columns};
+use crate::patients::PatientRegistry;
+use crate::pipeline::booking_details::BookingDetails;
+use crate::pipeline::error::default_if_erased;
 use crate::pipeline::handle::{DemographicsContent, Error, Requests};
-use crate::pipeline::hidden_fields::hide_columns;
 use plantao_import_words::columns::booking_details;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::agenda;
@@ -111,12 +112,12 @@ pub struct Comparison {
     pub may_register_places: bool,
 }
 
-impl Requests {
+impl Imports<'_> {
     /// Compares the items without writing. An item that the caller may not write is denied; the others are still compared.
     ///
     /// # Errors
     /// This node has no keys, or cannot read its rows.
-    pub async fn compare_items(
+    pub(crate) async fn compare_items(
         &self,
         actor: &Actor,
         source: String,
@@ -188,7 +189,7 @@ impl Comparer {
         }
         let digest =
             if let ItemToCompare::Booking(booking) = &query.wanted { &booking.digest()[..] } else { &query.sha256 };
-        let mut was_brought = self.requests.was_imported_elsewhere(subject, &now, digest)?;
+        let mut was_brought = Imports::new(&self.requests).was_imported_elsewhere(subject, &now, digest)?;
         if let Some(origin) = now.mark.origin.as_ref().filter(|origin| origin.is_withdrawn && now.version == 0) {
             (finding.exists, finding.is_withdrawn, finding.is_changed_by_staff) = (true, true, true);
             (finding.is_same, finding.unit) = (was_brought || origin.source_digests.is_empty(), unit);
@@ -208,7 +209,8 @@ impl Comparer {
                 if is_new && !name.is_empty() && !cpf.is_empty() {
                     let (name, cpf, birth_date) = (name.clone(), cpf.clone(), birth_date.clone());
                     let person = DemographicsContent { name, cpf, birth_date, ..DemographicsContent::default() };
-                    finding.is_erased_person = self.requests.is_erased_person(&person, Some(id))?;
+                    finding.is_erased_person =
+                        PatientRegistry::new(&self.requests).is_erased_person(&person, Some(id))?;
                     finding.named.is_erased = finding.is_erased_person;
                 }
                 // Patients belong to all units.
@@ -228,7 +230,7 @@ impl Comparer {
                 }
                 if let Some(patient) = patient.filter(|_| !finding.is_same && !was_brought) {
                     finding.is_dismissed =
-                        self.requests.is_dismissed(rows::HeldKey { patient, item }, &query.sha256)?;
+                        Imports::new(&self.requests).is_dismissed(rows::HeldKey { patient, item }, &query.sha256)?;
                 }
             }
             _ if now.version == 0 => {}
@@ -337,20 +339,27 @@ impl Comparer {
 
     fn similar_records(&self, wanted: &RecordWithoutId) -> Result<Vec<(RecordId, bool)>, Error> {
         let mut similar_records = Vec::new();
-        for (id, row) in self.requests.records_at(wanted.patient, &wanted.kind, wanted.authored_at)? {
+        for (id, row) in Imports::new(&self.requests).records_at(wanted.patient, &wanted.kind, wanted.authored_at)? {
             let now = version_and_mark(self.view(), ImportSubject::Record(id))?;
             let is_ours = now.mark.import.is_none() || self.is_of_source(&now)?;
             if is_ours && self.rights.has(Module::Records, Action::Create, Some(row.unit)) {
-                let was_brought =
-                    self.requests.was_imported_elsewhere(ImportSubject::Record(id), &now, &wanted.essence)?;
+                let was_brought = Imports::new(&self.requests).was_imported_elsewhere(
+                    ImportSubject::Record(id),
+                    &now,
+                    &wanted.essence,
+                )?;
                 similar_records.push((
                     id,
-                    was_brought || default_if_erased(self.requests.has_essence(id, &row, &wanted.essence))?,
+                    was_brought
+                        || default_if_erased(Imports::new(&self.requests).has_essence(id, &row, &wanted.essence))?,
                 ));
             }
         }
         similar_records.extend(
-            self.requests.withdrawn_elsewhere(wanted.patient, &wanted.essence)?.into_iter().map(|id| (id, true)),
+            Imports::new(&self.requests)
+                .withdrawn_elsewhere(wanted.patient, &wanted.essence)?
+                .into_iter()
+                .map(|id| (id, true)),
         );
         Ok(similar_records)
     }
@@ -450,7 +459,7 @@ impl Comparer {
             return Ok(false);
         }
         let is_same = |version| {
-            let whole = self.requests.document_at(Object::Appointment(id), version)?;
+            let whole = HiddenFields::new(&self.requests).document_at(Object::Appointment(id), version)?;
             // The caller's update would keep the columns that it cannot see.
             let mut shown = whole.clone();
             hide_columns(&self.actor, &mut shown);

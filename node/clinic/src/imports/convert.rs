@@ -1,14 +1,16 @@
 //! Converts the messages of imports.
 
 use super::{
-    Comparison, ENCAIXE_REASON, ImportDraft, ImportedBooking, ImportsPage, ItemComparison, ItemKind, ItemQuery,
-    ItemToCompare, RecordWithoutId, UndoPart, UndoResult,
+    Comparison, ImportDraft, ImportedBooking, ImportsPage, ItemComparison, ItemKind, ItemQuery, ItemToCompare,
+    RecordWithoutId, UndoPart, UndoResult,
 };
-use crate::agenda::booked_service::SERVICE_CHARS_MAX;
-use crate::agenda::details::BookingDetails;
+use crate::agenda;
 use crate::grpc::convert;
 use crate::grpc::convert::{Checked, invalid, optional, parse_id_bytes, wire};
 use crate::grpc::validate::{REASON_CHARS_MAX, cpf, document, line};
+use crate::pipeline::booked_service::SERVICE_CHARS_MAX;
+use crate::pipeline::booking_details::BookingDetails;
+use crate::pipeline::frames::ENCAIXE_REASON;
 use crate::pipeline::handle::Draft;
 use bytes::Bytes;
 use plantao_node_rules::clinic::consents::NoteObjection;
@@ -67,8 +69,8 @@ fn booking(booking: Option<&v1::Booking>) -> Checked<ImportedBooking> {
     let Some(booking) = booking else { return invalid("booking", Phrase("request-missing")) };
     Ok(ImportedBooking {
         patient: convert::patient_id("booking.patient_id", &booking.patient_id)?,
-        slot: convert::slot(booking.slot.as_ref())?,
-        state: convert::state(booking.state)?,
+        slot: agenda::convert::slot(booking.slot.as_ref())?,
+        state: agenda::convert::state(booking.state)?,
         details: BookingDetails {
             service: line("booking.service", &booking.service, 0, SERVICE_CHARS_MAX)?,
             is_confirmed: booking.confirmed,
@@ -82,7 +84,7 @@ pub(crate) fn put_draft(request: &v1::PutAppointmentRequest) -> Checked<ImportDr
         id: convert::appointment_id("appointment_id", &request.appointment_id)?,
         seen_version: request.seen_version,
         booking: booking(request.booking.as_ref())?,
-        encaixe_reason: convert::encaixe_reason(&request.encaixe_reason)?,
+        encaixe_reason: agenda::convert::encaixe_reason(&request.encaixe_reason)?,
         document: if request.seen_version == 0 || request.replaces_document { document } else { Vec::new() },
     })
 }
@@ -126,7 +128,7 @@ fn query(item: &v1::ItemQuery) -> Checked<ItemQuery> {
         v1::ItemKind::Consent => ItemToCompare::Consent,
         v1::ItemKind::Appointment => ItemToCompare::Booking(booking(item.booking.as_ref())?),
         v1::ItemKind::Block => {
-            let (resource, during, reason) = convert::block_parts(item.block.as_ref())?;
+            let (resource, during, reason) = agenda::convert::block_parts(item.block.as_ref())?;
             ItemToCompare::Block { resource, during, reason }
         }
         v1::ItemKind::Image => ItemToCompare::File(ItemKind::Image),
@@ -201,7 +203,7 @@ fn finding(found: ItemComparison) -> v1::ItemFinding {
         record_kind,
         authored_ms: authored_at.millis(),
         cpf_holder_id: wire_patient(found.cpf_holder),
-        slot: found.slot.as_ref().map(convert::wire_slot),
+        slot: found.slot.as_ref().map(agenda::convert::wire_slot),
         holders: holders.collect(),
         is_erased: found.named.is_erased,
         is_erased_person: found.is_erased_person,

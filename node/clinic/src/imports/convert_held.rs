@@ -1,10 +1,12 @@
 //! Converts the messages about held items, and about the state that the cluster stores for an import source.
 
 use super::convert::source;
-use super::{HeldDraft, PlainRecord, SourceDetails, SourceSelector};
+use super::{SourceDetails, SourceSelector};
 use crate::grpc::convert;
-use crate::grpc::convert::{Checked, HELD_REASONS, invalid};
+use crate::grpc::convert::{Checked, invalid};
 use crate::grpc::validate::{document, line};
+use crate::records::convert::HELD_REASONS;
+use crate::records::held::{HeldDraft, PlainRecord};
 use plantao_node_rules::clinic::imports::{HeldVerdict, NoteSource};
 use plantao_node_rules::rows::{HeldKey, HeldList, ImportShortfall, NON_CLINICAL_TITLES_MAX, TITLE_BYTES_MAX};
 use plantao_proto::imports::COMPARED_MAX;

@@ -2,12 +2,12 @@
 //!
 //! No response reveals to an importer whether a chart already has an item, because a manager may import but may not read charts.
 
-use super::RoleActors;
-use crate::people::default_if_erased;
-use crate::pipeline::encrypt::patient_binding;
-use crate::pipeline::handle::{Error, Requests};
-use crate::pipeline::read::readable_registrations;
-use crate::privacy::patient_copy::all_pages;
+use super::{Imports, RoleActors};
+use crate::pipeline::error::default_if_erased;
+use crate::pipeline::frames::patient_binding;
+use crate::pipeline::handle::Error;
+use crate::records::Records;
+use crate::records::held::{DecryptedHeldItem, HeldDraft, PlainRecord};
 use plantao_client::record_fingerprint::fingerprint;
 use plantao_node_base::work;
 use plantao_node_rules::base::view::Order;
@@ -15,53 +15,32 @@ use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::imports::{HeldVerdict, HoldItem, ImportSubject, SettleHeld, current_subject};
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::model::outcome::ObjectKind;
-use plantao_node_rules::rows::{HeldKey, HeldList, HeldReason, HeldRecord, HeldRow, KeyOwner, PAGE_ROWS_MAX};
+use plantao_node_rules::rows::{HeldKey, HeldList, HeldReason, HeldRecord, HeldRow, KeyOwner};
 use plantao_node_rules::{
-    Actor, ClusterTime, Command, ImportId, Interval, Outcome, PatientId, RecordId, Rejection, UnitId, rows,
+    Actor, ClusterTime, Command, ImportId, Interval, Outcome, PatientId, RecordId, Rejection, rows,
 };
 use plantao_node_store::crypto::Kind;
 use sha2::{Digest, Sha256};
 
-/// Items that a chart shows at once. With the largest documents, they are less than 1 MiB.
-const SHOWN_MAX: usize = 20;
 /// Limit on the records with the same patient and time that are compared.
 const ALIKE_MAX: usize = 32;
 
-/// An item as an importer sends it.
-pub struct HeldDraft {
-    pub key: HeldKey,
-    pub unit: UnitId,
-    pub reason: HeldReason,
-    pub record: Option<PlainRecord>,
-    /// Whether the id derives from the record's content.
-    pub is_nameless: bool,
-}
-
-/// A record in plaintext.
-pub struct PlainRecord {
-    pub kind: String,
-    pub authored_at: ClusterTime,
-    pub document: Vec<u8>,
-}
-
-/// A held item as a reader gets it. Its record is included only when a chart is opened.
-pub struct DecryptedHeldItem {
-    pub item: HeldDraft,
-    pub source: String,
-    pub has_record: bool,
-}
-
-impl Requests {
+impl Imports<'_> {
     /// # Errors
     /// The caller may not import, the import is not theirs, or a write has an unknown outcome.
-    pub async fn hold_items(&self, actor: &Actor, import: ImportId, drafts: Vec<HeldDraft>) -> Result<(), Error> {
+    pub(crate) async fn hold_items(
+        &self,
+        actor: &Actor,
+        import: ImportId,
+        drafts: Vec<HeldDraft>,
+    ) -> Result<(), Error> {
         let _permit = self.acquire_permit()?;
         self.authorize_import(actor).await?;
         let requests = self.without_forecast();
         let sealed = work::blocking(move || {
             drafts
                 .into_iter()
-                .map(|draft| default_if_erased(requests.encrypt_held(import, draft)))
+                .map(|draft| default_if_erased(Imports::new(&requests).encrypt_held(import, draft)))
                 .collect::<Result<Vec<_>, _>>()
         });
         let holds = sealed.await.map_err(|_| Error::Damaged)??.into_iter().flatten();
@@ -175,17 +154,16 @@ impl Requests {
         Ok(dismisses(key.item)? || dismisses(id_of_other_version(key.item, text))?)
     }
 
-    fn decrypt_held_record(&self, key: HeldKey, row: &HeldRow) -> Result<Option<PlainRecord>, Error> {
-        let Some(HeldRecord { kind, authored_at, content }) = &row.record else { return Ok(None) };
-        let document = self.decrypt_for_patient(key.patient, key.item.as_bytes(), 1, Kind::Record, content)?;
-        Ok(Some(PlainRecord { kind: kind.clone(), authored_at: *authored_at, document }))
-    }
-
     /// Applies a verdict to held items. Items that are no longer held are skipped.
     ///
     /// # Errors
     /// The caller may not decide one of the items, or a write has an unknown outcome. Earlier writes stay in effect.
-    pub async fn resolve_held(&self, actor: &Actor, verdict: HeldVerdict, keys: Vec<HeldKey>) -> Result<(), Error> {
+    pub(crate) async fn resolve_held(
+        &self,
+        actor: &Actor,
+        verdict: HeldVerdict,
+        keys: Vec<HeldKey>,
+    ) -> Result<(), Error> {
         let _permit = self.acquire_permit()?;
         let (rights, mut commands) = (self.authorize_import(actor).await?, Vec::new());
         for key in keys {
@@ -218,7 +196,7 @@ impl Requests {
     ///
     /// # Errors
     /// The caller may not import.
-    pub async fn list_held(
+    pub(crate) async fn list_held(
         &self,
         actor: &Actor,
         (list, source): (HeldList, Option<&str>),
@@ -236,47 +214,10 @@ impl Requests {
             let is_in_use = self.check_not_erased(waiting.key.patient).is_ok()
                 && !rows::is_withdrawn(self.view(), waiting.key.patient)?;
             if is_own && is_in_use {
-                items.push(self.shown_held(waiting.key, &row, None)?);
+                items.push(Records::new(self).shown_held(waiting.key, &row, None)?);
             }
         }
         Ok((items, next))
-    }
-
-    /// Returns all held items of a person's chart.
-    pub(crate) fn held_in_chart(&self, patient: PatientId) -> Result<Vec<(HeldKey, HeldRow)>, Error> {
-        let (view, mut all) = (self.view(), Vec::new());
-        for patient in readable_registrations(view, patient)? {
-            let rows =
-                all_pages(|after| rows::held_of_patient(view, patient, after, PAGE_ROWS_MAX), |(item, _)| *item)?;
-            let waiting = rows.into_iter().filter(|(_, row)| !row.is_dismissed && row.reason != HeldReason::Number);
-            all.extend(waiting.map(|(item, row)| (HeldKey { patient, item }, row)));
-        }
-        Ok(all)
-    }
-
-    /// Decrypts the first held items of a chart, those of the pinned kinds first. The caller must audit the reads.
-    pub(crate) fn decrypt_held(
-        &self,
-        mut all: Vec<(HeldKey, HeldRow)>,
-        pinned_kinds: &[String],
-    ) -> Result<Vec<DecryptedHeldItem>, Error> {
-        all.sort_by_key(|(key, row)| {
-            let rank = row.record.as_ref().and_then(|record| pinned_kinds.iter().position(|kind| *kind == record.kind));
-            (
-                rank.unwrap_or(usize::MAX),
-                row.reason,
-                row.record.as_ref().map(|it| std::cmp::Reverse(it.authored_at)),
-                *key,
-            )
-        });
-        let shown = all.iter().take(SHOWN_MAX);
-        shown.map(|(key, row)| self.shown_held(*key, row, self.decrypt_held_record(*key, row)?)).collect()
-    }
-
-    fn shown_held(&self, key: HeldKey, row: &HeldRow, record: Option<PlainRecord>) -> Result<DecryptedHeldItem, Error> {
-        let source = rows::import(self.view(), row.import)?.map(|import| import.source).unwrap_or_default();
-        let item = HeldDraft { key, unit: row.unit, reason: row.reason, record, is_nameless: false };
-        Ok(DecryptedHeldItem { item, source, has_record: row.record.is_some() })
     }
 }
 

@@ -5,7 +5,7 @@ mod compare;
 pub(crate) mod convert;
 mod convert_held;
 mod convert_origins;
-mod held;
+pub(crate) mod held;
 mod origins;
 mod service;
 pub(crate) mod source_notes;
@@ -13,22 +13,19 @@ mod undo;
 mod write;
 
 pub use compare::{Comparison, ItemComparison, ItemQuery, ItemToCompare, RecordWithoutId, SlotHolder};
-pub use held::{DecryptedHeldItem, HeldDraft, PlainRecord};
 pub(super) use origins::mask_digests;
 pub use origins::{ErasedElsewhere, OriginDraft, essence_in_chart};
 pub use source_notes::{SourceDetails, SourceSelector};
 pub use undo::{UndoMode, UndoPart, UndoResult, UndoTally};
 pub use write::{ImportDraft, ImportedBooking};
 
-use super::pipeline::handle::{Error, Requests};
-use super::undo::Authors;
+use super::pipeline::handle::Error;
+use crate::pipeline::handle::handle;
+use crate::pipeline::profiles::{Authors, Profiles};
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::rows::{ImportRow, RegularSource};
 use plantao_node_rules::{Actor, ClusterTime, ImportId, Role, UnitId, rows};
-
-/// The reason that an importer gives to an *encaixe*.
-pub const ENCAIXE_REASON: &str = "importado";
 
 /// The kinds of objects by which an import's counts are shown to people.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -67,12 +64,17 @@ impl RoleActors {
     }
 }
 
-impl Requests {
+handle! {
+    /// Writes, compares and undoes imports.
+    pub(crate) struct Imports;
+}
+
+impl Imports<'_> {
     /// Lists imports, newest first. Imports that the caller may not see are left out, so a page may be shorter than requested.
     ///
     /// # Errors
     /// The caller is no operator and may not import.
-    pub async fn list_imports(
+    pub(crate) async fn list_imports(
         &self,
         actor: &Actor,
         after: Option<(ClusterTime, ImportId)>,
@@ -84,7 +86,7 @@ impl Requests {
         let mut imports = rows::imports(self.view(), after, limit)?;
         let next = imports.last().filter(|_| imports.len() == limit).map(|(id, row)| (row.started_at, *id));
         imports.retain(|(_, row)| actor.role == Role::Operator || row.is_visible_to(actor));
-        let authors = self.author_names(imports.iter().map(|(_, row)| row.author.id))?;
+        let authors = Profiles::new(self).author_names(imports.iter().map(|(_, row)| row.author.id))?;
         let sources = if after.is_none() { rows::regular_sources(self.view())? } else { Vec::new() };
         Ok(ImportsPage { imports, authors, next, sources })
     }

@@ -1,8 +1,10 @@
 //! Records from which sources another cluster had imported the items that move to this cluster (docs/decisions/application.md).
 
+use super::Imports;
 use super::write::ImportedBooking;
-use crate::agenda::details::BookingDetails;
-use crate::pipeline::handle::{Error, Requests};
+use crate::patients::PatientRegistry;
+use crate::pipeline::booking_details::BookingDetails;
+use crate::pipeline::handle::Error;
 use data_encoding::HEXLOWER;
 use plantao_node_rules::base::codec;
 use plantao_node_rules::clinic::imports::{ImportOrigin, ImportSubject, NoteErasedLabel, NoteOrigin, VersionAndMark};
@@ -38,10 +40,10 @@ impl ImportedBooking {
     }
 }
 
-impl Requests {
+impl Imports<'_> {
     /// # Errors
     /// The caller may not import, the import is not theirs, or a write has an unknown outcome.
-    pub async fn note_origins(
+    pub(crate) async fn note_origins(
         &self,
         (actor, import): (&Actor, ImportId),
         drafts: Vec<OriginDraft>,
@@ -72,11 +74,18 @@ impl Requests {
             }));
         }
         if !erased.keys.is_empty() || !erased.tokens.is_empty() {
-            let keys = erased.keys.into_iter().map(|key| self.encrypt_erasure_key(key)).collect::<Result<_, _>>()?;
+            let keys = erased
+                .keys
+                .into_iter()
+                .map(|key| PatientRegistry::new(self).encrypt_erasure_key(key))
+                .collect::<Result<_, _>>()?;
             commands.push(Command::NoteForeignTokens(NoteForeignTokens { import, keys, tokens: erased.tokens }));
         }
         for label in erased.labels {
-            commands.push(Command::NoteErasedLabel(NoteErasedLabel { import, label: self.patient_of_label(label)? }));
+            commands.push(Command::NoteErasedLabel(NoteErasedLabel {
+                import,
+                label: PatientRegistry::new(self).patient_of_label(label)?,
+            }));
         }
         self.propose_about_held(actor, commands).await
     }

@@ -1,7 +1,9 @@
 //! Encrypts and decrypts the notes that the cluster keeps about an import source.
 
-use crate::pipeline::encrypt::Binding;
-use crate::pipeline::handle::{Caller, Draft, Error, RequestHeader, Requests, WriteResult};
+use super::Imports;
+use crate::calls::Calls;
+use crate::pipeline::frames::Binding;
+use crate::pipeline::handle::{Caller, Draft, Error, RequestHeader, WriteResult};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::clinic::imports::{ImportSubject, NoteSource};
 use plantao_node_rules::model::outcome::ObjectKind;
@@ -24,10 +26,10 @@ pub struct SourceDetails {
     pub open_titles: Vec<String>,
 }
 
-impl Requests {
+impl Imports<'_> {
     /// # Errors
     /// The caller may not read patients.
-    pub async fn source(&self, actor: &Actor, of: SourceSelector) -> Result<SourceDetails, Error> {
+    pub(crate) async fn source(&self, actor: &Actor, of: SourceSelector) -> Result<SourceDetails, Error> {
         self.authorize_read(actor, Module::Patients, actor.unit, Object::Many, None).await?;
         let name = match of {
             SourceSelector::Name(name) => name,
@@ -47,11 +49,11 @@ impl Requests {
         Ok(SourceDetails { name, notes, shortfall: memory.shortfall, open_titles: memory.non_clinical_titles })
     }
 
-    /// As [`Requests::write`]. `notes` are encrypted into `note`.
+    /// As `Calls::write`. `notes` are encrypted into `note`.
     ///
     /// # Errors
     /// As `Requests::write`.
-    pub async fn note_source(
+    pub(crate) async fn note_source(
         &self,
         (caller, header, canonical): (&Caller, RequestHeader, &[u8]),
         mut note: NoteSource,
@@ -64,7 +66,7 @@ impl Requests {
             note.notes =
                 Some(SourceNotes { unit, content: self.encrypt(&key, binding(unit, &object(&note.source)), &notes) });
         }
-        self.write(caller, header, "NoteSource", canonical, Draft::Plain(Command::NoteSource(note))).await
+        Calls::new(self).write(caller, header, "NoteSource", canonical, Draft::Plain(Command::NoteSource(note))).await
     }
 }
 

@@ -5,8 +5,11 @@
 //! ```
 //! Each write deletes its item, so a part that is repeated finds only what is left.
 
-use super::{ItemKind, RoleActors};
+use super::{Imports, ItemKind, RoleActors};
+use crate::drafts::Drafts;
+use crate::drafts::hidden_fields::HiddenFields;
 use crate::pipeline::handle::{Draft, Error, Requests};
+use crate::undo::Undo;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::agenda::RestoreTarget;
 use plantao_node_rules::clinic::audit::Object;
@@ -64,12 +67,12 @@ pub struct UndoPart {
     pub next: Option<ItemCursor>,
 }
 
-impl Requests {
+impl Imports<'_> {
     /// Undoes or counts the items beyond `after`, for about a second.
     ///
     /// # Errors
     /// The caller may not import or may not see this import, or a write has an unknown outcome. Earlier writes stay in effect.
-    pub async fn undo_import(
+    pub(crate) async fn undo_import(
         &self,
         actor: &Actor,
         import: ImportId,
@@ -148,7 +151,7 @@ impl Undoer {
                 let clear = |key| Command::SettleHeld(SettleHeld { key, verdict: HeldVerdict::Cleared });
                 let commands: Vec<Command> = own.map(|item| clear(item.key)).collect();
                 if !commands.is_empty() {
-                    self.requests.propose_about_held(&self.actor, commands).await?;
+                    Imports::new(&self.requests).propose_about_held(&self.actor, commands).await?;
                     if Instant::now() >= end {
                         return Ok(false);
                     }
@@ -176,7 +179,8 @@ impl Undoer {
     /// Denies a fate that would revert hidden columns. Reception may undo the clinical columns of its own import, which it has
     /// seen, but of no other.
     fn deny_hidden_reverts(&self, fate: UndoAction) -> Result<UndoAction, Error> {
-        let reverts = |object, seen, to| self.requests.reverts_hidden(&self.actor, object, (seen, to));
+        let reverts =
+            |object, seen, to| HiddenFields::new(&self.requests).reverts_hidden(&self.actor, object, (seen, to));
         let is_denied = match &fate {
             _ if self.is_author => false,
             UndoAction::RestorePatient { id, seen, to } => reverts(Object::Patient(*id), *seen, *to)?,
@@ -244,21 +248,25 @@ impl Undoer {
             UndoAction::AbandonUpload(upload) => return Ok(Some(Command::AbandonUpload(AbandonUpload { upload }))),
             UndoAction::WithdrawFile(id) => Draft::WithdrawFile(id, reason),
             UndoAction::ReturnBookings { unit, items } => Draft::Plain(
-                requests.restore_bookings_command(self.restore_id(), (unit, REASON), self.begun_at, items).await?,
+                Undo::new(requests)
+                    .restore_bookings_command(self.restore_id(), (unit, REASON), self.begun_at, items)
+                    .await?,
             ),
             UndoAction::Block(blocking) => Draft::Plain(Command::BlockTime(blocking)),
             UndoAction::WithdrawRecord { id, seen } => {
                 Draft::WithdrawRecord { id, seen_version: seen, reason, undo: false, document_of: seen }
             }
             UndoAction::RestoreRecord { id, patient, seen, to } => {
-                requests.record_as_it_was(patient, id, (seen, to), reason)?
+                Undo::new(requests).record_as_it_was(patient, id, (seen, to), reason)?
             }
             UndoAction::RevokeConsent { id, seen } => Draft::RevokeConsent { id, seen_version: seen, reason },
             UndoAction::Separate(merge) => Draft::Plain(Command::MergePatients(merge)),
             UndoAction::WithdrawPatient(id) => Draft::Plain(Command::WithdrawPatient(WithdrawPatient(id))),
-            UndoAction::RestorePatient { id, seen, to } => requests.patient_as_it_was(id, (seen, to), reason)?,
+            UndoAction::RestorePatient { id, seen, to } => {
+                Undo::new(requests).patient_as_it_was(id, (seen, to), reason)?
+            }
         };
-        Ok(Some(requests.command(draft).await?.for_import(self.import, ImportAction::Undo)))
+        Ok(Some(Drafts::new(requests).command(draft).await?.for_import(self.import, ImportAction::Undo)))
     }
 
     /// Proposes the commands, waits until this node has applied them, and returns each command's rejection, if any.

@@ -1,8 +1,13 @@
 //! Encrypts the writes that only an import makes.
 
-use crate::agenda::details::{BookingDetails, ChangedDetails};
-use crate::pipeline::encrypt::patient_binding;
-use crate::pipeline::handle::{Caller, Draft, Error, RequestHeader, Requests, WriteResult};
+use super::Imports;
+use crate::calls::Calls;
+use crate::drafts::Drafts;
+use crate::drafts::hidden_fields::HiddenFields;
+use crate::drafts::search_tokens::SearchTokens;
+use crate::pipeline::booking_details::{BookingDetails, ChangedDetails};
+use crate::pipeline::frames::patient_binding;
+use crate::pipeline::handle::{Caller, Draft, Error, RequestHeader, WriteResult};
 use plantao_node_rules::clinic::agenda::{BlockTime, PutAppointment, Slot};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::imports::{ImportAction, ImportSubject, MarkDetail};
@@ -49,12 +54,12 @@ pub enum ImportDraft {
     RetractBlock(AppointmentId),
 }
 
-impl Requests {
-    /// As [`Requests::write`].
+impl Imports<'_> {
+    /// As `Calls::write`.
     ///
     /// # Errors
-    /// The call names no import, or as [`Requests::write`].
-    pub async fn write_for_import(
+    /// The call names no import, or as `Calls::write`.
+    pub(crate) async fn write_for_import(
         &self,
         caller: &Caller,
         header: RequestHeader,
@@ -62,9 +67,9 @@ impl Requests {
         canonical: &[u8],
         draft: ImportDraft,
     ) -> Result<WriteResult, Error> {
-        let actor = self.caller(caller).await?;
+        let actor = Calls::new(self).caller(caller).await?;
         match Box::pin(self.encrypt_for_import(&actor, caller.import, draft)).await {
-            Ok(command) => self.write(caller, header, method, canonical, Draft::Plain(command)).await,
+            Ok(command) => Calls::new(self).write(caller, header, method, canonical, Draft::Plain(command)).await,
             Err(Error::Rejected(rejection, index)) => Ok(WriteResult::new(Outcome::Rejected(rejection), index)),
             Err(error) => Err(error),
         }
@@ -80,7 +85,7 @@ impl Requests {
             return Err(Error::Invalid { field: "plantao-import", why: Phrase("request-missing-only-import-may") });
         };
         if let ImportDraft::Put { id, seen_version, document, .. } = &mut draft {
-            self.keep_in_row(actor, (Object::Appointment(*id), *seen_version), document)?;
+            HiddenFields::new(self).keep_in_row(actor, (Object::Appointment(*id), *seen_version), document)?;
         }
         let action = if matches!(draft, ImportDraft::Put { .. }) { ImportAction::Write } else { ImportAction::Retract };
         match self.import_command(draft).await {
@@ -117,18 +122,19 @@ impl Requests {
                     state,
                     is_confirmed,
                     service: changed.service.then(|| self.encrypt_text(&key, next, &service)),
-                    overlap: self.overlap(slot.unit, id, encaixe_reason).await?,
-                    tokens: if is_first || is_later { self.tokens_of(&document)? } else { None },
+                    overlap: Drafts::new(self).overlap(slot.unit, id, encaixe_reason).await?,
+                    tokens: if is_first || is_later { SearchTokens::new(self).tokens_of(&document)? } else { None },
                     content: if is_first { self.encrypt(&key, binding(1), &document) } else { Sealed::default() },
                     document: is_later.then(|| self.encrypt(&key, next, &document)),
                 }))
             }
             ImportDraft::RetractRecord { id, seen_version, reason } => {
-                self.command(Draft::WithdrawRecord { id, seen_version, reason, undo: false, document_of: seen_version })
+                Drafts::new(self)
+                    .command(Draft::WithdrawRecord { id, seen_version, reason, undo: false, document_of: seen_version })
                     .await
             }
             ImportDraft::RetractConsent { id, seen_version, reason } => {
-                self.command(Draft::RevokeConsent { id, seen_version, reason }).await
+                Drafts::new(self).command(Draft::RevokeConsent { id, seen_version, reason }).await
             }
             ImportDraft::RetractBlock(id) => {
                 let written = self.existing_row(ObjectKind::Appointment, |view| {

@@ -1,16 +1,21 @@
 //! Accepts a request into the outbox. The rules first run on the forecast, and the client gets any rejection at once.
 
-use super::draft_properties::{OutboxAction, patient_of};
-use super::entry::{OutboxEntry, OutboxWork, ProvisionalAnswer};
-use super::forecast::Forecast;
-use super::queue::QueuedEntry;
-use super::report::OutboxState;
-use crate::pipeline::handle::{Caller, DeadlineTimes, Draft, Error, Requests};
+use super::OutboxRequests;
+use crate::drafts::Drafts;
+use crate::drafts::hidden_fields::HiddenFields;
+use crate::pipeline::handle::{Caller, DeadlineTimes, Draft, Error};
+use crate::pipeline::provisional::draft_properties::patient_of;
+use crate::pipeline::provisional::entry::{OutboxEntry, OutboxWork, ProvisionalAnswer};
+use crate::pipeline::provisional::forecast::Forecast;
+use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::queue::QueuedEntry;
+use crate::pipeline::provisional::state::OutboxState;
 use crate::pipeline::write::{RequestHeader, WriteResult, envelope};
 use plantao_node_base::work;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::patients::RegisterPatient;
 use plantao_node_rules::clinic::people::{AuthStep, Authenticate};
+use plantao_node_rules::clinic::provisional::OutboxAction;
 use plantao_node_rules::clinic::provisional::{RequestOrigin, VERSION_MIN};
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::model::outcome::ObjectKind;
@@ -25,8 +30,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use tracing::error;
 
-/// Limit on the total size of the encrypted changes in the outbox. They and their rows in the forecast are also in memory.
-pub(super) const CHANGE_BYTES_MAX: u64 = 64 << 20;
 /// Sign-ins have their own limit, so that an outbox full of changes locks nobody out.
 const SIGN_INS_MAX: u32 = 20_000;
 /// No object has this version, so the rules reject it as stale and report the current version.
@@ -46,7 +49,7 @@ pub(crate) enum OutboxDecision {
     Passed(Box<PreparedWrite>),
 }
 
-impl Requests {
+impl OutboxRequests<'_> {
     /// Puts the write into the outbox if its caller opts in, and this node is cut off or is still delivering earlier requests.
     pub(crate) async fn offer(&self, caller: &Caller, offer: PreparedWrite) -> Result<OutboxDecision, Error> {
         if !caller.accepts_provisional {
@@ -60,12 +63,18 @@ impl Requests {
         }
         // A separate task does the work, so a disconnecting client cannot leave a request on the disk that the queue lacks.
         let (requests, certificate) = (self.without_forecast(), caller.leaf.serial.clone());
-        work::spawn(async move { requests.accept(offer, certificate).await }).await.map_err(|_| Error::Unknown)?
+        work::spawn(async move { OutboxRequests::new(&requests).accept(offer, certificate).await })
+            .await
+            .map_err(|_| Error::Unknown)?
     }
 
     /// Fails at once instead of waiting for a leader, if the caller opts in and this node is cut off.
     pub fn require_majority(&self, caller: &Caller) -> Result<(), Error> {
-        if self.with_view_for(caller).is_local() && self.is_cut_off() { Err(Error::NeedsMajority) } else { Ok(()) }
+        if self.with_view_for(caller).is_local() && Majority::new(self).is_cut_off() {
+            Err(Error::NeedsMajority)
+        } else {
+            Ok(())
+        }
     }
 
     /// Passes a write on to the log. It translates the version first, because a form may still carry a provisional version whose
@@ -95,14 +104,19 @@ impl Requests {
             }
             let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());
             let with_view_for = self.with_forecast(&forecast);
-            answer = match with_view_for.check_and_append(&forecast, &offer, (unit, object), certificate).await {
-                Err(Error::Rejected(rejection, _)) => Some(with_view_for.refusal(object, rejection, &offer)),
+            answer = match OutboxRequests::new(&with_view_for)
+                .check_and_append(&forecast, &offer, (unit, object), certificate)
+                .await
+            {
+                Err(Error::Rejected(rejection, _)) => {
+                    Some(OutboxRequests::new(&with_view_for).refusal(object, rejection, &offer))
+                }
                 other => other?,
             };
         }
         match answer {
             Some(written) => Ok(OutboxDecision::Answered(written)),
-            None if self.is_cut_off() => Err(Error::NeedsMajority),
+            None if Majority::new(self).is_cut_off() => Err(Error::NeedsMajority),
             None => self.pass_to_log(offer),
         }
     }
@@ -123,13 +137,13 @@ impl Requests {
             content.drop_empty();
         }
         let after = self.translate_version(forecast, object, &mut draft)?;
-        self.keep_hidden_members(&actor, None, &mut draft).await?;
-        let mut request = envelope(self.node(), header, tag, actor, self.command(draft.clone()).await?);
+        HiddenFields::new(self).keep_hidden_members(&actor, None, &mut draft).await?;
+        let mut request = envelope(self.node(), header, tag, actor, Drafts::new(self).command(draft.clone()).await?);
         self.choose_role(&mut request)?;
         if let Some(written) = self.translate_to_cluster_time(&mut request).await? {
             return Ok(Some(written));
         }
-        request.proposed_at = self.time_of_request(request.not_after);
+        request.proposed_at = Majority::new(self).time_of_request(request.not_after);
         match outcome_before_rule(&**self.state(), &request)? {
             None => {}
             Some(Outcome::Rejected(rejection)) => return Err(Error::Rejected(rejection, 0)),
@@ -176,7 +190,7 @@ impl Requests {
     /// Answers a request that changed nothing. If its content differs, the cluster would silently keep the stored content.
     /// Delivery would turn that into a pending item, so the request is rejected now.
     fn answer_unchanged(&self, draft: &Draft, object: Object, version: u32) -> Result<ProvisionalAnswer, Error> {
-        if self.compare_content(draft)? == Some(false) {
+        if Drafts::new(self).compare_content(draft)? == Some(false) {
             return Err(Error::Rejected(exists_rejection(object), 0));
         }
         Ok(ProvisionalAnswer::Unchanged(self.shown_version(object, version)))
@@ -210,7 +224,7 @@ impl Requests {
     }
 
     fn refusal(&self, object: Object, rejection: Rejection, offer: &PreparedWrite) -> WriteResult {
-        let late = DeadlineTimes { not_after: offer.header.not_after, now: self.outbox_time() };
+        let late = DeadlineTimes { not_after: offer.header.not_after, now: Majority::new(self).outbox_time() };
         let late = (rejection == Rejection::LifetimeTooLong).then_some(late);
         let rejection = match rejection {
             Rejection::StaleVersion { current } => {

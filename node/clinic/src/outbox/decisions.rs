@@ -3,9 +3,9 @@
 //! A client may have sent a request just before the link failed, lost the response, and sent it again into the outbox. The
 //! cluster keeps outcomes only for minutes, but it keeps the audit trail permanently.
 
-use super::queue::QueuedEntry;
 use crate::pipeline::clock_ahead::is_decision;
 use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::provisional::queue::QueuedEntry;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::rows::{AuditStart, PAGE_ROWS_MAX};
 use plantao_node_rules::{Outcome, Rejection, RequestId, View, ViewFault, rows};

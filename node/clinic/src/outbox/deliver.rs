@@ -10,12 +10,14 @@
 //! - **A copy that is still in flight**: it can be applied only until its time limit. While that limit lies ahead, the delivery
 //!   has the same id and the same limit, so the later of the two gets the stored outcome of the earlier.
 
+use super::OutboxRequests;
 use super::decisions::{DecisionSearch, RuleDecision};
-use super::entry::OutboxEntry;
-use super::queue::QueuedEntry;
 use crate::pipeline::batch::EntryBudget;
 use crate::pipeline::clock_ahead::is_decision;
-use crate::pipeline::handle::{Draft, Error, Requests, WriteResult, node_envelope, propose_as_node};
+use crate::pipeline::handle::{Draft, Error, Requests, node_envelope, propose_as_node};
+use crate::pipeline::provisional::entry::OutboxEntry;
+use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::queue::QueuedEntry;
 use plantao_net::identity::Identity;
 use plantao_node_raft::consensus::AppliedProgress;
 use plantao_node_rules::base::codec;
@@ -91,19 +93,19 @@ impl OutboxDeliverer {
         if requests.keyring().is_sealed() {
             return Ok(DeliveryStep::Idle);
         }
-        requests.maintain_files().await?;
+        OutboxRequests::new(&requests).maintain_files().await?;
         self.refresh_forecast().await?;
-        if !requests.has_majority() {
+        if !Majority::new(&requests).has_majority() {
             return Ok(DeliveryStep::Idle);
         }
         let next = requests.outbox().queue().requests.values().next().cloned();
         let Some(waiting) = next else {
             self.decisions = DecisionSearch::default();
-            requests.report_damaged(&self.identity).await?;
+            OutboxRequests::new(&requests).report_damaged(&self.identity).await?;
             self.announce_unit().await?;
             return Ok(DeliveryStep::Idle);
         };
-        let entry = requests.with_unique_id(&waiting.entry)?;
+        let entry = OutboxRequests::new(&requests).with_unique_id(&waiting.entry)?;
         let is_open = || Ok::<_, Error>(rows::request_result(&**requests.state(), entry.origin.request)?.is_none());
         if is_open()? {
             self.send_first_batch().await?;
@@ -111,8 +113,8 @@ impl OutboxDeliverer {
         if is_open()? {
             self.deliver(&waiting, &entry).await?;
         }
-        requests.count_delivered(&entry)?;
-        requests.remove_delivered(&waiting).await?;
+        OutboxRequests::new(&requests).count_delivered(&entry)?;
+        OutboxRequests::new(&requests).remove_delivered(&waiting).await?;
         Ok(DeliveryStep::Delivered)
     }
 
@@ -135,7 +137,7 @@ impl OutboxDeliverer {
         let has_ended = is_drained && forecast.has_requests();
         if has_ended || (has_moved && Instant::now() >= self.rebuild_at) {
             let began = Instant::now();
-            self.requests.rebuild_forecast().await?;
+            OutboxRequests::new(&self.requests).rebuild_forecast().await?;
             self.rebuild_at = Instant::now() + FORECAST_AGE_MIN.max(began.elapsed() * 10);
         }
         if has_ended {
@@ -207,7 +209,9 @@ impl OutboxDeliverer {
         let draft = match self.draft_of(entry)? {
             Ok(draft) => draft,
             Err(failed) => {
-                return requests.note_delivery(&self.identity, entry, requests.hold_dependent(entry, failed)?).await;
+                return OutboxRequests::new(&requests)
+                    .note_delivery(&self.identity, entry, OutboxRequests::new(&requests).hold_dependent(entry, failed)?)
+                    .await;
             }
         };
         let decision = match self.decide(waiting, entry, &draft).await {
@@ -217,12 +221,14 @@ impl OutboxDeliverer {
         if rows::request_result(&**requests.state(), entry.origin.request)?.is_some() {
             return Ok(());
         }
-        let verdict = match requests.judge_delivery(entry, &draft, decision) {
+        let verdict = match OutboxRequests::new(&requests).judge_delivery(entry, &draft, decision) {
             // The cluster's stored content cannot be decrypted. The request is held, so it does not block later ones.
-            Err(error) if error.is_final() => requests.hold_as_pending(entry, error.code(), None)?,
+            Err(error) if error.is_final() => {
+                OutboxRequests::new(&requests).hold_as_pending(entry, error.code(), None)?
+            }
             other => other?,
         };
-        requests.note_delivery(&self.identity, entry, verdict).await
+        OutboxRequests::new(&requests).note_delivery(&self.identity, entry, verdict).await
     }
 
     async fn decide(
@@ -235,7 +241,11 @@ impl OutboxDeliverer {
         let (progress, now) = (requests.consensus().progress(), requests.consensus().cluster_time());
         let decision = match self.earlier_decision(waiting, entry, progress).await? {
             Some(decision) => decision,
-            None => requests.propose_and_apply(self.delivery_envelope(entry, draft.clone(), progress).await?).await?,
+            None => {
+                OutboxRequests::new(&requests)
+                    .propose_and_apply(self.delivery_envelope(entry, draft.clone(), progress).await?)
+                    .await?
+            }
         };
         // A rejection as a duplicate was the outcome of a copy from before the cut. A delivery registers the patient anyway.
         let duplicate = Rejection::Duplicate { patient: PatientId::default(), token: Default::default() };
@@ -243,9 +253,9 @@ impl OutboxDeliverer {
         let old_key = Rejection::Invalid { field: Field::Content };
         let is_mended = [duplicate, old_key].iter().any(|it| decision == (RuleDecision::Refused { code: it.code() }));
         if matches!(draft, Draft::Patient { .. }) && is_mended {
-            let command = requests.delivery(entry, draft.clone(), now).await?.command;
+            let command = OutboxRequests::new(&requests).delivery(entry, draft.clone(), now).await?.command;
             let again = node_envelope(requests.node(), entry.actor, command, now, &*requests.0.parts.entropy);
-            return requests.propose_and_apply(again).await;
+            return OutboxRequests::new(&requests).propose_and_apply(again).await;
         }
         Ok(decision)
     }
@@ -271,7 +281,7 @@ impl OutboxDeliverer {
         let now = self.requests.consensus().cluster_time();
         let is_alive = (progress.time..=add_ms(now, Envelope::AHEAD_MS_MAX)).contains(&entry.not_after);
         let not_after = if is_alive { entry.not_after } else { add_ms(now, Envelope::LIFETIME_MS / 2) };
-        self.encrypting_handle(entry).delivery(entry, draft, not_after).await
+        OutboxRequests::new(&self.encrypting_handle(entry)).delivery(entry, draft, not_after).await
     }
 
     /// A delivery uses the cluster's keys, because the unit and the cluster may each have a different key for one patient.
@@ -301,7 +311,7 @@ impl OutboxDeliverer {
     }
 }
 
-impl Requests {
+impl OutboxRequests<'_> {
     async fn propose_and_apply(&self, envelope: Envelope) -> Result<RuleDecision, Error> {
         match RuleDecision::from(&self.wait_until_applied(self.propose(envelope).await?).await?.outcome) {
             // An expiry is not a decision. Its entry has advanced cluster time, so the next attempt gets a new time limit.
@@ -310,14 +320,6 @@ impl Requests {
             }
             decision => Ok(decision),
         }
-    }
-
-    /// Waits until this node has applied the write.
-    ///
-    /// # Errors
-    /// The wait timed out.
-    pub async fn wait_until_applied(&self, written: WriteResult) -> Result<WriteResult, Error> {
-        self.wait_applied(written.index).await.map(|()| written).map_err(|_| Error::Unknown)
     }
 
     pub(crate) fn count_delivered(&self, entry: &OutboxEntry) -> Result<(), Error> {

@@ -1,13 +1,14 @@
 //! Gives a backup the files of the outbox, encrypted as they are on the disk. `load` imports them again.
 
+use super::OutboxRequests;
 use super::accept::disk_error;
-use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::handle::Error;
 use plantao_node_rules::rows;
 use plantao_node_rules::rows::DeliveryState;
 use plantao_node_store::outbox::OutboxFileName;
 use std::ops::Bound::{Excluded, Unbounded};
 
-impl Requests {
+impl OutboxRequests<'_> {
     /// Returns the file name of the request that follows `after`, and the names of its parts.
     pub fn next_outbox_file(&self, after: Option<OutboxFileName>) -> Option<(OutboxFileName, Vec<OutboxFileName>)> {
         let from = if let Some(OutboxFileName::Request { position, request }) = after {
@@ -25,11 +26,13 @@ impl Requests {
 
     /// Reads an outbox file. Returns `None` if no copy of it can be decrypted, so that damage never replaces a good backup.
     pub async fn read_outbox_file(&self, name: OutboxFileName) -> Result<Option<Vec<u8>>, Error> {
-        let (this, Some(waiting)) = (self.clone(), self.outbox().queue().get(name.request())) else { return Ok(None) };
+        let (this, Some(waiting)) = (self.requests.clone(), self.outbox().queue().get(name.request())) else {
+            return Ok(None);
+        };
         let opens = move |bytes: &Vec<u8>| match (name, waiting.entry.file()) {
-            (OutboxFileName::Part { number, .. }, Some(file)) => {
-                this.decrypt_part(&super::FileParts::of(&waiting.entry, file), number, bytes.clone()).is_ok()
-            }
+            (OutboxFileName::Part { number, .. }, Some(file)) => OutboxRequests::new(&this)
+                .decrypt_part(&super::FileParts::of(&waiting.entry, file), number, bytes.clone())
+                .is_ok(),
             _ => matches!(this.decrypt_entry(bytes), Ok(Ok(_))),
         };
         self.outbox()

@@ -1,10 +1,12 @@
 //! Keeps the queue and the disk in step: loads the outbox at a start, imports another outbox, and removes delivered requests.
 
-use super::entry::{EntryDecryptError, OutboxEntry};
 use super::parts::FileParts;
-use super::queue::QueuedEntry;
-use super::{MirrorState, accept, derived_request};
-use crate::pipeline::handle::{Error, Requests};
+use super::{MirrorState, OutboxRequests, accept};
+use crate::pipeline::handle::Error;
+use crate::pipeline::provisional::derived_request;
+use crate::pipeline::provisional::entry::{EntryDecryptError, OutboxEntry};
+use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::queue::QueuedEntry;
 use bytes::Bytes;
 use plantao_net::identity::Identity;
 use plantao_node_base::work;
@@ -40,15 +42,15 @@ struct UnqueuedFiles {
     position: u32,
 }
 
-impl Requests {
+impl OutboxRequests<'_> {
     /// Reads the files that the queue lacks, from the outbox and from its mirror.
     ///
     /// # Errors
     /// The directory cannot be read, or this node does not have its keys and rows yet.
     pub async fn load_outbox(&self) -> Result<(), Error> {
         let accept_lock = self.outbox().accept_lock.lock().await;
-        let requests = self.clone();
-        let found = self.outbox().on_disk(move |files| requests.read_files(files)).await??;
+        let requests = self.requests.clone();
+        let found = self.outbox().on_disk(move |files| OutboxRequests::new(&requests).read_files(files)).await??;
         let is_news = !found.entries.is_empty();
         {
             let mut queue = self.outbox().queue();
@@ -114,7 +116,7 @@ impl Requests {
 
     /// Whether this node's rows may still lag. A node that has just joined finds its predecessor's mirror before it has any row.
     fn may_lag(&self) -> bool {
-        !self.has_majority() && !self.outbox_state().is_ok_and(|(_, unit)| unit.is_some())
+        !Majority::new(self).has_majority() && !self.outbox_state().is_ok_and(|(_, unit)| unit.is_some())
     }
 
     /// Loads the files that could not be loaded at the start, repairs the mirror, and drops abandoned files.
@@ -189,7 +191,9 @@ impl Requests {
     /// This node has no keys, or the outbox has no room.
     pub async fn import_request(&self, request: Bytes, part: Bytes) -> Result<OutboxImportResult, Error> {
         let requests = self.without_forecast();
-        work::spawn(async move { requests.import(&request, part).await }).await.map_err(|_| Error::Unknown)?
+        work::spawn(async move { OutboxRequests::new(&requests).import(&request, part).await })
+            .await
+            .map_err(|_| Error::Unknown)?
     }
 
     async fn import(&self, request: &[u8], part: Bytes) -> Result<OutboxImportResult, Error> {
@@ -234,7 +238,7 @@ impl Requests {
         let waiting = self.append(OutboxEntry { since_index, ..entry }).await?;
         let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());
         self.outbox().queue().arrivals.remove(&waiting.entry.origin.request);
-        let shown = self.with_forecast(&forecast).replay(&forecast, &waiting).await;
+        let shown = OutboxRequests::new(&self.with_forecast(&forecast)).replay(&forecast, &waiting).await;
         self.publish(&forecast, &waiting);
         shown.map(|()| OutboxImportResult::Taken)
     }

@@ -1,12 +1,14 @@
 //! Images and documents in the outbox. Their bytes are stored in parts, encrypted with the unit's key. The parts are outside the
 //! chunk store, because that store deletes chunks that no image refers to.
 
+use super::OutboxRequests;
 use super::accept::{answer_of, disk_error, exists_rejection};
-use super::entry::{OutboxEntry, OutboxWork, ProvisionalAnswer, WaitingFile};
-use super::queue::QueuedEntry;
-use super::report::OutboxState;
-use crate::pipeline::encrypt::Binding;
-use crate::pipeline::handle::{Error, Requests, WriteResult};
+use crate::pipeline::frames::Binding;
+use crate::pipeline::handle::{Error, WriteResult};
+use crate::pipeline::provisional::entry::{OutboxEntry, OutboxWork, ProvisionalAnswer, WaitingFile};
+use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::queue::{IncomingParts, QueuedEntry};
+use crate::pipeline::provisional::state::OutboxState;
 use bytes::Bytes;
 use plantao_node_rules::clinic::audit::Action;
 use plantao_node_rules::clinic::consents;
@@ -50,14 +52,7 @@ impl FileParts {
     }
 }
 
-/// A file whose parts are still arriving. Its full size is reserved.
-pub(super) struct IncomingParts {
-    bytes: u64,
-    next: u32,
-    touched: Instant,
-}
-
-impl Requests {
+impl OutboxRequests<'_> {
     /// Returns the actor in the role that may add this file, if the outbox accepts files now. `None` means that the file must use
     /// an ordinary upload.
     pub(crate) fn provisional_file_actor(&self, actor: &Actor, image: &NewImage) -> Result<Option<Actor>, Error> {
@@ -67,7 +62,7 @@ impl Requests {
             _ if !self.is_local() || !state.can_accept() => Ok(None),
             OutboxState::CutOffTooLong => Err(Error::CutOffTooLong),
             _ if is_own => Ok(Some(self.in_role_for(actor, image.category().module(), Action::Create)?)),
-            _ if self.is_cut_off() => Err(Error::NeedsMajority),
+            _ if Majority::new(self).is_cut_off() => Err(Error::NeedsMajority),
             _ => Ok(None),
         }
     }
@@ -81,7 +76,7 @@ impl Requests {
         sha256: &[u8],
     ) -> Result<Option<WriteResult>, Error> {
         let refused = |rejection| Ok(Some(WriteResult::provisional(Outcome::Rejected(rejection))));
-        if let Some(rejection) = image.refusal(self.view(), self.outbox_time(), actor)? {
+        if let Some(rejection) = image.refusal(self.view(), Majority::new(self).outbox_time(), actor)? {
             return refused(rejection);
         }
         let waiting = self.outbox().queue().get(request);
@@ -163,9 +158,9 @@ impl Requests {
 
     /// Reads a part from the outbox, or else from its mirror.
     pub(crate) async fn read_part(&self, parts: &FileParts, number: u32) -> Result<Bytes, Error> {
-        let (requests, parts) = (self.clone(), *parts);
+        let (requests, parts) = (self.requests.clone(), *parts);
         let name = OutboxFileName::Part { request: parts.request, number };
-        let open = move |frame| requests.decrypt_part(&parts, number, frame).ok();
+        let open = move |frame| OutboxRequests::new(&requests).decrypt_part(&parts, number, frame).ok();
         self.outbox().on_disk(move |files| files.read(name, open)).await?.map_err(disk_error)?.ok_or(Error::Damaged)
     }
 
@@ -192,7 +187,12 @@ impl Requests {
         let _accepting = self.outbox().accept_lock.lock().await;
         let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());
         let with_view_for = self.with_forecast(&forecast);
-        if let Some(written) = with_view_for.answer_for_known_file(request, &actor, &file.image, &file.found.sha256)? {
+        if let Some(written) = OutboxRequests::new(&with_view_for).answer_for_known_file(
+            request,
+            &actor,
+            &file.image,
+            &file.found.sha256,
+        )? {
             return Ok(written);
         }
         if self.outbox().queue().arrivals.get(&request).is_none_or(|arrival| arrival.next != file.parts()) {
@@ -200,7 +200,7 @@ impl Requests {
         }
         let canonical = [file.image.image.as_bytes().as_slice(), &file.found.sha256].concat();
         let tag = self.with_keys(|| crate::pipeline::write::tag(self.keyring(), &actor, "KeepFile", &canonical))?;
-        let made_at = self.outbox_time();
+        let made_at = Majority::new(self).outbox_time();
         let entry = OutboxEntry {
             origin: RequestOrigin { request, tag, unit: file.image.unit, made_at, certificate },
             actor,
@@ -214,7 +214,7 @@ impl Requests {
         };
         let waiting = self.append(entry).await?;
         self.outbox().queue().arrivals.remove(&request);
-        let shown = with_view_for.add_file_to_forecast(&forecast, &waiting, &file).await;
+        let shown = OutboxRequests::new(&with_view_for).add_file_to_forecast(&forecast, &waiting, &file).await;
         self.publish(&forecast, &waiting);
         shown.map(|()| answer_of(&waiting)).map_err(|_| Error::Unknown)
     }

@@ -1,14 +1,13 @@
 //! The outbox's status: whether it accepts work, which entries are waiting, and the state of a request.
 
-use super::MirrorState;
-use super::accept::CHANGE_BYTES_MAX;
-use super::draft_properties::OutboxAction;
 use super::parts::{FILE_BYTES_MAX, FILES_MAX};
-use super::queue::Queue;
-use super::settings::OutboxSettings;
-use super::time_limit::OutagePhase;
-use crate::pipeline::handle::{Error, Requests};
-use crate::state_machine::is_removed;
+use super::{MirrorState, OutboxRequests};
+use crate::pipeline::handle::Error;
+use crate::pipeline::provisional::majority::{DeliveryRound, Majority};
+use crate::pipeline::provisional::queue::{CHANGE_BYTES_MAX, Queue};
+use crate::pipeline::provisional::settings::OutboxSettings;
+use crate::pipeline::provisional::state::OutboxState;
+use plantao_node_rules::clinic::provisional::OutboxAction;
 use plantao_node_rules::rows::{DeliveryResultRow, DeliveryState};
 use plantao_node_rules::{ClusterTime, RequestId, UnitId, rows};
 
@@ -16,30 +15,6 @@ use plantao_node_rules::{ClusterTime, RequestId, UnitId, rows};
 /// the outbox is full.
 const PACE_MS_MIN: i64 = 8 * 3_600_000;
 const FORECAST_MS_MAX: i64 = 90 * 86_400_000;
-
-/// Whether a node accepts provisional work.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum OutboxState {
-    /// The node has a majority, and would accept provisional work if it lost it.
-    Ready,
-    /// The node is cut off, and accepts provisional work.
-    Accepting,
-    TurnedOff,
-    NoUnit,
-    /// The node cannot decrypt or load its outbox.
-    Sealed,
-    /// The cluster has refused or removed this data directory, so its outbox could never be delivered.
-    RolledBack,
-    CutOffTooLong,
-    Full,
-}
-
-impl OutboxState {
-    /// Whether the node can accept provisional work. If not, a call that opts in gets the same responses as any other.
-    pub const fn can_accept(self) -> bool {
-        matches!(self, Self::Ready | Self::Accepting | Self::CutOffTooLong | Self::Full)
-    }
-}
 
 #[derive(Clone, Copy, Debug)]
 pub struct OutboxReport {
@@ -69,14 +44,6 @@ pub struct OutboxReport {
     pub round: DeliveryRound,
 }
 
-/// The changes that were delivered since the link last came back.
-#[derive(Clone, Copy, Default, Debug)]
-pub struct DeliveryRound {
-    pub back_at: Option<ClusterTime>,
-    pub confirmed: u32,
-    pub held: u32,
-}
-
 /// An outbox entry without personal data.
 #[derive(Clone, Copy, Debug)]
 pub struct EntrySummary {
@@ -97,10 +64,6 @@ pub enum RequestState {
 }
 
 impl Queue {
-    pub(super) fn is_full(&self, settings: &OutboxSettings) -> bool {
-        self.changes >= settings.requests_max || self.change_bytes >= CHANGE_BYTES_MAX
-    }
-
     /// Estimates the time until the first limit is reached, if the outbox keeps filling as in the last `age_ms`.
     fn ms_until_full(&self, settings: &OutboxSettings, age_ms: i64) -> Option<i64> {
         let limits = [
@@ -119,57 +82,22 @@ fn lasts_ms(used: u64, max: u64, age_ms: i64) -> Option<u64> {
     pace_ms.saturating_mul(max.saturating_sub(used)).checked_div(used)
 }
 
-impl Requests {
-    /// Returns the outbox's state, and the node's home unit.
-    pub(super) fn outbox_state(&self) -> Result<(OutboxState, Option<UnitId>), Error> {
-        let (view, settings) = (&**self.state(), &self.outbox().settings);
-        let named = settings.unit.as_deref().filter(|_| !self.keyring().is_sealed());
-        let unit = match named {
-            Some(slug) => rows::unit_by_slug(view, slug)?,
-            None => rows::home_unit(view, self.node())?,
-        };
-        let (is_loaded, is_full, has_requests) = {
-            let queue = self.outbox().queue();
-            (queue.is_loaded, queue.is_full(settings), !queue.requests.is_empty())
-        };
-        // A peer that notices a restart late suspends this node for a moment. New writes must not overtake queued ones.
-        let rollback_detector = self.consensus().rollback_detector();
-        let is_refused =
-            rollback_detector.suspension().is_some() && !(has_requests && rollback_detector.may_be_taken_for_a_clone());
-        let state = if self.accept_for_ms() == Some(0) {
-            OutboxState::TurnedOff
-        } else if unit.is_none() {
-            OutboxState::NoUnit
-        } else if self.keyring().is_sealed() || !is_loaded {
-            OutboxState::Sealed
-        } else if is_refused || is_removed(view, self.node().0) {
-            OutboxState::RolledBack
-        } else if self.phase() == OutagePhase::Overdue {
-            OutboxState::CutOffTooLong
-        } else if is_full || (self.is_cut_off() && self.has_bad_disk()) {
-            OutboxState::Full
-        } else if self.is_cut_off() {
-            OutboxState::Accepting
-        } else {
-            OutboxState::Ready
-        };
-        Ok((state, unit))
-    }
-
-    pub(super) fn has_bad_disk(&self) -> bool {
-        self.consensus().disk_fault(self.node().0).is_some()
-    }
-
+impl OutboxRequests<'_> {
     /// # Errors
     /// The state cannot be read.
     pub fn outbox_report(&self) -> Result<OutboxReport, Error> {
         let ((state, unit), round) = (self.outbox_state()?, self.outbox().contact().round);
-        let (now_ms, age_ms) = (self.consensus().cluster_time().millis(), self.data_age_ms());
-        let since_ms = self.is_cut_off().then_some(now_ms.saturating_sub(age_ms));
-        let start_ms = since_ms.filter(|_| state.can_accept()).map(|_| now_ms.saturating_sub(self.cut_off_ms()));
+        let (now_ms, age_ms) = (self.consensus().cluster_time().millis(), Majority::new(self).data_age_ms());
+        let since_ms = Majority::new(self).is_cut_off().then_some(now_ms.saturating_sub(age_ms));
+        let start_ms =
+            since_ms.filter(|_| state.can_accept()).map(|_| now_ms.saturating_sub(Majority::new(self).cut_off_ms()));
         let after =
             |limit_ms: Option<i64>| Some(ClusterTime::saturating_from_millis(start_ms?.saturating_add(limit_ms?)));
-        let (limit_ms, is_extended, next_ms) = (self.limit_ms(), self.extended_ms().is_some(), self.next_limit_ms());
+        let (limit_ms, is_extended, next_ms) = (
+            Majority::new(self).limit_ms(),
+            Majority::new(self).extended_ms().is_some(),
+            Majority::new(self).next_limit_ms(),
+        );
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         let queue = self.outbox().queue();
         let first_change = queue.requests.values().find(|waiting| waiting.entry.is_change());

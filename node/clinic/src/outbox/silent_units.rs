@@ -1,10 +1,11 @@
 //! Finds the units that may be booking provisionally right now. Other units get a warning, never a refusal: a silent node may
 //! just as well be dead, with its staff working through another node.
 
-use super::settings::PROVISIONAL_SPAN_MAX;
-use crate::pipeline::handle::{Error, Requests};
+use super::OutboxRequests;
+use crate::pipeline::handle::Error;
+use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::settings::PROVISIONAL_SPAN_MAX;
 use plantao_node_rules::clinic::agenda::Slot;
-use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{AgendaFilter, AgendaOwner, PAGE_ROWS_MAX};
 use plantao_node_rules::{ClusterTime, Interval, NodeId, UnitId, rows};
 use std::collections::BTreeMap;
@@ -15,7 +16,7 @@ const SILENCE_MIN: Duration = Duration::from_secs(5);
 /// A professional counts as working in a unit if they have a booking there within this time of the slot.
 const WORKS_WITHIN_MS: i64 = 30 * 86_400_000;
 
-impl Requests {
+impl OutboxRequests<'_> {
     /// The silent units that may have given this slot away, each with the length of its silence.
     ///
     /// # Errors
@@ -55,7 +56,7 @@ impl Requests {
 
     /// Whether this node itself is the one that is cut off.
     pub(crate) fn is_isolated_from_peers(&self) -> bool {
-        self.is_local() || (self.is_cut_off() && !self.has_majority())
+        self.is_local() || (Majority::new(self).is_cut_off() && !Majority::new(self).has_majority())
     }
 
     fn works_in(&self, slot: &Slot, unit: UnitId) -> Result<bool, Error> {
@@ -84,12 +85,5 @@ impl Requests {
         Ok(people
             .iter()
             .any(|row| row.ended_at.is_none() && row.practitioner == Some(practitioner) && row.units.contains(&unit)))
-    }
-
-    /// # Errors
-    /// The unit is not known, or this node has no keys.
-    pub fn unit_name(&self, unit: UnitId) -> Result<String, Error> {
-        let row = rows::unit(self.view(), unit)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
-        Ok(self.directory(unit, unit.as_bytes(), &row.content)?.name)
     }
 }

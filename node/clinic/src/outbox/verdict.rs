@@ -1,15 +1,17 @@
 //! Judges a request that changed nothing at its delivery: it counts as done, or it waits for a person.
 
+use super::OutboxRequests;
 use super::accept::exists_rejection;
 use super::decisions::RuleDecision;
-use super::derived_request;
-use super::draft_properties::OutboxAction;
-use super::entry::OutboxEntry;
-use crate::pipeline::handle::{Draft, Error, Requests, node_actor};
+use crate::drafts::Drafts;
+use crate::pipeline::handle::{Draft, Error, node_actor};
+use crate::pipeline::provisional::derived_request;
+use crate::pipeline::provisional::entry::OutboxEntry;
 use plantao_net::identity::Identity;
 use plantao_node_rules::clinic::agenda::BookingAmendment;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
+use plantao_node_rules::clinic::provisional::OutboxAction;
 use plantao_node_rules::clinic::provisional::{
     DeliveryVerdict, HeldRequest, NoteDelivery, RequestOrigin, has_lost_access,
 };
@@ -19,7 +21,7 @@ use plantao_node_rules::rows::{DeliveryState, KeyOwner};
 use plantao_node_rules::{Command, Interval, NodeId, Rejection, RequestId, UnitId, View, ViewFault, layout, rows};
 use std::borrow::Cow;
 
-impl Requests {
+impl OutboxRequests<'_> {
     pub(super) fn judge_delivery(
         &self,
         entry: &OutboxEntry,
@@ -28,7 +30,9 @@ impl Requests {
     ) -> Result<DeliveryVerdict, Error> {
         match decision {
             // The unit and the cluster both used this id. The rules keep the first content, and cannot see the difference.
-            RuleDecision::Confirmed { .. } if draft.is_creation() && self.compare_content(draft)? == Some(false) => {
+            RuleDecision::Confirmed { .. }
+                if draft.is_creation() && Drafts::new(self).compare_content(draft)? == Some(false) =>
+            {
                 self.hold_as_pending(entry, exists_rejection(entry.object()).code(), None)
             }
             // Later requests built on version 1, regardless of how the cluster has changed the object since.
@@ -77,7 +81,7 @@ impl Requests {
     }
 
     /// Whether the object is already in the state that this draft asks for.
-    pub(super) fn is_already_satisfied(&self, draft: &Draft) -> Result<bool, Error> {
+    pub(crate) fn is_already_satisfied(&self, draft: &Draft) -> Result<bool, Error> {
         let view = self.view();
         let booking = |id, fits: &dyn Fn(&rows::AppointmentRow) -> bool| {
             Ok(rows::appointment(view, id)?.is_some_and(|row| fits(&row)))
@@ -171,7 +175,7 @@ impl Requests {
     /// Opens a pending item which says that the work of a removed node may be lost. A second call changes nothing.
     ///
     /// # Errors
-    /// As [`Requests::write`].
+    /// As `Calls::write`.
     pub async fn note_lost_outbox(
         &self,
         identity: &Identity,

@@ -1,24 +1,12 @@
 //! Converts the messages about patients and patient searches.
 
-use crate::grpc::convert::patient_id;
-use crate::grpc::convert::unit_id;
-use crate::grpc::convert::{Checked, invalid, wire};
-use crate::grpc::validate::NAME_CHARS_MAX;
-use crate::grpc::validate::cpf;
-use crate::grpc::validate::date;
-use crate::grpc::validate::document;
-use crate::grpc::validate::line;
-use crate::grpc::validate::phone;
-use crate::grpc::validate::without_carrier_mark;
-use crate::pipeline::handle::DemographicsContent;
-use crate::pipeline::handle::Draft;
-use crate::pipeline::handle::PatientSearch;
-use crate::pipeline::handle::Requests;
+use crate::grpc::convert::{Checked, invalid, patient_id, unit_id, wire};
+use crate::grpc::validate::{NAME_CHARS_MAX, cpf, date, document, line, phone, without_carrier_mark};
+use crate::patients::search::PatientSearch;
+use crate::pipeline::handle::{DemographicsContent, Draft, Requests};
 use crate::pipeline::read::DecryptedPatient;
-use plantao_node_rules::Command;
-use plantao_node_rules::PatientId;
 use plantao_node_rules::clinic::audit::Object;
-use plantao_node_rules::rows;
+use plantao_node_rules::{Command, PatientId, rows};
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use plantao_text::Phrase;

@@ -10,13 +10,14 @@
 //! The secret id is tried first. If a client later registers the same label under its public hash, the label
 //! still leads to the original chart. The label of a patient whose import was undone leads to the successor of that id.
 
-use crate::pipeline::handle::{Error, Requests};
+use super::PatientRegistry;
+use crate::pipeline::handle::Error;
 use plantao_net::id::{Id, LabelKind, id_for_label};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::clinic::imports::{ImportSubject, current_subject};
 use plantao_node_rules::{Actor, PatientId, rows};
 
-impl Requests {
+impl PatientRegistry<'_> {
     /// Returns the patient id for each label, whether or not that patient is registered.
     ///
     /// # Errors

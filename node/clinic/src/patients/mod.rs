@@ -2,8 +2,15 @@
 
 pub(crate) mod consents;
 pub(crate) mod convert;
+pub mod erasure_tokens;
 pub(super) mod labels;
-pub(super) mod merges;
-pub(super) mod phones;
-pub(crate) mod search;
+mod read;
+pub mod search;
 mod service;
+
+use crate::pipeline::handle::handle;
+
+handle! {
+    /// Reads and searches patients.
+    pub struct PatientRegistry;
+}

@@ -1,7 +1,7 @@
 //! The public service that registers, reads and searches patients.
 
-use crate::grpc::PublicServices;
-use crate::grpc::{convert, to_status};
+use super::{PatientRegistry, convert};
+use crate::grpc::{PublicServices, convert as common, to_status};
 use crate::writes;
 use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
@@ -18,9 +18,9 @@ writes! {
         request: Request<v1::GetPatientRequest>,
     ) -> Result<Response<v1::GetPatientResponse>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
-        let id = convert::patient_id("patient_id", &request.get_ref().patient_id).map_err(to_status)?;
-        let open = requests.patient(&actor, id, request.get_ref().version).await.map_err(to_status)?;
-        let as_of = convert::as_of(&reading, requests.node());
+        let id = common::patient_id("patient_id", &request.get_ref().patient_id).map_err(to_status)?;
+        let open = PatientRegistry::new(&requests).patient(&actor, id, request.get_ref().version).await.map_err(to_status)?;
+        let as_of = common::as_of(&reading, requests.node());
         Ok(Response::new(v1::GetPatientResponse { as_of, patient: Some(convert::patient(&requests, open)) }))
     }
 
@@ -31,20 +31,20 @@ writes! {
         if let Some(v1::find_patients_request::By::Erased(person)) = &request.get_ref().by {
             let (actor, reading) = self.begin_read_allowing_token(&request, request.get_ref().read.as_ref()).await?;
             let person = convert::demographics_content(Some(person)).map_err(to_status)?;
-            self.0.check_erasure_tokens(&actor, &person).map_err(to_status)?;
-            let as_of = convert::as_of(&reading, self.0.node());
+            PatientRegistry::new(&self.0).check_erasure_tokens(&actor, &person).map_err(to_status)?;
+            let as_of = common::as_of(&reading, self.0.node());
             return Ok(Response::new(v1::FindPatientsResponse { as_of, ..Default::default() }));
         }
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
         let search = convert::search(request.get_ref().by.as_ref()).map_err(to_status)?;
         let found = match request.get_ref().by {
-            Some(v1::find_patients_request::By::Typing(_)) => requests.suggest_patients(&actor, &search).await,
-            _ => requests.find_patients(&actor, &search).await,
+            Some(v1::find_patients_request::By::Typing(_)) => PatientRegistry::new(&requests).suggest_patients(&actor, &search).await,
+            _ => PatientRegistry::new(&requests).find_patients(&actor, &search).await,
         };
         let found = found.map_err(to_status)?;
         let (more, approximate) = (found.has_more, found.is_approximate);
         let patients = found.patients.into_iter().map(|open| convert::patient(&requests, open)).collect();
-        let as_of = convert::as_of(&reading, requests.node());
+        let as_of = common::as_of(&reading, requests.node());
         Ok(Response::new(v1::FindPatientsResponse { as_of, patients, more, approximate }))
     }
 
@@ -53,12 +53,12 @@ writes! {
         request: Request<v1::ListPatientsRequest>,
     ) -> Result<Response<v1::ListPatientsResponse>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
-        let (size, token) = convert::page(request.get_ref().page.as_ref()).map_err(to_status)?;
-        let after = convert::optional(&token, |t| convert::patient_id("page.token", t)).map_err(to_status)?;
-        let found = requests.list_patients(&actor, after, size).await.map_err(to_status)?;
-        let next_page_token = convert::next_page_token_of(&found, size, |(id, _)| id.as_bytes().to_vec().into());
+        let (size, token) = common::page(request.get_ref().page.as_ref()).map_err(to_status)?;
+        let after = common::optional(&token, |t| common::patient_id("page.token", t)).map_err(to_status)?;
+        let found = PatientRegistry::new(&requests).list_patients(&actor, after, size).await.map_err(to_status)?;
+        let next_page_token = common::next_page_token_of(&found, size, |(id, _)| id.as_bytes().to_vec().into());
         let patients = found.iter().map(|(id, row)| convert::patient_summary(&requests, *id, row)).collect();
-        let as_of = convert::as_of(&reading, requests.node());
+        let as_of = common::as_of(&reading, requests.node());
         Ok(Response::new(v1::ListPatientsResponse { as_of, patients, next_page_token }))
     }
 
@@ -68,13 +68,13 @@ writes! {
     ) -> Result<Response<v1::ListDuplicatesResponse>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
         let asked = request.get_ref();
-        let of = convert::optional(&asked.patient_id, |id| convert::patient_id("patient_id", id)).map_err(to_status)?;
-        let (found, more) = requests.list_duplicates(&actor, of, asked.skip as usize).await.map_err(to_status)?;
+        let of = common::optional(&asked.patient_id, |id| common::patient_id("patient_id", id)).map_err(to_status)?;
+        let (found, more) = PatientRegistry::new(&requests).list_duplicates(&actor, of, asked.skip as usize).await.map_err(to_status)?;
         let pairs = Vec::from_iter(found.into_iter().map(|pair| {
-            let [patient_id, other_id] = pair.ids.map(|id| convert::wire(id.as_bytes()));
+            let [patient_id, other_id] = pair.ids.map(|id| common::wire(id.as_bytes()));
             v1::DuplicatePair { patient_id, other_id, told_apart: pair.is_told_apart }
         }));
-        Ok(Response::new(v1::ListDuplicatesResponse { as_of: convert::as_of(&reading, requests.node()), pairs, more }))
+        Ok(Response::new(v1::ListDuplicatesResponse { as_of: common::as_of(&reading, requests.node()), pairs, more }))
     }
 
     async fn resolve_patient_labels(
@@ -83,9 +83,9 @@ writes! {
     ) -> Result<Response<v1::ResolvePatientLabelsResponse>, Status> {
         let labels = convert::labels(&request.get_ref().labels).map_err(to_status)?;
         let (actor, reading) = self.begin_read_allowing_token(&request, request.get_ref().read.as_ref()).await?;
-        let found = self.0.resolve_patient_labels(&actor, labels).await.map_err(to_status)?;
+        let found = PatientRegistry::new(&self.0).resolve_patient_labels(&actor, labels).await.map_err(to_status)?;
         let patient_ids = found.iter().map(|id| id.as_bytes().to_vec().into()).collect();
-        let as_of = convert::as_of(&reading, self.0.node());
+        let as_of = common::as_of(&reading, self.0.node());
         Ok(Response::new(v1::ResolvePatientLabelsResponse { as_of, patient_ids }))
     }
 }

@@ -1,19 +1,20 @@
 //! Converts requests about people and sessions between protobuf messages and domain types.
 
-use super::sessions::{Enrolment, PasswordChange, SignInAttempt, SignInClaim, Token};
-use super::{EmergencyAccess, Profile};
-use crate::board::PostedFact;
-use crate::grpc::convert::{
-    actor_id, former_names, invalid, patient_id, practitioner_id, retired_ms, role, unit_id, wire,
-};
+use super::sessions::{Enrolment, PasswordChange, SignInAttempt, SignInClaim};
+use super::{EmergencyAccess, People};
+use crate::calls::Calls;
+use crate::directory::convert::{former_names, retired_ms};
+use crate::grpc::convert::{actor_id, invalid, outcome, patient_id, practitioner_id, role, time, unit_id, wire};
 pub(super) use crate::grpc::convert::{consistency, header};
-use crate::grpc::convert::{outcome, time};
+use crate::grpc::credentials::{digest, token};
 use crate::grpc::validate::{NAME_CHARS_MAX, REASON_CHARS_MAX, line};
-use crate::pipeline::caller::CallerCredential;
+use crate::outbox::OutboxRequests;
+use crate::pending::PendingItems;
+use crate::pipeline::board::PostedFact;
 use crate::pipeline::handle::{Caller, Draft, Error, Requests, WriteResult, role_of};
+use crate::pipeline::profiles::{Profile, Profiles};
 use plantao_net::identity::Identity;
 use plantao_net::normalize::compose;
-use plantao_node_raft::transport::PeerIdentity;
 use plantao_node_rules::clinic::people::{
     AccessChange, AgendaColumn, AmendPerson, Duties, InvitePerson, ManagePerson, ReviewEmergency, SettleDuties,
     is_staff, trusts_router, waiting_managers,
@@ -22,69 +23,13 @@ use plantao_node_rules::command::Tag;
 use plantao_node_rules::model::wait_clock;
 use plantao_node_rules::rows::PersonRow;
 use plantao_node_rules::{ActorId, Command, Outcome, Role, Sealed, View, rows};
-use plantao_proto::person::{PROGRAM_KEY, SESSION_KEY, UNIT_KEY, USER_ID_KEY, USER_NAME_KEY, USER_ROLE_KEY};
-use plantao_proto::provisional;
 use plantao_proto::public::v1::{self, PersonChange, PersonState};
 use plantao_text::Phrase;
-use tonic::metadata::MetadataMap;
 
 const PASSWORD_CHARS: std::ops::RangeInclusive<usize> = 8..=256;
 
-/// Identifies the caller. Refuses a call that names a person incompletely, so that it cannot fall back to the program's own
-/// rights.
-pub(crate) fn caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Result<Caller, Error> {
-    let text = |key| metadata.get(key).map(|value| value.to_str().unwrap_or("\0"));
-    if let Some(held) = text(PROGRAM_KEY) {
-        let person = Some(CallerCredential::Program(token(held)?));
-        return Ok(Caller { leaf: peer.leaf.clone(), person, unit: None, accepts_provisional: false, import: None });
-    }
-    let name = metadata
-        .get_bin(USER_NAME_KEY)
-        .map(|name| String::from_utf8_lossy(&name.to_bytes().unwrap_or_default()).into_owned());
-    let person = match (text(SESSION_KEY), text(USER_ID_KEY), text(USER_ROLE_KEY), name) {
-        (None, None, None, None) => None,
-        (Some(session), None, None, None) => Some(CallerCredential::Session(token(session)?)),
-        (None, Some(id), Some(kind), Some(name)) => Some(CallerCredential::Asserted {
-            id: line(USER_ID_KEY, id, 1, 128)?,
-            kind: kind.parse().map_err(|_| Error::Denied)?,
-            name: line(USER_NAME_KEY, &name, 1, NAME_CHARS_MAX)?,
-        }),
-        _ => return invalid(USER_ID_KEY, Phrase("service-comes-with-plantao-user-role")),
-    };
-    let import = match text(plantao_proto::imports::KEY).map(str::parse::<plantao_node_rules::ImportId>) {
-        None => None,
-        Some(Ok(import)) => Some(import),
-        Some(Err(_)) => return invalid(plantao_proto::imports::KEY, Phrase("service-not-valid-uuid")),
-    };
-    Ok(Caller {
-        import,
-        leaf: peer.leaf.clone(),
-        person,
-        unit: text(UNIT_KEY).filter(|unit| !unit.is_empty()).map(str::to_owned),
-        accepts_provisional: match text(provisional::KEY) {
-            None => false,
-            Some(provisional::OPT_IN) => import.is_none(),
-            Some(_) => return invalid(provisional::KEY, Phrase("service-must-1")),
-        },
-    })
-}
-
 pub fn may_see_protection(role: Role) -> bool {
     matches!(role, Role::Manager | Role::Operator | Role::Dpo | Role::Auditor)
-}
-
-pub(crate) fn digest(secret: &str) -> Result<Tag, Error> {
-    if !(32..=64).contains(&secret.len()) {
-        return invalid("secret", Phrase("service-needs-32-to-64-random"));
-    }
-    Ok(Tag(blake3::derive_key("plantao 2026-12 secret of a person", secret.as_bytes())))
-}
-
-pub fn token(text: &str) -> Result<Token, Error> {
-    let parts = text.split_once('.');
-    parts
-        .and_then(|(person, secret)| Some(Token { person: person.parse().ok()?, digest: digest(secret).ok()? }))
-        .ok_or(Error::NoSession)
 }
 
 /// Normalizes a code, which people may type with spaces and hyphens and in any case.
@@ -304,7 +249,7 @@ fn wait_minutes(view: &dyn View, row: &PersonRow) -> Result<u64, Error> {
 /// Records for `plantao todo` a sign-in that will need a code after the upgrade. A failure here must not fail the sign-in.
 pub(super) async fn note_router_user(requests: &Requests, caller: &Caller, person: ActorId, address: &str) {
     if let Ok(address) = address.parse::<std::net::IpAddr>()
-        && requests.require_majority(caller).is_ok()
+        && OutboxRequests::new(requests).require_majority(caller).is_ok()
         && trusts_router(requests.view()).unwrap_or(false)
     {
         let own = Identity::Node { cluster: caller.leaf.identity.cluster().clone(), id: requests.node().0 };
@@ -314,13 +259,13 @@ pub(super) async fn note_router_user(requests: &Requests, caller: &Caller, perso
 
 pub(super) fn invitation(requests: &Requests, row: &PersonRow) -> Result<v1::GetInvitationResponse, Error> {
     Ok(v1::GetInvitationResponse {
-        person: Some(person(row, requests.profile(row)?, requests)?),
+        person: Some(person(row, Profiles::new(requests).profile(row)?, requests)?),
         needs_second_factor: !is_staff(row.role),
     })
 }
 
 pub(super) fn session(requests: &Requests, text: &str) -> Result<v1::GetSessionResponse, Error> {
-    let (view, (row, ticket)) = (&**requests.state(), requests.session(&token(text)?)?);
+    let (view, (row, ticket)) = (&**requests.state(), Calls::new(requests).session(&token(text)?)?);
     let own = rows::units(view, None, rows::PAGE_ROWS_MAX)?
         .into_iter()
         .filter(|(id, _)| row.units.is_empty() || row.units.contains(id));
@@ -330,7 +275,7 @@ pub(super) fn session(requests: &Requests, text: &str) -> Result<v1::GetSessionR
             name: requests.directory(id, id.as_bytes(), &unit.content)?.name,
             slug: unit.slug,
             retired_ms: retired_ms(unit.retired_at),
-            pending: requests.pending_count(id, &row)?,
+            pending: PendingItems::new(requests).pending_count(id, &row)?,
             time_zone: rows::unit_zone(view, id)?.unwrap_or_default(),
         })
     });
@@ -338,8 +283,8 @@ pub(super) fn session(requests: &Requests, text: &str) -> Result<v1::GetSessionR
         units: units.collect::<Result<_, Error>>()?,
         has_second_factor: ticket.has_second_factor,
         clinic_name: crate::privacy::service::convert_inventory::clinic_name(requests)?,
-        draft_key: requests.draft_key(row.id)?.to_vec().into(),
-        person: Some(person(&row, requests.profile(&row)?, requests)?),
+        draft_key: People::new(requests).draft_key(row.id)?.to_vec().into(),
+        person: Some(person(&row, Profiles::new(requests).profile(&row)?, requests)?),
     })
 }
 

@@ -1,6 +1,8 @@
 //! Encrypts and decrypts the gateway's secrets. They are encrypted like people's secrets, so only a unit can read them.
 
-use crate::pipeline::handle::{Error, Requests};
+use super::People;
+use crate::pipeline::handle::Error;
+use crate::pipeline::profiles::Profiles;
 use minicbor::{Decode, Encode};
 use plantao_node_rules::{ActorId, Sealed};
 
@@ -46,12 +48,12 @@ pub struct AcmeAccount {
     pub generation: u32,
 }
 
-impl Requests {
+impl People<'_> {
     pub fn encrypt_gateway_secrets(&self, secrets: &GatewaySecrets) -> Result<Sealed, Error> {
-        self.encrypt_person(NOBODY, GATEWAY_PART, secrets)
+        Profiles::new(self).encrypt_person(NOBODY, GATEWAY_PART, secrets)
     }
 
     pub fn decrypt_gateway_secrets(&self, sealed: &Sealed) -> Result<GatewaySecrets, Error> {
-        self.decrypt_person(NOBODY, GATEWAY_PART, sealed)
+        Profiles::new(self).decrypt_person(NOBODY, GATEWAY_PART, sealed)
     }
 }

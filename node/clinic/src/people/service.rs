@@ -1,8 +1,9 @@
 //! The public services for people and their sessions.
 
-use super::convert;
 use super::sessions::RetryableCall;
+use super::{People, convert};
 use crate::grpc::{PublicServices, caller, to_status};
+use crate::outbox::OutboxRequests;
 use crate::pipeline::handle::{Caller, RequestHeader};
 use crate::writes;
 use plantao_proto::public::v1;
@@ -24,7 +25,7 @@ writes! {
         request: Request<v1::ListPeopleRequest>,
     ) -> Result<Response<v1::ListPeopleResponse>, Status> {
         let (requests, (actor, _)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
-        let found = requests.people(&actor).await.map_err(to_status)?;
+        let found = People::new(&requests).people(&actor).await.map_err(to_status)?;
         let people = found.into_iter().map(|(row, profile)| convert::person(&row, profile, &requests));
         let people = people.collect::<Result<_, _>>().map_err(to_status)?;
         Ok(Response::new(v1::ListPeopleResponse { people }))
@@ -35,7 +36,7 @@ writes! {
         request: Request<v1::ListEmergenciesRequest>,
     ) -> Result<Response<v1::ListEmergenciesResponse>, Status> {
         let (requests, (actor, _)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
-        let emergencies = requests.emergencies(&actor).await.map_err(to_status)?.into_iter().map(convert::emergency).collect();
+        let emergencies = People::new(&requests).emergencies(&actor).await.map_err(to_status)?.into_iter().map(convert::emergency).collect();
         Ok(Response::new(v1::ListEmergenciesResponse { emergencies }))
     }
 }
@@ -57,10 +58,9 @@ impl rpc::public::SessionService for PublicServices {
         &self,
         request: Request<v1::GetInvitationRequest>,
     ) -> Result<Response<v1::GetInvitationResponse>, Status> {
-        self.0.require_majority(&web_app_caller(&request)?).map_err(to_status)?;
-        let row = self
-            .0
-            .invitation(&convert::token(&request.get_ref().token).map_err(to_status)?)
+        OutboxRequests::new(&self.0).require_majority(&web_app_caller(&request)?).map_err(to_status)?;
+        let row = People::new(&self.0)
+            .invitation(&crate::grpc::credentials::token(&request.get_ref().token).map_err(to_status)?)
             .await
             .map_err(to_status)?;
         convert::invitation(&self.0, &row).map(Response::new).map_err(to_status)
@@ -73,7 +73,10 @@ impl rpc::public::SessionService for PublicServices {
             header: self.header(message.header.as_ref())?,
             canonical: &message.encode_to_vec(),
         };
-        let written = self.0.enrol(call, convert::enrolment(message).map_err(to_status)?).await.map_err(to_status)?;
+        let written = People::new(&self.0)
+            .enrol(call, convert::enrolment(message).map_err(to_status)?)
+            .await
+            .map_err(to_status)?;
         Ok(Response::new(v1::EnrolResponse { outcome: crate::grpc::convert::outcome(written) }))
     }
 
@@ -84,8 +87,10 @@ impl rpc::public::SessionService for PublicServices {
             header: self.header(message.header.as_ref())?,
             canonical: &message.encode_to_vec(),
         };
-        let (written, id) =
-            self.0.sign_in(call, convert::attempt(message).map_err(to_status)?).await.map_err(to_status)?;
+        let (written, id) = People::new(&self.0)
+            .sign_in(call, convert::attempt(message).map_err(to_status)?)
+            .await
+            .map_err(to_status)?;
         let answer = convert::sign_in_response(message, written, id);
         if !answer.token.is_empty() && message.code.is_empty() {
             convert::note_router_user(&self.0, call.caller, id, &message.router_address).await;
@@ -104,7 +109,7 @@ impl rpc::public::SessionService for PublicServices {
             canonical: &message.encode_to_vec(),
         };
         let change = convert::password_change(message).map_err(to_status)?;
-        let written = self.0.change_password(call, change).await.map_err(to_status)?;
+        let written = People::new(&self.0).change_password(call, change).await.map_err(to_status)?;
         Ok(Response::new(v1::ChangePasswordResponse { outcome: crate::grpc::convert::outcome(written) }))
     }
 
@@ -115,8 +120,10 @@ impl rpc::public::SessionService for PublicServices {
             header: self.header(message.header.as_ref())?,
             canonical: &message.encode_to_vec(),
         };
-        let written =
-            self.0.sign_out(call, convert::token(&message.token).map_err(to_status)?).await.map_err(to_status)?;
+        let written = People::new(&self.0)
+            .sign_out(call, crate::grpc::credentials::token(&message.token).map_err(to_status)?)
+            .await
+            .map_err(to_status)?;
         Ok(Response::new(v1::SignOutResponse { outcome: crate::grpc::convert::outcome(written) }))
     }
 

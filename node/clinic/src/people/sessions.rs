@@ -1,51 +1,30 @@
 //! Checks passwords, codes and sessions. `domain::people` decides what follows from a check.
 
-use crate::outbox::PreparedWrite;
+use super::People;
+use crate::calls::Calls;
+use crate::outbox::{OutboxRequests, PreparedWrite};
 use crate::people::SECRETS;
-use crate::pipeline::handle::{Caller, Draft, Error, RequestHeader, Requests, WriteResult};
+use crate::pipeline::caller::Token;
+use crate::pipeline::handle::{Caller, Draft, Error, RequestHeader, WriteResult};
+use crate::pipeline::profiles::Profiles;
+use crate::pipeline::provisional::majority::Majority;
 use plantao_node_base::entropy::random;
 use plantao_node_rules::base::digest;
 use plantao_node_rules::clinic::people::{AuthStep, Authenticate, SecondFactor, is_staff};
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::ops::gateway::rows::has_signed_in_at_clinic;
-use plantao_node_rules::rows::{PersonRow, Ticket};
+use plantao_node_rules::rows::PersonRow;
 use plantao_node_rules::{ActorId, Command, Outcome, Rejection, rows};
 use plantao_node_store::crypto::login_factors::{LoginSecrets, is_guessable};
 use plantao_text::Phrase;
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, PoisonError};
 use std::time::Duration;
-use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
-/// Sessions stop working once a node has been cut off for this long, because it does not learn who was dismissed. With
-/// provisional work, `outbox::time_limit` sets the limits instead.
-const CUT_OFF_MS_MAX: i64 = 12 * 3_600_000;
-const CHECKS_AT_ONCE: usize = 2;
 /// Failed attempts before a local lockout, on a node that cannot count failures in the log.
 const CUT_OFF_TRIES_MAX: u32 = 10;
 const CUT_OFF_LOCKOUT: Duration = Duration::from_secs(15 * 60);
-
-/// The sign-in state that one node keeps in memory.
-pub(crate) struct SignInState {
-    checks: Arc<Semaphore>,
-    /// Failed attempts while cut off. The map has at most one entry for each person with a session.
-    cut_off_tries: Mutex<BTreeMap<ActorId, (u32, Instant)>>,
-}
-
-impl Default for SignInState {
-    fn default() -> Self {
-        Self { checks: Arc::new(Semaphore::new(CHECKS_AT_ONCE)), cut_off_tries: Mutex::default() }
-    }
-}
-
-/// The token of a session or an invitation.
-#[derive(Clone, Copy)]
-pub struct Token {
-    pub person: ActorId,
-    pub digest: Tag,
-}
 
 pub struct Enrolment {
     pub token: Token,
@@ -94,14 +73,7 @@ pub struct RetryableCall<'a> {
     pub canonical: &'a [u8],
 }
 
-impl Requests {
-    pub fn session(&self, token: &Token) -> Result<(PersonRow, Ticket), Error> {
-        let is_in_time = self.data_age_ms() <= CUT_OFF_MS_MAX || self.is_local();
-        let row = rows::person(self.view(), token.person)?.filter(|row| is_in_time && !row.awaits_readmission());
-        let now = self.time_of_day()?;
-        row.and_then(|row| row.session(&token.digest, now).map(|session| (row, session))).ok_or(Error::NoSession)
-    }
-
+impl People<'_> {
     pub async fn invitation(&self, token: &Token) -> Result<PersonRow, Error> {
         self.catch_up().await?;
         let now = self.time_of_day()?;
@@ -111,7 +83,7 @@ impl Requests {
     }
 
     pub async fn enrol(&self, call: RetryableCall<'_>, enrolment: Enrolment) -> Result<WriteResult, Error> {
-        self.require_majority(call.caller)?;
+        OutboxRequests::new(self).require_majority(call.caller)?;
         let Enrolment { token, password, authenticator, code, recovery_codes } = enrolment;
         let row = match self.invitation(&token).await {
             // The first attempt may have used up the invitation and lost its response.
@@ -130,7 +102,7 @@ impl Requests {
             .filter(|_| !is_without)
             .map(|code| self.recovery_digest(code))
             .collect::<Result<_, _>>()?;
-        let secrets = self.encrypt_person(row.id, SECRETS, &secrets)?;
+        let secrets = Profiles::new(self).encrypt_person(row.id, SECRETS, &secrets)?;
         self.authenticate(
             call,
             row.id,
@@ -150,12 +122,12 @@ impl Requests {
         let with_view_for = self.with_view_for(call.caller);
         if attempt.is_outside && matches!(attempt.claim, SignInClaim::New { .. }) && with_view_for.is_local() {
             // With slow round trips, a node can count as cut off while its last confirmation is still valid.
-            self.require_majority(call.caller)?;
-            if !self.has_majority() {
+            OutboxRequests::new(self).require_majority(call.caller)?;
+            if !Majority::new(self).has_majority() {
                 return Err(Error::NeedsMajority);
             }
         }
-        with_view_for.check_sign_in(call, attempt).await
+        People::new(&with_view_for).check_sign_in(call, attempt).await
     }
 
     async fn check_sign_in(
@@ -174,7 +146,7 @@ impl Requests {
         let TriedPassword { id, row, checked, secrets, fits } = tried;
         let (factor, session) = match &claim {
             SignInClaim::Unlock(token) => (
-                (!is_outside || self.session(token)?.1.has_second_factor).then_some(SecondFactor::Session),
+                (!is_outside || Calls::new(self).session(token)?.1.has_second_factor).then_some(SecondFactor::Session),
                 token.digest,
             ),
             SignInClaim::New { code, session, .. } if code.is_empty() => {
@@ -196,7 +168,7 @@ impl Requests {
         let step = match (factor.filter(|_| fits && waiting.is_none()), &row) {
             (Some(factor), _) if !extends => AuthStep::SignIn { checked, factor, session },
             (Some(factor @ (SecondFactor::Code(_) | SecondFactor::Recovery(_))), Some(row)) => {
-                match self.extension_by(row) {
+                match Majority::new(self).extension_by(row) {
                     // A distinct error would confirm the password, even during a lockout.
                     Err(Error::Denied) => AuthStep::Fail,
                     term_ms => AuthStep::Extend { checked, factor, session, duration_ms: term_ms? },
@@ -224,8 +196,8 @@ impl Requests {
         earlier: Option<TriedPassword>,
     ) -> Result<TriedPassword, Error> {
         let id = match claim {
-            SignInClaim::New { login, .. } => self.person_id("login", login)?,
-            SignInClaim::Unlock(token) => self.session(token)?.0.id,
+            SignInClaim::New { login, .. } => Profiles::new(self).person_id("login", login)?,
+            SignInClaim::Unlock(token) => Calls::new(self).session(token)?.0.id,
         };
         let row = rows::person(self.view(), id)?;
         let sealed = row.as_ref().map(|row| row.access.secrets.clone()).unwrap_or_default();
@@ -233,8 +205,11 @@ impl Requests {
         if let Some(earlier) = earlier.filter(|earlier| earlier.id == id && earlier.checked == checked) {
             return Ok(TriedPassword { row, ..earlier });
         }
-        let secrets: LoginSecrets =
-            if sealed.0.is_empty() { LoginSecrets::default() } else { self.decrypt_person(id, SECRETS, &sealed)? };
+        let secrets: LoginSecrets = if sealed.0.is_empty() {
+            LoginSecrets::default()
+        } else {
+            Profiles::new(self).decrypt_person(id, SECRETS, &sealed)?
+        };
         let password = password.clone();
         let (fits, secrets) = self.run_password_hash(move || (secrets.matches_password(&password), secrets)).await?;
         Ok(TriedPassword { id, row, checked, secrets, fits })
@@ -253,17 +228,17 @@ impl Requests {
     /// Changes a password. A wrong old password counts as a failed sign-in, so an unlocked session cannot be used to guess it.
     pub async fn change_password(&self, call: RetryableCall<'_>, change: PasswordChange) -> Result<WriteResult, Error> {
         let PasswordChange { token, password, new_password } = change;
-        self.require_majority(call.caller)?;
+        OutboxRequests::new(self).require_majority(call.caller)?;
         self.catch_up().await?;
-        let (row, _) = self.session(&token)?;
+        let (row, _) = Calls::new(self).session(&token)?;
         self.check_password(&row, &new_password)?;
-        let secrets: LoginSecrets = self.decrypt_person(row.id, SECRETS, &row.access.secrets)?;
+        let secrets: LoginSecrets = Profiles::new(self).decrypt_person(row.id, SECRETS, &row.access.secrets)?;
         let salt = random(&*self.0.parts.entropy);
         let change = move || secrets.matches_password(&password).then(|| secrets.with_password(&new_password, salt));
         let step = match self.run_password_hash(change).await? {
             Some(secrets) => AuthStep::ChangePassword {
                 checked: Tag(digest::of_bytes(&row.access.secrets.0)),
-                secrets: self.encrypt_person(row.id, SECRETS, &secrets)?,
+                secrets: Profiles::new(self).encrypt_person(row.id, SECRETS, &secrets)?,
                 session: token.digest,
             },
             None => AuthStep::Fail,
@@ -275,7 +250,7 @@ impl Requests {
     }
 
     fn check_password(&self, row: &PersonRow, password: &str) -> Result<(), Error> {
-        let profile = self.profile(row)?;
+        let profile = Profiles::new(self).profile(row)?;
         if is_guessable(password, &format!("{} {}", profile.login, profile.name)) {
             return Err(Error::Invalid { field: "password", why: Phrase("request-too-easy-to-guess") });
         }
@@ -309,9 +284,9 @@ impl Requests {
     ) -> Result<WriteResult, Error> {
         let tag = self.tag_of(call)?;
         let command = Command::Authenticate(Authenticate::new(self.view(), id, step, is_outside)?);
-        let (actor, draft) = (self.own_actor(call.caller), Draft::Plain(command));
+        let (actor, draft) = (Calls::new(self).own_actor(call.caller), Draft::Plain(command));
         let _permit = self.acquire_permit()?;
-        self.send_or_queue(call.caller, PreparedWrite { header: call.header, tag, actor, draft }).await
+        Calls::new(self).send_or_queue(call.caller, PreparedWrite { header: call.header, tag, actor, draft }).await
     }
 
     fn stored_outcome(&self, call: RetryableCall<'_>) -> Result<Option<WriteResult>, Error> {

@@ -163,7 +163,7 @@ pub(crate) fn is_decision(refusal: u32) -> bool {
 
 /// Caches [`DecidedRequests`]. It is empty unless cluster time is ahead.
 #[derive(Default)]
-pub(super) struct DecidedRequestsCache(Mutex<Option<DecidedRequests>>);
+pub(crate) struct DecidedRequestsCache(Mutex<Option<DecidedRequests>>);
 
 impl DecidedRequestsCache {
     /// Whether the request was certainly not decided before. It rereads the audit trail at most once per `REREAD_INTERVAL`, and

@@ -232,7 +232,7 @@ pub enum Draft {
     Plain(#[n(0)] Command),
     /// An invitation. Its id and its encrypted profile are derived from the profile.
     #[n(16)]
-    Invite(#[n(0)] people::InvitePerson, #[n(1)] crate::people::Profile),
+    Invite(#[n(0)] people::InvitePerson, #[n(1)] crate::pipeline::profiles::Profile),
     /// A change of a person, and their new name if there is one.
     #[n(17)]
     AmendPerson(#[n(0)] people::AmendPerson, #[n(1)] Option<String>),

@@ -150,3 +150,8 @@ impl Error {
 fn format_time(time: ClusterTime) -> String {
     format_rfc3339(time.millis()).unwrap_or_else(|| time.millis().to_string())
 }
+
+/// Returns the default value if the patient is erased, so that one erased patient does not fail a whole list.
+pub(crate) fn default_if_erased<T: Default>(opened: Result<T, Error>) -> Result<T, Error> {
+    if matches!(opened, Err(Error::Erased)) { Ok(T::default()) } else { opened }
+}

@@ -27,7 +27,7 @@ pub fn install_keyring(keyring: &Keyring, view: &dyn View) -> Result<(), ViewFau
 ///
 /// # Errors
 /// The patient is erased, or hidden by a doubted erasure.
-pub(super) fn usable_key(view: &dyn View, owner: KeyOwner) -> Result<Option<WrappedKey>, Error> {
+pub(crate) fn usable_key(view: &dyn View, owner: KeyOwner) -> Result<Option<WrappedKey>, Error> {
     let Some(wrapped) = rows::data_key(view, owner)? else { return Ok(None) };
     match owner {
         _ if wrapped.is_erased() => Err(Error::Erased),
@@ -69,7 +69,7 @@ impl Requests {
     }
 
     /// The key with which `owner` is registered: the one in the rows, else `made`, else a new one.
-    pub(super) fn key_to_register(
+    pub(crate) fn key_to_register(
         &self,
         owner: KeyOwner,
         proposed_key: Option<WrappedKey>,

@@ -1,22 +1,24 @@
-//! The path that every request takes: its draft, its keys, encryption, the proposal, and the audited read.
+//! What all requests share: the rows or their forecast, keys and encryption, rights, the audited read, and the proposal.
+//! The modules here import no feature.
 
 pub(super) mod batch;
+pub mod board;
+pub(crate) mod booked_service;
+pub mod booking_details;
 pub mod caller;
 pub(super) mod client_clock;
 pub(super) mod clock_ahead;
 pub(super) mod content;
 pub mod deadline;
 pub(super) mod draft;
-pub(super) mod encrypt;
 pub(super) mod error;
-pub mod former_names;
+pub(crate) mod frames;
 pub mod handle;
-pub(super) mod hidden_fields;
+pub(crate) mod index;
 pub mod keys;
 pub(super) mod node_proposals;
-pub(super) mod plaintext;
+pub mod profiles;
+pub mod provisional;
 pub(super) mod read;
 pub(super) mod roles;
-pub(super) mod same_content;
-mod search_tokens;
 pub(super) mod write;

@@ -39,7 +39,7 @@ pub fn node_actor(identity: &Identity) -> Actor {
 /// Proposes a command as this node; see [`node_envelope`].
 ///
 /// # Errors
-/// As [`Requests::write`].
+/// As `Calls::write`.
 pub async fn propose_as_node(requests: &Requests, identity: &Identity, command: Command) -> Result<WriteResult, Error> {
     requests.propose_once(node_actor(identity), command).await
 }
@@ -49,7 +49,7 @@ impl Requests {
     /// [`node_envelope`].
     ///
     /// # Errors
-    /// As [`Requests::write`].
+    /// As `Calls::write`.
     pub async fn propose_once(&self, actor: Actor, command: Command) -> Result<WriteResult, Error> {
         let entropy = &*self.0.parts.entropy;
         self.propose(node_envelope(self.node(), actor, command, self.consensus().cluster_time(), entropy)).await

@@ -3,10 +3,10 @@
 
 use super::content::{DemographicsContent, DirectoryContent};
 use crate::journal::ReadEvent;
-use crate::outbox::OutagePhase;
-use crate::people::default_if_erased;
 use crate::pipeline::deadline;
-use crate::pipeline::handle::{Caller, Error, REQUEST_TIME_MAX, Requests};
+use crate::pipeline::handle::{Error, REQUEST_TIME_MAX, Requests, WriteResult};
+use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::time_limit::OutagePhase;
 use futures_util::future::BoxFuture;
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::base::view::Order;
@@ -14,10 +14,11 @@ use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
-use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner, RecordCursor};
-use plantao_node_rules::{rows, *};
-use plantao_node_store::crypto::Kind;
+use plantao_node_rules::rows::{KeyOwner, PAGE_ROWS_MAX};
+use plantao_node_rules::{UnitId, rows, *};
+use plantao_node_store::crypto::{DataKey, Kind};
 use plantao_text::Phrase;
+use std::sync::Arc;
 
 /// How fresh an answer must be.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -214,10 +215,12 @@ impl Requests {
     pub(crate) fn has_chart_access(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
         let reach_ms = i64::try_from(self.0.parts.treats_within.as_millis()).unwrap_or(0);
         let now = self.consensus().cluster_time();
-        if self.is_overdue_for(actor) {
-            return self.is_booked_today(actor, patient);
+        if Majority::new(self).is_overdue_for(actor) {
+            return Majority::new(self).is_booked_today(actor, patient);
         }
-        if self.phase() == OutagePhase::Extended && !self.is_of_home_unit(actor, patient, reach_ms)? {
+        if Majority::new(self).phase() == OutagePhase::Extended
+            && !Majority::new(self).is_of_home_unit(actor, patient, reach_ms)?
+        {
             return Ok(plantao_node_rules::clinic::people::has_emergency(self.view(), actor, patient, now)?);
         }
         Ok(plantao_node_rules::clinic::people::may_open_chart(self.view(), actor, patient, now, reach_ms)?
@@ -236,7 +239,10 @@ impl Requests {
             return Ok(());
         }
         // All content passes here before it is shown.
-        if shown.is_some() && self.is_overdue_for(actor) && !self.stays_readable(actor, object, patient)? {
+        if shown.is_some()
+            && Majority::new(self).is_overdue_for(actor)
+            && !Majority::new(self).stays_readable(actor, object, patient)?
+        {
             return Err(Error::CutOffTooLong);
         }
         let read = ReadEvent { actor: *actor, at: self.consensus().cluster_time(), object, patient, shown };
@@ -249,51 +255,6 @@ impl Requests {
     /// See [`Error`].
     pub fn directory(&self, unit: UnitId, object: &[u8; 16], frame: &Sealed) -> Result<DirectoryContent, Error> {
         self.decrypt_directory(unit, object, frame)
-    }
-
-    /// Reads one patient; `version` 0 is the current version.
-    ///
-    /// # Errors
-    /// See [`Error`].
-    pub async fn patient(&self, actor: &Actor, id: PatientId, version: u32) -> Result<DecryptedPatient, Error> {
-        let row = rows::patient(self.view(), id)?;
-        let unit = row.as_ref().map(|row| row.unit);
-        self.authorize_read(actor, Module::Patients, unit, Object::Patient(id), Some(id)).await?;
-        let row = row.ok_or(Error::NotFound(ObjectKind::Patient))?;
-        self.check_not_erased(id)?;
-        let version = shown(ObjectKind::Patient, version, row.version)?;
-        self.audit_read(actor, Object::Patient(id), Some(id), Some(version)).await?;
-        let open = if version == row.version {
-            self.decrypt_with_duplicates(id, &row)
-        } else {
-            self.decrypt_patient(id, &row, version)
-        };
-        Ok(open?.shown_to(actor))
-    }
-
-    /// The current version of a registration, with what its duplicates add.
-    pub(crate) fn decrypt_with_duplicates(
-        &self,
-        id: PatientId,
-        row: &rows::PatientRow,
-    ) -> Result<DecryptedPatient, Error> {
-        let (view, mut open) = (self.view(), self.decrypt_patient(id, row, row.version)?);
-        if open.merged_into.is_some() {
-            return Ok(open);
-        }
-        for duplicate in rows::merged_registrations(view, id)?.into_iter().skip(1) {
-            let row = rows::patient(view, duplicate)?.ok_or(Error::Damaged)?;
-            let other =
-                default_if_erased(self.decrypt_patient(duplicate, &row, row.version).map(|other| other.content))?;
-            let own = || DemographicsContent {
-                document: Vec::new(),
-                death: open.content.day_of_death(),
-                ..open.content.clone()
-            };
-            open.combined.get_or_insert_with(own).fill_from(other);
-            open.duplicates.push(duplicate);
-        }
-        Ok(open)
     }
 
     pub(crate) fn decrypt_patient(
@@ -318,190 +279,6 @@ impl Requests {
         })
     }
 
-    /// Lists patients without their content.
-    ///
-    /// # Errors
-    /// See [`Error`].
-    pub async fn list_patients(
-        &self,
-        actor: &Actor,
-        mut after: Option<PatientId>,
-        limit: usize,
-    ) -> Result<Vec<(PatientId, rows::PatientRow)>, Error> {
-        self.authorize_read(actor, Module::Patients, None, Object::Many, None).await?;
-        let (view, mut visible) = (self.view(), Vec::new());
-        // A short page would end the list, so further patients fill the places of hidden ones.
-        while visible.len() < limit.min(rows::PAGE_ROWS_MAX) {
-            let page = rows::patients(view, after, limit - visible.len())?;
-            let Some((last, _)) = page.last() else { break };
-            after = Some(*last);
-            for (id, row) in page {
-                visible.extend((!rows::is_hidden(view, id)?).then_some((id, row)));
-            }
-        }
-        Ok(visible)
-    }
-
-    /// Reads a booking. If `content` is set, includes its document and service, which need the permission to read patients.
-    ///
-    /// # Errors
-    /// See [`Error`].
-    pub async fn appointment(
-        &self,
-        actor: &Actor,
-        id: AppointmentId,
-        content: bool,
-    ) -> Result<(rows::AppointmentRow, Vec<u8>, String), Error> {
-        let row = rows::appointment(self.view(), id)?;
-        let unit = row.as_ref().map(|row| row.slot.unit);
-        self.authorize_read(actor, Module::Agenda, unit, Object::Appointment(id), None).await?;
-        let row = row.ok_or(Error::NotFound(ObjectKind::Appointment))?;
-        if !content {
-            return Ok((row, Vec::new(), String::new()));
-        }
-        // The document names the treatment, and often the patient.
-        self.authorize_read(actor, Module::Patients, unit, Object::Appointment(id), Some(row.patient)).await?;
-        self.audit_read(actor, Object::Appointment(id), Some(row.patient), Some(row.version)).await?;
-        let document = self.document_for(actor, id, &row)?;
-        let service = self.service_of(id, &row, row.service.as_ref())?;
-        Ok((row, document, service))
-    }
-
-    /// Returns a page of an agenda without content, and its last booking if there may be more. A caller of one unit does not get
-    /// other units' bookings, so a page may be shorter than requested.
-    ///
-    /// # Errors
-    /// See [`Error`].
-    pub async fn agenda(
-        &self,
-        actor: &Actor,
-        of: AgendaOwner,
-        interval: Interval,
-        after: Option<AgendaCursor>,
-        limit: usize,
-    ) -> Result<(Vec<Booking>, Option<Booking>), Error> {
-        let view = self.view();
-        let unit = match of {
-            AgendaOwner::Unit(unit) => Some(unit),
-            AgendaOwner::Practitioner(id) => rows::practitioner(view, id)?.map(|row| row.unit),
-            AgendaOwner::Room(id) => rows::room(view, id)?.map(|row| row.unit),
-            // A patient's bookings may be in several units, so each booking is checked below.
-            AgendaOwner::Patient(_) => actor.unit,
-        };
-        self.authorize_read(actor, Module::Agenda, unit, Object::Many, None).await?;
-        if let (AgendaOwner::Patient(patient), None) = (of, after) {
-            self.audit_program_list(actor, Object::Patient(patient), patient).await?;
-        }
-        // The page is read at one log index. It takes many reads, and a booking that is moved or cancelled between them could
-        // appear twice, or in a state that never coexisted with the others.
-        let mut page = Ok(Vec::new());
-        self.read_consistently(&mut |view| {
-            let list = |of| rows::agenda(view, of, interval, AgendaFilter::All, after, limit);
-            page = match of {
-                AgendaOwner::Patient(patient) => page_across_registrations(
-                    view,
-                    patient,
-                    (Order::Ascending, limit),
-                    |id| list(AgendaOwner::Patient(id)),
-                    |(id, row)| (row.slot.interval.start, *id),
-                ),
-                other => list(other),
-            };
-        });
-        #[cfg(feature = "planted")]
-        if planted(Bug::AgendaOfTwoTimes) {
-            let held = rows::agenda(view, of, interval, AgendaFilter::Held, after, limit)?;
-            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
-            page = rows::agenda(view, of, interval, AgendaFilter::All, after, limit).map(|mut all| {
-                all.retain(|(_, row)| rows::Occupancy::of(row.state) == rows::Occupancy::Freed);
-                all.extend(held);
-                all
-            });
-        }
-        let mut found = page?;
-        let last = found.last().filter(|_| found.len() == limit).cloned();
-        if actor.unit.is_some() {
-            // A professional may work in two units, and this caller may not see the other unit's bookings.
-            found.retain(|(_, row)| {
-                check_access(actor, Module::Agenda, Action::Read, Some(row.slot.unit)) == AccessDecision::Allowed
-            });
-        }
-        Ok((found, last))
-    }
-
-    /// Reads one version of a record from this node's state; `version` 0 is the current one. The audit entry is synced before the
-    /// content is decrypted.
-    ///
-    /// # Errors
-    /// See [`Error`].
-    pub async fn record(&self, actor: &Actor, id: RecordId, version: u32) -> Result<DecryptedRecord, Error> {
-        let (row, version) = self.record_to_show(actor, id, version).await?;
-        self.audit_read(actor, Object::Record(id), Some(row.patient), Some(version)).await?;
-        self.decrypt_record(id, row, version)
-    }
-
-    /// Equivalent to [`Requests::begin`] followed by [`Requests::record`], but faster: it audits the expected version while it
-    /// waits for the leader. If the record changed meanwhile, the audit trail has both versions. If no leader answers, the trail
-    /// has a read that returned nothing. A real read is never missing from the trail.
-    ///
-    /// # Errors
-    /// See [`Error`].
-    pub async fn read_record_pipelined(
-        &self,
-        caller: &Caller,
-        consistency: Consistency,
-        id: RecordId,
-        version: u32,
-    ) -> Result<(DecryptedRecord, ReadPosition), Error> {
-        let is_asked =
-            caller.person.is_none() && consistency == Consistency::Linearizable && self.consensus().leader().is_some();
-        let predicted_read = if is_asked { self.predicted_read(caller, id, version)? } else { None };
-        let noting = async {
-            match predicted_read {
-                Some((actor, patient, version)) => {
-                    self.audit_read(&actor, Object::Record(id), Some(patient), Some(version)).await
-                }
-                None => Ok(()),
-            }
-        };
-        let (asked, noted) = tokio::join!(self.begin_read(caller, consistency), noting);
-        let (actor, reading) = asked?;
-        noted?;
-        let (row, version) = self.record_to_show(&actor, id, version).await?;
-        if predicted_read != Some((actor, row.patient, version)) {
-            self.audit_read(&actor, Object::Record(id), Some(row.patient), Some(version)).await?;
-        }
-        Ok((self.decrypt_record(id, row, version)?, reading))
-    }
-
-    /// Predicts the read's actor, patient and version from this node's current rows.
-    fn predicted_read(
-        &self,
-        caller: &Caller,
-        id: RecordId,
-        version: u32,
-    ) -> Result<Option<(Actor, PatientId, u32)>, Error> {
-        let (Ok(actor), Some(row)) = (self.actor(&caller.leaf.identity), rows::record(self.view(), id)?) else {
-            return Ok(None);
-        };
-        let is_allowed = check_access(&actor, Module::Records, Action::Read, Some(row.unit)) == AccessDecision::Allowed;
-        let version = shown(ObjectKind::Record, version, row.version).ok().filter(|_| is_allowed);
-        Ok(version.map(|version| (actor, row.patient, version)))
-    }
-
-    /// Checks the caller's permission, and returns the record and the version to show.
-    async fn record_to_show(&self, actor: &Actor, id: RecordId, version: u32) -> Result<(rows::RecordRow, u32), Error> {
-        let row = rows::record(self.view(), id)?;
-        let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().map(|row| row.patient));
-        self.authorize_read(actor, Module::Records, unit, Object::Record(id), patient).await?;
-        let row = row.ok_or(Error::NotFound(ObjectKind::Record))?;
-        let mut version = shown(ObjectKind::Record, version, row.version)?;
-        if planted(Bug::OlderVersionShown) && version > 1 && self.consensus().progress().index.is_multiple_of(16) {
-            version -= 1;
-        }
-        Ok((row, version))
-    }
-
     pub(crate) fn decrypt_record(
         &self,
         id: RecordId,
@@ -522,75 +299,84 @@ impl Requests {
         Ok(DecryptedRecord { id, row, version, written_at, made_at, author, is_withdrawn, reason, document })
     }
 
-    /// A page of a patient's records, without content.
-    ///
-    /// # Errors
-    /// See [`Error`].
-    pub async fn records(
-        &self,
-        actor: &Actor,
-        patient: PatientId,
-        order: Order,
-        after: Option<RecordCursor>,
-        limit: usize,
-    ) -> Result<Vec<(RecordId, rows::RecordRow)>, Error> {
-        let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
-        self.authorize_read(actor, Module::Records, unit, Object::Patient(patient), Some(patient)).await?;
-        unit.ok_or(Error::NotFound(ObjectKind::Patient))?;
-        self.check_not_erased(patient)?;
-        if after.is_none() {
-            self.audit_program_list(actor, Object::Many, patient).await?;
+    /// Returns the key of a patient or a unit. If this node does not know the owner, it looks again at the read index.
+    pub(crate) async fn key_of_owner(&self, owner: KeyOwner) -> Result<Arc<DataKey>, Error> {
+        if self.keyring().is_sealed() {
+            return Err(Error::Sealed);
         }
-        let list = |id| rows::records_of_patient(self.view(), id, None, order, after, limit);
-        Ok(page_across_registrations(self.view(), patient, (order, limit), list, |(id, row)| (row.authored_at, *id))?)
+        let what = if matches!(owner, KeyOwner::Unit(_)) { ObjectKind::Unit } else { ObjectKind::Patient };
+        self.existing_key(owner, what).await
     }
 
-    /// Returns the row of one record version, with its time and author. Its content stays encrypted.
+    /// Waits until this node has applied every entry that was committed when the call began.
     ///
     /// # Errors
-    /// See [`Error`].
-    pub fn record_version_row(&self, id: RecordId, version: u32) -> Result<rows::RecordVersionRow, Error> {
-        rows::record_version(self.view(), id, version)?.ok_or(Error::NotFound(ObjectKind::Record))
+    /// No leader answers, or this node lags.
+    pub async fn catch_up_committed(&self) -> Result<u64, Error> {
+        self.catch_up().await
     }
 
-    /// A consent with its document.
-    ///
-    /// # Errors
-    /// See [`Error`].
-    pub async fn consent(&self, actor: &Actor, id: ConsentId) -> Result<(rows::ConsentRow, Vec<u8>), Error> {
-        let row = rows::consent(self.view(), id)?;
-        let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().map(|row| row.patient));
-        self.authorize_read(actor, Module::Consents, unit, Object::Consent(id), patient).await?;
-        let row = row.ok_or(Error::NotFound(ObjectKind::Consent))?;
-        self.audit_read(actor, Object::Consent(id), Some(row.patient), Some(row.version)).await?;
-        let kept = rows::consent_version(self.view(), id, 1)?.ok_or(Error::NotFound(ObjectKind::Consent))?;
-        let document = self.decrypt_for_patient(row.patient, id.as_bytes(), 1, Kind::Consent, &kept.content)?;
-        Ok((row, document))
-    }
-
-    /// A page of a patient's consents, without documents.
-    ///
-    /// # Errors
-    /// See [`Error`].
-    pub async fn consents(
-        &self,
-        actor: &Actor,
-        patient: PatientId,
-        to_revoke: bool,
-        after: Option<ConsentId>,
-        limit: usize,
-    ) -> Result<Vec<(ConsentId, rows::ConsentRow)>, Error> {
-        let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
-        if to_revoke && clinic::consents::may_record_revocation(self.view(), actor)? {
-            self.authorize_read(actor, Module::Patients, unit, Object::Patient(patient), Some(patient)).await?;
-            self.audit_read(actor, Object::Patient(patient), Some(patient), Some(0)).await?;
-        } else {
-            self.authorize_read(actor, Module::Consents, unit, Object::Patient(patient), Some(patient)).await?;
+    /// Returns the key of an existing owner. This node may lag behind the node that registered the owner, so absence is certain
+    /// only at the read index.
+    pub(crate) async fn existing_key(&self, owner: KeyOwner, what: ObjectKind) -> Result<Arc<DataKey>, Error> {
+        if let Some(key) = self.key(owner)? {
+            return Ok(key);
         }
-        unit.ok_or(Error::NotFound(ObjectKind::Patient))?;
-        self.check_not_erased(patient)?;
-        let list = |id| rows::consents_of_patient(self.view(), id, after, limit);
-        Ok(page_across_registrations(self.view(), patient, (Order::Ascending, limit), list, |(id, _)| *id)?)
+        let index = self.catch_up().await?;
+        self.key(owner)?.ok_or(Error::Rejected(Rejection::Unknown { what }, index))
+    }
+
+    /// Returns a row that must exist. If this node lacks the row, it catches up once before it rejects the request.
+    pub(crate) async fn existing_row<T>(
+        &self,
+        what: ObjectKind,
+        find: impl Fn(&dyn View) -> Result<Option<T>, ViewFault>,
+    ) -> Result<T, Error> {
+        if let Some(found) = find(self.view())? {
+            return Ok(found);
+        }
+        let index = self.catch_up().await?;
+        find(self.view())?.ok_or(Error::Rejected(Rejection::Unknown { what }, index))
+    }
+
+    /// The row of a version that the caller saw, perhaps on a node that is ahead of this one.
+    pub(crate) async fn seen_row<T>(
+        &self,
+        version: u32,
+        find: impl Fn(&dyn View, u32) -> Result<Option<T>, ViewFault>,
+    ) -> Result<Option<T>, Error> {
+        if let Some(found) = find(self.view(), version)? {
+            return Ok(Some(found));
+        }
+        self.catch_up().await?;
+        Ok(find(self.view(), version)?)
+    }
+
+    /// # Errors
+    /// The unit is not known, or this node has no keys.
+    pub fn unit_name(&self, unit: UnitId) -> Result<String, Error> {
+        let row = rows::unit(self.view(), unit)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
+        Ok(self.directory(unit, unit.as_bytes(), &row.content)?.name)
+    }
+
+    /// Waits until this node has applied the write.
+    ///
+    /// # Errors
+    /// The wait timed out.
+    pub async fn wait_until_applied(&self, written: WriteResult) -> Result<WriteResult, Error> {
+        self.wait_applied(written.index).await.map(|()| written).map_err(|_| Error::Unknown)
+    }
+
+    /// Returns a patient's key even if the patient is hidden. A hold must be able to stop a hidden patient's erasure, and that
+    /// erasure needs its tokens.
+    pub(crate) async fn key_even_if_hidden(&self, patient: PatientId) -> Result<Arc<DataKey>, Error> {
+        let owner = KeyOwner::Patient(patient);
+        match rows::data_key(self.view(), owner)? {
+            Some(wrapped) if !wrapped.is_erased() && rows::is_hidden(self.view(), patient)? => {
+                self.unwrap_key(owner, &wrapped)
+            }
+            _ => self.existing_key(owner, ObjectKind::Patient).await,
+        }
     }
 }
 
@@ -600,7 +386,7 @@ pub(crate) fn sees_agenda_texts(actor: &Actor, unit: UnitId) -> bool {
 }
 
 /// Returns the version that a response shows: the requested one, or the current one for 0.
-fn shown(what: ObjectKind, asked: u32, current: u32) -> Result<u32, Error> {
+pub(crate) fn shown(what: ObjectKind, asked: u32, current: u32) -> Result<u32, Error> {
     match asked {
         0 => Ok(current),
         // Versions count from 1 without gaps.
@@ -636,4 +422,20 @@ pub(crate) fn page_across_registrations<T, P: Ord>(
     }
     all.truncate(limit);
     Ok(all)
+}
+
+/// Collects all pages of one patient's rows of one kind.
+pub(crate) fn all_pages<T, C>(
+    page: impl Fn(Option<C>) -> Result<Vec<T>, ViewFault>,
+    cursor: impl Fn(&T) -> C,
+) -> Result<Vec<T>, ViewFault> {
+    let mut all = Vec::new();
+    loop {
+        let found = page(all.last().map(&cursor))?;
+        let is_last = found.len() < PAGE_ROWS_MAX;
+        all.extend(found);
+        if is_last {
+            return Ok(all);
+        }
+    }
 }

@@ -1,8 +1,10 @@
 //! The parts of the data protection officer's work that need keys: encrypted texts, actors' names, and an incident's patients.
 
-use crate::pipeline::handle::{DemographicsContent, Error, Requests};
+use super::Privacy;
+use crate::patients::PatientRegistry;
+use crate::pipeline::handle::{DemographicsContent, Error, RestOfList};
+use crate::pipeline::profiles::{Profiles, short_name};
 use crate::pipeline::read::readable_registrations;
-use crate::undo::authors::short_name;
 use futures_util::future::try_join_all;
 use minicbor::bytes::ByteVec;
 use plantao_net::identity::Identity;
@@ -14,8 +16,8 @@ use plantao_node_rules::security::dpo::{AffectedScope, Grantee, affected_patient
 use plantao_node_rules::{
     Actor, ActorId, AppointmentId, ClusterTime, Interval, PatientId, RecordId, Role, Sealed, UnitId, rows,
 };
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
+use std::collections::BTreeMap;
+use std::sync::PoisonError;
 
 /// No person has an encrypted part with this number.
 const DPO_TEXT_PART: u32 = 3;
@@ -23,18 +25,6 @@ const DPO_TEXT_PART: u32 = 3;
 const AFFECTED_PAGE: usize = 2_000;
 /// Bookings and records that statistics hold in memory at once.
 const COUNTED_AT_ONCE: usize = 100_000;
-
-/// The rest of the list of affected patients that is being read page by page.
-#[derive(Default)]
-pub(crate) struct AffectedListCache(Mutex<Option<RestOfList>>);
-
-pub(crate) struct RestOfList {
-    scope: AffectedScope,
-    after: Option<PatientId>,
-    /// The last audit trail entry that the list reflects.
-    seen: u64,
-    patients: BTreeSet<PatientId>,
-}
 
 /// A batch of people whose bookings and records are still to be counted. Each id comes with its person's index in `people`.
 #[derive(Default)]
@@ -64,7 +54,7 @@ pub enum CountedKind {
 /// One booking or record, without its id.
 pub type StatisticsEvent = (UnitId, ClusterTime, CountedKind);
 
-impl Requests {
+impl Privacy<'_> {
     /// Encrypts a text with the key of people's names, bound to `object`. An empty text stays empty.
     ///
     /// # Errors
@@ -73,7 +63,7 @@ impl Requests {
         if text.is_empty() {
             return Ok(Sealed::default());
         }
-        self.encrypt_person(ActorId::from_bytes(*object), DPO_TEXT_PART, &ByteVec::from(text.to_vec()))
+        Profiles::new(self).encrypt_person(ActorId::from_bytes(*object), DPO_TEXT_PART, &ByteVec::from(text.to_vec()))
     }
 
     /// # Errors
@@ -82,7 +72,7 @@ impl Requests {
         if sealed.0.is_empty() {
             return Ok(Vec::new());
         }
-        Ok(self.decrypt_person::<ByteVec>(ActorId::from_bytes(*object), DPO_TEXT_PART, sealed)?.into())
+        Ok(Profiles::new(self).decrypt_person::<ByteVec>(ActorId::from_bytes(*object), DPO_TEXT_PART, sealed)?.into())
     }
 
     /// Describes a grantee for people. `role_name` supplies the display name of each role.
@@ -96,7 +86,7 @@ impl Requests {
     ) -> Result<ActorDescription, Error> {
         Ok(match grantee {
             Grantee::Person { id, duties, .. } => {
-                let (profile, mut units) = (self.profile_of(*id)?.unwrap_or_default(), Vec::new());
+                let (profile, mut units) = (Profiles::new(self).profile_of(*id)?.unwrap_or_default(), Vec::new());
                 for unit in &duties.units {
                     units.extend(rows::unit(self.view(), *unit)?.map(|row| row.slug));
                 }
@@ -104,7 +94,7 @@ impl Requests {
                 ActorDescription { id: *id, login: profile.login, name: profile.name, roles, units }
             }
             Grantee::SecretHolder { id, grant, .. } => {
-                let name = self.profile_of(*id)?.unwrap_or_default().login;
+                let name = Profiles::new(self).profile_of(*id)?.unwrap_or_default().login;
                 let unit = grant.unit.map(|unit| rows::unit(self.view(), unit)).transpose()?.flatten();
                 let units = Vec::from_iter(unit.map(|row| row.slug));
                 ActorDescription { id: *id, login: name.clone(), name, roles: vec![role_name(grant.role)], units }
@@ -129,7 +119,8 @@ impl Requests {
     /// # Errors
     /// See [`Error`].
     pub fn demographics_of(&self, main: PatientId) -> Result<DemographicsContent, Error> {
-        let open = self.decrypt_with_duplicates(main, &rows::patient(self.view(), main)?.ok_or(Error::Erased)?)?;
+        let open = PatientRegistry::new(self)
+            .decrypt_with_duplicates(main, &rows::patient(self.view(), main)?.ok_or(Error::Erased)?)?;
         Ok(open.combined.unwrap_or(open.content))
     }
 
@@ -144,10 +135,10 @@ impl Requests {
         after: Option<PatientId>,
     ) -> Result<(Vec<(PatientId, DemographicsContent)>, bool), Error> {
         self.authorize_read(actor, Module::Audit, None, Object::Many, None).await?;
-        let requests = self.clone();
+        let requests = self.requests.clone();
         let opening = blocking(move || {
-            let page = requests.next_affected(scope, after)?.into_iter();
-            page.map(|id| Ok((id, requests.demographics_of(id)?))).collect::<Result<Vec<_>, Error>>()
+            let page = Privacy::new(&requests).next_affected(scope, after)?.into_iter();
+            page.map(|id| Ok((id, Privacy::new(&requests).demographics_of(id)?))).collect::<Result<Vec<_>, Error>>()
         });
         let page = opening.await.map_err(|_| Error::Busy)??;
         let notes = page.iter().map(|(id, _)| self.audit_read(actor, Object::Patient(*id), Some(*id), Some(0)));

@@ -1,17 +1,19 @@
-//! Retention, legal holds and the erasure list: permissions, the encrypted reasons of holds, and signatures.
+//! Retention, legal holds and the erasure list: permissions, the reasons of holds, and signatures.
 //!
 //! The modules below serve the data protection officer, and the rotation of keys.
 
 pub mod dpo;
 pub mod dpo_data;
-pub mod erasure_tokens;
 pub mod patient_copy;
 pub(super) mod recovery_key;
-pub(crate) mod service;
+pub mod service;
 
-use super::people::default_if_erased;
-use super::pipeline::handle::{Error, Requests};
-use crate::pipeline::encrypt::patient_binding;
+use super::pipeline::handle::Error;
+use crate::drafts::commands::HOLD_VERSION;
+use crate::patients::PatientRegistry;
+use crate::pipeline::error::default_if_erased;
+use crate::pipeline::frames::patient_binding;
+use crate::pipeline::handle::handle;
 use plantao_client::Id;
 use plantao_net::archive::{ErasedKey, ErasureList, PublicKey};
 use plantao_node_base::work::blocking;
@@ -19,20 +21,15 @@ use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
-use plantao_node_rules::rows::{KeyOwner, ListSignature};
+use plantao_node_rules::rows::ListSignature;
 use plantao_node_rules::security::privacy;
-use plantao_node_rules::security::privacy::{
-    ErasureListEntry, HoldRow, LIST_ENTRIES_MAX, LoadErasureList, Retention, SetHold,
-};
+use plantao_node_rules::security::privacy::{ErasureListEntry, HoldRow, LIST_ENTRIES_MAX, LoadErasureList, Retention};
 use plantao_node_rules::{Actor, ClusterTime, Command, KeyId, PatientId, View, ViewFault, rows};
+use plantao_node_store::crypto::Kind;
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
-use plantao_node_store::crypto::{DataKey, Kind};
 use plantao_text::Phrase;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-/// No version of a patient has this number, so no other encrypted reason can be substituted for a hold's.
-const HOLD_VERSION: u32 = u32::MAX;
 /// Limit on the patients that are scanned for one page of expired people. The scan takes a second or two.
 const SCANNED_MAX: usize = 20_000;
 
@@ -55,7 +52,12 @@ pub struct ErasureListLoad {
     pub hidden: usize,
 }
 
-impl Requests {
+handle! {
+    /// Serves the data protection officer: retention, erasure and a patient's copy.
+    pub struct Privacy;
+}
+
+impl Privacy<'_> {
     /// Returns the actor in a role that may perform `action` in the privacy module. A refusal is audited.
     ///
     /// # Errors
@@ -130,24 +132,6 @@ impl Requests {
         Ok(LegalHold { patient, reason: String::from_utf8_lossy(&default_if_erased(reason)?).into_owned(), row })
     }
 
-    pub(super) async fn hold_command(&self, patient: PatientId, reason: &str) -> Result<Command, Error> {
-        let key = self.key_even_if_hidden(patient).await?;
-        let binding = patient_binding(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason);
-        Ok(Command::SetHold(SetHold(patient, self.encrypt_text(&key, binding, reason))))
-    }
-
-    /// Returns a patient's key even if the patient is hidden. A hold must be able to stop a hidden patient's erasure, and that
-    /// erasure needs its tokens.
-    async fn key_even_if_hidden(&self, patient: PatientId) -> Result<Arc<DataKey>, Error> {
-        let owner = KeyOwner::Patient(patient);
-        match rows::data_key(self.view(), owner)? {
-            Some(wrapped) if !wrapped.is_erased() && rows::is_hidden(self.view(), patient)? => {
-                self.unwrap_key(owner, &wrapped)
-            }
-            _ => self.existing_key(owner, ObjectKind::Patient).await,
-        }
-    }
-
     /// Returns the cluster's current signing keys.
     ///
     /// # Errors
@@ -194,7 +178,7 @@ impl Requests {
     /// Loads an erasure list file in parts. Loading it again changes nothing. An empty file states that no newer list exists.
     ///
     /// # Errors
-    /// The file is not an erasure list of this cluster; or as [`Requests::write`].
+    /// The file is not an erasure list of this cluster; or as `Calls::write`.
     pub async fn load_erasure_list(&self, actor: &Actor, file: &[u8]) -> Result<ErasureListLoad, Error> {
         let (actor, mut loaded) = (self.authorize_privacy(actor, Action::Restore).await?, ErasureListLoad::default());
         let mut lines = Vec::new();
@@ -211,7 +195,7 @@ impl Requests {
                 blocking(move || privacy::resolve_list_entries(&*state, &keys)).await.map_err(|_| Error::Busy)??;
         }
         for patient in Vec::from_iter(lines.iter().filter_map(|line| line.patient)) {
-            if let Some(note) = self.erasure_tokens(patient).await? {
+            if let Some(note) = PatientRegistry::new(self).erasure_tokens(patient).await? {
                 let note = Command::NoteErasureTokens(privacy::NoteErasureTokens { is_listed: true, ..note });
                 self.propose_once(actor, note).await?.confirmed()?;
             }
@@ -267,7 +251,7 @@ impl Requests {
     /// # Errors
     /// The rows cannot be read.
     pub async fn forget_patients(&self) -> Result<(), ViewFault> {
-        self.drop_erased_names().await;
+        PatientRegistry::new(self).drop_erased_names().await;
         self.keyring().forget_data_keys();
         self.install_keys()
     }

@@ -6,14 +6,21 @@
 //! Only that request grants the permission here; units and consents do not matter. The accesses come early, so that they do not
 //! list this export's own reads.
 
+use super::Privacy;
+use crate::audit::Audit;
 use crate::audit::accesses::{Access, AccessQuery, PAGE_MAX};
-use crate::pipeline::handle::{ChartRecord, DecryptedPatient, DemographicsContent, Error, Gap, ImageContent, Requests};
-use crate::pipeline::read::readable_registrations;
+use crate::images::Files;
+use crate::outbox::OutboxRequests;
+use crate::outbox::gaps::Gap;
+use crate::patients::PatientRegistry;
+use crate::pipeline::handle::{DecryptedPatient, DemographicsContent, Error, ImageContent};
+use crate::pipeline::read::all_pages;
+use crate::records::Records;
+use crate::records::chart::ChartRecord;
 use futures_util::future::try_join_all;
 use plantao_node_base::work::blocking;
 use plantao_node_rules::base::view::Order::Ascending;
 use plantao_node_rules::clinic::audit::Object;
-use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{
     AgendaCursor, AgendaFilter, AgendaOwner, ImageCursor, ImageRow, PAGE_ROWS_MAX, RecordCursor,
 };
@@ -104,7 +111,7 @@ impl CopyItem {
     }
 }
 
-impl Requests {
+impl Privacy<'_> {
     /// Returns one page, and the next cursor. Each item is audited before it leaves the node.
     ///
     /// # Errors
@@ -115,9 +122,11 @@ impl Requests {
         number: u32,
         from: CopyCursor,
     ) -> Result<(Vec<CopyItem>, Option<CopyCursor>), Error> {
-        let (actor, people) = self.copy_permission(actor, number).await?;
-        let requests = self.clone();
-        let page = blocking(move || requests.copy_page(&actor, &people, from)).await.map_err(|_| Error::Busy)?;
+        let (actor, people) = Files::new(self).copy_permission(actor, number).await?;
+        let requests = self.requests.clone();
+        let page = blocking(move || Privacy::new(&requests).copy_page(&actor, &people, from))
+            .await
+            .map_err(|_| Error::Busy)?;
         let (items, after) = page?;
         let notes = items.iter().filter_map(CopyItem::read);
         let notes = notes.map(|(object, patient, version)| self.audit_read(&actor, object, patient, Some(version)));
@@ -164,40 +173,15 @@ impl Requests {
     pub async fn copy_warnings(
         &self,
         number: u32,
-    ) -> Result<(Vec<Gap>, Option<crate::pipeline::handle::AllergyDenial>), Error> {
+    ) -> Result<(Vec<Gap>, Option<crate::records::allergies::AllergyDenial>), Error> {
         let Some(patient) = matter::<CopyRequestRow>(self.view(), number)?.map(|row| row.request.patient) else {
             return Ok(Default::default());
         };
-        let gaps = self.gaps_of_chart(patient).await?;
-        let duplicates = self.allergies_of_duplicates(None, &gaps, &self.pending_warnings(patient)?).await?;
-        Ok((gaps, self.allergy_denial(patient, &duplicates)?))
-    }
-
-    /// Returns the row of a file of the copy. Withdrawn files are not part of the copy.
-    pub(crate) async fn file_of_copy(&self, actor: &Actor, number: u32, id: ImageId) -> Result<ImageRow, Error> {
-        let (actor, people) = self.copy_permission(actor, number).await?;
-        let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Image))?;
-        if row.withdrawal.is_some() || row.patient.is_none_or(|patient| !people.contains(&patient)) {
-            self.audit_read(&actor, row.category().object(id), row.patient, None).await?;
-            return Err(Error::Denied);
-        }
-        Ok(row)
-    }
-
-    /// Returns the actor as a clinician, and the registrations to which the request grants access. A refusal is audited.
-    async fn copy_permission(&self, actor: &Actor, number: u32) -> Result<(Actor, Vec<PatientId>), Error> {
-        let actor = self.in_role(actor, |role| role == Role::Clinician)?;
-        let row = matter::<CopyRequestRow>(self.view(), number)?;
-        let Some(patient) = row
-            .as_ref()
-            .filter(|row| row.permits(&actor, self.consensus().cluster_time()))
-            .map(|row| row.request.patient)
-        else {
-            self.audit_read(&actor, Object::Many, row.map(|row| row.request.patient), None).await?;
-            return Err(Error::Denied);
-        };
-        self.check_not_erased(patient)?;
-        Ok((actor, readable_registrations(self.view(), patient)?))
+        let gaps = Records::new(self).gaps_of_chart(patient).await?;
+        let duplicates = Records::new(self)
+            .allergies_of_duplicates(None, &gaps, &OutboxRequests::new(self).pending_warnings(patient)?)
+            .await?;
+        Ok((gaps, Records::new(self).allergy_denial(patient, &duplicates)?))
     }
 
     /// Builds one page. Also returns the page's last item if its section has more.
@@ -212,7 +196,8 @@ impl Requests {
             let after_sequence = u64::try_from(u128::from_be_bytes(from.after.0)).unwrap_or(u64::MAX);
             let patient = *people.first().ok_or(Error::Erased)?;
             let query = AccessQuery { patient, since: ClusterTime::MIN, after_sequence };
-            let found = self.with_names(self.access_events(&Actor { unit: None, ..*actor }, query)?)?;
+            let found =
+                Audit::new(self).with_names(Audit::new(self).access_events(&Actor { unit: None, ..*actor }, query)?)?;
             let last = found.last().filter(|_| found.len() == PAGE_MAX).map(|last| last.event.entry.sequence);
             return Ok((
                 found.into_iter().map(CopyItem::Access).collect(),
@@ -247,7 +232,7 @@ impl Requests {
             Section::Registrations | Section::Accesses => {
                 let id = PatientId::from_bytes(id);
                 let row = rows::patient(view, id)?.ok_or(Error::Erased)?;
-                (CopyItem::Patient(self.decrypt_with_duplicates(id, &row)?), 0)
+                (CopyItem::Patient(PatientRegistry::new(self).decrypt_with_duplicates(id, &row)?), 0)
             }
             Section::Bookings => {
                 let id = AppointmentId::from_bytes(id);
@@ -270,7 +255,7 @@ impl Requests {
                 let id = RecordId::from_bytes(id);
                 let open = self.decrypt_record(id, rows::record(view, id)?.ok_or(Error::Erased)?, version)?;
                 let size = open.document.len() + open.reason.len();
-                (CopyItem::Record(self.with_authors(vec![open])?.pop().ok_or(Error::Damaged)?), size)
+                (CopyItem::Record(Records::new(self).with_authors(vec![open])?.pop().ok_or(Error::Damaged)?), size)
             }
             Section::Images | Section::Documents => {
                 let id = ImageId::from_bytes(id);
@@ -332,20 +317,4 @@ fn add_positions(
         }
     }
     Ok(())
-}
-
-/// Collects all pages of one patient's rows of one kind.
-pub(crate) fn all_pages<T, C>(
-    page: impl Fn(Option<C>) -> Result<Vec<T>, ViewFault>,
-    cursor: impl Fn(&T) -> C,
-) -> Result<Vec<T>, ViewFault> {
-    let mut all = Vec::new();
-    loop {
-        let found = page(all.last().map(&cursor))?;
-        let is_last = found.len() < PAGE_ROWS_MAX;
-        all.extend(found);
-        if is_last {
-            return Ok(all);
-        }
-    }
 }

@@ -1,7 +1,8 @@
 //! The steps of a key rotation that need a recovery key. The recovery key is never stored, and leaves this node only in the
 //! response to the operator who asked.
 
-use crate::pipeline::handle::{Error, Requests, WriteResult};
+use super::Privacy;
+use crate::pipeline::handle::{Error, WriteResult};
 use plantao_net::archive::PublicKey;
 use plantao_node_base::work::blocking;
 use plantao_node_rules::clinic::people::{AccessChange, ManagePerson};
@@ -10,7 +11,7 @@ use plantao_node_rules::{Actor, ActorId, Command, KeyId, NodeId, Rejection, Seal
 use plantao_node_store::crypto::{PassphraseCost, RecoveryKey, RootKey, Slot};
 use zeroize::Zeroizing;
 
-impl Requests {
+impl Privacy<'_> {
     /// Creates a root key and its recovery key, and proposes the rotation. `paper` is the current recovery key, unless lost.
     ///
     /// # Errors
@@ -64,7 +65,7 @@ impl Requests {
     /// Records that [`Self::decrypt_with_recovery_key`] succeeded.
     ///
     /// # Errors
-    /// As [`Requests::write`].
+    /// As `Calls::write`.
     pub async fn record_recovery_key_check(
         &self,
         operator: Actor,
@@ -76,7 +77,7 @@ impl Requests {
     /// Confirms a person without the usual second person, after [`Self::decrypt_with_recovery_key`] has succeeded.
     ///
     /// # Errors
-    /// As [`Requests::write`].
+    /// As `Calls::write`.
     pub async fn vouch_for(&self, operator: Actor, person: ActorId) -> Result<WriteResult, Error> {
         let change = AccessChange::by_recovery_key(self.view())?;
         self.propose_once(operator, Command::ManagePerson(ManagePerson(person, change))).await

@@ -1,10 +1,10 @@
 //! Lists the objects that may belong to a selection, in its order. Nothing here decrypts content or checks a permission.
 
-use super::reach::bookings_of;
 use super::selection::{Bookings, ResourceType, SearchToken, SelectionCursor};
+use crate::calls::reach::bookings_of;
+use crate::drafts::search_tokens::SearchTokens;
 use crate::pipeline::handle::{Error, Requests};
-use crate::pipeline::read::{page_across_registrations, readable_registrations};
-use crate::privacy::patient_copy::all_pages;
+use crate::pipeline::read::{all_pages, page_across_registrations, readable_registrations};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::base::view::Order::Ascending;
 use plantao_node_rules::clinic::agenda::{Block, blocks};
@@ -82,7 +82,10 @@ pub(super) fn bookings(
 }
 
 fn ids_with_identifiers(requests: &Requests, identifiers: &[SearchToken]) -> Result<BTreeSet<[u8; 16]>, Error> {
-    let found = identifiers.iter().map(|one| requests.identified_by(&one.value)).collect::<Result<Vec<_>, _>>()?;
+    let found = identifiers
+        .iter()
+        .map(|one| SearchTokens::new(requests).identified_by(&one.value))
+        .collect::<Result<Vec<_>, _>>()?;
     Ok(found.into_iter().flatten().collect())
 }
 

@@ -3,6 +3,7 @@
 
 use super::candidates::{BATCH_ROWS, Candidate, CandidateBatch, chart};
 use super::selection::{ResourceType, SelectionCursor};
+use crate::drafts::search_tokens::SearchTokens;
 use crate::pipeline::handle::{Error, Requests};
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object};
 use plantao_node_rules::rows::{AuditStart, PAGE_ROWS_MAX};
@@ -37,7 +38,7 @@ pub(super) fn next_changes(
         if is_change {
             let mut changed = changed_by(view, actor, &entry)?;
             if let Object::Image(file) | Object::Document(file) = entry.object {
-                for former in requests.replaced_by(file)? {
+                for former in SearchTokens::new(requests).replaced_by(file)? {
                     changed.extend(rows::image(view, former)?.map(|row| row.category().object(former)));
                 }
             }

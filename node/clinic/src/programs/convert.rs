@@ -2,10 +2,10 @@
 
 pub(super) use plantao_node_rules::clinic::people::programs::{ProgramRow, TOKEN_MS};
 
-use super::ProgramDetails;
+use super::{ProgramDetails, Programs};
 use crate::grpc::convert::{Checked, invalid, optional, role, unit_id, wire};
+use crate::grpc::credentials::digest;
 use crate::grpc::validate::line;
-use crate::people::convert::digest;
 use crate::pipeline::handle::{Draft, Requests, role_of};
 use crate::privacy::service::convert_duties::known_country;
 use plantao_node_rules::Command;
@@ -15,7 +15,7 @@ use plantao_proto::public::v1::manage_program_request::Step;
 use plantao_text::Phrase;
 
 pub(super) fn draft(requests: &Requests, request: &v1::ManageProgramRequest) -> Checked<Draft> {
-    let (id, name) = requests.program_named(&line("name", request.name.trim(), 3, 60)?)?;
+    let (id, name) = Programs::new(requests).program_named(&line("name", request.name.trim(), 3, 60)?)?;
     let step = match &request.step {
         Some(Step::Register(new)) => {
             let (mut grant, secret) = (grant(&new.grant.clone().unwrap_or_default())?, digest(&new.secret)?);

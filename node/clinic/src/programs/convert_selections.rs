@@ -4,11 +4,14 @@ use super::{
     Bookings, Chart, Page, Patients, ResourceType, ResultExtent, SearchToken, SelectedContent, SelectedObject,
     Selection, SelectionCursor,
 };
+use crate::agenda;
 use crate::grpc::convert;
 use crate::grpc::convert::{Checked, invalid, optional, parse_id_bytes, patient_id, wire};
 use crate::grpc::validate::{NAME_CHARS_MAX, line};
 use crate::images::convert::wire_image_with_details;
+use crate::patients;
 use crate::pipeline::handle::Requests;
+use crate::records;
 use plantao_node_rules::{AppointmentId, ClusterTime, ConsentId, ImageId, Interval, UnitId};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::select_request::Selection as Asked;
@@ -26,7 +29,7 @@ pub(super) fn selection(request: &v1::SelectRequest) -> Checked<(Selection, Resu
             name: line("name", &asked.name, 0, NAME_CHARS_MAX)?,
             given: line("given", &asked.given, 0, NAME_CHARS_MAX)?,
             family: line("family", &asked.family, 0, NAME_CHARS_MAX)?,
-            phone: if asked.phone.is_empty() { String::new() } else { convert::last_digits(&asked.phone)? },
+            phone: if asked.phone.is_empty() { String::new() } else { patients::convert::last_digits(&asked.phone)? },
             born: (!asked.born_from.is_empty()).then(|| (asked.born_from.clone(), asked.born_to.clone())),
         }),
         Some(Asked::Bookings(asked)) => Selection::Bookings(Bookings {
@@ -38,7 +41,13 @@ pub(super) fn selection(request: &v1::SelectRequest) -> Checked<(Selection, Resu
             unit: optional(&asked.unit_id, |id| convert::unit_id("organization", id))?,
             identifiers: tokens(&asked.identifiers)?,
             order: convert::order(asked.newest_first),
-            states: asked.states.iter().take(TOKENS_MAX).copied().map(convert::state).collect::<Checked<_>>()?,
+            states: asked
+                .states
+                .iter()
+                .take(TOKENS_MAX)
+                .copied()
+                .map(agenda::convert::state)
+                .collect::<Checked<_>>()?,
         }),
         Some(Asked::Chart(asked)) => Selection::Chart(Chart {
             patient: optional(&asked.patient_id, |id| patient_id("patient", id))?,
@@ -126,21 +135,24 @@ fn selected(
     use v1::selected::Content as Wire;
     let content = match content {
         SelectedContent::Gone => None,
-        SelectedContent::Patient(open) => Some(Wire::Patient(convert::patient(requests, open))),
+        SelectedContent::Patient(open) => Some(Wire::Patient(patients::convert::patient(requests, open))),
         SelectedContent::Booking { row, document, service } => {
-            let booking = convert::appointment(requests, AppointmentId::from_bytes(id), &row, document);
+            let booking = agenda::convert::appointment(requests, AppointmentId::from_bytes(id), &row, document);
             Some(Wire::Appointment(v1::Appointment { service, ..booking }))
         }
         SelectedContent::Block(resource, block) => {
-            convert::blocks(vec![(resource, block, String::new())]).pop().map(Wire::Block)
+            agenda::convert::blocks(vec![(resource, block, String::new())]).pop().map(Wire::Block)
         }
         SelectedContent::Record(open) => {
-            let head = Some(convert::open_record_head(requests, &open));
+            let head = Some(records::convert::open_record_head(requests, &open));
             Some(Wire::Record(v1::ChartRecord { head, document: open.document.into(), ..Default::default() }))
         }
-        SelectedContent::Consent(row, document) => {
-            Some(Wire::Consent(convert::consent(requests, ConsentId::from_bytes(id), &row, document)))
-        }
+        SelectedContent::Consent(row, document) => Some(Wire::Consent(patients::consents::convert::consent(
+            requests,
+            ConsentId::from_bytes(id),
+            &row,
+            document,
+        ))),
         SelectedContent::File(row, content) => {
             Some(Wire::File(wire_image_with_details(ImageId::from_bytes(id), &row, content.as_ref(), requests)?))
         }

@@ -1,12 +1,11 @@
 //! Parses the few fields of a stored document that a node needs to filter before it audits. Any other shape yields no fields.
 
 use super::selection::{Chart, Patients, ResourceType, SearchToken};
+use crate::pipeline::content::documents::identifiers;
 use crate::pipeline::handle::DemographicsContent;
-use plantao_client::clinical::referenced_file_id;
 use plantao_net::normalize::fold;
 use plantao_net::time::{format_rfc3339, parse_rfc3339};
-pub(crate) use plantao_proto::fhir::ALLERGY;
-use plantao_proto::fhir::{IDENTIFIER_BYTES_MAX, IDENTIFIERS_MAX, RECORD_TYPES};
+use plantao_proto::fhir::RECORD_TYPES;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -41,56 +40,6 @@ impl SearchToken {
     }
 }
 
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Identifier {
-    system: String,
-    value: String,
-}
-
-fn identifiers(document: &[u8]) -> Vec<Identifier> {
-    /// A few FHIR types have a single identifier instead of a list.
-    #[derive(Deserialize)]
-    #[serde(untagged)]
-    enum Member {
-        List(Vec<Identifier>),
-        One(Identifier),
-    }
-    #[derive(Default, Deserialize)]
-    #[serde(rename_all = "camelCase")]
-    struct Resource {
-        master_identifier: Option<Member>,
-        identifier: Option<Member>,
-    }
-    let Resource { master_identifier, identifier } = serde_json::from_slice(document).unwrap_or_default();
-    let listed = |member| match member {
-        Member::List(all) => all,
-        Member::One(one) => vec![one],
-    };
-    master_identifier.into_iter().chain(identifier).flat_map(listed).collect()
-}
-
-/// The values by which a search finds a booking or a file.
-pub(crate) fn identifier_values(document: &[u8]) -> impl Iterator<Item = String> {
-    identifiers(document).into_iter().map(|one| one.value).filter(|value| !value.is_empty()).take(IDENTIFIERS_MAX)
-}
-
-/// Whether this member of a booking holds or names a part of a chart.
-pub(crate) fn is_chart_member(name: &str) -> bool {
-    plantao_proto::fhir::BOOKING_CHART_MEMBERS.contains(&name)
-}
-
-pub(crate) fn replaced_files(document: &[u8]) -> Vec<[u8; 16]> {
-    #[derive(Deserialize)]
-    #[serde(rename_all = "camelCase")]
-    struct File {
-        relates_to: Vec<Value>,
-    }
-    let relations = serde_json::from_slice(document).map(|file: File| file.relates_to).unwrap_or_default();
-    let targets = relations.iter().filter(|one| one["code"] == "replaces").map(|one| &one["target"]["reference"]);
-    targets.filter_map(referenced_file_id).map(|id| *id.as_bytes()).take(IDENTIFIERS_MAX).collect()
-}
-
 /// Whether the given and family names match. The index has already compared the whole name. If no sender has split the name, only
 /// its first word is certainly given and only its last word certainly family.
 pub(super) fn has_name_parts(asked: &Patients, person: &DemographicsContent) -> bool {
@@ -109,13 +58,6 @@ pub(super) fn has_name_parts(asked: &Patients, person: &DemographicsContent) -> 
         has(name.get(..end).unwrap_or_default(), &asked.given)
             && has(name.get(start..).unwrap_or_default(), &asked.family)
     })
-}
-
-/// The values by which a search finds a patient, besides the CPF.
-pub(crate) fn indexed_identifiers(document: &[u8], cpf: &str) -> impl Iterator<Item = String> {
-    let is_indexed =
-        move |value: &String| value != cpf && value.len() <= IDENTIFIER_BYTES_MAX && !value.contains(char::is_control);
-    identifiers(document).into_iter().map(|one| one.value).filter(is_indexed).take(IDENTIFIERS_MAX)
 }
 
 pub(super) fn type_of_record(kind: &str, document: &[u8]) -> ResourceType {

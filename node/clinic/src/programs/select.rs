@@ -1,14 +1,20 @@
 //! Answers a program's selection. Every object passes the same check and the same decryption, however it was found.
 
-use super::candidates;
-use super::changes;
 use super::document::type_of_record;
-use super::reach::{ObjectFacts, may_have_copy, reaches};
 use super::selection::{
     Chart, Page, Patients, ResourceType, ResultExtent, SelectedContent, SelectedObject, Selection, id_of,
 };
 use super::walk::SelectionScan;
-use crate::pipeline::handle::{Caller, Error, Gap, ImageContent, Requests};
+use super::{Programs, candidates, changes};
+use crate::calls::Calls;
+use crate::calls::reach::{ObjectFacts, reaches};
+use crate::drafts::hidden_fields::HiddenFields;
+use crate::drafts::search_tokens::SearchTokens;
+use crate::outbox::OutboxRequests;
+use crate::outbox::gaps::Gap;
+use crate::patients::PatientRegistry;
+use crate::pipeline::handle::{Error, ImageContent};
+use crate::records::Records;
 use futures_util::future::{BoxFuture, try_join_all};
 use plantao_node_base::work::blocking;
 use plantao_node_rules::clinic::audit::{Module, Object};
@@ -17,9 +23,9 @@ use plantao_node_rules::model::outcome::{ObjectKind, Resource};
 use plantao_node_rules::{Actor, AppointmentId, ConsentId, ImageId, PatientId, RecordId, UnitId, rows};
 use plantao_node_store::crypto::Kind;
 
-impl Requests {
+impl Programs<'_> {
     /// Returns one page of a selection. The caller must have made the node catch up.
-    pub fn select(
+    pub(crate) fn select(
         &self,
         actor: Actor,
         selection: Selection,
@@ -54,26 +60,9 @@ impl Requests {
             ResourceType::Record(_) => record,
         };
         let (_, what) = kind.area();
-        let found = self.decrypt_selected(actor, object, self.authorize_object(actor, object, what).await?)?;
+        let found =
+            self.decrypt_selected(actor, object, Calls::new(self).authorize_object(actor, object, what).await?)?;
         if found.kind == kind { Ok(found) } else { Err(Error::NotFound(what)) }
-    }
-
-    /// Checks that a program may download the file. Other callers always pass.
-    pub async fn check_download_of_program(&self, caller: &Caller, file: ImageId) -> Result<(), Error> {
-        let Some(program) = self.calling_program(caller).await? else { return Ok(()) };
-        Box::pin(self.authorize_object(&program.actor(), Object::Image(file), ObjectKind::Image)).await.map(drop)
-    }
-
-    /// Checks that the program may see the object, or may learn that it is gone. A refusal is audited.
-    async fn authorize_object(&self, actor: &Actor, object: Object, what: ObjectKind) -> Result<ObjectFacts, Error> {
-        let view = self.view();
-        let head = ObjectFacts::of(view, object)?.ok_or(Error::NotFound(what))?;
-        if head.is_in_role(view, actor)?
-            && (reaches(view, actor, head.patient)? || (head.is_gone && may_have_copy(view, actor, head.patient)?))
-        {
-            return Ok(head);
-        }
-        self.audit_read(actor, object, Some(head.patient), None).await.and(Err(Error::Denied))
     }
 
     async fn select_many(&self, actor: Actor, selection: Selection, extent: ResultExtent) -> Result<Page, Error> {
@@ -85,7 +74,7 @@ impl Requests {
             }
             Selection::Chart(Chart { patient: None, .. }) => {
                 self.authorize_read(&actor, Module::Documents, actor.unit, Object::Many, None).await?;
-                page.gaps = self.gaps_of_cluster(actor.unit)?;
+                page.gaps = OutboxRequests::new(self).gaps_of_cluster(actor.unit)?;
             }
             Selection::Chart(Chart { patient: Some(patient), only, .. }) => {
                 self.begin_list_of(&actor, *patient, only.map_or(Module::Records, |kind| kind.area().0)).await?;
@@ -101,15 +90,15 @@ impl Requests {
                 if let Some(patient) = asked.patient {
                     self.begin_list_of(&actor, patient, Module::Agenda).await?;
                 }
-                page.gaps = self.gaps_of_cluster(unit)?;
+                page.gaps = OutboxRequests::new(self).gaps_of_cluster(unit)?;
             }
             Selection::Changes { since: Some(since) } if changes::is_recovered_since(self.view(), *since)? => {
                 return Ok(Page { is_recovered_since: true, ..page });
             }
-            Selection::Changes { .. } => page.gaps = self.gaps_of_cluster(None)?,
+            Selection::Changes { .. } => page.gaps = OutboxRequests::new(self).gaps_of_cluster(None)?,
             _ => {}
         }
-        let walk = SelectionScan::new(self.clone(), actor, selection, indexed, page);
+        let walk = SelectionScan::new(self.requests.clone(), actor, selection, indexed, page);
         let mut page = blocking(move || walk.run(extent)).await.map_err(|_| Error::Damaged)??;
         for (patient, is_lacking) in page.charts.iter_mut().filter(|(_, is_lacking)| !**is_lacking) {
             let gaps = self.gaps_for_program(&actor, *patient).await?;
@@ -128,7 +117,7 @@ impl Requests {
     /// learn who is a patient elsewhere.
     async fn gaps_for_program(&self, actor: &Actor, patient: PatientId) -> Result<Vec<Gap>, Error> {
         let mut gaps = Vec::new();
-        for gap in self.gaps_of_chart(patient).await? {
+        for gap in Records::new(self).gaps_of_chart(patient).await? {
             let is_known = match &gap {
                 Gap::Duplicates(others) => others
                     .iter()
@@ -146,7 +135,7 @@ impl Requests {
     async fn begin_list_of(&self, actor: &Actor, patient: PatientId, module: Module) -> Result<(), Error> {
         let object = if module == Module::Agenda { Object::Patient(patient) } else { Object::Many };
         self.authorize_read(actor, module, actor.unit, object, Some(patient)).await?;
-        if self.authorize_object(actor, Object::Patient(patient), ObjectKind::Patient).await?.is_gone {
+        if Calls::new(self).authorize_object(actor, Object::Patient(patient), ObjectKind::Patient).await?.is_gone {
             return Err(Error::Erased);
         }
         self.audit_read(actor, object, Some(patient), Some(0)).await
@@ -180,12 +169,14 @@ impl Requests {
                     ResourceType::Patient,
                     row.version,
                     at,
-                    SelectedContent::Patient(self.decrypt_with_duplicates(id, &row)?.shown_to(actor)),
+                    SelectedContent::Patient(
+                        PatientRegistry::new(self).decrypt_with_duplicates(id, &row)?.shown_to(actor),
+                    ),
                 )
             }
             Object::Appointment(id) => {
                 let row = rows::appointment(view, id)?.ok_or(Error::Erased)?;
-                let document = self.document_for(actor, id, &row)?;
+                let document = HiddenFields::new(self).document_for(actor, id, &row)?;
                 let service = self.service_of(id, &row, row.service.as_ref())?;
                 (
                     ResourceType::Appointment,
@@ -215,7 +206,11 @@ impl Requests {
             Object::Image(id) | Object::Document(id) => {
                 let row = rows::image(view, id)?.ok_or(Error::Erased)?;
                 let content = self.metadata_if_readable(id, &row)?;
-                let newer = self.replacement_of(id, &row)?.map(|newer| rows::image(view, newer)).transpose()?.flatten();
+                let newer = SearchTokens::new(self)
+                    .replacement_of(id, &row)?
+                    .map(|newer| rows::image(view, newer))
+                    .transpose()?
+                    .flatten();
                 (
                     ResourceType::Document,
                     1,

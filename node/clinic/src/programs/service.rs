@@ -1,8 +1,9 @@
 //! The public service for programs that sign in with a secret.
 
-use super::convert_selections;
+use super::{Programs, convert_selections};
+use crate::calls::Calls;
+use crate::grpc::credentials::token;
 use crate::grpc::{PublicServices, caller, caller_allowing_token, convert, to_status};
-use crate::people::convert::token;
 use crate::pipeline::handle::{Caller, Consistency, Error};
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
@@ -16,21 +17,26 @@ impl rpc::public::ProgramService for PublicServices {
         let (who, message) = (caller(&request)?, request.get_ref());
         let header = convert::header(message.header.as_ref(), self.0.clock().now()).map_err(to_status)?;
         let draft = super::convert::draft(&self.0, message).map_err(to_status)?;
-        let written = self.0.write(&who, header, "ManageProgram", &message.encode_to_vec(), draft).await;
+        let written = Calls::new(&self.0).write(&who, header, "ManageProgram", &message.encode_to_vec(), draft).await;
         Ok(Response::new(v1::ManageProgramResponse { outcome: convert::outcome(written.map_err(to_status)?) }))
     }
 
     async fn list_programs(&self, request: Request<v1::ListProgramsRequest>) -> Answer<v1::ListProgramsResponse> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
-        let programs =
-            requests.programs(&actor).await.map_err(to_status)?.into_iter().map(super::convert::program).collect();
+        let programs = Programs::new(&requests)
+            .programs(&actor)
+            .await
+            .map_err(to_status)?
+            .into_iter()
+            .map(super::convert::program)
+            .collect();
         Ok(Response::new(v1::ListProgramsResponse { as_of: convert::as_of(&reading, self.0.node()), programs }))
     }
 
     async fn issue_token(&self, request: Request<v1::IssueTokenRequest>) -> Answer<v1::IssueTokenResponse> {
         let (who, message) = (caller(&request)?, request.get_ref());
         let (secret, token) = (token(&message.secret).map_err(to_status)?, token(&message.token).map_err(to_status)?);
-        self.0.issue_token(&who, secret, token).await.map_err(to_status)?;
+        Programs::new(&self.0).issue_token(&who, secret, token).await.map_err(to_status)?;
         Ok(Response::new(v1::IssueTokenResponse { lifetime_ms: super::convert::TOKEN_MS }))
     }
 
@@ -47,7 +53,7 @@ impl rpc::public::ProgramService for PublicServices {
     async fn locate_chart(&self, request: Request<v1::LocateChartRequest>) -> Answer<v1::LocateChartResponse> {
         let actor = self.program(&caller_allowing_token(&request)?).await?.actor();
         let patient = convert::patient_id("patient_id", &request.get_ref().patient_id).map_err(to_status)?;
-        let unit = self.0.unit_of_chart(&actor, patient).await.map_err(to_status)?;
+        let unit = Calls::new(&self.0).unit_of_chart(&actor, patient).await.map_err(to_status)?;
         Ok(Response::new(v1::LocateChartResponse { unit_id: convert::wire(unit.as_bytes()) }))
     }
 
@@ -56,13 +62,13 @@ impl rpc::public::ProgramService for PublicServices {
         let (selection, extent) = convert_selections::selection(request.get_ref()).map_err(to_status)?;
         self.0.wait_for_consistency(Consistency::Linearizable).await.map_err(to_status)?;
         let actor = self.program(&who).await?.actor();
-        let page = self.0.select(actor, selection, extent).await.map_err(to_status)?;
+        let page = Programs::new(&self.0).select(actor, selection, extent).await.map_err(to_status)?;
         convert_selections::page(&self.0, page).map(Response::new).map_err(to_status)
     }
 }
 
 impl PublicServices {
     async fn program(&self, who: &Caller) -> Result<super::convert::ProgramRow, Status> {
-        self.0.calling_program(who).await.and_then(|found| found.ok_or(Error::Denied)).map_err(to_status)
+        Calls::new(&self.0).calling_program(who).await.and_then(|found| found.ok_or(Error::Denied)).map_err(to_status)
     }
 }

@@ -1,13 +1,16 @@
 //! Goes through the candidates of one selection until a page is full. It blocks its thread.
 
-use super::candidates::{self, Candidate, CandidateBatch};
+use super::candidates::{Candidate, CandidateBatch};
 use super::changes;
 use super::document::{has_codes, has_name_parts, lasts_until};
-use super::reach::{ObjectFacts, may_have_copy, reaches};
 use super::selection::{
     Page, ResourceType, ResultExtent, SearchToken, SelectedContent, SelectedObject, Selection, SelectionCursor,
 };
-use crate::pipeline::handle::{Error, Gap, Requests};
+use super::{Programs, candidates};
+use crate::calls::reach::{ObjectFacts, may_have_copy, reaches};
+use crate::drafts::search_tokens::SearchTokens;
+use crate::outbox::gaps::Gap;
+use crate::pipeline::handle::{Error, Requests};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::{Actor, ClusterTime, ImageId, PatientId, Role};
 use std::collections::btree_map::Entry;
@@ -161,7 +164,7 @@ impl SelectionScan {
             return Ok(None);
         }
         self.listed.insert(object);
-        let found = self.requests.decrypt_selected(
+        let found = Programs::new(&self.requests).decrypt_selected(
             &self.actor,
             object,
             ObjectFacts { is_gone: head.is_gone || !is_visible, ..head },
@@ -199,7 +202,7 @@ impl SelectionScan {
                 is_among(&asked.statuses, if row.revoked_at.is_some() { "inactive" } else { "active" })
             }
             (Selection::Chart(asked), SelectedContent::File(row, _)) => {
-                let newer = self.requests.replacement_of(ImageId::from_bytes(found.id), row)?;
+                let newer = SearchTokens::new(&self.requests).replacement_of(ImageId::from_bytes(found.id), row)?;
                 is_among(&asked.statuses, if newer.is_some() { "superseded" } else { "current" })
             }
             (Selection::Chart(asked), SelectedContent::Record(open)) => {

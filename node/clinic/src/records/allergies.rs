@@ -2,11 +2,12 @@
 //!
 //! The decision needs data that no reader gets: withdrawn records, import marks, and the charts of probable duplicates.
 
+use super::Records;
 use crate::outbox::PendingWarnings;
-use crate::pipeline::handle::{DecryptedRecord, Error, Gap, Requests};
-use crate::pipeline::read::readable_registrations;
-use crate::privacy::patient_copy::all_pages;
-use crate::programs::ALLERGY;
+use crate::outbox::gaps::Gap;
+use crate::pipeline::handle::{DecryptedRecord, Error};
+use crate::pipeline::profiles::Profiles;
+use crate::pipeline::read::{all_pages, readable_registrations};
 use plantao_client::clinical::Allergy;
 use plantao_node_rules::base::view::Order::Ascending;
 use plantao_node_rules::clinic::audit::Object;
@@ -14,6 +15,7 @@ use plantao_node_rules::clinic::imports::ImportSubject;
 use plantao_node_rules::clinic::wrong_merge::is_separated_since;
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
 use plantao_node_rules::{Actor, ClusterTime, PatientId, RecordId, Role, rows};
+use plantao_proto::fhir::ALLERGY;
 
 const YEAR_MS: i64 = 365 * 86_400_000;
 /// The web app stores a denial within this time of the user's click.
@@ -32,9 +34,9 @@ pub struct AllergyDenial {
 }
 
 /// A registration that may be the same person, and whether it may have an allergy. `None` means that the reader may not know.
-pub type DuplicateAllergy = (PatientId, Option<bool>);
+pub(crate) type DuplicateAllergy = (PatientId, Option<bool>);
 
-impl Requests {
+impl Records<'_> {
     /// Returns the patient's valid denial of allergies, if any. The caller must check the permission and audit the read.
     pub(crate) fn allergy_denial(
         &self,
@@ -65,7 +67,10 @@ impl Requests {
                     && rows::person(self.view(), first.author)?.is_some();
                 standing.push(AllergyDenial {
                     record: open.id,
-                    author_name: self.author_names([open.author].into_iter())?.remove(&open.author).unwrap_or_default(),
+                    author_name: Profiles::new(self)
+                        .author_names([open.author].into_iter())?
+                        .remove(&open.author)
+                        .unwrap_or_default(),
                     authored_at,
                     is_imported: is_approved
                         || rows::import_mark(self.view(), ImportSubject::Record(open.id))?.is_some(),

@@ -2,17 +2,22 @@
 //!
 //! Opening a chart is one call, so the node checks the reader's permission once and syncs all audit entries together.
 
-use crate::imports::DecryptedHeldItem;
-use crate::outbox::PendingWarnings;
-use crate::pipeline::handle::{AllergyDenial, DecryptedRecord, DuplicateAllergy, Error, Gap, Requests};
+use super::Records;
+use crate::outbox::gaps::Gap;
+use crate::outbox::{OutboxRequests, PendingWarnings};
+use crate::pipeline::handle::{DecryptedRecord, Error};
+use crate::pipeline::profiles::Profiles;
+use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::read::readable_registrations;
-use crate::programs::ALLERGY;
+use crate::records::allergies::{AllergyDenial, DuplicateAllergy};
+use crate::records::held::DecryptedHeldItem;
 use futures_util::future::try_join_all;
 use plantao_client::clinical::Allergy;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::rows::{PAGE_ROWS_MAX, RecordCursor, RecordRow};
 use plantao_node_rules::{Actor, PatientId, RecordId, rows};
+use plantao_proto::fhir::ALLERGY;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -22,7 +27,7 @@ const PINNED_MAX: usize = 300;
 /// Together with a page of the largest documents, a response stays below the message limit of 4 MiB.
 const PINNED_BYTES_MAX: usize = 2 << 20;
 
-pub struct Chart {
+pub(crate) struct Chart {
     /// One page of records, newest first, including withdrawn ones.
     pub records: Vec<ChartRecord>,
     /// Where the next page begins, if there may be one.
@@ -45,10 +50,10 @@ pub struct ChartRecord {
     pub first_author_name: String,
 }
 
-impl Requests {
+impl Records<'_> {
     /// # Errors
     /// See [`Error`].
-    pub async fn open_chart(
+    pub(crate) async fn open_chart(
         &self,
         actor: &Actor,
         patient: PatientId,
@@ -56,7 +61,7 @@ impl Requests {
         pinned_kinds: &[String],
     ) -> Result<Chart, Error> {
         let mut page = self.records(actor, patient, Order::Descending, after, PAGE_RECORDS).await?;
-        let is_overdue = self.is_overdue_for(actor);
+        let is_overdue = Majority::new(self).is_overdue_for(actor);
         page.retain(|_| !is_overdue);
         let next = page.last().filter(|_| page.len() == PAGE_RECORDS).map(cursor);
         let mut found = self.records_of_kinds(patient, pinned_kinds).await?;
@@ -78,7 +83,8 @@ impl Requests {
         }
         let page = page.into_iter().map(|(id, row)| self.decrypt_current(id, row)).collect::<Result<Vec<_>, _>>()?;
 
-        let (all_held, undecided) = (self.held_in_chart(patient)?, self.pending_warnings(patient)?);
+        let (all_held, undecided) =
+            (self.held_in_chart(patient)?, OutboxRequests::new(self).pending_warnings(patient)?);
         let mut held = all_held.clone();
         held.retain(|(_, row)| !is_overdue || row.record.as_ref().is_some_and(|record| record.kind == ALLERGY));
         held.retain(|(_, row)| actor.via_program.is_some() || actor.unit.is_none_or(|own| own == row.unit));
@@ -151,7 +157,8 @@ impl Requests {
         for open in &records {
             first_authors.push(if open.version == 1 { open.author } else { self.record_version_row(open.id, 1)?.by });
         }
-        let names = self.author_names(records.iter().map(|open| open.author).chain(first_authors.iter().copied()))?;
+        let names = Profiles::new(self)
+            .author_names(records.iter().map(|open| open.author).chain(first_authors.iter().copied()))?;
         let name = |id| names.get(&id).cloned().unwrap_or_default();
         let named = records.into_iter().zip(first_authors).map(|(open, first)| ChartRecord {
             author_name: name(open.author),

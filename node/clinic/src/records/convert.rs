@@ -1,27 +1,33 @@
 //! Converts the messages about patient records.
 
-use crate::grpc::convert::gaps::held_item;
-use crate::grpc::convert::patient_id;
-use crate::grpc::convert::record_id;
-use crate::grpc::convert::unit_id;
-use crate::grpc::convert::{Checked, gaps, invalid, page_token, parse_page_token, time, wire};
-use crate::grpc::validate::REASON_CHARS_MAX;
-use crate::grpc::validate::document;
-use crate::grpc::validate::line;
-use crate::pipeline::handle::Draft;
-use crate::pipeline::handle::Requests;
-use crate::pipeline::handle::{AllergyDenial, Chart, ChartRecord};
+use super::Records;
+use crate::grpc::convert::{
+    Checked, gaps, invalid, page_token, parse_page_token, patient_id, record_id, time, unit_id, wire,
+};
+use crate::grpc::validate::{REASON_CHARS_MAX, document, line};
+use crate::pipeline::handle::{Draft, Requests};
 use crate::pipeline::read::DecryptedRecord;
+use crate::records::allergies::AllergyDenial;
+use crate::records::chart::{Chart, ChartRecord};
+use crate::records::held::DecryptedHeldItem;
 use bytes::Bytes;
 use plantao_node_rules::clinic::audit::Object;
-use plantao_node_rules::rows;
-use plantao_node_rules::rows::RecordCursor;
-use plantao_node_rules::{ClusterTime, RecordId};
+use plantao_node_rules::rows::{HeldReason, RecordCursor};
+use plantao_node_rules::{ClusterTime, RecordId, rows};
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
 
 const PINNED_KINDS_MAX: usize = 8;
+/// Maps each reason for holding an item to its protobuf value.
+pub(crate) const HELD_REASONS: [(HeldReason, v1::HeldReason); 6] = [
+    (HeldReason::Identity, v1::HeldReason::Identity),
+    (HeldReason::Number, v1::HeldReason::Number),
+    (HeldReason::Unread, v1::HeldReason::Unread),
+    (HeldReason::Meaning, v1::HeldReason::Meaning),
+    (HeldReason::OtherVersion, v1::HeldReason::OtherVersion),
+    (HeldReason::Clinician, v1::HeldReason::Clinician),
+];
 
 pub(crate) fn record_cursor(token: &[u8]) -> Checked<Option<RecordCursor>> {
     Ok(parse_page_token(token)?.map(|(authored_at, id)| RecordCursor { authored_at, record: RecordId::from_bytes(id) }))
@@ -112,7 +118,7 @@ pub(crate) fn chart_record(requests: &Requests, record: ChartRecord) -> v1::Char
 
 /// The head of a record at its current version.
 pub(crate) fn record_head(requests: &Requests, id: RecordId, row: &rows::RecordRow) -> Checked<v1::RecordHead> {
-    let step = requests.record_version_row(id, row.version)?;
+    let step = Records::new(requests).record_version_row(id, row.version)?;
     Ok(v1::RecordHead {
         written_ms: step.at.millis(),
         made_ms: step.made_at.map_or(0, ClusterTime::millis),
@@ -143,5 +149,25 @@ fn head_at(requests: &Requests, id: RecordId, row: &rows::RecordRow, number: u32
         version,
         number: if version == number { 0 } else { number },
         ..v1::RecordHead::default()
+    }
+}
+
+pub(crate) fn held_item(DecryptedHeldItem { item, source, has_record }: DecryptedHeldItem) -> v1::HeldItem {
+    let reason = HELD_REASONS.iter().find(|(reason, _)| *reason == item.reason).map_or(0, |(_, wire)| *wire as i32);
+    let record = item.record.map(|record| v1::HeldRecord {
+        kind: record.kind,
+        authored_ms: record.authored_at.millis(),
+        document: record.document.into(),
+    });
+    let (id, patient_id) = (wire(item.key.item.as_bytes()), wire(item.key.patient.as_bytes()));
+    v1::HeldItem {
+        id,
+        patient_id,
+        unit_id: wire(item.unit.as_bytes()),
+        reason,
+        record,
+        source,
+        has_record,
+        is_nameless: false,
     }
 }

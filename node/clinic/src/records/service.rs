@@ -1,8 +1,9 @@
 //! The public service for patient records.
 
-use crate::grpc::PublicServices;
-use crate::grpc::{caller, convert, to_status};
+use super::{Records, convert};
+use crate::grpc::{PublicServices, caller, convert as common, to_status};
 use crate::pipeline::handle::Error;
+use crate::pipeline::profiles::Profiles;
 use crate::writes;
 use futures_util::{Stream, StreamExt, stream};
 use plantao_node_base::work;
@@ -29,17 +30,18 @@ writes! {
     ) -> Result<Response<v1::GetRecordResponse>, Status> {
         let who = &caller(&request)?;
         let message = request.get_ref();
-        let consistency = convert::consistency(message.read.as_ref()).map_err(to_status)?;
-        let id = convert::record_id("record_id", &message.record_id).map_err(to_status)?;
+        let consistency = common::consistency(message.read.as_ref()).map_err(to_status)?;
+        let id = common::record_id("record_id", &message.record_id).map_err(to_status)?;
         let requests = self.request_layer_for(who, message.read.as_ref());
-        let reading = requests.read_record_pipelined(who, consistency, id, message.version);
+        let records = Records::new(&requests);
+        let reading = records.read_record_pipelined(who, consistency, id, message.version);
         let (open, reading) = reading.await.map_err(to_status)?;
         // Only a person gets the author's name. Programs read at a high rate, and finding a certificate's name costs a scan.
         let authors = who.person.iter().map(|_| open.author);
-        let author_name = requests.author_names(authors).map_err(to_status)?.into_values().next().unwrap_or_default();
+        let author_name = Profiles::new(&requests).author_names(authors).map_err(to_status)?.into_values().next().unwrap_or_default();
         Ok(Response::new(v1::GetRecordResponse {
             author_name,
-            as_of: convert::as_of(&reading, self.0.node()),
+            as_of: common::as_of(&reading, self.0.node()),
             head: Some(convert::open_record_head(&requests, &open)),
             document: open.document.into(),
             reason: open.reason,
@@ -52,18 +54,18 @@ writes! {
     ) -> Result<Response<v1::ListRecordsResponse>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let (size, token) = convert::page(message.page.as_ref()).map_err(to_status)?;
+        let (size, token) = common::page(message.page.as_ref()).map_err(to_status)?;
         let after = convert::record_cursor(&token).map_err(to_status)?;
-        let patient = convert::patient_id("patient_id", &message.patient_id).map_err(to_status)?;
-        let order = convert::order(message.newest_first);
-        let found = requests.records(&actor, patient, order, after, size).await.map_err(to_status)?;
-        let next_page_token = convert::next_page_token_of(&found, size, convert::record_token);
+        let patient = common::patient_id("patient_id", &message.patient_id).map_err(to_status)?;
+        let order = common::order(message.newest_first);
+        let found = Records::new(&requests).records(&actor, patient, order, after, size).await.map_err(to_status)?;
+        let next_page_token = common::next_page_token_of(&found, size, convert::record_token);
         let listed = found.iter().filter(|(_, row)| message.with_withdrawn || row.withdrawn_in.is_none());
         let records = listed.map(|(id, row)| convert::record_head(&requests, *id, row));
         let records = records.collect::<Result<_, Error>>().map_err(to_status)?;
-        let as_of = convert::as_of(&reading, requests.node());
-        let gaps = if after.is_none() { requests.gaps_of_chart(patient).await.map_err(to_status)? } else { Vec::new() };
-        Ok(Response::new(v1::ListRecordsResponse { as_of, records, next_page_token, gaps: convert::gaps(gaps) }))
+        let as_of = common::as_of(&reading, requests.node());
+        let gaps = if after.is_none() { Records::new(&requests).gaps_of_chart(patient).await.map_err(to_status)? } else { Vec::new() };
+        Ok(Response::new(v1::ListRecordsResponse { as_of, records, next_page_token, gaps: common::gaps(gaps) }))
     }
 
     async fn open_chart(
@@ -72,11 +74,11 @@ writes! {
     ) -> Result<Response<v1::OpenChartResponse>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let patient = convert::patient_id("patient_id", &message.patient_id).map_err(to_status)?;
+        let patient = common::patient_id("patient_id", &message.patient_id).map_err(to_status)?;
         let after = convert::record_cursor(&message.page_token).map_err(to_status)?;
         let kinds = convert::pinned_kinds(&message.pinned_kinds).map_err(to_status)?;
-        let chart = requests.open_chart(&actor, patient, after, kinds).await.map_err(to_status)?;
-        Ok(Response::new(convert::chart(&requests, chart, convert::as_of(&reading, requests.node()))))
+        let chart = Records::new(&requests).open_chart(&actor, patient, after, kinds).await.map_err(to_status)?;
+        Ok(Response::new(convert::chart(&requests, chart, common::as_of(&reading, requests.node()))))
     }
 
     type ReadRecordsStream = Pin<Box<dyn Stream<Item = Result<v1::ReadRecordsResponse, Status>> + Send>>;
@@ -86,16 +88,17 @@ writes! {
         request: Request<v1::ReadRecordsRequest>,
     ) -> Result<Response<Self::ReadRecordsStream>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
-        let patient = convert::patient_id("patient_id", &request.get_ref().patient_id).map_err(to_status)?;
-        let as_of = convert::as_of(&reading, requests.node());
+        let patient = common::patient_id("patient_id", &request.get_ref().patient_id).map_err(to_status)?;
+        let as_of = common::as_of(&reading, requests.node());
         // Read the first page before streaming, so that a denied permission fails the call itself and not the stream.
-        let order = convert::order(false);
-        let mut page = requests.records(&actor, patient, order, None, STREAM_PAGE).await.map_err(to_status)?;
+        let order = common::order(false);
+        let mut page = Records::new(&requests).records(&actor, patient, order, None, STREAM_PAGE).await.map_err(to_status)?;
         let (sender, answers) = tokio::sync::mpsc::channel(1);
         work::spawn(async move {
+            let records = Records::new(&requests);
             loop {
                 let ids: Vec<_> = page.iter().filter(|(_, row)| row.withdrawn_in.is_none()).map(|(id, _)| *id).collect();
-                let mut opened = stream::iter(ids).map(|id| requests.record(&actor, id, 0)).buffered(STREAM_AHEAD);
+                let mut opened = stream::iter(ids).map(|id| records.record(&actor, id, 0)).buffered(STREAM_AHEAD);
                 while let Some(open) = opened.next().await {
                     let answer = open.map_err(to_status).map(|open| v1::ReadRecordsResponse {
                         as_of,
@@ -107,12 +110,12 @@ writes! {
                         return;
                     }
                 }
-                let token = convert::next_page_token_of(&page, STREAM_PAGE, convert::record_token);
+                let token = common::next_page_token_of(&page, STREAM_PAGE, convert::record_token);
                 if token.is_empty() {
                     return;
                 }
                 let next = match convert::record_cursor(&token) {
-                    Ok(after) => requests.records(&actor, patient, order, after, STREAM_PAGE).await,
+                    Ok(after) => Records::new(&requests).records(&actor, patient, order, after, STREAM_PAGE).await,
                     Err(error) => Err(error),
                 };
                 match next {

@@ -7,10 +7,13 @@
 //! writer is faster, the rules reject the write that was planned on the old version, and the next plan uses the new
 //! one. After three plans in a row without progress, the restore returns what is left.
 
+use super::Undo;
 use super::bookings::booking_to_restore;
 use super::history::reason_of;
 use super::plan::{PlanItem, UndoPlan, UndoSubject};
 use super::scope::UndoScope;
+use crate::calls::Calls;
+use crate::drafts::Drafts;
 use crate::pipeline::handle::{Caller, Consistency, Draft, Error, RequestHeader, Requests, WriteResult};
 use crate::pipeline::write::{envelope, tag};
 use plantao_node_rules::clinic::agenda::{BookingToRestore, ReturnAppointments};
@@ -49,14 +52,14 @@ pub struct RestoredObjects {
     pub ids: Vec<[u8; 16]>,
 }
 
-impl Requests {
+impl Undo<'_> {
     /// Restores a scope to an earlier time, as far as the caller may, and returns the plan of the remaining items. Ends early if
     /// the receiver of the progress channel `told` is dropped.
     ///
     /// # Errors
-    /// As [`Requests::plan_restore`]; the first plan is not the one that the caller saw; or a write has an unknown outcome. The
+    /// As [`Self::plan_restore`]; the first plan is not the one that the caller saw; or a write has an unknown outcome. The
     /// objects reported until then are restored, and the same restore resumes from there.
-    pub async fn apply_restore(
+    pub(crate) async fn apply_restore(
         &self,
         caller: &Caller,
         restore: &UndoRequest,
@@ -64,7 +67,7 @@ impl Requests {
     ) -> Result<UndoPlan, Error> {
         let (mut fewest, mut plans_without_progress, mut seen, mut until) = (usize::MAX, 0, restore.seen, None);
         for round in 0_u32.. {
-            let (actor, reading) = self.begin_read(caller, Consistency::Linearizable).await?;
+            let (actor, reading) = Calls::new(self).begin_read(caller, Consistency::Linearizable).await?;
             let began = rows::restore(&**self.state(), restore.id)?.filter(|row| row.by == actor.id).map(|row| row.at);
             if began.is_some() {
                 // The restore has already begun, so the plan that the caller saw cannot match any more.
@@ -171,7 +174,8 @@ impl UndoWriter<'_> {
         let unit = items.iter().map(|item| item.unit).find(may).ok_or(Error::Denied)?;
         let UndoRequest { id, reason, at, .. } = self.restore;
         let booking_to_restore = items.iter().filter_map(|item| booking_to_restore(item)).collect();
-        let command = requests.restore_bookings_command(*id, (unit, reason), *at, booking_to_restore).await?;
+        let command =
+            Undo::new(requests).restore_bookings_command(*id, (unit, reason), *at, booking_to_restore).await?;
         let (header, canonical) = self.request(items);
         let tag = requests.with_keys(|| tag(requests.keyring(), &self.actor, "ReturnAppointments", &canonical))?;
         match requests.propose(envelope(requests.node(), header, tag, self.actor, command)).await {
@@ -187,7 +191,7 @@ impl UndoWriter<'_> {
         for some in items.chunks(WRITES_AHEAD) {
             let (mut sent, mut commands) = (Vec::new(), Vec::new());
             for item in some {
-                match self.requests.command(self.document(item)?).await {
+                match Drafts::new(&self.requests).command(self.document(item)?).await {
                     // The next plan shows the obstacle.
                     Err(Error::Rejected(..)) => continue,
                     command => commands.push(command?),
@@ -207,8 +211,10 @@ impl UndoWriter<'_> {
     fn document(&self, item: &PlanItem) -> Result<Draft, Error> {
         let (versions, reason) = ((item.seen, item.to.unwrap_or(item.seen)), self.restore.reason.clone());
         match item.subject {
-            UndoSubject::Record { id, .. } => self.requests.record_as_it_was(item.patient, id, versions, reason),
-            _ => self.requests.patient_as_it_was(item.patient, versions, reason),
+            UndoSubject::Record { id, .. } => {
+                Undo::new(&self.requests).record_as_it_was(item.patient, id, versions, reason)
+            }
+            _ => Undo::new(&self.requests).patient_as_it_was(item.patient, versions, reason),
         }
     }
 

@@ -1,4 +1,4 @@
-//! Names the authors of changes, and finds the author whom a name means.
+//! Finds the author of changes whom a name means.
 //!
 //! ```text
 //! a user of the web app         julia                       also found as centro/reception/julia
@@ -6,68 +6,20 @@
 //! a certificate                 centro/reception/balcao     also found as balcao, and by its whole identity
 //! ```
 
-use super::changed_objects;
-use crate::people::{PROFILE, Profile};
-use crate::pipeline::handle::{Error, Requests, role_of};
+use super::{Undo, changed_objects};
+use crate::pipeline::handle::{Error, role_of};
+use crate::pipeline::profiles::{PROFILE, Profile, Profiles, certificates};
 use crate::scan::scan_rows;
 use plantao_client::Id;
 use plantao_net::identity::{Identity, Scope};
 use plantao_node_rules::rows::{PersonRow, prefix};
-use plantao_node_rules::{ActorId, Sealed, UnitId, View, rows};
-use std::collections::{BTreeMap, BTreeSet};
+use plantao_node_rules::{ActorId, Sealed, UnitId, rows};
+use std::collections::BTreeMap;
 
 /// Limit on the people named by programs whom one search decrypts. It equals the limit on web app users.
 const ASSERTED_MAX: usize = 20_000;
 
-/// Logins and names of certificates, by actor id. An author for whom the cluster has neither is missing.
-pub type Authors = BTreeMap<ActorId, String>;
-
-/// Returns the certificates that the cluster has recorded, by their actor id in the audit trail.
-pub(crate) fn certificates(view: &dyn View) -> Result<BTreeMap<ActorId, Identity>, Error> {
-    let identities = rows::certificates(view)?.into_iter().filter_map(|row| row.certificate.identity.parse().ok());
-    Ok(identities.map(|one: Identity| (ActorId::from_bytes(one.actor_id()), one)).collect())
-}
-
-/// Returns a short name such as `centro/reception/balcao` or `node/2`.
-pub(crate) fn short_name(identity: &Identity) -> String {
-    identity.to_string().splitn(4, '/').last().unwrap_or_default().trim_start_matches("unit/").to_owned()
-}
-
-impl Requests {
-    /// The names of these authors.
-    ///
-    /// # Errors
-    /// The rows cannot be read, or the node has no root key.
-    pub fn authors(&self, ids: impl Iterator<Item = ActorId>) -> Result<Authors, Error> {
-        let (certificates, mut authors) = (certificates(&**self.state())?, Authors::new());
-        for id in ids.collect::<BTreeSet<_>>() {
-            let name = match certificates.get(&id) {
-                Some(identity) => Some(short_name(identity)),
-                None => self.profile_of(id)?.map(|profile| profile.login),
-            };
-            authors.extend(name.map(|name| (id, name)));
-        }
-        Ok(authors)
-    }
-
-    /// The names of these authors as staff know them: a person's full name, or the name of a certificate.
-    ///
-    /// # Errors
-    /// As [`Requests::authors`].
-    pub fn author_names(&self, ids: impl Iterator<Item = ActorId>) -> Result<Authors, Error> {
-        let (mut names, mut programs) = (Authors::new(), Vec::new());
-        for id in ids.collect::<BTreeSet<_>>() {
-            match self.profile_of(id)? {
-                Some(profile) => drop(names.insert(id, profile.name)),
-                None => programs.push(id),
-            }
-        }
-        if !programs.is_empty() {
-            names.extend(self.authors(programs.into_iter())?);
-        }
-        Ok(names)
-    }
-
+impl Undo<'_> {
     /// Everybody whom `name` can mean, each with the units in which they work. Blocks.
     pub(super) fn find_authors(&self, cluster: &str, name: &str) -> Result<BTreeMap<ActorId, Vec<UnitId>>, Error> {
         let (view, name) = (&**self.state(), name.trim().to_lowercase());
@@ -81,7 +33,7 @@ impl Requests {
             identity = format!("spiffe://{cluster}/unit/{name}").parse().ok();
             // A login may have characters that the name of a certificate may not.
             if let Ok(place) = format!("spiffe://{cluster}/unit/{place}/x").parse::<Identity>() {
-                let person = rows::person(view, self.person_id("login", login)?)?;
+                let person = rows::person(view, Profiles::new(self).person_id("login", login)?)?;
                 ids.extend(person.filter(|person| self.works_as(person, &place)).map(|person| person.id));
             }
         } else {
@@ -116,10 +68,11 @@ impl Requests {
     /// Returns the web app user with this login, and the people whom programs name by it.
     fn people_called(&self, login: &str) -> Result<Vec<ActorId>, Error> {
         let view = &**self.state();
-        let mut ids = Vec::from_iter(rows::person(view, self.person_id("login", login)?)?.map(|person| person.id));
+        let mut ids =
+            Vec::from_iter(rows::person(view, Profiles::new(self).person_id("login", login)?)?.map(|person| person.id));
         for row in scan_rows::<Sealed>(view, prefix::ASSERTED_NAME).take(ASSERTED_MAX) {
             let (id, sealed) = row.map(|(id, sealed)| (ActorId::from_bytes(id), sealed))?;
-            if self.decrypt_person::<Profile>(id, PROFILE, &sealed)?.login.to_lowercase() == login {
+            if Profiles::new(self).decrypt_person::<Profile>(id, PROFILE, &sealed)?.login.to_lowercase() == login {
                 ids.push(id);
             }
         }

@@ -7,7 +7,7 @@ use super::plan::{
     find_target,
 };
 use super::scope::UndoScope;
-use crate::agenda::details::BookingDetails;
+use crate::pipeline::booking_details::BookingDetails;
 use plantao_node_rules::clinic::agenda::{
     BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget, is_retired, restore_conflicts,
 };

@@ -6,8 +6,9 @@ use super::plan::{
     find_target,
 };
 use super::scope::UndoScope;
-use super::{bookings, changed_objects};
-use crate::pipeline::handle::{Error, Requests};
+use super::{Undo, bookings, changed_objects};
+use crate::drafts::hidden_fields::HiddenFields;
+use crate::pipeline::handle::Error;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
 use plantao_node_rules::engine::access;
@@ -24,7 +25,7 @@ fn required_action(module: Module) -> Action {
     if module == Module::Agenda { Action::Restore } else { Action::Amend }
 }
 
-impl Requests {
+impl Undo<'_> {
     /// Builds the plan. Blocks while it reads rows.
     pub(super) fn plan_since(
         &self,
@@ -60,7 +61,7 @@ impl Requests {
                     deny(module);
                 }
             } else if let Some(to) = item.to.filter(|_| item.step == UndoStep::Return)
-                && self.reverts_hidden(actor, object, (item.seen, to))?
+                && HiddenFields::new(self).reverts_hidden(actor, object, (item.seen, to))?
             {
                 deny(Module::Records);
             } else {

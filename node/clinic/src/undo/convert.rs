@@ -1,13 +1,16 @@
 //! Converts history and undo requests between protobuf messages and domain types.
 
 use super::{
-    Authors, BookingHistory, BookingState, PatientNames, PlanItem, RestoredObjects, ScopeDescription, UndoObstacle,
-    UndoPlan, UndoRequest, UndoScope, UndoStep, UndoSubject,
+    BookingHistory, BookingState, PatientNames, PlanItem, RestoredObjects, ScopeDescription, UndoObstacle, UndoPlan,
+    UndoRequest, UndoScope, UndoStep, UndoSubject,
 };
+use crate::agenda;
+use crate::audit;
 use crate::audit::unit_changes::UnitChanges;
 use crate::grpc::convert as common;
 use crate::grpc::convert::{Checked, invalid, optional, wire};
 use crate::grpc::validate::{REASON_CHARS_MAX, line};
+use crate::pipeline::profiles::Authors;
 use plantao_node_rules::clinic::audit::Module;
 use plantao_node_rules::{ClusterTime, RestoreId};
 use plantao_proto::public::v1;
@@ -52,7 +55,7 @@ fn scope(wire_scope: &v1::RestoreScope) -> Checked<UndoScope> {
         (0, 0) => None,
         (from_ms, to_ms) => Some(common::interval(from_ms, to_ms)?),
     };
-    let module = common::module_filter(wire_scope.module)?;
+    let module = audit::convert::module_filter(wire_scope.module)?;
     if !matches!(module, None | Some(Module::Agenda | Module::Patients | Module::Records)) {
         return invalid("scope.module", Phrase("service-not-agenda"));
     }
@@ -94,8 +97,8 @@ pub(super) fn history(
         at_ms: one.row.at.millis(),
         author_id: wire(one.row.by.as_bytes()),
         author: authors.get(&one.row.by).cloned().unwrap_or_default(),
-        slot: Some(common::wire_slot(&one.row.slot)),
-        state: common::appointment_state(one.row.state).into(),
+        slot: Some(agenda::convert::wire_slot(&one.row.slot)),
+        state: agenda::convert::appointment_state(one.row.state).into(),
         encaixe: one.row.encaixe.is_some(),
         is_imported_encaixe: one.is_imported_encaixe,
         author_name: author_names.get(&one.row.by).cloned().unwrap_or_default(),
@@ -114,7 +117,7 @@ pub(super) fn history(
 
 pub(super) fn unit_changes(as_of: Option<v1::AsOf>, found: UnitChanges) -> v1::ListUnitChangesResponse {
     let changes = found.changes.into_iter().map(|one| v1::UnitChange {
-        last: Some(common::change(&one.entry)),
+        last: Some(audit::convert::change(&one.entry)),
         author_name: one.author,
         version_before: one.version_before,
     });
@@ -147,7 +150,7 @@ pub(super) fn remaining_items(
 
 pub(super) fn applied_response(restored: &RestoredObjects) -> v1::ApplyRestoreResponse {
     let done = v1::apply_restore_response::Done {
-        module: common::module(restored.module),
+        module: audit::convert::module(restored.module),
         ids: restored.ids.iter().map(wire).collect(),
     };
     v1::ApplyRestoreResponse { part: Some(v1::apply_restore_response::Part::Done(done)) }
@@ -156,9 +159,9 @@ pub(super) fn applied_response(restored: &RestoredObjects) -> v1::ApplyRestoreRe
 fn summary(plan: &UndoPlan, as_of: Option<v1::AsOf>) -> v1::RestoreSummary {
     let [returns, cancels, left] = plan.counts();
     let denied = plan.denied.iter().map(|(module, denied)| v1::restore_summary::Denied {
-        module: common::module(*module),
+        module: audit::convert::module(*module),
         count: denied.count,
-        roles: denied.roles.iter().map(|role| common::role(*role).to_owned()).collect(),
+        roles: denied.roles.iter().map(|role| crate::grpc::convert::role(*role).to_owned()).collect(),
     });
     v1::RestoreSummary {
         as_of,
@@ -182,7 +185,7 @@ fn item(item: &PlanItem, names: &PlanNames) -> v1::RestoreItem {
         }
     };
     let mut wired = v1::RestoreItem {
-        module: common::module(item.module()),
+        module: audit::convert::module(item.module()),
         id: wire(item.id()),
         patient_id: wire(item.patient.as_bytes()),
         patient_name: name(0),
@@ -228,8 +231,8 @@ fn place(item: &PlanItem, place: &BookingState, version: u32) -> v1::Appointment
     v1::Appointment {
         id: wire(item.id()),
         patient_id: wire(item.patient.as_bytes()),
-        slot: Some(common::wire_slot(&place.slot)),
-        state: common::appointment_state(place.state).into(),
+        slot: Some(agenda::convert::wire_slot(&place.slot)),
+        state: agenda::convert::appointment_state(place.state).into(),
         encaixe: place.encaixe,
         version,
         ..v1::Appointment::default()

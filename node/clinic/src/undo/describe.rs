@@ -1,7 +1,7 @@
 //! Gives a caller the facts needed for a plan: the authors whom a name means, and the units whose time zones apply.
 
-use super::UndoScope;
-use crate::pipeline::handle::{Error, Requests};
+use super::{Undo, UndoScope};
+use crate::pipeline::handle::Error;
 use crate::scan::scan_rows;
 use plantao_node_rules::rows::{UnitRow, prefix};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, PatientId, UnitId, rows};
@@ -19,12 +19,12 @@ pub struct ScopeDescription {
     pub merged: Vec<PatientId>,
 }
 
-impl Requests {
+impl Undo<'_> {
     /// Describes `scope`, and looks for the author `changed_by` unless that is empty. `network` is the cluster's short name.
     ///
     /// # Errors
     /// As [`Self::check_restore`].
-    pub async fn describe_restore(
+    pub(crate) async fn describe_restore(
         &self,
         actor: &Actor,
         scope: UndoScope,
@@ -32,9 +32,10 @@ impl Requests {
         changed_by: String,
     ) -> Result<ScopeDescription, Error> {
         self.check_restore(actor, &scope, ClusterTime::MIN).await?;
-        let (requests, own) = (self.clone(), actor.unit);
-        let described =
-            plantao_node_base::work::blocking(move || requests.describe(own, &scope, &cluster, &changed_by));
+        let (requests, own) = (self.requests.clone(), actor.unit);
+        let described = plantao_node_base::work::blocking(move || {
+            Undo::new(&requests).describe(own, &scope, &cluster, &changed_by)
+        });
         described.await.map_err(|_| Error::Damaged)?
     }
 

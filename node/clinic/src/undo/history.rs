@@ -1,7 +1,8 @@
 //! The versions of one booking, with the reasons for its changes.
 
-use crate::pipeline::encrypt::Binding;
-use crate::pipeline::handle::{Error, Requests};
+use super::Undo;
+use crate::pipeline::frames::Binding;
+use crate::pipeline::handle::Error;
 use crate::pipeline::read::sees_agenda_texts;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
@@ -39,12 +40,12 @@ pub(super) fn reason_of(restore: &RestoreId, unit: UnitId) -> Binding<'_> {
     Binding { owner: FrameOwner::Unit(unit), object: restore.as_bytes(), version: 1, kind: Kind::Reason }
 }
 
-impl Requests {
+impl Undo<'_> {
     /// Returns every stored version of a booking. The read is audited, because it decrypts reasons.
     ///
     /// # Errors
     /// See [`Error`].
-    pub async fn appointment_history(&self, actor: &Actor, id: AppointmentId) -> Result<BookingHistory, Error> {
+    pub(crate) async fn appointment_history(&self, actor: &Actor, id: AppointmentId) -> Result<BookingHistory, Error> {
         let view = self.view();
         let row = rows::appointment(view, id)?;
         let unit = row.as_ref().map(|row| row.slot.unit);

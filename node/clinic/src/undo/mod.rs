@@ -22,14 +22,15 @@ mod scope;
 mod service;
 
 pub use apply::{RestoredObjects, UndoRequest};
-pub use authors::Authors;
 pub use describe::ScopeDescription;
 pub use history::{BookingHistory, BookingVersion};
 pub use plan::{BookingState, DeniedObjects, PlanItem, UndoObstacle, UndoPlan, UndoStep, UndoSubject};
 pub use scope::UndoScope;
 
-use super::people::default_if_erased;
-use super::pipeline::handle::{Error, Requests};
+use super::pipeline::handle::Error;
+use crate::patients::PatientRegistry;
+use crate::pipeline::error::default_if_erased;
+use crate::pipeline::handle::handle;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::engine::access;
@@ -44,14 +45,19 @@ const NAMES_AHEAD: usize = 256;
 /// Names of patients, by version; 0 is the current one.
 pub type PatientNames = BTreeMap<(PatientId, u32), String>;
 
-impl Requests {
+handle! {
+    /// Plans and applies the undoing of changes.
+    pub(crate) struct Undo;
+}
+
+impl Undo<'_> {
     /// Plans the restore of a scope to an earlier time. Writes nothing, and returns no content. Objects that changed after
     /// `until` are left as they are.
     ///
     /// # Errors
     /// The time is in the future, an object that the scope names does not exist, the scope has too many changes, or the caller
     /// may restore nothing at all.
-    pub async fn plan_restore(
+    pub(crate) async fn plan_restore(
         &self,
         actor: &Actor,
         scope: &UndoScope,
@@ -64,8 +70,9 @@ impl Requests {
             // A caller who names no unit gets their own.
             scope.unit = scope.unit.or(actor.unit);
         }
-        let (requests, actor) = (self.clone(), *actor);
-        let compared = plantao_node_base::work::blocking(move || requests.plan_since(&actor, &scope, at, until)).await;
+        let (requests, actor) = (self.requests.clone(), *actor);
+        let compared =
+            plantao_node_base::work::blocking(move || Undo::new(&requests).plan_since(&actor, &scope, at, until)).await;
         compared.map_err(|_| Error::Damaged)?
     }
 
@@ -73,7 +80,7 @@ impl Requests {
     ///
     /// # Errors
     /// As [`Self::plan_restore`].
-    pub async fn check_restore(&self, actor: &Actor, scope: &UndoScope, at: ClusterTime) -> Result<(), Error> {
+    pub(crate) async fn check_restore(&self, actor: &Actor, scope: &UndoScope, at: ClusterTime) -> Result<(), Error> {
         let rights =
             [(Module::Agenda, Action::Restore), (Module::Patients, Action::Amend), (Module::Records, Action::Amend)];
         if rights.iter().all(|(module, action)| access::scope(actor.role, *module, *action) == Reach::Nowhere) {
@@ -104,14 +111,14 @@ impl Requests {
     /// read is audited.
     ///
     /// # Errors
-    /// As [`Requests::patient`].
-    pub async fn names_in(&self, actor: &Actor, plan: &UndoPlan) -> Result<PatientNames, Error> {
+    /// As `PatientRegistry::patient`.
+    pub(crate) async fn names_in(&self, actor: &Actor, plan: &UndoPlan) -> Result<PatientNames, Error> {
         let now = plan.items.iter().map(|item| (item.patient, 0));
         let then = plan.items.iter().filter(|item| item.subject == UndoSubject::Patient);
         let then = then.filter_map(|item| Some((item.patient, item.to?)));
         let wanted: BTreeSet<(PatientId, u32)> = now.chain(then).collect();
         let read = |(id, version)| async move {
-            let name = self.patient(actor, id, version).await.map(|patient| patient.content.name);
+            let name = PatientRegistry::new(self).patient(actor, id, version).await.map(|patient| patient.content.name);
             Ok(((id, version), default_if_erased(name)?))
         };
         stream::iter(wanted).map(read).buffer_unordered(NAMES_AHEAD).try_collect().await

@@ -1,8 +1,11 @@
 //! The history service. It lists the earlier versions of a booking and the changes of a unit, and plans and applies an undo.
 
-use super::{PatientNames, UndoPlan, convert};
+use super::{PatientNames, Undo, UndoPlan, convert};
+use crate::audit::Audit;
+use crate::calls::Calls;
 use crate::grpc::{PublicServices, caller, convert as common, to_status};
 use crate::pipeline::handle::{Consistency, Error, Requests};
+use crate::pipeline::profiles::Profiles;
 use futures_util::{Stream, StreamExt, stream};
 use plantao_node_base::work;
 use plantao_proto::public::v1;
@@ -24,9 +27,11 @@ impl rpc::public::HistoryService for PublicServices {
     ) -> Result<Response<v1::ListAppointmentVersionsResponse>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
         let id = common::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(to_status)?;
-        let history = requests.appointment_history(&actor, id).await.map_err(to_status)?;
-        let authors = requests.authors(history.versions.iter().map(|one| one.row.by)).map_err(to_status)?;
-        let names = requests.author_names(history.versions.iter().map(|one| one.row.by)).map_err(to_status)?;
+        let history = Undo::new(&requests).appointment_history(&actor, id).await.map_err(to_status)?;
+        let authors =
+            Profiles::new(&requests).authors(history.versions.iter().map(|one| one.row.by)).map_err(to_status)?;
+        let names =
+            Profiles::new(&requests).author_names(history.versions.iter().map(|one| one.row.by)).map_err(to_status)?;
         Ok(Response::new(convert::history(common::as_of(&reading, requests.node()), history, (&authors, &names))))
     }
 
@@ -37,7 +42,7 @@ impl rpc::public::HistoryService for PublicServices {
         let (actor, reading) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
         let unit = common::unit_id("unit_id", &request.get_ref().unit_id).map_err(to_status)?;
         let since = common::time_after_1970("since_ms", request.get_ref().since_ms).map_err(to_status)?;
-        let found = self.0.unit_changes(&actor, unit, since).await.map_err(to_status)?;
+        let found = Audit::new(&self.0).unit_changes(&actor, unit, since).await.map_err(to_status)?;
         Ok(Response::new(convert::unit_changes(common::as_of(&reading, self.0.node()), found)))
     }
 
@@ -48,7 +53,8 @@ impl rpc::public::HistoryService for PublicServices {
         let (scope, changed_by) = convert::to_describe(request.get_ref()).map_err(to_status)?;
         let cluster = caller(&request)?.leaf.identity.cluster().to_string();
         let (actor, _) = self.begin_read(&request, None).await?;
-        let description = self.0.describe_restore(&actor, scope, cluster, changed_by).await.map_err(to_status)?;
+        let description =
+            Undo::new(&self.0).describe_restore(&actor, scope, cluster, changed_by).await.map_err(to_status)?;
         Ok(Response::new(convert::description(&description)))
     }
 
@@ -63,11 +69,11 @@ impl rpc::public::HistoryService for PublicServices {
         let (actor, reading) = self.begin_read(&request, None).await?;
         // Cheap checks fail the call itself. The search runs inside the stream, because it may outlast the caller's response
         // timeout.
-        self.0.check_restore(&actor, &scope, at).await.map_err(to_status)?;
+        Undo::new(&self.0).check_restore(&actor, &scope, at).await.map_err(to_status)?;
         let requests = self.0.clone();
         let planned = async move {
-            let plan = requests.plan_restore(&actor, &scope, at, None).await?;
-            let names = plan_names(&requests, requests.names_in(&actor, &plan).await?, &plan)?;
+            let plan = Undo::new(&requests).plan_restore(&actor, &scope, at, None).await?;
+            let names = plan_names(&requests, Undo::new(&requests).names_in(&actor, &plan).await?, &plan)?;
             Ok((plan, names, common::as_of(&reading, requests.node())))
         };
         let answers = stream::once(planned).flat_map(|planned| match planned {
@@ -86,15 +92,15 @@ impl rpc::public::HistoryService for PublicServices {
         let who = caller(&request)?;
         let restore = convert::restore(request.get_ref()).map_err(to_status)?;
         let (actor, _) = self.begin_read(&request, None).await?;
-        self.0.check_restore(&actor, &restore.scope, restore.at).await.map_err(to_status)?;
+        Undo::new(&self.0).check_restore(&actor, &restore.scope, restore.at).await.map_err(to_status)?;
         let (sender, done) = mpsc::channel(RESULTS_QUEUE_MAX);
         let requests = self.0.clone();
         // The restore runs in its own task, so that a log entry in flight completes even if the caller disconnects.
         let applied = work::spawn(async move {
-            let left = requests.apply_restore(&who, &restore, &sender).await?;
+            let left = Undo::new(&requests).apply_restore(&who, &restore, &sender).await?;
             drop(sender);
-            let (actor, reading) = requests.begin_read(&who, Consistency::Linearizable).await?;
-            let names = plan_names(&requests, requests.names_in(&actor, &left).await?, &left)?;
+            let (actor, reading) = Calls::new(&requests).begin_read(&who, Consistency::Linearizable).await?;
+            let names = plan_names(&requests, Undo::new(&requests).names_in(&actor, &left).await?, &left)?;
             Ok::<_, Error>((left, names, common::as_of(&reading, requests.node())))
         });
         let done = ReceiverStream::new(done).map(|restored| Ok(convert::applied_response(&restored)));
@@ -108,5 +114,8 @@ impl rpc::public::HistoryService for PublicServices {
 }
 
 fn plan_names(requests: &Requests, patients: PatientNames, plan: &UndoPlan) -> Result<convert::PlanNames, Error> {
-    Ok(convert::PlanNames { patients, authors: requests.authors(plan.items.iter().map(|item| item.changed_by))? })
+    Ok(convert::PlanNames {
+        patients,
+        authors: Profiles::new(requests).authors(plan.items.iter().map(|item| item.changed_by))?,
+    })
 }

@@ -1,9 +1,9 @@
 //! Converts rows about the archive, its copies and drills to and from protobuf messages.
 
+use super::archive::Archiver;
 use super::archive::{ArchiveSender, ArchiveState, chunks_of_upload};
 use super::drill::{DRILLS_READ_MAX, ScenarioResults, module_name};
 use crate::backup::copies::Backup;
-use crate::health::about::NodeComponents;
 use bytes::Bytes;
 use plantao_node_clinic::images::maintenance::{ImagesReport, MissingChunks, MissingCursor};
 use plantao_node_clinic::pipeline::handle::{Error, Requests};
@@ -13,6 +13,7 @@ use plantao_node_rules::ops::backup::{
     LOST_CHUNKS_MAX, NoteCopy, ReportCopy, TrialRestoreKey, records_checks,
 };
 use plantao_node_rules::{ChunkId, ClusterTime, Command, CopyId, Interval, Role, UploadId, rows};
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::decode_text;
 use plantao_text::Phrase;
@@ -35,17 +36,18 @@ pub(super) const fn wire_state(state: ArchiveState) -> v1::ArchiveState {
 
 pub(super) fn archive_status(
     requests: &Requests,
-    about: &NodeComponents,
+    node: &NodeIdentity,
+    archiver: &Archiver,
     images: &ImagesReport,
 ) -> Result<v1::GetArchiveResponse, Error> {
-    let (status, now) = (about.archiver.status(), requests.consensus().cluster_time());
+    let (status, now) = (archiver.status(), requests.consensus().cluster_time());
     let applied_index = requests.consensus().progress().index;
     let copies = Backup::all(&**requests.state(), now)?.into_iter().map(|backup| wire_copy(&backup));
     let backlog = images.nodes.iter().find(|one| one.node == requests.node()).map(|one| &one.backlog);
     let backlog_time = backlog.and_then(|backlog| backlog.time).unwrap_or_default();
     Ok(v1::GetArchiveResponse {
         node_id: requests.node().0,
-        node_name: about.node.name.clone(),
+        node_name: node.name.clone(),
         unsealed: !requests.keyring().is_sealed(),
         now_ms: now.millis(),
         state: wire_state(status.state).into(),

@@ -1,10 +1,11 @@
 //! The admin service for the archive, its copies and drills. This server's backup service also uses it to copy the archive.
 
 use super::archive::ArchiveSender;
+use super::archive::Archiver;
 use super::convert;
 use super::drill::{BackupFileStream, Drills, signed_report};
+use super::outbox_service::OutboxServices;
 use crate::backup::plugged_disk::PluggedDisk;
-use crate::health::about::NodeComponents;
 use futures_util::stream::BoxStream;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_net::identity::Identity;
@@ -14,8 +15,10 @@ use plantao_node_clinic::images::convert::status as image_status;
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
 use plantao_node_clinic::pipeline::handle::{Error, Requests, node_actor};
 use plantao_node_raft::transport::peer_identity;
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::UnboundedReceiverStream;
@@ -34,7 +37,8 @@ fn respond<T>(result: Result<T, Error>) -> RpcResult<T> {
 #[derive(Clone)]
 pub struct ArchiveServices {
     requests: Requests,
-    about: NodeComponents,
+    node: Arc<NodeIdentity>,
+    archiver: Archiver,
     archive_sender: ArchiveSender,
     drills: Drills,
     chunk_maintenance: ChunkMaintenance,
@@ -45,12 +49,13 @@ pub struct ArchiveServices {
 impl ArchiveServices {
     pub fn new(
         requests: Requests,
-        about: NodeComponents,
+        node: Arc<NodeIdentity>,
+        archiver: Archiver,
         archive_sender: ArchiveSender,
         drills: Drills,
         chunk_maintenance: ChunkMaintenance,
     ) -> Self {
-        Self { requests, about, archive_sender, drills, chunk_maintenance, backup_service: None }
+        Self { requests, node, archiver, archive_sender, drills, chunk_maintenance, backup_service: None }
     }
 
     /// Adapts the service to the local socket. The caller may copy the archive, and the audit trail names it as the node `own`.
@@ -60,9 +65,9 @@ impl ArchiveServices {
     }
 
     /// Returns an outbox service for the same kind of caller: on the admin port, or on the local socket.
-    pub fn outbox(&self) -> crate::cluster::OutboxServices {
-        let services = crate::cluster::OutboxServices::new(self.requests.clone(), self.about.clone());
-        crate::cluster::OutboxServices { is_local_socket: self.backup_service.is_some(), ..services }
+    pub fn outbox(&self) -> OutboxServices {
+        let services = OutboxServices::new(self.requests.clone(), self.node.clone());
+        OutboxServices { is_local_socket: self.backup_service.is_some(), ..services }
     }
 
     /// Authorizes a caller that copies the archive, which must be an operator or the backup service.
@@ -80,14 +85,14 @@ impl rpc::admin::ArchiveService for ArchiveServices {
         respond(
             self.chunk_maintenance
                 .own_report()
-                .and_then(|images| convert::archive_status(&self.requests, &self.about, &images)),
+                .and_then(|images| convert::archive_status(&self.requests, &self.node, &self.archiver, &images)),
         )
     }
 
     async fn flush_archive(&self, request: Request<v1::FlushArchiveRequest>) -> RpcResult<v1::FlushArchiveResponse> {
         self.authorize_copier(&request)?;
-        let complete = self.about.archiver.flush(FLUSH_TIME_MAX).await;
-        let status = self.about.archiver.status();
+        let complete = self.archiver.flush(FLUSH_TIME_MAX).await;
+        let status = self.archiver.status();
         let (series, head) = status.head.map(|head| (head.series(), head.path())).unwrap_or_default();
         respond(Ok(v1::FlushArchiveResponse {
             series,

@@ -2,5 +2,5 @@
 
 mod convert;
 pub mod leases;
-pub(crate) mod service;
+pub mod service;
 mod web_app_service;

@@ -4,7 +4,7 @@
 
 use super::{convert, web_app_service};
 use crate::certificates::leases::FOLLOW_EVERY;
-use crate::cluster::convert::propose_for_operator;
+use crate::operator::propose_for_operator;
 use plantao_net::pki::KeyRequest;
 use plantao_net::transport::CertificateId;
 use plantao_node_clinic::grpc::convert::status as status_of;

@@ -1,80 +1,23 @@
 //! Converts between the admin API's protobuf messages and domain types.
 
 use crate::health::diagnosis::node_role;
-use crate::members::join::convert::token_digest;
-use plantao_node_base::entropy::{Entropy, random};
-use plantao_node_clinic::grpc::convert::{refusal, status};
+use plantao_node_clinic::grpc::convert::refusal;
 use plantao_node_clinic::images::maintenance::ImagesReport;
-use plantao_node_clinic::pipeline::handle::{Error, Requests, WriteResult};
+use plantao_node_clinic::pipeline::handle::WriteResult;
 use plantao_node_raft::consensus::MemberStatus;
-use plantao_node_raft::transport::peer_identity;
+use plantao_node_rules::Outcome;
 use plantao_node_rules::cluster::NodeDescription;
 use plantao_node_rules::ops::members::CreateJoinToken;
-use plantao_node_rules::{ClusterTime, Command, Outcome};
 use plantao_proto::admin::v1 as admin;
-use plantao_proto::refusal::{coded_status, localized_status};
+use plantao_proto::refusal::localized_status;
 use std::time::Duration;
-use tonic::Status;
-use tonic::{Code, Request};
-
-const TOKEN_LIFETIME_MS_DEFAULT: i64 = 3_600_000;
-const TOKEN_LIFETIME_MS_MAX: i64 = 7 * 24 * 3_600_000;
-
-/// A new join token: the text for the operator, and the command that registers it.
-pub(crate) struct NewJoinToken {
-    /// The secret token, which is shown to the operator only once.
-    pub(crate) token: String,
-    /// The last instant at which the token is accepted.
-    pub(crate) not_after_ms: i64,
-    /// The command contains only a digest of the token.
-    pub(crate) command: Command,
-}
-
-/// Generates the join token that an operator requests.
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-pub(crate) fn join_token(
-    request: &admin::CreateJoinTokenRequest,
-    now: ClusterTime,
-    entropy: &dyn Entropy,
-) -> Result<NewJoinToken, Status> {
-    let lifetime_ms = match request.lifetime_ms {
-        0 => TOKEN_LIFETIME_MS_DEFAULT,
-        asked => i64::try_from(asked).unwrap_or(i64::MAX),
-    };
-    if lifetime_ms > TOKEN_LIFETIME_MS_MAX {
-        return Err(Status::invalid_argument("lifetime_ms: at most 7 days"));
-    }
-    let bytes: [u8; 20] = random(entropy);
-    let token = format!("plt-{}", data_encoding::HEXLOWER.encode(&bytes));
-    let not_after = ClusterTime::saturating_from_millis(now.millis().saturating_add(lifetime_ms));
-    let command = Command::CreateJoinToken(CreateJoinToken {
-        token: token_digest(&token),
-        not_after,
-        keyed: request.keyed,
-        voter: request.voter,
-    });
-    Ok(NewJoinToken { token, not_after_ms: not_after.millis(), command })
-}
+use tonic::{Code, Status};
 
 /// Returns an error status if the rules rejected an operator's request.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn ensure_accepted(written: &WriteResult) -> Result<(), Status> {
     match &written.outcome {
         Outcome::Rejected(rejection) => Err(localized_status(Code::FailedPrecondition, refusal(rejection))),
-        _ => Ok(()),
-    }
-}
-
-/// Proposes an operator's request, and turns a rejection by the rules into a status with its error code.
-pub(crate) async fn propose_for_operator<T>(
-    requests: &Requests,
-    request: &Request<T>,
-    command: impl FnOnce(&T) -> Result<Command, Error>,
-) -> Result<(), Status> {
-    let actor = requests.operator(&peer_identity(request)?.identity).map_err(|error| status(&error))?;
-    let command = command(request.get_ref()).map_err(|error| status(&error))?;
-    match requests.propose_once(actor, command).await.map_err(|error| status(&error))?.outcome {
-        Outcome::Rejected(no) => Err(coded_status(Code::FailedPrecondition, &no, no.code(), true)),
         _ => Ok(()),
     }
 }

@@ -1,15 +1,8 @@
-//! The gRPC services for operators.
+//! The operators' gRPC services for the cluster as a whole and for its members. They report what `health` has judged.
 
-pub(crate) mod convert;
+mod convert;
+mod members_service;
 mod service;
 
-pub use crate::backup::outbox_service::OutboxServices;
-pub use crate::backup::proof::service::ProofServices;
-pub use crate::backup::service::ArchiveServices;
-pub use crate::certificates::service::CertificateServices;
-pub use crate::keys::service::KeyServices;
-pub use crate::leadership::service::LeadershipServices;
-pub use crate::members::quorum::service::QuorumServices;
-pub use crate::members::service::MembersServices;
-pub use crate::upgrade::service::UpgradeServices;
+pub use members_service::MembersServices;
 pub use service::AdminServices;

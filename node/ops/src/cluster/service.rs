@@ -8,13 +8,14 @@ use crate::health::diagnosis::LogAges;
 use crate::health::findings::Findings;
 use crate::leadership::hand_over;
 use crate::leadership::service::{handover, policy, to_status};
+use crate::members::join::token::join_token;
 use crate::signals::finding::Finding;
 use crate::signals::links;
 use plantao_messages::claims::Claim;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_base::work;
-use plantao_node_clinic::board::accepted_ids;
 use plantao_node_clinic::grpc::convert::status as status_of;
+use plantao_node_clinic::pipeline::board::accepted_ids;
 use plantao_node_clinic::pipeline::handle::Requests;
 use plantao_node_raft::consensus::RaftRole;
 use plantao_node_raft::transport::peer_identity;
@@ -165,7 +166,7 @@ impl rpc::admin::ClusterService for AdminServices {
     ) -> Result<Response<v1::CreateJoinTokenResponse>, Status> {
         let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
         let now = self.requests.consensus().cluster_time();
-        let new = convert::join_token(request.get_ref(), now, &*self.entropy)?;
+        let new = join_token(request.get_ref(), now, &*self.entropy)?;
         // The operator compares the expiry with a wall clock, so subtract the amount by which cluster time is ahead.
         let ahead_ms = self.requests.time_of_day().map_or(0, |day| now.millis().saturating_sub(day.millis()).max(0));
         let written = self.requests.propose_once(actor, new.command).await.map_err(|error| status_of(&error))?;

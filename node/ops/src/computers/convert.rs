@@ -1,6 +1,7 @@
 //! Converts the messages about the computers that the cluster backs up.
 
 use crate::computers::status;
+use plantao_node_clinic::computers::ComputerAccounts;
 use plantao_node_clinic::computers::accounts::NewComputer;
 use plantao_node_clinic::directory::units;
 use plantao_node_clinic::grpc::convert;
@@ -31,11 +32,11 @@ fn name(text: &str) -> Checked<String> {
 pub(super) async fn add_draft(requests: &Requests, message: &v1::AddComputerRequest) -> Checked<Draft> {
     let (name, unit) = (name(&message.name)?, convert::unit_id("unit_id", &message.unit_id)?);
     let new = NewComputer { name, unit, quota_bytes: message.quota_bytes, every_ms: message.every_ms };
-    requests.add_computer_draft(new).await
+    ComputerAccounts::new(requests).add_computer_draft(new).await
 }
 
 pub(super) async fn renew_draft(requests: &Requests, message: &v1::RenewAccountRequest) -> Checked<Draft> {
-    requests.renew_account_draft(name(&message.name)?).await
+    ComputerAccounts::new(requests).renew_account_draft(name(&message.name)?).await
 }
 
 pub(super) fn change(message: &v1::ChangeComputerRequest) -> Checked<Draft> {
@@ -85,7 +86,7 @@ pub(super) async fn secrets(
     written: &WriteResult,
 ) -> Checked<Option<v1::ComputerSecrets>> {
     let Outcome::Confirmed { version, .. } = written.outcome else { return Ok(None) };
-    let secrets = requests.passwords_to_hand_over(name, version).await?;
+    let secrets = ComputerAccounts::new(requests).passwords_to_hand_over(name, version).await?;
     Ok(Some(v1::ComputerSecrets {
         account_password: secrets.account_password.clone(),
         restic_password: secrets.restic_password.clone(),
@@ -100,7 +101,9 @@ pub(super) async fn list(
     let (view, now) = (requests.view(), requests.consensus().cluster_time());
     let by_links_ms = chunk_maintenance.time_to_next_site()?.and_then(|time| u64::try_from(time.as_millis()).ok());
     let mut list = v1::ListComputersResponse { as_of: convert::as_of(&reading, requests.node()), ..Default::default() };
-    for (row, status_of_backup) in status::backup_statuses(requests, requests.computers(&actor).await?)? {
+    for (row, status_of_backup) in
+        status::backup_statuses(requests, ComputerAccounts::new(requests).computers(&actor).await?)?
+    {
         let time_left_ms = status::time_left_ms(view, (&row, status_of_backup.waiting_bytes), by_links_ms, now)?;
         let unit = units::slug(view, row.unit)?;
         let needs_script = status::needs_new_script(view, &row, status_of_backup)?;
@@ -124,7 +127,8 @@ pub(super) async fn last_snapshots(
     (actor, reading): ReadContext,
     message: &v1::ListSnapshotsRequest,
 ) -> Checked<v1::ListSnapshotsResponse> {
-    let found = requests.computers(&actor).await?.into_iter().find(|row| row.name == message.name);
+    let found =
+        ComputerAccounts::new(requests).computers(&actor).await?.into_iter().find(|row| row.name == message.name);
     let as_of = (message.as_of_ms != 0).then(|| ClusterTime::saturating_from_millis(message.as_of_ms));
     let all = snapshots(requests.view(), &found.ok_or(Error::NotFound(ObjectKind::Computer))?, as_of)?;
     let snapshot = |one: &ResticSnapshot| v1::ComputerSnapshot {

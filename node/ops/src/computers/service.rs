@@ -2,6 +2,7 @@
 
 use super::convert as wire;
 use crate::erasure::is_on_one_server;
+use plantao_node_clinic::calls::Calls;
 use plantao_node_clinic::grpc::{caller, convert, to_status};
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
 use plantao_node_clinic::pipeline::handle::{Draft, Error, Requests, WriteResult};
@@ -31,7 +32,7 @@ impl ComputerServices {
         let (who, canonical) = (caller(request)?, request.get_ref().encode_to_vec());
         let header = convert::header(header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
         let written = match draft {
-            Ok(draft) => self.requests.write(&who, header, method, &canonical, draft).await,
+            Ok(draft) => Calls::new(&self.requests).write(&who, header, method, &canonical, draft).await,
             Err(error) => Err(error),
         };
         written.map_err(to_status)
@@ -69,7 +70,7 @@ service! {
         request: Request<v1::ListComputersRequest>,
     ) -> Result<Response<v1::ListComputersResponse>, Status> {
         let consistency = convert::consistency(request.get_ref().read.as_ref()).map_err(to_status)?;
-        let asked = self.requests.begin_read(&caller(&request)?, consistency).await.map_err(to_status)?;
+        let asked = Calls::new(&self.requests).begin_read(&caller(&request)?, consistency).await.map_err(to_status)?;
         let list = wire::list(&self.requests, &self.chunk_maintenance, asked).await.map_err(to_status)?;
         Ok(Response::new(v1::ListComputersResponse { trial: self.is_trial(), ..list }))
     }
@@ -79,7 +80,7 @@ service! {
         request: Request<v1::ListSnapshotsRequest>,
     ) -> Result<Response<v1::ListSnapshotsResponse>, Status> {
         let consistency = convert::consistency(request.get_ref().read.as_ref()).map_err(to_status)?;
-        let asked = self.requests.begin_read(&caller(&request)?, consistency).await.map_err(to_status)?;
+        let asked = Calls::new(&self.requests).begin_read(&caller(&request)?, consistency).await.map_err(to_status)?;
         Ok(Response::new(wire::last_snapshots(&self.requests, asked, request.get_ref()).await.map_err(to_status)?))
     }
 

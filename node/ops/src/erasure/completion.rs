@@ -1,6 +1,8 @@
 //! The task that completes a confirmed erasure. It also counts the waiting period of a key rotation.
 
 use plantao_net::identity::Identity;
+use plantao_node_clinic::outbox::OutboxRequests;
+use plantao_node_clinic::patients::PatientRegistry;
 use plantao_node_clinic::pipeline::handle::{Error, Requests, propose_as_node};
 use plantao_node_rules::model::wait_clock;
 use plantao_node_rules::model::wait_clock::{DAY_MINUTES, STEP_MINUTES};
@@ -96,13 +98,13 @@ impl ErasureDriver {
         let is_fresh =
             |word: rows::OutboxDrained| word.minute >= due && now_ms - word.at.millis() < DRAINED_REPORT_TTL_MS / 2;
         let has_reported = rows::outbox_drained(self.view(), self.requests.node())?.is_some_and(is_fresh);
-        if self.is_unit && !has_reported && self.requests.is_outbox_drained() {
+        if self.is_unit && !has_reported && OutboxRequests::new(&self.requests).is_outbox_drained() {
             // A unit logs the tokens of every due erasure first: the leader may lack the root key, and one report releases them
             // all.
             for row in rows::open_erasures(self.view())? {
                 if matches!(row.stage, ErasureProgress::Waiting(due) if due <= minute) {
                     for one in row.patients {
-                        if let Some(note) = self.requests.erasure_tokens(one.patient).await? {
+                        if let Some(note) = PatientRegistry::new(&self.requests).erasure_tokens(one.patient).await? {
                             self.submit(Command::NoteErasureTokens(note)).await?;
                         }
                     }

@@ -3,6 +3,8 @@
 use plantao_net::archive::{PublicKey, is_bucket_url};
 use plantao_net::time::format_rfc3339;
 use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::profiles::Profiles;
+use plantao_node_clinic::privacy::Privacy;
 use plantao_node_rules::ops::backup::restored_at;
 use plantao_node_rules::ops::purge;
 use plantao_node_rules::security::privacy::{ErasureProgress, ErasureReason, ErasureRow, KeyHolder};
@@ -106,11 +108,14 @@ impl ErasureReport {
 
     /// Returns the report as JSON, its signature, and the cluster's public key.
     pub(crate) fn sign(&self, requests: &Requests) -> Result<(String, Vec<u8>, PublicKey), Error> {
-        let (view, keys, erasure) = (&**requests.state(), requests.signing_keys()?, &self.erasure);
+        let (view, keys, erasure) = (&**requests.state(), Privacy::new(requests).signing_keys()?, &self.erasure);
         let time = |time: ClusterTime| format_rfc3339(time.millis());
         let person = |actor: Option<Actor>| {
             let Some(actor) = actor else { return Ok::<_, Error>(None) };
-            let name = rows::person(view, actor.id)?.map(|row| requests.profile(&row)).transpose()?.map(|one| one.name);
+            let name = rows::person(view, actor.id)?
+                .map(|row| Profiles::new(requests).profile(&row))
+                .transpose()?
+                .map(|one| one.name);
             Ok(Some(json!({ "id": actor.id.to_string(), "name": name })))
         };
         let (basis, legal_basis) = match erasure.basis {

@@ -11,6 +11,7 @@ use anyhow::ensure;
 use plantao_net::identity::Identity;
 use plantao_node_base::work::blocking;
 use plantao_node_clinic::pipeline::handle::{Requests, propose_as_node};
+use plantao_node_clinic::privacy::Privacy;
 use plantao_node_raft::consensus::DiskSpace;
 use plantao_node_rules::ops::purge;
 use plantao_node_rules::ops::purge::{NotePurged, PurgeRow};
@@ -66,7 +67,7 @@ impl Purger {
         if purge::requested(view)?.requested <= done || self.requests.catch_up_committed().await.is_err() {
             return Ok(());
         }
-        self.requests.forget_patients().await?;
+        Privacy::new(&self.requests).forget_patients().await?;
         self.wait_until(STEP_TIME_MAX, || Ok(!self.lower_member_must_purge_first()?)).await?;
         let wanted = purge::requested(view)?;
         self.purge(wanted, done).await?;
@@ -124,7 +125,7 @@ impl Purger {
         let folders = [self.data.log(), self.data.state()];
         blocking(move || folders.iter().filter(|folder| folder.exists()).try_for_each(|folder| sync_dir(folder)))
             .await??;
-        Ok(self.requests.forget_patients().await?)
+        Ok(Privacy::new(&self.requests).forget_patients().await?)
     }
 
     /// Whether a responding member with a lower node id has not purged yet.

@@ -3,6 +3,7 @@
 use super::Gateway;
 use plantao_messages::{Lang, say};
 use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::profiles::Profiles;
 use plantao_node_rules::ops::gateway::devices::{ClinicDevice, NoteDevice, NoteWebAppFingerprint, device, devices};
 use plantao_node_rules::{Command, rows};
 use std::time::Duration;
@@ -40,7 +41,7 @@ impl Gateway {
     /// Returns the name of the browser's last user, or "somebody" on a node without the root key, which cannot read names.
     pub(crate) fn last_user(&self, device: &ClinicDevice, lang: Lang) -> String {
         let row = rows::person(self.requests().view(), device.last_use.person).ok().flatten();
-        row.and_then(|row| self.requests().profile(&row).ok())
+        row.and_then(|row| Profiles::new(self.requests()).profile(&row).ok())
             .map_or_else(|| say!(lang, "claim-somebody"), |profile| profile.name)
     }
 

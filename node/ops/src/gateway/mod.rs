@@ -36,6 +36,7 @@ use crate::signals::web_apps::WebApps;
 use plantao_net::identity::Identity;
 use plantao_net::transport::{GatewayKey, Stream};
 use plantao_node_base::work::blocking;
+use plantao_node_clinic::people::People;
 use plantao_node_clinic::people::gateway_secrets::GatewaySecrets;
 use plantao_node_clinic::pipeline::handle::{Error, Requests};
 use plantao_node_raft::transport::{Admissions, Tunnels};
@@ -159,7 +160,7 @@ impl Gateway {
         let Ok(row) = self.row() else { return };
         let (known, row) = (self.open_state(), row.filter(|row| row.is_open));
         let secrets = |row: &Row| {
-            let secrets = self.requests().decrypt_gateway_secrets(&row.secrets).ok()?;
+            let secrets = People::new(self.requests()).decrypt_gateway_secrets(&row.secrets).ok()?;
             let key = GatewayKey::from_pem(&row.name, &secrets.certificate_pem, &secrets.key_pem).ok()?;
             Some((secrets, key))
         };

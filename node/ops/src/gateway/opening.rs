@@ -13,6 +13,7 @@ use super::{Gateway, caa};
 use crate::signals::self_checks::Sign;
 use plantao_net::transport::{GatewayKey, Network, certificate_at};
 use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_clinic::people::People;
 use plantao_node_clinic::people::gateway_secrets::{AcmeAccount, GatewaySecrets};
 use plantao_node_clinic::pipeline::handle::Error;
 use plantao_node_rules::ops::gateway::{GatewayConfig as Row, GatewayPorts};
@@ -168,7 +169,7 @@ impl Gateway {
             };
             return Ok(GatewayDraft { row, secrets: GatewaySecrets::default() });
         };
-        Ok(GatewayDraft { secrets: requests.decrypt_gateway_secrets(&row.secrets)?, row })
+        Ok(GatewayDraft { secrets: People::new(requests).decrypt_gateway_secrets(&row.secrets)?, row })
     }
 
     /// Registers an ACME account, unless the gateway has one at this CA that no key rotation has marked as exposed.
@@ -316,7 +317,10 @@ impl Gateway {
     async fn store(&self, operator: Actor, gateway: &GatewayDraft) -> Result<(), Error> {
         self.propose(
             operator,
-            Row { secrets: self.requests().encrypt_gateway_secrets(&gateway.secrets)?, ..gateway.row.clone() },
+            Row {
+                secrets: People::new(self.requests()).encrypt_gateway_secrets(&gateway.secrets)?,
+                ..gateway.row.clone()
+            },
         )
         .await
     }

@@ -8,6 +8,7 @@ use super::{Gateway, OpenGateway};
 use crate::signals::self_checks::Sign;
 use anyhow::Context as _;
 use plantao_net::transport::GatewayKey;
+use plantao_node_clinic::people::People;
 use plantao_node_clinic::people::gateway_secrets::GatewaySecrets;
 use plantao_node_clinic::pipeline::handle::propose_as_node;
 use plantao_node_rules::base::digest;
@@ -103,8 +104,11 @@ impl Gateway {
             self.requests().consensus().corrected_clock_time() < renewal_time(validity, None),
             "the clocks are ahead"
         );
-        let secrets =
-            self.requests().encrypt_gateway_secrets(&GatewaySecrets { certificate_pem, key_pem, ..secrets.clone() })?;
+        let secrets = People::new(self.requests()).encrypt_gateway_secrets(&GatewaySecrets {
+            certificate_pem,
+            key_pem,
+            ..secrets.clone()
+        })?;
         self.note_renewal(RenewGateway { seen, validity, secrets, thumbprint: None }).await
     }
 

@@ -5,9 +5,11 @@ use crate::signals::links;
 use crate::signals::outages::Outages;
 use plantao_messages::{Lang, say};
 use plantao_net::archive::DAY_MS;
-use plantao_node_clinic::board::PostedFact;
-use plantao_node_clinic::outbox::OutboxState;
+use plantao_node_clinic::outbox::OutboxRequests;
+use plantao_node_clinic::pipeline::board::PostedFact;
 use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::provisional::majority::Majority;
+use plantao_node_clinic::pipeline::provisional::state::OutboxState;
 use plantao_node_rules::clinic::people::programs::{IDLE_DAYS_MAX, programs};
 use plantao_node_rules::ops::certificates::LEASE_DAYS;
 use plantao_node_rules::ops::gateway;
@@ -48,7 +50,8 @@ impl Deadlines {
 
     /// Returns the deadlines of this node's own provisional work.
     pub(crate) fn of_own_outbox(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
-        let (report, status) = (self.requests.outbox_report()?, self.requests.consensus().status());
+        let (report, status) =
+            (OutboxRequests::new(&self.requests).outbox_report()?, self.requests.consensus().status());
         let since_ms = self.outages.condition().confirmed_at.unwrap_or_default().millis();
         let (name, topic) = (links::name(&status, status.node), |what| format!("{what}-{}", status.node));
         let remedy = report.extension_until.map(|_| say!(lang, "deadline-may-extend")).unwrap_or_default();
@@ -69,7 +72,7 @@ impl Deadlines {
     pub(crate) fn of_silent_unit(&self, lang: Lang, node: NodeId, since: ClusterTime) -> Result<Vec<Deadline>, Error> {
         let (view, name) = (self.requests.view(), self.locks.name_of(node));
         let set_ms = PostedFact::OutboxTimeLimit(node).read(view)?.and_then(|(ms, _)| ms.parse().ok());
-        let term_ms = rows::home_unit(view, node)?.and(self.requests.limit_for(set_ms));
+        let term_ms = rows::home_unit(view, node)?.and(Majority::new(&self.requests).limit_for(set_ms));
         let all = [
             ("unheard", term_ms, say!(lang, "deadline-silent-work", name)),
             ("opening", self.locks.open_within_ms(node)?, say!(lang, "deadline-opening", name)),

@@ -14,6 +14,7 @@ use plantao_messages::protection::{
     CertificateFacts, ComputerFacts, CopyFacts, DrillFacts, PeopleFacts, ProtectionFacts,
 };
 use plantao_node_base::entropy::{SystemEntropy, random};
+use plantao_node_clinic::people::People;
 use plantao_node_clinic::pipeline::handle::{Error, Requests};
 use plantao_node_rules::ops::backup::{CopyKind, DrillVerdict};
 use plantao_node_rules::ops::certificates::Lease;
@@ -71,7 +72,7 @@ impl Protection {
             failed_sign_ins: rows::failed_sign_ins(view, period)?,
             locked: everybody.iter().filter(|one| one.is_locked(now_of_day)).count(),
             reviews_due: everybody.iter().filter(|one| one.needs_review(now, restored_at)).count(),
-            emergencies: self.requests.unreviewed_emergencies()?.len(),
+            emergencies: People::new(&self.requests).unreviewed_emergencies()?.len(),
         };
         let backups = Backup::all(view, now)?;
         let offline =

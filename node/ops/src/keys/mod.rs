@@ -7,7 +7,7 @@
 
 mod convert;
 mod rotation;
-pub(crate) mod service;
+pub mod service;
 mod slots;
 
 pub use rotation::{FetchRootKey, RotationFollower};

@@ -6,6 +6,7 @@ use futures_util::future::BoxFuture;
 use plantao_net::identity::Identity;
 use plantao_node_base::work::blocking;
 use plantao_node_clinic::pipeline::handle::{Requests, propose_as_node};
+use plantao_node_clinic::privacy::Privacy;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::rows::ListSignature;
 use plantao_node_rules::security::privacy::SignErasureList;
@@ -205,7 +206,7 @@ impl RotationFollower {
                     self.view(),
                     self.requests.consensus().progress().time,
                 )?;
-                let list = self.requests.sign_erasure_list(until)?;
+                let list = Privacy::new(&self.requests).sign_erasure_list(until)?;
                 let (listed, cluster_key) = (list.keys.len() as u64, Tag(list.cluster_key.0));
                 let signature = list.signature.as_slice().try_into()?;
                 Command::SignErasureList(SignErasureList(ListSignature {

@@ -5,6 +5,7 @@ use crate::keys::RootSlots;
 use plantao_node_base::work::blocking;
 use plantao_node_clinic::grpc::convert::{actor_id, key_id, optional, status};
 use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::privacy::Privacy;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::coded_status;
@@ -40,7 +41,8 @@ impl rpc::admin::KeyService for KeyServices {
         let operator = self.requests.operator(&peer_identity(&request)?.identity).map_err(to_status)?;
         let (message, cost) = (request.get_ref(), self.slots().map_err(to_status)?.cost());
         let _turn = self.stretching_permit.acquire().await;
-        let proposing = self.requests.propose_rotation(
+        let privacy = Privacy::new(&self.requests);
+        let proposing = privacy.propose_rotation(
             operator,
             (&message.paper, convert::rotation_cause(message)),
             convert::units(message),
@@ -62,7 +64,10 @@ impl rpc::admin::KeyService for KeyServices {
         let proposed = optional(&message.rotation_id, |id| key_id("rotation_id", id)).map_err(to_status)?;
         let person = optional(&message.confirm_person_id, |id| actor_id("confirm_person_id", id)).map_err(to_status)?;
         let _turn = self.stretching_permit.acquire().await;
-        let root = self.requests.decrypt_with_recovery_key(&message.paper, proposed).await.map_err(to_status)?;
+        let root = Privacy::new(&self.requests)
+            .decrypt_with_recovery_key(&message.paper, proposed)
+            .await
+            .map_err(to_status)?;
         if proposed.is_some() {
             let state = Arc::clone(self.requests.state());
             let stored = blocking(move || slots.store_next(root, &*state)).await.map_err(|_| to_status(Error::Busy))?;
@@ -70,13 +75,17 @@ impl rpc::admin::KeyService for KeyServices {
                 Status::internal(format!("the new root key cannot be stored: {error:#}; check the disk"))
             })?;
         }
-        self.requests
+        Privacy::new(&self.requests)
             .record_recovery_key_check(operator, proposed)
             .await
             .and_then(|noted| noted.confirmed())
             .map_err(to_status)?;
         if let Some(person) = person.filter(|_| proposed.is_none()) {
-            self.requests.vouch_for(operator, person).await.and_then(|done| done.confirmed()).map_err(to_status)?;
+            Privacy::new(&self.requests)
+                .vouch_for(operator, person)
+                .await
+                .and_then(|done| done.confirmed())
+                .map_err(to_status)?;
         }
         Ok(Response::new(v1::CheckPaperResponse {}))
     }

@@ -8,7 +8,7 @@ mod handover;
 mod history;
 mod policy;
 mod policy_driver;
-pub(crate) mod service;
+pub mod service;
 
 pub use election::{ElectionOutcome, force_election};
 pub use error::Error;

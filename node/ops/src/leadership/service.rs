@@ -87,7 +87,7 @@ impl rpc::admin::LeadService for LeadershipServices {
         let change = convert::parse_policy_change(request.change, self.requests.clock().now())
             .map_err(|error| status_of(&error))?;
         if let Some(node) = convert::absent_node(&request) {
-            self.check_absence(node).map_err(|refusal| crate::members::service::to_status(&refusal))?;
+            self.check_absence(node).map_err(|refusal| crate::members::convert::to_status(&refusal))?;
         }
         tracing::info!(?change, "an operator changes the leadership policy");
         let changed = leadership::change_policy(&self.requests, actor, change, request.reason).await;

@@ -12,7 +12,7 @@ use plantao_messages::lock::LockReason;
 use plantao_net::pki::locked_tls;
 use plantao_net::system::key_store::{KeyFolder, UnlockRequest};
 use plantao_node_base::work::{blocking, may_block};
-use plantao_node_clinic::board::PostedFact;
+use plantao_node_clinic::pipeline::board::PostedFact;
 use plantao_node_clinic::pipeline::handle::propose_as_node;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::ops::lock::rows::lock;

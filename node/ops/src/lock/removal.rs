@@ -14,7 +14,7 @@ use plantao_net::pki::locked_tls;
 use plantao_net::system::key_store::UnlockRequest;
 use plantao_net::transport::ClientTls;
 use plantao_node_base::work::blocking;
-use plantao_node_clinic::board::PostedFact;
+use plantao_node_clinic::pipeline::board::PostedFact;
 use plantao_node_clinic::pipeline::handle::Error;
 use plantao_node_clinic::state_machine::is_removed;
 use plantao_node_rules::{ClusterTime, NodeId, View, ViewFault, rows};

@@ -2,9 +2,10 @@
 
 use crate::erasure::{exposure_ended_at, left_at};
 use crate::lock::{LockSummary, Locks, TheftVerdict, UnlockEventKind};
-use plantao_node_clinic::board::PostedFact;
+use plantao_node_clinic::calls::Calls;
 use plantao_node_clinic::grpc::{caller, to_status};
 use plantao_node_clinic::people::convert::may_see_protection;
+use plantao_node_clinic::pipeline::board::PostedFact;
 use plantao_node_clinic::pipeline::handle::{Caller, Error};
 use plantao_node_clinic::state_machine::is_removed;
 use plantao_node_rules::security::privacy::KeyHolder;
@@ -48,7 +49,7 @@ impl rpc::public::LockService for Locks {
 }
 
 async fn authorize_role(locks: &Locks, caller: &Caller, is_allowed: fn(Role) -> bool) -> Result<Actor, Error> {
-    let actor = locks.requests().in_role(&locks.requests().caller(caller).await?, is_allowed)?;
+    let actor = locks.requests().in_role(&Calls::new(locks.requests()).caller(caller).await?, is_allowed)?;
     if is_allowed(actor.role) { Ok(actor) } else { Err(Error::Denied) }
 }
 

@@ -1,6 +1,6 @@
 //! Converts membership requests and plans between protobuf messages and domain types.
 
-use crate::cluster::convert::{NewJoinToken, join_token};
+use super::join::token::{NewJoinToken, join_token};
 use crate::members::{
     ChangeForecast, Members, MembershipOrder, MembershipRefusal, PendingChange, RemovalUrgency, WaitReason,
     peer_address,
@@ -19,16 +19,16 @@ use plantao_text::Phrase;
 use std::time::Duration;
 use tonic::{Code, Status};
 
-pub(super) fn millis(time: Duration) -> u64 {
+pub(crate) fn millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
-pub(super) fn layout_version(view: &dyn View) -> Result<u32, Error> {
+pub(crate) fn layout_version(view: &dyn View) -> Result<u32, Error> {
     Ok(rows::layout(view)?.version)
 }
 
 /// Counts the files that rely on `node`. Returns `None` if `node` is 0, which names no node.
-pub(super) async fn reliance(members: &Members, node: u64) -> Result<Option<v1::Reliance>, Error> {
+pub(crate) async fn reliance(members: &Members, node: u64) -> Result<Option<v1::Reliance>, Error> {
     if node == 0 {
         return Ok(None);
     }
@@ -37,7 +37,7 @@ pub(super) async fn reliance(members: &Members, node: u64) -> Result<Option<v1::
 }
 
 /// Whether `node` holds the root key, in which case its replacement will too.
-pub(super) fn has_root_key(view: &dyn View, node: u64) -> Result<bool, Error> {
+pub(crate) fn has_root_key(view: &dyn View, node: u64) -> Result<bool, Error> {
     Ok(rows::node(view, NodeId(node))?.ok_or(Error::NotFound(ObjectKind::Node))?.description.keyed)
 }
 
@@ -52,7 +52,7 @@ fn wire_role(value: DesiredRole) -> i32 {
 }
 
 /// Parses an operator's request to change the membership.
-pub(super) fn order(value: v1::ChangeMembersRequest) -> Result<MembershipOrder, Error> {
+pub(crate) fn order(value: v1::ChangeMembersRequest) -> Result<MembershipOrder, Error> {
     let change = |change: &v1::MemberChange| {
         let to = match change.to() {
             v1::Standing::Voter => DesiredRole::Voter,
@@ -84,7 +84,7 @@ pub(super) fn order(value: v1::ChangeMembersRequest) -> Result<MembershipOrder, 
 
 /// Generates a join token, and the command that reserves it for the replacement of one node.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-pub(super) fn replacement(
+pub(crate) fn replacement(
     value: &v1::PlanReplacementRequest,
     now: ClusterTime,
     entropy: &dyn Entropy,
@@ -105,7 +105,7 @@ pub(super) fn replacement(
 
 /// Returns the layout's version after a membership command, and whether the command changed anything.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-pub(super) fn layout_outcome(written: &WriteResult) -> Result<(u32, bool), Status> {
+pub(crate) fn layout_outcome(written: &WriteResult) -> Result<(u32, bool), Status> {
     match &written.outcome {
         Outcome::Confirmed { version, changed, .. } => Ok((*version, *changed)),
         Outcome::Rejected(rejection) => Err(to_status(&MembershipRefusal::Rules(rejection.clone()))),
@@ -122,7 +122,7 @@ pub(crate) fn to_status(refusal: &MembershipRefusal) -> Status {
 }
 
 /// Converts the effect of a membership change, whether only planned or already made.
-pub(super) fn forecast(
+pub(crate) fn forecast(
     value: &ChangeForecast,
     may_lose: usize,
     (layout_version, changed): (u32, bool),
@@ -139,7 +139,7 @@ pub(super) fn forecast(
 }
 
 /// Converts a membership step that is still pending.
-pub(super) fn wire_step(value: &PendingChange) -> v1::MemberStep {
+pub(crate) fn wire_step(value: &PendingChange) -> v1::MemberStep {
     let (state, lag_entries, files) = match value.wait {
         WaitReason::Next => (v1::StepState::Next, 0, 0),
         WaitReason::CatchingUp { lag } => (v1::StepState::CatchingUp, lag, 0),
@@ -156,7 +156,7 @@ pub(super) fn wire_step(value: &PendingChange) -> v1::MemberStep {
 }
 
 /// Lists every node that ever joined.
-pub(super) fn nodes(view: &dyn View, seen: &Seen, members: &Members) -> Result<Vec<v1::NodeStanding>, Error> {
+pub(crate) fn nodes(view: &dyn View, seen: &Seen, members: &Members) -> Result<Vec<v1::NodeStanding>, Error> {
     let standings = layout::effective_roles(view)?;
     let mut nodes = Vec::new();
     for (id, row) in rows::every_node(view)? {

@@ -8,9 +8,10 @@
 
 use crate::signals::links;
 use plantao_net::identity::Identity;
-use plantao_node_clinic::board::time_before;
-use plantao_node_clinic::outbox::PROVISIONAL_SPAN_MAX;
+use plantao_node_clinic::outbox::OutboxRequests;
+use plantao_node_clinic::pipeline::board::time_before;
 use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::provisional::settings::PROVISIONAL_SPAN_MAX;
 use plantao_node_rules::ops::upgrade::{LEVEL_5, level_reached_at};
 use plantao_node_rules::rows::DesiredRole;
 use plantao_node_rules::{ClusterTime, Interval, NodeId, View, rows};
@@ -76,8 +77,8 @@ impl LostOutboxes {
             let Some(Interval { start, end }) = self.silence(node, departure)? else { continue };
             // A node cannot have accepted provisional work before it joined, or at an older format level.
             let period = Interval { start: start.max(row.joined_at).max(since), end };
-            if period.start < period.end && !requests.has_noted_lost_outbox(node)? {
-                requests.note_lost_outbox(&self.identity, node, unit, period).await?;
+            if period.start < period.end && !OutboxRequests::new(&requests).has_noted_lost_outbox(node)? {
+                OutboxRequests::new(&requests).note_lost_outbox(&self.identity, node, unit, period).await?;
                 info!(node = node.0, "an unresponsive node has left the cluster; its provisional work may be lost");
             }
         }

@@ -10,7 +10,7 @@
 //! `judge` decides whether a change or an absence is safe, whoever asks. `departures` counts the files that rely on a node that leaves.
 //! `lost_outboxes` tells people when a node leaves while it is silent.
 
-mod convert;
+pub(crate) mod convert;
 mod departures;
 pub mod join;
 mod judge;
@@ -18,7 +18,6 @@ mod lost_outboxes;
 mod plan;
 pub mod quorum;
 mod reconcile;
-pub(crate) mod service;
 mod settings;
 
 pub use judge::{MembershipRefusal, RemovalUrgency};

@@ -8,7 +8,9 @@ use crate::health::deadlines::Deadline;
 use plantao_messages::Lang::PtBr;
 use plantao_messages::deadlines as say;
 use plantao_net::archive::DAY_MS;
+use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::provisional::majority::Majority;
 use plantao_node_rules::base::codec;
 use plantao_node_rules::ops::backup::active_mail;
 use plantao_node_rules::ops::notices::Notice;
@@ -63,7 +65,7 @@ impl Notices {
         }
         let (mut all, leads) =
             (deadlines.of_own_outbox(PtBr)?, condition.is_confirmed && self.requests.consensus().is_leader());
-        let (report, now) = (self.requests.outbox_report()?, self.now());
+        let (report, now) = (OutboxRequests::new(&self.requests).outbox_report()?, self.now());
         let notice = |id, (subject, body)| Notice { id, at: now, subject, body, ..Notice::default() };
         let mut due =
             Vec::from_iter(all.first().filter(|work| report.is_extended && work.at_ms > now.millis()).map(|work| {
@@ -97,7 +99,9 @@ impl Notices {
             (Some("silent"), Some(node)) => deadlines.of_silent_unit(PtBr, node, since)?,
             (Some("alone"), Some(node)) if is_unit(node)?.is_none() => deadlines.of_silent_units(PtBr)?,
             // It may not take provisional work yet.
-            (Some("alone"), Some(node)) if self.requests.outbox_report()?.cut_off_since.is_none() => {
+            (Some("alone"), Some(node))
+                if OutboxRequests::new(&self.requests).outbox_report()?.cut_off_since.is_none() =>
+            {
                 deadlines.of_silent_unit(PtBr, node, since)?
             }
             (Some("alone"), _) => deadlines.of_own_outbox(PtBr)?,
@@ -108,7 +112,7 @@ impl Notices {
             format!("\nPrazo: {title}.\n{rest}\n")
         };
         let has_term = all.iter().any(|one| one.id.starts_with("unheard"))
-            || self.requests.limit_for(self.requests.accept_for_ms()).is_some();
+            || Majority::new(&self.requests).limit_for(Majority::new(&self.requests).accept_for_ms()).is_some();
         // The notice and its row share 16 KiB.
         Ok(all.iter().take(10).map(line).chain((!has_term).then(|| format!("\n{}", say::NO_DEADLINE))).collect())
     }

@@ -36,9 +36,9 @@ use downtime::{Downtime, Observation};
 use plantao_messages::notices as say;
 use plantao_messages::notices::ProblemNotice;
 use plantao_net::identity::Identity;
-use plantao_node_clinic::board::PostedFact;
-use plantao_node_clinic::board::time_before;
+use plantao_node_clinic::pipeline::board::{PostedFact, time_before};
 use plantao_node_clinic::pipeline::handle::{Error, Requests, propose_as_node};
+use plantao_node_clinic::pipeline::provisional::majority::Majority;
 use plantao_node_rules::ops::backup::active_mail;
 use plantao_node_rules::ops::notices::{Notice, NoticeIncident, QueueNotice, TopicState};
 use plantao_node_rules::{ClusterTime, Command, Interval, rows};
@@ -162,7 +162,7 @@ impl Notices {
         if !self.outages.condition().is_confirmed {
             return Ok(());
         }
-        let term = requests.accept_for_ms().map(|ms| ms.to_string()).unwrap_or_default();
+        let term = Majority::new(requests).accept_for_ms().map(|ms| ms.to_string()).unwrap_or_default();
         PostedFact::OutboxTimeLimit(node).post(term, requests, &self.identity).await?;
         let (posted, _) = PostedFact::WebAppAddress(node).read(requests.view())?.unwrap_or_default();
         let former = posted.split(' ').next().unwrap_or_default();

@@ -11,6 +11,7 @@ use plantao_messages::notices as say;
 use plantao_net::transport;
 use plantao_net::transport::Network;
 use plantao_node_base::config::address::is_loopback;
+use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_rules::Interval;
 use plantao_node_rules::ops::backup::{active_mail, is_mail_held};
 use plantao_node_rules::ops::notices::Notice;
@@ -107,7 +108,8 @@ impl Notices {
 
     /// The mail server is the one host outside the cluster that a cut-off unit may call to test its internet link.
     pub(super) async fn check_internet(&self) {
-        let is_cut_off = || self.requests.outbox_report().is_ok_and(|report| report.cut_off_since.is_some());
+        let is_cut_off =
+            || OutboxRequests::new(&self.requests).outbox_report().is_ok_and(|report| report.cut_off_since.is_some());
         loop {
             let server = active_mail(self.requests.view()).unwrap_or_default().server;
             if !server.is_empty() && !is_loopback(&server) && is_cut_off() {

@@ -1,8 +1,8 @@
 //! The admin service for e-mail settings, and for the web apps that a node monitors.
 
 use super::convert;
-use crate::cluster::convert::propose_for_operator;
 use crate::notices::{Notices, monitor_origin, smtp};
+use crate::operator::propose_for_operator;
 use plantao_node_clinic::grpc::convert::status;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;

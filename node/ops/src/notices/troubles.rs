@@ -12,7 +12,8 @@ use crate::signals::web_apps::{PAGE_SILENT, Reachability};
 use crate::signals::{links, mail_check};
 use plantao_messages::claims::Claim;
 use plantao_messages::notices::ProblemNotice;
-use plantao_node_clinic::board::time_before;
+use plantao_node_clinic::outbox::OutboxRequests;
+use plantao_node_clinic::pipeline::board::time_before;
 use plantao_node_clinic::pipeline::handle::{Error, Requests};
 use plantao_node_raft::consensus::{MemberStatus, RaftStatus};
 use plantao_node_rules::{NodeId, rows};
@@ -172,7 +173,7 @@ impl<'a> TroubleScan<'a> {
 }
 
 fn waiting(requests: &Requests) -> Result<OutboxBacklog, Error> {
-    let report = requests.outbox_report()?;
+    let report = OutboxRequests::new(requests).outbox_report()?;
     let delivered = report.round.confirmed + report.round.held;
     Ok(OutboxBacklog { requests: report.requests, files: report.files, file_bytes: report.file_bytes, delivered })
 }

@@ -10,7 +10,7 @@ use super::courier::MailSender;
 use crate::health::claims::causes::CANNOT_RUN;
 use crate::health::claims::steadiness::RecentOutages;
 use plantao_messages::notices::ProblemNotice;
-use plantao_node_clinic::board::time_before;
+use plantao_node_clinic::pipeline::board::time_before;
 use plantao_node_clinic::pipeline::handle::Error;
 use plantao_node_raft::consensus::MemberStatus;
 use plantao_node_rules::base::codec;

@@ -5,6 +5,7 @@
 
 use plantao_messages::notices as say;
 use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::privacy::Privacy;
 use plantao_node_rules::ops::notices::{Notice, SensitiveKind};
 use plantao_node_rules::{ClusterTime, Role};
 use plantao_node_store::chunks::bandwidth::zone::Zone;
@@ -55,7 +56,7 @@ pub(crate) fn with_wording(notice: Notice, zone: &Zone) -> Notice {
 /// The signed erasure list, for the notice that announces it.
 pub(super) fn attachment(notice: &Notice, requests: &Requests) -> Option<String> {
     notice.change.filter(|change| change.kind == SensitiveKind::ErasuresListed)?;
-    Some(requests.signed_erasure_list().ok()??.text())
+    Some(Privacy::new(requests).signed_erasure_list().ok()??.text())
 }
 
 pub(super) fn format_time(zone: &Zone, time: ClusterTime) -> String {

@@ -8,7 +8,7 @@ use plantao_node_clinic::grpc::convert::{
 };
 use plantao_node_clinic::grpc::validate::line;
 use plantao_node_clinic::pipeline::handle::{Draft, Error, ReadContext, Requests};
-use plantao_node_clinic::privacy::LegalHold;
+use plantao_node_clinic::privacy::{LegalHold, Privacy};
 use plantao_node_rules::clinic::audit::Action;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::model::wait_clock;
@@ -80,7 +80,7 @@ pub(super) fn destroyed_draft(request: &v1::DeclareDestroyedRequest) -> Checked<
 }
 
 pub(super) async fn privacy(requests: &Requests, (actor, reading): ReadContext) -> Checked<v1::GetPrivacyResponse> {
-    requests.authorize_privacy(&actor, Action::Read).await?;
+    Privacy::new(requests).authorize_privacy(&actor, Action::Read).await?;
     let view = &**requests.state();
     let head = rows::privacy_head(view)?;
     Ok(v1::GetPrivacyResponse {
@@ -97,7 +97,7 @@ pub(super) async fn erasures(
     (actor, reading): ReadContext,
     request: &v1::ListErasuresRequest,
 ) -> Checked<v1::ListErasuresResponse> {
-    requests.authorize_privacy(&actor, Action::Read).await?;
+    Privacy::new(requests).authorize_privacy(&actor, Action::Read).await?;
     let (size, token) = page(request.page.as_ref())?;
     let number = |token: &[u8]| {
         token.try_into().map(u32::from_be_bytes).or(invalid("page.token", Phrase("service-not-valid-token-of-list")))
@@ -116,7 +116,7 @@ pub(super) async fn report(
     (actor, reading): ReadContext,
     number: u32,
 ) -> Checked<v1::GetErasureReportResponse> {
-    requests.authorize_privacy(&actor, Action::Read).await?;
+    Privacy::new(requests).authorize_privacy(&actor, Action::Read).await?;
     let view = &**requests.state();
     let row = rows::erasure(view, number)?.ok_or(Error::NotFound(ObjectKind::Erasure))?;
     let Some(report) = ErasureReport::build(view, row)? else {
@@ -140,12 +140,13 @@ pub(super) async fn erasure_list(
     requests: &Requests,
     (actor, reading): ReadContext,
 ) -> Checked<v1::GetErasureListResponse> {
-    requests.authorize_privacy(&actor, Action::Read).await?;
+    Privacy::new(requests).authorize_privacy(&actor, Action::Read).await?;
     let view = &**requests.state();
     if is_list_unchecked(view)? {
         return invalid("list", Phrase("service-after-restore"));
     }
-    let list = requests.sign_erasure_list(erasure_list_complete_until(view, requests.consensus().progress().time)?)?;
+    let list = Privacy::new(requests)
+        .sign_erasure_list(erasure_list_complete_until(view, requests.consensus().progress().time)?)?;
     Ok(v1::GetErasureListResponse { as_of: as_of(&reading, requests.node()), list: list.text() })
 }
 
@@ -155,7 +156,7 @@ pub(super) async fn retention(
     request: &v1::GetRetentionRequest,
 ) -> Checked<v1::GetRetentionResponse> {
     let mut answer = v1::GetRetentionResponse { as_of: as_of(&reading, requests.node()), ..Default::default() };
-    match requests.retention(&actor, patient_id("patient_id", &request.patient_id)?).await? {
+    match Privacy::new(requests).retention(&actor, patient_id("patient_id", &request.patient_id)?).await? {
         Ok((found, holds)) => {
             answer.retention = Some(wire_retention(&**requests.state(), &found)?);
             answer.holds = holds.into_iter().map(hold).collect();
@@ -171,7 +172,7 @@ pub(super) async fn expired(
     request: &v1::ListExpiredRequest,
 ) -> Checked<v1::ListExpiredResponse> {
     let (size, after) = page_of_patients(request.page.as_ref())?;
-    let (found, last) = requests.expired(&actor, after, size).await?;
+    let (found, last) = Privacy::new(requests).expired(&actor, after, size).await?;
     Ok(v1::ListExpiredResponse {
         as_of: as_of(&reading, requests.node()),
         expired: found.iter().map(|one| wire_retention(&**requests.state(), one)).collect::<Checked<_>>()?,
@@ -185,7 +186,7 @@ pub(super) async fn holds(
     request: &v1::ListHoldsRequest,
 ) -> Checked<v1::ListHoldsResponse> {
     let (size, after) = page_of_patients(request.page.as_ref())?;
-    let found = requests.holds(&actor, after, size).await?;
+    let found = Privacy::new(requests).holds(&actor, after, size).await?;
     Ok(v1::ListHoldsResponse {
         as_of: as_of(&reading, requests.node()),
         next_page_token: next_page_token_of(&found, size, |one| wire(one.patient.as_bytes())),

@@ -1,8 +1,8 @@
 //! Retention, legal holds, erasures, and the manager's part of a key rotation.
 
 use super::{convert as wire, convert_keys};
-use plantao_node_clinic::grpc::PublicServices;
-use plantao_node_clinic::grpc::to_status;
+use plantao_node_clinic::grpc::{PublicServices, to_status};
+use plantao_node_clinic::privacy::Privacy;
 use plantao_node_clinic::writes;
 use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
@@ -67,7 +67,7 @@ writes! {
         request: Request<v1::LoadErasureListRequest>,
     ) -> Result<Response<v1::LoadErasureListResponse>, Status> {
         let (actor, _) = self.begin_read(&request, None).await?;
-        let loaded = self.requests().load_erasure_list(&actor, &request.get_ref().list).await.map_err(to_status)?;
+        let loaded = Privacy::new(self.requests()).load_erasure_list(&actor, &request.get_ref().list).await.map_err(to_status)?;
         Ok(Response::new(v1::LoadErasureListResponse {
             verified: loaded.is_verified,
             until_ms: loaded.until_ms,

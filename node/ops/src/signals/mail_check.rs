@@ -3,7 +3,7 @@
 //! The file `mail-check` carries it over a restart, so a node that keeps restarting does not keep trying a wrong password.
 
 use minicbor::{Decode, Encode};
-use plantao_node_clinic::board::time_before;
+use plantao_node_clinic::pipeline::board::time_before;
 use plantao_node_rules::ClusterTime;
 use plantao_node_rules::base::codec;
 use plantao_node_rules::ops::notices::{MailSettings, Notice, Password};

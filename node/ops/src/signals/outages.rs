@@ -7,8 +7,9 @@
 
 use plantao_net::identity::Identity;
 use plantao_node_base::work::{TaskHandle, blocking};
-use plantao_node_clinic::board::time_before;
+use plantao_node_clinic::pipeline::board::time_before;
 use plantao_node_clinic::pipeline::handle::{Requests, propose_as_node};
+use plantao_node_clinic::pipeline::provisional::majority::Majority;
 use plantao_node_raft::consensus::DiskFault;
 use plantao_node_rules::ops::notices::Outage;
 use plantao_node_rules::{ClusterTime, Command, Interval};
@@ -61,7 +62,7 @@ impl Outages {
         let confirmed_at = read_number(&file).map(ClusterTime::saturating_from_millis);
         if let Some(at) = confirmed_at {
             let waited_ms = read_number(&waited_file(&file)).map_or(0, |until| until.saturating_sub(at.millis()));
-            requests.restore_contact(at, Duration::from_millis(waited_ms.try_into().unwrap_or(0)));
+            Majority::new(&requests).restore_contact(at, Duration::from_millis(waited_ms.try_into().unwrap_or(0)));
         }
         let state = OutageState { working_since: None, waiting_since: Some(Instant::now()), confirmed_at };
         Self { requests, identity, file, state: Arc::new(Mutex::new(state)), off_since: confirmed_at }
@@ -117,7 +118,8 @@ impl Outages {
                 let confirmed_at = self.state().confirmed_at.filter(|_| saved.elapsed() >= TRY_EVERY);
                 if let Some(at) = confirmed_at {
                     let waited_ms =
-                        i64::try_from(self.requests.uptime_since_confirmation().as_millis()).unwrap_or(i64::MAX);
+                        i64::try_from(Majority::new(&self.requests).uptime_since_confirmation().as_millis())
+                            .unwrap_or(i64::MAX);
                     let file = waited_file(&self.file);
                     files.change(move || write_number(&file, at.millis().saturating_add(waited_ms))).await;
                     (saved, has_waited) = (Instant::now(), true);
@@ -127,7 +129,7 @@ impl Outages {
             if let Some(outage) = self.end_wait(now) {
                 let _ = measured.try_send(outage);
             }
-            self.requests.record_read_confirmed(now);
+            Majority::new(&self.requests).record_read_confirmed(now);
             let file = self.file.clone();
             let save = move || {
                 write_number(&file, now.millis());
@@ -146,7 +148,7 @@ impl Outages {
             };
             let since = Instant::now() - silence;
             self.state().waiting_since = Some(since);
-            self.requests.record_read_waiting(since);
+            Majority::new(&self.requests).record_read_waiting(since);
         }
     }
 

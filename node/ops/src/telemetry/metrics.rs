@@ -6,8 +6,9 @@ use metrics::{counter, gauge};
 use plantao_node_clinic::directory::units;
 use plantao_node_clinic::images::maintenance::{ChunkMaintenance, ImagesReport};
 use plantao_node_clinic::metrics::*;
-use plantao_node_clinic::outbox::{MirrorState, OutboxState};
+use plantao_node_clinic::outbox::{MirrorState, OutboxRequests};
 use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::provisional::state::OutboxState;
 use plantao_node_raft::consensus::{RaftRole, RaftStatus};
 use plantao_node_raft::transport::ReloadStatus;
 use std::path::PathBuf;
@@ -103,7 +104,7 @@ pub async fn watch_node(requests: Requests, certificate: watch::Receiver<ReloadS
 
 /// Refreshes the gauges about provisional work. Ignores a read error, because an unreadable state stops the node.
 fn refresh_provisional_work(requests: &Requests) {
-    if let Ok(outbox) = requests.outbox_report() {
+    if let Ok(outbox) = OutboxRequests::new(requests).outbox_report() {
         let age_ms = outbox.oldest.map_or(0, |oldest| requests.consensus().cluster_time().millis() - oldest.millis());
         gauge!(OUTBOX_ACCEPTING).set(u8::from(outbox.state == OutboxState::Accepting));
         gauge!(OUTBOX_REQUESTS).set(outbox.requests);

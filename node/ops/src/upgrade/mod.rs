@@ -2,4 +2,4 @@
 
 mod convert;
 pub mod level;
-pub(crate) mod service;
+pub mod service;

@@ -2,26 +2,27 @@
 //! rise.
 
 use super::convert;
-use crate::health::about::NodeComponents;
 use crate::upgrade::level::Upgrades;
 use plantao_node_base::work;
 use plantao_node_clinic::grpc::convert::status as status_of;
 use plantao_node_clinic::pipeline::handle::Requests;
 use plantao_node_raft::transport::peer_identity;
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;
+use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
 #[derive(Clone)]
 pub struct UpgradeServices {
     requests: Requests,
     upgrades: Upgrades,
-    about: NodeComponents,
+    node: Arc<NodeIdentity>,
 }
 
 impl UpgradeServices {
-    pub fn new(requests: Requests, upgrades: Upgrades, about: NodeComponents) -> Self {
-        Self { requests, upgrades, about }
+    pub fn new(requests: Requests, upgrades: Upgrades, node: Arc<NodeIdentity>) -> Self {
+        Self { requests, upgrades, node }
     }
 }
 
@@ -30,7 +31,7 @@ impl rpc::admin::UpgradeService for UpgradeServices {
         let upgrade_status = self.upgrades.survey_nodes().await.map_err(|error| status_of(&error))?;
         let status = self.requests.consensus().status();
         Ok(Response::new(v1::GetUpgradeResponse {
-            cluster_name: self.about.node.cluster_name.clone(),
+            cluster_name: self.node.cluster_name.clone(),
             node_id: status.node,
             leader_id: status.leader.unwrap_or(0),
             term: status.term,

@@ -6,11 +6,12 @@ use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_fhir::purpose_code;
 use plantao_json::{Object, object};
-use plantao_node_clinic::outbox::{OutboxAction, OutboxEntry};
 use plantao_node_clinic::pipeline::handle::{DemographicsContent, Draft, Error};
+use plantao_node_clinic::pipeline::provisional::entry::OutboxEntry;
 use plantao_node_rules::Command;
 use plantao_node_rules::clinic::agenda::{BookingAmendment, Slot};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
+use plantao_node_rules::clinic::provisional::OutboxAction;
 use plantao_node_rules::rows::{PendingRow, prefix};
 use plantao_node_store::storage::fs::create_dir_durably;
 

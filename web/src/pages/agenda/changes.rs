@@ -188,7 +188,7 @@ fn of_blocks(name: &str) -> ChangeRow {
     }
 }
 
-/// The list holds no clinical text, because it is printed and lies on a desk.
+/// The list holds no clinical text, because it is printed and lies in the open.
 fn of_chart(last: &v1::Change, req: &StaffRequest) -> ChangeRow {
     let action = if last.action == "commit" { "criou".to_owned() } else { words::translate_audit_key(&last.action) };
     let chart = format!("/prontuario?paciente={}", id_text(&last.patient_id));

@@ -211,7 +211,7 @@ async fn add_note(req: &StaffRequest) -> Result<(), Problem> {
     Err(Problem::id_in_use())
 }
 
-/// Returns the note's time: the current time, or the earlier time typed for a note that is copied in from paper.
+/// Returns the note's time: the current time, or the earlier time typed for a note that is copied from handwriting.
 fn authored_ms(req: &StaffRequest) -> Result<i64, Problem> {
     let (fields, now) = (&req.http.fields, time::now_ms());
     if !fields.has("data") && !fields.has("horario") {

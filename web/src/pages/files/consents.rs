@@ -220,7 +220,7 @@ pub(super) async fn with_what_was_saved(req: &StaffRequest, consent: Id, problem
     }
 }
 
-/// Registers a consent that was signed on paper.
+/// Registers a consent that was signed by hand.
 pub(crate) async fn grant(
     req: &StaffRequest,
     id: Id,

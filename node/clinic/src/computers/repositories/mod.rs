@@ -11,12 +11,13 @@ mod allowance;
 mod convert;
 mod error;
 mod reports;
-pub(crate) mod service;
+pub mod service;
 mod store;
 
 pub use error::RepositoryError;
 pub use store::IncomingFile;
 
+use super::ComputerAccounts;
 use crate::computers::accounts::is_password_of;
 use crate::images::Images;
 use crate::pipeline::handle;
@@ -79,7 +80,7 @@ impl Repositories {
     /// Records this node as a backup server, unless the rows already have the same entry.
     ///
     /// # Errors
-    /// As [`Requests::write`].
+    /// As `Calls::write`.
     pub async fn register_server(&self, server: ResticServerRow) -> Result<(), RepositoryError> {
         let known = computers::rows::servers(self.requests().view())?;
         if !known.iter().any(|(node, row)| *node == self.images.node() && *row == server) {
@@ -103,7 +104,7 @@ impl Repositories {
         let mut first_number = 0;
         if kind == FileKind::Key {
             self.count_run(&computer)?;
-            self.requests().audit_repository_open(&computer).await?;
+            ComputerAccounts::new(self.requests()).audit_repository_open(&computer).await?;
             first_number = computers::first_key_number(self.requests().view(), &computer)?;
         }
         let page = computers::rows::files(self.requests().view(), (computer.id, kind), after, PAGE_ROWS_MAX)?;
@@ -212,7 +213,7 @@ impl Repositories {
         let key = requests.key_of_owner(owner).await?;
         match &row.content {
             FileContent::Small(frame) => {
-                Ok(Bytes::copy_from_slice(&requests.decrypt_small_file(&key, computer, frame)?))
+                Ok(Bytes::copy_from_slice(&ComputerAccounts::new(requests).decrypt_small_file(&key, computer, frame)?))
             }
             FileContent::Chunks(upload) => {
                 let part = rows::part(requests.view(), PartId { upload: *upload, part: 0 })?;

@@ -2,6 +2,7 @@
 //! file takes no disk space.
 
 use super::{Repositories, RepositoryError, ResticAccess};
+use crate::computers::ComputerAccounts;
 use crate::images::chunks::placement;
 use crate::images::{ChunkReceipt, Error, StoreChunkError};
 use crate::pipeline::handle;
@@ -132,7 +133,11 @@ impl Repositories {
             FileAdmission::Known(_) => NewFileContent::Known,
             FileAdmission::New if file.kind.is_small() => {
                 self.count_run(&computer)?;
-                NewFileContent::Small(self.requests().encrypt_small_file(&key, &computer, &pieces.concat()))
+                NewFileContent::Small(ComputerAccounts::new(self.requests()).encrypt_small_file(
+                    &key,
+                    &computer,
+                    &pieces.concat(),
+                ))
             }
             FileAdmission::New => NewFileContent::Chunks(self.write_chunks(&computer, &key, pieces).await?),
         };

@@ -1,18 +1,9 @@
-//! Converts between protobuf messages and domain types, which no other part of the public services does. This file has
-//! what all calls share: ids, times, pages, errors and write outcomes. Each service has a submodule for its own
-//! messages.
+//! Converts what all calls share between protobuf messages and domain types: ids, times, pages, errors and write outcomes.
+//! Each feature converts its own messages.
 
 mod client_clock;
 pub(crate) mod gaps;
 
-pub(crate) use crate::agenda::convert::*;
-pub(crate) use crate::audit::convert::*;
-pub use crate::audit::convert::{audit_entry, role};
-pub(crate) use crate::directory::convert::*;
-pub use crate::fuzzing::*;
-pub(crate) use crate::patients::consents::convert::*;
-pub(crate) use crate::patients::convert::*;
-pub(crate) use crate::records::convert::*;
 pub use gaps::*;
 
 use crate::pipeline::handle::{Consistency, Error, ReadPosition, RequestHeader, WriteResult};
@@ -282,6 +273,20 @@ pub fn interval(from_ms: i64, to_ms: i64) -> Checked<Interval> {
 
 pub fn order(newest_first: bool) -> Order {
     if newest_first { Order::Descending } else { Order::Ascending }
+}
+
+pub fn role(role: Role) -> &'static str {
+    match role {
+        Role::Reception => "reception",
+        Role::Clinician => "clinician",
+        Role::Finance => "finance",
+        Role::Manager => "manager",
+        Role::Operator => "operator",
+        Role::Auditor => "auditor",
+        Role::Dpo => "dpo",
+        Role::Integration => "integration",
+        Role::Node => "node",
+    }
 }
 
 #[cfg(test)]

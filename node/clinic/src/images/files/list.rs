@@ -1,17 +1,21 @@
 //! Lists images and documents for staff, and encrypts the reason of a withdrawal.
 
-use crate::images::access::{REASON_VERSION, binding};
+use crate::images::Files;
 use crate::pipeline::content::ImageContent;
-use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::frames::REASON_VERSION;
+use crate::pipeline::frames::image_binding;
+use crate::pipeline::handle::Error;
+use crate::pipeline::profiles::Profiles;
+use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::read::page_across_registrations;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::images;
-use plantao_node_rules::clinic::images::{FileCategory, WithdrawFile};
+use plantao_node_rules::clinic::images::FileCategory;
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{ImageCursor, ImageRow};
-use plantao_node_rules::{Actor, ActorId, Command, ImageId, PatientId, Rejection, Role, UnitId, rows};
+use plantao_node_rules::{Actor, ActorId, ImageId, PatientId, Rejection, Role, UnitId, rows};
 use std::collections::BTreeSet;
 
 /// Whose files a list shows.
@@ -68,13 +72,13 @@ pub struct FilesPage {
     pub next: Option<ImageCursor>,
 }
 
-impl Requests {
+impl Files<'_> {
     /// Returns a page of files, audited as one read. Reception and the data protection officer may not read the chart: they get
     /// the signed consent forms, and the documents that they added themselves.
     ///
     /// # Errors
     /// See [`Error`].
-    pub async fn files(&self, actor: &Actor, query: FilesQuery) -> Result<FilesPage, Error> {
+    pub(crate) async fn files(&self, actor: &Actor, query: FilesQuery) -> Result<FilesPage, Error> {
         let is_chart = matches!(query.of, FileOwner::Documents(_));
         // A professional who also works at reception keeps reception's view of a chart that is closed to them.
         let is_closed = match query.of {
@@ -122,7 +126,7 @@ impl Requests {
             }
         };
         let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
-        if self.is_overdue_for(actor) {
+        if Majority::new(self).is_overdue_for(actor) {
             return Err(Error::CutOffTooLong);
         }
         self.authorize_read(actor, module, unit, Object::Many, Some(patient)).await?;
@@ -161,7 +165,7 @@ impl Requests {
         let reason =
             match row.withdrawal.as_ref().and_then(|withdraw_file_command| withdraw_file_command.reason.as_ref()) {
                 Some(frame) => {
-                    let reason = self.decrypt(&key, binding(row.owner(), &id, REASON_VERSION), frame)?;
+                    let reason = self.decrypt(&key, image_binding(row.owner(), &id, REASON_VERSION), frame)?;
                     String::from_utf8_lossy(&reason).into_owned()
                 }
                 None => String::new(),
@@ -175,7 +179,7 @@ impl Requests {
         let people: BTreeSet<ActorId> =
             files.iter().flat_map(|file| [Some(file.row.sent_by), withdrawer(file)]).flatten().collect();
         for person in people {
-            let name = self.name_of(person)?;
+            let name = Profiles::new(self).name_of(person)?;
             for file in files.iter_mut() {
                 if file.row.sent_by == person {
                     file.sender.clone_from(&name);
@@ -186,13 +190,5 @@ impl Requests {
             }
         }
         Ok(())
-    }
-
-    /// Builds the command that withdraws a file. It encrypts the reason with the key of the file's owner.
-    pub(crate) async fn withdraw_file_command(&self, image: ImageId, reason: &str) -> Result<Command, Error> {
-        let row = self.existing_row(ObjectKind::Image, |view| rows::image(view, image)).await?;
-        let key = self.key_of_owner(row.owner()).await?;
-        let reason = self.encrypt(&key, binding(row.owner(), &image, REASON_VERSION), reason.as_bytes());
-        Ok(Command::WithdrawFile(WithdrawFile { image, reason: Some(reason) }))
     }
 }

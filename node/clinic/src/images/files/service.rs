@@ -1,9 +1,9 @@
 //! Lists, withdraws and restores images and documents.
 
 use super::convert::{query, removal_draft, restoration_draft, wire_file, withdrawal_draft};
-use crate::grpc::PublicServices;
 use crate::grpc::convert::Checked;
-use crate::grpc::{convert, to_status};
+use crate::grpc::{PublicServices, convert, to_status};
+use crate::images::Files;
 use crate::writes;
 use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
@@ -20,7 +20,7 @@ writes! {
     ) -> Result<Response<v1::ListFilesResponse>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
         let query = query(request.get_ref()).map_err(to_status)?;
-        let page = requests.files(&actor, query).await.map_err(to_status)?;
+        let page = Files::new(&requests).files(&actor, query).await.map_err(to_status)?;
         let files = page.files.into_iter().map(|file| wire_file(file, &requests));
         let next = page.next.map(|next| convert::page_token(next.at, next.image.as_bytes()));
         Ok(Response::new(v1::ListFilesResponse {

@@ -4,9 +4,13 @@
 
 use crate::images::error::Error;
 use crate::images::{FinishResult, Images};
-use crate::outbox::{FileParts, OutboxEntry, QueuedEntry, WaitingFile, derived_id};
+use crate::outbox::{FileParts, OutboxRequests};
 use crate::pipeline::handle;
 use crate::pipeline::handle::node_envelope;
+use crate::pipeline::provisional::derived_id;
+use crate::pipeline::provisional::entry::{OutboxEntry, WaitingFile};
+use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::queue::QueuedEntry;
 use plantao_node_base::entropy::random;
 use plantao_node_rules::clinic::images::NewImage;
 use plantao_node_rules::clinic::provisional::{DeliveryVerdict, has_lost_access};
@@ -29,10 +33,10 @@ pub async fn deliver_files(images: Images) {
     loop {
         sleep(pause).await;
         let mut failure = None;
-        for waiting in requests.files_to_deliver() {
+        for waiting in OutboxRequests::new(&requests).files_to_deliver() {
             failure = images.process_waiting_file(&waiting).await.err().or(failure);
         }
-        pause = match failure.filter(|_| requests.has_majority()) {
+        pause = match failure.filter(|_| Majority::new(&requests).has_majority()) {
             Some(error) => {
                 warn!(%error, code = error.code(), "a file in the outbox is not delivered yet");
                 (pause * 2).min(PAUSE_MAX)
@@ -45,22 +49,22 @@ pub async fn deliver_files(images: Images) {
 impl Images {
     async fn process_waiting_file(&self, waiting: &Arc<QueuedEntry>) -> Result<(), Error> {
         let requests = self.requests();
-        let entry = requests.with_unique_id(&waiting.entry)?;
+        let entry = OutboxRequests::new(requests).with_unique_id(&waiting.entry)?;
         let fate = || Ok::<_, Error>(rows::request_result(requests.view(), entry.origin.request)?.map(|row| row.state));
         if let (before @ (None | Some(DeliveryState::Resolved)), Some(file)) = (fate()?, entry.file())
-            && requests.has_majority()
+            && Majority::new(requests).has_majority()
         {
             let verdict = self.deliver_file(&entry, (FileParts::of(&waiting.entry, file), file), before).await?;
-            requests.note_delivery(self.identity(), &entry, verdict).await?;
+            OutboxRequests::new(requests).note_delivery(self.identity(), &entry, verdict).await?;
             if before.is_none() {
-                requests.count_delivered(&entry)?;
+                OutboxRequests::new(requests).count_delivered(&entry)?;
             }
         }
         match fate()? {
-            None | Some(DeliveryState::Resolved) => requests.set_file_held(waiting, false).await?,
-            Some(DeliveryState::Held { .. }) => requests.set_file_held(waiting, true).await?,
+            None | Some(DeliveryState::Resolved) => OutboxRequests::new(requests).set_file_held(waiting, false).await?,
+            Some(DeliveryState::Held { .. }) => OutboxRequests::new(requests).set_file_held(waiting, true).await?,
             Some(DeliveryState::Confirmed { .. } | DeliveryState::Discarded | DeliveryState::Refused { .. }) => {
-                requests.remove_delivered(waiting).await?
+                OutboxRequests::new(requests).remove_delivered(waiting).await?
             }
         }
         Ok(())
@@ -73,16 +77,20 @@ impl Images {
         before: Option<DeliveryState>,
     ) -> Result<DeliveryVerdict, Error> {
         let (requests, is_approved) = (self.requests(), before.is_some());
-        let (view, hold) = (requests.view(), |code| Ok(requests.hold_as_pending(entry, code, None)?));
+        let (view, hold) =
+            (requests.view(), |code| Ok(OutboxRequests::new(requests).hold_as_pending(entry, code, None)?));
         requests.catch_up_committed().await?;
-        let mut image =
-            if is_approved { requests.as_approved(&file.image)? } else { requests.without_lost_visit(&file.image)? };
+        let mut image = if is_approved {
+            OutboxRequests::new(requests).as_approved(&file.image)?
+        } else {
+            OutboxRequests::new(requests).without_lost_visit(&file.image)?
+        };
         // The unit and the cluster may have used one id for different files. On approval, the unit's file gets a derived id.
         let own = ImageId::from_bytes(derived_id("beside", &[entry.origin.request.as_bytes()]));
         for id in [image.image, own] {
             image.image = id;
             let Some(row) = rows::image(view, id)? else { break };
-            match requests.is_same_file(&image, &row, &file.found.sha256) {
+            match OutboxRequests::new(requests).is_same_file(&image, &row, &file.found.sha256) {
                 Ok(true) => return Ok(DeliveryVerdict::Confirmed(1)),
                 Ok(false) if is_approved && id != own => {}
                 Ok(false) => return hold(Rejection::Exists { what: ObjectKind::Image }.code()),
@@ -121,13 +129,13 @@ impl Images {
         written.confirmed()?;
         let mut next = opened.map_or(0, |view| view.next);
         while next < file.chunks() {
-            if !requests.has_majority() {
+            if !Majority::new(requests).has_majority() {
                 return Err(handle::Error::Unavailable { why: Phrase("request-node-cut-off-again") }.into());
             }
             let mut taking = self.receive(&actor, upload).await?;
             while next < file.chunks()
                 && Instant::now() < taking.deadline()
-                && taking.receive(next, requests.read_part(&parts, next).await?).await?
+                && taking.receive(next, OutboxRequests::new(requests).read_part(&parts, next).await?).await?
             {
                 next += 1;
             }

@@ -1,12 +1,14 @@
 //! Receives a file into the outbox, one chunk per call. The file gets the same checks as an upload.
 
+use crate::calls::Calls;
 use crate::images::error::Error;
 use crate::images::uploads::session::{ingest_error, is_photograph_in_disguise};
 use crate::images::uploads::thumbnails::THUMBNAIL_TIME_MAX;
 use crate::images::{Images, NewUpload, content_type};
-use crate::outbox::{FileParts, WaitingFile};
+use crate::outbox::{FileParts, OutboxRequests};
 use crate::pipeline::handle;
 use crate::pipeline::handle::{Caller, ImageDigests, Requests, WriteResult};
+use crate::pipeline::provisional::entry::WaitingFile;
 use bytes::Bytes;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::images::{FRAME_BYTES, NewImage, stored_bytes};
@@ -68,16 +70,19 @@ impl Images {
         if !requests.is_local() {
             return Ok(IntakeProgress::UploadInstead);
         }
-        let actor = requests.caller(caller).await?;
-        let Some(actor) = requests.provisional_file_actor(&actor, &chunk.file.image)? else {
+        let actor = Calls::new(&requests).caller(caller).await?;
+        let Some(actor) = OutboxRequests::new(&requests).provisional_file_actor(&actor, &chunk.file.image)? else {
             return Ok(IntakeProgress::UploadInstead);
         };
         if chunk.data.is_empty() {
             return Ok(IntakeProgress::Next(0));
         }
-        if let Some(written) =
-            requests.answer_for_known_file(chunk.request, &actor, &chunk.file.image, &chunk.file.content.sha256)?
-        {
+        if let Some(written) = OutboxRequests::new(&requests).answer_for_known_file(
+            chunk.request,
+            &actor,
+            &chunk.file.image,
+            &chunk.file.content.sha256,
+        )? {
             return Ok(IntakeProgress::Answered(written));
         }
         // A separate task does the work, so a disconnecting client cannot leave the running hash out of step with the parts.
@@ -102,14 +107,18 @@ impl Images {
                 };
                 Chunker::new(declared).map_err(|error| ingest_error(error, 0))?
             }
-            Some((chunker, _)) if sequence == requests.next_part(&parts) => chunker,
+            Some((chunker, _)) if sequence == OutboxRequests::new(requests).next_part(&parts) => chunker,
             known => {
                 *intake = known;
-                return Ok(IntakeProgress::Next(if intake.is_some() { requests.next_part(&parts) } else { 0 }));
+                return Ok(IntakeProgress::Next(if intake.is_some() {
+                    OutboxRequests::new(requests).next_part(&parts)
+                } else {
+                    0
+                }));
             }
         };
         let chunker = hash(chunker, data.clone()).await?.map_err(|error| ingest_error(error, sequence))?;
-        requests.write_part(&parts, sequence, &data).await?;
+        OutboxRequests::new(requests).write_part(&parts, sequence, &data).await?;
         if chunker.bytes() < image.bytes {
             *intake = Some((chunker, sha256));
             return Ok(IntakeProgress::Next(sequence + 1));
@@ -120,10 +129,10 @@ impl Images {
         let found = ImageDigests { sha256: whole.sha256.to_vec(), export_sha256 };
         let mut file = WaitingFile { image, content, found, thumbnail_bytes: None };
         if let Ok(Some(small)) = timeout(THUMBNAIL_TIME_MAX, self.thumbnail_of(requests, &parts, &file)).await {
-            requests.write_part(&parts, file.chunks(), &small).await?;
+            OutboxRequests::new(requests).write_part(&parts, file.chunks(), &small).await?;
             file.thumbnail_bytes = u32::try_from(small.len()).ok();
         }
-        Ok(IntakeProgress::Answered(requests.enqueue_file(request, sender, file).await?))
+        Ok(IntakeProgress::Answered(OutboxRequests::new(requests).enqueue_file(request, sender, file).await?))
     }
 
     async fn thumbnail_of(&self, requests: &Requests, parts: &FileParts, file: &WaitingFile) -> Option<Vec<u8>> {
@@ -134,7 +143,7 @@ impl Images {
         }
         let mut making = self.thumbnailer().turn().await.ok()?.start().ok()?;
         for number in 0..file.chunks() {
-            making.feed(&requests.read_part(parts, number).await.ok()?).await.ok()?;
+            making.feed(&OutboxRequests::new(requests).read_part(parts, number).await.ok()?).await.ok()?;
         }
         Some(making.finish().await.ok()?.to_vec())
     }

@@ -9,8 +9,8 @@
 //! the log rejects the intent, no row refers to the chunks, and garbage collection removes them as orphans.
 
 use super::steps::{IntentOutcome, NewUpload, UploadProgress, UploadSlot};
-use crate::images::Images;
 use crate::images::error::Error;
+use crate::images::{Files, Images};
 use crate::pipeline::handle;
 use crate::pipeline::handle::{Caller, RequestHeader, WriteResult};
 use plantao_node_base::work;
@@ -80,7 +80,7 @@ impl Images {
             return None;
         }
         let permit = Arc::clone(self.intakes()).try_acquire_owned().ok()?;
-        let predicted = self.requests().dry_run(intent).ok()?;
+        let predicted = Files::new(self.requests()).dry_run(intent).ok()?;
         if !is_opened(&predicted.outcome) {
             return None;
         }

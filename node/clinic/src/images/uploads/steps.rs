@@ -12,9 +12,11 @@ use super::resume::RemoteSearch;
 use super::session::{Intake, LocalFault, UploadSession};
 use super::sites::replicate_remaining;
 use super::thumbnails::wait_for_thumbnail;
-use crate::images::Images;
+use crate::calls::Calls;
+use crate::drafts::search_tokens::SearchTokens;
 use crate::images::chunks::placement;
 use crate::images::error::Error;
+use crate::images::{Files, Images};
 use crate::metrics;
 use crate::pipeline::handle;
 use crate::pipeline::handle::{
@@ -249,10 +251,10 @@ impl Images {
         canonical: &[u8],
         begin: NewUpload,
     ) -> Result<Envelope, Error> {
-        let actor = self.requests().caller(caller).await?;
+        let actor = Calls::new(self.requests()).caller(caller).await?;
         let command = self.open_command(begin.upload, begin.image, &begin.content).await?;
         let canonical = caller.canonical(canonical);
-        Ok(self.requests().envelope_for(
+        Ok(Files::new(self.requests()).envelope_for(
             actor,
             header,
             "BeginUpload",
@@ -269,7 +271,7 @@ impl Images {
     ) -> Result<Command, Error> {
         let key = self.requests().key_of_owner(image.owner()).await?;
         image.content = self.requests().encrypt_image_metadata(&key, image.owner(), image.image, content);
-        image.tokens = self.requests().tokens_of(content.document())?;
+        image.tokens = SearchTokens::new(self.requests()).tokens_of(content.document())?;
         let placement = self.choose_nodes(image.image)?;
         Ok(Command::OpenUpload(OpenUpload { upload, image, placement, lease_ms: LEASE_MS }))
     }
@@ -302,7 +304,8 @@ impl Images {
         };
         let (actor, mut command) = (build_intent.actor, build_intent.command.clone());
         let requests = self.requests();
-        let mut written = rejection_as_outcome(requests.write_request(build_intent).await.map_err(Error::from))?;
+        let mut written =
+            rejection_as_outcome(Files::new(requests).write_request(build_intent).await.map_err(Error::from))?;
         let mut moved_to = None;
         for _ in 0..PLACEMENT_RETRIES_MAX {
             let Command::OpenUpload(OpenUpload { image, placement, .. }) = command.inner_mut() else { break };
@@ -315,7 +318,7 @@ impl Images {
             // The client's request id keeps its rejection. A new request is harmless, because an upload opens only once.
             let (now, entropy) = (requests.consensus().cluster_time(), &*self.0.parts.entropy);
             let request = node_envelope(self.node(), actor, command.clone(), now, entropy);
-            if placement::is_placement_rejected(&requests.dry_run(&request)?.outcome) {
+            if placement::is_placement_rejected(&Files::new(requests).dry_run(&request)?.outcome) {
                 break;
             }
             written = rejection_as_outcome(requests.propose(request).await.map_err(Error::from))?;
@@ -465,10 +468,10 @@ impl Images {
         upload: UploadId,
     ) -> Result<WriteResult, Error> {
         let requests = self.requests();
-        let actor = requests.caller(caller).await?;
+        let actor = Calls::new(requests).caller(caller).await?;
         let command = Command::AbandonUpload(AbandonUpload { upload });
-        let request = requests.envelope_for(actor, header, "AbandonUpload", canonical, command)?;
-        let written = requests.write_request(request).await?;
+        let request = Files::new(requests).envelope_for(actor, header, "AbandonUpload", canonical, command)?;
+        let written = Files::new(requests).write_request(request).await?;
         if matches!(written.outcome, Outcome::Confirmed { .. })
             && let Some(session) = self.known_session(upload)
         {
@@ -480,7 +483,7 @@ impl Images {
     /// Returns an upload's row, after checking that the actor may perform `action` on it.
     async fn authorized_upload(&self, actor: &Actor, upload: UploadId, action: Action) -> Result<UploadRow, Error> {
         let row = self.upload_row(upload).await?;
-        self.requests().authorize_upload(actor, action, &row).await?;
+        Files::new(self.requests()).authorize_upload(actor, action, &row).await?;
         Ok(row)
     }
 

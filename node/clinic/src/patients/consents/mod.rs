@@ -1,4 +1,12 @@
-//! The gRPC service for patients' consents.
+//! Patients' consents, with their gRPC service.
 
 pub(crate) mod convert;
+mod read;
 mod service;
+
+use crate::pipeline::handle::handle;
+
+handle! {
+    /// Reads consents.
+    pub(crate) struct Consents;
+}

@@ -1,7 +1,7 @@
 //! The public service for patients' consents.
 
-use crate::grpc::PublicServices;
-use crate::grpc::{convert, to_status};
+use super::{Consents, convert};
+use crate::grpc::{PublicServices, convert as common, to_status};
 use crate::writes;
 use plantao_proto::public::v1;
 use tonic::{Request, Response, Status};
@@ -16,9 +16,9 @@ writes! {
         request: Request<v1::GetConsentRequest>,
     ) -> Result<Response<v1::GetConsentResponse>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
-        let id = convert::consent_id("consent_id", &request.get_ref().consent_id).map_err(to_status)?;
-        let (row, document) = requests.consent(&actor, id).await.map_err(to_status)?;
-        let as_of = convert::as_of(&reading, requests.node());
+        let id = common::consent_id("consent_id", &request.get_ref().consent_id).map_err(to_status)?;
+        let (row, document) = Consents::new(&requests).consent(&actor, id).await.map_err(to_status)?;
+        let as_of = common::as_of(&reading, requests.node());
         Ok(Response::new(v1::GetConsentResponse { as_of, consent: Some(convert::consent(&requests, id, &row, document)) }))
     }
 
@@ -28,13 +28,13 @@ writes! {
     ) -> Result<Response<v1::ListConsentsResponse>, Status> {
         let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let (size, token) = convert::page(message.page.as_ref()).map_err(to_status)?;
-        let after = convert::optional(&token, |t| convert::consent_id("page.token", t)).map_err(to_status)?;
-        let patient = convert::patient_id("patient_id", &message.patient_id).map_err(to_status)?;
-        let found = requests.consents(&actor, patient, message.to_revoke, after, size).await.map_err(to_status)?;
-        let next_page_token = convert::next_page_token_of(&found, size, |(id, _)| id.as_bytes().to_vec().into());
+        let (size, token) = common::page(message.page.as_ref()).map_err(to_status)?;
+        let after = common::optional(&token, |t| common::consent_id("page.token", t)).map_err(to_status)?;
+        let patient = common::patient_id("patient_id", &message.patient_id).map_err(to_status)?;
+        let found = Consents::new(&requests).consents(&actor, patient, message.to_revoke, after, size).await.map_err(to_status)?;
+        let next_page_token = common::next_page_token_of(&found, size, |(id, _)| id.as_bytes().to_vec().into());
         let consents = found.iter().map(|(id, row)| convert::consent(&requests, *id, row, Vec::new())).collect();
-        let as_of = convert::as_of(&reading, requests.node());
+        let as_of = common::as_of(&reading, requests.node());
         Ok(Response::new(v1::ListConsentsResponse { as_of, consents, next_page_token }))
     }
 }

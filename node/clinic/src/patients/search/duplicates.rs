@@ -1,9 +1,10 @@
 //! Finds the probable duplicates of one patient, or all such pairs in the cluster. The results are not stored, so a correction, a
 //! merge or an erasure ends a warning at once.
 
-use super::criterion::Criterion;
-use super::table::SignatureTable;
-use crate::pipeline::handle::{Error, Requests};
+use crate::patients::PatientRegistry;
+use crate::pipeline::handle::Error;
+use crate::pipeline::index::criterion::Criterion;
+use crate::pipeline::index::table::SignatureTable;
 use crate::pipeline::read::readable_registrations;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::audit::{Module, Object};
@@ -26,7 +27,7 @@ pub struct DuplicatePair {
     pub ids: [PatientId; 2],
 }
 
-impl Requests {
+impl PatientRegistry<'_> {
     /// Returns one page of pairs, and whether there are more.
     pub async fn list_duplicates(
         &self,

@@ -7,19 +7,19 @@
 //! A task does this in the background. A search first does any remaining work, so it never sees a table that is older than the
 //! rows. A search is refused only during a long first listing, so that the client asks another node.
 
-use super::criterion::{Criterion, SearchTraits};
-use super::table::SignatureTable;
+use crate::patients::PatientRegistry;
 use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::index::IndexState;
+use crate::pipeline::index::criterion::{Criterion, SearchTraits};
+use crate::pipeline::index::table::SignatureTable;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::rows::AuditStart;
 use plantao_node_rules::{PatientId, rows};
-use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
-use tokio::sync::Mutex;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::timeout_at;
 use tracing::warn;
 
 /// Patients or audit entries per step. A step takes a few milliseconds.
@@ -27,42 +27,6 @@ pub(super) const STEP_ITEMS: usize = 256;
 /// Patients in one step of the first listing, which all processors share.
 const LISTING_STEP: usize = rows::PAGE_ROWS_MAX;
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// Searches wait for the first listing until it has lasted this long, which is enough for about 100,000 patients.
-const INITIAL_LOAD_WAIT: Duration = Duration::from_secs(4);
-
-#[derive(Default)]
-pub(crate) struct SearchIndex {
-    state: Arc<Mutex<IndexState>>,
-    began: OnceLock<Instant>,
-    /// Whether the first listing is complete, or has failed.
-    has_ended: AtomicBool,
-}
-
-impl SearchIndex {
-    /// Returns when the first listing began, or now if it has not begun.
-    fn began(&self) -> Instant {
-        *self.began.get_or_init(Instant::now)
-    }
-
-    /// Returns until when a search may wait for the table; `None` means without limit.
-    fn awaited_until(&self) -> Option<Instant> {
-        (!self.has_ended.load(Ordering::Relaxed)).then(|| self.began() + INITIAL_LOAD_WAIT)
-    }
-}
-
-#[derive(Default)]
-struct IndexState {
-    table: SignatureTable,
-    /// The position in the audit trail from which changes are read; `None` until the listing begins.
-    audit_trail: Option<AuditStart>,
-    /// The listing continues after this patient.
-    listed: Option<PatientId>,
-    is_listed: bool,
-    /// Patients whose entry in the table may be outdated.
-    changed: BTreeSet<PatientId>,
-    /// Patients whom a doubted erasure hides. Any step of the data protection officer may bring them back.
-    hidden: BTreeSet<PatientId>,
-}
 
 impl IndexState {
     /// Does one step of indexing. Returns `true` if nothing was left to do up to this log index.
@@ -91,7 +55,7 @@ impl IndexState {
             }
         }
         let ids = Vec::from_iter(self.changed.iter().copied().take(LISTING_STEP));
-        for (id, traits) in ids.iter().copied().zip(requests.traits_of_all(&ids)?) {
+        for (id, traits) in ids.iter().copied().zip(PatientRegistry::new(requests).traits_of_all(&ids)?) {
             if traits.is_none() && rows::is_hidden(view, id)? {
                 self.hidden.insert(id);
             }
@@ -102,9 +66,9 @@ impl IndexState {
     }
 }
 
-impl Requests {
+impl PatientRegistry<'_> {
     /// Returns a patient's traits, or `None` for a patient whom no search may find.
-    pub(super) fn traits_of(&self, id: PatientId) -> Result<Option<SearchTraits>, Error> {
+    pub(crate) fn traits_of(&self, id: PatientId) -> Result<Option<SearchTraits>, Error> {
         let Some(row) = rows::patient(self.view(), id)?.filter(|row| row.withdrawn_at.is_none()) else {
             return Ok(None);
         };
@@ -140,7 +104,7 @@ impl Requests {
     }
 
     /// Returns up to `limit` patients who match the criterion, as this handle sees them.
-    pub(super) async fn find_matching(&self, criterion: Criterion, limit: usize) -> Result<Vec<PatientId>, Error> {
+    pub(crate) async fn find_matching(&self, criterion: Criterion, limit: usize) -> Result<Vec<PatientId>, Error> {
         let (provisional, mut found) = (self.provisional_patients(), Vec::new());
         for id in &provisional {
             found.extend(self.traits_of(*id)?.filter(|traits| criterion.fits(traits)).map(|_| *id));
@@ -181,7 +145,7 @@ pub async fn index_patients(requests: Requests) {
     loop {
         let index = requests.consensus().progress().index;
         if indexed != Some(index) {
-            match requests.with_table(|_| ()).await {
+            match PatientRegistry::new(&requests).with_table(|_| ()).await {
                 Ok(()) => (indexed, has_warned) = (Some(index), false),
                 Err(Error::Sealed) => {}
                 Err(error) if !std::mem::replace(&mut has_warned, true) => {

@@ -1,10 +1,11 @@
 //! Decrypts many patients at once, for the first listing after a start. Each processor takes a run of neighbouring ids, and reads
 //! their heads, versions and keys with three ordered scans.
 
-use super::criterion::SearchTraits;
 use super::index::STEP_ITEMS;
-use super::table::IndexedTraits;
-use crate::pipeline::handle::{Error, Requests};
+use crate::patients::PatientRegistry;
+use crate::pipeline::handle::Error;
+use crate::pipeline::index::criterion::SearchTraits;
+use crate::pipeline::index::table::IndexedTraits;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::{MemView, PatientId, rows};
@@ -12,7 +13,7 @@ use plantao_node_rules::{MemView, PatientId, rows};
 /// A scan takes this many rows for each patient at most. Patients beyond its end are looked up one by one.
 const ROWS_OF_PATIENT: usize = 3;
 
-impl Requests {
+impl PatientRegistry<'_> {
     /// `ids` must be sorted.
     pub(super) fn traits_of_all(&self, ids: &[PatientId]) -> Result<Vec<Option<IndexedTraits>>, Error> {
         if ids.len() <= STEP_ITEMS || plantao_net::system::work::is_inline() {

@@ -1,20 +1,16 @@
 //! Finding patients. A CPF has a token in the rows. Everything else uses an index that lives in memory only.
 
-mod criterion;
 mod duplicates;
-mod for_program;
-pub(crate) mod index;
+pub mod index;
 mod initial_load;
-mod likeness;
-mod names;
-mod table;
 
 pub use index::index_patients;
 
-use crate::people::default_if_erased;
-use crate::pipeline::handle::{DecryptedPatient, DemographicsContent, Error, Requests};
-use criterion::{Criterion, SearchTraits, Spelling};
-use names::Name;
+use super::PatientRegistry;
+use crate::pipeline::error::default_if_erased;
+use crate::pipeline::handle::{DecryptedPatient, DemographicsContent, Error};
+use crate::pipeline::index::criterion::{Criterion, SearchTraits, Spelling};
+use crate::pipeline::index::names::Name;
 use plantao_net::normalize::fold;
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
@@ -55,7 +51,7 @@ pub struct PatientMatches {
     pub is_approximate: bool,
 }
 
-impl Requests {
+impl PatientRegistry<'_> {
     /// Each patient found is an audited read.
     pub async fn find_patients(&self, actor: &Actor, search: &PatientSearch) -> Result<PatientMatches, Error> {
         self.decrypt_matches(actor, search, FOUND_MAX).await
@@ -100,8 +96,9 @@ impl Requests {
             }
         };
         if self.in_other_roles(actor)?.iter().chain([actor]).any(|actor| actor.role == Role::Dpo) {
-            let (requests, criterion, cpf) = (self.clone(), exact_criterion(search), search.cpf().to_owned());
-            let withdrawn = plantao_node_base::work::blocking(move || requests.withdrawn(&criterion, &cpf));
+            let (requests, criterion, cpf) = (self.requests.clone(), exact_criterion(search), search.cpf().to_owned());
+            let withdrawn =
+                plantao_node_base::work::blocking(move || PatientRegistry::new(&requests).withdrawn(&criterion, &cpf));
             found.extend(withdrawn.await.map_err(|_| Error::Busy)??);
         }
         let (view, mut patients) = (self.view(), Vec::<DecryptedPatient>::new());
@@ -161,7 +158,7 @@ impl Requests {
         Ok([namesakes, found].concat())
     }
 
-    fn with_cpf(&self, digits: &str) -> Result<Vec<PatientId>, Error> {
+    pub(crate) fn with_cpf(&self, digits: &str) -> Result<Vec<PatientId>, Error> {
         if digits.is_empty() {
             return Ok(Vec::new());
         }

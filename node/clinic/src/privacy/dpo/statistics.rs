@@ -3,6 +3,7 @@
 use super::calendar::age;
 use super::zone_of;
 use crate::pipeline::handle::{Error, Requests};
+use crate::privacy::Privacy;
 use crate::privacy::dpo_data::CountedKind;
 use jiff::civil::Date;
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
@@ -38,7 +39,7 @@ pub(crate) fn yearly_statistics(
         ClusterTime::saturating_from_millis(midnight.map_or(0, |time| time.timestamp().as_millisecond()))
     };
     let mut cells = BTreeMap::<StatisticsCell, (u32, u32)>::new();
-    requests.each_person_in(
+    Privacy::new(requests).each_person_in(
         Interval { start: edge(year - 1, 12, 31), end: edge(year + 1, 1, 2) },
         &mut |born, events| {
             let mut own = BTreeMap::<StatisticsCell, u32>::new();

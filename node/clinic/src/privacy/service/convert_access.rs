@@ -6,6 +6,7 @@ use crate::directory::units;
 use crate::grpc::convert::{Checked, matter_id, role, wire};
 use crate::grpc::validate::{REASON_CHARS_MAX, line};
 use crate::pipeline::handle::{Draft, Error};
+use crate::privacy::Privacy;
 use crate::privacy::dpo_data::ActorDescription;
 use plantao_messages::say;
 use plantao_net::normalize::fold;
@@ -24,7 +25,7 @@ pub(super) async fn actors(
     actor: &Actor,
     _: &v1::ListActorsRequest,
 ) -> Checked<v1::ListActorsResponse> {
-    services.requests().authorize_privacy(actor, Action::Review).await?;
+    Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     Ok(v1::ListActorsResponse { as_of: None, actors: filter_visible_actors(services, actor, all_actors(services)?)?.0 })
 }
 
@@ -62,7 +63,8 @@ pub(super) fn actors_with_access(services: &PrivacyOfficerServices) -> Checked<V
 fn describe_actors(services: &PrivacyOfficerServices, grantees: Vec<(Grantee, bool)>) -> Checked<Vec<v1::KnownActor>> {
     let mut all = Vec::new();
     for (grantee, has_access) in grantees {
-        let ActorDescription { id, login, name, roles, units } = services.requests().describe_actor(&grantee, role)?;
+        let ActorDescription { id, login, name, roles, units } =
+            Privacy::new(services.requests()).describe_actor(&grantee, role)?;
         let (program, idle_days, unreviewed) = match grantee {
             Grantee::Person { is_unreviewed, idle_days, .. } => (false, idle_days, is_unreviewed),
             Grantee::Program { idle_days, .. } => (true, idle_days, false),
@@ -106,7 +108,7 @@ pub(super) async fn review(
     actor: &Actor,
     request: &v1::GetAccessReviewRequest,
 ) -> Checked<v1::GetAccessReviewResponse> {
-    services.requests().authorize_privacy(actor, Action::Review).await?;
+    Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     let view = services.requests().view();
     let head = |row: &ReviewRow| {
         let (signed_by, remarks) =
@@ -143,6 +145,6 @@ pub(super) async fn sign_draft(
         return Err(Error::Denied);
     }
     let (id, remarks) = (matter_id("id", &request.id)?, line("remarks", &request.remarks, 0, REASON_CHARS_MAX)?);
-    let remarks = services.requests().encrypt_dpo_text(id.as_bytes(), remarks.as_bytes())?;
+    let remarks = Privacy::new(services.requests()).encrypt_dpo_text(id.as_bytes(), remarks.as_bytes())?;
     Ok(Draft::Plain(Command::SignReview(rules::SignReview { id, remarks })))
 }

@@ -3,12 +3,17 @@
 use super::PrivacyOfficerServices;
 use super::convert_access::actors_with_access;
 use super::convert_duties::{name, page_of_rows, time_or_now};
+use crate::agenda;
+use crate::audit;
 use crate::grpc::convert;
 use crate::grpc::convert::{Checked, actor_id, invalid, matter_id, patient_id, role, wire};
 use crate::images::convert::wire_image_with_details;
+use crate::patients;
 use crate::pipeline::handle::{Draft, Requests};
+use crate::privacy::Privacy;
 use crate::privacy::dpo::duties::DeadlineCalculator;
 use crate::privacy::patient_copy::{CopyCursor, CopyItem, EarlierVersion};
+use crate::records;
 use plantao_node_rules::clinic::agenda::Slot;
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::clinic::directory::DirectoryEntryId;
@@ -26,7 +31,7 @@ pub(super) async fn open_draft(
     actor: &Actor,
     request: &v1::OpenCopyRequestRequest,
 ) -> Checked<Draft> {
-    services.requests().authorize_privacy(actor, Action::Create).await?;
+    Privacy::new(services.requests()).authorize_privacy(actor, Action::Create).await?;
     let open = rules::OpenCopy {
         id: matter_id("id", &request.id)?,
         patient: patient_id("patient_id", &request.patient_id)?,
@@ -68,7 +73,8 @@ pub(super) async fn requests(
     let (requests, reviews) =
         (services.requests(), |role| scope(role, Module::Privacy, Action::Review) != RightScope::Nowhere);
     let sees_all = reviews(requests.in_role(actor, reviews)?.role);
-    let actor = requests.authorize_privacy(actor, if sees_all { Action::Review } else { Action::Commit }).await?;
+    let actor =
+        Privacy::new(requests).authorize_privacy(actor, if sees_all { Action::Review } else { Action::Commit }).await?;
     let keeps = |row: &CopyRequestRow| sees_all || row.permits(&actor, requests.consensus().cluster_time());
     let (found, next_page_token) = page_of_rows(requests.view(), request.page.as_ref(), keeps)?;
     let deadlines = DeadlineCalculator::new(requests.view(), &services.zone)?;
@@ -109,8 +115,10 @@ pub(super) async fn page_of_copy(
         return invalid("page_token", Phrase("service-not-valid-token-of-list"));
     };
     let requests = services.requests();
-    let ((found, next), mut names) = (requests.read_copy(actor, request.number, from).await?, BTreeMap::new());
-    let earlier = found.iter().map(|item| requests.earlier_versions(item)).collect::<Checked<Vec<_>>>()?;
+    let ((found, next), mut names) =
+        (Privacy::new(requests).read_copy(actor, request.number, from).await?, BTreeMap::new());
+    let earlier =
+        found.iter().map(|item| Privacy::new(requests).earlier_versions(item)).collect::<Checked<Vec<_>>>()?;
     let of_earlier = earlier.iter().flatten().flat_map(|version| match version {
         EarlierVersion::Booking(row, _) => directory_entries_of_slot(&row.slot),
         EarlierVersion::Registration(..) => Vec::new(),
@@ -131,14 +139,14 @@ pub(super) async fn page_of_copy(
             earlier: earlier.into_iter().map(wire_earlier).collect(),
         })
     };
-    let (gaps, denial) = requests.copy_warnings(request.number).await?;
+    let (gaps, denial) = Privacy::new(requests).copy_warnings(request.number).await?;
     Ok(v1::ReadCopyResponse {
         as_of: None,
         items: found.into_iter().zip(earlier).map(item).collect::<Checked<_>>()?,
         next_page_token: next.map(|next| next.token().into()).unwrap_or_default(),
         names: names.into_values().flatten().collect(),
         gaps: convert::gaps(gaps),
-        denial: denial.map(convert::denial),
+        denial: denial.map(records::convert::denial),
     })
 }
 
@@ -177,13 +185,15 @@ fn named_entry(requests: &Requests, entry: DirectoryEntryId, id: &[u8; 16]) -> C
 
 fn wire_item(requests: &Requests, item: CopyItem) -> Checked<Item> {
     Ok(match item {
-        CopyItem::Patient(open) => Item::Patient(convert::patient(requests, open)),
-        CopyItem::Access(access) => Item::Access(convert::access(access)),
+        CopyItem::Patient(open) => Item::Patient(patients::convert::patient(requests, open)),
+        CopyItem::Access(access) => Item::Access(audit::convert::access(access)),
         CopyItem::Booking(id, row, document, service) => {
-            Item::Appointment(v1::Appointment { service, ..convert::appointment(requests, id, &row, document) })
+            Item::Appointment(v1::Appointment { service, ..agenda::convert::appointment(requests, id, &row, document) })
         }
-        CopyItem::Consent(id, row, document) => Item::Consent(convert::consent(requests, id, &row, document)),
-        CopyItem::Record(record) => Item::Record(convert::chart_record(requests, record)),
+        CopyItem::Consent(id, row, document) => {
+            Item::Consent(patients::consents::convert::consent(requests, id, &row, document))
+        }
+        CopyItem::Record(record) => Item::Record(records::convert::chart_record(requests, record)),
         CopyItem::File(id, row, content) => {
             let file = wire_image_with_details(id, &row, Some(&content), requests)?;
             if row.category() == FileCategory::Images { Item::Image(file) } else { Item::Document(file) }
@@ -195,14 +205,14 @@ fn wire_earlier(version: EarlierVersion) -> v1::EarlierVersion {
     match version {
         EarlierVersion::Registration(at, content) => v1::EarlierVersion {
             written_ms: at.millis(),
-            demographics: Some(convert::demographics(content)),
+            demographics: Some(patients::convert::demographics(content)),
             ..Default::default()
         },
         EarlierVersion::Booking(row, service) => v1::EarlierVersion {
             written_ms: row.at.millis(),
             demographics: None,
-            slot: Some(convert::wire_slot(&row.slot)),
-            state: convert::appointment_state(row.state).into(),
+            slot: Some(agenda::convert::wire_slot(&row.slot)),
+            state: agenda::convert::appointment_state(row.state).into(),
             service,
         },
     }

@@ -5,6 +5,8 @@ use crate::grpc::convert;
 use crate::grpc::convert::{Checked, copy_id, invalid, optional, wire};
 use crate::grpc::validate::{REASON_CHARS_MAX, line};
 use crate::pipeline::handle::{Draft, Requests};
+use crate::pipeline::profiles::Profiles;
+use crate::privacy::Privacy;
 use crate::privacy::dpo::duties::{Duty, DutyKind, duties};
 use crate::privacy::dpo::{calendar, residency};
 use bytes::Bytes;
@@ -23,11 +25,11 @@ pub(super) fn cluster_name(requests: &Requests) -> Checked<String> {
 
 /// Returns the actor's name, or an empty string if the cluster has none.
 pub(super) fn name(services: &PrivacyOfficerServices, id: ActorId) -> Checked<String> {
-    Ok(services.requests().author_names([id].into_iter())?.remove(&id).unwrap_or_default())
+    Ok(Profiles::new(services.requests()).author_names([id].into_iter())?.remove(&id).unwrap_or_default())
 }
 
 pub(super) fn text(services: &PrivacyOfficerServices, object: &[u8; 16], sealed: &Sealed) -> Checked<String> {
-    Ok(String::from_utf8_lossy(&services.requests().decrypt_dpo_text(object, sealed)?).into_owned())
+    Ok(String::from_utf8_lossy(&Privacy::new(services.requests()).decrypt_dpo_text(object, sealed)?).into_owned())
 }
 
 /// Parses a time, where 0 means now. The rules clamp a future time to the present. A time far ahead is refused as a typing error
@@ -86,7 +88,7 @@ pub(super) async fn overview(
     actor: &Actor,
     _: &v1::GetDeskRequest,
 ) -> Checked<v1::GetDeskResponse> {
-    services.requests().authorize_privacy(actor, Action::Read).await?;
+    Privacy::new(services.requests()).authorize_privacy(actor, Action::Read).await?;
     let view = services.requests().view();
     let set = rules::settings(view)?;
     let holiday = |Holiday { year, month, day }: &Holiday| {
@@ -167,7 +169,7 @@ pub(super) async fn alerts(
     actor: &Actor,
     request: &v1::ListAlertsRequest,
 ) -> Checked<v1::ListAlertsResponse> {
-    services.requests().authorize_privacy(actor, Action::Review).await?;
+    Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     let filter = |row: &AlertRow| !request.only_waiting || row.reviewed.is_none();
     let (found, next_page_token) = page_of_rows(services.requests().view(), request.page.as_ref(), filter)?;
     let alerts = found.iter().map(|row| alert(services, row)).collect::<Checked<_>>()?;
@@ -201,7 +203,8 @@ pub(super) async fn review_draft(
     request: &v1::ReviewAlertRequest,
 ) -> Checked<Draft> {
     let explanation = line("explanation", &request.explanation, 1, REASON_CHARS_MAX)?;
-    let sealed = services.requests().encrypt_dpo_text(&alert_object(request.number), explanation.as_bytes())?;
+    let sealed =
+        Privacy::new(services.requests()).encrypt_dpo_text(&alert_object(request.number), explanation.as_bytes())?;
     Ok(Draft::Plain(Command::ReviewAlert(rules::ReviewAlert(request.number, sealed))))
 }
 
@@ -210,7 +213,7 @@ pub(super) async fn residency(
     actor: &Actor,
     _: &v1::GetResidencyRequest,
 ) -> Checked<v1::GetResidencyResponse> {
-    services.requests().authorize_privacy(actor, Action::Read).await?;
+    Privacy::new(services.requests()).authorize_privacy(actor, Action::Read).await?;
     let view = services.requests().view();
     let bases =
         rules::transfer_bases(view)?.into_iter().map(|(country, basis)| v1::TransferBasis { country, basis }).collect();

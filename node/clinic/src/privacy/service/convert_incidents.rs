@@ -5,7 +5,9 @@ use super::{PrivacyOfficerServices, convert_letters, convert_theft};
 use crate::grpc::convert;
 use crate::grpc::convert::{Checked, actor_id, invalid, matter_id, optional, patient_id, wire};
 use crate::grpc::validate::line;
+use crate::outbox::OutboxRequests;
 use crate::pipeline::handle::{Draft, Error};
+use crate::privacy::Privacy;
 use crate::privacy::dpo::calendar::age;
 use crate::privacy::dpo::duties::DeadlineCalculator;
 use plantao_node_rules::clinic::audit::Action;
@@ -70,7 +72,7 @@ pub(super) async fn open_draft(
     let (id, title) = (matter_id("id", &request.id)?, line("title", &request.title, 1, TITLE_CHARS_MAX)?);
     Ok(Draft::Plain(Command::OpenIncident(rules::OpenIncident {
         id,
-        title: services.requests().encrypt_dpo_text(id.as_bytes(), title.as_bytes())?,
+        title: Privacy::new(services.requests()).encrypt_dpo_text(id.as_bytes(), title.as_bytes())?,
         known_at: time_or_now(services, "known_ms", request.known_ms)?,
         is_practice: request.practice,
         alert: Some(request.alert).filter(|alert| *alert != 0),
@@ -82,7 +84,7 @@ pub(super) async fn entry_draft(
     actor: &Actor,
     request: &v1::AddIncidentEntryRequest,
 ) -> Checked<Draft> {
-    services.requests().authorize_privacy(actor, Action::Amend).await?;
+    Privacy::new(services.requests()).authorize_privacy(actor, Action::Amend).await?;
     let (id, Some(v1::IncidentEntry { step: Some(step), text, done_ms, .. })) =
         (matter_id("id", &request.id)?, &request.entry)
     else {
@@ -116,7 +118,7 @@ pub(super) async fn entry_draft(
                 .await?
         }
     };
-    let text = services.requests().encrypt_dpo_text(id.as_bytes(), text.as_bytes())?;
+    let text = Privacy::new(services.requests()).encrypt_dpo_text(id.as_bytes(), text.as_bytes())?;
     Ok(Draft::Plain(Command::AddIncidentEntry(rules::AddIncidentEntry { id, number: request.number, step, text })))
 }
 
@@ -142,7 +144,7 @@ fn count(services: &PrivacyOfficerServices, scope: &AffectedScope) -> Checked<Af
     let day = services.zone.local(scope.end().min(requests.consensus().cluster_time())).date();
     for patient in rules::affected_patients(requests.view(), scope)? {
         counted.patients += 1;
-        match age(&requests.demographics_of(patient)?.birth_date, day) {
+        match age(&Privacy::new(requests).demographics_of(patient)?.birth_date, day) {
             None => counted.without_age += 1,
             Some(..ADULT_AGE) => counted.minors += 1,
             Some(ELDERLY_AGE..) => counted.elderly += 1,
@@ -173,7 +175,7 @@ pub(super) async fn incidents(
     actor: &Actor,
     request: &v1::ListIncidentsRequest,
 ) -> Checked<v1::ListIncidentsResponse> {
-    services.requests().authorize_privacy(actor, Action::Review).await?;
+    Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     let (found, next_page_token) = page_of_rows(services.requests().view(), request.page.as_ref(), |_| true)?;
     let incidents = found.iter().map(|row| incident(services, row)).collect::<Checked<_>>()?;
     Ok(v1::ListIncidentsResponse { as_of: None, incidents, next_page_token })
@@ -188,13 +190,13 @@ pub(super) async fn incident_file(
     actor: &Actor,
     request: &v1::GetIncidentRequest,
 ) -> Checked<v1::GetIncidentResponse> {
-    services.requests().authorize_privacy(actor, Action::Review).await?;
+    Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     let mut row = incident_row(services, request.number)?;
     let (is_open, mut gaps) = (row.decided_at(ResponseDecision::Closed).is_none(), Vec::new());
     if let Some((scope @ AffectedScope::Actors { .. }, counted)) = row.scope.as_mut().filter(|_| is_open) {
         let (number, scope) = (request.number, scope.clone());
         *counted = services.scan(move |services| recount_incident(services, number, scope)).await?;
-        gaps = services.requests().gaps_of_cluster(None)?;
+        gaps = OutboxRequests::new(services.requests()).gaps_of_cluster(None)?;
     }
     let entries = rules::incident_entries(services.requests().view(), row.number)?;
     let entries = entries.iter().map(|row| entry(services, row)).collect::<Checked<Vec<_>>>()?;
@@ -285,13 +287,13 @@ pub(super) async fn affected(
     actor: &Actor,
     request: &v1::ListAffectedRequest,
 ) -> Checked<v1::ListAffectedResponse> {
-    let actor = services.requests().authorize_privacy(actor, Action::Amend).await?;
+    let actor = Privacy::new(services.requests()).authorize_privacy(actor, Action::Amend).await?;
     let Some((scope, _)) = incident_row(services, request.number)?.scope else {
         return invalid("number", Phrase("service-incident-no-scope"));
     };
     let after = optional(&request.page_token, |token| patient_id("page_token", token))?;
     let _one = services.scans.acquire().await;
-    let (page, has_more) = services.requests().affected_page(&actor, scope, after).await?;
+    let (page, has_more) = Privacy::new(services.requests()).affected_page(&actor, scope, after).await?;
     let next_page_token = page.last().filter(|_| has_more).map(|(id, _)| wire(id.as_bytes())).unwrap_or_default();
     let patients = page.into_iter().map(|(id, who)| v1::AffectedPatient {
         id: wire(id.as_bytes()),

@@ -4,9 +4,11 @@ use super::convert_access::{actors_json, actors_with_access, filter_visible_acto
 use super::convert_duties::residences;
 use super::convert_theft::unit_servers as unit_computers;
 use super::{PrivacyOfficerServices, json_enum_name, json_time};
-use crate::grpc::convert::{Checked, appointment_state, invalid, role};
+use crate::agenda::convert::appointment_state;
+use crate::grpc::convert::{Checked, invalid, role};
 use crate::grpc::validate::{REASON_CHARS_MAX, line};
 use crate::pipeline::handle::{Draft, Error, Requests, role_of};
+use crate::privacy::Privacy;
 use crate::privacy::dpo::statistics::yearly_statistics;
 use crate::privacy::dpo_data::CountedKind;
 use crate::scan::ItemCounts;
@@ -69,7 +71,7 @@ pub(crate) fn clinic_name(requests: &Requests) -> Checked<String> {
 
 fn read_statement(requests: &Requests) -> Checked<v1::Statement> {
     let sealed = rules::statement(requests.view())?.map(|row| row.content).unwrap_or_default();
-    let bytes = requests.decrypt_dpo_text(STATEMENT, &sealed)?;
+    let bytes = Privacy::new(requests).decrypt_dpo_text(STATEMENT, &sealed)?;
     v1::Statement::decode(bytes.as_slice()).map(complete_statement).map_err(|_| Error::Damaged)
 }
 
@@ -82,7 +84,7 @@ pub(super) async fn statement_draft(
         return invalid("statement", Phrase("request-missing"));
     };
     fields(&statement).try_for_each(|text| line("statement", text, 0, REASON_CHARS_MAX).map(drop))?;
-    let content = services.requests().encrypt_dpo_text(STATEMENT, &statement.encode_to_vec())?;
+    let content = Privacy::new(services.requests()).encrypt_dpo_text(STATEMENT, &statement.encode_to_vec())?;
     Ok(Draft::Plain(Command::SetStatement(SetStatement { content, missing: count_missing_fields(&statement) })))
 }
 
@@ -91,7 +93,7 @@ pub(super) async fn inventory(
     actor: &Actor,
     request: &v1::GetInventoryRequest,
 ) -> Checked<v1::GetInventoryResponse> {
-    services.requests().authorize_privacy(actor, Action::Review).await?;
+    Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     let statement = statement(services)?;
     let missing = count_missing_fields(&statement);
     if request.only_statement {
@@ -193,7 +195,7 @@ pub(super) async fn statistics(
     actor: &Actor,
     request: &v1::GetStatisticsRequest,
 ) -> Checked<v1::GetStatisticsResponse> {
-    services.requests().authorize_privacy(actor, Action::Review).await?;
+    Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     let Some(year) = i16::try_from(request.year).ok().filter(|year| (1971..=2200).contains(year)) else {
         return invalid("year", Phrase("service-must-from-1971-to-2200"));
     };

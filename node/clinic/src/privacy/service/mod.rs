@@ -8,6 +8,8 @@ pub(crate) mod convert_inventory;
 mod convert_letters;
 mod convert_theft;
 
+use super::Privacy;
+use crate::calls::Calls;
 use crate::grpc::convert::Checked;
 use crate::grpc::{PublicServices, caller, convert, to_status};
 use crate::pipeline::handle::{Error, Requests};
@@ -47,7 +49,7 @@ impl PrivacyOfficerServices {
 
     /// Adds the fields that every report has, and signs the report with the cluster's key.
     fn sign(&self, kind: &str, mut report: Value) -> Checked<Option<v1::SignedReport>> {
-        let keys = self.requests().signing_keys()?;
+        let keys = Privacy::new(self.requests()).signing_keys()?;
         let signer = keys.signer();
         report["schema_version"] = json!(1);
         report["kind"] = json!(kind);
@@ -81,8 +83,8 @@ macro_rules! methods {
                 let (who, requests, message) = (caller(&request)?, self.requests(), request.get_ref());
                 let writing = async {
                     let header = convert::header(message.header.as_ref(), requests.clock().now())?;
-                    let draft = $draft(self, &requests.caller(&who).await?, message).await?;
-                    requests.write(&who, header, stringify!($write), &prost::Message::encode_to_vec(message), draft).await
+                    let draft = $draft(self, &Calls::new(requests).caller(&who).await?, message).await?;
+                    Calls::new(requests).write(&who, header, stringify!($write), &prost::Message::encode_to_vec(message), draft).await
                 };
                 Ok(Response::new(v1::$outcome { outcome: convert::outcome(writing.await.map_err(to_status)?) }))
             })*

@@ -10,7 +10,7 @@ use super::content::RowsFile;
 use super::erasures::ErasureLists;
 use super::error::ReadError;
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_clinic::privacy::erasure_tokens::missing_erasure_tokens;
+use plantao_node_clinic::patients::erasure_tokens::missing_erasure_tokens;
 use plantao_node_rules::base::codec;
 use plantao_node_rules::rows::{KeyOwner, WrappedKey, prefix};
 use plantao_node_rules::security::rotation;

@@ -9,6 +9,7 @@ use plantao_client::services::receive_file;
 use plantao_net::archive;
 use plantao_net::archive::{ArchiveGrant, ArchiveSource, Catalog, PublicKey, SignedGrant};
 use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::privacy::Privacy;
 use plantao_node_raft::consensus::LocalIdentity;
 use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
 use plantao_node_raft::transport::{Lane, PeerChannels};
@@ -84,8 +85,8 @@ impl ArchivePeers {
 
     /// Signs a grant for `node_key`. Also returns the number of rotations that led to the signing key.
     fn sign_grant(&self, node: u64, node_key: PublicKey) -> Option<(SignedGrant, u32)> {
-        let keys = self.requests.signing_keys().ok()?;
-        let rotations = self.requests.rotations_until(&keys.signer().public()).ok()?;
+        let keys = Privacy::new(&self.requests).signing_keys().ok()?;
+        let rotations = Privacy::new(&self.requests).rotations_until(&keys.signer().public()).ok()?;
         let grant = ArchiveGrant {
             cluster: self.cluster_name.clone(),
             cluster_id: Id::from_bytes(*self.own_identity.cluster.as_bytes()),

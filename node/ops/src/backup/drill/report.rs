@@ -4,6 +4,7 @@
 use plantao_net::archive::PublicKey;
 use plantao_net::time::format_rfc3339;
 use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::privacy::Privacy;
 use plantao_node_rules::clinic::audit::Module;
 use plantao_node_rules::ops::backup::{DrillMeasurement, DrillVerdict};
 use plantao_node_rules::rows;
@@ -15,7 +16,7 @@ use serde_json::json;
 /// # Errors
 /// No such drill has ended, or this node has no root key.
 pub fn signed_report(requests: &Requests, number: u32) -> Result<(String, Vec<u8>, PublicKey), Error> {
-    let (view, keys) = (requests.state(), requests.signing_keys()?);
+    let (view, keys) = (requests.state(), Privacy::new(requests).signing_keys()?);
     let found = rows::drill(view, number)?.and_then(|drill| Some((drill.end.clone()?, drill)));
     let ((ended_at, result), drill) =
         found.ok_or(Error::Invalid { field: "number", why: Phrase("request-no-such-drill") })?;

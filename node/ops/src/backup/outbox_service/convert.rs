@@ -1,18 +1,19 @@
 //! Converts an outbox and the open pending items to admin API messages.
 
-use crate::health::about::NodeComponents;
 use plantao_node_clinic::directory::units;
-use plantao_node_clinic::outbox::{EntrySummary, MirrorState, OutboxImportResult, OutboxState};
+use plantao_node_clinic::outbox::{EntrySummary, MirrorState, OutboxImportResult, OutboxRequests};
 use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::provisional::state::OutboxState;
 use plantao_node_rules::rows::PendingRow;
 use plantao_node_rules::{ClusterTime, View, rows};
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::admin::v1;
 
 /// A response lists at most this number of outbox entries, and the same number of pending items.
 pub(super) const LISTED_MAX: usize = 1_000;
 
-pub(super) fn outbox(requests: &Requests, about: &NodeComponents) -> Result<v1::GetOutboxResponse, Error> {
-    let (report, view) = (requests.outbox_report()?, &**requests.state());
+pub(super) fn outbox(requests: &Requests, node: &NodeIdentity) -> Result<v1::GetOutboxResponse, Error> {
+    let (report, view) = (OutboxRequests::new(requests).outbox_report()?, &**requests.state());
     let mirror = match report.mirror {
         MirrorState::None => v1::MirrorState::Unspecified,
         MirrorState::InSync => v1::MirrorState::Whole,
@@ -23,11 +24,11 @@ pub(super) fn outbox(requests: &Requests, about: &NodeComponents) -> Result<v1::
     let may_have_work = |node| links.silent_for(node).is_some() || links.nodes_with_undelivered_work().contains(&node);
     let elsewhere = members.into_iter().filter(|one| one.member.keyed && may_have_work(one.id));
     Ok(v1::GetOutboxResponse {
-        node_id: about.node.node.0,
-        node_name: about.node.name.clone(),
+        node_id: node.node.0,
+        node_name: node.name.clone(),
         unit: report.unit.map(|unit| units::slug(view, unit)).transpose()?.unwrap_or_default(),
         // The off-site node has no unit, which is no fault there, so it reports `Sealed` instead.
-        state: state(if about.node.keyed { report.state } else { OutboxState::Sealed }).into(),
+        state: state(if node.keyed { report.state } else { OutboxState::Sealed }).into(),
         cut_off_since_ms: report.cut_off_since.map_or(0, ClusterTime::millis),
         waiting_elsewhere: elsewhere.map(|one| one.member.name).collect(),
         until_ms: report.until.filter(|_| report.state != OutboxState::CutOffTooLong).map_or(0, ClusterTime::millis),
@@ -36,7 +37,7 @@ pub(super) fn outbox(requests: &Requests, about: &NodeComponents) -> Result<v1::
         file_bytes: report.file_bytes,
         sign_ins: report.sign_ins,
         held_files: report.held_files,
-        entries: requests.outbox_entries(LISTED_MAX).iter().map(entry).collect(),
+        entries: OutboxRequests::new(requests).outbox_entries(LISTED_MAX).iter().map(entry).collect(),
         mirror: mirror.into(),
         pending: items.iter().map(|item| pending(view, item)).collect::<Result<_, _>>()?,
     })

@@ -2,32 +2,34 @@
 
 mod convert;
 
-use crate::health::about::NodeComponents;
 use plantao_node_clinic::grpc::convert::status;
+use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::pipeline::handle::Requests;
 use plantao_node_raft::transport::peer_identity;
 use plantao_node_store::outbox::OutboxFileName;
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;
+use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
 #[derive(Clone)]
 pub struct OutboxServices {
     pub(crate) requests: Requests,
-    pub(crate) about: NodeComponents,
+    pub(crate) node: Arc<NodeIdentity>,
     /// Set when serving the local socket. The caller is then the backup service, which has no certificate and may export.
     pub(super) is_local_socket: bool,
 }
 
 impl OutboxServices {
-    pub fn new(requests: Requests, about: NodeComponents) -> Self {
-        Self { requests, about, is_local_socket: false }
+    pub fn new(requests: Requests, node: Arc<NodeIdentity>) -> Self {
+        Self { requests, node, is_local_socket: false }
     }
 }
 
 impl rpc::admin::OutboxService for OutboxServices {
     async fn get_outbox(&self, _: Request<v1::GetOutboxRequest>) -> Result<Response<v1::GetOutboxResponse>, Status> {
-        convert::outbox(&self.requests, &self.about).map(Response::new).map_err(|error| status(&error))
+        convert::outbox(&self.requests, &self.node).map(Response::new).map_err(|error| status(&error))
     }
 
     async fn export_outbox(
@@ -39,11 +41,15 @@ impl rpc::admin::OutboxService for OutboxServices {
         }
         let found = match OutboxFileName::parse(&request.get_ref().name) {
             Some(part @ OutboxFileName::Part { .. }) => Some((part, Vec::new())),
-            after => self.requests.next_outbox_file(after),
+            after => OutboxRequests::new(&self.requests).next_outbox_file(after),
         };
         let Some((name, parts)) = found else { return Ok(Response::new(v1::ExportOutboxResponse::default())) };
-        let content =
-            self.requests.read_outbox_file(name).await.map_err(|error| status(&error))?.unwrap_or_default().into();
+        let content = OutboxRequests::new(&self.requests)
+            .read_outbox_file(name)
+            .await
+            .map_err(|error| status(&error))?
+            .unwrap_or_default()
+            .into();
         let part_names = parts.iter().map(OutboxFileName::to_string).collect();
         Ok(Response::new(v1::ExportOutboxResponse { name: name.to_string(), content, part_names }))
     }
@@ -53,7 +59,8 @@ impl rpc::admin::OutboxService for OutboxServices {
         request: Request<v1::FindDeliveredRequest>,
     ) -> Result<Response<v1::FindDeliveredResponse>, Status> {
         let is_delivered = |name: &String| {
-            OutboxFileName::parse(name).is_some_and(|name| self.requests.is_delivered(name).unwrap_or(false))
+            OutboxFileName::parse(name)
+                .is_some_and(|name| OutboxRequests::new(&self.requests).is_delivered(name).unwrap_or(false))
         };
         let names = request.into_inner().names.into_iter().take(convert::LISTED_MAX).filter(is_delivered).collect();
         Ok(Response::new(v1::FindDeliveredResponse { names }))
@@ -65,7 +72,8 @@ impl rpc::admin::OutboxService for OutboxServices {
     ) -> Result<Response<v1::ImportOutboxResponse>, Status> {
         self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
         let v1::ImportOutboxRequest { request, part } = request.into_inner();
-        let imported = self.requests.import_request(request, part).await.map_err(|error| status(&error))?;
+        let imported =
+            OutboxRequests::new(&self.requests).import_request(request, part).await.map_err(|error| status(&error))?;
         Ok(Response::new(convert::imported(imported)))
     }
 }

@@ -21,7 +21,7 @@ mod expected;
 mod prover;
 mod report;
 mod safety;
-pub(crate) mod service;
+pub mod service;
 
 pub use copies::{CopiesPage, CopiesQuery, ObjectCopies, ObjectCopy};
 pub use copy_source::{ClusterCopySource, CopySource};

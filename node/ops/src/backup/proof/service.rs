@@ -2,12 +2,12 @@
 //! limits the requests and streams the progress.
 
 use super::{ProofOptions, ProofProgress, ProveError, Prover, convert};
-use crate::health::about::NodeComponents;
 use futures_util::stream;
 use plantao_node_base::entropy::{SharedEntropy, random};
 use plantao_node_base::work;
 use plantao_node_clinic::grpc::convert::status as status_of;
 use plantao_node_clinic::pipeline::handle::{Consistency, Requests};
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::localized_status;
 use plantao_proto::rpc;
@@ -34,7 +34,7 @@ const PROGRESS_QUEUE_MAX: usize = 16;
 #[derive(Clone)]
 pub struct ProofServices {
     requests: Requests,
-    about: NodeComponents,
+    node: Arc<NodeIdentity>,
     entropy: SharedEntropy,
     prover: Prover,
     /// Allows one proof at a time, because each proof reads hundreds of chunks on every node.
@@ -43,9 +43,9 @@ pub struct ProofServices {
 }
 
 impl ProofServices {
-    pub fn new(requests: Requests, about: NodeComponents, entropy: SharedEntropy, prover: Prover) -> Self {
+    pub fn new(requests: Requests, node: Arc<NodeIdentity>, entropy: SharedEntropy, prover: Prover) -> Self {
         let (proofs, lists) = (Arc::new(Semaphore::new(1)), Arc::new(Semaphore::new(LISTS_MAX)));
-        Self { requests, about, entropy, prover, proofs, lists }
+        Self { requests, node, entropy, prover, proofs, lists }
     }
 
     async fn prove(
@@ -83,7 +83,7 @@ impl ProofServices {
                     took_ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX),
                     "3-2-1 was looked at"
                 );
-                Ok(convert::proof(&report, &self.about.node, options, made_at, took))
+                Ok(convert::proof(&report, &self.node, options, made_at, took))
             }
             Err(error) => Err(to_status(error)),
         };

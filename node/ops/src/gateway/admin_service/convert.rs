@@ -1,7 +1,8 @@
 //! Converts an operator's request to open the gateway, and the gateway's state for `status`.
 
 use crate::gateway::{CertificateSource, FailoverProblem, FailoverReadiness, Gateway, OpenRequest};
-use plantao_node_clinic::board::accepted_ids;
+use plantao_node_clinic::people::People;
+use plantao_node_clinic::pipeline::board::accepted_ids;
 use plantao_node_clinic::pipeline::handle::Error;
 use plantao_node_rules::ops::gateway::GatewayPorts;
 use plantao_proto::admin::v1;
@@ -64,7 +65,8 @@ pub(crate) fn gateway(gateway: &Gateway) -> Result<v1::Door, Error> {
     let Some(row) = gateway.row()? else {
         return Ok(v1::Door { units, risk_accepted: is_accepted, ..Default::default() });
     };
-    let account = gateway.requests().decrypt_gateway_secrets(&row.secrets).ok().and_then(|secrets| secrets.account);
+    let account =
+        People::new(gateway.requests()).decrypt_gateway_secrets(&row.secrets).ok().and_then(|secrets| secrets.account);
     Ok(v1::Door {
         open: row.is_open,
         challenge_port: row.ports.challenge.into(),

@@ -3,8 +3,10 @@
 mod convert;
 
 use crate::gateway::{AdmissionReason, Gateway, WebAppReport};
+use plantao_node_clinic::calls::Calls;
+use plantao_node_clinic::grpc::credentials::token;
 use plantao_node_clinic::grpc::{caller, to_status};
-use plantao_node_clinic::people::convert::{may_see_protection, token};
+use plantao_node_clinic::people::convert::may_see_protection;
 use plantao_node_clinic::pipeline::handle::Error;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::public::v1;
@@ -39,7 +41,8 @@ impl rpc::public::DoorPageService for Gateway {
     ) -> Result<Response<v1::NoteBrowserResponse>, Status> {
         check_is_own_web_app(&request)?;
         let message = request.into_inner();
-        let (person, _) = token(&message.token).and_then(|token| self.requests().session(&token)).map_err(to_status)?;
+        let (person, _) =
+            token(&message.token).and_then(|token| Calls::new(self.requests()).session(&token)).map_err(to_status)?;
         let browser = convert::browser_id(&message.browser).map_err(to_status)?;
         Gateway::note_browser(self, browser, message.kind, person.id).await.map_err(to_status)?;
         Ok(Response::new(v1::NoteBrowserResponse {}))
@@ -51,7 +54,8 @@ impl rpc::public::DoorPageService for Gateway {
     ) -> Result<Response<v1::NoteDeviceResponse>, Status> {
         check_is_own_web_app(&request)?;
         let message = request.into_inner();
-        let (person, _) = token(&message.token).and_then(|token| self.requests().session(&token)).map_err(to_status)?;
+        let (person, _) =
+            token(&message.token).and_then(|token| Calls::new(self.requests()).session(&token)).map_err(to_status)?;
         let excused = Gateway::note_device(self, convert::device(message, person.id).map_err(to_status)?)
             .await
             .map_err(to_status)?;
@@ -101,7 +105,7 @@ impl rpc::public::BrowserService for Gateway {
         &self,
         request: Request<v1::ListBrowsersRequest>,
     ) -> Result<Response<v1::ListBrowsersResponse>, Status> {
-        let actor = self.requests().caller(&caller(&request)?).await.map_err(to_status)?;
+        let actor = Calls::new(self.requests()).caller(&caller(&request)?).await.map_err(to_status)?;
         if !may_see_protection(self.requests().in_role(&actor, may_see_protection).map_err(to_status)?.role) {
             return Err(to_status(Error::Denied));
         }
@@ -116,8 +120,10 @@ impl rpc::public::BrowserService for Gateway {
         let header = plantao_node_clinic::grpc::convert::header(message.header.as_ref(), requests.clock().now())
             .map_err(to_status)?;
         let draft = convert::excuse_draft(message).map_err(to_status)?;
-        let written =
-            requests.write(&who, header, "ExcuseDevice", &message.encode_to_vec(), draft).await.map_err(to_status)?;
+        let written = Calls::new(requests)
+            .write(&who, header, "ExcuseDevice", &message.encode_to_vec(), draft)
+            .await
+            .map_err(to_status)?;
         Ok(Response::new(v1::ExcuseDeviceResponse { outcome: plantao_node_clinic::grpc::convert::outcome(written) }))
     }
 
@@ -129,8 +135,10 @@ impl rpc::public::BrowserService for Gateway {
         let header = plantao_node_clinic::grpc::convert::header(message.header.as_ref(), requests.clock().now())
             .map_err(to_status)?;
         let draft = convert::judge_draft(message).map_err(to_status)?;
-        let written =
-            requests.write(&who, header, "JudgeBrowsers", &message.encode_to_vec(), draft).await.map_err(to_status)?;
+        let written = Calls::new(requests)
+            .write(&who, header, "JudgeBrowsers", &message.encode_to_vec(), draft)
+            .await
+            .map_err(to_status)?;
         Ok(Response::new(v1::JudgeBrowsersResponse { outcome: plantao_node_clinic::grpc::convert::outcome(written) }))
     }
 }

@@ -28,11 +28,11 @@ use computer::{ClusterEvidence, ServerEvidence};
 use plantao_client::topology::{Topology, majority_site};
 use plantao_messages::claims::Claim;
 use plantao_net::system::process::program::StartCheck;
-use plantao_node_clinic::board::is_done_since;
-use plantao_node_clinic::board::time_before;
 use plantao_node_clinic::images::LocalChunks;
-use plantao_node_clinic::outbox::OutboxState as Outbox;
+use plantao_node_clinic::outbox::OutboxRequests;
+use plantao_node_clinic::pipeline::board::{is_done_since, time_before};
 use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::provisional::state::OutboxState as Outbox;
 use plantao_node_raft::consensus::{Consensus, Link, MemberStatus, RaftStatus};
 use plantao_node_rules::ops::backup::active_mail;
 use plantao_node_rules::ops::lock;
@@ -286,7 +286,7 @@ impl Claims {
     /// Adds the details about this node that its signs cannot carry.
     fn add_own_details(&self, mut own: JudgedClaim) -> Result<JudgedClaim, Error> {
         if own.state.is_due_to(&[&causes::NO_MAJORITY, &causes::NOT_CURRENT]) {
-            let outbox = self.requests().outbox_report()?;
+            let outbox = OutboxRequests::new(self.requests()).outbox_report()?;
             own.lasting = self.0.parts.outages.condition().lasting;
             if outbox.state == Outbox::Accepting {
                 own.state = ClaimState::Fails(causes::PROVISIONAL.with([]));

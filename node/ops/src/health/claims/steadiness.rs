@@ -4,7 +4,7 @@
 use super::causes;
 use super::state::duration;
 use crate::signals::finding::Finding;
-use plantao_node_clinic::board::time_before;
+use plantao_node_clinic::pipeline::board::time_before;
 use plantao_node_rules::ops::notices::{NoticeIncident, Outage, stoppages};
 use plantao_node_rules::{ClusterTime, Interval, View, ViewFault, rows};
 use std::time::Duration;

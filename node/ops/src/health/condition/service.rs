@@ -4,9 +4,13 @@ use crate::health::todo::{Todo, TodoReader};
 use crate::signals::links;
 use crate::signals::outages::Outages;
 use crate::signals::web_apps::WebApps;
+use plantao_node_clinic::agenda::Agenda;
+use plantao_node_clinic::calls::Calls;
 use plantao_node_clinic::grpc::{caller, to_status};
+use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::people::convert::may_see_protection;
 use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::provisional::majority::Majority;
 use plantao_node_raft::consensus::DiskFault;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::public::v1::{self, get_condition_response::OtherUnit};
@@ -40,7 +44,7 @@ impl rpc::public::ConditionService for ConditionServices {
         let (after, index) = (request.get_ref().changes_after, consensus.progress().index);
         let follows = (1..index).contains(&after) && caller(&request)?.check_is_web_app().is_ok();
         let mut outdated = follows
-            .then(|| self.requests.changed_pages(after, index))
+            .then(|| Agenda::new(&self.requests).changed_pages(after, index))
             .transpose()
             .map_err(to_status)?
             .unwrap_or_default();
@@ -51,7 +55,7 @@ impl rpc::public::ConditionService for ConditionServices {
         });
         let (is_forwarded, own_disk) = (self.web_apps.is_none(), consensus.disk_fault(self.node.node.0));
         let removed = !is_forwarded && self.todo.deadlines.locks.has_left();
-        let mut outbox = plantao_node_clinic::outbox::service::convert::condition(&self.requests).map_err(to_status)?;
+        let mut outbox = plantao_node_clinic::pending::convert::condition(&self.requests).map_err(to_status)?;
         // A forwarded call comes from another unit, whose provisional work this node does not accept.
         outbox.iter_mut().for_each(|outbox| outbox.accepting &= !is_forwarded);
         for outbox in outbox.iter_mut().filter(|outbox| outbox.cut_off_since_ms != 0) {
@@ -63,7 +67,9 @@ impl rpc::public::ConditionService for ConditionServices {
             manager_waits: access.manager_waits,
             staff_await_readmission: access.staff_await_readmission,
             // A node without the root key cannot read the names of units.
-            gaps: plantao_node_clinic::grpc::convert::gaps(self.requests.gaps_of_cluster(None).unwrap_or_default()),
+            gaps: plantao_node_clinic::grpc::convert::gaps(
+                OutboxRequests::new(&self.requests).gaps_of_cluster(None).unwrap_or_default(),
+            ),
             index,
             outbox,
             passed_on: is_forwarded,
@@ -73,7 +79,7 @@ impl rpc::public::ConditionService for ConditionServices {
             slow_voter: consensus.slow_voter().unwrap_or_default(),
             time_floor_ms: consensus.floor_ms().unwrap_or(0),
             removed,
-            date_unchecked: self.requests.is_date_unchecked(),
+            date_unchecked: Majority::new(&self.requests).is_date_unchecked(),
             watches_pages: self.web_apps.is_some(),
             page_address: self
                 .web_apps
@@ -87,7 +93,7 @@ impl rpc::public::ConditionService for ConditionServices {
                 .map(|unit| unit.map(|id| id.as_bytes().to_vec()).unwrap_or_default().into())
                 .collect(),
             changed_charts: outdated.charts.into_iter().collect(),
-            data_age_ms: u64::try_from(self.requests.data_age_ms()).unwrap_or(0),
+            data_age_ms: u64::try_from(Majority::new(&self.requests).data_age_ms()).unwrap_or(0),
             node_id: self.node.node.0,
             node_name: self.node.name.clone(),
             network: self.node.cluster_name.clone(),
@@ -120,7 +126,7 @@ impl rpc::public::ConditionService for ConditionServices {
         &self,
         request: Request<v1::GetProtectionRequest>,
     ) -> Result<Response<v1::GetProtectionResponse>, Status> {
-        let actor = self.requests.caller(&caller(&request)?).await.map_err(to_status)?;
+        let actor = Calls::new(&self.requests).caller(&caller(&request)?).await.map_err(to_status)?;
         if !may_see_protection(self.requests.in_role(&actor, may_see_protection).map_err(to_status)?.role) {
             return Err(to_status(Error::Denied));
         }

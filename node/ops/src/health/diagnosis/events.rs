@@ -7,6 +7,7 @@ use crate::health::about::NodeComponents;
 use crate::health::claims::causes::MEMBER_SILENT;
 use crate::health::findings::{FindingParts, Findings};
 use crate::signals::finding::{Finding, Scope};
+use plantao_node_clinic::people::People;
 use plantao_node_raft::consensus::Link;
 use plantao_text::{code, text};
 use std::collections::VecDeque;
@@ -141,7 +142,7 @@ fn observe(findings: &Findings, log_ages: &LogAges, leader_last: Option<u64>) ->
     let seen = |member: &plantao_node_raft::consensus::MemberStatus| {
         (member.id, ObservedMember { name: member.member.name.clone(), voter: member.voter })
     };
-    let emergencies = requests.unreviewed_emergencies().unwrap_or_default().into_iter().map(|at| {
+    let emergencies = People::new(requests).unreviewed_emergencies().unwrap_or_default().into_iter().map(|at| {
         ((code::EMERGENCY_ACCESS, at.millis().to_string()), text!("service-emergency-access-waits-for-review"))
     });
     // A read error can be ignored here, because unreadable rows stop the node.

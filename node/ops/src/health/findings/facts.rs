@@ -11,8 +11,9 @@ use plantao_client::topology::CriticalRelay;
 use plantao_net::transport::dns;
 use plantao_node_clinic::directory::units;
 use plantao_node_clinic::images::maintenance::DirectoryState;
-use plantao_node_clinic::outbox::{MirrorState, OutboxState};
+use plantao_node_clinic::outbox::{MirrorState, OutboxRequests};
 use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::provisional::state::OutboxState;
 use plantao_node_raft::consensus::peer_memory::RefusedServer;
 use plantao_node_raft::consensus::raft_config::snapshot_distance;
 use plantao_node_raft::consensus::{DiskFault, Link, MemberStatus, RaftStatus, Suspension, TimeAhead};
@@ -98,7 +99,8 @@ impl NodeFacts {
     pub(super) fn collect(parts: &FindingParts, status: &RaftStatus) -> Result<Self, Error> {
         let FindingParts { requests, about, chunk_maintenance, survey, .. } = parts;
         let (view, consensus, now_ms) = (requests.view(), requests.consensus(), requests.clock().now().millis());
-        let (outbox, journal) = (requests.outbox_report()?, *requests.journal().backlog().borrow());
+        let (outbox, journal) =
+            (OutboxRequests::new(requests).outbox_report()?, *requests.journal().backlog().borrow());
         let archive = about.archiver.status();
         let mut stores = plantao_node_rules::ops::members::rows::stores(view, None, PAGE_ROWS_MAX)?;
         stores.retain(|(_, row)| row.retired_at.is_none());
@@ -256,7 +258,8 @@ impl ClusterFacts {
                 has_lapsed_lease: is_silent && status.is_leader() && has_lapsed(requests.view(), NodeId(one.id))?,
             })
         };
-        let takes_work = matches!(requests.outbox_report()?.state, OutboxState::Ready | OutboxState::Accepting);
+        let takes_work =
+            matches!(OutboxRequests::new(requests).outbox_report()?.state, OutboxState::Ready | OutboxState::Accepting);
         Ok(Self {
             name: about.node.cluster_name.clone(),
             own_id: status.node,

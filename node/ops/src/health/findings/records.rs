@@ -8,6 +8,7 @@ use crate::erasure::{exposed_people, is_list_unchecked};
 use crate::signals::finding::{Finding, kinds};
 use crate::signals::{import_sources, mail_check};
 use plantao_node_clinic::directory::units;
+use plantao_node_clinic::people::People;
 use plantao_node_clinic::pipeline::handle::{Error, Requests};
 use plantao_node_rules::ops::backup::{DrillScenario, active_mail};
 use plantao_node_rules::ops::purge;
@@ -65,7 +66,7 @@ kinds! {
 pub(super) fn check(requests: &Requests, found: &mut Vec<Finding>) -> Result<(), Error> {
     let (view, now) = (requests.view(), requests.consensus().cluster_time());
     found.extend(is_purge_overdue(requests)?.then(|| PURGE_OVERDUE.with([])));
-    let emergencies = requests.unreviewed_emergencies()?.len();
+    let emergencies = People::new(requests).unreviewed_emergencies()?.len();
     found.extend((emergencies > 0).then(|| EMERGENCIES.with([&emergencies])));
     if !requests.consensus().is_leader() {
         return Ok(());

@@ -3,8 +3,9 @@
 use super::duties::add_step;
 use crate::signals::finding::{Finding, kinds};
 use plantao_net::identity::{Identity, Kind};
-use plantao_node_clinic::board::PostedFact;
+use plantao_node_clinic::pipeline::board::PostedFact;
 use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::profiles::Profiles;
 use plantao_node_rules::clinic::people::programs::programs;
 use plantao_node_rules::clinic::people::{trusts_router, waiting_managers};
 use plantao_node_rules::ops::backup::is_mail_held;
@@ -38,8 +39,9 @@ pub(super) fn add_access_tasks(found: &mut Vec<Finding>, requests: &Requests) ->
     let asks_nobody = !trusts_router(view)?;
     for row in people.iter().filter(|row| !asks_nobody && row.ended_at.is_none()) {
         let Some((address, at)) = PostedFact::RouterUser(row.id).read(view)? else { continue };
-        let name =
-            requests.profile(row).map_or_else(|_| text!("claim-somebody"), |profile| Text::Literal(profile.name));
+        let name = Profiles::new(requests)
+            .profile(row)
+            .map_or_else(|_| text!("claim-somebody"), |profile| Text::Literal(profile.name));
         add_step(found, view, ROUTER_USER.with([&name, &address]), at)?;
     }
     Ok(())

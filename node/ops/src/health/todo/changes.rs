@@ -4,7 +4,7 @@ use super::duties::add_step;
 use crate::backup::copies::Backup;
 use crate::signals::finding::{Finding, kinds};
 use plantao_net::identity::{Identity, Kind};
-use plantao_node_clinic::board::PostedFact;
+use plantao_node_clinic::pipeline::board::PostedFact;
 use plantao_node_clinic::pipeline::handle::{Error, Requests};
 use plantao_node_rules::clinic::people::programs::programs;
 use plantao_node_rules::ops::{gateway, lock};

@@ -15,7 +15,7 @@ use plantao_messages::protection::ProtectionFacts;
 use plantao_messages::todo::CA_DRIVE as CA_DRIVE_ID;
 use plantao_net::archive::DAY_MS;
 use plantao_net::system::shell::shell_word;
-use plantao_node_clinic::board::is_done_since;
+use plantao_node_clinic::pipeline::board::is_done_since;
 use plantao_node_clinic::pipeline::handle::Error;
 use plantao_node_rules::clinic::people::programs::programs;
 use plantao_node_rules::ops::backup::{CopyKind, DrillVerdict, restored_at};

@@ -1,10 +1,10 @@
 //! The admin service for the operator's to-do list.
 
-use crate::cluster::convert::propose_for_operator;
 use crate::health::todo::{Todo, changes};
+use crate::operator::propose_for_operator;
 use plantao_messages::Lang;
-use plantao_node_clinic::board::PostedFact;
 use plantao_node_clinic::grpc::convert::status;
+use plantao_node_clinic::pipeline::board::PostedFact;
 use plantao_node_rules::Command;
 use plantao_node_rules::ops::todo::{SettleTodo, TodoDecision, todo_decision};
 use plantao_proto::admin::v1::{self, settle_todo_request as asked};

@@ -12,6 +12,7 @@ pub mod convert;
 mod invitations;
 pub mod seeds;
 mod service;
+pub(crate) mod token;
 mod unseal;
 
 pub use invitations::Invitations;

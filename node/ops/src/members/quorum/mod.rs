@@ -1,4 +1,4 @@
 //! Quorum recovery: one node continues after a majority of the voters is lost for good.
 
 pub mod recovery;
-pub(crate) mod service;
+pub mod service;

@@ -1,4 +1,4 @@
-//! Detects rolled-back nodes and clones, among the callers and in this node itself. A rolled-back node runs on an old copy of its
+//! Detects rolled-back nodes and clones, among the callers and in this node itself. A rolled-back node runs on a backup of its
 //! data directory. It has the node's identity, keys and certificate, but lacks the entries and votes that the node has promised
 //! since (docs/decisions/replication.md).
 //!

@@ -36,7 +36,7 @@ pub struct StartsRecord {
     outvoted: bool,
 }
 
-/// The evidence that a data directory was rolled back to an old copy.
+/// The evidence that a data directory was rolled back.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RollbackEvidence {

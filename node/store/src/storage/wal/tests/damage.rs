@@ -211,7 +211,7 @@ async fn a_wiped_directory_is_refused_under_the_same_identity() {
     assert!(matches!(open(directory.path()), Err(OpenWalError::NeverCreated { .. })));
 }
 
-/// The watermark is outside the log's directory, so it exposes an old copy of the log that was put back.
+/// The watermark is outside the log's directory, so it exposes a log that was rolled back.
 #[tokio::test]
 async fn a_rolled_back_log_is_refused() {
     let (directory, restored) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());

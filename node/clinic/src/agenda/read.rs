@@ -1,0 +1,103 @@
+//! Reads one booking, or a page of an agenda.
+
+use super::Agenda;
+use crate::drafts::hidden_fields::HiddenFields;
+use crate::pipeline::handle::Error;
+use crate::pipeline::read::{Booking, page_across_registrations};
+#[cfg(feature = "planted")]
+use plantao_node_rules::base::planted::{Bug, planted};
+use plantao_node_rules::base::view::Order;
+use plantao_node_rules::clinic::audit::{Action, Module, Object};
+use plantao_node_rules::engine::access::{AccessDecision, check_access};
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner};
+use plantao_node_rules::{rows, *};
+
+impl Agenda<'_> {
+    /// Reads a booking. If `content` is set, includes its document and service, which need the permission to read patients.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn appointment(
+        &self,
+        actor: &Actor,
+        id: AppointmentId,
+        content: bool,
+    ) -> Result<(rows::AppointmentRow, Vec<u8>, String), Error> {
+        let row = rows::appointment(self.view(), id)?;
+        let unit = row.as_ref().map(|row| row.slot.unit);
+        self.authorize_read(actor, Module::Agenda, unit, Object::Appointment(id), None).await?;
+        let row = row.ok_or(Error::NotFound(ObjectKind::Appointment))?;
+        if !content {
+            return Ok((row, Vec::new(), String::new()));
+        }
+        // The document names the treatment, and often the patient.
+        self.authorize_read(actor, Module::Patients, unit, Object::Appointment(id), Some(row.patient)).await?;
+        self.audit_read(actor, Object::Appointment(id), Some(row.patient), Some(row.version)).await?;
+        let document = HiddenFields::new(self).document_for(actor, id, &row)?;
+        let service = self.service_of(id, &row, row.service.as_ref())?;
+        Ok((row, document, service))
+    }
+
+    /// Returns a page of an agenda without content, and its last booking if there may be more. A caller of one unit does not get
+    /// other units' bookings, so a page may be shorter than requested.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn agenda(
+        &self,
+        actor: &Actor,
+        of: AgendaOwner,
+        interval: Interval,
+        after: Option<AgendaCursor>,
+        limit: usize,
+    ) -> Result<(Vec<Booking>, Option<Booking>), Error> {
+        let view = self.view();
+        let unit = match of {
+            AgendaOwner::Unit(unit) => Some(unit),
+            AgendaOwner::Practitioner(id) => rows::practitioner(view, id)?.map(|row| row.unit),
+            AgendaOwner::Room(id) => rows::room(view, id)?.map(|row| row.unit),
+            // A patient's bookings may be in several units, so each booking is checked below.
+            AgendaOwner::Patient(_) => actor.unit,
+        };
+        self.authorize_read(actor, Module::Agenda, unit, Object::Many, None).await?;
+        if let (AgendaOwner::Patient(patient), None) = (of, after) {
+            self.audit_program_list(actor, Object::Patient(patient), patient).await?;
+        }
+        // The page is read at one log index. It takes many reads, and a booking that is moved or cancelled between them could
+        // appear twice, or in a state that never coexisted with the others.
+        let mut page = Ok(Vec::new());
+        self.read_consistently(&mut |view| {
+            let list = |of| rows::agenda(view, of, interval, AgendaFilter::All, after, limit);
+            page = match of {
+                AgendaOwner::Patient(patient) => page_across_registrations(
+                    view,
+                    patient,
+                    (Order::Ascending, limit),
+                    |id| list(AgendaOwner::Patient(id)),
+                    |(id, row)| (row.slot.interval.start, *id),
+                ),
+                other => list(other),
+            };
+        });
+        #[cfg(feature = "planted")]
+        if planted(Bug::AgendaOfTwoTimes) {
+            let held = rows::agenda(view, of, interval, AgendaFilter::Held, after, limit)?;
+            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+            page = rows::agenda(view, of, interval, AgendaFilter::All, after, limit).map(|mut all| {
+                all.retain(|(_, row)| rows::Occupancy::of(row.state) == rows::Occupancy::Freed);
+                all.extend(held);
+                all
+            });
+        }
+        let mut found = page?;
+        let last = found.last().filter(|_| found.len() == limit).cloned();
+        if actor.unit.is_some() {
+            // A professional may work in two units, and this caller may not see the other unit's bookings.
+            found.retain(|(_, row)| {
+                check_access(actor, Module::Agenda, Action::Read, Some(row.slot.unit)) == AccessDecision::Allowed
+            });
+        }
+        Ok((found, last))
+    }
+}

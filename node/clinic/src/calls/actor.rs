@@ -1,0 +1,153 @@
+//! Determines the actor whose rights apply to a call, from the certificate and from the person that the call names.
+
+use super::Calls;
+use crate::outbox::PreparedWrite;
+use crate::pipeline::caller::{Caller, CallerCredential, Token};
+use crate::pipeline::error::Error;
+use crate::pipeline::handle::node_actor;
+use crate::pipeline::handle::node_envelope;
+use crate::pipeline::handle::{Draft, ReadContext, RequestHeader, role_of};
+use crate::pipeline::profiles::{PROFILE, Profile, Profiles};
+use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::read::Consistency;
+use futures_util::future::BoxFuture;
+use plantao_net::identity::{Identity, Scope};
+use plantao_node_rules::clinic::people::NoteName;
+use plantao_node_rules::clinic::people::programs::{ProgramRow, program};
+use plantao_node_rules::command::ViaProgram;
+use plantao_node_rules::rows::{PersonRow, Ticket};
+use plantao_node_rules::{Actor, ActorId, ClusterTime, Command, Role, UnitId, rows};
+
+/// Sessions stop working once a node has been cut off for this long, because it does not learn who was dismissed. With
+/// provisional work, `outbox::time_limit` sets the limits instead.
+const CUT_OFF_MS_MAX: i64 = 12 * 3_600_000;
+
+impl Calls<'_> {
+    /// Waits until this node is fresh enough for `consistency`. Returns the caller's actor, and the log position that the
+    /// response will reflect.
+    ///
+    /// # Errors
+    /// As `Requests::settle` and [`Self::caller`].
+    pub async fn begin_read(&self, caller: &Caller, consistency: Consistency) -> Result<ReadContext, Error> {
+        let reading = self.wait_for_consistency(consistency).await?;
+        Ok((self.caller(caller).await?, reading))
+    }
+
+    /// Returns the actor of a call. If the call's unit is unknown, the node catches up once, because the unit may be new.
+    pub fn caller<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Result<Actor, Error>> {
+        Box::pin(async move {
+            if let Some(program) = self.calling_program(caller).await? {
+                return Ok(program.actor());
+            }
+            // A session may have begun or ended while this unit was cut off.
+            let with_view_for = self.with_view_for(caller);
+            let actor = match Calls::new(&with_view_for).resolve_actor(caller) {
+                Err(Error::UnknownUnit) => {
+                    with_view_for.catch_up().await.and_then(|_| Calls::new(&with_view_for).resolve_actor(caller))?
+                }
+                other => other?,
+            };
+            // Record the asserted person's name. With neither a leader nor an outbox, that is left to a later call.
+            if let Some(CallerCredential::Asserted { id, name, .. }) = &caller.person
+                && rows::asserted_name(with_view_for.view(), actor.id)?.is_none()
+                && (with_view_for.is_local() || self.consensus().status().leader.is_some())
+            {
+                let profile = Profile { login: id.clone(), name: name.clone(), former_names: None };
+                let sealed = Profiles::new(self).encrypt_person(actor.id, PROFILE, &profile)?;
+                Box::pin(self.note_name(caller, NoteName(actor.id, sealed))).await?;
+            }
+            Ok(actor)
+        })
+    }
+
+    async fn note_name(&self, caller: &Caller, name: NoteName) -> Result<(), Error> {
+        let (actor, now) = (self.own_actor(caller), self.consensus().cluster_time());
+        let own = node_envelope(self.node(), actor, Command::NoteName(name), now, &*self.0.parts.entropy);
+        let header = RequestHeader { request_id: own.request_id, not_after: own.not_after };
+        match self
+            .send_or_queue(
+                caller,
+                PreparedWrite { header, tag: own.content_tag, actor, draft: Draft::Plain(own.command) },
+            )
+            .await
+        {
+            Ok(_) | Err(Error::NeedsMajority | Error::CutOffTooLong | Error::OutboxFull { .. }) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn resolve_actor(&self, caller: &Caller) -> Result<Actor, Error> {
+        let Some(named) = &caller.person else { return self.actor(&caller.leaf.identity) };
+        let program = ActorId::from_bytes(caller.leaf.identity.actor_id());
+        let (id, role, units): (_, _, Vec<UnitId>) = match named {
+            CallerCredential::Session(token) => {
+                caller.check_is_web_app()?;
+                let (row, _) = self.session(token)?;
+                (row.id, row.duties().roles_by_precedence().first().copied().unwrap_or(row.role), row.units)
+            }
+            CallerCredential::Program(_) => return Err(Error::Denied),
+            CallerCredential::Asserted { id, kind, .. } => {
+                let role = role_of(*kind)
+                    .filter(|role| *role != Role::Integration && caller.leaf.marks.may_name.contains(kind));
+                (
+                    Profiles::new(self).person_id("asserted", &format!("{program} {id}"))?,
+                    role.ok_or(Error::Denied)?,
+                    Vec::new(),
+                )
+            }
+        };
+        let limit = match &caller.leaf.identity {
+            Identity::Unit { unit: Scope::Unit(slug), .. } => Some(self.unit_of(slug.as_str())?),
+            _ => None,
+        };
+        let unit =
+            caller.unit.as_deref().map(|slug| self.unit_of(slug)).transpose()?.or(limit).or(units.first().copied());
+        if unit.is_some_and(|unit| {
+            !(units.is_empty() || units.contains(&unit)) || limit.is_some_and(|limit| limit != unit)
+        }) {
+            return Err(Error::Denied);
+        }
+        Ok(Actor {
+            id,
+            role,
+            unit,
+            via_program: Some(ViaProgram { program, is_asserted: matches!(named, CallerCredential::Asserted { .. }) }),
+        })
+    }
+
+    pub(crate) fn own_actor(&self, caller: &Caller) -> Actor {
+        node_actor(&Identity::Node { cluster: caller.leaf.identity.cluster().clone(), id: self.node().0 })
+    }
+
+    pub fn session(&self, token: &Token) -> Result<(PersonRow, Ticket), Error> {
+        let is_in_time = Majority::new(self).data_age_ms() <= CUT_OFF_MS_MAX || self.is_local();
+        let row = rows::person(self.view(), token.person)?.filter(|row| is_in_time && !row.awaits_readmission());
+        let now = self.time_of_day()?;
+        row.and_then(|row| row.session(&token.digest, now).map(|session| (row, session))).ok_or(Error::NoSession)
+    }
+
+    /// Returns the calling program, or `None` for a call without a program's token.
+    pub async fn calling_program(&self, caller: &Caller) -> Result<Option<ProgramRow>, Error> {
+        let Some(CallerCredential::Program(token)) = &caller.person else { return Ok(None) };
+        caller.check_is_web_app()?;
+        Box::pin(self.find_program_where(token.person, &|row, now| row.accepts_token(token.digest, now)))
+            .await
+            .map(Some)
+    }
+
+    /// Another node may just have confirmed the secret or issued the token, so this one catches up before it refuses.
+    pub(crate) async fn find_program_where(
+        &self,
+        id: ActorId,
+        fits: &(dyn Fn(&ProgramRow, ClusterTime) -> bool + Sync),
+    ) -> Result<ProgramRow, Error> {
+        let find = || {
+            let now = self.time_of_day()?;
+            program(self.view(), id)?.filter(|row| fits(row, now)).ok_or(Error::NoSession)
+        };
+        match find() {
+            Err(Error::NoSession) => self.catch_up().await.and_then(|_| find()),
+            found => found,
+        }
+    }
+}

@@ -1,0 +1,296 @@
+//! Turns a draft into a command, by encrypting all content that names or describes a person.
+
+use super::Drafts;
+use crate::drafts::commands::EMERGENCY_VERSION;
+use crate::drafts::search_tokens::SearchTokens;
+use crate::pipeline::content;
+use crate::pipeline::content::{DemographicsContent, DirectoryContent};
+use crate::pipeline::frames::{Binding, ENCAIXE_VERSION, patient_binding};
+use crate::pipeline::handle::{Draft, Error};
+use plantao_node_rules::clinic::agenda::{Book, ChangeAppointmentState, MoveAppointment, Overlap};
+use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
+use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterRoom, RegisterUnit};
+use plantao_node_rules::clinic::patients::{AmendPatient, RegisterPatient};
+use plantao_node_rules::clinic::people::BreakGlass;
+use plantao_node_rules::clinic::records::{AddRecord, AmendRecord};
+use plantao_node_rules::command::{Command, Sealed, Tag};
+use plantao_node_rules::model::limits::NO_TOKEN;
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::{KeyOwner, WrappedKey};
+use plantao_node_rules::*;
+use plantao_node_store::crypto::{DataKey, FrameOwner, Kind, SearchTerm};
+use zeroize::Zeroizing;
+
+impl Drafts<'_> {
+    fn search_tokens(&self, content: &DemographicsContent) -> Result<Vec<Tag>, Error> {
+        let mut search_tokens = Vec::with_capacity(1 + content.phones.len());
+        // The first token is the unique one, from the CPF. Without a CPF, `NO_TOKEN` takes its place.
+        search_tokens.push(if content.cpf.is_empty() {
+            NO_TOKEN
+        } else {
+            self.with_keys(|| self.keyring().search_token(SearchTerm::Cpf, &content.cpf))?
+        });
+        for phone in &content.phones {
+            let token = self.with_keys(|| self.keyring().search_token(SearchTerm::Phone, phone))?;
+            if !search_tokens.contains(&token) {
+                search_tokens.push(token);
+            }
+        }
+        Ok(search_tokens)
+    }
+
+    pub(crate) async fn overlap(
+        &self,
+        unit: UnitId,
+        appointment: AppointmentId,
+        reason: Option<String>,
+    ) -> Result<Overlap, Error> {
+        let Some(reason) = reason else { return Ok(Overlap::Refuse) };
+        let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
+        let binding = Binding {
+            owner: FrameOwner::Unit(unit),
+            object: appointment.as_bytes(),
+            version: ENCAIXE_VERSION,
+            kind: Kind::Reason,
+        };
+        Ok(Overlap::Encaixe { reason: self.encrypt_text(&key, binding, &reason) })
+    }
+
+    /// Turns a draft into an encrypted command. Needs the root key.
+    pub(crate) async fn command(&self, draft: Draft) -> Result<Command, Error> {
+        let description = draft.description();
+        match self.encrypt_draft(draft).await {
+            // A write needs an outcome, because clients retry a write that gets the error status of a failed read.
+            Err(Error::Erased) => Err(Error::Rejected(Rejection::PatientErased, self.consensus().progress().index)),
+            sealed => sealed.inspect(|command| debug_assert_eq!(command.description(), description)),
+        }
+    }
+
+    async fn encrypt_draft(&self, draft: Draft) -> Result<Command, Error> {
+        if self.keyring().is_sealed() {
+            return Err(Error::Sealed);
+        }
+        Ok(match draft {
+            // A merge uses no key, so hidden patients must be checked here. After the merge, a search would lose the other
+            // registration behind the hidden one.
+            Draft::Plain(Command::MergePatients(merge))
+                if !merge.undo
+                    && (rows::is_hidden(self.view(), merge.main)?
+                        || rows::is_hidden(self.view(), merge.duplicate)?) =>
+            {
+                return Err(Error::Erased);
+            }
+            Draft::Plain(command) => command,
+            Draft::Invite(invite, profile) => self.invite_command(invite, profile).await?,
+            Draft::AmendPerson(amend, name) => self.amend_command(amend, name).await?,
+            Draft::Rename(entry, name) => self.rename_command(entry, name).await?,
+            Draft::BreakGlass(patient, reason) => {
+                let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
+                let binding = patient_binding(patient, patient.as_bytes(), EMERGENCY_VERSION, Kind::Reason);
+                Command::BreakGlass(BreakGlass(patient, self.encrypt_text(&key, binding, &reason)))
+            }
+            Draft::Hold(patient, reason) => self.hold_command(patient, &reason).await?,
+            Draft::Block(mut blocking, name) => {
+                let unit = self.existing_row(ObjectKind::Practitioner, |view| blocking.unit(view)).await?;
+                let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
+                let content = DirectoryContent { name, ..DirectoryContent::default() };
+                blocking.block.reason = self.encrypt_directory(&key, unit, blocking.block.id.as_bytes(), &content);
+                Command::BlockTime(blocking)
+            }
+
+            Draft::Unit { id, slug, content } => {
+                // A unit that is registered again keeps its key, because the frame must be decryptable with the key in the state.
+                let (key, wrapped) = self.key_to_register(KeyOwner::Unit(id), None)?;
+                let content = self.encrypt_directory(&key, id, id.as_bytes(), &content);
+                Command::RegisterUnit(RegisterUnit { unit: id, slug, key: wrapped, content })
+            }
+            Draft::Practitioner { id, unit, content } => {
+                let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
+                let content = self.encrypt_directory(&key, unit, id.as_bytes(), &content);
+                Command::RegisterPractitioner(RegisterPractitioner { practitioner: id, unit, content })
+            }
+            Draft::Room { id, unit, content } => {
+                let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
+                let content = self.encrypt_directory(&key, unit, id.as_bytes(), &content);
+                Command::RegisterRoom(RegisterRoom { room: id, unit, content })
+            }
+            Draft::Patient { id, unit, content } => self.register_patient_command(id, unit, content, None)?,
+            Draft::AmendPatient { id, seen_version, mut content, reason } => {
+                let key = self.existing_key(KeyOwner::Patient(id), ObjectKind::Patient).await?;
+                if content.social_name.is_none() || content.death.is_none() {
+                    let seen = self.seen_row(seen_version, |view, version| rows::patient_version(view, id, version));
+                    if let Some(seen) = seen.await? {
+                        content.inherit(self.decrypt_demographics(id, seen_version, &seen.content)?);
+                    }
+                }
+                content.drop_empty();
+                let search_tokens = self.search_tokens(&content)?;
+                let version = seen_version.saturating_add(1);
+                let content = self.encrypt_demographics(&key, id, version, &content);
+                let binding = patient_binding(id, id.as_bytes(), version, Kind::Reason);
+                let reason = (!reason.is_empty()).then(|| self.encrypt_text(&key, binding, &reason));
+                Command::AmendPatient(AmendPatient {
+                    patient: id,
+                    seen_version,
+                    tokens: search_tokens,
+                    content,
+                    reason,
+                })
+            }
+            Draft::Book { id, patient, slot, encaixe_reason, document } => {
+                let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
+                let binding = patient_binding(patient, id.as_bytes(), 1, Kind::Appointment);
+                let content =
+                    if document.is_empty() { Sealed::default() } else { self.encrypt(&key, binding, &document) };
+                let overlap = self.overlap(slot.unit, id, encaixe_reason).await?;
+                Command::Book(Book {
+                    appointment: id,
+                    patient,
+                    slot,
+                    overlap,
+                    content,
+                    tokens: SearchTokens::new(self).tokens_of(&document)?,
+                })
+            }
+            Draft::Move { id, seen_version, slot, encaixe_reason } => {
+                let overlap = self.overlap(slot.unit, id, encaixe_reason).await?;
+                Command::MoveAppointment(MoveAppointment { appointment: id, seen_version, slot, overlap })
+            }
+            Draft::State { id, seen_version, state, reason } => {
+                let row = self.existing_row(ObjectKind::Appointment, |view| rows::appointment(view, id)).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
+                let binding = patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Reason);
+                let reason = self.encrypt_text(&key, binding, &reason);
+                Command::ChangeAppointmentState(ChangeAppointmentState { appointment: id, seen_version, state, reason })
+            }
+            Draft::Service { id, seen_version, service } => {
+                self.amend_booking((id, seen_version), service.as_bytes(), clinic::agenda::BookingAmendment::Service)
+                    .await?
+            }
+            Draft::BookingDocument { id, seen_version, document } => {
+                let search_tokens = SearchTokens::new(self).tokens_of(&document)?;
+                self.amend_booking((id, seen_version), &document, |it| {
+                    clinic::agenda::BookingAmendment::Document(it, search_tokens)
+                })
+                .await?
+            }
+            Draft::Record { id, patient, unit, kind, authored_at, document } => {
+                let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
+                let content = self.encrypt(&key, patient_binding(patient, id.as_bytes(), 1, Kind::Record), &document);
+                Command::AddRecord(AddRecord { record: id, patient, unit, kind, authored_at, content })
+            }
+            Draft::AmendRecord { id, seen_version, reason, document, authored_at } => {
+                let row = self.existing_row(ObjectKind::Record, |view| rows::record(view, id)).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
+                let version = seen_version.saturating_add(1);
+                let binding = |kind| patient_binding(row.patient, id.as_bytes(), version, kind);
+                let reason = self.encrypt_text(&key, binding(Kind::Reason), &reason);
+                let content = self.encrypt(&key, binding(Kind::Record), &document);
+                Command::AmendRecord(AmendRecord { record: id, seen_version, reason, content, authored_at })
+            }
+            Draft::WithdrawRecord { id, seen_version, reason, undo, document_of } => {
+                let row = self.existing_row(ObjectKind::Record, |view| rows::record(view, id)).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
+                let binding = |version, kind| patient_binding(row.patient, id.as_bytes(), version, kind);
+                let seen = self.seen_row(document_of, |view, version| rows::record_version(view, id, version));
+                let Some(seen) = seen.await? else {
+                    let stale = Rejection::StaleVersion { current: row.version };
+                    return Err(Error::Rejected(stale, self.consensus().progress().index));
+                };
+                let document = self.decrypt(&key, binding(document_of, Kind::Record), &seen.content)?;
+                let version = seen_version.saturating_add(1);
+                let reason = self.encrypt_text(&key, binding(version, Kind::Reason), &reason);
+                let content = self.encrypt(&key, binding(version, Kind::Record), &document);
+                let authored_at = rows::former_date(self.view(), id, document_of)?;
+                Command::WithdrawRecord(clinic::records::WithdrawRecord {
+                    record: id,
+                    seen_version,
+                    reason,
+                    content,
+                    undo,
+                    authored_at,
+                })
+            }
+            Draft::Consent { id, patient, unit, purposes, valid_from, valid_until, document } => {
+                let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
+                let content = self.encrypt(&key, patient_binding(patient, id.as_bytes(), 1, Kind::Consent), &document);
+                Command::GrantConsent(GrantConsent {
+                    consent: id,
+                    patient,
+                    unit,
+                    purposes,
+                    valid_from,
+                    valid_until,
+                    content,
+                })
+            }
+            Draft::WithdrawFile(image, reason) => self.withdraw_file_command(image, &reason).await?,
+            Draft::RevokeConsent { id, seen_version, reason } => {
+                let row = self.existing_row(ObjectKind::Consent, |view| rows::consent(view, id)).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
+                let binding = patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Reason);
+                Command::RevokeConsent(RevokeConsent {
+                    consent: id,
+                    seen_version,
+                    reason: self.encrypt_text(&key, binding, &reason),
+                })
+            }
+        })
+    }
+
+    async fn amend_booking(
+        &self,
+        (id, seen_version): (AppointmentId, u32),
+        text: &[u8],
+        amendment: impl FnOnce(Sealed) -> clinic::agenda::BookingAmendment,
+    ) -> Result<Command, Error> {
+        let row = self.existing_row(ObjectKind::Appointment, |view| rows::appointment(view, id)).await?;
+        let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
+        let binding = patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Appointment);
+        let amendment = amendment(if text.is_empty() { Sealed::default() } else { self.encrypt(&key, binding, text) });
+        Ok(Command::AmendAppointment(clinic::agenda::AmendAppointment { appointment: id, seen_version, amendment }))
+    }
+
+    /// A patient who is registered again keeps their key. A new one gets `made`, or a fresh key.
+    pub(crate) fn register_patient_command(
+        &self,
+        id: PatientId,
+        unit: UnitId,
+        mut content: DemographicsContent,
+        made: Option<WrappedKey>,
+    ) -> Result<Command, Error> {
+        content.drop_empty();
+        let (key, wrapped) = self.key_to_register(KeyOwner::Patient(id), made)?;
+        let search_tokens = self.search_tokens(&content)?;
+        let content = self.encrypt_demographics(&key, id, 1, &content);
+        Ok(Command::RegisterPatient(RegisterPatient {
+            patient: id,
+            unit,
+            key: wrapped,
+            tokens: search_tokens,
+            content,
+        }))
+    }
+
+    pub(crate) fn encrypt_directory(
+        &self,
+        key: &DataKey,
+        unit: UnitId,
+        object: &[u8; 16],
+        content: &DirectoryContent,
+    ) -> Sealed {
+        let binding = Binding { owner: FrameOwner::Unit(unit), object, version: 1, kind: Kind::Directory };
+        self.encrypt(key, binding, &Zeroizing::new(content::encode(content)))
+    }
+
+    fn encrypt_demographics(
+        &self,
+        key: &DataKey,
+        id: PatientId,
+        version: u32,
+        content: &DemographicsContent,
+    ) -> Sealed {
+        let binding = patient_binding(id, id.as_bytes(), version, Kind::Demographics);
+        self.encrypt(key, binding, &Zeroizing::new(content::encode(content)))
+    }
+}

@@ -1,0 +1,65 @@
+//! Parses the metadata that names a call's person or program.
+
+use crate::grpc::convert::invalid;
+use crate::grpc::validate::{NAME_CHARS_MAX, line};
+use crate::pipeline::caller::{CallerCredential, Token};
+use crate::pipeline::handle::{Caller, Error};
+use plantao_node_raft::transport::PeerIdentity;
+use plantao_node_rules::command::Tag;
+use plantao_proto::person::{PROGRAM_KEY, SESSION_KEY, UNIT_KEY, USER_ID_KEY, USER_NAME_KEY, USER_ROLE_KEY};
+use plantao_proto::provisional;
+use plantao_text::Phrase;
+use tonic::metadata::MetadataMap;
+
+/// Identifies the caller. Refuses a call that names a person incompletely, so that it cannot fall back to the program's own
+/// rights.
+pub(crate) fn parse_caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Result<Caller, Error> {
+    let text = |key| metadata.get(key).map(|value| value.to_str().unwrap_or("\0"));
+    if let Some(held) = text(PROGRAM_KEY) {
+        let person = Some(CallerCredential::Program(token(held)?));
+        return Ok(Caller { leaf: peer.leaf.clone(), person, unit: None, accepts_provisional: false, import: None });
+    }
+    let name = metadata
+        .get_bin(USER_NAME_KEY)
+        .map(|name| String::from_utf8_lossy(&name.to_bytes().unwrap_or_default()).into_owned());
+    let person = match (text(SESSION_KEY), text(USER_ID_KEY), text(USER_ROLE_KEY), name) {
+        (None, None, None, None) => None,
+        (Some(session), None, None, None) => Some(CallerCredential::Session(token(session)?)),
+        (None, Some(id), Some(kind), Some(name)) => Some(CallerCredential::Asserted {
+            id: line(USER_ID_KEY, id, 1, 128)?,
+            kind: kind.parse().map_err(|_| Error::Denied)?,
+            name: line(USER_NAME_KEY, &name, 1, NAME_CHARS_MAX)?,
+        }),
+        _ => return invalid(USER_ID_KEY, Phrase("service-comes-with-plantao-user-role")),
+    };
+    let import = match text(plantao_proto::imports::KEY).map(str::parse::<plantao_node_rules::ImportId>) {
+        None => None,
+        Some(Ok(import)) => Some(import),
+        Some(Err(_)) => return invalid(plantao_proto::imports::KEY, Phrase("service-not-valid-uuid")),
+    };
+    Ok(Caller {
+        import,
+        leaf: peer.leaf.clone(),
+        person,
+        unit: text(UNIT_KEY).filter(|unit| !unit.is_empty()).map(str::to_owned),
+        accepts_provisional: match text(provisional::KEY) {
+            None => false,
+            Some(provisional::OPT_IN) => import.is_none(),
+            Some(_) => return invalid(provisional::KEY, Phrase("service-must-1")),
+        },
+    })
+}
+
+pub(crate) fn digest(secret: &str) -> Result<Tag, Error> {
+    if !(32..=64).contains(&secret.len()) {
+        return invalid("secret", Phrase("service-needs-32-to-64-random"));
+    }
+    Ok(Tag(blake3::derive_key("plantao 2026-12 secret of a person", secret.as_bytes())))
+}
+
+pub fn token(text: &str) -> Result<Token, Error> {
+    let parts = text.split_once('.');
+    parts
+        .and_then(|(person, secret)| Some(Token { person: person.parse().ok()?, digest: digest(secret).ok()? }))
+        .ok_or(Error::NoSession)
+}

@@ -1,0 +1,39 @@
+//! Limits the number of open watch streams.
+
+use plantao_node_raft::transport::{QuotaPermit, Quotas};
+use plantao_proto::refusal::error_status;
+use plantao_text::code;
+use std::sync::Arc;
+use tokio_util::sync::CancellationToken;
+use tonic::{Code, Status};
+
+/// Each watch holds up to 220 KiB while its client is not reading.
+const WATCHES_MAX: usize = 256;
+const WATCHES_PER_CALLER_MAX: usize = 64;
+
+/// The id of an actor.
+type CallerId = [u8; 16];
+
+/// The open watches of one node.
+#[derive(Clone)]
+pub(crate) struct Watches {
+    pub(crate) all: Arc<Quotas<()>>,
+    pub(crate) by_caller: Arc<Quotas<CallerId>>,
+    pub(crate) stopping: CancellationToken,
+}
+
+impl Watches {
+    pub(crate) fn until(stopping: CancellationToken) -> Self {
+        Self { all: Quotas::new(WATCHES_MAX), by_caller: Quotas::new(WATCHES_PER_CALLER_MAX), stopping }
+    }
+
+    #[allow(clippy::result_large_err)]
+    pub(crate) fn admit(&self, caller: CallerId) -> Result<(QuotaPermit<()>, QuotaPermit<CallerId>), Status> {
+        Quotas::try_acquire(&self.all, ()).zip(Quotas::try_acquire(&self.by_caller, caller)).ok_or_else(|| {
+            let text =
+                format!("a node serves {WATCHES_MAX} watches, and {WATCHES_PER_CALLER_MAX} of them to one caller");
+            let help = "close the watches that you no longer read, or watch at another node";
+            error_status(Code::ResourceExhausted, text, code::BUSY, help, true)
+        })
+    }
+}

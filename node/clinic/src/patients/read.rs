@@ -1,0 +1,81 @@
+//! Reads a patient's registration, and lists patients.
+
+use super::PatientRegistry;
+use crate::pipeline::content::DemographicsContent;
+use crate::pipeline::error::default_if_erased;
+use crate::pipeline::handle::Error;
+use crate::pipeline::read::{DecryptedPatient, shown};
+use plantao_node_rules::clinic::audit::{Module, Object};
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::{rows, *};
+
+impl PatientRegistry<'_> {
+    /// Reads one patient; `version` 0 is the current version.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn patient(&self, actor: &Actor, id: PatientId, version: u32) -> Result<DecryptedPatient, Error> {
+        let row = rows::patient(self.view(), id)?;
+        let unit = row.as_ref().map(|row| row.unit);
+        self.authorize_read(actor, Module::Patients, unit, Object::Patient(id), Some(id)).await?;
+        let row = row.ok_or(Error::NotFound(ObjectKind::Patient))?;
+        self.check_not_erased(id)?;
+        let version = shown(ObjectKind::Patient, version, row.version)?;
+        self.audit_read(actor, Object::Patient(id), Some(id), Some(version)).await?;
+        let open = if version == row.version {
+            self.decrypt_with_duplicates(id, &row)
+        } else {
+            self.decrypt_patient(id, &row, version)
+        };
+        Ok(open?.shown_to(actor))
+    }
+
+    /// The current version of a registration, with what its duplicates add.
+    pub(crate) fn decrypt_with_duplicates(
+        &self,
+        id: PatientId,
+        row: &rows::PatientRow,
+    ) -> Result<DecryptedPatient, Error> {
+        let (view, mut open) = (self.view(), self.decrypt_patient(id, row, row.version)?);
+        if open.merged_into.is_some() {
+            return Ok(open);
+        }
+        for duplicate in rows::merged_registrations(view, id)?.into_iter().skip(1) {
+            let row = rows::patient(view, duplicate)?.ok_or(Error::Damaged)?;
+            let other =
+                default_if_erased(self.decrypt_patient(duplicate, &row, row.version).map(|other| other.content))?;
+            let own = || DemographicsContent {
+                document: Vec::new(),
+                death: open.content.day_of_death(),
+                ..open.content.clone()
+            };
+            open.combined.get_or_insert_with(own).fill_from(other);
+            open.duplicates.push(duplicate);
+        }
+        Ok(open)
+    }
+
+    /// Lists patients without their content.
+    ///
+    /// # Errors
+    /// See [`Error`].
+    pub async fn list_patients(
+        &self,
+        actor: &Actor,
+        mut after: Option<PatientId>,
+        limit: usize,
+    ) -> Result<Vec<(PatientId, rows::PatientRow)>, Error> {
+        self.authorize_read(actor, Module::Patients, None, Object::Many, None).await?;
+        let (view, mut visible) = (self.view(), Vec::new());
+        // A short page would end the list, so further patients fill the places of hidden ones.
+        while visible.len() < limit.min(rows::PAGE_ROWS_MAX) {
+            let page = rows::patients(view, after, limit - visible.len())?;
+            let Some((last, _)) = page.last() else { break };
+            after = Some(*last);
+            for (id, row) in page {
+                visible.extend((!rows::is_hidden(view, id)?).then_some((id, row)));
+            }
+        }
+        Ok(visible)
+    }
+}

@@ -1,0 +1,46 @@
+//! The pending items of one patient: the registration that the unit wanted, and the warnings that the chart shows meanwhile.
+
+use super::PendingItems;
+use crate::pipeline::handle::{DemographicsContent, Draft, Error};
+use crate::pipeline::provisional::entry::OutboxEntry;
+use plantao_node_rules::rows;
+
+impl PendingItems<'_> {
+    /// Returns the cluster's registration with the unit's corrections, if the item begins by correcting a known version.
+    pub(crate) fn wanted_patient(&self, steps: &[OutboxEntry]) -> Result<Option<DemographicsContent>, Error> {
+        let (first, last) = (steps.first().and_then(OutboxEntry::draft), steps.last().and_then(OutboxEntry::draft));
+        let (Some(Draft::AmendPatient { id, seen_version, .. }), Some(Draft::AmendPatient { content, .. })) =
+            (first, last)
+        else {
+            return Ok(None);
+        };
+        let Some(row) = rows::patient(self.view(), *id)?.filter(|row| (1..=row.version).contains(seen_version)) else {
+            return Ok(None);
+        };
+        let [seen, current] = [*seen_version, row.version].map(|version| self.decrypt_patient(*id, &row, version));
+        Ok(Some(merge_demographics(&seen?.content, content.clone(), current?.content)))
+    }
+}
+
+fn merge_demographics(
+    seen: &DemographicsContent,
+    unit: DemographicsContent,
+    cluster: DemographicsContent,
+) -> DemographicsContent {
+    fn pick<T: PartialEq>(seen: &T, unit: T, cluster: T) -> T {
+        if unit == *seen { cluster } else { unit }
+    }
+    fn pick_optional(seen: Option<&str>, unit: Option<String>, cluster: Option<String>) -> Option<String> {
+        Some(unit.filter(|unit| unit != seen.unwrap_or_default()).or(cluster).unwrap_or_default())
+    }
+    DemographicsContent {
+        name: pick(&seen.name, unit.name, cluster.name),
+        cpf: pick(&seen.cpf, unit.cpf, cluster.cpf),
+        phones: pick(&seen.phones, unit.phones, cluster.phones),
+        email: pick(&seen.email, unit.email, cluster.email),
+        birth_date: pick(&seen.birth_date, unit.birth_date, cluster.birth_date),
+        document: pick(&seen.document, unit.document, cluster.document),
+        social_name: pick_optional(seen.social_name.as_deref(), unit.social_name, cluster.social_name),
+        death: pick_optional(seen.death.as_deref(), unit.death, cluster.death),
+    }
+}

@@ -1,0 +1,235 @@
+//! Resolves a pending item. To apply an item, the node resends its requests as ordinary requests of the deciding person, and then
+//! closes the item. After an interruption the item stays open, and a retry skips the changes that are already in effect.
+
+use super::PendingItems;
+use crate::calls::Calls;
+use crate::drafts::hidden_fields::has_hidden_parts;
+use crate::outbox::{OutboxRequests, PreparedWrite};
+use crate::pipeline::handle::{Caller, Draft, Error};
+use crate::pipeline::profiles::Profiles;
+use crate::pipeline::provisional::draft_properties::version_and_patient;
+use crate::pipeline::provisional::entry::OutboxEntry;
+use crate::pipeline::provisional::{derived_id, derived_request};
+use crate::pipeline::write::{RequestHeader, WriteResult, envelope, tag};
+use plantao_node_rules::clinic::agenda::Slot;
+use plantao_node_rules::clinic::audit::{Action, Module, Object};
+use plantao_node_rules::clinic::patients::MergePatients;
+use plantao_node_rules::clinic::provisional::{PendingItemTopic, Resolve};
+use plantao_node_rules::command::AppointmentState::Arrived;
+use plantao_node_rules::engine::access::{AccessDecision, check_access};
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::PendingRow;
+use plantao_node_rules::{Actor, Command, ConsentId, Outcome, RecordId, Rejection, rows};
+use plantao_text::Phrase;
+
+/// A person's decision about a pending item.
+pub(crate) struct Resolution {
+    pub resolve: Resolve,
+    /// For a booking, a slot that replaces the one that the unit wanted.
+    pub slot: Option<Slot>,
+    pub encaixe_reason: Option<String>,
+}
+
+impl PendingItems<'_> {
+    /// # Errors
+    /// As `Calls::write`.
+    pub(crate) async fn resolve_pending(
+        &self,
+        caller: &Caller,
+        header: RequestHeader,
+        canonical: &[u8],
+        resolution: Resolution,
+    ) -> Result<WriteResult, Error> {
+        let _permit = self.acquire_permit()?;
+        OutboxRequests::new(self).require_majority(caller)?;
+        let mut actor = Calls::new(self).caller(caller).await?;
+        self.catch_up().await?;
+        let resolve = resolution.resolve;
+        // If the item is missing, the rules reject the command, or a retry gets its stored outcome.
+        if let Some(item) = rows::pending_item(self.view(), resolve.id)?.filter(|item| item.count == resolve.seen_count)
+        {
+            let is_own = |actor: &Actor| {
+                check_access(actor, Module::Pending, Action::Confirm, Some(item.unit)) == AccessDecision::Allowed
+            };
+            let Some(decider) = self.deciding_actor(&actor, &item, resolve.discard)?.filter(is_own) else {
+                self.audit_read(&actor, Object::Pending(item.id), item.patient, None).await?;
+                return Ok(WriteResult::new(Outcome::Rejected(Rejection::Denied), self.consensus().progress().index));
+            };
+            actor = decider;
+            if !resolve.discard {
+                match self.apply_item(actor, header, &item, resolution).await {
+                    Err(Error::Rejected(rejection, index)) => {
+                        return Ok(WriteResult::new(Outcome::Rejected(rejection), index));
+                    }
+                    other => other?,
+                }
+            }
+        }
+        let tag = self.with_keys(|| tag(self.keyring(), &actor, "ResolvePending", canonical))?;
+        let written = self.propose(envelope(self.node(), header, tag, actor, Command::ResolvePending(resolve))).await?;
+        self.wait_until_applied(written).await
+    }
+
+    async fn apply_item(
+        &self,
+        actor: Actor,
+        header: RequestHeader,
+        item: &PendingRow,
+        resolution: Resolution,
+    ) -> Result<(), Error> {
+        let steps = rows::pending_requests(self.view(), item.id)?;
+        let steps: Vec<OutboxEntry> = steps.iter().map(|step| self.decrypt_step(step)).collect::<Result<_, _>>()?;
+        for (number, mut draft) in (0_u32..).zip(self.drafts_of(item, &steps, actor, resolution)?) {
+            if OutboxRequests::new(self).is_already_satisfied(&draft)? {
+                continue;
+            }
+            if let Some((_, object)) = draft.action_and_object() {
+                draft.set_seen_version(version_and_patient(self.view(), object)?.map_or(0, |(version, _)| version));
+            }
+            let actor = self.checked_in_by(item, &steps, &draft)?.unwrap_or(actor);
+            let request_id = derived_request("step", &[header.request_id.as_bytes(), &number.to_be_bytes()]);
+            let tag = self.with_keys(|| tag(self.keyring(), &actor, "ResolvePending", request_id.as_bytes()))?;
+            let written = Calls::new(self)
+                .send(PreparedWrite { header: RequestHeader { request_id, ..header }, tag, actor, draft }, None)
+                .await?;
+            self.wait_until_applied(written).await?.confirmed()?;
+        }
+        Ok(())
+    }
+
+    /// Returns the original author of a check-in, who stays its author unless they lack the permission. If the deciding
+    /// professional were the author, the check-in would not give them access to the chart.
+    fn checked_in_by(&self, item: &PendingRow, steps: &[OutboxEntry], draft: &Draft) -> Result<Option<Actor>, Error> {
+        let Draft::State { id, state: Arrived, .. } = draft else { return Ok(None) };
+        let unit = rows::appointment(self.view(), *id)?.map(|row| row.slot.unit);
+        let step = steps.iter().rfind(|step| matches!(step.draft(), Some(Draft::State { state: Arrived, .. })));
+        Ok(step.map(|step| step.actor).filter(|author| {
+            item.code != Rejection::Denied.code()
+                && check_access(author, Module::Agenda, Action::ChangeState, unit) == AccessDecision::Allowed
+        }))
+    }
+
+    fn drafts_of(
+        &self,
+        item: &PendingRow,
+        steps: &[OutboxEntry],
+        decider: Actor,
+        resolution: Resolution,
+    ) -> Result<Vec<Draft>, Error> {
+        let refused = |rejection| Error::Rejected(rejection, self.consensus().progress().index);
+        if item.topic != PendingItemTopic::Booking && (resolution.slot.is_some() || resolution.encaixe_reason.is_some())
+        {
+            return Err(Error::Invalid { field: "slot", why: Phrase("request-given-and-item-not-booking") });
+        }
+        if let (Object::Patient(id), Some(content)) = (item.object, self.wanted_patient(steps)?) {
+            return Ok(vec![Draft::AmendPatient { id, seen_version: 0, content, reason: String::new() }]);
+        }
+        match (item.topic, item.object) {
+            (PendingItemTopic::Booking, Object::Appointment(id)) => {
+                let unknown = || refused(Rejection::Unknown { what: ObjectKind::Appointment });
+                let mut wanted = self.requested_booking(id, steps)?.ok_or_else(unknown)?;
+                wanted.rebook(resolution.slot, resolution.encaixe_reason, self.consensus().cluster_time());
+                let mut drafts = wanted.drafts(item.id, rows::appointment(self.view(), id)?.as_ref());
+                let is_author = item.author.id == decider.id && is_created(steps);
+                if !is_author {
+                    disown_document(&mut drafts);
+                }
+                Ok(drafts)
+            }
+            (PendingItemTopic::SameCpf, Object::Patient(duplicate)) => {
+                let merge = |main| Draft::Plain(Command::MergePatients(MergePatients { duplicate, main, undo: false }));
+                Ok(Vec::from_iter(item.other_patient.map(merge)))
+            }
+            // The node that has the file's bytes uploads them once the item is closed.
+            (PendingItemTopic::File, _) => {
+                for (step, file) in steps.iter().filter_map(|step| Some((step, step.file()?))) {
+                    let refusal = OutboxRequests::new(self).as_approved(&file.image)?.refusal(
+                        self.view(),
+                        self.consensus().cluster_time(),
+                        &step.actor,
+                    )?;
+                    refusal.map_or(Ok(()), |rejection| Err(refused(rejection)))?;
+                }
+                Ok(Vec::new())
+            }
+            _ => {
+                let is_taken = is_created(steps) && item.code == Rejection::Exists { what: ObjectKind::Record }.code();
+                let names = Profiles::new(self).author_names(steps.iter().map(|step| step.actor.id))?;
+                let other = |id| (id != decider.id).then(|| names.get(&id).map_or("outra pessoa", String::as_str));
+                let drafts = steps
+                    .iter()
+                    .filter_map(|step| Some(with_author_in_reason(step.draft()?.clone(), other(step.actor.id))));
+                let mut drafts: Vec<Draft> =
+                    drafts.map(|draft| if is_taken { resolve_id_conflict(item, draft) } else { draft }).collect();
+                drafts.extend(return_to_chart(&drafts));
+                Ok(drafts)
+            }
+        }
+    }
+}
+
+fn is_created(steps: &[OutboxEntry]) -> bool {
+    steps.first().and_then(OutboxEntry::draft).is_some_and(Draft::is_creation)
+}
+
+/// The actor who books may read the whole document until it is replaced. The deciding person did not write the document, so this
+/// replaces it with an identical copy.
+fn disown_document(drafts: &mut Vec<Draft>) {
+    if let Some(Draft::Book { id, document, .. }) = drafts.first()
+        && has_hidden_parts(document)
+    {
+        drafts.insert(1, Draft::BookingDocument { id: *id, seen_version: 1, document: document.clone() });
+    }
+}
+
+/// Adds the real author to the reason, because the chart shows the deciding person as the author of the new version.
+fn with_author_in_reason(mut draft: Draft, author: Option<&str>) -> Draft {
+    if let (Draft::AmendRecord { reason, .. } | Draft::WithdrawRecord { reason, .. }, Some(author)) =
+        (&mut draft, author)
+    {
+        *reason = format!("aceitou o que {author} fez sem internet ({reason})");
+    }
+    draft
+}
+
+/// Returns a draft that undoes a withdrawal: a text that a person has accepted must be visible, even if the cluster has withdrawn
+/// its record. If the record is not withdrawn, the draft is skipped.
+fn return_to_chart(drafts: &[Draft]) -> Option<Draft> {
+    let Draft::AmendRecord { id, reason, .. } = drafts.last()? else { return None };
+    let is_withdrawn_here = drafts.iter().any(|draft| matches!(draft, Draft::WithdrawRecord { .. }));
+    let draft = Draft::WithdrawRecord { id: *id, seen_version: 0, reason: reason.clone(), undo: true, document_of: 0 };
+    (!is_withdrawn_here).then_some(draft)
+}
+
+/// Adapts a draft whose id the cluster has used for different content. A registration becomes a correction, and a record or a
+/// consent gets a derived id.
+fn resolve_id_conflict(item: &PendingRow, mut draft: Draft) -> Draft {
+    let own = derived_id("beside", &[item.id.as_bytes()]);
+    match &mut draft {
+        Draft::Patient { id, content, .. } => {
+            return Draft::AmendPatient { id: *id, seen_version: 0, content: content.clone(), reason: String::new() };
+        }
+        Draft::Record { id, .. } | Draft::AmendRecord { id, .. } | Draft::WithdrawRecord { id, .. } => {
+            *id = RecordId::from_bytes(own);
+        }
+        Draft::Consent { id, .. } | Draft::RevokeConsent { id, .. } => *id = ConsentId::from_bytes(own),
+        Draft::AmendPatient { .. }
+        | Draft::Unit { .. }
+        | Draft::Practitioner { .. }
+        | Draft::Room { .. }
+        | Draft::Book { .. }
+        | Draft::Move { .. }
+        | Draft::State { .. }
+        | Draft::Service { .. }
+        | Draft::WithdrawFile(..)
+        | Draft::Plain(..)
+        | Draft::Invite(..)
+        | Draft::AmendPerson(..)
+        | Draft::Rename(..)
+        | Draft::BreakGlass(..)
+        | Draft::BookingDocument { .. }
+        | Draft::Hold(..)
+        | Draft::Block(..) => {}
+    }
+    draft
+}

@@ -1,0 +1,179 @@
+//! Encrypts and decrypts content. Each frame is bound to its owner, its object and its version.
+
+use super::content;
+use super::content::{DemographicsContent, DirectoryContent, SCHEMA};
+use crate::pipeline::content::{ImageContent, ImageDigests};
+use crate::pipeline::handle::{Error, Requests};
+use plantao_node_rules::command::Sealed;
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::{ImageRow, KeyOwner};
+use plantao_node_rules::*;
+use plantao_node_store::crypto::{DataKey, FrameContext, FrameOwner, Kind};
+use zeroize::Zeroizing;
+
+/// The reason of an encaixe is bound to this fixed version, so its frame stays valid in every version of the booking.
+pub(crate) const ENCAIXE_VERSION: u32 = 0;
+/// The reason that an importer gives to an *encaixe*.
+pub(crate) const ENCAIXE_REASON: &str = "importado";
+/// Version of the frame that comes with the intent.
+pub(crate) const CONTENT_VERSION: u32 = 1;
+/// Version of the frame that comes with the commit.
+pub(crate) const DIGESTS_VERSION: u32 = 2;
+/// Version of the frame with the reason of a withdrawal.
+pub(crate) const REASON_VERSION: u32 = 3;
+
+/// The context to which an encrypted frame is bound, apart from the cluster id.
+#[derive(Clone, Copy)]
+pub(crate) struct Binding<'a> {
+    pub(crate) owner: FrameOwner,
+    pub(crate) object: &'a [u8; 16],
+    pub(crate) version: u32,
+    pub(crate) kind: Kind,
+}
+
+impl<'a> Binding<'a> {
+    pub(crate) fn context(self, cluster: ClusterId) -> FrameContext<'a> {
+        let Self { owner, object, version, kind } = self;
+        FrameContext { cluster, owner, object, object_version: version.into(), kind, schema: SCHEMA }
+    }
+}
+
+impl Requests {
+    pub(crate) fn encrypt(&self, key: &DataKey, binding: Binding<'_>, plaintext: &[u8]) -> Sealed {
+        self.keyring().encrypt(key, &binding.context(self.keyring().cluster()), plaintext)
+    }
+
+    /// Encrypts a text. An empty text stays an empty frame: it has nothing to hide, and the rules check whether it is empty.
+    pub(crate) fn encrypt_text(&self, key: &DataKey, binding: Binding<'_>, text: &str) -> Sealed {
+        if text.is_empty() { Sealed::default() } else { self.encrypt(key, binding, text.as_bytes()) }
+    }
+
+    pub(crate) fn decrypt(
+        &self,
+        key: &DataKey,
+        binding: Binding<'_>,
+        frame: &Sealed,
+    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+        self.keyring().decrypt(key, &binding.context(self.keyring().cluster()), frame).map_err(|_| Error::Damaged)
+    }
+
+    /// Whether `reason` is the one that an import gives an encaixe. The result only chooses a label, so a frame that cannot be
+    /// decrypted counts as another reason.
+    pub(crate) fn is_imported_encaixe(&self, unit: UnitId, id: AppointmentId, reason: Option<&Sealed>) -> bool {
+        let Some(frame) = reason else { return false };
+        let Ok(Some(key)) = self.key(KeyOwner::Unit(unit)) else { return false };
+        let binding = Binding {
+            owner: FrameOwner::Unit(unit),
+            object: id.as_bytes(),
+            version: ENCAIXE_VERSION,
+            kind: Kind::Reason,
+        };
+        self.decrypt(&key, binding, frame).is_ok_and(|text| *text == ENCAIXE_REASON.as_bytes())
+    }
+
+    pub(crate) fn decrypt_directory(
+        &self,
+        unit: UnitId,
+        object: &[u8; 16],
+        frame: &Sealed,
+    ) -> Result<DirectoryContent, Error> {
+        let key = self.key(KeyOwner::Unit(unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
+        let binding = Binding { owner: FrameOwner::Unit(unit), object, version: 1, kind: Kind::Directory };
+        content::decode(&self.decrypt(&key, binding, frame)?).ok_or(Error::Damaged)
+    }
+
+    pub(crate) fn decrypt_demographics(
+        &self,
+        patient: PatientId,
+        version: u32,
+        frame: &Sealed,
+    ) -> Result<DemographicsContent, Error> {
+        let key = self.key(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
+        self.decrypt_demographics_with(&key, patient, version, frame)
+    }
+
+    pub(crate) fn decrypt_demographics_with(
+        &self,
+        key: &DataKey,
+        patient: PatientId,
+        version: u32,
+        frame: &Sealed,
+    ) -> Result<DemographicsContent, Error> {
+        let binding = Binding {
+            owner: FrameOwner::Patient(patient),
+            object: patient.as_bytes(),
+            version,
+            kind: Kind::Demographics,
+        };
+        content::decode(&self.decrypt(key, binding, frame)?).ok_or(Error::Damaged)
+    }
+
+    pub(crate) fn decrypt_for_patient(
+        &self,
+        patient: PatientId,
+        object: &[u8; 16],
+        version: u32,
+        kind: Kind,
+        frame: &Sealed,
+    ) -> Result<Vec<u8>, Error> {
+        if frame.0.is_empty() {
+            return Ok(Vec::new());
+        }
+        let key = self.key(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
+        let binding = Binding { owner: FrameOwner::Patient(patient), object, version, kind };
+        Ok(self.decrypt(&key, binding, frame)?.to_vec())
+    }
+
+    /// Encrypts an image's metadata.
+    pub(crate) fn encrypt_image_metadata(
+        &self,
+        key: &DataKey,
+        owner: KeyOwner,
+        image: ImageId,
+        content: &ImageContent,
+    ) -> Sealed {
+        self.encrypt(key, image_binding(owner, &image, CONTENT_VERSION), &content::encode(content))
+    }
+
+    /// Encrypts the digests that the node computed from an image's bytes.
+    pub(crate) fn encrypt_image_digests(
+        &self,
+        key: &DataKey,
+        owner: KeyOwner,
+        image: ImageId,
+        found: &ImageDigests,
+    ) -> Sealed {
+        self.encrypt(key, image_binding(owner, &image, DIGESTS_VERSION), &content::encode(found))
+    }
+
+    /// Decrypts an image's metadata.
+    pub(crate) fn decrypt_image_metadata(
+        &self,
+        key: &DataKey,
+        owner: KeyOwner,
+        image: ImageId,
+        frame: &Sealed,
+    ) -> Result<ImageContent, Error> {
+        content::decode(&self.decrypt(key, image_binding(owner, &image, CONTENT_VERSION), frame)?).ok_or(Error::Damaged)
+    }
+
+    /// Decrypts the digests that the node computed from an image's bytes. They are empty if the row has none.
+    pub(crate) fn decrypt_image_digests(
+        &self,
+        key: &DataKey,
+        image: ImageId,
+        row: &ImageRow,
+    ) -> Result<ImageDigests, Error> {
+        let Some(frame) = &row.extracted else { return Ok(ImageDigests::default()) };
+        content::decode(&self.decrypt(key, image_binding(row.owner(), &image, DIGESTS_VERSION), frame)?)
+            .ok_or(Error::Damaged)
+    }
+}
+
+pub(crate) fn patient_binding(patient: PatientId, object: &[u8; 16], version: u32, kind: Kind) -> Binding<'_> {
+    Binding { owner: FrameOwner::Patient(patient), object, version, kind }
+}
+
+pub(crate) fn image_binding(owner: KeyOwner, image: &ImageId, version: u32) -> Binding<'_> {
+    Binding { owner: owner.into(), object: image.as_bytes(), version, kind: Kind::Image }
+}

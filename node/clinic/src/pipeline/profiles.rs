@@ -1,0 +1,131 @@
+//! Encrypts the profiles of people and programs, and finds the name of an actor.
+
+use super::handle::Error;
+use crate::pipeline::content;
+use crate::pipeline::content::former_names::FormerNames;
+use crate::pipeline::frames::Binding;
+use crate::pipeline::handle::handle;
+use minicbor::{Decode, Encode};
+use plantao_net::identity::Identity;
+use plantao_node_rules::rows::PersonRow;
+use plantao_node_rules::{ActorId, Sealed, View, rows};
+use plantao_node_store::crypto::{DataKey, FrameOwner, KeyError, Keyring, Kind};
+use std::collections::{BTreeMap, BTreeSet};
+use zeroize::Zeroizing;
+
+/// A person has two encrypted parts. Each part's number serves as the version in its encryption binding.
+pub(crate) const PROFILE: u32 = 1;
+
+/// A person's login and name.
+#[derive(Clone, Default, Encode, Decode)]
+pub struct Profile {
+    #[n(0)]
+    pub login: String,
+    #[n(1)]
+    pub name: String,
+    /// Stored from format level 5 on.
+    #[n(2)]
+    pub former_names: FormerNames,
+}
+
+/// Logins and names of certificates, by actor id. An author for whom the cluster has neither is missing.
+pub type Authors = BTreeMap<ActorId, String>;
+
+handle! {
+    /// Reads and encrypts the profiles of actors.
+    pub struct Profiles;
+}
+
+impl Profiles<'_> {
+    pub fn profile(&self, row: &PersonRow) -> Result<Profile, Error> {
+        self.decrypt_person(row.id, PROFILE, &row.profile)
+    }
+
+    /// Returns a person's name, or an empty string if the actor is not a known person.
+    pub(crate) fn name_of(&self, id: ActorId) -> Result<String, Error> {
+        Ok(self.profile_of(id)?.unwrap_or_default().name)
+    }
+
+    /// Returns the profile of a web app user, or of a person whom a program has named.
+    pub(crate) fn profile_of(&self, id: ActorId) -> Result<Option<Profile>, Error> {
+        let sealed = rows::person(self.view(), id)?.map(|row| row.profile).or(rows::asserted_name(self.view(), id)?);
+        sealed.map(|sealed| self.decrypt_person(id, PROFILE, &sealed)).transpose()
+    }
+
+    pub(crate) fn person_id(&self, purpose: &str, text: &str) -> Result<ActorId, Error> {
+        let digest = self.with_keys(|| self.keyring().people_digest(purpose, text.as_bytes()))?;
+        Ok(ActorId::from_bytes(*digest.0.first_chunk().expect("a digest has 32 bytes")))
+    }
+
+    pub(crate) fn encrypt_person(&self, id: ActorId, part: u32, value: &impl Encode<()>) -> Result<Sealed, Error> {
+        Ok(self.encrypt(&self.people_key()?, binding(&id, part), &Zeroizing::new(content::encode(value))))
+    }
+
+    pub(crate) fn decrypt_person<T: for<'b> Decode<'b, ()>>(
+        &self,
+        id: ActorId,
+        part: u32,
+        sealed: &Sealed,
+    ) -> Result<T, Error> {
+        content::decode(&self.decrypt(&self.people_key()?, binding(&id, part), sealed)?).ok_or(Error::Damaged)
+    }
+
+    fn people_key(&self) -> Result<DataKey, Error> {
+        self.with_keys(|| people_key(self.keyring()))
+    }
+
+    /// The names of these authors.
+    ///
+    /// # Errors
+    /// The rows cannot be read, or the node has no root key.
+    pub fn authors(&self, ids: impl Iterator<Item = ActorId>) -> Result<Authors, Error> {
+        let (certificates, mut authors) = (certificates(&**self.state())?, Authors::new());
+        for id in ids.collect::<BTreeSet<_>>() {
+            let name = match certificates.get(&id) {
+                Some(identity) => Some(short_name(identity)),
+                None => self.profile_of(id)?.map(|profile| profile.login),
+            };
+            authors.extend(name.map(|name| (id, name)));
+        }
+        Ok(authors)
+    }
+
+    /// The names of these authors as staff know them: a person's full name, or the name of a certificate.
+    ///
+    /// # Errors
+    /// As [`Self::authors`].
+    pub fn author_names(&self, ids: impl Iterator<Item = ActorId>) -> Result<Authors, Error> {
+        let (mut names, mut programs) = (Authors::new(), Vec::new());
+        for id in ids.collect::<BTreeSet<_>>() {
+            match self.profile_of(id)? {
+                Some(profile) => drop(names.insert(id, profile.name)),
+                None => programs.push(id),
+            }
+        }
+        if !programs.is_empty() {
+            names.extend(self.authors(programs.into_iter())?);
+        }
+        Ok(names)
+    }
+}
+
+/// Returns the key that encrypts profiles and secrets.
+pub(crate) fn people_key(keyring: &Keyring) -> Result<DataKey, KeyError> {
+    let material = keyring.people_digest("key", &[])?;
+    keyring.newest_version(DataKey::from_material(Zeroizing::new(material.0), DataKey::FIRST_VERSION))
+}
+
+pub(crate) fn binding(id: &ActorId, version: u32) -> Binding<'_> {
+    Binding { owner: FrameOwner::Cluster, object: id.as_bytes(), version, kind: Kind::Person }
+}
+
+/// Returns the certificates that the cluster has recorded, by their actor id in the audit trail.
+pub(crate) fn certificates(view: &dyn View) -> Result<BTreeMap<ActorId, Identity>, Error> {
+    let identities = rows::certificates(view)?.into_iter().filter_map(|row| row.certificate.identity.parse().ok());
+    Ok(identities.map(|one: Identity| (ActorId::from_bytes(one.actor_id()), one)).collect())
+}
+
+/// Returns a short name such as `centro/reception/balcao` or `node/2`.
+pub(crate) fn short_name(identity: &Identity) -> String {
+    identity.to_string().splitn(4, '/').last().unwrap_or_default().trim_start_matches("unit/").to_owned()
+}

@@ -1,0 +1,186 @@
+//! One provisional request, and how it is encrypted. Its field numbers are a stored format (docs/formats.md).
+//!
+//! ```text
+//! file of a request = "PLTO" | version u8 (1) | unit[16] | request[16] | frame of the entry, under the unit's key
+//! ```
+//! The frame names no node, so the node of any unit in the cluster can import it.
+
+use crate::pipeline::content;
+use crate::pipeline::content::{ImageContent, ImageDigests};
+use crate::pipeline::frames::Binding;
+use crate::pipeline::handle::{Draft, Error, Requests};
+use minicbor::{Decode, Encode};
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::clinic::images::{NewImage, chunk_count};
+use plantao_node_rules::clinic::provisional::OutboxAction;
+use plantao_node_rules::clinic::provisional::RequestOrigin;
+use plantao_node_rules::model::outcome::ObjectKind;
+use plantao_node_rules::rows::{KeyOwner, PendingRequestRow, WrappedKey};
+use plantao_node_rules::{Actor, ClusterTime, PatientId, RequestId, Sealed, UnitId};
+use plantao_node_store::crypto::Kind;
+use zeroize::Zeroizing;
+
+const MAGIC: &[u8; 5] = b"PLTO\x01";
+
+#[derive(Clone, Encode, Decode)]
+pub struct OutboxEntry {
+    #[n(0)]
+    pub origin: RequestOrigin,
+    #[n(1)]
+    pub actor: Actor,
+    #[n(2)]
+    pub patient: Option<PatientId>,
+    #[n(3)]
+    pub work: OutboxWork,
+    /// Until this time, a copy that the client sent before the cut may still be applied.
+    #[n(4)]
+    pub(crate) not_after: ClusterTime,
+    /// No copy of the request was applied up to this log index.
+    #[n(5)]
+    pub(crate) since_index: u64,
+    /// The provisional request that created the draft's seen version. At delivery, its real version replaces the draft's.
+    #[n(6)]
+    pub(crate) after: Option<RequestId>,
+    /// The key that the forecast gave a new patient. Delivery uses it, unless the cluster has another key by then.
+    #[n(7)]
+    pub(crate) key: Option<WrappedKey>,
+    /// The response that the client got, kept for a retry.
+    #[n(8)]
+    pub(crate) answer: ProvisionalAnswer,
+}
+
+#[derive(Clone, Encode, Decode)]
+pub enum OutboxWork {
+    #[n(0)]
+    Request(#[n(0)] Box<Draft>),
+    #[n(1)]
+    File(#[n(0)] Box<WaitingFile>),
+}
+
+/// An image or a document. Its bytes are in the parts beside the entry.
+#[derive(Clone, Encode, Decode)]
+pub struct WaitingFile {
+    /// The image's fields, without its encrypted content.
+    #[n(0)]
+    pub image: NewImage,
+    #[n(1)]
+    pub content: ImageContent,
+    #[n(2)]
+    pub found: ImageDigests,
+    /// The size of the last part, if that is a thumbnail.
+    #[n(3)]
+    pub thumbnail_bytes: Option<u32>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub(crate) enum ProvisionalAnswer {
+    #[n(0)]
+    Changed,
+    /// The request changed nothing, because the forecast already had this content at this version.
+    #[n(1)]
+    Unchanged(#[n(0)] u32),
+    /// A failed sign-in, which is kept so that it counts.
+    #[n(2)]
+    SignInRefused,
+}
+
+impl WaitingFile {
+    pub(crate) fn chunks(&self) -> u32 {
+        u32::try_from(chunk_count(self.image.bytes)).unwrap_or(u32::MAX)
+    }
+
+    pub(crate) fn parts(&self) -> u32 {
+        self.chunks().saturating_add(self.thumbnail_bytes.is_some().into())
+    }
+}
+
+impl OutboxEntry {
+    pub fn action(&self) -> Option<OutboxAction> {
+        match &self.work {
+            OutboxWork::Request(draft) => draft.action_and_object().map(|(action, _)| action),
+            OutboxWork::File(_) => Some(OutboxAction::AddFile),
+        }
+    }
+
+    pub fn object(&self) -> Object {
+        match &self.work {
+            OutboxWork::Request(draft) => draft.action_and_object().map_or(Object::Many, |(_, object)| object),
+            OutboxWork::File(file) => file.image.category().object(file.image.image),
+        }
+    }
+
+    pub fn draft(&self) -> Option<&Draft> {
+        match &self.work {
+            OutboxWork::Request(draft) => Some(draft),
+            OutboxWork::File(_) => None,
+        }
+    }
+
+    pub fn file(&self) -> Option<&WaitingFile> {
+        match &self.work {
+            OutboxWork::Request(_) => None,
+            OutboxWork::File(file) => Some(file),
+        }
+    }
+
+    /// Whether the entry counts as a change in reports for people. A sign-in does not.
+    pub(crate) fn is_change(&self) -> bool {
+        !matches!(self.action(), Some(OutboxAction::SignIn | OutboxAction::NoteName))
+    }
+}
+
+/// Why the file of a request cannot be decrypted.
+pub(crate) enum EntryDecryptError {
+    /// The request's unit is unknown, perhaps because this node is still catching up.
+    UnknownUnit,
+    Damaged,
+}
+
+impl Requests {
+    pub(crate) fn encrypt_entry(&self, entry: &OutboxEntry) -> Result<Vec<u8>, Error> {
+        let RequestOrigin { unit, request, .. } = entry.origin;
+        let frame = self.encrypt_step(KeyOwner::Unit(unit), entry)?;
+        Ok([MAGIC.as_slice(), unit.as_bytes(), request.as_bytes(), &frame.0].concat())
+    }
+
+    pub(crate) fn decrypt_entry(&self, bytes: &[u8]) -> Result<Result<OutboxEntry, EntryDecryptError>, Error> {
+        let Some((unit, request, frame)) = split(bytes) else { return Ok(Err(EntryDecryptError::Damaged)) };
+        match self.decrypt_step(&PendingRequestRow {
+            request,
+            owner: KeyOwner::Unit(unit),
+            content: Sealed(frame.to_vec()),
+        }) {
+            Ok(entry) => Ok(Ok(entry)),
+            Err(Error::NotFound(_)) => Ok(Err(EntryDecryptError::UnknownUnit)),
+            Err(Error::Damaged) => Ok(Err(EntryDecryptError::Damaged)),
+            Err(other) => Err(other),
+        }
+    }
+
+    pub(crate) fn encrypt_step(&self, owner: KeyOwner, entry: &OutboxEntry) -> Result<Sealed, Error> {
+        let key = self.key(owner)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
+        Ok(self.encrypt(&key, step_binding(owner, &entry.origin.request), &Zeroizing::new(content::encode(entry))))
+    }
+
+    pub(crate) fn decrypt_step(&self, step: &PendingRequestRow) -> Result<OutboxEntry, Error> {
+        let key = self.key(step.owner)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
+        content::decode(&self.decrypt(&key, step_binding(step.owner, &step.request), &step.content)?)
+            .ok_or(Error::Damaged)
+    }
+}
+
+pub(crate) fn step_binding(owner: KeyOwner, request: &RequestId) -> Binding<'_> {
+    Binding { owner: owner.into(), object: request.as_bytes(), version: 0, kind: Kind::Request }
+}
+
+fn split(bytes: &[u8]) -> Option<(UnitId, RequestId, &[u8])> {
+    let (unit, rest) = bytes.strip_prefix(MAGIC)?.split_first_chunk()?;
+    let (request, frame) = rest.split_first_chunk()?;
+    Some((UnitId::from_bytes(*unit), RequestId::from_bytes(*request), frame))
+}
+
+/// Decodes arbitrary bytes as a request's file and as a decrypted entry, for fuzzing. Returns whether either succeeds.
+#[doc(hidden)]
+pub fn fuzz_decode(bytes: &[u8]) -> bool {
+    split(bytes).is_some() | content::decode::<OutboxEntry>(bytes).is_some_and(|entry| entry.action().is_some())
+}

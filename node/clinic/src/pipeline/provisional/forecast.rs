@@ -1,0 +1,223 @@
+//! The forecast: this node's rows with the waiting requests applied by the real rules.
+//!
+//! A forecast only grows. When the rows below it change, a new one is built and takes its place. A call keeps the one that it began
+//! with, so it never sees a provisional row without knowing that the row is provisional.
+
+use super::queue::QueuedEntry;
+use crate::pipeline::handle::{Caller, Error, Requests};
+use crate::pipeline::provisional::majority::Majority;
+use plantao_node_rules::base::view::{Order, Row, range_over};
+use plantao_node_rules::clinic::audit::Object;
+use plantao_node_rules::clinic::provisional::VERSION_MIN;
+use plantao_node_rules::rows::{DeliveryState, prefix};
+use plantao_node_rules::{
+    Changes, ClusterTime, Envelope, Outcome, PatientId, RequestId, View, ViewFault, predict, rows,
+};
+use plantao_node_store::storage::state::StateStore;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+
+pub(crate) struct Forecast {
+    committed: Arc<dyn StateStore>,
+    /// The applied log index when the building of this forecast began.
+    pub(crate) index: u64,
+    layer: RwLock<ForecastLayer>,
+}
+
+#[derive(Default)]
+pub(crate) struct ForecastLayer {
+    rows: Changes,
+    /// The version that each request resulted in.
+    versions: BTreeMap<RequestId, u32>,
+    /// The position and the request that made each provisional version.
+    version_origins: BTreeMap<(Object, u32), (u32, RequestId)>,
+    /// Whether the forecast includes requests. If so, new writes queue behind them until a forecast without requests takes over.
+    pub(crate) has_requests: bool,
+    pub(crate) has_files: bool,
+    /// When the last entry was made.
+    time: ClusterTime,
+}
+
+/// The forecast that one call reads from.
+#[derive(Clone)]
+pub(crate) struct ForecastView {
+    forecast: Arc<Forecast>,
+    /// Whether the call skips the leader, because the node is cut off or requests are still waiting.
+    is_local: bool,
+}
+
+/// A view of changes on top of the rows at one log index.
+struct Overlay<'a>(&'a Changes, &'a dyn View);
+
+impl View for Overlay<'_> {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
+        self.0.get(key).map_or_else(|| self.1.get(key), |value| Ok(value.clone()))
+    }
+
+    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
+        range_over(self.0, from..to, order, limit, |limit| self.1.range(from, to, order, limit))
+    }
+}
+
+impl View for Forecast {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
+        Overlay(&self.layer().rows, &*self.committed).get(key)
+    }
+
+    fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
+        Overlay(&self.layer().rows, &*self.committed).range(from, to, order, limit)
+    }
+}
+
+impl Forecast {
+    fn layer(&self) -> RwLockReadGuard<'_, ForecastLayer> {
+        self.layer.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn change(&self, change: impl FnOnce(&mut ForecastLayer)) {
+        change(&mut self.layer.write().unwrap_or_else(PoisonError::into_inner));
+    }
+
+    pub(crate) fn add_request(&self, waiting: &QueuedEntry, outcome: &Outcome, rows: Changes) {
+        let request = waiting.entry.origin.request;
+        // The forecast leaves out results and pending items, because only the cluster decides them.
+        let is_own = |key: &[u8]| {
+            key.first().is_none_or(|first| !(prefix::REQUEST_RESULT..=prefix::PENDING_STEP).contains(first))
+        };
+        self.change(|layer| {
+            layer.rows.extend(rows.into_iter().filter(|(key, _)| is_own(key)));
+            (layer.has_requests, layer.time) = (true, layer.time.max(waiting.entry.origin.made_at));
+            if let Outcome::Confirmed { version, changed, .. } = *outcome {
+                layer.versions.insert(request, version);
+                if changed
+                    && waiting.entry.draft().is_some_and(|draft| draft.is_creation() || draft.seen_version().is_some())
+                {
+                    layer.version_origins.insert((waiting.entry.object(), version), (waiting.position, request));
+                }
+            }
+        });
+    }
+
+    pub(crate) fn add_rows(&self, rows: Changes) {
+        self.change(|layer| layer.rows.extend(rows));
+    }
+
+    pub(crate) fn request_that_made(&self, object: Object, version: u32) -> Option<RequestId> {
+        self.layer().version_origins.get(&(object, version)).map(|(_, request)| *request)
+    }
+
+    /// Whether the forecast shows provisional work. Held files do not count, because they appear in no list.
+    pub(crate) fn shows_work(&self) -> bool {
+        let layer = self.layer();
+        layer.has_requests || layer.has_files
+    }
+
+    pub(crate) fn has_requests(&self) -> bool {
+        self.layer().has_requests
+    }
+}
+
+impl Requests {
+    /// Returns the handle for one call. It sees the forecast if the caller opts in and there is, or could be, provisional work.
+    #[must_use]
+    pub fn with_view_for(&self, caller: &Caller) -> Self {
+        if self.1.is_some() || !caller.accepts_provisional {
+            return self.clone();
+        }
+        let forecast = self.outbox().queue().forecast.clone();
+        let has_work =
+            Majority::new(self).is_cut_off() || forecast.as_ref().is_some_and(|forecast| forecast.has_requests());
+        let is_local = has_work && self.outbox_state().is_ok_and(|(state, _)| state.can_accept());
+        let forecast = forecast.or_else(|| is_local.then(|| self.empty_forecast()));
+        Self(Arc::clone(&self.0), forecast.map(|forecast| ForecastView { forecast, is_local }))
+    }
+
+    /// Returns a handle that sees only the committed state.
+    #[must_use]
+    pub(crate) fn without_forecast(&self) -> Self {
+        Self(Arc::clone(&self.0), None)
+    }
+
+    pub(crate) fn with_forecast(&self, forecast: &Arc<Forecast>) -> Self {
+        Self(Arc::clone(&self.0), Some(ForecastView { forecast: Arc::clone(forecast), is_local: true }))
+    }
+
+    /// Returns a handle with a private, empty forecast, for encrypting one batch. It never contacts the leader.
+    pub(crate) fn scratch_forecast(&self) -> Self {
+        self.with_forecast(&self.empty_forecast())
+    }
+
+    /// Applies the envelope to a [`Self::scratch_forecast`], so that the sketch sees its writes. Returns the predicted outcome.
+    pub(crate) fn apply_to_scratch(&self, envelope: &Envelope) -> Result<Outcome, Error> {
+        let (outcome, rows) = predict(self.view(), envelope)?;
+        if let (Some(forecast_view), Outcome::Confirmed { changed: true, .. }) = (&self.1, &outcome) {
+            forecast_view.forecast.add_rows(rows);
+        }
+        Ok(outcome)
+    }
+
+    pub(crate) fn empty_forecast(&self) -> Arc<Forecast> {
+        let (committed, index) = (Arc::clone(self.state()), self.consensus().progress().index);
+        Arc::new(Forecast { committed, index, layer: RwLock::default() })
+    }
+
+    /// The rows that this handle sees.
+    pub fn view(&self) -> &(dyn View + Sync) {
+        match &self.1 {
+            Some(forecast_view) => &*forecast_view.forecast,
+            None => &**self.state(),
+        }
+    }
+
+    /// Runs short reads at one log index, and returns the time of the last change that they see.
+    pub(crate) fn read_consistently(&self, reader: &mut dyn FnMut(&dyn View)) -> ClusterTime {
+        let Some(forecast_view) = &self.1 else {
+            self.state().read(&mut |view, _| reader(view));
+            return ClusterTime::default();
+        };
+        let layer = forecast_view.forecast.layer();
+        self.state().read(&mut |view, _| reader(&Overlay(&layer.rows, view)));
+        layer.time
+    }
+
+    /// The patients whom the forecast of this handle has registered or changed.
+    pub(crate) fn provisional_patients(&self) -> BTreeSet<PatientId> {
+        let Some(forecast_view) = &self.1 else { return BTreeSet::new() };
+        let layer = forecast_view.forecast.layer();
+        let keys = layer.rows.range(vec![prefix::PATIENT]..vec![prefix::PATIENT + 1]);
+        keys.filter_map(|(key, _)| key.last_chunk().copied().map(PatientId::from_bytes)).collect()
+    }
+
+    /// Whether this handle answers without asking a leader.
+    pub(crate) fn is_local(&self) -> bool {
+        self.1.as_ref().is_some_and(|forecast_view| forecast_view.is_local)
+    }
+
+    /// Whether this handle's responses may include provisional work.
+    pub(crate) fn is_provisional(&self) -> bool {
+        self.1.as_ref().is_some_and(|forecast_view| forecast_view.is_local || forecast_view.forecast.shows_work())
+    }
+
+    /// Returns the version number that clients see. A provisional version has a separate number, because the forecast's version 2
+    /// need not become the cluster's version 2.
+    pub fn shown_version(&self, object: Object, version: u32) -> u32 {
+        let request_that_made = self
+            .1
+            .as_ref()
+            .and_then(|forecast_view| forecast_view.forecast.layer().version_origins.get(&(object, version)).copied());
+        request_that_made.map_or(version, |(position, _)| VERSION_MIN.saturating_add(position))
+    }
+
+    /// Returns the version that a provisional request resulted in: in this handle's forecast, or else in the cluster.
+    pub(crate) fn version_of(&self, request: RequestId) -> Result<Option<u32>, Error> {
+        if let Some(version) =
+            self.1.as_ref().and_then(|forecast_view| forecast_view.forecast.layer().versions.get(&request).copied())
+        {
+            return Ok(Some(version));
+        }
+        Ok(match rows::request_result(&**self.state(), request)?.map(|row| row.state) {
+            Some(DeliveryState::Confirmed { version }) => Some(version),
+            _ => None,
+        })
+    }
+}

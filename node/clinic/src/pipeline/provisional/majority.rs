@@ -1,0 +1,145 @@
+//! Tracks whether this node has a majority, and for how long it has had none. The task that measures outages reports here.
+
+use super::settings::OFF_TIME_MAX;
+use super::time_limit::millis;
+use crate::pipeline::handle::handle;
+use plantao_node_rules::ClusterTime;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// If a read has waited longer than this for its confirmation, the node assumes that it has no majority.
+const CONFIRMED_WITHIN: Duration = Duration::from_secs(2);
+
+/// A clock that is this far behind the last entry may have been reset.
+const SET_BACK_MIN: Duration = Duration::from_secs(3_600);
+
+/// A request that is overdue by this much was not delayed on its way: one of the two clocks is wrong.
+const WRONG_BY_MS_MIN: i64 = 60_000;
+
+pub(crate) struct MajorityContact {
+    /// Set while a read waits for a majority's confirmation.
+    waiting_since: Option<Instant>,
+    /// Running time without a majority before this start. Setting the clock back does not shorten it.
+    waited_before: Duration,
+    /// Whether a majority has confirmed a read since this start.
+    was_confirmed: bool,
+    confirmed_at: Option<ClusterTime>,
+    pub(crate) round: DeliveryRound,
+}
+
+impl MajorityContact {
+    pub(crate) fn new() -> Self {
+        Self {
+            waiting_since: Some(Instant::now()),
+            waited_before: Duration::ZERO,
+            was_confirmed: false,
+            confirmed_at: None,
+            round: DeliveryRound::default(),
+        }
+    }
+
+    fn waited(&self) -> Duration {
+        self.waiting_since.map_or(Duration::ZERO, |since| since.elapsed())
+    }
+}
+
+/// The changes that were delivered since the link last came back.
+#[derive(Clone, Copy, Default, Debug)]
+pub struct DeliveryRound {
+    pub back_at: Option<ClusterTime>,
+    pub confirmed: u32,
+    pub held: u32,
+}
+
+handle! {
+    /// Tells how long this node has lacked a majority, and what it may still do.
+    pub struct Majority;
+}
+
+impl Majority<'_> {
+    /// Restores the state of an earlier run of this node: its last confirmation, and how long it then ran without another.
+    pub fn restore_contact(&self, confirmed_at: ClusterTime, waited: Duration) {
+        let mut contact = self.outbox().contact();
+        (contact.confirmed_at, contact.waited_before) = (Some(confirmed_at), waited);
+    }
+
+    /// Records that a read has been waiting for a majority since `since`.
+    pub fn record_read_waiting(&self, since: Instant) {
+        self.outbox().contact().waiting_since = Some(since);
+    }
+
+    /// Records that a majority has confirmed a read.
+    pub fn record_read_confirmed(&self, at: ClusterTime) {
+        let has_work = self.outbox().queue().has_changes();
+        let mut contact = self.outbox().contact();
+        if contact.waited() >= self.outbox().settings.after || (has_work && !contact.was_confirmed) {
+            contact.round = DeliveryRound { back_at: Some(at), ..DeliveryRound::default() };
+        }
+        (contact.waiting_since, contact.waited_before) = (None, Duration::ZERO);
+        (contact.was_confirmed, contact.confirmed_at) = (true, Some(at));
+        if has_work {
+            self.outbox().wake_delivery.notify_one();
+        }
+    }
+
+    /// Returns how long this node has run since a majority last confirmed a read, summed over restarts.
+    pub fn uptime_since_confirmation(&self) -> Duration {
+        let contact = self.outbox().contact();
+        contact.waited_before + contact.waited()
+    }
+
+    /// Returns the time since a majority last confirmed this node's rows, by the clock or by running time, whichever is longer.
+    pub fn data_age_ms(&self) -> i64 {
+        let by_clock = self.consensus().cluster_time().millis() - self.confirmed_at().millis();
+        by_clock.max(i64::try_from(self.uptime_since_confirmation().as_millis()).unwrap_or(i64::MAX))
+    }
+
+    /// Returns the time without a majority that counts towards `outbox.accept_for`: all running time, and the time with the
+    /// server off beyond [`OFF_TIME_MAX`].
+    pub(crate) fn cut_off_ms(&self) -> i64 {
+        millis(self.uptime_since_confirmation()).max(self.data_age_ms().saturating_sub(millis(OFF_TIME_MAX)))
+    }
+
+    /// Whether the date rests only on this server's clock. A clock that stood still while the server was off looks right.
+    pub fn is_date_unchecked(&self) -> bool {
+        let was_confirmed = self.outbox().contact().was_confirmed;
+        // If cluster time is ahead of clocks that agree, the clocks were once ahead, or all of them were reset.
+        let may_be_reset = || self.consensus().status().members.len() == 1 || self.consensus().clock_behind().is_some();
+        !was_confirmed
+            || (self.consensus().time_ahead().is_some_and(|ahead| ahead.by >= SET_BACK_MIN) && may_be_reset())
+    }
+
+    pub(crate) fn confirmed_at(&self) -> ClusterTime {
+        let confirmed_at = self.outbox().contact().confirmed_at;
+        confirmed_at.unwrap_or_default().max(self.consensus().progress().time)
+    }
+
+    /// Returns the timestamp for provisional work. It is never before the last confirmation, even if the clock was reset.
+    pub(crate) fn outbox_time(&self) -> ClusterTime {
+        self.consensus().cluster_time().max(self.confirmed_at())
+    }
+
+    /// Returns the time against which a request's time limit is checked. A clock that nobody has checked since the start may be
+    /// days ahead, so the request has expired only if the last time that a majority agreed on says so too.
+    pub(crate) fn time_of_request(&self, not_after: ClusterTime) -> ClusterTime {
+        let now = self.outbox_time();
+        let was_confirmed = self.outbox().contact().was_confirmed;
+        let certain_ms = self.consensus().floor_ms().unwrap_or(i64::MIN).max(self.confirmed_at().millis());
+        let is_clock_far_ahead = now.millis().saturating_sub(not_after.millis()) >= WRONG_BY_MS_MIN;
+        if !was_confirmed && is_clock_far_ahead && not_after.millis() >= certain_ms { not_after } else { now }
+    }
+
+    /// Whether the node counts as cut off. If it was cut off when it stopped, or still has requests, it counts as cut off
+    /// immediately after a start.
+    pub(crate) fn is_cut_off(&self) -> bool {
+        let has_requests = !self.outbox().queue().requests.is_empty();
+        let was_confirmed = self.outbox().contact().was_confirmed;
+        self.uptime_since_confirmation() >= self.outbox().settings.after || (has_requests && !was_confirmed)
+    }
+
+    /// Whether a delivery is worth trying.
+    pub(crate) fn has_majority(&self) -> bool {
+        let contact = self.outbox().contact();
+        contact.was_confirmed && contact.waited() < CONFIRMED_WITHIN + self.consensus().round_trips().longest() * 3
+    }
+}

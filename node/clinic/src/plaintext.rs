@@ -1,0 +1,195 @@
+//! Decrypts the content of any row, without access checks and without audit entries. It is used by `plantaod extract`, whose
+//! caller has the recovery key, and by drills, which show the content to nobody.
+
+use crate::computers::accounts::{ComputerSecrets, FILE_VERSION};
+use crate::drafts::search_tokens::{REPLACES, replacement};
+use crate::imports::mask_digests;
+use crate::pipeline::booked_service::service_in_document;
+use crate::pipeline::content::{DemographicsContent, DirectoryContent, ImageContent, ImageDigests};
+use crate::pipeline::frames::{Binding, CONTENT_VERSION, DIGESTS_VERSION, ENCAIXE_VERSION, REASON_VERSION};
+use crate::pipeline::handle::Error;
+use crate::pipeline::profiles;
+use crate::pipeline::profiles::{PROFILE, Profile};
+use crate::pipeline::provisional::entry::{OutboxEntry, step_binding};
+use crate::pipeline::{content, keys};
+use bytes::Bytes;
+use minicbor::Decode;
+use plantao_node_rules::clinic::imports::{ImportOrigin, ImportSubject};
+use plantao_node_rules::command::Sealed;
+use plantao_node_rules::rows::{ImageRow, KeyOwner, PendingRow, PersonRow};
+use plantao_node_rules::security::computers::ComputerRow;
+use plantao_node_rules::{ActorId, AppointmentId, ImageId, PatientId, UnitId, View, ViewFault, rows};
+use plantao_node_store::crypto::{DataKey, Keyring, Kind, decrypt_chunk};
+use std::sync::Arc;
+use zeroize::Zeroizing;
+
+/// Rows with their keys. Each method fails if the rows cannot be read or a frame cannot be decrypted.
+pub struct Plaintext<'a> {
+    pub(crate) keyring: &'a Keyring,
+    view: &'a dyn View,
+}
+
+impl<'a> Plaintext<'a> {
+    /// `keyring` must have the root key.
+    pub fn new(keyring: &'a Keyring, view: &'a dyn View) -> Result<Self, ViewFault> {
+        keys::install_keyring(keyring, view)?;
+        Ok(Self { keyring, view })
+    }
+
+    pub fn view(&self) -> &'a dyn View {
+        self.view
+    }
+
+    /// Decrypts the content of a unit, or of one of its professionals or rooms.
+    pub fn directory(&self, unit: UnitId, object: &[u8; 16], frame: &Sealed) -> Result<DirectoryContent, Error> {
+        decoded(&self.decrypt(KeyOwner::Unit(unit), object, 1, Kind::Directory, frame)?)
+    }
+
+    /// Decrypts one version of a patient's demographics.
+    pub fn demographics(&self, patient: PatientId, version: u32, frame: &Sealed) -> Result<DemographicsContent, Error> {
+        decoded(&self.decrypt_for_patient(patient, patient.as_bytes(), version, Kind::Demographics, frame)?)
+    }
+
+    /// Decrypts the login and the name of a web app user.
+    pub fn profile(&self, row: &PersonRow) -> Result<Profile, Error> {
+        self.profile_in(row.id, &row.profile)
+    }
+
+    /// Decrypts a profile from its frame. This also works for a person whom a program has named.
+    pub fn profile_in(&self, person: ActorId, frame: &Sealed) -> Result<Profile, Error> {
+        let key = profiles::people_key(self.keyring).map_err(|_| Error::Damaged)?;
+        let context = profiles::binding(&person, PROFILE).context(self.keyring.cluster());
+        decoded(&self.keyring.decrypt(&key, &context, frame).map_err(|_| Error::Damaged)?)
+    }
+
+    /// The keys of the tokens by which erased patients are recognised.
+    pub fn erasure_keys(&self) -> Result<Vec<plantao_node_rules::command::Tag>, Error> {
+        crate::patients::erasure_tokens::erasure_keys(self.keyring, self.view())
+    }
+
+    /// Decrypts the reason why a booking may overlap others.
+    pub fn encaixe_reason(&self, unit: UnitId, id: AppointmentId, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
+        self.decrypt(KeyOwner::Unit(unit), id.as_bytes(), ENCAIXE_VERSION, Kind::Reason, frame)
+    }
+
+    /// Decrypts an image's metadata, with the SHA-256 of its bytes.
+    pub fn image(&self, id: ImageId, row: &ImageRow) -> Result<ImageContent, Error> {
+        let decrypt = |version, frame| self.decrypt(row.owner(), id.as_bytes(), version, Kind::Image, frame);
+        let mut image: ImageContent = decoded(&decrypt(CONTENT_VERSION, &row.content)?)?;
+        if let Some(found) = &row.extracted {
+            image.sha256 = decoded::<ImageDigests>(&decrypt(DIGESTS_VERSION, found)?)?.sha256;
+        }
+        Ok(image)
+    }
+
+    /// Decrypts the reason why a file was withdrawn; empty if it was not withdrawn, or no reason was given.
+    pub fn withdrawal_reason(&self, id: ImageId, row: &ImageRow) -> Result<Zeroizing<Vec<u8>>, Error> {
+        match row.withdrawal.as_ref().and_then(|withdrawal| withdrawal.reason.as_ref()) {
+            Some(frame) => self.decrypt(row.owner(), id.as_bytes(), REASON_VERSION, Kind::Image, frame),
+            None => Ok(Zeroizing::default()),
+        }
+    }
+
+    /// The requests that a pending item holds, in their order.
+    pub fn pending_steps(&self, item: &PendingRow) -> Result<Vec<OutboxEntry>, Error> {
+        let decrypt = |step: rows::PendingRequestRow| {
+            let context = step_binding(step.owner, &step.request).context(self.keyring.cluster());
+            decoded(
+                &self.keyring.decrypt(&*self.key(step.owner)?, &context, &step.content).map_err(|_| Error::Damaged)?,
+            )
+        };
+        rows::pending_requests(self.view, item.id)?.into_iter().map(decrypt).collect()
+    }
+
+    /// Decrypts the notes that an importer keeps for the next import of a source.
+    pub fn source_notes(&self, source: &str, notes: &rows::SourceNotes) -> Result<Zeroizing<Vec<u8>>, Error> {
+        let object = crate::imports::source_notes::object(source);
+        self.decrypt(KeyOwner::Unit(notes.unit), &object, 1, Kind::Directory, &notes.content)
+    }
+
+    /// Decrypts the service of a booking. `corrected` is the correction in the wanted version, if any.
+    pub fn service(
+        &self,
+        id: AppointmentId,
+        row: &rows::AppointmentRow,
+        corrected: Option<&rows::Correction>,
+    ) -> Result<String, Error> {
+        let decrypt =
+            |version, frame| self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame);
+        Ok(match corrected {
+            Some(service) => String::from_utf8_lossy(&decrypt(service.version, &service.text)?).into_owned(),
+            None => service_in_document(&decrypt(1, &row.content)?),
+        })
+    }
+
+    /// Returns the id that this cluster derives from a label.
+    pub fn secret_id(&self, label: &str) -> Result<[u8; 16], Error> {
+        self.keyring.patient_id(label).map_err(|_| Error::Damaged)
+    }
+
+    /// Returns the unmasked digests that an imported item's origin keeps.
+    pub fn imported_digests(&self, subject: ImportSubject, origin: &ImportOrigin) -> Result<Vec<[u8; 32]>, Error> {
+        mask_digests(self.keyring, subject, origin.source_digests.iter().map(|tag| tag.0)).map_err(|_| Error::Damaged)
+    }
+
+    /// The passwords of a computer.
+    pub fn computer_secrets(&self, row: &ComputerRow) -> Result<ComputerSecrets, Error> {
+        let (owner, account) = (KeyOwner::Unit(row.unit), &row.account);
+        decoded(&self.decrypt(owner, row.id.as_bytes(), account.version, Kind::Computer, &account.secrets)?)
+    }
+
+    /// The config, a key or a lock of a computer's repository.
+    pub fn small_file(&self, row: &ComputerRow, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
+        self.decrypt(KeyOwner::Unit(row.unit), row.id.as_bytes(), FILE_VERSION, Kind::Computer, frame)
+    }
+
+    /// Decrypts a chunk of an image or a document.
+    pub fn chunk(&self, owner: KeyOwner, frame: Vec<u8>) -> Result<Bytes, Error> {
+        let key = self.key(owner)?;
+        decrypt_chunk(self.keyring.cluster(), owner, &key, frame).map_err(|_| Error::Damaged)
+    }
+
+    /// Decrypts a patient's document or reason. An empty frame gives an empty result.
+    pub fn decrypt_for_patient(
+        &self,
+        patient: PatientId,
+        object: &[u8; 16],
+        version: u32,
+        kind: Kind,
+        frame: &Sealed,
+    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+        self.decrypt(KeyOwner::Patient(patient), object, version, kind, frame)
+    }
+
+    fn decrypt(
+        &self,
+        owner: KeyOwner,
+        object: &[u8; 16],
+        version: u32,
+        kind: Kind,
+        frame: &Sealed,
+    ) -> Result<Zeroizing<Vec<u8>>, Error> {
+        if frame.0.is_empty() {
+            return Ok(Zeroizing::default());
+        }
+        let context = Binding { owner: owner.into(), object, version, kind }.context(self.keyring.cluster());
+        self.keyring.decrypt(&*self.key(owner)?, &context, frame).map_err(|_| Error::Damaged)
+    }
+
+    fn key(&self, owner: KeyOwner) -> Result<Arc<DataKey>, Error> {
+        let wrapped = keys::usable_key(self.view, owner)?.ok_or(Error::Damaged)?;
+        self.keyring.data_key(owner, &wrapped).map_err(|_| Error::Damaged)
+    }
+}
+
+fn decoded<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, Error> {
+    content::decode(bytes).ok_or(Error::Damaged)
+}
+
+impl Plaintext<'_> {
+    /// As `SearchTokens::replacement_of`.
+    pub fn replacement_of(&self, id: ImageId, row: &ImageRow) -> Result<Option<ImageId>, Error> {
+        let token = |id: ImageId| self.keyring.people_digest(REPLACES, id.as_bytes()).map_err(|_| Error::Damaged);
+        replacement(self.view(), &token, id, row, &|id, row| self.image(id, row))
+    }
+}

@@ -1,0 +1,85 @@
+//! Reads the items that imports hold back from a patient's chart.
+
+use super::Records;
+use crate::pipeline::handle::Error;
+use crate::pipeline::read::{all_pages, readable_registrations};
+use plantao_node_rules::rows::{HeldKey, HeldReason, HeldRecord, HeldRow, PAGE_ROWS_MAX};
+use plantao_node_rules::{ClusterTime, PatientId, UnitId, rows};
+use plantao_node_store::crypto::Kind;
+
+/// Items that a chart shows at once. With the largest documents, they are less than 1 MiB.
+pub(crate) const SHOWN_MAX: usize = 20;
+
+/// An item as an importer sends it.
+pub(crate) struct HeldDraft {
+    pub key: HeldKey,
+    pub unit: UnitId,
+    pub reason: HeldReason,
+    pub record: Option<PlainRecord>,
+    /// Whether the id derives from the record's content.
+    pub is_nameless: bool,
+}
+
+/// A record in plaintext.
+pub(crate) struct PlainRecord {
+    pub kind: String,
+    pub authored_at: ClusterTime,
+    pub document: Vec<u8>,
+}
+
+/// A held item as a reader gets it. Its record is included only when a chart is opened.
+pub(crate) struct DecryptedHeldItem {
+    pub item: HeldDraft,
+    pub source: String,
+    pub has_record: bool,
+}
+
+impl Records<'_> {
+    /// Returns all held items of a person's chart.
+    pub(crate) fn held_in_chart(&self, patient: PatientId) -> Result<Vec<(HeldKey, HeldRow)>, Error> {
+        let (view, mut all) = (self.view(), Vec::new());
+        for patient in readable_registrations(view, patient)? {
+            let rows =
+                all_pages(|after| rows::held_of_patient(view, patient, after, PAGE_ROWS_MAX), |(item, _)| *item)?;
+            let waiting = rows.into_iter().filter(|(_, row)| !row.is_dismissed && row.reason != HeldReason::Number);
+            all.extend(waiting.map(|(item, row)| (HeldKey { patient, item }, row)));
+        }
+        Ok(all)
+    }
+
+    /// Decrypts the first held items of a chart, those of the pinned kinds first. The caller must audit the reads.
+    pub(crate) fn decrypt_held(
+        &self,
+        mut all: Vec<(HeldKey, HeldRow)>,
+        pinned_kinds: &[String],
+    ) -> Result<Vec<DecryptedHeldItem>, Error> {
+        all.sort_by_key(|(key, row)| {
+            let rank = row.record.as_ref().and_then(|record| pinned_kinds.iter().position(|kind| *kind == record.kind));
+            (
+                rank.unwrap_or(usize::MAX),
+                row.reason,
+                row.record.as_ref().map(|it| std::cmp::Reverse(it.authored_at)),
+                *key,
+            )
+        });
+        let shown = all.iter().take(SHOWN_MAX);
+        shown.map(|(key, row)| self.shown_held(*key, row, self.decrypt_held_record(*key, row)?)).collect()
+    }
+
+    fn decrypt_held_record(&self, key: HeldKey, row: &HeldRow) -> Result<Option<PlainRecord>, Error> {
+        let Some(HeldRecord { kind, authored_at, content }) = &row.record else { return Ok(None) };
+        let document = self.decrypt_for_patient(key.patient, key.item.as_bytes(), 1, Kind::Record, content)?;
+        Ok(Some(PlainRecord { kind: kind.clone(), authored_at: *authored_at, document }))
+    }
+
+    pub(crate) fn shown_held(
+        &self,
+        key: HeldKey,
+        row: &HeldRow,
+        record: Option<PlainRecord>,
+    ) -> Result<DecryptedHeldItem, Error> {
+        let source = rows::import(self.view(), row.import)?.map(|import| import.source).unwrap_or_default();
+        let item = HeldDraft { key, unit: row.unit, reason: row.reason, record, is_nameless: false };
+        Ok(DecryptedHeldItem { item, source, has_record: row.record.is_some() })
+    }
+}

@@ -1,0 +1,22 @@
+//! Proposes an operator's request on behalf of an admin service.
+
+use plantao_node_clinic::grpc::convert::status;
+use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_raft::transport::peer_identity;
+use plantao_node_rules::{Command, Outcome};
+use plantao_proto::refusal::coded_status;
+use tonic::{Code, Request, Status};
+
+/// Proposes an operator's request, and turns a rejection by the rules into a status with its error code.
+pub(crate) async fn propose_for_operator<T>(
+    requests: &Requests,
+    request: &Request<T>,
+    command: impl FnOnce(&T) -> Result<Command, Error>,
+) -> Result<(), Status> {
+    let actor = requests.operator(&peer_identity(request)?.identity).map_err(|error| status(&error))?;
+    let command = command(request.get_ref()).map_err(|error| status(&error))?;
+    match requests.propose_once(actor, command).await.map_err(|error| status(&error))?.outcome {
+        Outcome::Rejected(no) => Err(coded_status(Code::FailedPrecondition, &no, no.code(), true)),
+        _ => Ok(()),
+    }
+}
