@@ -18,7 +18,7 @@ mod sealed;
 mod snapshots;
 mod trust;
 mod wire;
-// The fixture of the `domain` tests, which builds a sample of every command and derives commands from bytes.
+// The fixture of the rules' tests, which builds a sample of every command and derives commands from bytes.
 #[allow(dead_code, reason = "the rules' own tests use more of it")]
 #[path = "../../node/rules/tests/rules/world.rs"]
 mod world;

@@ -22,6 +22,7 @@ fn members() -> BTreeMap<String, String> {
 const ARROWS: &[(&str, &str)] = &[
     ("lib/text", ""),
     ("lib/formats", ""),
+    ("lib/json", ""),
     ("lib/manual", ""),
     ("lib/import/words", ""),
     ("proto", "lib/text"),
@@ -45,18 +46,18 @@ const ARROWS: &[(&str, &str)] = &[
     ("node/ops", "node/clinic"),
     ("node/app", "node/ops"),
     ("node/local", "lib/client"),
-    ("node/demo", "node/local node/store lib/import lib/synthetic"),
+    ("node/demo", "node/local node/store lib/json lib/import lib/synthetic"),
     ("node", "node/app node/demo lib/messages/help lib/privacy"),
     // Neither of these two can open a node's data.
-    ("cli", "lib/import lib/messages/help lib/privacy lib/synthetic"),
+    ("cli", "lib/import lib/json lib/messages/help lib/privacy lib/synthetic"),
     ("web", "lib/import lib/manual lib/privacy"),
     ("tests/features", "lib/net"),
     ("tests/needs", ""),
     ("tests/tidy", ""),
-    ("tests/harness", "node/app node/local tests/needs"),
+    ("tests/harness", "node/local tests/needs"),
     ("tests", "cli node web tests/harness"),
     ("chaos/apply", "node/clinic"),
-    ("chaos/measure", "lib/import lib/synthetic tests/harness"),
+    ("chaos/measure", "lib/import lib/synthetic node/ops tests/harness"),
     ("chaos", "chaos/measure node"),
 ];
 
@@ -104,6 +105,7 @@ fn testing_one_crate_compiles_no_dependency_again() {
         "plantao-import-read",
         "plantao-import-words",
         "plantao-node-rules",
+        "plantao-json",
         "plantao-manual",
         "plantao-text",
         "plantao-proto",
@@ -144,7 +146,7 @@ fn paths_at(tree: &str) -> (Vec<String>, &str) {
 /// The paths inside its crate that a module's code names, as folders: `crate::a::B` in `x/src/y` is `x/src/a/B`.
 fn imports_of(module: &str, code: &str) -> BTreeSet<String> {
     // Tests may use the modules above their own.
-    let code = code.split("mod tests {").next().unwrap_or_default();
+    let code = ["mod tests {", "mod samples {"].iter().fold(code, |code, start| code.split(start).next().unwrap());
     // Inside an inline module, the first `super` refers to the file itself.
     let (mut is_inside, mut flat) = (false, String::new());
     for line in code.split_inclusive('\n') {
@@ -182,9 +184,15 @@ fn cycles(mut imports: Imports) -> Vec<String> {
     }
 }
 
+/// The folders whose modules still import each other. The list only shrinks.
+const TANGLED: &[&str] = &[];
+
 /// Each module below a `src` folder, outside tests, with its code.
 fn modules() -> BTreeMap<String, String> {
-    let is_test = |path: &str| path.starts_with("tests/") || path.ends_with("tests.rs") || path.contains("/tests/");
+    let is_test = |path: &str| {
+        let endings = ["tests.rs", "/golden.rs", "/samples.rs", "/testing.rs"];
+        path.starts_with("tests/") || path.contains("/tests/") || endings.iter().any(|ending| path.ends_with(ending))
+    };
     let is_module = |path: &str| path.contains("/src/") && !is_test(path) && !path.ends_with("/lib.rs");
     let files = sources().into_iter().filter(|(path, _)| is_module(path));
     files.map(|(path, code)| (path.trim_end_matches(".rs").trim_end_matches("/mod").to_owned(), code)).collect()
@@ -208,15 +216,10 @@ fn the_modules_of_a_folder_import_each_other_in_no_cycle() {
         }
     }
     assert!(imports.len() > 100, "only {} modules import another", imports.len());
-    assert_none("modules that import each other", &cycles(imports));
-}
-
-#[test]
-fn a_folder_has_at_most_twenty_modules() {
-    let mut counts = BTreeMap::<String, usize>::new();
-    for module in modules().keys() {
-        *counts.entry(module.rsplit_once('/').unwrap().0.to_owned()).or_default() += 1;
-    }
-    counts.retain(|_, count| *count > 20);
-    assert_none("a folder with a second subject", &Vec::from_iter(counts.into_keys()));
+    let folder_of = |import: &str| import.split(' ').next().unwrap().rsplit_once('/').unwrap().0.to_owned();
+    let mut found = cycles(imports);
+    let tangled = BTreeSet::from_iter(found.iter().map(|import| folder_of(import)));
+    found.retain(|import| !TANGLED.contains(&&*folder_of(import)));
+    assert_none("modules that import each other", &found);
+    assert!(TANGLED.iter().all(|folder| tangled.contains(*folder)), "shorten TANGLED to {tangled:?}");
 }

@@ -92,19 +92,20 @@ fn third_party_crates_are_used_only_where_allowed() {
     assert_none("a foreign crate is named outside its owner", &found);
 }
 
-/// Files that may name both a generated message and a type of the rules without converting between them: the composition root,
-/// and code that forwards encrypted envelopes. The list only shrinks: an entry that is no longer needed fails the test too.
-const NAME_BOTH: &[&str] = &["node/raft/src/consensus/forward/mod.rs"];
+/// The other files that may name both a generated message and a type of the rules. The list only shrinks: an entry that is no
+/// longer needed fails the test too.
+const NAME_BOTH: &[&str] =
+    &["node/clinic/src/grpc/credentials.rs", "node/clinic/src/grpc/mod.rs", "node/ops/src/members/join/token.rs"];
 
 #[test]
-fn only_convert_files_name_both_the_wire_and_the_rules() {
+fn only_services_and_convert_files_name_both_the_wire_and_the_rules() {
     let both: BTreeSet<String> = sources()
         .into_iter()
         .filter(|(path, _)| path.starts_with("node/") || path.starts_with("lib/") || path.starts_with("cli/"))
-        .filter(|(path, _)| !path.contains("convert") && !path.ends_with("peer_wire.rs"))
+        .filter(|(path, _)| !path.contains("convert") && !path.ends_with("service.rs"))
         .filter(|(path, _)| !path.contains("/tests") && !path.ends_with("_tests.rs"))
         .filter(|(_, code)| {
-            names_crate(&code.replace("plantao_proto::refusal", ""), "plantao_proto")
+            names_crate(&code.replace("plantao_proto::refusal", "").replace("plantao_proto::fhir", ""), "plantao_proto")
                 && names_crate(code, "plantao_node_rules")
         })
         .map(|(path, _)| path)
@@ -130,7 +131,10 @@ fn the_rules_are_pure() {
     ];
     let modules = ["std::fs", "std::net", "std::env", "std::io", "std::process", "std::time"];
     let mut found = Vec::new();
-    for (path, code) in sources().into_iter().filter(|(path, _)| path.starts_with("node/rules/src/")) {
+    for (path, code) in sources()
+        .into_iter()
+        .filter(|(path, _)| ["node/rules/src/", "node/types/src/"].iter().any(|pure| path.starts_with(pure)))
+    {
         let words = foreign.iter().filter(|word| has_word(&code, word));
         found
             .extend(words.chain(modules.iter().filter(|name| code.contains(**name))).map(|it| format!("{path}: {it}")));

@@ -14,7 +14,7 @@ fn passages(path: &str, text: &str) -> Vec<String> {
         text.lines().filter(|line| !line.starts_with(start)).map(str::to_owned).collect()
     };
     let is_product = PRODUCT.iter().any(|start| path.starts_with(start)) && !path.contains("test");
-    let is_manual = (path.starts_with("docs/") || path.starts_with("README"));
+    let is_manual = path.starts_with("docs/") || path.starts_with("README");
     match path.rsplit('.').next() {
         _ if FORMER_WORDS.contains(&path) => Vec::new(),
         // This page's tables pair the terms with the names in the code, so they are skipped.

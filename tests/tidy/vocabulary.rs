@@ -42,6 +42,9 @@ const IP_NETWORKS: &[&str] = &[
     "NETWORK_FILE_SYSTEMS",
 ];
 
+/// Identifiers that are themselves a key of the CLI's JSON, a value of a finding, or derived from a Protobuf service.
+const OUTER_NAMES: &[&str] = &["door_page", "hubs", "may_destroy_old_paper", "paper_checked_at", "paper_made_at"];
+
 /// The words of identifiers or prose, in lower case, each with a space before and after it.
 fn words(text: &str) -> String {
     let (mut words, mut is_in_lower_case) = (String::from(" "), false);
@@ -93,8 +96,8 @@ fn names_and_comments_have_no_former_word() {
                 continue;
             }
             let names = names.iter().filter(|(_, words)| has_word(words)).map(|(name, _)| *name);
-            let mut uses =
-                Vec::from_iter(names.filter(|name| !is_exempt(name) && !is_protobuf(name) && !is_finding(name)));
+            let is_outer = |name: &str| OUTER_NAMES.contains(&name) || is_protobuf(name) || is_finding(name);
+            let mut uses = Vec::from_iter(names.filter(|name| !is_exempt(name) && !is_outer(name)));
             // Only a reader can tell the meanings of a word apart in a sentence.
             if other_meanings.is_empty() && has_word(&prose) {
                 uses.push("a comment or the path");

@@ -98,7 +98,7 @@ async fn measure(arguments: &Failover, workspace: &Workspace) -> anyhow::Result<
     let (mut rounds, mut theirs) = (Vec::new(), Vec::new());
     for nth in 1..=arguments.times {
         tokio::time::sleep(SETTLING).await;
-        // A client sticks to the node that answered last, so with a frozen node it would measure its own timeout. New clients
+        // A client stays with the node that answered last, so with a frozen node it would measure its own timeout. New clients
         // start out spread over both units.
         let fresh = Load::start(&cluster, &LoadOptions::default()).await?;
         let round = round(&mut local_cluster, &fresh, arguments.freeze).await?;

@@ -59,7 +59,7 @@ impl RestorableTimeline {
             periods: Vec<Object> = periods(&self.periods),
             gaps: Vec<Object> = periods(&self.gaps),
             other_histories: Vec<Object> = timelines_json(&self.others),
-            began_at: Option<String> = self.origin.map(|(began_ms, _)| rfc3339(began_ms)).flatten(),
+            began_at: Option<String> = self.origin.and_then(|(began_ms, _)| rfc3339(began_ms)),
         }
     }
 

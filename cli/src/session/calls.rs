@@ -34,7 +34,7 @@ pub(crate) struct WriteHeader {
 }
 
 impl WriteHeader {
-    fn to_wire(&self) -> Option<v1::RequestHeader> {
+    fn to_wire(self) -> Option<v1::RequestHeader> {
         Some(v1::RequestHeader { request_id: self.request_id.to_wire(), not_after_ms: self.not_after_ms })
     }
 }

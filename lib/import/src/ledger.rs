@@ -236,7 +236,7 @@ impl<'a> Ledger<'a> {
         let agrees = matches!(error, ItemError::PossibleMatch { agrees: true, .. });
         let column = if let ItemError::Problem(problem) = &error { problem.column } else { None };
         let is_repeated = self.repeats_question(place, &error);
-        let Some(issue) = self.to_issue(place, error) else { return };
+        let Some(issue) = self.make_issue(place, error) else { return };
         self.tally(kind, |tally| {
             tally.held_back += u64::from(issue.what == IssueKind::HeldBack);
             *match issue.what {
@@ -275,7 +275,7 @@ impl<'a> Ledger<'a> {
     /// Reports an additional error of an entry that is already counted.
     pub(super) fn add_issue(&mut self, place: ExportPosition, error: ItemError) {
         if !self.repeats_question(place, &error)
-            && let Some(issue) = self.to_issue(place, error)
+            && let Some(issue) = self.make_issue(place, error)
         {
             self.report.issue(issue);
         }
@@ -349,7 +349,7 @@ impl<'a> Ledger<'a> {
         self.export.outlines().get(place.part as usize)
     }
 
-    fn to_issue(&mut self, place: ExportPosition, item_error: ItemError) -> Option<Issue> {
+    fn make_issue(&mut self, place: ExportPosition, item_error: ItemError) -> Option<Issue> {
         let (file, line) = (self.file(place), place.line.into());
         Some(match item_error {
             ItemError::NotTried | ItemError::Erased => return None,

@@ -3,7 +3,7 @@
 
 use plantao_node_rules::Command;
 
-/// The tests of the domain fail until a command has a line in this file.
+/// The tests of the rules fail until a command has a line in this file.
 pub(crate) fn sample_commands() -> impl Iterator<Item = Command> {
     let golden = include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../node/rules/tests/released.golden"));
     golden

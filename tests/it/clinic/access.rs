@@ -1,4 +1,4 @@
-//! Access control over gRPC: checks every role against the table in `domain::access`, and checks that each port rejects
+//! Access control over gRPC: checks every role against the table in `rules::engine::access`, and checks that each port rejects
 //! certificates that are not meant for it.
 
 use plantao_client::{Cluster, Error, Id};
@@ -188,7 +188,7 @@ async fn attempt(who: &Cluster, operation: (Module, Action), on: &Targets, n: i6
     }
 }
 
-/// The computer does not exist, so it belongs to no unit. The tests in `domain` cover computers of another unit.
+/// The computer does not exist, so it belongs to no unit. The tests in `node/rules` cover computers of another unit.
 async fn attempt_on_computer(who: &Cluster, action: Action, unit: Id) -> Result<(), Error> {
     let (header, name) = (None, "nenhum".to_owned());
     let answer = match action {

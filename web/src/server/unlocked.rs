@@ -98,6 +98,9 @@ impl SessionTable {
     }
 }
 
+/// Each heartbeat brings a new gateway token, so a gateway token only has to outlast a switch to or from the gateway.
+pub(crate) const TOKEN_LIFETIME: Duration = Duration::from_secs(120);
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
@@ -113,6 +116,3 @@ mod tests {
         assert!(here.get("ticket").is_none());
     }
 }
-
-/// Each heartbeat brings a new gateway token, so a gateway token only has to outlast a switch to or from the gateway.
-pub(crate) const TOKEN_LIFETIME: Duration = Duration::from_secs(120);

@@ -321,6 +321,20 @@ fn extension_link(outbox: &OutboxCondition) -> Option<(&'static str, String)> {
     (outbox.extension_until_ms != 0).then(|| ("/prorrogar", "O gestor pode prorrogar.".to_owned()))
 }
 
+impl BrowserRequest {
+    /// Returns the address of another unit's web app, if this person could sign in there. Returns `None` at the gateway, because
+    /// the units that a serving unit can reach are of no use to its visitors.
+    pub(crate) fn other_web_app(&self, req: Option<&StaffRequest>) -> Option<&str> {
+        let has_app = req.is_some_and(|req| req.person.has_authenticator);
+        let other = self
+            .cluster_view
+            .other_web_app
+            .as_ref()
+            .filter(|other| (has_app || !other.needs_code) && self.gateway_client().is_none());
+        other.map(|other| other.address.as_str())
+    }
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
@@ -365,19 +379,5 @@ mod tests {
         let outbox = OutboxCondition { back_ms: NINE_MS, confirmed: 3, held: 2, ..Default::default() };
         let banner = Notice::outage_ended(&outbox, 0, &Zone::named(""), NINE_MS).unwrap();
         assert_eq!(banner.step, "O envio terminou. Não há pendências para você.");
-    }
-}
-
-impl BrowserRequest {
-    /// Returns the address of another unit's web app, if this person could sign in there. Returns `None` at the gateway, because
-    /// the units that a serving unit can reach are of no use to its visitors.
-    pub(crate) fn other_web_app(&self, req: Option<&StaffRequest>) -> Option<&str> {
-        let has_app = req.is_some_and(|req| req.person.has_authenticator);
-        let other = self
-            .cluster_view
-            .other_web_app
-            .as_ref()
-            .filter(|other| (has_app || !other.needs_code) && self.gateway_client().is_none());
-        other.map(|other| other.address.as_str())
     }
 }

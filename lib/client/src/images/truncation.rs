@@ -255,6 +255,13 @@ impl BlockReader<'_> {
     }
 }
 
+impl HashingReader {
+    pub(super) async fn is_truncated(&self) -> Result<bool, SourceError> {
+        let source = Arc::clone(&self.source);
+        worker(move || Ok(is_truncated(&*source)?)).await
+    }
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
@@ -328,12 +335,5 @@ mod tests {
             assert!(!is_cut(&[b"\xff\xd8\xff\xda\0\x02", &vec![7; length], JPEG_END]), "{length}");
         }
         assert!(!is_cut(&[&JPEG[..JPEG.len() - 3], b"SEFH....\x18\0\0\0SEFT"]));
-    }
-}
-
-impl HashingReader {
-    pub(super) async fn is_truncated(&self) -> Result<bool, SourceError> {
-        let source = Arc::clone(&self.source);
-        worker(move || Ok(is_truncated(&*source)?)).await
     }
 }

@@ -135,15 +135,15 @@ impl<'a> Uploader<'a> {
             self.next = self.source.chunk_count();
         } else {
             if self.source.bytes() <= ONE_CALL_BYTES_MAX
-                && let Some(put) = self.upload_in_one_call().await.map_err(|error| self.into_unknown_outcome(error))?
+                && let Some(put) = self.upload_in_one_call().await.map_err(|error| self.mark_outcome_unknown(error))?
             {
                 return Ok(put);
             }
-            self.begin().await.map_err(|error| self.into_unknown_outcome(error))?;
+            self.begin().await.map_err(|error| self.mark_outcome_unknown(error))?;
         }
         loop {
             let stands = if self.next < self.source.chunk_count() {
-                self.send().await.map_err(|error| self.into_unknown_outcome(error))?
+                self.send().await.map_err(|error| self.mark_outcome_unknown(error))?
             } else {
                 match self.finish().await? {
                     FinishOutcome::Done(put) => return Ok(*put),
@@ -152,14 +152,14 @@ impl<'a> Uploader<'a> {
             };
             match stands {
                 Some(upload) => {
-                    if self.record_status(&upload).map_err(|error| self.into_unknown_outcome(error))? {
+                    if self.record_status(&upload).map_err(|error| self.mark_outcome_unknown(error))? {
                         self.failures = 0;
                     } else {
-                        self.begin().await.map_err(|error| self.into_unknown_outcome(error))?;
+                        self.begin().await.map_err(|error| self.mark_outcome_unknown(error))?;
                     }
                 }
                 None => {
-                    self.fetch_status().await.map_err(|error| self.into_unknown_outcome(error))?;
+                    self.fetch_status().await.map_err(|error| self.mark_outcome_unknown(error))?;
                     let bytes = self.bytes_of(self.next);
                     self.progress_sender.on_progress(Progress::Resumed { bytes }).await;
                 }
@@ -297,7 +297,7 @@ impl<'a> Uploader<'a> {
 
     /// Turns the final error into an *unknown* outcome if an earlier finish request may have been applied. A node's definite
     /// response about the image stays as it is.
-    fn into_unknown_outcome(&mut self, error: PutError) -> PutError {
+    fn mark_outcome_unknown(&mut self, error: PutError) -> PutError {
         match (self.unknown_outcome.take(), error) {
             (
                 Some(last),
@@ -528,7 +528,7 @@ impl<'a> Uploader<'a> {
             };
             self.note_unknown_outcome(&status, at);
             match self.next_step(&status, at) {
-                RecoveryStep::End(error) => return Err(self.into_unknown_outcome(error.into())),
+                RecoveryStep::End(error) => return Err(self.mark_outcome_unknown(error.into())),
                 RecoveryStep::FetchStatus => return Ok(FinishOutcome::FetchStatus),
                 RecoveryStep::FailOver => self.pause().await,
             }

@@ -100,6 +100,9 @@ impl Cluster {
     }
 }
 
+/// Far more pages than any cluster fills. The limit stops the loop if a node's page tokens never end.
+pub const PAGES_MAX: usize = 1_000_000;
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
@@ -126,6 +129,3 @@ mod tests {
         assert!(matches!(collect(&[(&[1], b"\x01"), (&[2], b"\x01")]).await, Err(Error::Protocol(_))));
     }
 }
-
-/// Far more pages than any cluster fills. The limit stops the loop if a node's page tokens never end.
-pub const PAGES_MAX: usize = 1_000_000;

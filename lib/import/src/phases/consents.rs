@@ -49,7 +49,7 @@ pub(super) struct SourceConsent {
 }
 
 impl ImportRun<'_> {
-    pub(super) fn to_source_consent(&mut self, id: Id, chart: ChartRef, consent: Consent) -> SourceConsent {
+    pub(super) fn source_consent(&mut self, id: Id, chart: ChartRef, consent: Consent) -> SourceConsent {
         let [from, until] =
             [consent.valid_from, consent.valid_until].map(|at| at.map(|at| self.instant(chart.unit, at)));
         let has = |purpose| consent.purposes.contains(&purpose);

@@ -1,4 +1,4 @@
-//! Converts image requests between protobuf messages and domain types.
+//! Converts image requests between protobuf messages and the rules' types.
 
 use crate::drafts::search_tokens::SearchTokens;
 use crate::grpc::convert::{

@@ -11,7 +11,7 @@
 //! ```
 //! Acknowledging a chunk only tells the client to send the next one. The node acknowledges an image after it has
 //! applied the commit, which needs receipts from two sites for every part. Other modules define what an image is
-//! (`domain::images`), the chunk files (`chunks`) and the client protocol (`service`).
+//! (`rules::clinic::images`), the chunk files (`chunks`) and the client protocol (`service`).
 
 pub(super) mod access;
 pub mod chunks;

@@ -1,4 +1,4 @@
-//! Converts requests about people and sessions between protobuf messages and domain types.
+//! Converts requests about people and sessions between protobuf messages and the rules' types.
 
 use super::sessions::{Enrolment, PasswordChange, SignInAttempt, SignInClaim};
 use super::{EmergencyAccess, People};

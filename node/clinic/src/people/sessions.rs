@@ -1,4 +1,4 @@
-//! Checks passwords, codes and sessions. `domain::people` decides what follows from a check.
+//! Checks passwords, codes and sessions. `rules::clinic::people` decides what follows from a check.
 
 use super::People;
 use crate::calls::Calls;

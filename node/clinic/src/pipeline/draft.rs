@@ -1,4 +1,4 @@
-//! A request after validation and before encryption: domain ids and plaintext content.
+//! A request after validation and before encryption: parsed ids and plaintext content.
 
 use super::content::{DemographicsContent, DirectoryContent};
 use minicbor::{Decode, Encode};

@@ -191,7 +191,7 @@ impl UndoWriter<'_> {
         for some in items.chunks(WRITES_AHEAD) {
             let (mut sent, mut commands) = (Vec::new(), Vec::new());
             for item in some {
-                match Drafts::new(&self.requests).command(self.document(item)?).await {
+                match Drafts::new(self.requests).command(self.document(item)?).await {
                     // The next plan shows the obstacle.
                     Err(Error::Rejected(..)) => continue,
                     command => commands.push(command?),

@@ -1,5 +1,5 @@
 //! Plans the restore of bookings: the earlier state of each, and the log entries that restore them. It only reads rows,
-//! and the domain rules still decide.
+//! and the rules still decide.
 
 use super::cycles::{self, Move};
 use super::plan::{

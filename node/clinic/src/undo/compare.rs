@@ -168,7 +168,7 @@ fn has_others_cpf(view: &dyn View, id: PatientId, version: u32) -> Result<bool, 
     let Some(cpf) = old.and_then(|old| old.tokens.first().copied()).filter(|token| *token != NO_TOKEN) else {
         return Ok(false);
     };
-    // As in the rules, a person's CPF may stand in each of their merged registrations.
+    // As in the rules, a person's CPF may appear in each of their merged registrations.
     let own = rows::merged_registrations(view, id)?;
     let mut after = None;
     loop {

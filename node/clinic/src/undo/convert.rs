@@ -1,4 +1,4 @@
-//! Converts history and undo requests between protobuf messages and domain types.
+//! Converts history and undo requests between protobuf messages and the rules' types.
 
 use super::{
     BookingHistory, BookingState, PatientNames, PlanItem, RestoredObjects, ScopeDescription, UndoObstacle, UndoPlan,

@@ -1,4 +1,4 @@
-//! Converts certificate leases between protobuf messages and domain types.
+//! Converts certificate leases between protobuf messages and the rules' types.
 
 use crate::certificates::leases::lease_of;
 use plantao_node_clinic::grpc::convert::time;

@@ -1,4 +1,4 @@
-//! Keeps the TLS ports and the certificate rows consistent with each other. The rules are in `domain::certificates`.
+//! Keeps the TLS ports and the certificate rows consistent with each other. The rules are in `rules::ops::certificates`.
 //!
 //! ```text
 //! rows ──► valid and ended serial numbers ──► ports ──► certificates in use ──► NoteUse, once a day each ──► rows

@@ -1,4 +1,4 @@
-//! Converts between the admin API's protobuf messages and domain types.
+//! Converts between the admin API's protobuf messages and the rules' types.
 
 use crate::health::diagnosis::node_role;
 use plantao_node_clinic::grpc::convert::refusal;
@@ -7,7 +7,6 @@ use plantao_node_clinic::pipeline::handle::WriteResult;
 use plantao_node_raft::consensus::MemberStatus;
 use plantao_node_rules::Outcome;
 use plantao_node_rules::cluster::NodeDescription;
-use plantao_node_rules::ops::members::CreateJoinToken;
 use plantao_proto::admin::v1 as admin;
 use plantao_proto::refusal::localized_status;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! The admin service that lists and changes members. `members` and the domain rules decide which changes are safe.
+//! The admin service that lists and changes members. `members` and the rules decide which changes are safe.
 
 use crate::health::about::NodeComponents;
 use crate::members::{Members, convert};

@@ -1,4 +1,4 @@
-//! The background work that carries out an erasure (docs/decisions/security.md). The rules are in `domain::privacy`.
+//! The background work that carries out an erasure (docs/decisions/security.md). The rules are in `rules::security::privacy`.
 //!
 //! ```text
 //! steward   the leader counts the wait, erases and sweeps; each unit reports its empty outbox

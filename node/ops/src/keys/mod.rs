@@ -1,8 +1,8 @@
-//! A unit's part of a key rotation (docs/decisions/security.md). The rules are in `domain::rotation`.
+//! A unit's part of a key rotation (docs/decisions/security.md). The rules are in `rules::security::rotation`.
 //!
 //! ```text
 //! slots    the root key in use, and the next one
-//! keeper   fetches and reports the next root key; switches, wraps keys anew, and signs the erasure list
+//! rotation fetches and reports the next root key; switches, wraps keys anew, and signs the erasure list
 //! ```
 
 mod convert;

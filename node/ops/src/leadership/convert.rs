@@ -1,4 +1,4 @@
-//! Converts leadership requests and history between protobuf messages and domain types.
+//! Converts leadership requests and history between protobuf messages and the rules' types.
 
 use crate::leadership::Handover;
 use plantao_node_clinic::grpc::convert::upcoming_time;

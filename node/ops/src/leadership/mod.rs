@@ -1,5 +1,5 @@
 //! The node's part in leadership: it records changes of leader, and carries out or refuses operators' requests to move
-//! it. Raft (`consensus`) alone elects the leader, and `domain::lead` defines what the rows store.
+//! it. Raft (`consensus`) alone elects the leader, and `rules::ops::leadership` defines what the rows store.
 
 mod convert;
 mod election;

@@ -1,4 +1,4 @@
-//! Proposes an operator's change of the leadership policy. The domain rules check the bounds. This module makes the
+//! Proposes an operator's change of the leadership policy. The rules check the bounds. This module makes the
 //! checks that need Raft's membership.
 
 use super::Error;

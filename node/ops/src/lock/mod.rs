@@ -2,9 +2,9 @@
 //! itself.
 //!
 //! ```text
-//! own      an unlocked unit ── Deposit: secret, routers ──► keeper   decides by the rules of `ledger`, and records it in `state_file`
-//! asking   a locked server  ── Unlock ────────────────────►    ▲
-//! orders   a person's node  ── ShareLedgers: blocks, notes ────┘
+//! deposits        an unlocked unit ── Deposit: secret, routers ──► unlock_server   decides by the rules of `ledger`,
+//! unlock_client   a locked server  ── Unlock ────────────────────►    ▲            and records it in `ledger_file`
+//! orders          a person's node  ── ShareLedgers: blocks, notes ────┘
 //! ```
 
 pub(crate) mod checks;

@@ -1,4 +1,4 @@
-//! Converts membership requests and plans between protobuf messages and domain types.
+//! Converts membership requests and plans between protobuf messages and the rules' types.
 
 use super::join::token::{NewJoinToken, join_token};
 use crate::members::{

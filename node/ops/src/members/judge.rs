@@ -45,7 +45,7 @@ pub struct ChangeEffect {
 /// Why a change is not accepted.
 #[derive(Debug, thiserror::Error)]
 pub enum MembershipRefusal {
-    /// The domain rules reject the change.
+    /// The rules reject the change.
     #[error("{0}")]
     Rules(Rejection),
     /// Too few of the remaining voters respond to form a majority.

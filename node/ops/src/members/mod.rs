@@ -2,7 +2,7 @@
 //! time.
 //!
 //! ```text
-//! rows (domain::layout) ─┐
+//! rows (rules::layout) ─┐
 //! Raft's membership ─────┴─► plan (pure) ─► one step ─► waited for ─► plan again        a new leader plans from the same rows
 //! ```
 //! If a leader fails during a change, the next leader finishes it. A step that is not safe yet waits, and `GetMembers`

@@ -1,4 +1,4 @@
-//! Converts e-mail settings between protobuf messages and domain types.
+//! Converts e-mail settings between protobuf messages and the rules' types.
 
 use crate::notices::monitor_origin;
 use crate::notices::wording::with_wording;

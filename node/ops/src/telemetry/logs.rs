@@ -15,10 +15,6 @@ const QUIET: &str = "openraft=warn,openraft::core=error,openraft::replication=er
     openraft::engine::handler::replication_handler=error,openraft::raft::api::management=off,\
     h2=warn,hyper=warn,sled=warn,fjall=warn,lsm_tree=warn,raft_log=warn,chunked_wal=warn";
 
-/// Prefixes that stand for several crates in a filter, and the endings of those crates' names.
-const CRATE_GROUPS: [(&str, &[&str]); 2] =
-    [("plantao_node", &["base", "store", "raft", "data", "services", "app", "local"]), ("plantao_client", &["core"])];
-
 /// The reason why logging could not start.
 #[derive(Debug, thiserror::Error)]
 pub enum LogError {
@@ -35,7 +31,7 @@ pub enum LogError {
 /// # Errors
 /// See [`LogError`].
 pub fn start(level: &str, format: LogFormat) -> Result<(), LogError> {
-    let filter = EnvFilter::builder().parse(format!("{QUIET},{}", for_all_crates(level))).map_err(LogError::Filter)?;
+    let filter = EnvFilter::builder().parse(format!("{QUIET},{level}")).map_err(LogError::Filter)?;
     // Debug lines of libraries may contain anything, so they stay out of the recent log, which leaves this server.
     let recent = (|| RecentLog).with_max_level(tracing::Level::INFO);
     let lines = tracing_subscriber::fmt().with_env_filter(filter).with_writer(recent.and(std::io::stderr));
@@ -62,20 +58,6 @@ impl std::io::Write for RecentLog {
     }
 }
 
-/// A log line names the crate that holds its module, as `plantao_node_raft::consensus`. Operators may leave the layer out,
-/// `plantao_node::consensus=debug`, so each such directive is repeated for every crate that may hold the module. A bare
-/// `plantao_node` needs nothing, because a filter matches by prefix.
-fn for_all_crates(filter: &str) -> String {
-    let mut directives = Vec::new();
-    for directive in filter.split(',') {
-        directives.push(directive.to_owned());
-        let Some((name, rest)) = directive.split_once("::").filter(|_| !directive.contains('{')) else { continue };
-        let endings = CRATE_GROUPS.iter().filter(|(prefix, _)| *prefix == name).flat_map(|(_, endings)| *endings);
-        directives.extend(endings.map(|ending| format!("{name}_{ending}::{rest}")));
-    }
-    directives.join(",")
-}
-
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
@@ -83,21 +65,21 @@ mod tests {
     use tracing::{Level, enabled};
 
     fn with_filter<T>(filter: &str, ask: impl FnOnce() -> T) -> T {
-        let filter = EnvFilter::builder().parse(for_all_crates(filter)).unwrap();
+        let filter = EnvFilter::builder().parse(filter).unwrap();
         tracing::subscriber::with_default(tracing_subscriber::fmt().with_env_filter(filter).finish(), ask)
     }
 
     #[test]
-    fn log_filter_matches_a_module_without_its_crate_suffix() {
+    fn log_filter_of_the_manual_selects_every_crate_of_the_node() {
         let ask = || {
             [
                 enabled!(target: "plantao_node_raft::consensus::forward", Level::DEBUG),
                 enabled!(target: "plantao_node_store::storage::wal", Level::DEBUG),
-                enabled!(target: "plantao_client::transport", Level::DEBUG),
+                enabled!(target: "plantao_net::transport", Level::DEBUG),
             ]
         };
-        assert_eq!(with_filter("info,plantao_node::consensus=debug", ask), [true, false, false]);
+        assert_eq!(with_filter("info,plantao_node_raft::consensus=debug", ask), [true, false, false]);
         assert_eq!(with_filter("plantao_node=debug", ask), [true, true, false]);
-        assert_eq!(with_filter("debug,plantao_client::transport=warn", ask), [true, true, false]);
+        assert_eq!(with_filter("debug,plantao_net::transport=warn", ask), [true, true, false]);
     }
 }

@@ -59,7 +59,7 @@ pub struct UpgradeStatus {
 /// The reason why the format level is not raised.
 #[derive(Debug, thiserror::Error)]
 pub enum UpgradeRefusal {
-    /// The domain rules reject the upgrade.
+    /// The rules reject the upgrade.
     #[error("{0}")]
     Rules(Rejection),
     /// A node does not respond, so its program version is unknown.

@@ -1,4 +1,4 @@
-//! The admin service that shows and raises the cluster's format level. `upgrade` and the domain rules decide when the level may
+//! The admin service that shows and raises the cluster's format level. `upgrade` and the rules decide when the level may
 //! rise.
 
 use super::convert;

@@ -127,7 +127,7 @@ impl RaftStatus {
     }
 
     /// Adjusts the status for a suspended node, which neither leads nor follows a leader.
-    pub(super) fn as_suspended(self) -> Self {
+    pub(super) fn into_suspended(self) -> Self {
         let role = if self.role == RaftRole::Leader { RaftRole::Candidate } else { self.role };
         Self { role, leader: None, ..self }
     }

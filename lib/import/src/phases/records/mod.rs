@@ -355,12 +355,7 @@ impl ImportRun<'_> {
             Item::Consent(consent) => {
                 let id = self.labels.item_id(LabelKind::Consent, &consent.id);
                 query.set_kind(v1::ItemKind::Consent);
-                (
-                    TallyKind::Consent,
-                    id,
-                    String::new(),
-                    ChartContent::Consent(self.to_source_consent(id, chart, consent)),
-                )
+                (TallyKind::Consent, id, String::new(), ChartContent::Consent(self.source_consent(id, chart, consent)))
             }
             _ => return None,
         };

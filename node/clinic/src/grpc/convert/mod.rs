@@ -1,4 +1,4 @@
-//! Converts what all calls share between protobuf messages and domain types: ids, times, pages, errors and write outcomes.
+//! Converts what all calls share between protobuf messages and the rules' types: ids, times, pages, errors and write outcomes.
 //! Each feature converts its own messages.
 
 mod client_clock;

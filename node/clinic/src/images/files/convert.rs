@@ -1,4 +1,4 @@
-//! Converts lists and withdrawals of files between protobuf messages and domain types.
+//! Converts lists and withdrawals of files between protobuf messages and the rules' types.
 
 use super::list::{FileOwner, FilesQuery, ListedFile};
 use crate::grpc::convert;

@@ -12,7 +12,7 @@
 //! ```
 //! Each node maintains only its own directory and pulls what it lacks; no node pushes. Other modules decide where an
 //! image is placed, what a chunk file looks like (`chunks`), and what makes a receipt valid or allows an unlink
-//! (`domain::images`).
+//! (`rules::clinic::images`).
 
 pub mod backlog;
 mod booked;

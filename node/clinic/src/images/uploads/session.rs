@@ -41,7 +41,7 @@ const VERIFY_MAX: usize = 16;
 /// First backoff after a node fails to accept a chunk. It doubles up to `PAUSE_MAX`.
 const PAUSE_MIN: Duration = Duration::from_millis(100);
 const PAUSE_MAX: Duration = Duration::from_secs(2);
-/// Kinds of a patient's documents that may be a picture, because staff photograph them from paper.
+/// Kinds of a patient's documents that may be a picture, because staff photograph the printed pages.
 const KINDS_OF_PHOTOGRAPHED_FORMS: [&str; 3] = [CONSENT_FORM_KIND, "report", "contract"];
 
 /// The part of the image that has arrived.
@@ -334,7 +334,7 @@ impl UploadSession {
     }
 }
 
-/// Whether a patient's document starts like a photograph, although its kind is not one that staff photograph from paper. Scanners
+/// Whether a patient's document starts like a photograph, although its kind is not one that staff photograph from print. Scanners
 /// write TIFF and BMP, so those formats are allowed for every kind.
 pub(crate) fn is_photograph_in_disguise(category: FileCategory, kind: &str, first_chunk: &[u8]) -> bool {
     let is_picture =

@@ -1,4 +1,4 @@
-//! Alerts and deadlines for the data protection officer (docs/decisions/security.md). The rules are in `domain::oversight`.
+//! Alerts and deadlines for the data protection officer (docs/decisions/security.md). The rules are in `rules::security::dpo`.
 //!
 //! ```text
 //! trail ─► tally ─► overseer: the leader raises alerts          calendar ─► duties ─► overseer: the leader reminds

@@ -5,7 +5,7 @@
 //! ```text
 //! write   log, rows ─► patient_keys: taken out ─► content ─► series: encrypted, listed, signed
 //!         archiver decides when to write, and retention how long the files stay
-//! read    places ─► sources: verified, decrypted ─► replay: snapshot + domain::apply ─► key_files: put back ─► erasures
+//! read    places ─► sources: verified, decrypted ─► replay: snapshot + rules::apply ─► key_files: put back ─► erasures
 //! ```
 
 mod archiver;

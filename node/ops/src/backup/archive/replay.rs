@@ -1,5 +1,5 @@
 //! Rebuilds the rows at a given time. It installs the newest intact snapshot before that time, and then applies the log
-//! entries with `domain::apply`.
+//! entries with `rules::apply`.
 //!
 //! ```text
 //! choose the period ─► install a snapshot ─► apply log files, compare with the node's totals ─► put the keys back ─► erase

@@ -1,4 +1,4 @@
-//! Converts join messages to and from domain types, for the new node and for the member that admits it.
+//! Converts join messages to and from the rules' types, for the new node and for the member that admits it.
 
 use crate::members::peer_address;
 use plantao_node_base::config::{NodeSettings, address};

@@ -354,7 +354,7 @@ impl Consensus {
         let contact = self.leader_heard_at().map(|heard| heard.elapsed());
         let status =
             RaftStatus::from_metrics(&self.0.raft.metrics().borrow_watched(), &self.0.clocks, contact, silence);
-        if self.0.rollback_detector.check_not_suspended().is_ok() { status } else { status.as_suspended() }
+        if self.0.rollback_detector.check_not_suspended().is_ok() { status } else { status.into_suspended() }
     }
 
     /// How the other nodes' clocks compare with this node's clock.
