@@ -212,7 +212,7 @@ impl Command {
             Self::Gateway(command) => Box::pin(gateway::run(command, session)),
             Self::Outbox(args) => Box::pin(outbox::run(args, session)),
             Self::Pending(args) => Box::pin(pending::run(args, session)),
-            Self::Status(args) => Box::pin(status::run(args, session)),
+            Self::Status(args) => Box::pin(status::run(args, session, todo::summary(session))),
             Self::Top => Box::pin(top::run(session)),
             Self::Health => Box::pin(health::run(session)),
             Self::Doctor(args) => Box::pin(doctor::run(args, session)),

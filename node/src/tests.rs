@@ -6,7 +6,7 @@ use plantao_net::pki::{CertificateAuthority, CertificateTerms, Request};
 use plantao_node_app::app::{App, Platform};
 use plantao_node_app::config::{self, Config, Sources};
 use plantao_node_base::entropy::random;
-use plantao_node_clinic::pipeline::handle::propose_as_node;
+use plantao_node_clinic::pipeline::propose_as_node;
 use plantao_node_ops::tasks::{FailurePolicy, PanicSwitch, Task, TaskReport};
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::ops::members::{CreateJoinToken, RedeemJoinToken};

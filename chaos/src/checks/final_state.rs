@@ -1,13 +1,12 @@
 //! The final checks of a run: replays the audit trail through the rules, and compares the result and every node's data with the
 //! history. The checks use only the client API, so they work with real processes and in the simulation.
 
-use super::provisional::OutboxBreak;
 use super::replay::{AuditedRecordReads, AuditedRequest, FinalState, Replay};
-use super::watch::{WatchedChange, WatchedChanges};
-use super::{FakedSyncPeriod, Findings, images, provisional, replay, watch};
+use super::watch::WatchedChange;
+use super::{FinalCheck, Findings, images, provisional, replay, watch};
 use crate::workload::history::{Call, Outcome};
 use crate::workload::refusal;
-use crate::workload::{ImageLedger, WorkloadClinic, agenda_of, record_of};
+use crate::workload::{agenda_of, record_of};
 use anyhow::Context;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use plantao_client::services::LINEARIZABLE;
@@ -21,31 +20,6 @@ use std::time::Duration;
 const AUDIT_DELAY_MAX: Duration = Duration::from_secs(5);
 /// Nodes are queried concurrently, because querying fifty in sequence would take longer than the run itself.
 const NODES_AT_ONCE: usize = 10;
-
-/// The cluster at the end of a run, and everything that the workload recorded.
-pub(crate) struct FinalCheck<'a> {
-    /// A client with the auditor's role, which reads the audit trail.
-    pub(crate) auditor: Cluster,
-    /// The client for all other reads.
-    pub(crate) client: Cluster,
-    /// The name and public address of every node that has the root key.
-    pub(crate) nodes: Vec<(String, String)>,
-    pub(crate) clinic: &'a WorkloadClinic,
-    pub(crate) calls: &'a [Call],
-    pub(crate) seed: u64,
-    /// The images that the workload uploaded and read.
-    pub(crate) image_ledger: ImageLedger,
-    /// The number of nodes that store images.
-    pub(crate) holder_count: usize,
-    /// A client that watched all changes during the run.
-    pub(crate) watcher: WatchedChanges,
-    /// The start and end of the period that covers all of the workload's bookings.
-    pub(crate) booking_period: (i64, i64),
-    /// The periods in which a disk acknowledged syncs without performing them.
-    pub(crate) faked_syncs: Vec<FakedSyncPeriod>,
-    /// The events that separated a clerk from its outbox.
-    pub(crate) breaks: Vec<OutboxBreak>,
-}
 
 /// Compares the audit trail and each node's rows with the responses that clients got. The outboxes must be empty, and no request
 /// of unknown outcome may still take effect. Returns the calls as [`provisional::settle`] leaves them.

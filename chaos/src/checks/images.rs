@@ -1,7 +1,6 @@
 //! Checks that every acknowledged image is readable, byte for byte, on nodes with the root key, and eventually has three copies.
 
-use super::final_state::FinalCheck;
-use super::{FakedSyncPeriod, Findings};
+use super::{FakedSyncPeriod, FinalCheck, Findings};
 use crate::workload::{ImageLedger, ImageRead, ReadResult, look_at};
 use anyhow::Context;
 use bytes::Bytes;

@@ -14,7 +14,12 @@ pub(crate) mod watch;
 
 pub(crate) use histories::{check as histories, check_no_false_expiry};
 
+use crate::workload::history::Call;
+use crate::workload::{ImageLedger, WorkloadClinic};
+use plantao_client::Cluster;
+use provisional::OutboxBreak;
 use serde::Serialize;
+use watch::WatchedChanges;
 
 /// The number of violations that are reported in detail. The first violations show what is wrong.
 const REPORTED_MAX: usize = 64;
@@ -96,4 +101,29 @@ impl Findings {
             self.add(check, what());
         }
     }
+}
+
+/// The cluster at the end of a run, and everything that the workload recorded.
+pub(crate) struct FinalCheck<'a> {
+    /// A client with the auditor's role, which reads the audit trail.
+    pub(crate) auditor: Cluster,
+    /// The client for all other reads.
+    pub(crate) client: Cluster,
+    /// The name and public address of every node that has the root key.
+    pub(crate) nodes: Vec<(String, String)>,
+    pub(crate) clinic: &'a WorkloadClinic,
+    pub(crate) calls: &'a [Call],
+    pub(crate) seed: u64,
+    /// The images that the workload uploaded and read.
+    pub(crate) image_ledger: ImageLedger,
+    /// The number of nodes that store images.
+    pub(crate) holder_count: usize,
+    /// A client that watched all changes during the run.
+    pub(crate) watcher: WatchedChanges,
+    /// The start and end of the period that covers all of the workload's bookings.
+    pub(crate) booking_period: (i64, i64),
+    /// The periods in which a disk acknowledged syncs without performing them.
+    pub(crate) faked_syncs: Vec<FakedSyncPeriod>,
+    /// The events that separated a clerk from its outbox.
+    pub(crate) breaks: Vec<OutboxBreak>,
 }

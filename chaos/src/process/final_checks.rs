@@ -1,10 +1,9 @@
 //! Compares the cluster's final state with the history of the run.
 
 use super::testbed::Testbed;
-use crate::checks::final_state::FinalCheck;
 use crate::checks::plaintext::{Needle, search as search_files};
 use crate::checks::watch::WatchedChanges;
-use crate::checks::{FakedSyncPeriod, Findings, final_state};
+use crate::checks::{FakedSyncPeriod, FinalCheck, Findings, final_state};
 use crate::workload::history::{Call, Outcome};
 use crate::workload::{ImageLedger, PLAINTEXT_MARKER, WorkloadClinic};
 use anyhow::Context;

@@ -1,21 +1,18 @@
 //! Injects the scheduled faults into real processes, and undoes each fault when it ends.
 
-use super::RealWorld;
 use super::link_faults::LinkFaults;
-use super::nat;
-use super::repair::{DirectoryCopy, RepairState};
 use super::server_faults::{ClonedNode, PeerEndpoint};
 use super::testbed::Testbed;
+use super::{RealWorld, STATUS_TIMEOUT, nat, short_timeout_options, signal};
 use crate::checks::{FakedSyncPeriod, Findings};
 use crate::faults::schedule::{DiskCall, Fault, FaultTarget, PlannedFault, SurvivingWrites};
 use crate::run::{FaultSpan, NetworkLayout};
 use crate::workload::World;
-use anyhow::Context;
-use plantao_client::ConnectOptions;
 use plantao_proto::admin::v1 as admin;
 use plantao_test_harness::seed::SeededRng;
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 /// How often the driver checks the nodes' processes and their memory.
@@ -26,8 +23,6 @@ const FAULT_EFFECT_MAX: Duration = Duration::from_secs(10);
 const DOWNTIME: Duration = Duration::from_secs(4);
 /// Rolled-back nodes must be members again within this time after the last fault.
 const REPAIR_TIME_MAX: Duration = Duration::from_secs(120);
-/// Timeout of a status request that looks for the leader.
-const STATUS_TIMEOUT: Duration = Duration::from_millis(400);
 
 /// One event of the schedule. The number is the fault's index in the plan.
 #[derive(Clone, Copy, Debug)]
@@ -61,6 +56,27 @@ pub(super) struct Injector<'a> {
     /// Random source for details of faults, such as the bit that flips.
     rng: SeededRng,
     memory_bytes: u64,
+}
+
+/// The repair work that remains after a fault that must run alone.
+#[derive(Default)]
+pub(super) struct RepairState {
+    /// True until every node is back in its intended role.
+    pub(super) is_under_way: bool,
+    /// The cluster does not count as repaired before this time.
+    pub(super) repaired_from: Option<Instant>,
+    pub(super) next_poll: Option<Instant>,
+    /// Copies of data directories to which their nodes have yet to be rolled back.
+    pub(super) copies: Vec<DirectoryCopy>,
+    /// The periods in which a disk lost durable data. Records of reads from these periods may be missing from the audit trail.
+    pub(super) faked_syncs: Vec<FakedSyncPeriod>,
+}
+
+/// An older copy of a node's data directory.
+pub(super) struct DirectoryCopy {
+    pub(super) at: usize,
+    pub(super) made_ns: u64,
+    pub(super) files: PathBuf,
 }
 
 /// The driver's results after the last fault.
@@ -525,19 +541,4 @@ impl<'a> Injector<'a> {
         let leader = leading.max_by_key(|status| status.term).map(|status| status.node_id);
         leader.and_then(|id| self.testbed.cluster.position(id).ok()).unwrap_or(0)
     }
-}
-
-/// Connection options with a short timeout, for status and admin requests.
-pub(super) fn short_timeout_options() -> ConnectOptions {
-    let mut options = ConnectOptions::default();
-    options.retry.attempt_timeout = STATUS_TIMEOUT;
-    options
-}
-
-/// Sends a signal to this one process only.
-pub(super) fn signal(pid: Option<u32>, signal: Signal) -> anyhow::Result<()> {
-    let pid = pid.and_then(|pid| Pid::from_raw(i32::try_from(pid).ok()?));
-    // A node that has just exited has no process id.
-    let Some(pid) = pid else { return Ok(()) };
-    kill_process(pid, signal).context("cannot signal a node")
 }

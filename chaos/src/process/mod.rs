@@ -16,11 +16,13 @@ use crate::faults::schedule::{FaultKind, schedule};
 use crate::run::{RunArgs, RunTimeline, SeedResult, report};
 use crate::workload::history::Recorder;
 use crate::workload::{ImageClient, ImageLedger, WorkloadClient, WorkloadClinic, WorkloadShape, World};
+use anyhow::Context;
 use injector::{Injector, InjectorResults};
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_test_harness::command::{Workspace, nanos, print_line};
 use plantao_test_harness::seed::SeededRng;
+use rustix::process::{Pid, Signal, kill_process};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant, SystemTime};
@@ -35,6 +37,8 @@ const LIVENESS_MAX: Duration = Duration::from_secs(90);
 const PHOTOGRAPHERS: u32 = 2;
 /// The random stream that chooses which bits flip.
 const BIT_ROT_STREAM: u64 = 1 << 35;
+/// Timeout of a status request that looks for the leader.
+const STATUS_TIMEOUT: Duration = Duration::from_millis(400);
 const PROGRESS_EVERY: Duration = Duration::from_secs(15);
 
 /// The workload's environment with real time and real sockets.
@@ -170,4 +174,19 @@ async fn progress(world: RealWorld, recorder: Recorder, seed: u64) {
         let seconds = world.now_ns() / 1_000_000_000;
         print_line(&format!("seed {seed}: {seconds} s, {calls} calls, {confirmed} writes confirmed"));
     }
+}
+
+/// Connection options with a short timeout, for status and admin requests.
+fn short_timeout_options() -> ConnectOptions {
+    let mut options = ConnectOptions::default();
+    options.retry.attempt_timeout = STATUS_TIMEOUT;
+    options
+}
+
+/// Sends a signal to this one process only.
+fn signal(pid: Option<u32>, signal: Signal) -> anyhow::Result<()> {
+    let pid = pid.and_then(|pid| Pid::from_raw(i32::try_from(pid).ok()?));
+    // A node that has just exited has no process id.
+    let Some(pid) = pid else { return Ok(()) };
+    kill_process(pid, signal).context("cannot signal a node")
 }

@@ -1,8 +1,9 @@
 //! Plays the operator: runs the repair commands that nodes print in their status, rolls nodes back to older copies one at a time,
 //! and transfers leadership at a bad moment.
 
-use super::injector::{Injector, short_timeout_options, signal};
+use super::injector::{DirectoryCopy, Injector, RepairState};
 use super::testbed::Testbed;
+use super::{short_timeout_options, signal};
 use crate::checks::FakedSyncPeriod;
 use crate::faults::directories;
 use crate::faults::reinit_command::ReinitCommand;
@@ -17,7 +18,6 @@ use plantao_test_harness::command::find_program;
 use rustix::process::Signal;
 use serde_json::Value;
 use std::fs;
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 /// How often the operator reads the nodes' status.
@@ -36,27 +36,6 @@ const PAUSE_MS: i64 = 60 * 60 * 1_000;
 const LEADERLESS_MAX: Duration = Duration::from_secs(10);
 /// A leader that hears from no peer, and its followers, believe in its leadership for at most this long.
 const STALE_LEADERSHIP_MAX: Duration = Duration::from_secs(3);
-
-/// The repair work that remains after a fault that must run alone.
-#[derive(Default)]
-pub(super) struct RepairState {
-    /// True until every node is back in its intended role.
-    pub(super) is_under_way: bool,
-    /// The cluster does not count as repaired before this time.
-    repaired_from: Option<Instant>,
-    next_poll: Option<Instant>,
-    /// Copies of data directories to which their nodes have yet to be rolled back.
-    pub(super) copies: Vec<DirectoryCopy>,
-    /// The periods in which a disk lost durable data. Records of reads from these periods may be missing from the audit trail.
-    pub(super) faked_syncs: Vec<FakedSyncPeriod>,
-}
-
-/// An older copy of a node's data directory.
-pub(super) struct DirectoryCopy {
-    pub(super) at: usize,
-    pub(super) made_ns: u64,
-    pub(super) files: PathBuf,
-}
 
 impl RepairState {
     /// Starts or extends the repair after a fault, and gives the affected nodes time to notice that they lack data.

@@ -1,7 +1,7 @@
 //! Faults of whole servers: a rollback to an older copy of the disk, a clone that runs beside the original, and changed
 //! addresses. The operator's repairs are in `repair.rs`.
 
-use super::injector::signal;
+use super::signal;
 use super::testbed::Testbed;
 use crate::faults::directories;
 use anyhow::Context;

@@ -147,3 +147,8 @@ pub(crate) fn repeat_command(arguments: &RunArgs, seed: u64) -> String {
         "chaos run --world process --seed {seed} --profile {profile} --duration {duration} --programs {programs}{faults}"
     )
 }
+
+/// Returns the faults that were injected, without the skipped ones.
+fn injected(spans: &[FaultSpan]) -> impl Iterator<Item = &FaultSpan> {
+    spans.iter().filter(|span| span.left_out.is_none())
+}

@@ -1,7 +1,6 @@
 //! Plots a run as plain SVG: confirmed writes per second, and the time span of every fault.
 
-use crate::run::report::injected;
-use crate::run::{FaultSpan, RunTimeline};
+use crate::run::{FaultSpan, RunTimeline, injected};
 use std::fmt::Write;
 
 const WIDTH: f64 = 1_200.0;

@@ -1,7 +1,7 @@
 //! The outputs of one seed: a text summary, a JSON report, the history and a plot.
 
 use crate::checks::Findings;
-use crate::run::{FaultSpan, RunArgs, RunTimeline, SeedResult, SeedVerdict, plot, repeat_command};
+use crate::run::{FaultSpan, RunArgs, RunTimeline, SeedResult, SeedVerdict, injected, plot, repeat_command};
 use crate::workload::history;
 use crate::workload::history::{Call, Outcome};
 use anyhow::Context;
@@ -145,11 +145,6 @@ impl ProcessReport {
             print_line(&format!("  {} violations; again: {}", findings.count, self.again));
         }
     }
-}
-
-/// Returns the faults that were injected, without the skipped ones.
-pub(crate) fn injected(spans: &[FaultSpan]) -> impl Iterator<Item = &FaultSpan> {
-    spans.iter().filter(|span| span.left_out.is_none())
 }
 
 /// Counts the injected faults by the name of their kind.

@@ -1,10 +1,7 @@
-//! Simulates power cuts for a node's chunks and outbox, which are real files: unsynced data may be lost. Also checks the
-//! invariants that must hold once an image is visible.
+//! Simulates power cuts for a node's chunks and outbox, which are real files: unsynced data may be lost.
 
-use super::cluster::SimCluster;
-use crate::checks::Findings;
-use plantao_node_rules::rows::{ImageRow, PartId};
-use plantao_node_rules::{ChunkId, ImageId, View, rows};
+use plantao_node_rules::rows::ImageRow;
+use plantao_node_rules::{ChunkId, View, rows};
 use plantao_node_store::chunks::FileObserver;
 use rand::RngExt;
 use rand::rngs::StdRng;
@@ -123,7 +120,7 @@ impl ChunkDisk {
     }
 
     /// Whether the file with this name is durable, or was durable until an injected fault destroyed it.
-    fn holds(&self, name: &str) -> bool {
+    pub(super) fn holds(&self, name: &str) -> bool {
         let files = self.lock();
         // The observer is not notified of deletions, so check that the file exists.
         files.durable.iter().any(|path| path.file_name().is_some_and(|it| it == name) && path.exists())
@@ -131,19 +128,11 @@ impl ChunkDisk {
     }
 
     /// The names of the durable files that the node has deleted.
-    fn deleted(&self) -> Vec<String> {
+    pub(super) fn deleted(&self) -> Vec<String> {
         let files = self.lock();
         let names = files.durable.iter().filter(|path| !path.exists()).filter_map(|path| path.file_name());
         names.filter(|name| !files.destroyed.contains(*name)).map(|name| name.to_string_lossy().into_owned()).collect()
     }
-}
-
-/// Checks that an image is visible only once it is durable on two sites, and that no node deletes a copy it was committed with.
-#[derive(Default)]
-pub(crate) struct TwoSitesCheck {
-    seen: BTreeSet<ImageId>,
-    /// The node id and chunk name of each receipt that an image had when it first became visible.
-    receipts: BTreeSet<(u64, String)>,
 }
 
 /// Every chunk of an image must be durable on this many sites when the image becomes visible.
@@ -152,48 +141,4 @@ pub(super) const SITES_MIN: usize = 2;
 pub(super) fn chunks_of(view: &dyn View, image: &ImageRow) -> BTreeSet<ChunkId> {
     let parts = rows::parts(view, image.upload, None, usize::MAX).unwrap_or_default();
     parts.iter().flat_map(|(_, part)| part.chunks.iter().map(|entry| entry.chunk)).collect()
-}
-
-impl TwoSitesCheck {
-    /// Checks the images that appeared since the last call, and the chunks that nodes have deleted.
-    pub(crate) fn check(&mut self, cluster: &SimCluster, findings: &mut Findings) {
-        for (id, node) in cluster.running.borrow().iter() {
-            let view = node.view();
-            // An unreadable row stops the node, and another check reports that.
-            let images = rows::images(view, None, usize::MAX).unwrap_or_default();
-            for (image, row) in images {
-                if !self.seen.insert(image) {
-                    continue;
-                }
-                self.note_receipts(view, &row);
-                let chunks = chunks_of(view, &row);
-                findings.require(!chunks.is_empty(), "two sites", || format!("n{id}: image {image} has no chunk"));
-                for chunk in chunks {
-                    let name = chunk.to_string();
-                    let sites = cluster.servers.values().filter(|server| server.chunks.holds(&name)).count();
-                    findings.require(sites >= SITES_MIN, "two sites", || {
-                        format!("n{id} shows image {image}, of which a chunk is durable on {sites} sites")
-                    });
-                }
-            }
-        }
-        for (id, server) in cluster.servers.iter() {
-            for name in server.chunks.deleted() {
-                let has_receipt = self.receipts.remove(&(server.node_id(), name.clone()));
-                findings.require(!has_receipt, "receipts", || {
-                    format!("n{id} has deleted chunk {name}, which an image needs")
-                });
-            }
-        }
-    }
-
-    fn note_receipts(&mut self, view: &dyn View, image: &ImageRow) {
-        for (part, row) in rows::parts(view, image.upload, None, usize::MAX).unwrap_or_default() {
-            let receipts = rows::receipts(view, PartId { upload: image.upload, part }).unwrap_or_default();
-            // A receipt from an earlier deletion epoch guarantees nothing.
-            for (node, _) in receipts.into_iter().filter(|(_, receipt)| receipt.gc_epoch >= row.epoch) {
-                self.receipts.extend(row.chunks.iter().map(|entry| (node.0, entry.chunk.to_string())));
-            }
-        }
-    }
 }

@@ -5,7 +5,6 @@ use super::chunks::ChunkDisk;
 use super::engine::EngineDisk;
 use super::link::Uplink;
 use super::log::LogDisk;
-use super::members::SILENCE_MAX;
 use super::sockets::{self, BlackholedLinks};
 use crate::checks::FakedSyncPeriod;
 use crate::checks::provisional::OutboxBreak;
@@ -50,6 +49,8 @@ pub(super) const PEER: u16 = 7402;
 
 /// More voters would make every write wait for more disks, and would not help against any likely failure.
 const VOTERS_MAX: u64 = 5;
+/// The setting `members.replace_silent_after` in runs that change the members.
+pub(super) const SILENCE_MAX: Duration = Duration::from_secs(8);
 
 /// Returns the `[chunks]` settings. Intervals that are days in a clinic are seconds here, multiplied by `pace`.
 fn chunks(pace: u32) -> String {

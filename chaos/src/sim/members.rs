@@ -6,7 +6,7 @@
 //! ```
 
 use super::chunks::{SITES_MIN, chunks_of};
-use super::cluster::{HostProcess, RunningNode, SimCluster, SimOptions, host, simulation};
+use super::cluster::{HostProcess, RunningNode, SILENCE_MAX, SimCluster, SimOptions, host, simulation};
 use super::run::SimulatedWorld;
 use crate::checks::Findings;
 use crate::faults::bit_rot;
@@ -34,8 +34,6 @@ use turmoil::Sim;
 
 /// A run has one step per this many seconds of its duration, and a spare host for each step.
 pub(super) const STEP_SECONDS: u64 = 10;
-/// The setting `members.replace_silent_after` in these runs.
-pub(super) const SILENCE_MAX: Duration = Duration::from_secs(8);
 
 const TICK: Duration = Duration::from_millis(10);
 const RETRY_PAUSE: Duration = Duration::from_millis(500);

@@ -26,4 +26,5 @@ pub(crate) mod run;
 mod server_faults;
 mod sockets;
 mod trace;
+mod two_sites;
 mod uplink;

@@ -1,6 +1,5 @@
 //! One simulated run: the cluster forms, clients work under faults, all faults are healed, and the final checks run.
 
-use super::chunks::TwoSitesCheck;
 use super::cluster::{SimCluster, SimOptions, simulation};
 use super::cluster_time::ClusterTimeCheck;
 use super::injector::Injector;
@@ -8,12 +7,12 @@ use super::invariants::Invariants;
 use super::operator::OperatorQueue;
 use super::privacy::{KeyCheck, PrivacyCounts, PrivacyWorkload};
 use super::trace::Trace;
+use super::two_sites::TwoSitesCheck;
 use crate::checks;
-use crate::checks::final_state::FinalCheck;
 use crate::checks::outboxes::OutboxCheck;
 use crate::checks::plaintext::{Needle, search};
 use crate::checks::watch::WatchedChanges;
-use crate::checks::{Findings, final_state};
+use crate::checks::{FinalCheck, Findings, final_state};
 use crate::faults::schedule::{FaultProfile, schedule};
 use crate::faults::{bit_rot, schedule};
 use crate::run::RunTimeline;

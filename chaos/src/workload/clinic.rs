@@ -9,10 +9,6 @@ use plantao_test_harness::command::nanos;
 use plantao_test_harness::seed::SeededRng;
 use std::time::Duration;
 
-/// A marker in every name and document, which must never appear on a disk or in a log. It has only letters and digits, so that
-/// every field accepts it.
-pub(crate) const PLAINTEXT_MARKER: &str = "AGULHA0do0caos05e1f";
-
 /// 2100-01-01T00:00:00Z, later than any booking in a clinic's data.
 pub(crate) const AGENDA_START_MS: i64 = 4_102_444_800_000;
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;

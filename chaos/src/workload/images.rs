@@ -2,8 +2,7 @@
 //! chunks. After a timeout, a client retries with the same ids, abandons the upload, or leaves it open. It stores the same
 //! content again just when nodes may be deleting the leftover chunks. Every download is compared byte by byte.
 
-use super::clinic::PLAINTEXT_MARKER;
-use super::{WorkloadClinic, World};
+use super::{PLAINTEXT_MARKER, WorkloadClinic, World};
 use bytes::Bytes;
 use plantao_client::images::{NewDocument, NewImage, PutError, PutOptions, ReadError, upload_id};
 use plantao_client::{Cluster, Error, Id};

@@ -14,7 +14,7 @@ pub(crate) mod refusal;
 mod requests;
 
 pub(crate) use clerk::{Clerk, clerk_at, node_of_clerk};
-pub(crate) use clinic::{AGENDA_START_MS, PLAINTEXT_MARKER, WorkloadClinic, day_of};
+pub(crate) use clinic::{AGENDA_START_MS, WorkloadClinic, day_of};
 pub(crate) use images::{ImageClient, ImageLedger, ImageRead, OutboxFile, ReadResult, look as look_at};
 pub(crate) use requests::{agenda_of, document_number, record_of, write};
 
@@ -28,6 +28,10 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
+
+/// A marker in every name and document, which must never appear on a disk or in a log. It has only letters and digits, so that
+/// every field accepts it.
+pub(crate) const PLAINTEXT_MARKER: &str = "AGULHA0do0caos05e1f";
 
 /// This long after its deadline, a repeated request is expired by every correct clock.
 const LATE_MS: i64 = 1_000;

@@ -1,6 +1,6 @@
 //! Sends a history's operations through the public API, and converts the responses to outcomes.
 
-use super::clinic::PLAINTEXT_MARKER;
+use super::PLAINTEXT_MARKER;
 use crate::workload::history::{AsOf, Booking, BookingState, Operation, Outcome, Slot};
 use bytes::Bytes;
 use futures_util::TryStreamExt;

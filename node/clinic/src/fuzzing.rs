@@ -8,7 +8,7 @@ use crate::grpc::validate::date;
 use crate::grpc::validate::phone;
 use crate::patients::consents::convert::{consent_draft, revoke_consent_draft};
 use crate::patients::convert::{amend_patient_draft, patient_draft};
-use crate::pipeline::handle::Draft;
+use crate::pipeline::Draft;
 use crate::records::convert::{amend_record_draft, record_draft};
 use bytes::Bytes;
 use plantao_proto::public::v1;

@@ -4,10 +4,10 @@
 use crate::computers::accounts::{ComputerSecrets, FILE_VERSION};
 use crate::drafts::search_tokens::{REPLACES, replacement};
 use crate::imports::mask_digests;
+use crate::pipeline::Error;
 use crate::pipeline::booked_service::service_in_document;
 use crate::pipeline::content::{DemographicsContent, DirectoryContent, ImageContent, ImageDigests};
 use crate::pipeline::frames::{Binding, CONTENT_VERSION, DIGESTS_VERSION, ENCAIXE_VERSION, REASON_VERSION};
-use crate::pipeline::handle::Error;
 use crate::pipeline::profiles;
 use crate::pipeline::profiles::{PROFILE, Profile};
 use crate::pipeline::provisional::entry::{OutboxEntry, step_binding};

@@ -1,6 +1,6 @@
 //! The demo's output: results on standard output and progress on standard error, both in the visitor's language.
 
-use plantao_import::ImportProgress;
+use plantao_import::{ImportProgress, Issue};
 use plantao_import_read::Phase;
 use plantao_messages::{Lang, decimal, say};
 use std::fmt::Display;
@@ -133,6 +133,20 @@ fn phase(lang: Lang, phase: Phase) -> String {
         Phase::Records => say!(lang, "demo-records"),
         Phase::Appointments => say!(lang, "demo-bookings"),
         Phase::Images => say!(lang, "demo-images"),
+    }
+}
+
+/// At most this many problems of an import are printed.
+const ISSUES_SHOWN: usize = 10;
+
+/// Prints the line number and reason of each problem, never the line's content.
+pub(super) fn issues(issues: &[Issue], printer: &Printer) {
+    for issue in issues.iter().take(ISSUES_SHOWN) {
+        let code = issue.code.map(|code| format!(" (PLT-{code:04})")).unwrap_or_default();
+        printer.detail(&format!("{}:{}: {}{code}", issue.file, issue.line, printer.reason(&issue.why)));
+    }
+    if issues.len() > ISSUES_SHOWN {
+        printer.detail(&say!(printer.lang, "demo-more-issues", count = issues.len() - ISSUES_SHOWN));
     }
 }
 

@@ -1,7 +1,7 @@
 //! Proposes an operator's request on behalf of an admin service.
 
 use plantao_node_clinic::grpc::convert::status;
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_raft::transport::peer_identity;
 use plantao_node_rules::{Command, Outcome};
 use plantao_proto::refusal::coded_status;

@@ -2,7 +2,7 @@
 //! no command accepts a copy that another refuses.
 
 use super::arguments::ProgressPrinter;
-use super::{restic, timelines};
+use super::{ChunkScan, ChunkVisitor, restic, timelines};
 use anyhow::Result;
 use plantao_json::{Object, object};
 use plantao_net::archive::chunk_path;
@@ -12,23 +12,6 @@ use plantao_node_rules::rows::{ImageRow, prefix};
 use plantao_node_rules::{ChunkId, ImageId, View, rows};
 use plantao_text::{Text, text};
 use std::io::Write as _;
-
-/// A callback that returns whether the sources have a chunk. It may also store the chunk.
-pub(crate) type ChunkVisitor<'a> = &'a mut dyn FnMut(ChunkId) -> Result<bool>;
-
-/// The result of checking all chunks. Each loss is also recorded in the `ArchiveSources`.
-#[derive(Default)]
-pub(crate) struct ChunkScan {
-    /// The total size of the images.
-    pub(crate) bytes: u64,
-    /// Chunks that no source has, and whose loss no operator has accepted before.
-    pub(crate) lost_chunks: Vec<ChunkId>,
-    /// The number of images and backup files whose loss an operator accepted earlier.
-    pub(crate) given_up: u64,
-    /// The number of backup files that had not reached two sites. Their absence must not block the restore of the clinic's
-    /// charts.
-    pub(crate) unfinished: u64,
-}
 
 impl ChunkScan {
     /// Calls `take` for each chunk of all images, documents and backups of computers.

@@ -1,7 +1,7 @@
 //! The restic repositories in restored rows, for `restore`, `verify`, `extract` and drills. No node runs here.
 
 use super::arguments::ProgressPrinter;
-use super::losses::{ChunkScan, ChunkVisitor};
+use super::{ChunkScan, ChunkVisitor};
 use anyhow::{Result, ensure};
 use data_encoding::HEXLOWER;
 use plantao_net::archive::sha256;

@@ -11,7 +11,7 @@ use plantao_net::identity::Identity;
 use plantao_node_app::app::{Core, Platform, certificates, passphrase_cost, slot_secret};
 use plantao_node_app::config::{Config, NodeSettings};
 use plantao_node_base::entropy::{Entropy, random};
-use plantao_node_clinic::pipeline::handle::{node_actor, node_envelope};
+use plantao_node_clinic::pipeline::{node_actor, node_envelope};
 use plantao_node_raft::consensus::types::Member;
 use plantao_node_rules::base::codec;
 use plantao_node_rules::cluster::NodeDescription;

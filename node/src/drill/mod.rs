@@ -5,8 +5,8 @@ mod client;
 mod server;
 
 use super::archive::arguments::ArchiveArguments;
-use super::archive::losses::{ChunkScan, CopyLosses};
-use super::archive::restic;
+use super::archive::losses::CopyLosses;
+use super::archive::{ChunkScan, restic};
 use super::restore::{ImageTiming, MailChoice, NewNode, RestoreChoices, chunk_copier};
 use anyhow::Context;
 use plantao_net::archive::{DAY_MS, ErasedKey};

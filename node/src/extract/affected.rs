@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result, bail};
 use jiff::Timestamp;
 use plantao_net::time::parse_in_zone;
 use plantao_node_base::clock::{Clock as _, SystemClock};
-use plantao_node_clinic::pipeline::handle::{DemographicsContent, Error};
+use plantao_node_clinic::pipeline::{DemographicsContent, Error};
 use plantao_node_clinic::plaintext::Plaintext;
 use plantao_node_clinic::privacy::dpo::age;
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;

@@ -3,7 +3,7 @@
 use plantao_client::Id;
 use plantao_net::time::format_rfc3339;
 use plantao_node_clinic::images::content_type;
-use plantao_node_clinic::pipeline::handle::{DemographicsContent, ImageContent};
+use plantao_node_clinic::pipeline::{DemographicsContent, ImageContent};
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::rows::{ConsentRow, ImageRow, Purpose, RecordRow};
 use plantao_node_rules::{ClusterTime, ImageId, PatientId};

@@ -15,8 +15,8 @@ mod output;
 mod walk;
 
 use super::archive::arguments::{ArchiveArguments, ProgressPrinter, zone};
-use super::archive::erasures;
-use super::archive::losses::{ChunkScan, CopyLosses};
+use super::archive::losses::CopyLosses;
+use super::archive::{ChunkScan, erasures};
 use super::common::ConfigArguments;
 use crate::common::node_directory::{NodeDirectory, ReplayExtent};
 use anyhow::{Context, ensure};

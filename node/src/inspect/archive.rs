@@ -1,8 +1,8 @@
 //! `plantaod verify --from`: does all that a restore does with a copy of the archive, and keeps nothing.
 
 use crate::archive::arguments::{ArchiveArguments, ProgressPrinter};
-use crate::archive::erasures;
-use crate::archive::losses::{ChunkScan, CopyLosses};
+use crate::archive::losses::CopyLosses;
+use crate::archive::{ChunkScan, erasures};
 use crate::common::console::Output;
 use crate::common::console::json_header;
 use plantao_import_read::scratch_directory;

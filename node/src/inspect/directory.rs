@@ -1,7 +1,7 @@
 //! `plantaod inspect` and `plantaod verify`: examine a stopped node's directory without writing to it.
 
+use super::LogInventory;
 use super::archive::ReplayArguments;
-use super::log_copies::LogInventory;
 use crate::common::console::Output;
 use crate::common::ownership::OwnershipGuard;
 use crate::common::{ConfigArguments, exit};
@@ -224,7 +224,7 @@ fn print(report: &InspectionReport, output: Output) -> anyhow::Result<()> {
         writeln!(out, "{:<9} {mark:<8} {}", text!("server-part-of-directory", part = check.part), check.found)?;
     }
     if let Some(entries) = report.log_entries.as_ref().filter(|entries| !entries.lost.is_empty()) {
-        writeln!(out, "{}", text!("server-log-entries-unreadable", lost = super::log_copies::ranges(&entries.lost)))?;
+        writeln!(out, "{}", text!("server-log-entries-unreadable", lost = super::ranges(&entries.lost)))?;
         writeln!(out, "{}", Phrase("server-to-find-them-on-other"))?;
     }
     Ok(())

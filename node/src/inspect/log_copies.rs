@@ -1,13 +1,13 @@
 //! `plantaod log-copies`: combines the reports of `plantaod verify -o json` from several stopped nodes. For each log entry that
 //! one node cannot read, it lists the nodes that have an intact copy. It opens no data directory and changes nothing.
 
+use super::LogInventory;
 use super::directory::InspectionReport;
 use crate::common::console::Output;
 use crate::common::exit;
 use anyhow::Context;
-use plantao_node_store::storage::wal::DamageReport;
 use plantao_text::text;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 use std::path::PathBuf;
@@ -24,68 +24,6 @@ pub struct LogCopies {
     reports: Vec<PathBuf>,
     #[arg(short, long, value_enum, default_value_t = Output::Text, help = "help-server-inspect-verify-output")]
     output: Output,
-}
-
-/// An inclusive range of log indices.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct IndexRange {
-    from: u64,
-    to: u64,
-}
-
-/// Entries that one leader wrote in one term.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-struct TermRun {
-    from: u64,
-    to: u64,
-    term: u64,
-    leader: u64,
-}
-
-/// The intact and the lost entries of one node's log.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(super) struct LogInventory {
-    /// The entries that the log certainly contained. Earlier entries were purged.
-    known: Option<IndexRange>,
-    whole: Vec<TermRun>,
-    pub(crate) lost: Vec<IndexRange>,
-    unread_bytes: u64,
-}
-
-impl LogInventory {
-    pub(crate) fn of(survey: &DamageReport) -> Self {
-        let mut whole: Vec<TermRun> = Vec::new();
-        for (index, id) in survey.intact() {
-            match whole.last_mut() {
-                Some(run) if run.to.checked_add(1) == Some(*index) && (run.term, run.leader) == (id.term, id.node) => {
-                    run.to = *index;
-                }
-                _ => whole.push(TermRun { from: *index, to: *index, term: id.term, leader: id.node }),
-            }
-        }
-        let range = |range: &std::ops::RangeInclusive<u64>| IndexRange { from: *range.start(), to: *range.end() };
-        Self {
-            known: survey.known_range().as_ref().map(range),
-            whole,
-            lost: survey.lost_entries().ranges().iter().map(range).collect(),
-            unread_bytes: survey.unread_bytes(),
-        }
-    }
-
-    /// Returns the term and leader of the entry at `index`, if this node has it intact.
-    fn at(&self, index: u64) -> Option<(u64, u64)> {
-        let after = self.whole.partition_point(|run| run.from <= index);
-        let run = self.whole.get(after.checked_sub(1)?)?;
-        (index <= run.to).then_some((run.term, run.leader))
-    }
-}
-
-pub(super) fn ranges(ranges: &[IndexRange]) -> String {
-    let one = |range: &IndexRange| match range.to == range.from {
-        true => range.from.to_string(),
-        false => format!("{} to {}", range.from, range.to),
-    };
-    ranges.iter().map(one).collect::<Vec<_>>().join(", ")
 }
 
 /// An intact copy of a log entry on one node.

@@ -2,12 +2,13 @@
 //! opens, whether the cluster can continue, and that the reports name exactly the intact copies.
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 
+use super::super::{IndexRange, TermRun, ranges};
 use super::*;
 use plantao_node_rules::NodeId;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::wal::testing::{TestPayloadCipher, identity};
 use plantao_node_store::storage::wal::watermark::{LogIdentity, Watermark};
-use plantao_node_store::storage::wal::{EntryId, LogEntry, OpenWalError, StoredVote, Wal, WalOptions};
+use plantao_node_store::storage::wal::{DamageReport, EntryId, LogEntry, OpenWalError, StoredVote, Wal, WalOptions};
 use std::fs;
 use std::sync::Arc;
 

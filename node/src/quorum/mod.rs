@@ -21,7 +21,7 @@ use plantao_node_app::app::storage_key;
 use plantao_node_app::config::Config;
 use plantao_node_base::clock::{Clock, SystemClock};
 use plantao_node_base::entropy::{Entropy, SystemEntropy};
-use plantao_node_clinic::pipeline::handle::{node_actor, node_envelope};
+use plantao_node_clinic::pipeline::{node_actor, node_envelope};
 use plantao_node_ops::members::quorum::recovery::{REASON_BYTES_MAX, RecoveryOrder};
 use plantao_node_raft::consensus::offline;
 use plantao_node_rules::base::codec;

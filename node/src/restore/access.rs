@@ -5,7 +5,7 @@ use crate::common::console::Console;
 use anyhow::Context as _;
 use plantao_messages::say;
 use plantao_net::identity::Kind;
-use plantao_node_clinic::pipeline::handle::role_of;
+use plantao_node_clinic::pipeline::role_of;
 use plantao_node_clinic::plaintext::Plaintext;
 use plantao_node_ops::backup::archive::ArchiveSources;
 use plantao_node_rules::{ActorId, View, rows};

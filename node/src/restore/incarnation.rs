@@ -11,7 +11,7 @@ use plantao_net::identity::Identity;
 use plantao_node_app::app::Platform;
 use plantao_node_app::config::Config;
 use plantao_node_clinic::outbox::lost_before_restore;
-use plantao_node_clinic::pipeline::handle::{node_actor, node_envelope};
+use plantao_node_clinic::pipeline::{node_actor, node_envelope};
 use plantao_node_clinic::scan::scan_rows;
 use plantao_node_ops::backup::archive::{ArchiveSources, ReplayResult, replay, scratch_state, tag_of_restore};
 use plantao_node_ops::upgrade::level::raise_command_for_restore;

@@ -11,8 +11,8 @@ mod images;
 mod incarnation;
 
 use super::archive::arguments::{ArchiveArguments, ProgressPrinter};
-use super::archive::erasures;
-use super::archive::losses::{ChunkScan, CopyLosses};
+use super::archive::losses::CopyLosses;
+use super::archive::{ChunkScan, erasures};
 use super::bootstrap::init;
 use super::common::ConfigArguments;
 use super::common::ownership::OwnershipGuard;

@@ -1,5 +1,6 @@
 //! `plantaod join`: spends a token and makes the directory of a new node. With an invitation or files, `install` does the steps around it.
 
+use super::join_steps::{failure_reason, make_directory};
 use super::{InstallOutcome, InstallationArguments, RequestArguments};
 use crate::bootstrap::unseal::read_recovery_key;
 use crate::common::ConfigArguments;
@@ -15,19 +16,18 @@ use plantao_node_app::app::{Platform, passphrase_cost, slot_secret};
 use plantao_node_app::config::{Config, LoadError, address};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_ops::members::join::call_back::CallbackResult;
-use plantao_node_ops::members::join::{call_back, convert, seeds};
+use plantao_node_ops::members::join::{call_back, convert};
 use plantao_node_raft::transport::system_time;
-use plantao_node_store::crypto::slots::SlotOwner;
-use plantao_node_store::crypto::{RecoveryKey, Slot, SlotFile, StorageCipher, StorageKey};
+use plantao_node_store::crypto::RecoveryKey;
 use plantao_node_store::storage::fs::{DataDir, read_bounded, write_durably};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
-use plantao_proto::peer::v1::JoinResponse;
-use plantao_proto::refusal::{TEXT_KEY, metadata_text, received_text};
 use plantao_proto::rpc;
-use plantao_text::{Phrase, Text, text};
+use plantao_text::{Phrase, text};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
+
+pub use super::join_steps::Joined;
 
 const CALL_TIME_MAX: Duration = Duration::from_secs(30);
 
@@ -183,13 +183,6 @@ pub struct JoinInputs {
     pub phrase: Option<RecoveryKey>,
 }
 
-/// A node that joined.
-pub struct Joined {
-    pub identity: NodeIdentity,
-    /// The result of creating the root slot from the recovery key, if one was given. The node works without that slot.
-    pub root_slot_result: anyhow::Result<()>,
-}
-
 /// Spends the token, and makes the directory of the node.
 ///
 /// # Errors
@@ -231,41 +224,4 @@ pub async fn join(config: &Config, inputs: JoinInputs, platform: &Platform) -> a
     let (file, digest) = spent_token(&data, token);
     write_durably(&file, digest.as_bytes())?;
     make_directory(config, joined, phrase, platform)
-}
-
-/// Returns why a call failed: the innermost transport error, or else the member's response.
-pub(super) fn failure_reason(status: &tonic::Status) -> Text {
-    let cause = std::iter::successors(std::error::Error::source(status), |&error| error.source()).last();
-    cause.map_or_else(
-        || received_text(metadata_text(status, TEXT_KEY).as_ref(), status.message()),
-        plantao_text::error_text,
-    )
-}
-
-/// Writes the files of a node that has received its id. The identity file is written last.
-pub(super) fn make_directory(
-    config: &Config,
-    joined: JoinResponse,
-    phrase: Option<RecoveryKey>,
-    platform: &Platform,
-) -> anyhow::Result<Joined> {
-    let (data, entropy) = (DataDir::new(&config.node.data_dir), &*platform.entropy);
-    let (secret, cost) = (slot_secret(config, &config.slots.storage)?, passphrase_cost(config)?);
-    let recovery = Slot::decode(&joined.recovery_slot);
-    seeds::write(&data, &joined.members)?;
-    let identity =
-        convert::identity(joined, &config.node.name).context(Phrase("server-cluster-answered-without-id"))?;
-    let place = SlotOwner { cluster: identity.cluster, node: identity.node, serial: 1 };
-    let storage = StorageKey::generate(entropy);
-    SlotFile::new(&data.slots(), "storage").store(&Slot::wrap_storage_key(&storage, place, &secret, cost, entropy)?)?;
-    let seal = Arc::new(StorageCipher::new(storage, identity.cluster, identity.node, entropy));
-    platform.storage.create_log(&data, &identity, seal)?;
-    let root = phrase.filter(|_| identity.keyed).zip(config.slots.root.as_ref());
-    let root_slot_result = root.map_or(Ok(()), |(phrase, source)| {
-        let root = recovery?.unwrap_with_recovery_key(identity.cluster, &phrase)?;
-        let slot = Slot::wrap_root_key(&root, place, &slot_secret(config, source)?, cost, entropy)?;
-        SlotFile::new(&data.slots(), "root").store(&slot).map_err(anyhow::Error::from)
-    });
-    identity.create(&data.identity()).context(Phrase("server-identity-cannot-written"))?;
-    Ok(Joined { identity, root_slot_result })
 }

@@ -2,10 +2,10 @@
 
 use super::installation::{Installation, ServerRole};
 use super::installed::RequestedSettings;
+use super::join_steps::failure_reason;
 use super::{join_steps, reverse_connection};
 use crate::bootstrap::unseal::obtain_recovery_key;
 use crate::common::console::Console;
-use crate::setup::join::failure_reason;
 use anyhow::{Context as _, anyhow, bail};
 use plantao_net::config::Ports;
 use plantao_net::pki::Invitation;

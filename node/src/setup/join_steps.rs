@@ -8,20 +8,23 @@ use super::installation::{Installation, NOT_FINISHED, ServerRole, UnfinishedComm
 use super::installed::{self, InstallOutcome};
 use super::locking;
 use super::service::check_free;
-use crate::setup::join::{Joined, make_directory};
 use anyhow::{Context as _, ensure};
 use plantao_net::identity::Slug;
 use plantao_net::pki::confirmation_code;
 use plantao_net::time::format_rfc3339;
-use plantao_node_app::app::Platform;
+use plantao_node_app::app::{Platform, passphrase_cost, slot_secret};
 use plantao_node_app::config::Config;
-use plantao_node_ops::members::join::convert;
+use plantao_node_ops::members::join::{convert, seeds};
 use plantao_node_raft::peer::TemporaryRelay;
-use plantao_node_store::crypto::RecoveryKey;
+use plantao_node_store::crypto::slots::SlotOwner;
+use plantao_node_store::crypto::{RecoveryKey, Slot, SlotFile, StorageCipher, StorageKey};
 use plantao_node_store::storage::fs::DataDir;
+use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::wal::watermark::Watermark;
-use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
-use plantao_text::{Phrase, text};
+use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse, JoinResponse};
+use plantao_proto::refusal::{TEXT_KEY, metadata_text, received_text};
+use plantao_text::{Phrase, Text, text};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -142,4 +145,48 @@ pub(super) fn compare_clocks(own_seconds: i64, cluster_ms: i64) -> anyhow::Resul
 /// As [`compare_clocks`], for a time of the cluster that may be hours old.
 pub(super) fn refuse_slow_clock(own_seconds: i64, cluster_ms: i64) -> anyhow::Result<()> {
     if own_seconds < cluster_ms / 1_000 { compare_clocks(own_seconds, cluster_ms) } else { Ok(()) }
+}
+
+/// A node that joined.
+pub struct Joined {
+    pub identity: NodeIdentity,
+    /// The result of creating the root slot from the recovery key, if one was given. The node works without that slot.
+    pub root_slot_result: anyhow::Result<()>,
+}
+
+/// Returns why a call failed: the innermost transport error, or else the member's response.
+pub(super) fn failure_reason(status: &tonic::Status) -> Text {
+    let cause = std::iter::successors(std::error::Error::source(status), |&error| error.source()).last();
+    cause.map_or_else(
+        || received_text(metadata_text(status, TEXT_KEY).as_ref(), status.message()),
+        plantao_text::error_text,
+    )
+}
+
+/// Writes the files of a node that has received its id. The identity file is written last.
+pub(super) fn make_directory(
+    config: &Config,
+    joined: JoinResponse,
+    phrase: Option<RecoveryKey>,
+    platform: &Platform,
+) -> anyhow::Result<Joined> {
+    let (data, entropy) = (DataDir::new(&config.node.data_dir), &*platform.entropy);
+    let (secret, cost) = (slot_secret(config, &config.slots.storage)?, passphrase_cost(config)?);
+    let recovery = Slot::decode(&joined.recovery_slot);
+    seeds::write(&data, &joined.members)?;
+    let identity =
+        convert::identity(joined, &config.node.name).context(Phrase("server-cluster-answered-without-id"))?;
+    let place = SlotOwner { cluster: identity.cluster, node: identity.node, serial: 1 };
+    let storage = StorageKey::generate(entropy);
+    SlotFile::new(&data.slots(), "storage").store(&Slot::wrap_storage_key(&storage, place, &secret, cost, entropy)?)?;
+    let seal = Arc::new(StorageCipher::new(storage, identity.cluster, identity.node, entropy));
+    platform.storage.create_log(&data, &identity, seal)?;
+    let root = phrase.filter(|_| identity.keyed).zip(config.slots.root.as_ref());
+    let root_slot_result = root.map_or(Ok(()), |(phrase, source)| {
+        let root = recovery?.unwrap_with_recovery_key(identity.cluster, &phrase)?;
+        let slot = Slot::wrap_root_key(&root, place, &slot_secret(config, source)?, cost, entropy)?;
+        SlotFile::new(&data.slots(), "root").store(&slot).map_err(anyhow::Error::from)
+    });
+    identity.create(&data.identity()).context(Phrase("server-identity-cannot-written"))?;
+    Ok(Joined { identity, root_slot_result })
 }

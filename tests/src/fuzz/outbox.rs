@@ -2,7 +2,7 @@
 
 use super::input::assert_stable_round_trip;
 use super::world;
-use plantao_node_clinic::pipeline::handle::Draft;
+use plantao_node_clinic::pipeline::Draft;
 use plantao_node_clinic::pipeline::provisional::entry::{OutboxEntry, OutboxWork, fuzz_decode};
 use plantao_node_rules::base::codec;
 use plantao_node_rules::clinic::provisional::RequestOrigin;

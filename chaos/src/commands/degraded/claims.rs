@@ -2,7 +2,7 @@
 
 use super::deployment::{Deployment, UNITS};
 use super::faults::{Degradation, Fault, NODES};
-use super::trial::{PATIENCE, holds_within};
+use super::{PATIENCE, holds_within};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 

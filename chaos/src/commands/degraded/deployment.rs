@@ -1,7 +1,7 @@
 //! A cluster as a clinic runs it: nodes that connect by DNS name, a web app in each unit, an operator's computer and e-mail.
 
 use super::faults::{Degradation, Fault, NODES};
-use super::views::Prometheus;
+use super::prometheus::Prometheus;
 use crate::faults::schedule::FaultKind;
 use crate::process::link_faults::LinkFaults;
 use crate::process::testbed::{HEALTHY_DISK_COMMAND, Testbed};

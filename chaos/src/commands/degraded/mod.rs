@@ -8,6 +8,7 @@
 mod claims;
 mod deployment;
 mod faults;
+mod prometheus;
 mod trial;
 mod views;
 
@@ -16,7 +17,13 @@ use faults::{Degradation, Fault};
 use plantao_test_harness::command::{CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal};
 use serde::Serialize;
 use std::process::ExitCode;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
 use trial::TrialResult;
+
+/// How long to wait for `status`, a web app, an e-mail or a healed cluster to show the expected state.
+const PATIENCE: Duration = Duration::from_secs(60);
+const STEP: Duration = Duration::from_millis(500);
 
 /// The options of `chaos half-dead`.
 #[derive(Debug, clap::Args)]
@@ -107,4 +114,15 @@ fn print_trial(Trial { faults, verdict }: &Trial) {
     ));
     verdict.found.iter().for_each(|kind| print_line(&format!("  found: {kind}")));
     verdict.broken.iter().for_each(|violations| print_line(&format!("  {violations}")));
+}
+
+async fn holds_within(limit: Duration, mut holds: impl AsyncFnMut() -> bool) -> bool {
+    let until = Instant::now() + limit;
+    while !holds().await {
+        if Instant::now() > until {
+            return false;
+        }
+        sleep(STEP).await;
+    }
+    true
 }

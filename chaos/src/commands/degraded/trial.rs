@@ -2,7 +2,7 @@
 
 use super::deployment::{Deployment, Status, UNITS};
 use super::faults::{Degradation, Fault, NODES};
-use super::{claims, views};
+use super::{PATIENCE, STEP, claims, holds_within, views};
 use futures_util::StreamExt as _;
 use futures_util::future::join;
 use futures_util::stream::FuturesUnordered;
@@ -17,9 +17,6 @@ const CONFIRMED_MAX: Duration = Duration::from_secs(15);
 const RESTARTED_MAX: Duration = Duration::from_secs(60);
 /// Bookings continue for at least this long, so that a fault has time to take effect.
 const SETTLING: Duration = Duration::from_secs(20);
-/// How long to wait for `status`, a web app, an e-mail or a healed cluster to show the expected state.
-pub(super) const PATIENCE: Duration = Duration::from_secs(60);
-const STEP: Duration = Duration::from_millis(500);
 const MAY_WORK: &str = "PODE TRABALHAR";
 
 #[derive(Debug, Serialize)]
@@ -232,15 +229,4 @@ async fn wait_until_healthy(deployment: &Deployment) -> anyhow::Result<Result<St
         }
         sleep(STEP).await;
     }
-}
-
-pub(super) async fn holds_within(limit: Duration, mut holds: impl AsyncFnMut() -> bool) -> bool {
-    let until = Instant::now() + limit;
-    while !holds().await {
-        if Instant::now() > until {
-            return false;
-        }
-        sleep(STEP).await;
-    }
-    true
 }

@@ -61,7 +61,12 @@ pub(crate) struct StatusArgs {
     interval: Option<u64>,
 }
 
-pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run(
+    args: StatusArgs,
+    session: &Session,
+    todo_summary: impl Future<Output = Option<String>>,
+) -> Result<Exit, Failure> {
+    let mut todo_summary = std::pin::pin!(todo_summary);
     let (cluster, label) = session.admin()?;
     let known = crate::session::context::resolve(&session.global)?.context.nodes;
     let pause = args.interval.or(args.watch.then_some(WATCH_SECONDS)).map(Duration::from_secs);
@@ -93,7 +98,7 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
         computers::add_to_status(&mut report, &session.formatter(), &computers);
         // Only a person who sees a healthy status needs the count of to-do items. Other callers must not wait for it.
         let looks_good = status.exit_code() == Exit::Done && pause.is_none() && !session.out.format.is_json();
-        let left = if looks_good { super::todo::summary(session).await } else { None };
+        let left = if looks_good { todo_summary.as_mut().await } else { None };
         report.table.footer.push(left.unwrap_or_else(|| say!(session.out.lang, "todo-pointer")));
         session.out.print_report(&report)?;
         match pause {

@@ -9,7 +9,7 @@ use plantao_node_clinic::images::maintenance::FINDINGS_MAX;
 use plantao_node_clinic::images::{deliver_files, maintenance};
 use plantao_node_clinic::outbox::deliver_requests;
 use plantao_node_clinic::patients::search::index::index_patients;
-use plantao_node_clinic::pipeline::handle::submit_reads;
+use plantao_node_clinic::pipeline::submit_reads;
 use plantao_node_clinic::privacy::dpo::AuditMonitor;
 use plantao_node_ops::erasure::{ErasureDriver, Purger};
 use plantao_node_ops::keys::RotationFollower;

@@ -34,8 +34,8 @@ use plantao_node_clinic::images::{
 };
 use plantao_node_clinic::journal::{Journal, JournalOptions};
 use plantao_node_clinic::outbox::OutboxRequests;
-use plantao_node_clinic::pipeline::handle::{Requests, RequestsDependencies as RequestParts, node_actor};
 use plantao_node_clinic::pipeline::provisional::Outbox;
+use plantao_node_clinic::pipeline::{Requests, RequestsDependencies as RequestParts, node_actor};
 use plantao_node_ops::backup::archive::{ArchivePeers, ArchiveSender, Archiver, ArchiverDependencies as ArchiveParts};
 use plantao_node_ops::backup::drill::Drills;
 use plantao_node_ops::backup::proof::OwnEvidence;
@@ -73,9 +73,10 @@ use tracing::{info, warn};
 
 pub use failure_report::report_failure;
 use listeners::{Listener, Listeners};
-pub use node_core::{Core, certificates, check_start, log_identity, owner, passphrase_cost, slot_secret, storage_key};
-pub use platform::{Platform, Storage, Store};
+pub use node_core::{Core, certificates, check_start, passphrase_cost, slot_secret, storage_key};
+pub use platform::{Platform, Storage, Store, log_identity};
 use services::GatewayIntake;
+pub use storage::owner;
 
 /// How long open requests may take once the node stops.
 const DRAIN_TIME_MAX: Duration = Duration::from_secs(5);

@@ -33,9 +33,7 @@ use plantao_node_store::storage::metadata::level::{FormatLevels, LevelError};
 use plantao_node_store::storage::metadata::recovery_markers;
 use plantao_node_store::storage::metadata::recovery_markers::MarkerError;
 use plantao_node_store::storage::snapshot::SnapshotStore;
-use plantao_node_store::storage::state::checkpoint::StateOwner;
 use plantao_node_store::storage::state::{EngineKind, StateStore};
-use plantao_node_store::storage::wal::watermark::LogIdentity;
 use plantao_text::{Phrase, code, text};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -161,14 +159,6 @@ pub fn check_start(config: &Config, clock: &SharedClock) -> anyhow::Result<()> {
     }
     certificates(config, clock)?;
     FormatLevels::for_directory(config.upgrade.level_max, data.identity(), identity).check_mark().map_err(level_error)
-}
-
-pub fn log_identity(identity: &NodeIdentity) -> LogIdentity {
-    LogIdentity { cluster: identity.cluster, node: identity.node }
-}
-
-pub fn owner(identity: &NodeIdentity) -> StateOwner {
-    StateOwner { cluster: identity.cluster, incarnation: identity.incarnation.into(), node: identity.node }
 }
 
 impl Core {

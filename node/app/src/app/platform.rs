@@ -1,7 +1,6 @@
 //! A node's dependencies on its environment: time, randomness, sockets, and storage for the log and rows. The daemon uses the
 //! operating system's; a simulation supplies its own (docs/testing.md).
 
-use super::node_core::log_identity;
 use anyhow::Context;
 use plantao_net::transport::Network;
 use plantao_node_base::clock::{SharedClock, SystemClock};
@@ -13,6 +12,7 @@ use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::log::{ExternalLog, RaftLog};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::state::{EngineOpener, default_engine_opener};
+use plantao_node_store::storage::wal::watermark::LogIdentity;
 use plantao_node_store::storage::wal::{Wal, WalOptions};
 use plantao_text::Phrase;
 use std::fmt;
@@ -128,4 +128,8 @@ impl Storage {
             Self::Foreign(store) => store.engines(),
         }
     }
+}
+
+pub fn log_identity(identity: &NodeIdentity) -> LogIdentity {
+    LogIdentity { cluster: identity.cluster, node: identity.node }
 }

@@ -13,7 +13,7 @@ use plantao_node_clinic::grpc::PublicServices;
 use plantao_node_clinic::images::chunks::service::PeerChunkService;
 use plantao_node_clinic::images::service::ImageServices;
 use plantao_node_clinic::pending;
-use plantao_node_clinic::pipeline::handle::node_actor;
+use plantao_node_clinic::pipeline::node_actor;
 use plantao_node_clinic::privacy::service::PrivacyOfficerServices;
 use plantao_node_ops::backup::archive::PeerArchiveService;
 use plantao_node_ops::backup::outbox_service::OutboxServices;

@@ -9,7 +9,6 @@
 //! again
 //! ```
 
-use super::node_core::owner;
 use super::platform::Storage;
 use anyhow::Context;
 use plantao_node_base::work::TaskHandle;
@@ -25,6 +24,7 @@ use plantao_node_store::storage::open_state::{
     OpenedState, OpenedUnverified, RebuildReason, StateOptions, StateOrigin, UnverifiedState, VerifyError,
 };
 use plantao_node_store::storage::snapshot::SnapshotStore;
+use plantao_node_store::storage::state::checkpoint::StateOwner;
 use plantao_node_store::storage::state::{EngineKind, StateStore};
 use plantao_text::Phrase;
 use std::sync::Arc;
@@ -230,4 +230,8 @@ pub(super) fn snapshot_missing_entries(log: &RaftLog, snapshots: &SnapshotStore,
              make room and start it again"
         ),
     }
+}
+
+pub fn owner(identity: &NodeIdentity) -> StateOwner {
+    StateOwner { cluster: identity.cluster, incarnation: identity.incarnation.into(), node: identity.node }
 }

@@ -8,7 +8,7 @@ use crate::grpc::convert::{
 };
 use crate::grpc::validate::{REASON_CHARS_MAX, document, line};
 use crate::pipeline::booked_service::SERVICE_CHARS_MAX;
-use crate::pipeline::handle::{Draft, Requests};
+use crate::pipeline::{Draft, Requests};
 use bytes::Bytes;
 use plantao_node_rules::clinic::agenda::{AmendAppointment, Block, BlockTime, BookingAmendment, Slot};
 use plantao_node_rules::clinic::audit::Object;

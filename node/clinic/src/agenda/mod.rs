@@ -6,7 +6,7 @@ mod read;
 mod service;
 pub mod vacancies;
 
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 
 handle! {
     /// Reads bookings, blocks and free times.

@@ -2,7 +2,7 @@
 
 use super::Agenda;
 use crate::drafts::hidden_fields::HiddenFields;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::pipeline::read::{Booking, page_across_registrations};
 #[cfg(feature = "planted")]
 use plantao_node_rules::base::planted::{Bug, planted};

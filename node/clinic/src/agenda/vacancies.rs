@@ -2,7 +2,7 @@
 //! unit, but show only the caller's unit.
 
 use super::Agenda;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::pipeline::read::{Booking, sees_agenda_texts};
 use plantao_node_rules::clinic::agenda;
 use plantao_node_rules::clinic::agenda::{LENGTH_MS_MAX, Overlap, Slot, SlotConflict};

@@ -3,8 +3,8 @@
 use super::Audit;
 use crate::outbox::OutboxRequests;
 use crate::outbox::gaps::Gap;
+use crate::pipeline::Error;
 use crate::pipeline::content::former_names::name_at;
-use crate::pipeline::handle::Error;
 use crate::pipeline::profiles::{Profiles, certificates, short_name};
 use plantao_net::time::ZONE_DEFAULT;
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object, visit_patient_audit};

@@ -7,7 +7,7 @@ pub(super) mod trail;
 pub mod unit_changes;
 pub(crate) mod watch_service;
 
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 
 handle! {
     /// Reads, watches and checks the audit trail.

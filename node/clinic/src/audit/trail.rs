@@ -1,7 +1,7 @@
 //! Reads, verifies and watches the audit trail for callers who have the right.
 
 use super::Audit;
-use crate::pipeline::handle::{Consistency, Error, Requests};
+use crate::pipeline::{Consistency, Error, Requests};
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object, verify_chain};
 use plantao_node_rules::engine::access::{AccessDecision, check_access};

@@ -4,7 +4,7 @@
 //! The audit trail is the source. The response names objects and authors; their content requires the usual, audited reads.
 
 use super::Audit;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::read::sees_agenda_texts;
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object};

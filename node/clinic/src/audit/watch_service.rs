@@ -4,7 +4,7 @@ use super::{Audit, convert};
 use crate::audit::trail::ChangeWatch;
 use crate::calls::Calls;
 use crate::grpc::{PublicServices, caller, convert as common, to_status};
-use crate::pipeline::handle::Requests;
+use crate::pipeline::Requests;
 use futures_util::{Stream, StreamExt as _};
 use plantao_node_base::work;
 use plantao_proto::public::v1;
@@ -53,7 +53,7 @@ struct Watcher {
     following: ChangeWatch,
     sender: mpsc::Sender<Result<v1::WatchResponse, Status>>,
     stopping: CancellationToken,
-    who: crate::pipeline::handle::Caller,
+    who: crate::pipeline::Caller,
 }
 
 impl Watcher {

@@ -4,7 +4,7 @@ use crate::agenda;
 use crate::batches::write::BatchDraft;
 use crate::imports::convert::put_draft;
 use crate::patients;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::records;
 use plantao_node_rules::command::{Batch, BatchGrouping};
 use plantao_proto::limits;

@@ -4,7 +4,7 @@ mod convert;
 mod service;
 pub(crate) mod write;
 
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 
 handle! {
     /// Writes batches.

@@ -4,7 +4,7 @@
 //! because how long a booking grants access to a chart is a setting of the node.
 
 use super::Calls;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::patients::MergePatients;

@@ -5,7 +5,7 @@ mod merges;
 pub(crate) mod reach;
 mod write;
 
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 
 handle! {
     /// Identifies callers, and begins their reads and writes.

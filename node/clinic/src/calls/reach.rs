@@ -2,8 +2,8 @@
 //! are registered or booked there, and a read-only token writes nothing.
 
 use super::Calls;
-use crate::pipeline::handle::{Caller, Draft, Error};
 use crate::pipeline::read::{all_pages, readable_registrations};
+use crate::pipeline::{Caller, Draft, Error};
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
 use plantao_node_rules::clinic::people::programs::program;

@@ -3,7 +3,7 @@
 use super::ComputerAccounts;
 use crate::pipeline::content;
 use crate::pipeline::frames::Binding;
-use crate::pipeline::handle::{Draft, Error};
+use crate::pipeline::{Draft, Error};
 use data_encoding::HEXLOWER;
 use minicbor::{Decode, Encode};
 use plantao_node_base::entropy::random;

@@ -3,7 +3,7 @@
 pub mod accounts;
 pub mod repositories;
 
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 
 handle! {
     /// Manages the backup accounts of computers.

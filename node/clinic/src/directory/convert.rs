@@ -3,7 +3,7 @@
 use crate::grpc::convert::{Checked, invalid, practitioner_id, room_id, unit_id, wire};
 use crate::grpc::validate::{NAME_CHARS_MAX, document, line};
 use crate::pipeline::content::former_names::FormerNames;
-use crate::pipeline::handle::{DirectoryContent, Draft};
+use crate::pipeline::{DirectoryContent, Draft};
 use plantao_node_rules::clinic::directory::DirectoryEntryId;
 use plantao_node_rules::clinic::retirement::Retire;
 use plantao_node_rules::{ClusterTime, Command, PractitionerId, RoomId, UnitId, View, rows};

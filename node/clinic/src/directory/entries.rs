@@ -1,7 +1,7 @@
 //! Lists units, professionals and rooms with their decrypted names, one page at a time.
 
 use super::Directory;
-use crate::pipeline::handle::{DirectoryContent, Error};
+use crate::pipeline::{DirectoryContent, Error};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::rows::UnitRow;
 use plantao_node_rules::{Actor, ClusterTime, PractitionerId, RoomId, UnitId, rows};

@@ -5,7 +5,7 @@ pub(super) mod entries;
 mod service;
 pub mod units;
 
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 
 handle! {
     /// Lists units, professionals and rooms.

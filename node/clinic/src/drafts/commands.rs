@@ -1,10 +1,10 @@
 //! Makes the commands for people, renamed directory entries, withdrawn files and legal holds.
 
 use super::Drafts;
+use crate::pipeline::Error;
 use crate::pipeline::content::former_names::rename;
 use crate::pipeline::frames::image_binding;
 use crate::pipeline::frames::{REASON_VERSION, patient_binding};
-use crate::pipeline::handle::Error;
 use crate::pipeline::profiles::{PROFILE, Profile, Profiles};
 use plantao_net::normalize::fold;
 use plantao_node_rules::clinic::directory::{DirectoryEntryId, Rename};

@@ -6,7 +6,7 @@ use crate::drafts::search_tokens::SearchTokens;
 use crate::pipeline::content;
 use crate::pipeline::content::{DemographicsContent, DirectoryContent};
 use crate::pipeline::frames::{Binding, ENCAIXE_VERSION, patient_binding};
-use crate::pipeline::handle::{Draft, Error};
+use crate::pipeline::{Draft, Error};
 use plantao_node_rules::clinic::agenda::{Book, ChangeAppointmentState, MoveAppointment, Overlap};
 use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
 use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterRoom, RegisterUnit};

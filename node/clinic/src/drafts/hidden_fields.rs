@@ -3,7 +3,7 @@
 
 use crate::pipeline::content::documents::is_chart_member;
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::handle::{DecryptedPatient, Draft, Error, handle};
+use crate::pipeline::{DecryptedPatient, Draft, Error, handle};
 use plantao_import_words::columns;
 use plantao_import_words::columns::Members;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};

@@ -6,7 +6,7 @@ pub(crate) mod hidden_fields;
 mod same_content;
 pub(crate) mod search_tokens;
 
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 
 handle! {
     /// Encrypts drafts, and compares them with the stored content.

@@ -3,7 +3,7 @@
 //! a harmless repetition from a correction that was ignored.
 
 use super::Drafts;
-use crate::pipeline::handle::{DirectoryContent, Draft, Error};
+use crate::pipeline::{DirectoryContent, Draft, Error};
 use plantao_node_rules::rows;
 use plantao_node_store::crypto::Kind;
 

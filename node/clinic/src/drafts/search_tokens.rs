@@ -3,8 +3,8 @@
 //! A replacement changes no row of the replaced file. So withdrawing or undoing the new file makes the former file current again.
 
 use crate::pipeline::content::documents::{identifier_values, replaced_files};
-use crate::pipeline::handle::{Error, ImageContent, handle};
 use crate::pipeline::read::readable_registrations;
+use crate::pipeline::{Error, ImageContent, handle};
 use plantao_node_rules::clinic::identifiers::{IdentifierTokens, objects_with_token};
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::rows::ImageRow;

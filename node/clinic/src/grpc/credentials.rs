@@ -3,7 +3,7 @@
 use crate::grpc::convert::invalid;
 use crate::grpc::validate::{NAME_CHARS_MAX, line};
 use crate::pipeline::caller::{CallerCredential, Token};
-use crate::pipeline::handle::{Caller, Error};
+use crate::pipeline::{Caller, Error};
 use plantao_node_raft::transport::PeerIdentity;
 use plantao_node_rules::command::Tag;
 use plantao_proto::person::{PROGRAM_KEY, SESSION_KEY, UNIT_KEY, USER_ID_KEY, USER_NAME_KEY, USER_ROLE_KEY};

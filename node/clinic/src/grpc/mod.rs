@@ -12,7 +12,7 @@ use crate::grpc::watches::Watches;
 use crate::outbox::OutboxRequests;
 use crate::pipeline::caller::CallerCredential;
 use crate::pipeline::draft::Draft;
-use crate::pipeline::handle::{Caller, Error, ReadContext, Requests};
+use crate::pipeline::{Caller, Error, ReadContext, Requests};
 use plantao_node_raft::transport::peer_identity;
 use plantao_node_rules::clinic::agenda::Slot;
 use plantao_proto::public::v1;

@@ -1,7 +1,7 @@
 //! Validates the length and the characters of user input. The API checks each value once, and the layers below trust
 //! it.
 
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use plantao_text::Phrase;
 
 pub(crate) const NAME_CHARS_MAX: usize = 300;

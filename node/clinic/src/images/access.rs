@@ -1,7 +1,7 @@
 //! Access checks and audit entries for images and documents. `crate::images` handles their bytes.
 
 use super::Files;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::pipeline::read::readable_registrations;
 use crate::pipeline::write::{RequestHeader, WriteResult, envelope};
 use plantao_node_rules::base::view::Order;

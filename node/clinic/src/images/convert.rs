@@ -9,8 +9,8 @@ use crate::grpc::validate::{NAME_CHARS_MAX, document, line};
 use crate::images::{
     CopyReport, Error, ErrorClass, FinishResult, ImageReader, ImageVariant, NewUpload, UploadProgress,
 };
-use crate::pipeline::handle;
-use crate::pipeline::handle::{ImageContent, ReadPosition};
+use crate::pipeline;
+use crate::pipeline::{ImageContent, ReadPosition};
 use bytes::Bytes;
 use plantao_node_rules::clinic::images::{CHUNK_BYTES, ChunkHolders, CopyCounts, ImageStatus, MediaType, NewImage};
 use plantao_node_rules::command::Sealed;
@@ -205,8 +205,8 @@ pub(crate) fn wire_image(
     content: Option<&ImageContent>,
     view: &dyn View,
 ) -> Checked<v1::Image> {
-    let holders = ChunkHolders::read(view).map_err(handle::Error::State)?;
-    let copies = CopyCounts::read_for(view, &holders, row.upload).map_err(handle::Error::State)?;
+    let holders = ChunkHolders::read(view).map_err(pipeline::Error::State)?;
+    let copies = CopyCounts::read_for(view, &holders, row.upload).map_err(pipeline::Error::State)?;
     let status = match copies.status(&holders) {
         _ if row.is_in_outbox() => v1::ImageStatus::Unspecified,
         ImageStatus::AtRisk => v1::ImageStatus::AtRisk,
@@ -281,7 +281,7 @@ pub(crate) fn wire_image_with_details(
     id: ImageId,
     row: &ImageRow,
     content: Option<&ImageContent>,
-    requests: &handle::Requests,
+    requests: &pipeline::Requests,
 ) -> Checked<v1::Image> {
     Ok(v1::Image {
         document: content.map(|content| Bytes::copy_from_slice(content.document())).unwrap_or_default(),

@@ -1,6 +1,6 @@
 //! Errors of uploading and reading images. The gRPC service turns them into gRPC statuses.
 
-use crate::pipeline::handle;
+use crate::pipeline;
 use plantao_node_rules::{Rejection, ViewFault};
 use plantao_node_store::chunks::ContentType;
 use plantao_node_store::chunks::content_type::describe;
@@ -11,7 +11,7 @@ use plantao_text::{Phrase, code, text};
 pub enum Error {
     /// An error that any request can have: permissions, validation, keys or the log.
     #[error(transparent)]
-    Request(#[from] handle::Error),
+    Request(#[from] pipeline::Error),
     /// A chunk arrived while earlier chunks are still missing.
     #[error("{}", text!("code-CHUNK_OUT_OF_ORDER.detail", sequence, next))]
     ChunkOutOfOrder {

@@ -26,7 +26,8 @@ mod uploads;
 mod verify;
 
 pub use chunks::bandwidth::{Bandwidth, TransferPermit};
-pub use chunks::local::{ChunkReceipt, LocalChunks, StoreChunkError};
+pub use chunks::convert::{ChunkReceipt, StoreChunkError};
+pub use chunks::local::LocalChunks;
 pub use chunks::peers::{ChunkPeers, PeerError};
 pub use chunks::registration::DirectoryRegistration;
 pub use chunks::upload_notes::{ChunkNote, UploadNotes};
@@ -38,7 +39,7 @@ pub use uploads::steps::{CALL_TIME_MAX, FinishResult, NewUpload, UploadProgress,
 pub use verify::{CopyReport, ImageVerification};
 
 use crate::metrics;
-use crate::pipeline::handle::{Requests, handle};
+use crate::pipeline::{Requests, handle};
 use plantao_net::identity::Identity;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_rules::clinic::images::MediaType;

@@ -6,8 +6,8 @@ use super::error::Error;
 use super::{Files, Images, content_type};
 use crate::metrics;
 use crate::outbox::{FileParts, OutboxRequests};
-use crate::pipeline::handle;
-use crate::pipeline::handle::ImageContent;
+use crate::pipeline;
+use crate::pipeline::ImageContent;
 use bytes::Bytes;
 use futures_util::stream::{self, FuturesUnordered, Stream, StreamExt, TryStreamExt};
 use plantao_node_base::work;
@@ -87,7 +87,7 @@ impl Images {
     /// Checks permissions and consent, and returns the image's row and key.
     pub(super) async fn authorize_read(&self, actor: &Actor, id: ImageId) -> Result<AuthorizedImage, Error> {
         if self.requests().keyring().is_sealed() {
-            return Err(handle::Error::Sealed.into());
+            return Err(pipeline::Error::Sealed.into());
         }
         let (row, blocked) = Files::new(self.requests()).readable_image(actor, id).await?;
         if let Some(rejection) = blocked {
@@ -163,7 +163,7 @@ impl Images {
             self.locate_in_stores(&opened, variant)?
         };
         if offset >= bytes {
-            return Err(handle::Error::Invalid { field: "offset", why: Phrase("request-lies-beyond-end") }.into());
+            return Err(pipeline::Error::Invalid { field: "offset", why: Phrase("request-lies-beyond-end") }.into());
         }
         let end = if length == 0 { bytes } else { offset.saturating_add(length).min(bytes) };
         let slices: Vec<ChunkSlice> = chunk_slices(bytes, offset..end).collect();
@@ -228,7 +228,7 @@ impl Images {
                 self.fetch_and_decrypt(
                     row.owner(),
                     key,
-                    *chunks.get(chunk as usize).ok_or(handle::Error::Damaged)?,
+                    *chunks.get(chunk as usize).ok_or(pipeline::Error::Damaged)?,
                     holders,
                 )
                 .await
@@ -249,7 +249,7 @@ impl Images {
     /// Returns the upload that created an image.
     pub(super) fn upload_of(&self, row: &ImageRow) -> Result<UploadRow, Error> {
         let upload = rows::upload(&**self.requests().state(), row.upload)?;
-        Ok(upload.ok_or(handle::Error::Damaged)?)
+        Ok(upload.ok_or(pipeline::Error::Damaged)?)
     }
 
     /// The nodes that may have a copy, the likeliest and nearest first.
@@ -361,7 +361,7 @@ impl Images {
                 work::blocking(move || opening(frame.into())).await.map_err(|_| Error::Busy)?
             }
         };
-        Ok(opened.map_err(|_| handle::Error::Damaged)?)
+        Ok(opened.map_err(|_| pipeline::Error::Damaged)?)
     }
 }
 
@@ -380,7 +380,7 @@ impl ImageReader {
                         None => images.read_chunk_from(source, row, slice.chunk).await?,
                     };
                     if slice.bytes.end > whole.len() {
-                        return Err(handle::Error::Damaged.into());
+                        return Err(pipeline::Error::Damaged.into());
                     }
                     let piece = whole.slice(slice.bytes);
                     metrics::image_bytes_out(piece.len());

@@ -4,7 +4,7 @@ use super::{Files, convert};
 use crate::calls::Calls;
 use crate::grpc::{PublicServices, caller_allowing_token, convert as common};
 use crate::images::{Error, Images, UploadProgress, UploadSlot};
-use crate::pipeline::handle;
+use crate::pipeline;
 use futures_util::{Stream, StreamExt};
 use plantao_node_base::work;
 use plantao_proto::public::v1;
@@ -45,7 +45,7 @@ pub(crate) fn to_status(error: Error) -> Status {
     }
 }
 
-fn request_error_status(error: handle::Error) -> Status {
+fn request_error_status(error: pipeline::Error) -> Status {
     crate::grpc::to_status(error)
 }
 
@@ -60,7 +60,7 @@ async fn next_message<M>(stream: &mut Streaming<M>, receiver: &mut UploadSlot) -
 }
 
 fn wrong_upload_error() -> Status {
-    request_error_status(handle::Error::Invalid { field: "upload_id", why: Phrase("service-not-of-first-message") })
+    request_error_status(pipeline::Error::Invalid { field: "upload_id", why: Phrase("service-not-of-first-message") })
 }
 
 impl rpc::public::ImageService for ImageServices {
@@ -90,7 +90,7 @@ impl rpc::public::ImageService for ImageServices {
         let actor = self.actor(&request).await?;
         let mut stream = request.into_inner();
         let Some(first) = stream.message().await? else {
-            return Err(request_error_status(handle::Error::Invalid {
+            return Err(request_error_status(pipeline::Error::Invalid {
                 field: "upload_id",
                 why: Phrase("request-missing"),
             }));
@@ -313,7 +313,7 @@ async fn discard_chunks(
 }
 
 fn out_of_order_error() -> Status {
-    request_error_status(handle::Error::Invalid { field: "part", why: Phrase("service-out-of-order") })
+    request_error_status(pipeline::Error::Invalid { field: "part", why: Phrase("service-out-of-order") })
 }
 
 impl ImageServices {
@@ -328,7 +328,8 @@ impl ImageServices {
         // The commit runs in its own task, because a client that disconnects halfway would leave the outcome unknown.
         let (images, bytes) = (self.images.clone(), message.bytes);
         let finishing = work::spawn(async move { images.finish(actor, upload, sha256, bytes).await });
-        let finished = finishing.await.map_err(|_| request_error_status(handle::Error::Unknown))?.map_err(to_status)?;
+        let finished =
+            finishing.await.map_err(|_| request_error_status(pipeline::Error::Unknown))?.map_err(to_status)?;
         let state = &**self.images.requests().state();
         convert::finished(finished, state, self.node()).map_err(request_error_status)
     }

@@ -5,7 +5,7 @@ use super::chunks::peers;
 use super::error::Error;
 use super::read::AuthorizedImage;
 use super::{Files, Images};
-use crate::pipeline::handle::ImageContent;
+use crate::pipeline::ImageContent;
 use bytes::Bytes;
 use plantao_node_base::entropy::random;
 use plantao_node_rules::clinic::images::{ChunkHolders, CopyCounts, PART_OF_THUMBNAIL};

@@ -6,7 +6,7 @@ use crate::drafts::hidden_fields::{HiddenFields, hide_columns};
 use crate::patients::PatientRegistry;
 use crate::pipeline::booking_details::BookingDetails;
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::handle::{DemographicsContent, Error, Requests};
+use crate::pipeline::{DemographicsContent, Error, Requests};
 use plantao_import_words::columns::booking_details;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::agenda;

@@ -2,7 +2,7 @@
 
 use super::{ErasedElsewhere, OriginDraft};
 use crate::grpc::convert::{Checked, invalid};
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use plantao_node_rules::clinic::imports::ImportSubject;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::{AppointmentId, ConsentId, ImageId, PatientId, RecordId};

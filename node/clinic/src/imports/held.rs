@@ -3,9 +3,9 @@
 //! No response reveals to an importer whether a chart already has an item, because a manager may import but may not read charts.
 
 use super::{Imports, RoleActors};
+use crate::pipeline::Error;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::frames::patient_binding;
-use crate::pipeline::handle::Error;
 use crate::records::Records;
 use crate::records::held::{DecryptedHeldItem, HeldDraft, PlainRecord};
 use plantao_client::record_fingerprint::fingerprint;

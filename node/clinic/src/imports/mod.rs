@@ -19,8 +19,8 @@ pub use source_notes::{SourceDetails, SourceSelector};
 pub use undo::{UndoMode, UndoPart, UndoResult, UndoTally};
 pub use write::{ImportDraft, ImportedBooking};
 
-use super::pipeline::handle::Error;
-use crate::pipeline::handle::handle;
+use super::pipeline::Error;
+use crate::pipeline::handle;
 use crate::pipeline::profiles::{Authors, Profiles};
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::engine::access::{AccessDecision, check_access};

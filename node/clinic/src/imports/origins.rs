@@ -3,8 +3,8 @@
 use super::Imports;
 use super::write::ImportedBooking;
 use crate::patients::PatientRegistry;
+use crate::pipeline::Error;
 use crate::pipeline::booking_details::BookingDetails;
-use crate::pipeline::handle::Error;
 use data_encoding::HEXLOWER;
 use plantao_node_rules::base::codec;
 use plantao_node_rules::clinic::imports::{ImportOrigin, ImportSubject, NoteErasedLabel, NoteOrigin, VersionAndMark};

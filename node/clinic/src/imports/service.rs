@@ -4,7 +4,7 @@ pub(super) use super::convert::put_draft;
 
 use super::{ImportDraft, Imports, UndoMode, convert_held, convert_origins};
 use crate::grpc::{PublicServices, caller, convert, to_status};
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::records;
 use crate::writes;
 use plantao_proto::public::v1;

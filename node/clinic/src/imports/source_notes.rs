@@ -3,7 +3,7 @@
 use super::Imports;
 use crate::calls::Calls;
 use crate::pipeline::frames::Binding;
-use crate::pipeline::handle::{Caller, Draft, Error, RequestHeader, WriteResult};
+use crate::pipeline::{Caller, Draft, Error, RequestHeader, WriteResult};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::clinic::imports::{ImportSubject, NoteSource};
 use plantao_node_rules::model::outcome::ObjectKind;

@@ -8,7 +8,7 @@
 use super::{Imports, ItemKind, RoleActors};
 use crate::drafts::Drafts;
 use crate::drafts::hidden_fields::HiddenFields;
-use crate::pipeline::handle::{Draft, Error, Requests};
+use crate::pipeline::{Draft, Error, Requests};
 use crate::undo::Undo;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::agenda::RestoreTarget;

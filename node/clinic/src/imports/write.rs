@@ -7,7 +7,7 @@ use crate::drafts::hidden_fields::HiddenFields;
 use crate::drafts::search_tokens::SearchTokens;
 use crate::pipeline::booking_details::{BookingDetails, ChangedDetails};
 use crate::pipeline::frames::patient_binding;
-use crate::pipeline::handle::{Caller, Draft, Error, RequestHeader, WriteResult};
+use crate::pipeline::{Caller, Draft, Error, RequestHeader, WriteResult};
 use plantao_node_rules::clinic::agenda::{BlockTime, PutAppointment, Slot};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::imports::{ImportAction, ImportSubject, MarkDetail};

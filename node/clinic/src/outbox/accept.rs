@@ -3,7 +3,6 @@
 use super::OutboxRequests;
 use crate::drafts::Drafts;
 use crate::drafts::hidden_fields::HiddenFields;
-use crate::pipeline::handle::{Caller, DeadlineTimes, Draft, Error};
 use crate::pipeline::provisional::draft_properties::patient_of;
 use crate::pipeline::provisional::entry::{OutboxEntry, OutboxWork, ProvisionalAnswer};
 use crate::pipeline::provisional::forecast::Forecast;
@@ -11,6 +10,7 @@ use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::provisional::queue::QueuedEntry;
 use crate::pipeline::provisional::state::OutboxState;
 use crate::pipeline::write::{RequestHeader, WriteResult, envelope};
+use crate::pipeline::{Caller, DeadlineTimes, Draft, Error};
 use plantao_node_base::work;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::patients::RegisterPatient;
@@ -182,7 +182,7 @@ impl OutboxRequests<'_> {
         };
         self.check_room(&entry)?;
         let waiting = self.append(entry).await?;
-        forecast.add_request(&waiting, &outcome, rows);
+        forecast.add_request(waiting.position, &waiting.entry, &outcome, rows);
         self.publish(forecast, &waiting);
         Ok(Some(answer_of(&waiting)))
     }

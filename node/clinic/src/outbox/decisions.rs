@@ -4,8 +4,8 @@
 //! cluster keeps outcomes only for minutes, but it keeps the audit trail permanently.
 
 use crate::pipeline::clock_ahead::is_decision;
-use crate::pipeline::handle::{Error, Requests};
 use crate::pipeline::provisional::queue::QueuedEntry;
+use crate::pipeline::{Error, Requests};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::rows::{AuditStart, PAGE_ROWS_MAX};
 use plantao_node_rules::{Outcome, Rejection, RequestId, View, ViewFault, rows};

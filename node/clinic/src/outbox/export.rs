@@ -2,7 +2,7 @@
 
 use super::OutboxRequests;
 use super::accept::disk_error;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use plantao_node_rules::rows;
 use plantao_node_rules::rows::DeliveryState;
 use plantao_node_store::outbox::OutboxFileName;

@@ -2,9 +2,9 @@
 
 use super::OutboxRequests;
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::handle::{Draft, Error};
 use crate::pipeline::provisional::entry::OutboxEntry;
 use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::{Draft, Error};
 use plantao_node_rules::clinic::provisional::PendingItemTopic;
 use plantao_node_rules::rows::{PAGE_ROWS_MAX, PendingRow};
 use plantao_node_rules::{ClusterTime, NodeId, PatientId, UnitId, rows};

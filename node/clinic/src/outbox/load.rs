@@ -2,7 +2,7 @@
 
 use super::parts::FileParts;
 use super::{MirrorState, OutboxRequests, accept};
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::pipeline::provisional::derived_request;
 use crate::pipeline::provisional::entry::{EntryDecryptError, OutboxEntry};
 use crate::pipeline::provisional::majority::Majority;

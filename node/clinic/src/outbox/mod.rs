@@ -33,7 +33,7 @@ pub use verdict::lost_before_restore;
 pub(super) use accept::{OutboxDecision, PreparedWrite};
 pub(crate) use parts::FileParts;
 
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 
 handle! {
     /// Accepts, stores and delivers the requests in the outbox.

@@ -4,11 +4,11 @@
 use super::OutboxRequests;
 use super::accept::{answer_of, disk_error, exists_rejection};
 use crate::pipeline::frames::Binding;
-use crate::pipeline::handle::{Error, WriteResult};
 use crate::pipeline::provisional::entry::{OutboxEntry, OutboxWork, ProvisionalAnswer, WaitingFile};
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::provisional::queue::{IncomingParts, QueuedEntry};
 use crate::pipeline::provisional::state::OutboxState;
+use crate::pipeline::{Error, WriteResult};
 use bytes::Bytes;
 use plantao_node_rules::clinic::audit::Action;
 use plantao_node_rules::clinic::consents;

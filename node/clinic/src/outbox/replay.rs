@@ -2,13 +2,13 @@
 
 use super::OutboxRequests;
 use crate::drafts::Drafts;
-use crate::pipeline::handle::{Draft, Error};
 use crate::pipeline::provisional::entry::{OutboxEntry, OutboxWork, WaitingFile};
 use crate::pipeline::provisional::forecast::Forecast;
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::provisional::queue::QueuedEntry;
 use crate::pipeline::provisional::state::OutboxState;
 use crate::pipeline::write::{RequestHeader, envelope};
+use crate::pipeline::{Draft, Error};
 use plantao_node_rules::command::Deliver;
 use plantao_node_rules::{Changes, ClusterTime, Command, Envelope, Outcome, predict, rows};
 
@@ -51,7 +51,9 @@ impl OutboxRequests<'_> {
         let replayed = match &entry.work {
             OutboxWork::File(file) => self.add_file_to_forecast(forecast, waiting, file).await,
             OutboxWork::Request(draft) => self.predict_delivery(entry, draft).await.map(|foreseen| {
-                foreseen.into_iter().for_each(|(outcome, rows)| forecast.add_request(waiting, &outcome, rows));
+                foreseen
+                    .into_iter()
+                    .for_each(|(outcome, rows)| forecast.add_request(waiting.position, &waiting.entry, &outcome, rows));
             }),
         };
         match replayed {

@@ -2,7 +2,7 @@
 
 use super::parts::{FILE_BYTES_MAX, FILES_MAX};
 use super::{MirrorState, OutboxRequests};
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::pipeline::provisional::majority::{DeliveryRound, Majority};
 use crate::pipeline::provisional::queue::{CHANGE_BYTES_MAX, Queue};
 use crate::pipeline::provisional::settings::OutboxSettings;

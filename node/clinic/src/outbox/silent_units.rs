@@ -2,7 +2,7 @@
 //! just as well be dead, with its staff working through another node.
 
 use super::OutboxRequests;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::provisional::settings::PROVISIONAL_SPAN_MAX;
 use plantao_node_rules::clinic::agenda::Slot;

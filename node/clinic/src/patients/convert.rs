@@ -3,8 +3,8 @@
 use crate::grpc::convert::{Checked, invalid, patient_id, unit_id, wire};
 use crate::grpc::validate::{NAME_CHARS_MAX, cpf, date, document, line, phone, without_carrier_mark};
 use crate::patients::search::PatientSearch;
-use crate::pipeline::handle::{DemographicsContent, Draft, Requests};
 use crate::pipeline::read::DecryptedPatient;
+use crate::pipeline::{DemographicsContent, Draft, Requests};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::{Command, PatientId, rows};
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;

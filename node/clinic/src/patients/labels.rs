@@ -11,7 +11,7 @@
 //! still leads to the original chart. The label of a patient whose import was undone leads to the successor of that id.
 
 use super::PatientRegistry;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use plantao_net::id::{Id, LabelKind, id_for_label};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::clinic::imports::{ImportSubject, current_subject};

@@ -8,7 +8,7 @@ mod read;
 pub mod search;
 mod service;
 
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 
 handle! {
     /// Reads and searches patients.

@@ -1,9 +1,9 @@
 //! Reads a patient's registration, and lists patients.
 
 use super::PatientRegistry;
+use crate::pipeline::Error;
 use crate::pipeline::content::DemographicsContent;
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::handle::Error;
 use crate::pipeline::read::{DecryptedPatient, shown};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::model::outcome::ObjectKind;

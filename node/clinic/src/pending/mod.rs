@@ -6,7 +6,7 @@ mod patient;
 pub(crate) mod resolve;
 pub mod service;
 
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 
 handle! {
     /// Lists and resolves pending items.

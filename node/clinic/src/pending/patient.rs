@@ -1,8 +1,8 @@
 //! The pending items of one patient: the registration that the unit wanted, and the warnings that the chart shows meanwhile.
 
 use super::PendingItems;
-use crate::pipeline::handle::{DemographicsContent, Draft, Error};
 use crate::pipeline::provisional::entry::OutboxEntry;
+use crate::pipeline::{DemographicsContent, Draft, Error};
 use plantao_node_rules::rows;
 
 impl PendingItems<'_> {

@@ -11,8 +11,8 @@ use crate::grpc::validate::{NAME_CHARS_MAX, REASON_CHARS_MAX, line};
 use crate::outbox::OutboxRequests;
 use crate::pending::PendingItems;
 use crate::pipeline::board::PostedFact;
-use crate::pipeline::handle::{Caller, Draft, Error, Requests, WriteResult, role_of};
 use crate::pipeline::profiles::{Profile, Profiles};
+use crate::pipeline::{Caller, Draft, Error, Requests, WriteResult, role_of};
 use plantao_net::identity::Identity;
 use plantao_net::normalize::compose;
 use plantao_node_rules::clinic::people::{

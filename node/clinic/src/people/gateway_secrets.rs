@@ -1,7 +1,7 @@
 //! Encrypts and decrypts the gateway's secrets. They are encrypted like people's secrets, so only a unit can read them.
 
 use super::People;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::pipeline::profiles::Profiles;
 use minicbor::{Decode, Encode};
 use plantao_node_rules::{ActorId, Sealed};

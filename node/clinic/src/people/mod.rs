@@ -6,10 +6,10 @@ mod service;
 pub mod sessions;
 pub mod settings;
 
-use super::pipeline::handle::Error;
+use super::pipeline::Error;
 use crate::drafts::commands::EMERGENCY_VERSION;
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 use crate::pipeline::profiles::{Profile, Profiles};
 use plantao_net::normalize::fold;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};

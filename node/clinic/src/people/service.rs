@@ -4,7 +4,7 @@ use super::sessions::RetryableCall;
 use super::{People, convert};
 use crate::grpc::{PublicServices, caller, to_status};
 use crate::outbox::OutboxRequests;
-use crate::pipeline::handle::{Caller, RequestHeader};
+use crate::pipeline::{Caller, RequestHeader};
 use crate::writes;
 use plantao_proto::public::v1;
 use plantao_proto::rpc;

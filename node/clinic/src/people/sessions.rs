@@ -5,9 +5,9 @@ use crate::calls::Calls;
 use crate::outbox::{OutboxRequests, PreparedWrite};
 use crate::people::SECRETS;
 use crate::pipeline::caller::Token;
-use crate::pipeline::handle::{Caller, Draft, Error, RequestHeader, WriteResult};
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::{Caller, Draft, Error, RequestHeader, WriteResult};
 use plantao_node_base::entropy::random;
 use plantao_node_rules::base::digest;
 use plantao_node_rules::clinic::people::{AuthStep, Authenticate, SecondFactor, is_staff};
@@ -310,7 +310,7 @@ impl People<'_> {
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Error> {
         let waiting = tokio::time::timeout_at(
-            crate::pipeline::deadline::deadline_within(crate::pipeline::handle::REQUEST_TIME_MAX),
+            crate::pipeline::deadline::deadline_within(crate::pipeline::REQUEST_TIME_MAX),
             Arc::clone(&self.0.sessions.checks).acquire_owned(),
         );
         let permit = waiting.await.map_err(|_| Error::Busy)?;

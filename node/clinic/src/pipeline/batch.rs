@@ -4,7 +4,7 @@
 //! earlier write, and encrypts against it. The part names its base, and the rules reject it if the base turns out differently. If
 //! the node predicts that the earlier write is rejected, it rejects the later one itself.
 
-use crate::pipeline::handle::{Error, Requests, WriteResult, node_envelope};
+use crate::pipeline::{Error, Requests, WriteResult, node_envelope};
 use futures_util::future::try_join_all;
 use plantao_node_rules::base::codec;
 use plantao_node_rules::command::{Batch, BatchGrouping, BatchPart};

@@ -1,6 +1,6 @@
 //! Small facts that a node or an operator posts for all nodes. A node's fact is the title of an incident that has ended.
 
-use crate::pipeline::handle::{Error, Requests, propose_as_node};
+use crate::pipeline::{Error, Requests, propose_as_node};
 use plantao_messages::todo::CA_DRIVE;
 use plantao_net::identity::Identity;
 use plantao_node_rules::ops::backup::restored_at;

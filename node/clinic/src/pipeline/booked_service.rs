@@ -1,7 +1,7 @@
 //! The service that a booking is for. The booking's document names the service, until somebody corrects it.
 
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::{Error, Requests};
 use plantao_node_rules::AppointmentId;
 use plantao_node_rules::rows::{AppointmentRow, Correction};
 use plantao_node_store::crypto::Kind;

@@ -4,7 +4,7 @@
 //! a new detail. The booking's document is no detail, because it is large and is decrypted only on request.
 
 use super::booked_service::service_in_document;
-use crate::pipeline::handle::{Draft, Error};
+use crate::pipeline::{Draft, Error};
 use plantao_node_rules::clinic::agenda::{AmendAppointment, BookingAmendment};
 use plantao_node_rules::rows::{AppointmentRow, AppointmentVersionRow, Correction};
 use plantao_node_rules::{AppointmentId, Command};

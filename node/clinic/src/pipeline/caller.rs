@@ -1,6 +1,6 @@
 //! The caller of a request, as its certificate and its metadata name it. `crate::calls` determines its actor.
 
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use plantao_net::identity::Kind;
 use plantao_net::transport::Leaf;
 use plantao_node_rules::command::Tag;

@@ -2,7 +2,7 @@
 //! times. It also gives the cluster's clock if the client may resend the request under the same id.
 
 use crate::pipeline::deadline;
-use crate::pipeline::handle::Requests;
+use crate::pipeline::{DeadlineTimes, Requests};
 use plantao_node_rules::command::Envelope;
 use plantao_node_rules::{ClusterTime, Outcome, Rejection, RequestId, View, ViewFault, rows};
 use std::time::Duration;
@@ -12,15 +12,6 @@ const APPLIED_TIME_MAX: Duration = Duration::from_secs(1);
 const PAGE: usize = 1_000;
 /// Limit on the audit entries that are searched. It is far more than a busy clinic writes while a request may be retried.
 const ENTRIES_MAX: usize = 20_000;
-
-/// The two times that explain a rejection for a time limit.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct DeadlineTimes {
-    /// The request's limit.
-    pub not_after: ClusterTime,
-    /// The time according to the cluster's clocks.
-    pub now: ClusterTime,
-}
 
 impl Requests {
     /// Returns the two times if the request was rejected for its time limit and no copy of it was decided. The response to an

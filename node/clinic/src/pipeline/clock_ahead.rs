@@ -30,7 +30,7 @@
 //! - **Copies in flight** have their limit in the entry, and the leader decides their order. To miss another copy's outcome, a
 //!   copy would have to travel for ten minutes after cluster time began to move. Nodes abandon a request after ten seconds.
 
-use crate::pipeline::handle::{Error, Requests, WriteResult};
+use crate::pipeline::{Error, Requests, WriteResult};
 use plantao_node_rules::command::Envelope;
 use plantao_node_rules::rows::StoredOutcome;
 use plantao_node_rules::{ClusterTime, Outcome, Rejection, RequestId, View, ViewFault, rows};

@@ -1,6 +1,6 @@
 //! A request after validation and before encryption: parsed ids and plaintext content.
 
-use super::content::{DemographicsContent, DirectoryContent};
+use super::content::{DemographicsContent, DirectoryContent, Profile};
 use minicbor::{Decode, Encode};
 use plantao_node_rules::clinic::agenda::Slot;
 use plantao_node_rules::clinic::audit::Object;
@@ -232,7 +232,7 @@ pub enum Draft {
     Plain(#[n(0)] Command),
     /// An invitation. Its id and its encrypted profile are derived from the profile.
     #[n(16)]
-    Invite(#[n(0)] people::InvitePerson, #[n(1)] crate::pipeline::profiles::Profile),
+    Invite(#[n(0)] people::InvitePerson, #[n(1)] Profile),
     /// A change of a person, and their new name if there is one.
     #[n(17)]
     AmendPerson(#[n(0)] people::AmendPerson, #[n(1)] Option<String>),

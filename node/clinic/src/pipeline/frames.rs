@@ -3,7 +3,7 @@
 use super::content;
 use super::content::{DemographicsContent, DirectoryContent, SCHEMA};
 use crate::pipeline::content::{ImageContent, ImageDigests};
-use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::{Error, Requests};
 use plantao_node_rules::command::Sealed;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{ImageRow, KeyOwner};

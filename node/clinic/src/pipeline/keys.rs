@@ -1,6 +1,6 @@
 //! Reads wrapped data keys from the rows and unwraps them with the keyring.
 
-use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::{Error, Requests};
 use plantao_node_rules::rows::{KeyOwner, WrappedKey};
 use plantao_node_rules::{View, ViewFault, rows};
 use plantao_node_store::crypto::{DataKey, KeyError, Keyring};

@@ -1,5 +1,13 @@
-//! What all requests share: the rows or their forecast, keys and encryption, rights, the audited read, and the proposal.
-//! The modules here import no feature.
+//! The request layer, between the services and the log. It checks permissions, encrypts and decrypts content, and records reads
+//! for the audit trail.
+//!
+//! ```text
+//! write: Draft ─► rights ─► encrypt ─► Envelope ─► forward to the leader ─► Outcome
+//!        a unit that is cut off: Draft ─► forecast ─► outbox (`outbox`)
+//! read:  rights ─► read index or staleness ─► rows ─► note in the journal (synced) ─► decrypt ─► answer
+//! ```
+//! [`Requests`] has the steps that all features share, and each feature adds a handle of its own.
+//! No service writes a row, and none reads encrypted bytes. The modules here import no feature.
 
 pub(super) mod batch;
 pub mod board;
@@ -13,7 +21,6 @@ pub mod deadline;
 pub(super) mod draft;
 pub(super) mod error;
 pub(crate) mod frames;
-pub mod handle;
 pub(crate) mod index;
 pub mod keys;
 pub(super) mod node_proposals;
@@ -22,3 +29,246 @@ pub mod provisional;
 pub(super) mod read;
 pub(super) mod roles;
 pub(super) mod write;
+
+pub use caller::Caller;
+pub use content::{DemographicsContent, DirectoryContent, ImageContent, ImageDigests};
+pub use draft::Draft;
+pub use error::Error;
+pub use node_proposals::{node_actor, node_envelope, propose_as_node, submit_reads};
+pub use read::{Consistency, DecryptedPatient, DecryptedRecord, ReadPosition};
+pub use write::{DeadlineTimes, RequestHeader, WriteResult};
+
+use crate::journal::Journal;
+use crate::pipeline::index::SearchIndex;
+use crate::pipeline::provisional::Outbox;
+use crate::pipeline::provisional::forecast::ForecastView;
+use plantao_net::identity::{Identity, Kind, Scope};
+use plantao_node_base::clock::SharedClock;
+use plantao_node_base::entropy::SharedEntropy;
+use plantao_node_raft::consensus::{Consensus, Forwarder};
+use plantao_node_rules::clinic::audit::{Action, Module};
+use plantao_node_rules::cluster::NodeRow;
+use plantao_node_rules::engine::access::{AccessDecision, check_access};
+use plantao_node_rules::security::dpo::AffectedScope;
+use plantao_node_rules::{Actor, ActorId, NodeId, PatientId, Role, UnitId, rows};
+use plantao_node_store::crypto::Keyring;
+use plantao_node_store::storage::state::StateStore;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
+
+/// How long one request may take inside this node.
+pub const REQUEST_TIME_MAX: Duration = Duration::from_secs(10);
+const CHECKS_AT_ONCE: usize = 2;
+
+/// The components that the request layer uses.
+pub struct RequestsDependencies {
+    pub node: NodeId,
+    pub consensus: Consensus,
+    /// Forwards proposals to the leader.
+    pub forwarder: Forwarder,
+    pub state: Arc<dyn StateStore>,
+    pub keyring: Arc<Keyring>,
+    /// Records reads until they reach the audit trail.
+    pub journal: Journal,
+    pub clock: SharedClock,
+    pub entropy: SharedEntropy,
+    /// Limit on concurrent requests.
+    pub requests_max: usize,
+    /// See `PeopleSettings`.
+    pub treats_within: Duration,
+    pub outbox: Outbox,
+}
+
+/// The actor of a read, and the log position that its answer reflects.
+pub type ReadContext = (Actor, ReadPosition);
+
+/// A handle to the request layer. Cheap to clone. It sees the node's rows, or a forecast: see [`Requests::with_view_for`].
+#[derive(Clone)]
+pub struct Requests(pub(crate) Arc<Inner>, pub(crate) Option<ForecastView>);
+
+pub struct Inner {
+    pub(crate) parts: RequestsDependencies,
+    pub(crate) permits: Semaphore,
+    pub(crate) index: SearchIndex,
+    pub(crate) decided_requests: clock_ahead::DecidedRequestsCache,
+    pub(crate) sessions: SignInState,
+    pub(crate) affected: AffectedListCache,
+}
+
+/// The sign-in state that one node keeps in memory.
+pub(crate) struct SignInState {
+    pub(crate) checks: Arc<Semaphore>,
+    /// Failed attempts while cut off. The map has at most one entry for each person with a session.
+    pub(crate) cut_off_tries: Mutex<BTreeMap<ActorId, (u32, Instant)>>,
+}
+
+impl Default for SignInState {
+    fn default() -> Self {
+        Self { checks: Arc::new(Semaphore::new(CHECKS_AT_ONCE)), cut_off_tries: Mutex::default() }
+    }
+}
+
+/// The rest of the list of affected patients that is being read page by page.
+#[derive(Default)]
+pub(crate) struct AffectedListCache(pub(crate) Mutex<Option<RestOfList>>);
+
+pub(crate) struct RestOfList {
+    pub(crate) scope: AffectedScope,
+    pub(crate) after: Option<PatientId>,
+    /// The last audit trail entry that the list reflects.
+    pub(crate) seen: u64,
+    pub(crate) patients: BTreeSet<PatientId>,
+}
+
+/// Declares a feature's handle. It borrows a [`Requests`] and dereferences to it, so the feature's methods can use the shared
+/// ones, while a module that uses the feature must import it.
+macro_rules! handle {
+    ($(#[$comment:meta])* $visibility:vis struct $name:ident;) => {
+        $(#[$comment])*
+        $visibility struct $name<'a> {
+            requests: &'a $crate::pipeline::Requests,
+        }
+
+        impl<'a> $name<'a> {
+            $visibility const fn new(requests: &'a $crate::pipeline::Requests) -> Self {
+                Self { requests }
+            }
+        }
+
+        impl std::ops::Deref for $name<'_> {
+            type Target = $crate::pipeline::Requests;
+
+            fn deref(&self) -> &Self::Target {
+                self.requests
+            }
+        }
+    };
+}
+pub(crate) use handle;
+
+impl Requests {
+    pub fn new(parts: RequestsDependencies) -> Self {
+        let permits = Semaphore::new(parts.requests_max);
+        let inner = Inner {
+            parts,
+            permits,
+            index: SearchIndex::default(),
+            sessions: SignInState::default(),
+            affected: AffectedListCache::default(),
+            decided_requests: clock_ahead::DecidedRequestsCache::default(),
+        };
+        Self(Arc::new(inner), None)
+    }
+
+    pub fn node(&self) -> NodeId {
+        self.0.parts.node
+    }
+
+    /// Returns the committed state, without provisional work. A read for a caller uses [`Requests::view`].
+    pub fn state(&self) -> &Arc<dyn StateStore> {
+        &self.0.parts.state
+    }
+
+    pub fn consensus(&self) -> &Consensus {
+        &self.0.parts.consensus
+    }
+
+    /// The journal of reads.
+    pub fn journal(&self) -> &Journal {
+        &self.0.parts.journal
+    }
+
+    pub fn keyring(&self) -> &Arc<Keyring> {
+        &self.0.parts.keyring
+    }
+
+    pub fn clock(&self) -> &SharedClock {
+        &self.0.parts.clock
+    }
+
+    pub(crate) fn acquire_permit(&self) -> Result<tokio::sync::SemaphorePermit<'_>, Error> {
+        self.0.permits.try_acquire().map_err(|_| Error::Busy)
+    }
+
+    /// Returns the actor for a certificate's identity. If the certificate is limited to one unit, that unit must be registered.
+    ///
+    /// # Errors
+    /// The unit is not known on this node.
+    pub fn actor(&self, identity: &Identity) -> Result<Actor, Error> {
+        let Identity::Unit { unit: scope, kind, .. } = identity else {
+            return Ok(node_actor(identity));
+        };
+        let id = ActorId::from_bytes(identity.actor_id());
+        let unit = match scope {
+            Scope::Cluster => None,
+            Scope::Unit(slug) => Some(self.unit_of(slug.as_str())?),
+        };
+        Ok(Actor { id, role: role_of(*kind).ok_or(Error::Denied)?, unit, via_program: None })
+    }
+
+    /// Returns the actor if it may administer the cluster, for example to switch over or to admit nodes.
+    ///
+    /// # Errors
+    /// [`Error::Denied`] for everybody else.
+    pub fn operator(&self, identity: &Identity) -> Result<Actor, Error> {
+        let actor = self.actor(identity).map_err(|error| match error {
+            // The caller is a manager of a unit that this node does not know yet, which gives no operator permission.
+            Error::UnknownUnit => Error::Denied,
+            other => other,
+        })?;
+        match check_access(&actor, Module::Cluster, Action::Amend, None) {
+            AccessDecision::Allowed => Ok(actor),
+            AccessDecision::Denied => Err(Error::Denied),
+        }
+    }
+
+    /// Returns the operators' leadership policy, as this node's rows have it.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn leadership_policy(&self) -> Result<plantao_node_rules::ops::leadership::LeadershipPolicy, Error> {
+        Ok(rows::leadership_policy(&*self.0.parts.state)?)
+    }
+
+    /// Returns the support contact that staff should call.
+    pub fn support_contact(&self) -> Result<String, Error> {
+        Ok(rows::mail(&*self.0.parts.state)?.contact)
+    }
+
+    /// Returns the cluster's format level as this node's rows have it. The real level may already be higher.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn level(&self) -> Result<u32, Error> {
+        Ok(plantao_node_rules::ops::upgrade::level(&*self.0.parts.state)?)
+    }
+
+    /// Returns every node that ever joined, as it described itself at that time.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn nodes(&self) -> Result<Vec<(NodeId, NodeRow)>, Error> {
+        Ok(rows::every_node(&*self.0.parts.state)?)
+    }
+
+    pub(crate) fn unit_of(&self, slug: &str) -> Result<UnitId, Error> {
+        rows::unit_by_slug(&*self.0.parts.state, slug)?.ok_or(Error::UnknownUnit)
+    }
+}
+
+pub fn role_of(kind: Kind) -> Option<Role> {
+    Some(match kind {
+        Kind::Web => return None,
+        Kind::Reception => Role::Reception,
+        Kind::Clinician => Role::Clinician,
+        Kind::Finance => Role::Finance,
+        Kind::Manager => Role::Manager,
+        Kind::Operator => Role::Operator,
+        Kind::Auditor => Role::Auditor,
+        Kind::Dpo => Role::Dpo,
+        Kind::Integration => Role::Integration,
+    })
+}

@@ -2,7 +2,7 @@
 
 use super::write::{RequestHeader, WriteResult, envelope};
 use crate::journal::{Journal, JournalError};
-use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::{Error, Requests};
 use plantao_net::identity::Identity;
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_rules::clinic::audit::NoteReads;

@@ -1,10 +1,10 @@
 //! Encrypts the profiles of people and programs, and finds the name of an actor.
 
-use super::handle::Error;
+use super::Error;
 use crate::pipeline::content;
-use crate::pipeline::content::former_names::FormerNames;
+pub use crate::pipeline::content::Profile;
 use crate::pipeline::frames::Binding;
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 use minicbor::{Decode, Encode};
 use plantao_net::identity::Identity;
 use plantao_node_rules::rows::PersonRow;
@@ -15,18 +15,6 @@ use zeroize::Zeroizing;
 
 /// A person has two encrypted parts. Each part's number serves as the version in its encryption binding.
 pub(crate) const PROFILE: u32 = 1;
-
-/// A person's login and name.
-#[derive(Clone, Default, Encode, Decode)]
-pub struct Profile {
-    #[n(0)]
-    pub login: String,
-    #[n(1)]
-    pub name: String,
-    /// Stored from format level 5 on.
-    #[n(2)]
-    pub former_names: FormerNames,
-}
 
 /// Logins and names of certificates, by actor id. An author for whom the cluster has neither is missing.
 pub type Authors = BTreeMap<ActorId, String>;

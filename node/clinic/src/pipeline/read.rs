@@ -4,9 +4,9 @@
 use super::content::{DemographicsContent, DirectoryContent};
 use crate::journal::ReadEvent;
 use crate::pipeline::deadline;
-use crate::pipeline::handle::{Error, REQUEST_TIME_MAX, Requests, WriteResult};
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::provisional::time_limit::OutagePhase;
+use crate::pipeline::{Error, REQUEST_TIME_MAX, Requests, WriteResult};
 use futures_util::future::BoxFuture;
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::base::view::Order;

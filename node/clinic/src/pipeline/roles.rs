@@ -4,7 +4,7 @@
 //! A call begins in the person's first role by use (`Duties::roles_by_precedence`). Where that role lacks a right, the node tries
 //! the next one.
 
-use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::{Error, Requests};
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::engine::access::{RightScope, scope};
 use plantao_node_rules::{Actor, Envelope, Role, has_permission, rows};

@@ -1,7 +1,7 @@
 //! Proposes a write, and returns the outcome that all nodes agree on. `crate::calls` prepares a caller's write.
 
 use crate::pipeline::deadline;
-use crate::pipeline::handle::{DeadlineTimes, Error, REQUEST_TIME_MAX, Requests};
+use crate::pipeline::{Error, REQUEST_TIME_MAX, Requests};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use plantao_node_raft::consensus::ForwardError;
@@ -20,6 +20,15 @@ pub struct RequestHeader {
     pub request_id: RequestId,
     /// The last instant at which the request may be applied.
     pub not_after: ClusterTime,
+}
+
+/// The two times that explain a rejection for a time limit.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct DeadlineTimes {
+    /// The request's limit.
+    pub not_after: ClusterTime,
+    /// The time according to the cluster's clocks.
+    pub now: ClusterTime,
 }
 
 /// A decided request.

@@ -2,9 +2,9 @@
 
 use super::Privacy;
 use crate::patients::PatientRegistry;
-use crate::pipeline::handle::{DemographicsContent, Error, RestOfList};
 use crate::pipeline::profiles::{Profiles, short_name};
 use crate::pipeline::read::readable_registrations;
+use crate::pipeline::{DemographicsContent, Error, RestOfList};
 use futures_util::future::try_join_all;
 use minicbor::bytes::ByteVec;
 use plantao_net::identity::Identity;

@@ -8,12 +8,12 @@ pub mod patient_copy;
 pub(super) mod recovery_key;
 pub mod service;
 
-use super::pipeline::handle::Error;
+use super::pipeline::Error;
 use crate::drafts::commands::HOLD_VERSION;
 use crate::patients::PatientRegistry;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::frames::patient_binding;
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 use plantao_client::Id;
 use plantao_net::archive::{ErasedKey, ErasureList, PublicKey};
 use plantao_node_base::work::blocking;

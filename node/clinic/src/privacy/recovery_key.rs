@@ -2,7 +2,7 @@
 //! response to the operator who asked.
 
 use super::Privacy;
-use crate::pipeline::handle::{Error, WriteResult};
+use crate::pipeline::{Error, WriteResult};
 use plantao_net::archive::PublicKey;
 use plantao_node_base::work::blocking;
 use plantao_node_rules::clinic::people::{AccessChange, ManagePerson};

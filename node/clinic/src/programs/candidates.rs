@@ -3,8 +3,8 @@
 use super::selection::{Bookings, ResourceType, SearchToken, SelectionCursor};
 use crate::calls::reach::bookings_of;
 use crate::drafts::search_tokens::SearchTokens;
-use crate::pipeline::handle::{Error, Requests};
 use crate::pipeline::read::{all_pages, page_across_registrations, readable_registrations};
+use crate::pipeline::{Error, Requests};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::base::view::Order::Ascending;
 use plantao_node_rules::clinic::agenda::{Block, blocks};

@@ -4,7 +4,7 @@
 use super::candidates::{BATCH_ROWS, Candidate, CandidateBatch, chart};
 use super::selection::{ResourceType, SelectionCursor};
 use crate::drafts::search_tokens::SearchTokens;
-use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::{Error, Requests};
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object};
 use plantao_node_rules::rows::{AuditStart, PAGE_ROWS_MAX};
 use plantao_node_rules::{Actor, ClusterTime, View, ViewFault, rows};

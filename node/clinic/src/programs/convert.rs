@@ -6,7 +6,7 @@ use super::{ProgramDetails, Programs};
 use crate::grpc::convert::{Checked, invalid, optional, role, unit_id, wire};
 use crate::grpc::credentials::digest;
 use crate::grpc::validate::line;
-use crate::pipeline::handle::{Draft, Requests, role_of};
+use crate::pipeline::{Draft, Requests, role_of};
 use crate::privacy::service::convert_duties::known_country;
 use plantao_node_rules::Command;
 use plantao_node_rules::clinic::people::programs::{ManageProgram, ProgramGrant, ProgramStep};

@@ -10,7 +10,7 @@ use crate::grpc::convert::{Checked, invalid, optional, parse_id_bytes, patient_i
 use crate::grpc::validate::{NAME_CHARS_MAX, line};
 use crate::images::convert::wire_image_with_details;
 use crate::patients;
-use crate::pipeline::handle::Requests;
+use crate::pipeline::Requests;
 use crate::records;
 use plantao_node_rules::{AppointmentId, ClusterTime, ConsentId, ImageId, Interval, UnitId};
 use plantao_proto::public::v1;

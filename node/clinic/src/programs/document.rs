@@ -1,8 +1,8 @@
 //! Parses the few fields of a stored document that a node needs to filter before it audits. Any other shape yields no fields.
 
 use super::selection::{Chart, Patients, ResourceType, SearchToken};
+use crate::pipeline::DemographicsContent;
 use crate::pipeline::content::documents::identifiers;
-use crate::pipeline::handle::DemographicsContent;
 use plantao_net::normalize::fold;
 use plantao_net::time::{format_rfc3339, parse_rfc3339};
 use plantao_proto::fhir::RECORD_TYPES;

@@ -22,8 +22,8 @@ pub use selection::{
 
 use crate::calls::Calls;
 use crate::pipeline::caller::Token;
-use crate::pipeline::handle::{Caller, Error, handle};
 use crate::pipeline::profiles::{PROFILE, Profile, Profiles};
+use crate::pipeline::{Caller, Error, handle};
 use plantao_net::normalize::fold;
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::clinic::people::oversees;

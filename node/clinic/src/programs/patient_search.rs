@@ -2,7 +2,7 @@
 
 use super::Programs;
 use crate::patients::PatientRegistry;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::pipeline::index::criterion::{Criterion, Spelling};
 use crate::pipeline::index::names::Name;
 use crate::programs::Patients;

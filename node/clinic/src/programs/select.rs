@@ -13,7 +13,7 @@ use crate::drafts::search_tokens::SearchTokens;
 use crate::outbox::OutboxRequests;
 use crate::outbox::gaps::Gap;
 use crate::patients::PatientRegistry;
-use crate::pipeline::handle::{Error, ImageContent};
+use crate::pipeline::{Error, ImageContent};
 use crate::records::Records;
 use futures_util::future::{BoxFuture, try_join_all};
 use plantao_node_base::work::blocking;

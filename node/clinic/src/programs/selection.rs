@@ -1,7 +1,7 @@
 //! The queries that a program can send, and their results. `programs.proto` explains the fields.
 
 use crate::outbox::gaps::Gap;
-use crate::pipeline::handle::{DecryptedPatient, DecryptedRecord, ImageContent};
+use crate::pipeline::{DecryptedPatient, DecryptedRecord, ImageContent};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::agenda::Block;
 use plantao_node_rules::clinic::audit::{Module, Object};

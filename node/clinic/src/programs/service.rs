@@ -4,7 +4,7 @@ use super::{Programs, convert_selections};
 use crate::calls::Calls;
 use crate::grpc::credentials::token;
 use crate::grpc::{PublicServices, caller, caller_allowing_token, convert, to_status};
-use crate::pipeline::handle::{Caller, Consistency, Error};
+use crate::pipeline::{Caller, Consistency, Error};
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
 use prost::Message as _;

@@ -10,7 +10,7 @@ use super::{Programs, candidates};
 use crate::calls::reach::{ObjectFacts, may_have_copy, reaches};
 use crate::drafts::search_tokens::SearchTokens;
 use crate::outbox::gaps::Gap;
-use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::{Error, Requests};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::{Actor, ClusterTime, ImageId, PatientId, Role};
 use std::collections::btree_map::Entry;

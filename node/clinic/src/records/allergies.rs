@@ -5,15 +5,15 @@
 use super::Records;
 use crate::outbox::PendingWarnings;
 use crate::outbox::gaps::Gap;
-use crate::pipeline::handle::{DecryptedRecord, Error};
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::read::{all_pages, readable_registrations};
+use crate::pipeline::{DecryptedRecord, Error};
 use plantao_client::clinical::Allergy;
 use plantao_node_rules::base::view::Order::Ascending;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::imports::ImportSubject;
 use plantao_node_rules::clinic::wrong_merge::is_separated_since;
-use plantao_node_rules::rows::PAGE_ROWS_MAX;
+use plantao_node_rules::rows::{PAGE_ROWS_MAX, RecordCursor, RecordRow};
 use plantao_node_rules::{Actor, ClusterTime, PatientId, RecordId, Role, rows};
 use plantao_proto::fhir::ALLERGY;
 
@@ -118,7 +118,7 @@ impl Records<'_> {
         let (view, mut found) = (self.view(), Vec::new());
         for registration in readable_registrations(view, patient)? {
             let page = |after| rows::records_of_patient(view, registration, None, Ascending, after, PAGE_ROWS_MAX);
-            for (id, row) in all_pages(page, super::chart::cursor)?.into_iter().filter(|(_, row)| row.kind == ALLERGY) {
+            for (id, row) in all_pages(page, cursor)?.into_iter().filter(|(_, row)| row.kind == ALLERGY) {
                 let mut open = self.decrypt_current(id, row)?;
                 let mut says = Allergy::of(&std::mem::take(&mut open.document));
                 // If a program has overwritten an allergy with a denial, the record counts as an ended allergy.
@@ -133,4 +133,8 @@ impl Records<'_> {
         }
         Ok(found)
     }
+}
+
+pub(super) fn cursor((id, row): &(RecordId, RecordRow)) -> RecordCursor {
+    RecordCursor { authored_at: row.authored_at, record: *id }
 }

@@ -5,11 +5,11 @@
 use super::Records;
 use crate::outbox::gaps::Gap;
 use crate::outbox::{OutboxRequests, PendingWarnings};
-use crate::pipeline::handle::{DecryptedRecord, Error};
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::read::readable_registrations;
-use crate::records::allergies::{AllergyDenial, DuplicateAllergy};
+use crate::pipeline::{DecryptedRecord, Error};
+use crate::records::allergies::{AllergyDenial, DuplicateAllergy, cursor};
 use crate::records::held::DecryptedHeldItem;
 use futures_util::future::try_join_all;
 use plantao_client::clinical::Allergy;
@@ -167,8 +167,4 @@ impl Records<'_> {
         });
         Ok(named.collect())
     }
-}
-
-pub(super) fn cursor((id, row): &(RecordId, RecordRow)) -> RecordCursor {
-    RecordCursor { authored_at: row.authored_at, record: *id }
 }

@@ -5,8 +5,8 @@ use crate::grpc::convert::{
     Checked, gaps, invalid, page_token, parse_page_token, patient_id, record_id, time, unit_id, wire,
 };
 use crate::grpc::validate::{REASON_CHARS_MAX, document, line};
-use crate::pipeline::handle::{Draft, Requests};
 use crate::pipeline::read::DecryptedRecord;
+use crate::pipeline::{Draft, Requests};
 use crate::records::allergies::AllergyDenial;
 use crate::records::chart::{Chart, ChartRecord};
 use crate::records::held::DecryptedHeldItem;

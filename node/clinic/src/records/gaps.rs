@@ -4,7 +4,7 @@ use super::Records;
 use crate::outbox::gaps::Gap;
 use crate::outbox::{OutboxRequests, PendingWarnings};
 use crate::patients::PatientRegistry;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use plantao_node_rules::PatientId;
 use plantao_node_rules::clinic::wrong_merge::wrong_merge_since;
 use plantao_node_rules::rows::{HeldKey, HeldReason, HeldRow};

@@ -1,7 +1,7 @@
 //! Reads the items that imports hold back from a patient's chart.
 
 use super::Records;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::pipeline::read::{all_pages, readable_registrations};
 use plantao_node_rules::rows::{HeldKey, HeldReason, HeldRecord, HeldRow, PAGE_ROWS_MAX};
 use plantao_node_rules::{ClusterTime, PatientId, UnitId, rows};

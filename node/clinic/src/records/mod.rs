@@ -8,7 +8,7 @@ pub(crate) mod held;
 mod read;
 mod service;
 
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 
 handle! {
     /// Reads records and charts.

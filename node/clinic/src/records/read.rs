@@ -2,8 +2,8 @@
 
 use super::Records;
 use crate::calls::Calls;
-use crate::pipeline::handle::{Caller, Error};
 use crate::pipeline::read::{Consistency, DecryptedRecord, ReadPosition, page_across_registrations, shown};
+use crate::pipeline::{Caller, Error};
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};

@@ -2,7 +2,7 @@
 
 use super::{Records, convert};
 use crate::grpc::{PublicServices, caller, convert as common, to_status};
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::pipeline::profiles::Profiles;
 use crate::writes;
 use futures_util::{Stream, StreamExt, stream};

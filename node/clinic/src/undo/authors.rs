@@ -7,8 +7,8 @@
 //! ```
 
 use super::{Undo, changed_objects};
-use crate::pipeline::handle::{Error, role_of};
 use crate::pipeline::profiles::{PROFILE, Profile, Profiles, certificates};
+use crate::pipeline::{Error, role_of};
 use crate::scan::scan_rows;
 use plantao_client::Id;
 use plantao_net::identity::{Identity, Scope};

@@ -8,7 +8,7 @@
 //! ```
 
 use super::scope::UndoScope;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object};
 use plantao_node_rules::rows::{AgendaCursor, AgendaFilter, AgendaOwner, PAGE_ROWS_MAX, RecordCursor};

@@ -8,7 +8,7 @@ use super::plan::{
 use super::scope::UndoScope;
 use super::{Undo, bookings, changed_objects};
 use crate::drafts::hidden_fields::HiddenFields;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
 use plantao_node_rules::engine::access;
@@ -130,7 +130,7 @@ impl Undo<'_> {
         &self,
         id: PatientId,
         version: u32,
-    ) -> Result<crate::pipeline::handle::DemographicsContent, Error> {
+    ) -> Result<crate::pipeline::DemographicsContent, Error> {
         let row = rows::patient_version(&**self.state(), id, version)?.ok_or(Error::Damaged)?;
         self.decrypt_demographics(id, version, &row.content)
     }

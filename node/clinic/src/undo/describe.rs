@@ -1,7 +1,7 @@
 //! Gives a caller the facts needed for a plan: the authors whom a name means, and the units whose time zones apply.
 
 use super::{Undo, UndoScope};
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::scan::scan_rows;
 use plantao_node_rules::rows::{UnitRow, prefix};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, PatientId, UnitId, rows};

@@ -1,8 +1,8 @@
 //! The versions of one booking, with the reasons for its changes.
 
 use super::Undo;
+use crate::pipeline::Error;
 use crate::pipeline::frames::Binding;
-use crate::pipeline::handle::Error;
 use crate::pipeline::read::sees_agenda_texts;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::engine::access::{AccessDecision, check_access};

@@ -27,10 +27,10 @@ pub use history::{BookingHistory, BookingVersion};
 pub use plan::{BookingState, DeniedObjects, PlanItem, UndoObstacle, UndoPlan, UndoStep, UndoSubject};
 pub use scope::UndoScope;
 
-use super::pipeline::handle::Error;
+use super::pipeline::Error;
 use crate::patients::PatientRegistry;
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::engine::access;

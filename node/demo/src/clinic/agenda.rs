@@ -1,14 +1,14 @@
 //! Today in the invented clinic: a full agenda in two units, and something to do for each login.
 //! The demonstration's people write it through their own sessions, so the charts and histories name them.
 
-use super::charts;
+use super::{Unit, charts};
 use anyhow::Context as _;
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
 use futures_util::future::try_join_all;
 use plantao_client::error::CODE_SLOT_TAKEN;
 use plantao_client::services::LINEARIZABLE;
-use plantao_client::{Cluster, Id, id_for_label};
+use plantao_client::{Id, id_for_label};
 use plantao_net::id::LabelKind;
 use plantao_net::time::{ZONE_DEFAULT, find_zone};
 use plantao_proto::public::v1::{self, AppointmentState};
@@ -18,15 +18,6 @@ const HOURS: [i8; 9] = [8, 9, 10, 11, 13, 14, 15, 16, 17];
 const SERVICES: [(&str, i64); 5] =
     [("Laser", 60), ("Avaliação", 30), ("Toxina botulínica", 45), ("Retorno", 30), ("Peeling", 45)];
 pub(super) const WAITING: &str = "Débora Sant'Anna";
-
-/// The signed-in people of one unit.
-pub(crate) struct Unit {
-    pub(crate) slug: &'static str,
-    pub(crate) id: Id,
-    pub(super) reception: Cluster,
-    /// The professional in the first column of the unit's agenda.
-    pub(super) clinician: Cluster,
-}
 
 /// Fills today. A second start on the same day changes nothing.
 pub(crate) async fn fill(centro: &Unit, jardins: &Unit) -> anyhow::Result<()> {

@@ -1,7 +1,6 @@
 //! Fills the charts of today's patients in the demo with notes, allergies, photographs and a PDF.
 
-use super::agenda::Unit;
-use super::samples;
+use super::{Unit, samples};
 use plantao_client::Id;
 use plantao_client::clinical::{NO_KNOWN_ALLERGY, SNOMED};
 use plantao_client::images::{NewDocument, NewImage, PutOptions, upload_id};

@@ -6,3 +6,14 @@ mod fhir;
 pub(crate) mod people;
 mod privacy;
 pub(crate) mod samples;
+
+use plantao_client::{Cluster, Id};
+
+/// The signed-in people of one unit.
+pub(crate) struct Unit {
+    pub(crate) slug: &'static str,
+    pub(crate) id: Id,
+    reception: Cluster,
+    /// The professional in the first column of the unit's agenda.
+    clinician: Cluster,
+}

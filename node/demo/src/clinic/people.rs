@@ -1,8 +1,8 @@
 //! The invented people of the demonstration, and what each of them can try.
 
-use super::agenda;
-use super::agenda::{Unit, WAITING};
+use super::agenda::WAITING;
 use super::fhir::Sandbox;
+use super::{Unit, agenda};
 use crate::printer::Printer;
 use anyhow::Context as _;
 use plantao_client::services::{Acting, LINEARIZABLE};

@@ -176,7 +176,7 @@ impl Dashboard {
             guide: &Guide = &self.guide,
             password: &str = PASSWORD,
             code: &str = CODE,
-            has_browser: bool = super::server::chromium().is_some(),
+            has_browser: bool = super::chromium().is_some(),
         }
     }
 

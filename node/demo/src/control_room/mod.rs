@@ -24,6 +24,7 @@ use plantao_node_local::local_cluster::{LocalCluster, Node};
 use plantao_text::Phrase;
 use rustix::process::{Pid, Signal, kill_process};
 use std::net::Ipv4Addr;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::net::TcpListener;
@@ -159,4 +160,12 @@ impl ControlRoom {
 pub(super) fn signal(node: &Node, signal: Signal) -> anyhow::Result<()> {
     let pid = node.pid().and_then(|pid| Pid::from_raw(pid.try_into().ok()?)).context("the node is not running")?;
     Ok(kill_process(pid, signal)?)
+}
+
+const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
+
+fn chromium() -> Option<PathBuf> {
+    std::env::split_paths(&std::env::var_os("PATH")?)
+        .flat_map(|folder| BROWSERS.map(|name| folder.join(name)))
+        .find(|it| it.is_file())
 }

@@ -2,11 +2,11 @@
 //! button.
 
 use super::board::Dashboard;
+use super::chromium;
 use hyper::body::Incoming;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
-use std::path::PathBuf;
 use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,7 +18,6 @@ const CONNECTIONS_MAX: usize = 64;
 const REQUEST_TIME_MAX: Duration = Duration::from_secs(10);
 /// A browser without a display ends within this time.
 const BROWSER_FAILS_WITHIN: Duration = Duration::from_secs(3);
-const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
 const POLICY: &str = "default-src 'self'; frame-ancestors 'none'; form-action 'none'; base-uri 'none'";
 const FILES: [(&str, &str, &str); 6] = [
     ("/", "text/html", include_str!("room.html")),
@@ -103,10 +102,4 @@ async fn press(board: &Dashboard, path: &str) -> Option<bool> {
             Some(board.queue_order(Some((serde_json::from_value(fault.into()).ok()?, at.parse().ok()?))))
         }
     }
-}
-
-pub(super) fn chromium() -> Option<PathBuf> {
-    std::env::split_paths(&std::env::var_os("PATH")?)
-        .flat_map(|folder| BROWSERS.map(|name| folder.join(name)))
-        .find(|it| it.is_file())
 }

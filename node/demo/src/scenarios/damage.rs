@@ -1,7 +1,7 @@
 //! The demo scenarios in which one unit loses its chunk directory or has bits flipped in chunk files. No other part of the demo
 //! touches a node's files; this part does because it simulates a broken disk.
 
-use super::images::{ImageOutput, all_images};
+use super::{ImageOutput, all_images};
 use crate::figures::{Damage, millis};
 use crate::name;
 use anyhow::Context;

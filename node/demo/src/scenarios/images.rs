@@ -1,10 +1,10 @@
 //! The demo's image scenarios: every image is read back from every unit, every image gets its off-site copy, and an upload
 //! survives the loss of the node that receives it.
 
-use super::{damage, sequence};
+use super::{ImageOutput, all_images, damage};
 use crate::figures::{Figures, ImageFigures, InterruptedUpload, millis};
 use crate::name;
-use crate::printer::Printer;
+use crate::printer::{Printer, issues};
 use anyhow::Context;
 use bytes::Bytes;
 use futures_util::TryStreamExt;
@@ -25,14 +25,6 @@ const LARGE_BYTES: usize = (48 << 20) + 12_345;
 /// The time allowed for all off-site copies, on a computer where all nodes share one disk.
 const OFF_SITE_MAX: Duration = Duration::from_secs(300);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-
-/// The output of the image scenarios: they print through `printer` and record their figures here.
-pub(super) struct ImageOutput<'a> {
-    /// The image figures, which are added to `figures` only after the last image scenario.
-    pub(crate) found: ImageFigures,
-    pub(crate) figures: &'a mut Figures,
-    pub(crate) printer: &'a Printer,
-}
 
 /// Runs the image scenarios and prints their results.
 pub(crate) async fn run_scenario(
@@ -78,25 +70,12 @@ async fn read_back(
             size = size(lang, report.bytes)
         );
         printer.detail(&printer.timed(&text, Duration::from_millis(report.elapsed_ms)));
-        sequence::issues(&report.issues, printer);
+        issues(&report.issues, printer);
         let holds = report.all_identical() && report.identical == imported;
         output.figures.claim("images_read_back", holds, text);
         output.found.read_back.insert(node.name().to_owned(), report);
     }
     Ok(())
-}
-
-/// Lists all images of the cluster.
-pub(super) async fn all_images(client: &Cluster) -> anyhow::Result<Vec<v1::Image>> {
-    let read = Some(LINEARIZABLE);
-    let patients: Vec<_> = client.patients(v1::ListPatientsRequest { read, page: None }).try_collect().await?;
-    let mut all = Vec::new();
-    for patient in patients {
-        let request = v1::ListImagesRequest { read, patient_id: patient.id, newest_first: false, page: None };
-        let images: Vec<v1::Image> = client.images(request).try_collect().await?;
-        all.extend(images);
-    }
-    Ok(all)
 }
 
 async fn check_off_site_copies(client: &Cluster, imported: u64, output: &mut ImageOutput<'_>) -> anyhow::Result<()> {

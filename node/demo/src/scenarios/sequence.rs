@@ -3,14 +3,12 @@
 
 use super::{images, proof};
 use crate::figures::{DigestFigures, Failover, Fault, Figures, LoadFigures, hexadecimal, millis};
-use crate::printer::Printer;
+use crate::printer::{Printer, issues};
 use crate::{DemoOptions, EXIT_NOT_HELD, clinic, name, start};
 use anyhow::Context;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_import::{
-    ImportProgress, ImportReport, Importer, Issue, ItemCounts, OnProgress, read_back, submit_conflicting,
-};
+use plantao_import::{ImportProgress, ImportReport, Importer, ItemCounts, OnProgress, read_back, submit_conflicting};
 use plantao_import_read::Phase;
 use plantao_messages::{say, size};
 use plantao_node_local::local_cluster::checks::{check_acknowledged, find_overlaps};
@@ -38,9 +36,6 @@ const fn failover_max(timers: Timers) -> Duration {
 }
 /// The demo waits for this many acknowledged writes before and after each fault: one second of load.
 const WRITES_TO_CONFIRM: usize = 200;
-/// At most this many problems of an import are printed.
-const ISSUES_SHOWN: usize = 10;
-
 /// Runs all scenarios.
 pub(crate) async fn run_scenario(
     options: &DemoOptions,
@@ -215,17 +210,6 @@ async fn import_once(
         printer.detail(&say!(printer.lang, "demo-import-stopped", why = printer.reason(stopped)));
     }
     Ok(report)
-}
-
-/// Prints the line number and reason of each problem, never the line's content.
-pub(super) fn issues(issues: &[Issue], printer: &Printer) {
-    for issue in issues.iter().take(ISSUES_SHOWN) {
-        let code = issue.code.map(|code| format!(" (PLT-{code:04})")).unwrap_or_default();
-        printer.detail(&format!("{}:{}: {}{code}", issue.file, issue.line, printer.reason(&issue.why)));
-    }
-    if issues.len() > ISSUES_SHOWN {
-        printer.detail(&say!(printer.lang, "demo-more-issues", count = issues.len() - ISSUES_SHOWN));
-    }
 }
 
 fn counts(report: &ImportReport, printer: &Printer) -> String {

@@ -6,7 +6,7 @@ use super::drill::{DRILLS_READ_MAX, ScenarioResults, module_name};
 use crate::backup::copies::Backup;
 use bytes::Bytes;
 use plantao_node_clinic::images::maintenance::{ImagesReport, MissingChunks, MissingCursor};
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::{Error, Requests};
 pub(super) use plantao_node_rules::Actor;
 use plantao_node_rules::ops::backup::{
     CopyCheck, CopyContent, CopyEvent, CopyKind, CopyMedium, DrillRow, DrillScenario, DrillVerdict, GiveUpChunks,

@@ -3,7 +3,7 @@
 use crate::signals::finding::{Finding, first_explains_rest, kinds};
 use plantao_net::archive::{DAY_MS, is_bucket_url};
 use plantao_net::system::shell::shell_word;
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_rules::ops::backup::{CopyKind, CopyRow, records_checks, restored_at};
 use plantao_node_rules::{ClusterTime, CopyId, NodeId, View, rows};
 

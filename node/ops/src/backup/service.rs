@@ -13,7 +13,7 @@ use plantao_node_base::work;
 use plantao_node_clinic::grpc::convert::status as status_of;
 use plantao_node_clinic::images::convert::status as image_status;
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
-use plantao_node_clinic::pipeline::handle::{Error, Requests, node_actor};
+use plantao_node_clinic::pipeline::{Error, Requests, node_actor};
 use plantao_node_raft::transport::peer_identity;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::admin::v1;

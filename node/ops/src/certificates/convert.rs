@@ -2,7 +2,7 @@
 
 use crate::certificates::leases::lease_of;
 use plantao_node_clinic::grpc::convert::time;
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_rules::ops::certificates::{AdmitCertificate, Certificate, Lease, RevokeCertificates};
 use plantao_node_rules::{ClusterTime, Command, View, rows};
 use plantao_proto::admin::v1;

@@ -6,7 +6,7 @@
 
 use plantao_net::identity::{Identity, Kind};
 use plantao_net::transport::Leaf;
-use plantao_node_clinic::pipeline::handle::{Error, Requests, propose_as_node};
+use plantao_node_clinic::pipeline::{Error, Requests, propose_as_node};
 use plantao_node_raft::transport::{Admissions, TlsReloader};
 use plantao_node_rules::ops::certificates::{BATCH_MAX, Certificate, Lease, LeaseClock, NoteCertificateUse, Validity};
 use plantao_node_rules::{ClusterTime, Command, rows};

@@ -5,12 +5,14 @@
 use super::{convert, web_app_service};
 use crate::certificates::leases::FOLLOW_EVERY;
 use crate::operator::propose_for_operator;
+use plantao_net::identity::Kind;
 use plantao_net::pki::KeyRequest;
 use plantao_net::transport::CertificateId;
 use plantao_node_clinic::grpc::convert::status as status_of;
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_raft::transport::{InstallError, TlsReloader, peer_identity};
 use plantao_proto::admin::v1;
+use plantao_proto::public::v1::{FollowRootRequest, FollowRootResponse};
 use plantao_proto::refusal::coded_status;
 use plantao_proto::rpc;
 use plantao_text::error_chain_text;
@@ -212,5 +214,20 @@ impl rpc::admin::CertificateService for CertificateServices {
         self.authorize_operator(&request)?;
         self.mailboxes.deliver(request.into_inner())?;
         Ok(Response::new(v1::InstallPageCertificateResponse {}))
+    }
+}
+
+impl rpc::public::PageService for CertificateServices {
+    async fn follow_root(&self, request: Request<FollowRootRequest>) -> Result<Response<FollowRootResponse>, Status> {
+        let leaf = Arc::clone(&peer_identity(&request)?.leaf);
+        if leaf.identity.kind() != Some(Kind::Web) {
+            return Err(status_of(&Error::Denied));
+        }
+        let credentials = self.tls.client().credentials();
+        Ok(Response::new(FollowRootResponse {
+            certificate_pem: self.mailboxes.record_call(&leaf, request.into_inner())?,
+            roots: credentials.root_certificates().iter().map(|root| root.to_vec().into()).collect(),
+            root: credentials.issuing_root().map(|root| root.as_bytes().to_vec()).unwrap_or_default().into(),
+        }))
     }
 }

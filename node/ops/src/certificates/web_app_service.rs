@@ -6,21 +6,15 @@
 //! ```
 //! Nothing is stored. The CLI decides which requests it signs, and the web app checks what it receives.
 
-use super::service::CertificateServices;
-use plantao_net::identity::Kind;
 use plantao_net::transport::{Fingerprint, Leaf};
-use plantao_node_clinic::grpc::convert::status;
-use plantao_node_clinic::pipeline::handle::Error;
-use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1::{CallingPage, InstallPageCertificateRequest};
-use plantao_proto::public::v1::{FollowRootRequest, FollowRootResponse};
-use plantao_proto::rpc;
+use plantao_proto::public::v1::FollowRootRequest;
 use prost::Message as _;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
-use tonic::{Request, Response, Status};
+use tonic::Status;
 
 /// A mailbox expires this long after its web app's last call. A web app calls every two seconds.
 const MAILBOX_TTL: Duration = Duration::from_secs(10);
@@ -54,7 +48,7 @@ impl Mailboxes {
     }
 
     /// Records a web app's call, and returns the certificate that is waiting for that web app.
-    fn record_call(&self, leaf: &Leaf, request: FollowRootRequest) -> Result<String, Status> {
+    pub(super) fn record_call(&self, leaf: &Leaf, request: FollowRootRequest) -> Result<String, Status> {
         check_size(request.encoded_len())?;
         let web_app = CallingPage {
             identity: leaf.identity.to_string(),
@@ -82,19 +76,4 @@ impl Mailboxes {
 
 fn check_size(bytes: usize) -> Result<(), Status> {
     if bytes > MESSAGE_BYTES_MAX { Err(Status::invalid_argument("the message is larger than 16 KiB")) } else { Ok(()) }
-}
-
-impl rpc::public::PageService for CertificateServices {
-    async fn follow_root(&self, request: Request<FollowRootRequest>) -> Result<Response<FollowRootResponse>, Status> {
-        let leaf = Arc::clone(&peer_identity(&request)?.leaf);
-        if leaf.identity.kind() != Some(Kind::Web) {
-            return Err(status(&Error::Denied));
-        }
-        let credentials = self.tls.client().credentials();
-        Ok(Response::new(FollowRootResponse {
-            certificate_pem: self.mailboxes.record_call(&leaf, request.into_inner())?,
-            roots: credentials.root_certificates().iter().map(|root| root.to_vec().into()).collect(),
-            root: credentials.issuing_root().map(|root| root.as_bytes().to_vec()).unwrap_or_default().into(),
-        }))
-    }
 }

@@ -3,7 +3,7 @@
 use crate::health::diagnosis::node_role;
 use plantao_node_clinic::grpc::convert::refusal;
 use plantao_node_clinic::images::maintenance::ImagesReport;
-use plantao_node_clinic::pipeline::handle::WriteResult;
+use plantao_node_clinic::pipeline::WriteResult;
 use plantao_node_raft::consensus::MemberStatus;
 use plantao_node_rules::Outcome;
 use plantao_node_rules::cluster::NodeDescription;

@@ -4,7 +4,7 @@ use crate::health::about::NodeComponents;
 use crate::members::{Members, convert};
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_clinic::grpc::convert::status as status_of;
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;

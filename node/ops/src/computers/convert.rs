@@ -7,7 +7,7 @@ use plantao_node_clinic::directory::units;
 use plantao_node_clinic::grpc::convert;
 use plantao_node_clinic::grpc::convert::{Checked, wire};
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
-use plantao_node_clinic::pipeline::handle::{Draft, Error, ReadContext, Requests, WriteResult};
+use plantao_node_clinic::pipeline::{Draft, Error, ReadContext, Requests, WriteResult};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::security::computers::{
     AllowPruning, AskHandover, BackupStatus, ChangeComputer, CollectSecrets, ComputerBackupState, ComputerRow,

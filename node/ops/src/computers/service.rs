@@ -5,7 +5,7 @@ use crate::erasure::is_on_one_server;
 use plantao_node_clinic::calls::Calls;
 use plantao_node_clinic::grpc::{caller, convert, to_status};
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
-use plantao_node_clinic::pipeline::handle::{Draft, Error, Requests, WriteResult};
+use plantao_node_clinic::pipeline::{Draft, Error, Requests, WriteResult};
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
 use tonic::{Request, Response, Status};

@@ -5,7 +5,7 @@ pub(crate) use super::time_left::time_left_ms;
 use crate::erasure::exposure_ended_at;
 use crate::signals::finding::{Finding, first_explains_rest, kinds};
 use plantao_messages::todo::renewal_id;
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_rules::clinic::images::ChunkHolders;
 use plantao_node_rules::ops::backup::restored_at;
 use plantao_node_rules::ops::todo::done_at;

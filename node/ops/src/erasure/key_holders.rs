@@ -2,8 +2,8 @@
 
 use plantao_net::archive::{PublicKey, is_bucket_url};
 use plantao_net::time::format_rfc3339;
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
 use plantao_node_clinic::pipeline::profiles::Profiles;
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_clinic::privacy::Privacy;
 use plantao_node_rules::ops::backup::restored_at;
 use plantao_node_rules::ops::purge;

@@ -17,7 +17,7 @@ pub use purger::Purger;
 pub use settings::PrivacySettings;
 
 use plantao_node_base::config::address::is_loopback;
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_rules::ops::upgrade::{LEVEL_5, level_reached_at};
 use plantao_node_rules::security::rotation;
 use plantao_node_rules::{ActorId, ClusterTime, NodeId, Role, View, ViewFault, rows};

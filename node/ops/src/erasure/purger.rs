@@ -10,7 +10,7 @@ use crate::signals::links;
 use anyhow::ensure;
 use plantao_net::identity::Identity;
 use plantao_node_base::work::blocking;
-use plantao_node_clinic::pipeline::handle::{Requests, propose_as_node};
+use plantao_node_clinic::pipeline::{Requests, propose_as_node};
 use plantao_node_clinic::privacy::Privacy;
 use plantao_node_raft::consensus::DiskSpace;
 use plantao_node_rules::ops::purge;

@@ -3,7 +3,7 @@
 
 use super::Gateway;
 use crate::signals::self_checks::Sign;
-use plantao_node_clinic::pipeline::handle::{Error, propose_as_node};
+use plantao_node_clinic::pipeline::{Error, propose_as_node};
 use plantao_node_clinic::privacy::dpo::USE_NOTED_EVERY;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::ops::gateway::{Browser, BrowserStatus, NoteBrowser, NoteGatewayUse, rows};

@@ -2,7 +2,7 @@
 
 use super::Gateway;
 use plantao_messages::{Lang, say};
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::profiles::Profiles;
 use plantao_node_rules::ops::gateway::devices::{ClinicDevice, NoteDevice, NoteWebAppFingerprint, device, devices};
 use plantao_node_rules::{Command, rows};
@@ -61,7 +61,7 @@ impl Gateway {
 
     async fn invalidate_evidence(&self, web_app_mark: u64) -> Result<(), Error> {
         // After a power cut, the rows may still lack the newest evidence.
-        self.requests().wait_for_consistency(plantao_node_clinic::pipeline::handle::Consistency::Linearizable).await?;
+        self.requests().wait_for_consistency(plantao_node_clinic::pipeline::Consistency::Linearizable).await?;
         if devices(self.requests().view())?.iter().any(|device| device.predates(self.requests().node(), web_app_mark)) {
             self.propose_as_node(Command::NoteWebAppFingerprint(NoteWebAppFingerprint(web_app_mark))).await?;
         }

@@ -38,7 +38,7 @@ use plantao_net::transport::{GatewayKey, Stream};
 use plantao_node_base::work::blocking;
 use plantao_node_clinic::people::People;
 use plantao_node_clinic::people::gateway_secrets::GatewaySecrets;
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_raft::transport::{Admissions, Tunnels};
 use plantao_node_rules::ops::gateway as rules;
 use plantao_node_rules::ops::gateway::GatewayConfig as Row;

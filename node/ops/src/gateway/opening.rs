@@ -15,7 +15,7 @@ use plantao_net::transport::{GatewayKey, Network, certificate_at};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_clinic::people::People;
 use plantao_node_clinic::people::gateway_secrets::{AcmeAccount, GatewaySecrets};
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_rules::ops::gateway::{GatewayConfig as Row, GatewayPorts};
 use plantao_node_rules::{Actor, Command, Sealed};
 use plantao_text::{Phrase, Text, error_text, text};

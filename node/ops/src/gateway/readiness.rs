@@ -6,7 +6,7 @@ use super::probes::ProbeFault;
 use crate::signals::finding::{Finding, kinds};
 use crate::signals::links;
 use crate::signals::self_checks::Sign;
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_raft::consensus::RaftStatus;
 use plantao_node_rules::ops::gateway::BrowserStatus;
 use plantao_node_rules::ops::gateway::devices::{ClinicDevice, devices};

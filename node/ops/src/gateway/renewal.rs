@@ -10,7 +10,7 @@ use anyhow::Context as _;
 use plantao_net::transport::GatewayKey;
 use plantao_node_clinic::people::People;
 use plantao_node_clinic::people::gateway_secrets::GatewaySecrets;
-use plantao_node_clinic::pipeline::handle::propose_as_node;
+use plantao_node_clinic::pipeline::propose_as_node;
 use plantao_node_rules::base::digest;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::ops::gateway::RenewGateway;

@@ -15,7 +15,7 @@ use plantao_messages::protection::{
 };
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_clinic::people::People;
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::ops::backup::{CopyKind, DrillVerdict};
 use plantao_node_rules::ops::certificates::Lease;
 use plantao_node_rules::ops::notices::stoppages;

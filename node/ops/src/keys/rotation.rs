@@ -5,7 +5,7 @@ use crate::signals::links;
 use futures_util::future::BoxFuture;
 use plantao_net::identity::Identity;
 use plantao_node_base::work::blocking;
-use plantao_node_clinic::pipeline::handle::{Requests, propose_as_node};
+use plantao_node_clinic::pipeline::{Requests, propose_as_node};
 use plantao_node_clinic::privacy::Privacy;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::rows::ListSignature;

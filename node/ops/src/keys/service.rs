@@ -4,7 +4,7 @@ use super::convert;
 use crate::keys::RootSlots;
 use plantao_node_base::work::blocking;
 use plantao_node_clinic::grpc::convert::{actor_id, key_id, optional, status};
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_clinic::privacy::Privacy;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;

@@ -2,7 +2,7 @@
 
 use crate::leadership::Handover;
 use plantao_node_clinic::grpc::convert::upcoming_time;
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_rules::cluster::NodeRow;
 use plantao_node_rules::model::limits::REASON_BYTES_MAX;
 use plantao_node_rules::ops::leadership::{

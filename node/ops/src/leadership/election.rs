@@ -2,7 +2,7 @@
 //! because the node needs the votes of a majority, and it cannot get them if it lacks an acknowledged entry.
 
 use super::{Error, ForcedElection};
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::consensus::{Consensus, RaftStatus, TransferError};
 use plantao_node_rules::{Actor, Rejection};
 use std::time::Duration;

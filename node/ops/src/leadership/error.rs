@@ -1,6 +1,6 @@
 //! Errors of leadership changes, each with its code and remedy.
 
-use plantao_node_clinic::pipeline::handle;
+use plantao_node_clinic::pipeline;
 use plantao_node_raft::consensus::TransferError;
 use plantao_node_rules::Rejection;
 use plantao_text::{code, text};
@@ -47,7 +47,7 @@ pub enum Error {
     Rejected(Rejection),
     /// The request layer failed.
     #[error(transparent)]
-    Request(#[from] handle::Error),
+    Request(#[from] pipeline::Error),
 }
 
 impl Error {

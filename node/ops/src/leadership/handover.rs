@@ -7,7 +7,7 @@
 //! ```
 
 use super::Error;
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::consensus::TransferError;
 use plantao_node_rules::ops::leadership::{BeginHandover, LeaderChangeCause};
 use plantao_node_rules::{Actor, Command, NodeId, Outcome};

@@ -2,7 +2,7 @@
 //! committed, so no request waits for it.
 
 use plantao_net::identity::Identity;
-use plantao_node_clinic::pipeline::handle::{Requests, propose_as_node};
+use plantao_node_clinic::pipeline::{Requests, propose_as_node};
 use plantao_node_raft::consensus::{Tenure, TenureWatcher};
 use plantao_node_rules::ops::leadership::{BeginHandover, LeaderChangeCause, LeaderChangeKind, LeaderChangeReport};
 use plantao_node_rules::{Actor, Command, NodeId, Outcome};

@@ -12,7 +12,7 @@
 
 use super::{Error, Handover, hand_over};
 use plantao_net::identity::Identity;
-use plantao_node_clinic::pipeline::handle::{Requests, node_actor};
+use plantao_node_clinic::pipeline::{Requests, node_actor};
 use plantao_node_raft::consensus::{HandoverDriver, HandoverPlan, LeaderPreference, TransferError};
 use plantao_node_rules::ops::leadership::{LeaderChangeCause, LeadershipPolicy, PauseWindow};
 use plantao_node_rules::{ClusterTime, NodeId, rows};

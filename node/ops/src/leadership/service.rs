@@ -7,7 +7,7 @@ use crate::leadership::ForcedElection;
 use crate::members::{Members, MembershipRefusal};
 use plantao_node_base::work;
 use plantao_node_clinic::grpc::convert::status as status_of;
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::consensus::TransferError;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;

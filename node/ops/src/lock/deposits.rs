@@ -13,7 +13,7 @@ use plantao_net::pki::locked_tls;
 use plantao_net::system::key_store::{KeyFolder, UnlockRequest};
 use plantao_node_base::work::{blocking, may_block};
 use plantao_node_clinic::pipeline::board::PostedFact;
-use plantao_node_clinic::pipeline::handle::propose_as_node;
+use plantao_node_clinic::pipeline::propose_as_node;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::ops::lock::rows::lock;
 use plantao_node_rules::ops::lock::{LockReport, NoteLock};

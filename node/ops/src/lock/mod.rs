@@ -32,7 +32,7 @@ use crate::signals::web_apps::WebApps;
 use plantao_net::identity::Identity;
 use plantao_net::system::key_store::KeyFolder;
 use plantao_net::time::unix_ms;
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::consensus::LocalIdentity;
 use plantao_node_raft::peer::PeerAuthorizer;
 use plantao_node_raft::transport::{PeerChannels, TlsReloader, system_time};

@@ -3,7 +3,7 @@
 use super::Locks;
 use super::ledger::{TheftVerdict, UnlockEvent, UnlockLedger, UnlockOrders, may_be_unlocked_by_thief};
 use futures_util::future::join_all;
-use plantao_node_clinic::pipeline::handle::{Error, node_actor};
+use plantao_node_clinic::pipeline::{Error, node_actor};
 use plantao_node_rules::ops::lock::OrderLock;
 use plantao_node_rules::ops::lock::rows::lock;
 use plantao_node_rules::{Actor, Command, NodeId, ViewFault};

@@ -6,7 +6,7 @@ use plantao_node_clinic::calls::Calls;
 use plantao_node_clinic::grpc::{caller, to_status};
 use plantao_node_clinic::people::convert::may_see_protection;
 use plantao_node_clinic::pipeline::board::PostedFact;
-use plantao_node_clinic::pipeline::handle::{Caller, Error};
+use plantao_node_clinic::pipeline::{Caller, Error};
 use plantao_node_clinic::state_machine::is_removed;
 use plantao_node_rules::security::privacy::KeyHolder;
 use plantao_node_rules::{Actor, NodeId, Role, rows};

@@ -1,7 +1,7 @@
 //! While cluster time is ahead of the clocks and stands still, the leader writes the time of day into the log.
 
 use plantao_net::identity::Identity;
-use plantao_node_clinic::pipeline::handle::{Error, Requests, propose_as_node};
+use plantao_node_clinic::pipeline::{Error, Requests, propose_as_node};
 use plantao_node_rules::Command;
 use plantao_node_rules::model::time_of_day::time_of_day;
 use plantao_node_rules::security::clock_ahead::NoteTimeOfDay;

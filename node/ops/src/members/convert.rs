@@ -7,7 +7,7 @@ use crate::members::{
 };
 use plantao_node_base::entropy::Entropy;
 use plantao_node_clinic::grpc::convert::status;
-use plantao_node_clinic::pipeline::handle::{Error, WriteResult};
+use plantao_node_clinic::pipeline::{Error, WriteResult};
 use plantao_node_raft::consensus::RaftStatus as Seen;
 use plantao_node_rules::layout::{DesiredRole, MemberChange};
 use plantao_node_rules::model::outcome::ObjectKind;

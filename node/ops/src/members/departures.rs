@@ -1,10 +1,9 @@
 //! Counts the files that rely on leaving nodes. A count reads a row for each file of the cluster, so the leader does it here,
 //! separately from the task that changes the membership.
 
-use super::judge::{ReliantFiles, RemovalUrgency};
-use super::plan::responding_members;
+use super::judge::{Departure, ReliantFiles, RemovalUrgency, responding_members};
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::layout::ReleaseMember;
 use plantao_node_rules::{NodeId, UploadId, layout};
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,14 +18,6 @@ const PAUSE: Duration = Duration::from_millis(300);
 const VERIFY_TIME_MAX: Duration = Duration::from_secs(5);
 /// A leaving node counts as lost only after this much silence. A shorter silence may be a restart or a busy link.
 const LOST_AFTER: Duration = Duration::from_secs(5);
-
-/// The last count for a node that is leaving.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Departure {
-    pub(super) files: ReliantFiles,
-    /// The command that removes the node, unless the members or its files have changed since the count began.
-    pub(super) release: ReleaseMember,
-}
 
 /// The latest file count for each leaving node. Cheap to clone.
 #[derive(Clone)]

@@ -1,16 +1,18 @@
 //! Decides whether a node may leave, lose its vote or be switched off, whether an operator or the leader asks. The rules know how
 //! many nodes will vote. Only the leader knows which of them respond, and which files rely on a node.
 
-use super::plan::{DesiredMembership, WaitReason, has_quorum, is_responding, readiness};
 use plantao_client::topology::{OutageObstacle, Topology, majority_site};
 use plantao_node_clinic::images::maintenance::FilesAtRisk;
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_raft::consensus::RaftStatus;
+use plantao_node_raft::consensus::membership::LAG_MAX;
+use plantao_node_raft::consensus::types::Member;
 use plantao_node_rules::base::planted::{Bug, planted};
-use plantao_node_rules::layout::{DesiredRole, MemberChange};
-use plantao_node_rules::{Rejection, ViewFault};
+use plantao_node_rules::layout::{DesiredRole, MemberChange, ReleaseMember};
+use plantao_node_rules::{NodeId, Rejection, ViewFault};
 use plantao_text::{Phrase, Text, code, text};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 /// How soon a membership change removes its nodes.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -163,4 +165,81 @@ pub(super) fn check_absence(
         Some(OutageObstacle::Unit) => text!("code-NODE_NEEDED.unit", node = name(node)),
     };
     Err(MembershipRefusal::NodeNeeded(why))
+}
+
+/// The last count for a node that is leaving.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Departure {
+    pub(super) files: ReliantFiles,
+    /// The command that removes the node, unless the members or its files have changed since the count began.
+    pub(super) release: ReleaseMember,
+}
+
+/// A node counts as responding if it answered a heartbeat within this time, which is eight heartbeats with the slow timers.
+const RESPONSIVE_WITHIN: Duration = Duration::from_secs(2);
+
+/// The desired state of one node.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct DesiredMember {
+    pub(super) role: DesiredRole,
+    pub(super) replaces: Option<u64>,
+    pub(super) member: Member,
+    pub(super) site: String,
+    /// An operator chose this node's role, so the leader promotes it only to replace a silent voter.
+    pub(super) is_by_operator: bool,
+    /// The role that this node gets once its replacement has caught up.
+    pub(super) role_after_replacement: DesiredRole,
+    /// The latest count of the node's files, if the node is leaving.
+    pub(super) departure: Option<Departure>,
+}
+
+/// The desired state of every node that ever joined.
+pub(super) type DesiredMembership = BTreeMap<u64, DesiredMember>;
+
+/// The condition that a pending change waits for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum WaitReason {
+    /// The change waits for nothing, and is the next step.
+    Next,
+    /// The node is `lag` entries behind the leader.
+    CatchingUp { lag: u64 },
+    /// The node does not answer.
+    Silent,
+    /// Too few of the future voters respond.
+    Unsafe,
+    /// Another step comes first.
+    Later,
+    /// This leader is to lose its vote, and no other node could lead.
+    NoSuccessor,
+    /// Other nodes still have to copy this number of files.
+    Copying { files: u64 },
+    /// The node is lost, and has the only copy of this number of files.
+    OnlyCopy { files: u64 },
+}
+
+/// Whether a member responds to this leader. The leader itself always counts.
+pub(super) fn is_responding(status: &RaftStatus, id: u64) -> bool {
+    id == status.node
+        || status.member(id).and_then(|member| member.silent_for).is_some_and(|silent| silent <= RESPONSIVE_WITHIN)
+}
+
+/// The members that answer this leader.
+pub(super) fn responding_members(status: &RaftStatus) -> BTreeSet<NodeId> {
+    status.members.iter().filter(|member| is_responding(status, member.id)).map(|member| NodeId(member.id)).collect()
+}
+
+/// Returns `WaitReason::Next` if a member responds and has nearly caught up, or else the reason to wait for it.
+pub(super) fn readiness(status: &RaftStatus, id: u64) -> WaitReason {
+    if !is_responding(status, id) {
+        return WaitReason::Silent;
+    }
+    match status.lag(id) {
+        Some(lag) if lag <= LAG_MAX => WaitReason::Next,
+        lag => WaitReason::CatchingUp { lag: lag.unwrap_or(status.last_index) },
+    }
+}
+
+/// Whether a majority of `voters` responds.
+pub(super) fn has_quorum(status: &RaftStatus, voters: &BTreeSet<u64>) -> bool {
+    voters.iter().filter(|id| is_responding(status, **id)).count() > voters.len() / 2
 }

@@ -20,8 +20,8 @@ pub mod quorum;
 mod reconcile;
 mod settings;
 
-pub use judge::{MembershipRefusal, RemovalUrgency};
-pub use plan::{MembershipPlan, MembershipStep, PendingChange, WaitReason};
+pub use judge::{MembershipRefusal, RemovalUrgency, WaitReason};
+pub use plan::{MembershipPlan, MembershipStep, PendingChange};
 pub use reconcile::{ChangeForecast, Members, MembershipOrder};
 pub use settings::MemberSettings;
 

@@ -12,38 +12,18 @@
 //! The leader removes a vote only if a majority of the remaining voters answers now, and never leaves fewer voters than
 //! the operators decided. A leader that has to go hands over first, and the next leader continues.
 
-use super::departures::Departure;
-use super::judge::{MembershipRefusal, ReliantFiles, check_change};
-use plantao_node_raft::consensus::membership::LAG_MAX;
+use super::judge::{
+    Departure, DesiredMember, DesiredMembership, MembershipRefusal, ReliantFiles, WaitReason, check_change, has_quorum,
+    is_responding, readiness,
+};
 use plantao_node_raft::consensus::types::Member;
 use plantao_node_raft::consensus::{MemberStatus, RaftStatus};
 use plantao_node_rules::layout::{DesiredRole, MemberChange, ReleaseMember};
 use plantao_node_rules::ops::leadership::LeadershipPolicy;
 use plantao_node_rules::{ActorId, ClusterTime, NodeId, View, ViewFault, layout, rows};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
-
-/// A node counts as responding if it answered a heartbeat within this time, which is eight heartbeats with the slow timers.
-const RESPONSIVE_WITHIN: Duration = Duration::from_secs(2);
-
-/// The desired state of one node.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct DesiredMember {
-    pub(super) role: DesiredRole,
-    pub(super) replaces: Option<u64>,
-    pub(super) member: Member,
-    pub(super) site: String,
-    /// An operator chose this node's role, so the leader promotes it only to replace a silent voter.
-    pub(super) is_by_operator: bool,
-    /// The role that this node gets once its replacement has caught up.
-    pub(super) role_after_replacement: DesiredRole,
-    /// The latest count of the node's files, if the node is leaving.
-    pub(super) departure: Option<Departure>,
-}
-
-/// The desired state of every node that ever joined.
-pub(super) type DesiredMembership = BTreeMap<u64, DesiredMember>;
 
 /// Reads the desired membership from the rows. `actor_of` returns the actor id under which a node proposes.
 pub(super) fn wanted(
@@ -107,27 +87,6 @@ pub enum MembershipStep {
     Release(ReleaseMember),
 }
 
-/// The condition that a pending change waits for.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum WaitReason {
-    /// The change waits for nothing, and is the next step.
-    Next,
-    /// The node is `lag` entries behind the leader.
-    CatchingUp { lag: u64 },
-    /// The node does not answer.
-    Silent,
-    /// Too few of the future voters respond.
-    Unsafe,
-    /// Another step comes first.
-    Later,
-    /// This leader is to lose its vote, and no other node could lead.
-    NoSuccessor,
-    /// Other nodes still have to copy this number of files.
-    Copying { files: u64 },
-    /// The node is lost, and has the only copy of this number of files.
-    OnlyCopy { files: u64 },
-}
-
 /// A decided change that Raft's membership does not show yet.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct PendingChange {
@@ -178,33 +137,6 @@ impl SilentVoterPolicy {
         let after = after.filter(|_| !policy.is_paused(now) && !policy.is_maintained(now));
         Self { after, leading_for, maintained: policy.maintained_node(now) }
     }
-}
-
-/// Whether a member responds to this leader. The leader itself always counts.
-pub(super) fn is_responding(status: &RaftStatus, id: u64) -> bool {
-    id == status.node
-        || status.member(id).and_then(|member| member.silent_for).is_some_and(|silent| silent <= RESPONSIVE_WITHIN)
-}
-
-/// The members that answer this leader.
-pub(super) fn responding_members(status: &RaftStatus) -> BTreeSet<NodeId> {
-    status.members.iter().filter(|member| is_responding(status, member.id)).map(|member| NodeId(member.id)).collect()
-}
-
-/// Returns `WaitReason::Next` if a member responds and has nearly caught up, or else the reason to wait for it.
-pub(super) fn readiness(status: &RaftStatus, id: u64) -> WaitReason {
-    if !is_responding(status, id) {
-        return WaitReason::Silent;
-    }
-    match status.lag(id) {
-        Some(lag) if lag <= LAG_MAX => WaitReason::Next,
-        lag => WaitReason::CatchingUp { lag: lag.unwrap_or(status.last_index) },
-    }
-}
-
-/// Whether a majority of `voters` responds.
-pub(super) fn has_quorum(status: &RaftStatus, voters: &BTreeSet<u64>) -> bool {
-    voters.iter().filter(|id| is_responding(status, **id)).count() > voters.len() / 2
 }
 
 /// Computes the next step and the pending changes for a leader with this status.

@@ -9,6 +9,7 @@ use plantao_client::topology::Topology;
 use plantao_node_clinic::images::maintenance::FilesAtRisk;
 use plantao_node_raft::consensus::RaftRole;
 use plantao_proto::admin::v1::Link;
+use std::collections::BTreeMap;
 
 const NEVER: SilentVoterPolicy =
     SilentVoterPolicy { after: None, leading_for: Duration::from_secs(3600), maintained: None };

@@ -2,16 +2,16 @@
 //! leader continues where the old one stopped, because both read the same rows.
 
 use super::departures::Departures;
-use super::judge::{ChangeEffect, MembershipRefusal, ReliantFiles, RemovalUrgency, check_absence, check_change};
-use super::lost_outboxes::LostOutboxes;
-use super::plan::{
-    DesiredMembership, MembershipPlan, MembershipStep, SilentVoterPolicy, is_responding, plan, responding_members,
-    wanted,
+use super::judge::{
+    ChangeEffect, DesiredMembership, MembershipRefusal, ReliantFiles, RemovalUrgency, check_absence, check_change,
+    is_responding, responding_members,
 };
+use super::lost_outboxes::LostOutboxes;
+use super::plan::{MembershipPlan, MembershipStep, SilentVoterPolicy, plan, wanted};
 use crate::signals::links;
 use plantao_net::identity::Identity;
 use plantao_node_clinic::images::maintenance::{ChunkMaintenance, FilesAtRisk};
-use plantao_node_clinic::pipeline::handle::{Error, Requests, node_actor, propose_as_node};
+use plantao_node_clinic::pipeline::{Error, Requests, node_actor, propose_as_node};
 use plantao_node_raft::consensus::{MembershipChangeError, RaftStatus, TransferError};
 use plantao_node_rules::layout::{DesiredRole, MemberChange, MembershipPreview, ReleaseMember};
 use plantao_node_rules::ops::members::{ChangeMembers, SucceedMember};

@@ -2,7 +2,7 @@
 
 use crate::notices::monitor_origin;
 use crate::notices::wording::with_wording;
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_rules::ops::notices::{MailSettings, MailTlsMode, Password};
 use plantao_node_rules::{Command, View, rows};
 use plantao_node_store::chunks::bandwidth::zone::Zone;

@@ -9,7 +9,7 @@ use plantao_messages::Lang::PtBr;
 use plantao_messages::deadlines as say;
 use plantao_net::archive::DAY_MS;
 use plantao_node_clinic::outbox::OutboxRequests;
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::provisional::majority::Majority;
 use plantao_node_rules::base::codec;
 use plantao_node_rules::ops::backup::active_mail;

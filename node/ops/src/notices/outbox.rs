@@ -3,7 +3,7 @@
 use super::courier::MailSender;
 use super::{Notices, POLL_INTERVAL};
 use crate::signals::mail_check::is_overdue;
-use plantao_node_clinic::pipeline::handle::{Error, propose_as_node};
+use plantao_node_clinic::pipeline::{Error, propose_as_node};
 use plantao_node_rules::ops::backup::active_mail;
 use plantao_node_rules::ops::notices::{NoteSent, NoteServed, Notice};
 use plantao_node_rules::{ClusterTime, Command, rows};

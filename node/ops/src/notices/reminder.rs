@@ -6,7 +6,7 @@ use super::{MONTHLY_REPORT_TOPIC, Notices};
 use crate::health::todo::TodoEntry;
 use plantao_messages::{Lang, notices as say};
 use plantao_net::archive::DAY_MS;
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_rules::ops::notices::{Notice, NoticeIncident};
 use plantao_node_rules::{ClusterTime, rows};
 

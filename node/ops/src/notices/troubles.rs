@@ -14,7 +14,7 @@ use plantao_messages::claims::Claim;
 use plantao_messages::notices::ProblemNotice;
 use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::pipeline::board::time_before;
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_raft::consensus::{MemberStatus, RaftStatus};
 use plantao_node_rules::{NodeId, rows};
 use std::collections::{BTreeMap, BTreeSet};

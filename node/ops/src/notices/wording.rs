@@ -4,7 +4,7 @@
 //! notice of changed mail settings also carries the former settings, with their password, until it leaves the queue.
 
 use plantao_messages::notices as say;
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_clinic::privacy::Privacy;
 use plantao_node_rules::ops::notices::{Notice, SensitiveKind};
 use plantao_node_rules::{ClusterTime, Role};

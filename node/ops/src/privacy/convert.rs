@@ -7,7 +7,7 @@ use plantao_node_clinic::grpc::convert::{
     Checked, as_of, copy_id, invalid, next_page_token_of, optional, page, patient_id, wire,
 };
 use plantao_node_clinic::grpc::validate::line;
-use plantao_node_clinic::pipeline::handle::{Draft, Error, ReadContext, Requests};
+use plantao_node_clinic::pipeline::{Draft, Error, ReadContext, Requests};
 use plantao_node_clinic::privacy::{LegalHold, Privacy};
 use plantao_node_rules::clinic::audit::Action;
 use plantao_node_rules::model::outcome::ObjectKind;

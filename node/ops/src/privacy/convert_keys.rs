@@ -7,7 +7,7 @@ use crate::signals::links;
 use plantao_messages::todo::CA_DRIVE;
 use plantao_node_clinic::grpc::convert::{Checked, key_id, wire};
 use plantao_node_clinic::pipeline::board::is_done_since;
-use plantao_node_clinic::pipeline::handle::{Draft, Requests};
+use plantao_node_clinic::pipeline::{Draft, Requests};
 use plantao_node_rules::ops::purge;
 use plantao_node_rules::security::rotation::{
     CancelRotation, ConfirmRotation, RotationCause, RotationRow, RotationStage,

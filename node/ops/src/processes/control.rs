@@ -8,7 +8,7 @@
 use crate::signals::web_apps::WebApps;
 use plantao_net::system::process::{program, recent_log};
 use plantao_node_base::work;
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_proto::admin::v1::Process;
 use plantao_proto::public::v1::{ReportProcessRequest, ReportProcessResponse};
 use std::collections::BTreeMap;

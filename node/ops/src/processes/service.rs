@@ -3,7 +3,7 @@
 use crate::processes::control::Processes;
 use plantao_net::identity::Kind;
 use plantao_node_clinic::grpc::convert::status;
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::public::v1::{ReportProcessRequest, ReportProcessResponse};

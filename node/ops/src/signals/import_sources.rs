@@ -2,7 +2,7 @@
 
 use crate::signals::finding::{Finding, kinds};
 use plantao_messages::protection::{IncompleteImport, SourceFacts};
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_rules::rows::ImportShortfall;
 use plantao_node_rules::{ViewFault, rows};
 

@@ -8,8 +8,8 @@
 use plantao_net::identity::Identity;
 use plantao_node_base::work::{TaskHandle, blocking};
 use plantao_node_clinic::pipeline::board::time_before;
-use plantao_node_clinic::pipeline::handle::{Requests, propose_as_node};
 use plantao_node_clinic::pipeline::provisional::majority::Majority;
+use plantao_node_clinic::pipeline::{Requests, propose_as_node};
 use plantao_node_raft::consensus::DiskFault;
 use plantao_node_rules::ops::notices::Outage;
 use plantao_node_rules::{ClusterTime, Command, Interval};

@@ -3,7 +3,7 @@
 
 use anyhow::Context;
 use plantao_node_base::work::blocking;
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_proto::public::v1;
 use plantao_proto::rpc::public::SERVICES;
 use std::sync::Arc;

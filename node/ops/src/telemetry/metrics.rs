@@ -7,7 +7,7 @@ use plantao_node_clinic::directory::units;
 use plantao_node_clinic::images::maintenance::{ChunkMaintenance, ImagesReport};
 use plantao_node_clinic::metrics::*;
 use plantao_node_clinic::outbox::{MirrorState, OutboxRequests};
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_clinic::pipeline::provisional::state::OutboxState;
 use plantao_node_raft::consensus::{RaftRole, RaftStatus};
 use plantao_node_raft::transport::ReloadStatus;

@@ -12,7 +12,7 @@
 
 use crate::members::peer_address;
 use crate::signals::finding::{Finding, kinds};
-use plantao_node_clinic::pipeline::handle::{Consistency, Error, Requests, WriteResult};
+use plantao_node_clinic::pipeline::{Consistency, Error, Requests, WriteResult};
 use plantao_node_raft::consensus::{Consensus, LocalIdentity, NodeVersion, fetch_versions};
 use plantao_node_raft::transport::PeerChannels;
 use plantao_node_rules::cluster::NodeRow;

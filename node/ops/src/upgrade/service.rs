@@ -5,7 +5,7 @@ use super::convert;
 use crate::upgrade::level::Upgrades;
 use plantao_node_base::work;
 use plantao_node_clinic::grpc::convert::status as status_of;
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::transport::peer_identity;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::admin::v1;

@@ -8,7 +8,7 @@ use plantao_client::Id;
 use plantao_import::{CarriedLine, possible_labels};
 use plantao_import_read::CARRIED_FILE;
 use plantao_net::id::{LabelKind, id_for_label};
-use plantao_node_clinic::pipeline::handle::DemographicsContent;
+use plantao_node_clinic::pipeline::DemographicsContent;
 use plantao_node_clinic::scan::scan_rows;
 use plantao_node_rules::clinic::agenda;
 use plantao_node_rules::clinic::imports::{

@@ -20,7 +20,7 @@ use plantao_net::id::{LabelKind, id_for_label};
 use plantao_net::time::TIME_MS_MIN;
 use plantao_node_clinic::imports::ImportedBooking;
 use plantao_node_clinic::pipeline::booking_details::BookingDetails;
-use plantao_node_clinic::pipeline::handle::{DemographicsContent, Error};
+use plantao_node_clinic::pipeline::{DemographicsContent, Error};
 use plantao_node_clinic::plaintext::Plaintext;
 use plantao_node_clinic::scan::{ItemCounts, scan_rows};
 use plantao_node_rules::clinic::imports::ImportSubject;

@@ -2,7 +2,7 @@
 
 use super::{RepositoryError, ResticAccess};
 use crate::grpc::convert::Checked;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use plantao_node_rules::security::computers::{FileKind, FileName, ResticServerRow};
 use plantao_node_rules::{ClusterTime, Rejection};
 use plantao_proto::public::v1;

@@ -1,7 +1,7 @@
 //! Why a request of restic was not served.
 
 use crate::images;
-use crate::pipeline::handle;
+use crate::pipeline;
 use plantao_node_rules::{Rejection, ViewFault};
 use plantao_text::{Phrase, code};
 
@@ -48,11 +48,11 @@ impl RepositoryError {
     }
 }
 
-impl From<handle::Error> for RepositoryError {
-    fn from(error: handle::Error) -> Self {
+impl From<pipeline::Error> for RepositoryError {
+    fn from(error: pipeline::Error) -> Self {
         match error {
-            handle::Error::Rejected(rejection, _) => Self::Refused(rejection),
-            handle::Error::DisksFull { .. } => Self::NoRoom,
+            pipeline::Error::Rejected(rejection, _) => Self::Refused(rejection),
+            pipeline::Error::DisksFull { .. } => Self::NoRoom,
             other => Self::Storage(other.into()),
         }
     }

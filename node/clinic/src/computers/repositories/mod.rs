@@ -20,8 +20,8 @@ pub use store::IncomingFile;
 use super::ComputerAccounts;
 use crate::computers::accounts::is_password_of;
 use crate::images::Images;
-use crate::pipeline::handle;
-use crate::pipeline::handle::Requests;
+use crate::pipeline;
+use crate::pipeline::Requests;
 use allowance::{Allowances, RequestKind};
 use bytes::Bytes;
 use plantao_node_rules::clinic::images::{CHUNK_BYTES, ChunkHolders, CopyCounts};
@@ -139,7 +139,7 @@ impl Repositories {
         }
         let chunk = self.read_chunk(&computer, &row, offset / u64::from(CHUNK_BYTES)).await?;
         let start = (offset % u64::from(CHUNK_BYTES)) as usize;
-        let rest = chunk.len().checked_sub(start).ok_or(handle::Error::Damaged)?;
+        let rest = chunk.len().checked_sub(start).ok_or(pipeline::Error::Damaged)?;
         Ok((row.bytes, chunk.slice(start..start + usize::try_from(length).map_or(rest, |length| length.min(rest)))))
     }
 
@@ -171,7 +171,7 @@ impl Repositories {
         if self.allowances.try_take(computer.id, RequestKind::Run, Instant::now()) {
             Ok(())
         } else {
-            Err(handle::Error::Busy.into())
+            Err(pipeline::Error::Busy.into())
         }
     }
 

@@ -4,7 +4,7 @@
 use super::Repositories;
 use super::convert::{access, file, kind, server, snapshot_id_prefix, status};
 use crate::grpc::{caller, to_status};
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use bytes::Bytes;
 use plantao_proto::public::v1;
 use plantao_proto::rpc;

@@ -5,7 +5,7 @@ use super::{Repositories, RepositoryError, ResticAccess};
 use crate::computers::ComputerAccounts;
 use crate::images::chunks::placement;
 use crate::images::{ChunkReceipt, Error, StoreChunkError};
-use crate::pipeline::handle;
+use crate::pipeline;
 use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use plantao_node_base::entropy::random;
@@ -57,7 +57,7 @@ impl IncomingFile {
 }
 
 fn invalid(field: &'static str, why: Phrase) -> RepositoryError {
-    handle::Error::Invalid { field, why }.into()
+    pipeline::Error::Invalid { field, why }.into()
 }
 
 impl Repositories {

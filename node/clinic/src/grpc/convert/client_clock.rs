@@ -1,6 +1,6 @@
 //! Words the rejection of a request whose deadline is wrong because the client's clock is wrong.
 
-use crate::pipeline::handle::DeadlineTimes;
+use crate::pipeline::DeadlineTimes;
 use plantao_net::time::format_rfc3339;
 use plantao_node_rules::Rejection;
 use plantao_proto::public::v1;
@@ -18,7 +18,7 @@ pub(super) fn explain_clock(rejection: &Rejection, late: DeadlineTimes, wired: &
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::pipeline::handle::WriteResult;
+    use crate::pipeline::WriteResult;
     use plantao_node_rules::{ClusterTime, Outcome};
 
     #[test]

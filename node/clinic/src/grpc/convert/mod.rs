@@ -6,7 +6,7 @@ pub(crate) mod gaps;
 
 pub use gaps::*;
 
-use crate::pipeline::handle::{Consistency, Error, ReadPosition, RequestHeader, WriteResult};
+use crate::pipeline::{Consistency, Error, ReadPosition, RequestHeader, WriteResult};
 use bytes::Bytes;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::model::outcome::{Outcome, Rejection, Resource};

@@ -1,14 +1,14 @@
 //! Converts the messages of `plantao.peer.v1.ChunkService` to and from the node's types. A peer may send anything, so
 //! every input yields a value or an error.
 
-use super::local::{ChunkReceipt, StoreChunkError};
 use super::upload_notes::{ChunkNote, NOTES_MAX};
 use bytes::Bytes;
-use plantao_node_rules::{ChunkId, DiskId, StoreIncarnation, UploadId};
+use plantao_node_rules::{ChunkId, DiskId, StoreIncarnation, UploadId, ViewFault};
 use plantao_node_store::chunks::challenge::PossessionAnswer;
 use plantao_node_store::chunks::{GetError, PARTITIONS, PutError, SetDigest, StoredChunk};
 use plantao_node_store::crypto::chunk_cipher::CHUNK_BYTES_MAX;
 use plantao_proto::peer::v1 as wire;
+use plantao_text::Phrase;
 use std::time::Duration;
 use tonic::transport::Channel;
 
@@ -24,6 +24,29 @@ pub const LIST_MAX: usize = 4_096;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{0} is invalid")]
 pub struct Malformed(pub(crate) &'static str);
+
+/// Where and when a chunk became durable.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ChunkReceipt {
+    /// The registered directory that stored the chunk.
+    pub incarnation: StoreIncarnation,
+    /// `images::gc_epoch` of the node's state, read before the bytes were verified.
+    pub gc_epoch: u64,
+}
+
+/// Why this node did not store a chunk.
+#[derive(Debug, thiserror::Error)]
+pub enum StoreChunkError {
+    /// The node has no chunk directory, or its directory is not the registered one.
+    #[error("this node has no registered chunk directory")]
+    NoStore,
+    /// The directory failed to store the chunk.
+    #[error("the chunk directory did not take the chunk")]
+    Put(#[source] PutError),
+    /// The state cannot be read.
+    #[error("{}", Phrase("request-fetch-state"))]
+    State(#[source] ViewFault),
+}
 
 /// Why a node did not store or return a chunk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, thiserror::Error)]

@@ -6,7 +6,7 @@
 //! ```
 //! This module calls no other node and decrypts no chunk.
 
-use super::convert::{HeldPartition, HeldReport, ListedChunk, page};
+use super::convert::{ChunkReceipt, HeldPartition, HeldReport, ListedChunk, StoreChunkError, page};
 use super::upload_notes::{ChunkNote, UploadNotes};
 use bytes::Bytes;
 use plantao_node_raft::disk_space_monitor::free_bytes;
@@ -14,7 +14,6 @@ use plantao_node_rules::clinic::images;
 use plantao_node_rules::{ChunkId, ClusterTime, NodeId, StoreIncarnation, UploadId, ViewFault, rows};
 use plantao_node_store::chunks::{ChunkStore, GetError, PutError, disk_identity};
 use plantao_node_store::storage::state::StateStore;
-use plantao_text::Phrase;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
@@ -22,29 +21,6 @@ use tokio::time::Instant;
 
 /// How long a refused put is reported. Repair retries sooner than this if the chunk is still wanted.
 const REFUSAL_TTL: Duration = Duration::from_secs(15 * 60);
-
-/// Where and when a chunk became durable.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct ChunkReceipt {
-    /// The registered directory that stored the chunk.
-    pub incarnation: StoreIncarnation,
-    /// `images::gc_epoch` of the node's state, read before the bytes were verified.
-    pub gc_epoch: u64,
-}
-
-/// Why this node did not store a chunk.
-#[derive(Debug, thiserror::Error)]
-pub enum StoreChunkError {
-    /// The node has no chunk directory, or its directory is not the registered one.
-    #[error("this node has no registered chunk directory")]
-    NoStore,
-    /// The directory failed to store the chunk.
-    #[error("the chunk directory did not take the chunk")]
-    Put(#[source] PutError),
-    /// The state cannot be read.
-    #[error("{}", Phrase("request-fetch-state"))]
-    State(#[source] ViewFault),
-}
 
 pub struct Inner {
     node: NodeId,

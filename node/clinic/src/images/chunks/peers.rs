@@ -6,8 +6,7 @@
 
 use super::bandwidth::Bandwidth;
 use super::convert;
-use super::convert::{ChunkRefusal, HAVE_MAX, HeldReport, LIST_MAX, ListedChunk, Malformed};
-use super::local::ChunkReceipt;
+use super::convert::{ChunkReceipt, ChunkRefusal, HAVE_MAX, HeldReport, LIST_MAX, ListedChunk, Malformed};
 use super::upload_notes::ChunkNote;
 use bytes::Bytes;
 use plantao_net::transport::MESSAGE_BYTES_MAX;

@@ -5,7 +5,7 @@
 //! waits for it and does not fill the system disk with a new one.
 
 use super::local::LocalChunks;
-use crate::pipeline::handle::{Error, Requests, propose_as_node};
+use crate::pipeline::{Error, Requests, propose_as_node};
 use plantao_net::identity::Identity;
 use plantao_node_base::clock::SharedClock;
 use plantao_node_base::entropy::SharedEntropy;

@@ -5,7 +5,7 @@ use crate::grpc::convert;
 use crate::grpc::convert::Checked;
 use crate::grpc::validate::{REASON_CHARS_MAX, line};
 use crate::images::convert::{cursor, wire_image_with_details};
-use crate::pipeline::handle::{Draft, Requests};
+use crate::pipeline::{Draft, Requests};
 use plantao_node_rules::clinic::images::{ReinstateFile, WithdrawFile};
 use plantao_node_rules::{ClusterTime, Command};
 use plantao_proto::public::v1;

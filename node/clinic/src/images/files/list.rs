@@ -1,10 +1,10 @@
 //! Lists images and documents for staff, and encrypts the reason of a withdrawal.
 
 use crate::images::Files;
+use crate::pipeline::Error;
 use crate::pipeline::content::ImageContent;
 use crate::pipeline::frames::REASON_VERSION;
 use crate::pipeline::frames::image_binding;
-use crate::pipeline::handle::Error;
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::read::page_across_registrations;

@@ -14,7 +14,7 @@
 //! the last put must be older than any upload can be. Puts from before the start count as made at the start.
 
 use super::{ChunkMaintenance, chunk_log_field};
-use crate::pipeline::handle::{Consistency, Error};
+use crate::pipeline::{Consistency, Error};
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::clinic::images;
 use plantao_node_rules::clinic::images::{

@@ -5,7 +5,7 @@
 //! the rows is the latest. A leader that is cut off proposes in vain.
 
 use super::ChunkMaintenance;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use plantao_node_rules::clinic::images::{DropPart, ExpireIntents};
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
 use plantao_node_rules::{Command, Outcome, Rejection, UploadId, View, ViewFault, rows};

@@ -41,7 +41,7 @@ pub use repositories::maintain_repositories;
 pub use scrubbing::scrub;
 
 use super::{ChunkPeers, LocalChunks};
-use crate::pipeline::handle::{Error, Requests, propose_as_node};
+use crate::pipeline::{Error, Requests, propose_as_node};
 use plantao_net::identity::Identity;
 use plantao_node_rules::{ChunkId, Command, Outcome};
 use plantao_node_store::chunks::scrub::ScrubOptions;

@@ -6,7 +6,7 @@
 
 use super::ChunkMaintenance;
 use crate::images::chunks::placement::complete_placement;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use plantao_node_rules::clinic::images::{COPIES_WANTED, ChunkHolder, ChunkHolders, RePlace, SITES_MIN};
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
 use plantao_node_rules::{Command, NodeId, Outcome, UploadId, View, ViewFault, rows};

@@ -4,7 +4,7 @@
 //! A receipt counts as a copy only if its node answers and has its chunk directory. A file that the nodes do not hold never relies on them.
 
 use super::ChunkMaintenance;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use futures_util::future::join_all;
 use plantao_node_base::work::blocking;
 use plantao_node_rules::base::view::Order;

@@ -13,7 +13,7 @@ use super::fetch::{ChunkSource, FetchError, PeerBackoff, backoff};
 use super::wanted::{self, CompareError, ListingBudget, WantedPart};
 use super::{ChunkMaintenance, booked, chunk_log_field};
 use crate::images::ChunkReceipt;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use plantao_node_base::work::blocking_in;
 use plantao_node_rules::clinic::images::{PutReceipts, RECEIPTS_MAX, Receipt};
 use plantao_node_rules::rows::{ChunkTotals, PartId, StoreRow};

@@ -4,7 +4,7 @@
 use super::ChunkMaintenance;
 use super::backlog::{Backlog, LinkRate, estimate_backlog};
 use crate::images::chunks::convert::HeldReport;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use plantao_node_rules::rows::{ChunkTotals, ImagesHead, PAGE_ROWS_MAX};
 use plantao_node_rules::{NodeId, rows};
 use std::collections::BTreeMap;

@@ -6,7 +6,7 @@
 
 use super::ChunkMaintenance;
 use crate::images::chunks::convert::HAVE_MAX;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use plantao_node_rules::clinic::images::{ChunkHolders, CopyCounts, SITES_MIN};
 use plantao_node_rules::rows::PartId;
 use plantao_node_rules::security::computers;

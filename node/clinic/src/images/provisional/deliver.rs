@@ -5,8 +5,8 @@
 use crate::images::error::Error;
 use crate::images::{FinishResult, Images};
 use crate::outbox::{FileParts, OutboxRequests};
-use crate::pipeline::handle;
-use crate::pipeline::handle::node_envelope;
+use crate::pipeline;
+use crate::pipeline::node_envelope;
 use crate::pipeline::provisional::derived_id;
 use crate::pipeline::provisional::entry::{OutboxEntry, WaitingFile};
 use crate::pipeline::provisional::majority::Majority;
@@ -106,7 +106,7 @@ impl Images {
         }
         match self.upload_parts(entry, (parts, file), image).await {
             Ok(()) => Ok(DeliveryVerdict::Confirmed(1)),
-            Err(Error::Request(error @ (handle::Error::Damaged | handle::Error::Erased))) => hold(error.code()),
+            Err(Error::Request(error @ (pipeline::Error::Damaged | pipeline::Error::Erased))) => hold(error.code()),
             // If the rules reject the file permanently, the checks above find that on the next attempt.
             Err(error) => Err(error),
         }
@@ -130,7 +130,7 @@ impl Images {
         let mut next = opened.map_or(0, |view| view.next);
         while next < file.chunks() {
             if !Majority::new(requests).has_majority() {
-                return Err(handle::Error::Unavailable { why: Phrase("request-node-cut-off-again") }.into());
+                return Err(pipeline::Error::Unavailable { why: Phrase("request-node-cut-off-again") }.into());
             }
             let mut taking = self.receive(&actor, upload).await?;
             while next < file.chunks()
@@ -141,11 +141,11 @@ impl Images {
             }
             next = taking.wait_until_durable().await?.next;
         }
-        let sha256 = file.found.sha256.as_slice().try_into().map_err(|_| handle::Error::Damaged)?;
+        let sha256 = file.found.sha256.as_slice().try_into().map_err(|_| pipeline::Error::Damaged)?;
         match self.finish(actor, upload, sha256, file.image.bytes).await? {
             FinishResult::Committed { .. } => Ok(()),
             FinishResult::Waiting(_) => {
-                Err(handle::Error::Unavailable { why: Phrase("request-no-second-site-file") }.into())
+                Err(pipeline::Error::Unavailable { why: Phrase("request-no-second-site-file") }.into())
             }
             FinishResult::Rejected(rejection) => Err(Error::Refused(rejection)),
         }

@@ -6,9 +6,9 @@ use crate::images::uploads::session::{ingest_error, is_photograph_in_disguise};
 use crate::images::uploads::thumbnails::THUMBNAIL_TIME_MAX;
 use crate::images::{Images, NewUpload, content_type};
 use crate::outbox::{FileParts, OutboxRequests};
-use crate::pipeline::handle;
-use crate::pipeline::handle::{Caller, ImageDigests, Requests, WriteResult};
+use crate::pipeline;
 use crate::pipeline::provisional::entry::WaitingFile;
+use crate::pipeline::{Caller, ImageDigests, Requests, WriteResult};
 use bytes::Bytes;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::images::{FRAME_BYTES, NewImage, stored_bytes};
@@ -94,7 +94,7 @@ impl Images {
         let FileChunk { request, file: NewUpload { image, content, .. }, sequence, data } = chunk;
         let (requests, parts) = (self.requests(), FileParts { request, unit: image.unit, bytes: image.bytes });
         let sha256 = <[u8; 32]>::try_from(content.sha256.as_slice())
-            .map_err(|_| handle::Error::Invalid { field: "file.sha256", why: Phrase("request-missing") })?;
+            .map_err(|_| pipeline::Error::Invalid { field: "file.sha256", why: Phrase("request-missing") })?;
         check_chunk(&image, sequence, &data)?;
         let intake = self.0.waiting.of(request)?;
         let mut intake = intake.lock().await;

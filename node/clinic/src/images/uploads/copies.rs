@@ -8,7 +8,7 @@
 //! A chunk's bytes stay in memory until every node that is currently being fed has them. A node that is fed later gets
 //! the chunk from a disk.
 
-use crate::images::chunks::local::ChunkReceipt;
+use crate::images::chunks::convert::ChunkReceipt;
 use bytes::Bytes;
 use plantao_node_rules::clinic::images::{
     ChunkEntry, ManifestPart, PART_CHUNKS_MAX, PART_OF_THUMBNAIL, Receipt, SITES_MIN, part_digest,

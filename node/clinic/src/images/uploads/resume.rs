@@ -8,7 +8,6 @@
 
 use super::copies::UploadCopies;
 use super::session::{Intake, UploadSession};
-use super::steps::PERMIT_TIMEOUT;
 use crate::images::Images;
 use crate::images::error::Error;
 use plantao_node_base::work;
@@ -23,6 +22,8 @@ use tokio::time::{Instant, timeout};
 
 /// Time limit for verifying the chunks of an earlier attempt.
 const RESUME_TIME_MAX: Duration = Duration::from_secs(15);
+/// How long a call waits for its turn.
+pub(super) const PERMIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// When to search other nodes for chunks of the upload.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -11,7 +11,7 @@
 
 use super::copies::{SendJob, THUMBNAIL, TargetSite, UploadCopies};
 use crate::images::Images;
-use crate::images::chunks::local::StoreChunkError;
+use crate::images::chunks::convert::StoreChunkError;
 use crate::images::chunks::peers::PeerError;
 use crate::images::error::Error;
 use bytes::Bytes;

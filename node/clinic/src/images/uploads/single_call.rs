@@ -11,8 +11,8 @@
 use super::steps::{IntentOutcome, NewUpload, UploadProgress, UploadSlot};
 use crate::images::error::Error;
 use crate::images::{Files, Images};
-use crate::pipeline::handle;
-use crate::pipeline::handle::{Caller, RequestHeader, WriteResult};
+use crate::pipeline;
+use crate::pipeline::{Caller, RequestHeader, WriteResult};
 use plantao_node_base::work;
 use plantao_node_rules::command::Envelope;
 use plantao_node_rules::{Outcome, Overlay, UploadId, rows};
@@ -32,7 +32,7 @@ impl PendingIntent {
     /// # Errors
     /// As [`Images::begin`].
     pub async fn outcome(self) -> Result<(WriteResult, Option<UploadProgress>), Error> {
-        let written = self.writing.await.map_err(|_| handle::Error::Unknown)??;
+        let written = self.writing.await.map_err(|_| pipeline::Error::Unknown)??;
         let view = self.images.progress_after_intent(self.upload, &written).await?;
         Ok((written, view))
     }

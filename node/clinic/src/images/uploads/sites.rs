@@ -6,7 +6,7 @@ use super::session::UploadSession;
 use crate::images::Images;
 use crate::images::chunks::placement;
 use crate::images::error::Error;
-use crate::pipeline::handle::WriteResult;
+use crate::pipeline::WriteResult;
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::clinic::images::{ChunkHolders, PutReceipts, RePlace, SITES_MIN};
 use plantao_node_rules::{Command, NodeId, Outcome};

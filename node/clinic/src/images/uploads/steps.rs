@@ -8,7 +8,7 @@
 //! after the commit is applied. No other answer promises that the image is stored.
 
 use super::copies::UploadCopies;
-use super::resume::RemoteSearch;
+use super::resume::{PERMIT_TIMEOUT, RemoteSearch};
 use super::session::{Intake, LocalFault, UploadSession};
 use super::sites::replicate_remaining;
 use super::thumbnails::wait_for_thumbnail;
@@ -18,8 +18,8 @@ use crate::images::chunks::placement;
 use crate::images::error::Error;
 use crate::images::{Files, Images};
 use crate::metrics;
-use crate::pipeline::handle;
-use crate::pipeline::handle::{
+use crate::pipeline;
+use crate::pipeline::{
     Caller, ImageContent, ImageDigests, ReadPosition, RequestHeader, WriteResult, node_envelope, propose_as_node,
 };
 use bytes::Bytes;
@@ -51,8 +51,6 @@ const FINISH_TIME_MAX: Duration = Duration::from_secs(15);
 const BEGIN_TIME_MAX: Duration = Duration::from_secs(3);
 /// Limit on how often an upload's nodes are chosen again because the membership changed before the intent was applied.
 const PLACEMENT_RETRIES_MAX: u32 = 3;
-/// How long a call waits for its turn.
-pub(crate) const PERMIT_TIMEOUT: Duration = Duration::from_secs(10);
 /// A call's final wait for its chunks to become durable. With [`CALL_TIME_MAX`], it is below the server's limit.
 const DURABILITY_TIMEOUT: Duration = Duration::from_secs(8);
 
@@ -187,7 +185,7 @@ pub(crate) struct IntentOutcome {
 /// Turns a rejection that a linearizable read has found, without a log entry, into an ordinary outcome.
 fn rejection_as_outcome(written: Result<WriteResult, Error>) -> Result<WriteResult, Error> {
     match written {
-        Err(Error::Request(handle::Error::Rejected(rejection, index))) => {
+        Err(Error::Request(pipeline::Error::Rejected(rejection, index))) => {
             Ok(WriteResult::new(Outcome::Rejected(rejection), index))
         }
         written => written,
@@ -293,7 +291,7 @@ impl Images {
     pub(crate) async fn propose_intent(&self, build_intent: Result<Envelope, Error>) -> Result<IntentOutcome, Error> {
         let build_intent = match build_intent {
             Ok(build_intent) => build_intent,
-            Err(Error::Request(handle::Error::Erased)) => {
+            Err(Error::Request(pipeline::Error::Erased)) => {
                 let (refusal, index) = (Rejection::PatientErased, self.requests().consensus().progress().index);
                 return Ok(IntentOutcome {
                     written: WriteResult::new(Outcome::Rejected(refusal), index),
@@ -493,7 +491,7 @@ impl Images {
             return Ok(row);
         }
         self.requests().catch_up_committed().await?;
-        rows::upload(&**self.requests().state(), upload)?.ok_or(handle::Error::NotFound(ObjectKind::Upload).into())
+        rows::upload(&**self.requests().state(), upload)?.ok_or(pipeline::Error::NotFound(ObjectKind::Upload).into())
     }
 
     /// Proposes as this node, in its own name.
@@ -508,7 +506,7 @@ impl Images {
         sha256: Option<[u8; 32]>,
     ) -> Result<FinishResult, Error> {
         let requests = self.requests();
-        let row = rows::image(&**requests.state(), id)?.ok_or(handle::Error::NotFound(ObjectKind::Image))?;
+        let row = rows::image(&**requests.state(), id)?.ok_or(pipeline::Error::NotFound(ObjectKind::Image))?;
         if row.withdrawal.is_some() {
             return Ok(FinishResult::Rejected(Rejection::FileWithdrawn));
         }
@@ -523,7 +521,7 @@ impl Images {
         let reading = ReadPosition {
             index: progress.index,
             time: progress.time,
-            consistency: handle::Consistency::Linearizable,
+            consistency: pipeline::Consistency::Linearizable,
             staleness_ms: 0,
             is_provisional: false,
         };

@@ -4,7 +4,7 @@ pub(crate) mod convert;
 mod read;
 mod service;
 
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 
 handle! {
     /// Reads consents.

@@ -1,7 +1,7 @@
 //! Reads one consent, or a page of a patient's consents.
 
 use super::Consents;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::pipeline::read::page_across_registrations;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Module, Object};

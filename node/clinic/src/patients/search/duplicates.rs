@@ -2,7 +2,7 @@
 //! merge or an erasure ends a warning at once.
 
 use crate::patients::PatientRegistry;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::pipeline::index::criterion::Criterion;
 use crate::pipeline::index::table::SignatureTable;
 use crate::pipeline::read::readable_registrations;

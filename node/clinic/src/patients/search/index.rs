@@ -8,10 +8,10 @@
 //! rows. A search is refused only during a long first listing, so that the client asks another node.
 
 use crate::patients::PatientRegistry;
-use crate::pipeline::handle::{Error, Requests};
 use crate::pipeline::index::IndexState;
 use crate::pipeline::index::criterion::{Criterion, SearchTraits};
 use crate::pipeline::index::table::SignatureTable;
+use crate::pipeline::{Error, Requests};
 use plantao_node_base::work;
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::rows::AuditStart;

@@ -3,7 +3,7 @@
 
 use super::index::STEP_ITEMS;
 use crate::patients::PatientRegistry;
-use crate::pipeline::handle::Error;
+use crate::pipeline::Error;
 use crate::pipeline::index::criterion::SearchTraits;
 use crate::pipeline::index::table::IndexedTraits;
 use plantao_node_rules::base::view::Order;

@@ -8,9 +8,9 @@ pub use index::index_patients;
 
 use super::PatientRegistry;
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::handle::{DecryptedPatient, DemographicsContent, Error};
 use crate::pipeline::index::criterion::{Criterion, SearchTraits, Spelling};
 use crate::pipeline::index::names::Name;
+use crate::pipeline::{DecryptedPatient, DemographicsContent, Error};
 use plantao_net::normalize::fold;
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;

@@ -176,3 +176,15 @@ pub(crate) fn decode<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Option<T> {
     let value = decoder.decode().ok()?;
     (decoder.position() == bytes.len()).then_some(value)
 }
+
+/// A person's login and name.
+#[derive(Clone, Default, Encode, Decode)]
+pub struct Profile {
+    #[n(0)]
+    pub login: String,
+    #[n(1)]
+    pub name: String,
+    /// Stored from format level 5 on.
+    #[n(2)]
+    pub former_names: FormerNames,
+}

@@ -4,10 +4,10 @@
 //! time, and [`Criterion::fits`] alone decides.
 
 use super::names::{Name, TYPO_LETTERS_MIN};
-use super::table::{IndexTerm, TermFilter};
+use super::terms::{IndexTerm, TermFilter};
+use crate::pipeline::DemographicsContent;
 use crate::pipeline::content::documents::indexed_identifiers;
 use crate::pipeline::content::phones;
-use crate::pipeline::handle::DemographicsContent;
 use zeroize::Zeroizing;
 
 /// Any two ways of writing one telephone number agree in this many last digits, if both have that many.

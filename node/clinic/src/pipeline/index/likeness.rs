@@ -52,7 +52,7 @@ impl<'a> SearchFields<'a> {
 
 #[cfg(test)]
 mod tests {
-    use crate::pipeline::handle::DemographicsContent;
+    use crate::pipeline::DemographicsContent;
     use crate::pipeline::index::criterion::SearchTraits;
     use std::collections::{BTreeMap, BTreeSet};
 

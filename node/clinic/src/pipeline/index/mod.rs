@@ -4,6 +4,7 @@ pub(crate) mod criterion;
 mod likeness;
 pub(crate) mod names;
 pub(crate) mod table;
+pub(crate) mod terms;
 
 use crate::pipeline::index::table::SignatureTable;
 use plantao_node_rules::PatientId;

@@ -6,76 +6,13 @@
 //! Lists of patients for each term would need more memory, and an erasure would have to search them.
 
 use super::criterion::SearchTraits;
+use super::terms::{BLOCK_WORDS, Bits, COLUMNS, IndexTerm, NOBODY, TermFilter};
 use plantao_node_rules::PatientId;
-use std::array;
 use std::collections::BTreeMap;
 use zeroize::Zeroizing;
 
-/// A patient has about 70 terms, so one term lets about an eighth of the others pass.
-const COLUMNS: usize = 512;
-const BLOCK_WORDS: usize = 16;
 const WORD_PATIENTS: usize = u64::BITS as usize;
 const BLOCK_PATIENTS: usize = BLOCK_WORDS * WORD_PATIENTS;
-
-/// One bit for each patient of a block.
-type Bits = [u64; BLOCK_WORDS];
-const NOBODY: Bits = [0; BLOCK_WORDS];
-
-/// An index term, such as three letters of a name, represented by the column that it sets.
-#[derive(Clone, Copy)]
-pub(crate) struct IndexTerm(u16);
-
-impl IndexTerm {
-    /// One term for each two and each three neighbouring letters.
-    pub(crate) fn pieces(letters: impl Iterator<Item = char>) -> impl Iterator<Item = Self> {
-        let windows = letters.scan([None; 3], |last, letter| {
-            *last = [last[1], last[2], Some(letter)];
-            Some(*last)
-        });
-        windows.flat_map(|last| {
-            let piece = |from: usize| last[from].map(|_| Self::of(0, last[from..].iter().flatten().copied()));
-            [piece(0), piece(1)].into_iter().flatten()
-        })
-    }
-
-    /// Returns the terms for a whole text. There are several, because a single term would let too many other patients pass.
-    pub(crate) fn whole(text: &str) -> impl Iterator<Item = Self> {
-        (1..=4).map(|seed| Self::of(seed, text.chars()))
-    }
-
-    fn of(seed: u64, letters: impl Iterator<Item = char>) -> Self {
-        let mix = |hash: u64, letter| (hash.rotate_left(29) ^ u64::from(letter)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-        Self((letters.fold(seed, mix) >> (u64::BITS - COLUMNS.ilog2())) as u16)
-    }
-}
-
-/// The terms that a patient must have to pass.
-pub(crate) enum TermFilter {
-    Has(IndexTerm),
-    All(Vec<TermFilter>),
-    Any(Vec<TermFilter>),
-}
-
-impl TermFilter {
-    pub(crate) fn terms(terms: impl Iterator<Item = IndexTerm>) -> Self {
-        Self::All(terms.map(Self::Has).collect())
-    }
-
-    /// Returns the subset of `patients` that passes the filter.
-    fn apply(&self, columns: &[Bits; COLUMNS], patients: Bits) -> Bits {
-        match self {
-            Self::Has(term) => array::from_fn(|word| patients[word] & columns[usize::from(term.0)][word]),
-            Self::All(all) => all
-                .iter()
-                .try_fold(patients, |left, one| Some(one.apply(columns, left)).filter(|left| *left != NOBODY))
-                .unwrap_or(NOBODY),
-            Self::Any(all) => all.iter().fold(NOBODY, |kept, one| {
-                let more = one.apply(columns, patients);
-                array::from_fn(|word| kept[word] | more[word])
-            }),
-        }
-    }
-}
 
 /// Traits with their index terms. Any thread can compute the terms, but only one thread can change the table.
 pub(crate) struct IndexedTraits {

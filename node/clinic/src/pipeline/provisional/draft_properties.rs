@@ -1,6 +1,6 @@
 //! The properties of a draft that the outbox needs: its action, its object, and the version that it saw.
 
-use crate::pipeline::handle::Draft;
+use crate::pipeline::Draft;
 use plantao_node_rules::clinic::agenda::Slot;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::provisional::OutboxAction;

@@ -8,7 +8,7 @@
 use crate::pipeline::content;
 use crate::pipeline::content::{ImageContent, ImageDigests};
 use crate::pipeline::frames::Binding;
-use crate::pipeline::handle::{Draft, Error, Requests};
+use crate::pipeline::{Draft, Error, Requests};
 use minicbor::{Decode, Encode};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::images::{NewImage, chunk_count};

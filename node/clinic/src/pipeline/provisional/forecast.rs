@@ -3,9 +3,9 @@
 //! A forecast only grows. When the rows below it change, a new one is built and takes its place. A call keeps the one that it began
 //! with, so it never sees a provisional row without knowing that the row is provisional.
 
-use super::queue::QueuedEntry;
-use crate::pipeline::handle::{Caller, Error, Requests};
+use super::entry::OutboxEntry;
 use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::{Caller, Error, Requests};
 use plantao_node_rules::base::view::{Order, Row, range_over};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::provisional::VERSION_MIN;
@@ -78,21 +78,19 @@ impl Forecast {
         change(&mut self.layer.write().unwrap_or_else(PoisonError::into_inner));
     }
 
-    pub(crate) fn add_request(&self, waiting: &QueuedEntry, outcome: &Outcome, rows: Changes) {
-        let request = waiting.entry.origin.request;
+    pub(crate) fn add_request(&self, position: u32, entry: &OutboxEntry, outcome: &Outcome, rows: Changes) {
+        let request = entry.origin.request;
         // The forecast leaves out results and pending items, because only the cluster decides them.
         let is_own = |key: &[u8]| {
             key.first().is_none_or(|first| !(prefix::REQUEST_RESULT..=prefix::PENDING_STEP).contains(first))
         };
         self.change(|layer| {
             layer.rows.extend(rows.into_iter().filter(|(key, _)| is_own(key)));
-            (layer.has_requests, layer.time) = (true, layer.time.max(waiting.entry.origin.made_at));
+            (layer.has_requests, layer.time) = (true, layer.time.max(entry.origin.made_at));
             if let Outcome::Confirmed { version, changed, .. } = *outcome {
                 layer.versions.insert(request, version);
-                if changed
-                    && waiting.entry.draft().is_some_and(|draft| draft.is_creation() || draft.seen_version().is_some())
-                {
-                    layer.version_origins.insert((waiting.entry.object(), version), (waiting.position, request));
+                if changed && entry.draft().is_some_and(|draft| draft.is_creation() || draft.seen_version().is_some()) {
+                    layer.version_origins.insert((entry.object(), version), (position, request));
                 }
             }
         });

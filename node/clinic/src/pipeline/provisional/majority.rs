@@ -1,8 +1,7 @@
 //! Tracks whether this node has a majority, and for how long it has had none. The task that measures outages reports here.
 
 use super::settings::OFF_TIME_MAX;
-use super::time_limit::millis;
-use crate::pipeline::handle::handle;
+use crate::pipeline::handle;
 use plantao_node_rules::ClusterTime;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -142,4 +141,8 @@ impl Majority<'_> {
         let contact = self.outbox().contact();
         contact.was_confirmed && contact.waited() < CONFIRMED_WITHIN + self.consensus().round_trips().longest() * 3
     }
+}
+
+pub(crate) fn millis(time: Duration) -> i64 {
+    i64::try_from(time.as_millis()).unwrap_or(i64::MAX)
 }

@@ -11,8 +11,8 @@ pub mod settings;
 pub mod state;
 pub(crate) mod time_limit;
 
-use super::handle::Error;
-use crate::pipeline::handle::Requests;
+use super::Error;
+use crate::pipeline::Requests;
 use plantao_node_rules::RequestId;
 use plantao_node_store::outbox::OutboxFiles;
 use settings::OutboxSettings;

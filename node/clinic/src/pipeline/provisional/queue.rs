@@ -3,7 +3,7 @@
 use super::entry::{OutboxEntry, ProvisionalAnswer};
 use super::forecast::Forecast;
 use super::settings::OutboxSettings;
-use crate::pipeline::handle::Draft;
+use crate::pipeline::Draft;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::people::{AuthStep, Authenticate};
 use plantao_node_rules::{ClusterTime, Command, RequestId};

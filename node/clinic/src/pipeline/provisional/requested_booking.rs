@@ -2,9 +2,9 @@
 
 use crate::pipeline::booking_details::{BookingDetails, ChangedDetails};
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::handle::{Draft, Error, Requests};
 use crate::pipeline::provisional::derived_id;
 use crate::pipeline::provisional::entry::OutboxEntry;
+use crate::pipeline::{Draft, Error, Requests};
 use plantao_node_rules::clinic::agenda;
 use plantao_node_rules::clinic::agenda::Slot;
 use plantao_node_rules::clinic::audit::Object;

@@ -1,8 +1,8 @@
 //! Decides whether the outbox accepts work.
 
 use super::time_limit::OutagePhase;
-use crate::pipeline::handle::{Error, Requests};
 use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::{Error, Requests};
 use crate::state_machine::is_removed;
 use plantao_node_rules::{UnitId, rows};
 

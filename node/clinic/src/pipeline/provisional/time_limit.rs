@@ -7,8 +7,8 @@
 //! An extension is a request in the outbox. So it survives a restart, reaches the audit trail, and ends with its outage.
 
 use super::settings::EXTENDED_MAX;
-use crate::pipeline::handle::Error;
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::Error;
+use crate::pipeline::provisional::majority::{Majority, millis};
 use plantao_net::archive::DAY_MS;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::people::may_open_chart;
@@ -16,7 +16,6 @@ use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::rows::{AgendaFilter, AgendaOwner, PAGE_ROWS_MAX, PersonRow};
 use plantao_node_rules::{Actor, ClusterTime, Interval, PatientId, Role, rows};
 use plantao_proto::fhir::ALLERGY;
-use std::time::Duration;
 
 /// The default time limit, and the length of one extension. It covers a long weekend.
 pub(crate) const DEFAULT_LIMIT_MS: i64 = 3 * DAY_MS;
@@ -28,10 +27,6 @@ pub(crate) enum OutagePhase {
     Usual,
     Extended,
     Overdue,
-}
-
-pub(crate) fn millis(time: Duration) -> i64 {
-    i64::try_from(time.as_millis()).unwrap_or(i64::MAX)
 }
 
 impl Majority<'_> {

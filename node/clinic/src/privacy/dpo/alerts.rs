@@ -5,7 +5,7 @@
 
 use super::duties::{Duty, DutyKind, duties};
 use super::unusual_use::{AlertContext, HOUR_MS, UsageCounter};
-use crate::pipeline::handle::{Error, Requests, propose_as_node};
+use crate::pipeline::{Error, Requests, propose_as_node};
 use crate::privacy::dpo::USE_NOTED_EVERY;
 use plantao_messages::dpo as say;
 use plantao_net::identity::Identity;

@@ -2,7 +2,7 @@
 
 use super::calendar::age;
 use super::zone_of;
-use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::{Error, Requests};
 use crate::privacy::Privacy;
 use crate::privacy::dpo_data::CountedKind;
 use jiff::civil::Date;

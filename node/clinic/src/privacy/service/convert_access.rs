@@ -5,7 +5,7 @@ use super::{PrivacyOfficerServices, json_time};
 use crate::directory::units;
 use crate::grpc::convert::{Checked, matter_id, role, wire};
 use crate::grpc::validate::{REASON_CHARS_MAX, line};
-use crate::pipeline::handle::{Draft, Error};
+use crate::pipeline::{Draft, Error};
 use crate::privacy::Privacy;
 use crate::privacy::dpo_data::ActorDescription;
 use plantao_messages::say;

@@ -9,7 +9,7 @@ use crate::grpc::convert;
 use crate::grpc::convert::{Checked, actor_id, invalid, matter_id, patient_id, role, wire};
 use crate::images::convert::wire_image_with_details;
 use crate::patients;
-use crate::pipeline::handle::{Draft, Requests};
+use crate::pipeline::{Draft, Requests};
 use crate::privacy::Privacy;
 use crate::privacy::dpo::duties::DeadlineCalculator;
 use crate::privacy::patient_copy::{CopyCursor, CopyItem, EarlierVersion};

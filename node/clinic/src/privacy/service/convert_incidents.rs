@@ -6,7 +6,7 @@ use crate::grpc::convert;
 use crate::grpc::convert::{Checked, actor_id, invalid, matter_id, optional, patient_id, wire};
 use crate::grpc::validate::line;
 use crate::outbox::OutboxRequests;
-use crate::pipeline::handle::{Draft, Error};
+use crate::pipeline::{Draft, Error};
 use crate::privacy::Privacy;
 use crate::privacy::dpo::calendar::age;
 use crate::privacy::dpo::duties::DeadlineCalculator;

@@ -7,7 +7,7 @@ use super::{PrivacyOfficerServices, json_enum_name, json_time};
 use crate::agenda::convert::appointment_state;
 use crate::grpc::convert::{Checked, invalid, role};
 use crate::grpc::validate::{REASON_CHARS_MAX, line};
-use crate::pipeline::handle::{Draft, Error, Requests, role_of};
+use crate::pipeline::{Draft, Error, Requests, role_of};
 use crate::privacy::Privacy;
 use crate::privacy::dpo::statistics::yearly_statistics;
 use crate::privacy::dpo_data::CountedKind;

@@ -12,7 +12,7 @@ use super::Privacy;
 use crate::calls::Calls;
 use crate::grpc::convert::Checked;
 use crate::grpc::{PublicServices, caller, convert, to_status};
-use crate::pipeline::handle::{Error, Requests};
+use crate::pipeline::{Error, Requests};
 use plantao_node_base::work::blocking;
 use plantao_node_store::chunks::bandwidth::zone::Zone;
 use plantao_proto::public::v1;

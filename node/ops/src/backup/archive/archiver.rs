@@ -14,7 +14,7 @@ use plantao_net::archive::{
 };
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_clinic::metrics;
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_rules::ops::purge;
 use plantao_node_rules::rows;
 use plantao_node_rules::rows::ClusterSigningKeys;

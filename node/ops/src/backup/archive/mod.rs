@@ -29,8 +29,8 @@ pub use archiver::{ArchiveState, ArchiveStatus, Archiver, ArchiverDependencies, 
 pub use erasures::ErasureLists;
 pub use error::{ReadError, RecoveryKeyLabel};
 pub use lineage::tag_of_restore;
-pub use peers::{ArchivePeers, PeerArchiveService};
+pub use peers::ArchivePeers;
 pub use replay::{ReplayResult, replay, scratch_state};
-pub use sender::{ArchiveSender, chunks_of_image, chunks_of_upload};
+pub use sender::{ArchiveSender, PeerArchiveService, chunks_of_image, chunks_of_upload};
 pub use settings::ArchiveSettings;
 pub use sources::{ArchiveSecret, ArchiveSources, LossPolicy};

@@ -78,7 +78,7 @@ mod tests {
     use super::*;
     use crate::samples::sample_commands;
     use plantao_node_base::entropy::SystemEntropy;
-    use plantao_node_clinic::pipeline::handle::node_envelope;
+    use plantao_node_clinic::pipeline::node_envelope;
     use plantao_node_rules::command::{Batch, BatchGrouping, BatchPart};
     use plantao_node_rules::{Actor, ActorId, ClusterTime, Envelope, ImportId, KeyId, NodeId, PatientId, Role, UnitId};
 

@@ -1,28 +1,23 @@
-//! `plantao.peer.v1.ArchiveService`, both ends: grants for nodes without the root key, and files for another node's drill.
+//! The client of `plantao.peer.v1.ArchiveService`: grants for nodes without the root key, and files for another node's drill.
 
-use super::sender::ArchiveSender;
 use bytes::Bytes;
-use futures_util::stream::BoxStream;
-use futures_util::{StreamExt as _, TryStreamExt as _};
+use futures_util::TryStreamExt as _;
 use plantao_client::Id;
 use plantao_client::services::receive_file;
 use plantao_net::archive;
 use plantao_net::archive::{ArchiveGrant, ArchiveSource, Catalog, PublicKey, SignedGrant};
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_clinic::privacy::Privacy;
 use plantao_node_raft::consensus::LocalIdentity;
-use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
 use plantao_node_raft::transport::{Lane, PeerChannels};
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::peer::v1::archive_service_client::ArchiveServiceClient;
-use plantao_proto::rpc::peer::ArchiveService;
 use std::time::Duration;
 use tokio::time::timeout;
 use tonic::transport::Channel;
-use tonic::{Request, Response, Status};
 
 const GRANT_TIME_MAX: Duration = Duration::from_secs(3);
-const FLUSH_TIME_MAX: Duration = Duration::from_secs(10);
+pub(super) const FLUSH_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// A client for the archives of the other nodes. Cheap to clone.
 #[derive(Clone)]
@@ -84,7 +79,7 @@ impl ArchivePeers {
     }
 
     /// Signs a grant for `node_key`. Also returns the number of rotations that led to the signing key.
-    fn sign_grant(&self, node: u64, node_key: PublicKey) -> Option<(SignedGrant, u32)> {
+    pub(super) fn sign_grant(&self, node: u64, node_key: PublicKey) -> Option<(SignedGrant, u32)> {
         let keys = Privacy::new(&self.requests).signing_keys().ok()?;
         let rotations = Privacy::new(&self.requests).rotations_until(&keys.signer().public()).ok()?;
         let grant = ArchiveGrant {
@@ -124,61 +119,5 @@ impl ArchiveSource for PeerArchive {
             path: format!("{path} (node {})", self.node),
             source: std::io::Error::other(status.message().to_owned()),
         })
-    }
-}
-
-/// Serves `ArchiveService` to the nodes that the `PeerAuthorizer` admits.
-#[derive(Clone)]
-pub struct PeerArchiveService {
-    authorizer: PeerAuthorizer,
-    peers: ArchivePeers,
-    sender: ArchiveSender,
-}
-
-impl PeerArchiveService {
-    pub fn new(authorizer: PeerAuthorizer, peers: ArchivePeers, sender: ArchiveSender) -> Self {
-        Self { authorizer, peers, sender }
-    }
-}
-
-impl ArchiveService for PeerArchiveService {
-    async fn get_grant(
-        &self,
-        request: Request<wire::GetGrantRequest>,
-    ) -> Result<Response<wire::GetGrantResponse>, Status> {
-        let node = self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
-        let key = request
-            .get_ref()
-            .node_key
-            .as_ref()
-            .try_into()
-            .map_err(|_| Status::invalid_argument("a key has 32 bytes"))?;
-        let (grant, rotations) = self
-            .peers
-            .sign_grant(node, PublicKey(key))
-            .ok_or_else(|| Status::unavailable("this node has no root key"))?;
-        Ok(Response::new(wire::GetGrantResponse { grant: grant.text(), rotations }))
-    }
-
-    async fn get_head(
-        &self,
-        request: Request<wire::GetHeadRequest>,
-    ) -> Result<Response<wire::GetHeadResponse>, Status> {
-        self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
-        self.sender.archiver().flush(FLUSH_TIME_MAX).await;
-        let head =
-            self.sender.archiver().status().head.ok_or_else(|| Status::unavailable("this node has no archive"))?;
-        Ok(Response::new(wire::GetHeadResponse { series: head.series(), head: head.path() }))
-    }
-
-    type ReadFileStream = BoxStream<'static, Result<wire::ReadFileResponse, Status>>;
-
-    async fn read_file(
-        &self,
-        request: Request<wire::ReadFileRequest>,
-    ) -> Result<Response<Self::ReadFileStream>, Status> {
-        let node = self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
-        let pieces = self.sender.send(request.into_inner().path, Some(node));
-        Ok(Response::new(pieces.map_ok(|piece| wire::ReadFileResponse { piece }).boxed()))
     }
 }

@@ -1,18 +1,22 @@
 //! Sends archive files and chunks, still encrypted, to a backup copy or to another node's drill.
 
 use super::archiver::Archiver;
+use super::peers::{ArchivePeers, FLUSH_TIME_MAX};
 use bytes::Bytes;
 use futures_util::stream::{self, BoxStream};
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_net::archive;
-use plantao_net::archive::{ArchiveSource, FileName, parse_chunk_path, sha256};
+use plantao_net::archive::{ArchiveSource, FileName, PublicKey, parse_chunk_path, sha256};
 use plantao_node_clinic::images::Images;
 use plantao_node_clinic::images::chunks::bandwidth::ARCHIVE_LINK;
+use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
 use plantao_node_rules::rows::ImageRow;
 use plantao_node_rules::{ChunkId, NodeId, UploadId, View, ViewFault, rows};
+use plantao_proto::peer::v1 as wire;
 use plantao_proto::refusal::localized_status;
+use plantao_proto::rpc::peer::ArchiveService;
 use plantao_text::Phrase;
-use tonic::Status;
+use tonic::{Request, Response, Status};
 
 /// A piece takes half a second on a link of 1 Mbit/s. A Raft message may have to wait that long behind it.
 const PIECE_BYTES: usize = 64 << 10;
@@ -114,4 +118,60 @@ pub fn chunks_of_image(view: &dyn View, image: &ImageRow) -> Result<Vec<ChunkId>
 pub fn chunks_of_upload(view: &dyn View, upload: UploadId) -> Result<Vec<ChunkId>, ViewFault> {
     let parts = rows::parts(view, upload, None, rows::PAGE_ROWS_MAX)?;
     Ok(parts.into_iter().flat_map(|(_, part)| part.chunks).map(|entry| entry.chunk).collect())
+}
+
+/// Serves `ArchiveService` to the nodes that the `PeerAuthorizer` admits.
+#[derive(Clone)]
+pub struct PeerArchiveService {
+    authorizer: PeerAuthorizer,
+    peers: ArchivePeers,
+    sender: ArchiveSender,
+}
+
+impl PeerArchiveService {
+    pub fn new(authorizer: PeerAuthorizer, peers: ArchivePeers, sender: ArchiveSender) -> Self {
+        Self { authorizer, peers, sender }
+    }
+}
+
+impl ArchiveService for PeerArchiveService {
+    async fn get_grant(
+        &self,
+        request: Request<wire::GetGrantRequest>,
+    ) -> Result<Response<wire::GetGrantResponse>, Status> {
+        let node = self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        let key = request
+            .get_ref()
+            .node_key
+            .as_ref()
+            .try_into()
+            .map_err(|_| Status::invalid_argument("a key has 32 bytes"))?;
+        let (grant, rotations) = self
+            .peers
+            .sign_grant(node, PublicKey(key))
+            .ok_or_else(|| Status::unavailable("this node has no root key"))?;
+        Ok(Response::new(wire::GetGrantResponse { grant: grant.text(), rotations }))
+    }
+
+    async fn get_head(
+        &self,
+        request: Request<wire::GetHeadRequest>,
+    ) -> Result<Response<wire::GetHeadResponse>, Status> {
+        self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        self.sender.archiver().flush(FLUSH_TIME_MAX).await;
+        let head =
+            self.sender.archiver().status().head.ok_or_else(|| Status::unavailable("this node has no archive"))?;
+        Ok(Response::new(wire::GetHeadResponse { series: head.series(), head: head.path() }))
+    }
+
+    type ReadFileStream = BoxStream<'static, Result<wire::ReadFileResponse, Status>>;
+
+    async fn read_file(
+        &self,
+        request: Request<wire::ReadFileRequest>,
+    ) -> Result<Response<Self::ReadFileStream>, Status> {
+        let node = self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        let pieces = self.sender.send(request.into_inner().path, Some(node));
+        Ok(Response::new(pieces.map_ok(|piece| wire::ReadFileResponse { piece }).boxed()))
+    }
 }

@@ -3,7 +3,7 @@
 
 use plantao_net::archive::PublicKey;
 use plantao_net::time::format_rfc3339;
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_clinic::privacy::Privacy;
 use plantao_node_rules::clinic::audit::Module;
 use plantao_node_rules::ops::backup::{DrillMeasurement, DrillVerdict};

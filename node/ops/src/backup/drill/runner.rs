@@ -12,7 +12,7 @@ use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_base::memory;
 use plantao_node_base::work::blocking;
 use plantao_node_clinic::images::Images;
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_clinic::plaintext::Plaintext;
 use plantao_node_raft::disk_space_monitor::free_bytes;
 use plantao_node_rules::ops::backup::{

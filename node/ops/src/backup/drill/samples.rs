@@ -4,7 +4,7 @@ use crate::backup::archive::{chunks_of_image, chunks_of_upload};
 use minicbor::Decode;
 use plantao_net::archive::{Digest, sha256};
 use plantao_node_base::entropy::{Entropy, random};
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::plaintext::Plaintext;
 use plantao_node_clinic::scan::scan_rows;
 use plantao_node_rules::clinic::images;

@@ -2,8 +2,8 @@
 
 use plantao_node_clinic::directory::units;
 use plantao_node_clinic::outbox::{EntrySummary, MirrorState, OutboxImportResult, OutboxRequests};
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
 use plantao_node_clinic::pipeline::provisional::state::OutboxState;
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::rows::PendingRow;
 use plantao_node_rules::{ClusterTime, View, rows};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;

@@ -4,7 +4,7 @@ mod convert;
 
 use plantao_node_clinic::grpc::convert::status;
 use plantao_node_clinic::outbox::OutboxRequests;
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::transport::peer_identity;
 use plantao_node_store::outbox::OutboxFileName;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;

@@ -145,8 +145,18 @@ async fn query_holder(
     HeldChunks { answer: NodeResponse::Answered, held: Some(held), here }
 }
 
+impl Prover {
+    /// Lists the copies of some objects.
+    ///
+    /// # Errors
+    /// As [`Self::prove`].
+    pub async fn copies(&self, of: CopiesQuery) -> Result<CopiesPage, ProveError> {
+        list_copies(self, of).await
+    }
+}
+
 /// Asks the holders of the objects.
-pub(super) async fn list_copies(prover: &Prover, of: CopiesQuery) -> Result<CopiesPage, ProveError> {
+async fn list_copies(prover: &Prover, of: CopiesQuery) -> Result<CopiesPage, ProveError> {
     let members = prover.evidence.members();
     let (state, all) = (Arc::clone(&prover.image_prover.state), members.clone());
     let look = move || {

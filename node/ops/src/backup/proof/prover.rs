@@ -1,7 +1,6 @@
 //! Compares what nodes should hold with what they report and prove, and builds the report.
 
 use super::challenge::{ChallengeResult, challenge};
-use super::copies::{CopiesPage, CopiesQuery};
 use super::copy_source::CopySource;
 use super::evidence::{EvidencePeers, StateComparison, StateEvidence};
 use super::expected::{self, ExpectedCopies, FilePlacement};
@@ -157,14 +156,6 @@ impl Prover {
         let members = self.evidence.members();
         let states = self.evidence.compare(&(&members - &self.image_prover.absent)).await;
         self.image_prover.prove_images(options, seed, (members, states), linearizable, on_progress).await
-    }
-
-    /// The copies of some objects; see [`super::copies`].
-    ///
-    /// # Errors
-    /// As [`Self::prove`].
-    pub async fn copies(&self, of: CopiesQuery) -> Result<CopiesPage, ProveError> {
-        super::copies::list_copies(self, of).await
     }
 }
 

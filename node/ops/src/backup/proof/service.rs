@@ -6,7 +6,7 @@ use futures_util::stream;
 use plantao_node_base::entropy::{SharedEntropy, random};
 use plantao_node_base::work;
 use plantao_node_clinic::grpc::convert::status as status_of;
-use plantao_node_clinic::pipeline::handle::{Consistency, Requests};
+use plantao_node_clinic::pipeline::{Consistency, Requests};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::localized_status;

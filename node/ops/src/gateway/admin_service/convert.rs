@@ -2,8 +2,8 @@
 
 use crate::gateway::{CertificateSource, FailoverProblem, FailoverReadiness, Gateway, OpenRequest};
 use plantao_node_clinic::people::People;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::board::accepted_ids;
-use plantao_node_clinic::pipeline::handle::Error;
 use plantao_node_rules::ops::gateway::GatewayPorts;
 use plantao_proto::admin::v1;
 use plantao_text::Phrase;

@@ -2,7 +2,7 @@
 
 use crate::gateway::{Admission, FailoverProblem, FailoverReadiness, Gateway};
 use plantao_messages::Lang;
-use plantao_node_clinic::pipeline::handle::{Draft, Error};
+use plantao_node_clinic::pipeline::{Draft, Error};
 use plantao_node_rules::base::digest;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::ops::gateway::devices::{ExcuseDevice, GatewayEvidence, NoteDevice};

@@ -7,7 +7,7 @@ use plantao_node_clinic::calls::Calls;
 use plantao_node_clinic::grpc::credentials::token;
 use plantao_node_clinic::grpc::{caller, to_status};
 use plantao_node_clinic::people::convert::may_see_protection;
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::public::v1;
 use plantao_proto::rpc;

@@ -7,7 +7,7 @@ use crate::backup::copies::Backup;
 use crate::computers::status;
 use crate::signals::import_sources;
 use plantao_messages::claims::Claim;
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::security::computers::{ComputerBackupState as Backups, rows as computer_rows};
 use plantao_node_rules::{ClusterTime, rows};
 

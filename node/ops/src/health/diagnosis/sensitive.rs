@@ -1,8 +1,8 @@
 //! The events about managers, mail settings, key rotations, erasures, computers and the gateway. They are not warnings in
 //! `status`, because the cluster is healthy.
 
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_clinic::pipeline::board::time_before;
-use plantao_node_clinic::pipeline::handle::Requests;
 use plantao_node_rules::ops::notices::SensitiveKind;
 use plantao_node_rules::rows;
 use plantao_text::{Phrase, code};

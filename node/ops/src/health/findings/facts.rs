@@ -12,7 +12,7 @@ use plantao_net::transport::dns;
 use plantao_node_clinic::directory::units;
 use plantao_node_clinic::images::maintenance::DirectoryState;
 use plantao_node_clinic::outbox::{MirrorState, OutboxRequests};
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::provisional::state::OutboxState;
 use plantao_node_raft::consensus::peer_memory::RefusedServer;
 use plantao_node_raft::consensus::raft_config::snapshot_distance;

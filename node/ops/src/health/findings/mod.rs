@@ -30,7 +30,7 @@ use crate::signals::finding::{Finding, Scope, Severity, may_accept};
 use crate::signals::outages::Outages;
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
 use plantao_node_clinic::pipeline::board::accepted_ids;
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_proto::admin::v1::{Check, Warning};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;

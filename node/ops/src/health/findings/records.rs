@@ -9,7 +9,7 @@ use crate::signals::finding::{Finding, kinds};
 use crate::signals::{import_sources, mail_check};
 use plantao_node_clinic::directory::units;
 use plantao_node_clinic::people::People;
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::ops::backup::{DrillScenario, active_mail};
 use plantao_node_rules::ops::purge;
 use plantao_node_rules::{ClusterTime, View, ViewFault, rows};

@@ -5,7 +5,7 @@ use crate::backup::copies::Backup;
 use crate::signals::finding::{Finding, kinds};
 use plantao_net::identity::{Identity, Kind};
 use plantao_node_clinic::pipeline::board::PostedFact;
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::clinic::people::programs::programs;
 use plantao_node_rules::ops::{gateway, lock};
 use plantao_node_rules::security::computers;

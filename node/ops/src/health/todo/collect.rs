@@ -8,7 +8,7 @@ use crate::processes::control::Processes;
 use crate::signals::finding::{Finding, kinds};
 use crate::signals::links;
 use futures_util::future::join_all;
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use plantao_node_raft::consensus::{Consensus, DiskFault, Link, LocalIdentity, MemberStatus};
 use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
 use plantao_node_raft::transport::{Lane, PeerChannels};

@@ -5,7 +5,7 @@ use super::duties::{CERTIFICATES_EXPIRED, UNREADY_BROWSER};
 use super::table::kind_named;
 use crate::signals::finding::{FindingKind, MailRule, Resolution, Urgency, may_accept};
 use plantao_messages::Lang;
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::ops::todo::todo_decisions;
 use plantao_proto::admin::v1::{TodoItem, Warning};
 use plantao_text::Phrase;

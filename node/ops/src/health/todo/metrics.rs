@@ -9,7 +9,7 @@ use metrics::gauge;
 use metrics_exporter_prometheus::PrometheusBuilder;
 use plantao_node_clinic::metrics as names;
 use plantao_node_clinic::metrics::as_gauge;
-use plantao_node_clinic::pipeline::handle::Error;
+use plantao_node_clinic::pipeline::Error;
 use std::time::Duration;
 use tokio::time::timeout;
 

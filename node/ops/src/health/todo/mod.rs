@@ -31,7 +31,7 @@ use crate::signals::outages::Outages;
 use plantao_messages::claims::Claim;
 use plantao_messages::protection::{ProtectionFacts, ReportLine, UNKNOWN, todo_line};
 use plantao_messages::{Lang, claims};
-use plantao_node_clinic::pipeline::handle::{Error, Requests};
+use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::{Interval, NodeId};
 use std::sync::Arc;
 use std::time::Duration;

@@ -3,7 +3,7 @@
 use crate::members::peer_address;
 use plantao_node_base::config::{NodeSettings, address};
 use plantao_node_clinic::grpc::convert::{key_id, refusal, status};
-use plantao_node_clinic::pipeline::handle::{Requests, WriteResult};
+use plantao_node_clinic::pipeline::{Requests, WriteResult};
 use plantao_node_raft::consensus::RaftStatus as Seen;
 use plantao_node_rules::cluster::{NODES_MAX, NodeDescription, NodeRow};
 use plantao_node_rules::command::{Sealed, Tag};

@@ -4,7 +4,7 @@ use super::Invitations;
 use super::{call_back, convert};
 use plantao_net::identity::{Identity, Slug};
 use plantao_node_clinic::grpc::convert::status;
-use plantao_node_clinic::pipeline::handle::{Consistency, Requests, propose_as_node};
+use plantao_node_clinic::pipeline::{Consistency, Requests, propose_as_node};
 use plantao_node_raft::consensus::Forwarder;
 use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
 use plantao_node_raft::transport::peer_identity;

@@ -2,7 +2,7 @@
 
 use crate::keys::FetchRootKey;
 use plantao_node_base::entropy::SharedEntropy;
-use plantao_node_clinic::pipeline::handle::Requests;
+use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::consensus::LocalIdentity;
 use plantao_node_raft::transport::{Lane, PeerChannels};
 use plantao_node_store::crypto::slots::SlotOwner;

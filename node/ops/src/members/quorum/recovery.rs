@@ -7,7 +7,7 @@
 //!                             a majority answers, or one has more: no
 //! ```
 
-use plantao_node_clinic::pipeline::handle::{Error as RequestError, Requests};
+use plantao_node_clinic::pipeline::{Error as RequestError, Requests};
 use plantao_node_raft::consensus::{LocalIdentity, RaftStatus, fetch_versions};
 use plantao_node_raft::transport::PeerChannels;
 use plantao_node_rules::base::id::ActorId;
