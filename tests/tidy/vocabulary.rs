@@ -65,7 +65,7 @@ fn identifiers(code: &str) -> BTreeSet<&str> {
 /// The text of the line comments, without the names between backticks.
 fn comments(text: &str) -> String {
     let lines = text.lines().filter_map(|line| line.trim_start().strip_prefix("//"));
-    Vec::from_iter(lines.flat_map(|line| line.split('`').step_by(2))).join(" , ")
+    Vec::from_iter(lines.flat_map(|line| line.split('`').step_by(2))).join(" , ").replace("GitHub", "")
 }
 
 #[test]

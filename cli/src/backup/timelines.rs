@@ -92,7 +92,7 @@ pub(super) fn timelines_json<'a>(timelines: impl IntoIterator<Item = &'a Timelin
     let value = |one: &Timeline| {
         object! {
             id: String = one.id.to_string(),
-            began_at: Option<String> = one.began_ms().map(rfc3339).flatten(),
+            began_at: Option<String> = one.began_ms().and_then(rfc3339),
             last_change_at: Option<String> = rfc3339(one.last_change_ms()),
             set_aside: bool = one.is_set_aside(),
         }

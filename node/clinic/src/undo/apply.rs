@@ -212,7 +212,7 @@ impl UndoWriter<'_> {
         let (versions, reason) = ((item.seen, item.to.unwrap_or(item.seen)), self.restore.reason.clone());
         match item.subject {
             UndoSubject::Record { id, .. } => {
-                Undo::new(&self.requests).record_as_it_was(item.patient, id, versions, reason)
+                Undo::new(self.requests).record_as_it_was(item.patient, id, versions, reason)
             }
             _ => Undo::new(&self.requests).patient_as_it_was(item.patient, versions, reason),
         }
