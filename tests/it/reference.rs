@@ -62,7 +62,7 @@ fn the_page_of_commands_is_current() {
     assert!(all.contains("\n== plantaod restore\n"), "the list of commands was not understood");
     let mut body =
         "This page has the help of the CLI [`plantao`](#plantao), the node [`plantaod`](#plantaod) and the web app \
-        [`plantao-web`](#plantao-web).\n[Using the programs::cli()](../cli.md) gives the rules that all commands share.\n"
+        [`plantao-web`](#plantao-web).\n[Using the CLI](../cli.md) gives the rules that all commands share.\n"
             .to_owned();
     for page in all.split("\n== ").skip(1) {
         let (command, help) = page.split_once('\n').unwrap();
