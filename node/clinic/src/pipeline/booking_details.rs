@@ -1,7 +1,7 @@
 //! A booking's details: the fields that somebody can correct without changing the booking's slot or state.
 //!
-//! The outbox, the undo and the import read, compare and change the details only through this module, so they need no change for
-//! a new detail. The booking's document is no detail, because it is large and is decrypted only on request.
+//! The outbox, the undo and the import compare and change the details through this module.
+//! The booking's document is no detail, because it is large and is decrypted only on request.
 
 use super::booked_service::service_in_document;
 use crate::pipeline::{Draft, Error};

@@ -165,6 +165,7 @@ impl AuditMonitor {
             AlertKind::TwoPlaces => say::TWO_PLACES,
         };
         let moment = self.zone.local(found.at).strftime("%d/%m/%Y às %H:%M").to_string();
+        // The id is stored, so renaming `UnusualUse`, its fields or their variants would give an alert a second id.
         let digest = digest::of_bytes(format!("{found:?}").as_bytes());
         let id = MatterId::from_bytes(*digest.first_chunk().expect("a digest has 32 bytes"));
         NewAlert { id, usage: found, mail: say::alert(what, &moment) }
