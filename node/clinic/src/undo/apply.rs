@@ -214,7 +214,7 @@ impl UndoWriter<'_> {
             UndoSubject::Record { id, .. } => {
                 Undo::new(self.requests).record_as_it_was(item.patient, id, versions, reason)
             }
-            _ => Undo::new(&self.requests).patient_as_it_was(item.patient, versions, reason),
+            _ => Undo::new(self.requests).patient_as_it_was(item.patient, versions, reason),
         }
     }
 
