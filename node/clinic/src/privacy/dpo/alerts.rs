@@ -10,7 +10,7 @@ use crate::privacy::dpo::USE_NOTED_EVERY;
 use plantao_messages::dpo as say;
 use plantao_net::identity::Identity;
 use plantao_node_base::work::blocking;
-use plantao_node_rules::base::digest;
+use plantao_node_rules::base::{cbor, digest};
 use plantao_node_rules::ops::backup::active_mail;
 use plantao_node_rules::ops::gateway;
 use plantao_node_rules::ops::notices::{Notice, NoticeIncident, QueueNotice};
@@ -165,8 +165,8 @@ impl AuditMonitor {
             AlertKind::TwoPlaces => say::TWO_PLACES,
         };
         let moment = self.zone.local(found.at).strftime("%d/%m/%Y às %H:%M").to_string();
-        // The id is stored, so renaming `UnusualUse`, its fields or their variants would give an alert a second id.
-        let digest = digest::of_bytes(format!("{found:?}").as_bytes());
+        // The id only has to differ between alerts. The rules recognise a repeated alert by its kind, actor and time.
+        let digest = digest::of_bytes(&cbor::encode_row(&found));
         let id = MatterId::from_bytes(*digest.first_chunk().expect("a digest has 32 bytes"));
         NewAlert { id, usage: found, mail: say::alert(what, &moment) }
     }
