@@ -192,7 +192,9 @@ impl Site {
     /// Starts [the mail server](crate::network::mail) on `server`, at port 2525 of `address`. It keeps its files in `folder`, which is
     /// relative to that server's directory.
     pub fn start_mail_server(&self, server: &str, folder: &str, address: &str) -> RunningCommand {
-        self.spawn(server, &format!("cd {folder} && exec python3 '{}' {address}", mail::SCRIPT))
+        let script = self.path("mail_server.py");
+        fs::write(&script, mail::SCRIPT).unwrap();
+        self.spawn(server, &format!("cd {folder} && exec python3 '{}' {address}", script.display()))
     }
 
     pub fn run(&self, server: &str, line: &str) -> String {

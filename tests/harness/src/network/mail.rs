@@ -10,7 +10,7 @@ use std::process::Stdio;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 
-pub(crate) const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/network/mail_server.py");
+pub(crate) const SCRIPT: &str = include_str!("mail_server.py");
 const PORT: u16 = 2_525;
 const MESSAGE_IDS: &str = "message-ids";
 
@@ -26,13 +26,13 @@ impl MailServer {
     pub async fn start(address: Ipv4Addr) -> anyhow::Result<Self> {
         let directory = tempfile::tempdir()?;
         let mut python = Command::new("python3");
-        python.args([SCRIPT, &address.to_string(), MESSAGE_IDS]).current_dir(&directory);
+        python.args(["-c", SCRIPT, &address.to_string(), MESSAGE_IDS]).current_dir(&directory);
         // Python would report every connection that a fault breaks.
         python.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
         let mut process = python.spawn().context("cannot start python3 for the mail server")?;
         let output = process.stdout.as_mut().context("the mail server has no output")?;
         let first_line = BufReader::new(output).lines().next_line().await?;
-        ensure!(first_line.as_deref() == Some("ready"), "{SCRIPT} cannot listen on {address}:{PORT}");
+        ensure!(first_line.as_deref() == Some("ready"), "the mail server cannot listen on {address}:{PORT}");
         Ok(Self { address: (address, PORT).into(), _process: process, directory })
     }
 
